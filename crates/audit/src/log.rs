@@ -90,10 +90,17 @@ impl AuditLog {
         self.write(&mut unwritten).await
     }
 
+    /// Returns whether there are records from before `time`.
+    #[boxed]
+    pub async fn has_records_before(&self, time: Time) -> Result<bool, Error> {
+        let snapshot = self.kv.snapshot().await?;
+        Ok(!snapshot.scan(&range_before(time), ScanOptions::first(1).keys_only()).await?.is_empty())
+    }
+
     /// Deletes the records from before `time`.
     #[boxed]
     pub async fn expire(&self, time: Time) -> Result<(), Error> {
-        let mut old = KeyRange::new(record::key(0, [0; 8]), record::key(record::micros(time), [0; 8]));
+        let mut old = range_before(time);
         loop {
             let mut txn = self.kv.begin(Mode::Optimistic).await?;
             let rows = txn.scan(&old, ScanOptions::first(DELETED_AT_ONCE).keys_only()).await?;
@@ -134,6 +141,10 @@ impl AuditLog {
         }
         Ok(())
     }
+}
+
+fn range_before(time: Time) -> KeyRange {
+    KeyRange::new(record::key(0, [0; 8]), record::key(record::micros(time), [0; 8]))
 }
 
 fn written(outcome: Outcome) -> Result<(), Error> {

@@ -116,6 +116,9 @@ pub struct Settings {
     pub segment_age: Duration,
     /// Size in bytes at which events are sealed into a segment.
     pub segment_bytes: usize,
+    /// The location whose object store confirms the clock before anything expires. `None` if the store runs in this
+    /// process, and so has the same clock.
+    pub clock_namespace: Option<String>,
     /// Overrides the tree format, for tests with small ranges. `None` uses that of the repository's format
     /// version.
     pub tree_format: Option<TreeFormat>,
@@ -153,6 +156,7 @@ impl Default for Settings {
             feed_batch: 2_000,
             segment_age: Duration::from_secs(600),
             segment_bytes: 32 << 20,
+            clock_namespace: None,
             tree_format: None,
             compute_threads: std::thread::available_parallelism().map_or(1, usize::from),
         }
@@ -173,6 +177,8 @@ pub struct Context {
     pub(crate) partitions: Cache<(RepositoryId, Partition), ()>,
     /// The time before which the clean-up leaves request records alone.
     pub(crate) next_request_pass: Arc<Mutex<Time>>,
+    /// The last time that the object store confirmed.
+    pub(crate) confirmed_time: Arc<Mutex<Option<Time>>>,
     hints: Hints,
     holder: Holder,
     pool: Pool,
@@ -199,6 +205,7 @@ impl Context {
                 .build_async(),
             partitions: Cache::new(10_000),
             next_request_pass: Arc::default(),
+            confirmed_time: Arc::default(),
             holder: Holder::random(&*parts.random),
             hints: Hints::new(settings.fold_layers),
             pool: match settings.compute_threads {

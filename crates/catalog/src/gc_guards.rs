@@ -202,8 +202,13 @@ impl Context {
         for (row, key) in txn.get_many(&condemnations).await?.into_iter().zip(condemnations) {
             let deleted_by =
                 row.map(|row| Condemnation::from_row(&row)).transpose()?.and_then(|row| row.deleted_by);
-            if deleted_by.is_none_or(|time| time > self.now().seconds) {
+            let now = self.now();
+            if deleted_by.is_none_or(|time| time > now.seconds) {
                 return Ok(());
+            }
+            // A deletion that is known to have ended has the deadline 0.
+            if deleted_by != Some(0) {
+                self.check_time(now).await?;
             }
             txn.delete(key);
         }

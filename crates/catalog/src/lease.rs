@@ -15,6 +15,7 @@ use braid_kv::Transaction;
 use braid_types::{Code, Error, Result, Time};
 
 use crate::attempt::finish;
+use crate::clock::is_waiting;
 use crate::context::Context;
 use crate::record::lease::{self, Holder, LeaseRecord};
 
@@ -164,7 +165,9 @@ fn next_turn(
         Some(found) if stands_by && found.holder == holder && now < found.expires => {
             LeaseAction::GiveBack(LeaseRecord { expires: now, ..found })
         }
-        Some(found) if stands_by && now < found.expires.plus(lifetime) => LeaseAction::Wait,
+        Some(found) if stands_by && is_before(found.expires.plus(lifetime), now, 2 * lifetime) => {
+            LeaseAction::Wait
+        }
         _ => taken(found, holder, now, lifetime).map_or(LeaseAction::Wait, LeaseAction::Take),
     }
 }
@@ -176,11 +179,16 @@ pub(crate) fn taken(
     now: Time,
     lifetime: Duration,
 ) -> Option<LeaseRecord> {
-    if found.is_some_and(|found| found.holder != holder && now < found.expires) {
+    if found.is_some_and(|found| found.holder != holder && is_before(found.expires, now, lifetime)) {
         return None;
     }
     let fence = found.map_or(0, |found| found.fence) + 1;
     Some(LeaseRecord { holder, fence, expires: now.plus(lifetime) })
+}
+
+/// Like [`is_waiting`], but exact to a fraction of a second.
+pub(crate) fn is_before(end: Time, now: Time, longest: Duration) -> bool {
+    now < end && is_waiting(end.seconds + 1, now.seconds, longest)
 }
 
 #[cfg(test)]

@@ -12,6 +12,7 @@ mod catalog;
 mod checker;
 mod checks;
 mod choices;
+mod clock;
 mod commit_text;
 mod commits;
 mod context;

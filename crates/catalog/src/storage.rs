@@ -5,7 +5,7 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use braid_files::FileStore;
 use braid_tree::{FileId, RangeStore, TreeError};
-use braid_types::{Code, Error, Result};
+use braid_types::{Code, Error, Random, Result, Time};
 
 use crate::refs_dump::RefsManifest;
 
@@ -77,6 +77,12 @@ pub trait Storage: Send + Sync + 'static {
             Err(TreeError::Missing { .. }) => Ok(false),
             read => Ok(read.map(|_| true)?),
         }
+    }
+
+    /// Returns the time by the clock of a namespace's store; `None` if it has none.
+    async fn now(&self, namespace: &str, random: &dyn Random) -> Result<Option<Time>> {
+        let _ = (namespace, random);
+        Ok(None)
     }
 
     /// Returns the other namespaces that would keep files in the same folders as this one.

@@ -10,6 +10,7 @@ use braid_types::{Result, Time};
 use bytes::Bytes;
 
 use crate::attempt::{finish, repeatable, retry};
+use crate::clock::is_waiting;
 use crate::context::Context;
 use crate::lease::Task;
 use crate::load::{load_repositories, load_row};
@@ -58,8 +59,11 @@ impl Context {
             Ok((key.clone(), row.clone(), VisitRecord::from_row(row)?.due))
         })
         .await?;
-        let mut due: HashMap<_, _> =
-            marks.iter().filter(|(.., due)| *due <= now).map(|(key, row, _)| (key, row)).collect();
+        let mut due: HashMap<_, _> = marks
+            .iter()
+            .filter(|(.., due)| !is_waiting(*due, now, self.settings.segment_age))
+            .map(|(key, row, _)| (key, row))
+            .collect();
         let marked: HashMap<_, _> = marks.iter().map(|(key, row, _)| (key, row)).collect();
 
         let next = advance_round(&mut txn, task, record::repository::range(""), ROUND).await?;

@@ -154,7 +154,11 @@ impl Service {
     /// Deletes the records that are older than the retention.
     pub(crate) async fn expire_audit(&self) -> Result<(), Error> {
         let Some(retention) = self.settings.audit.retention else { return Ok(()) };
-        self.audit.expire(self.clock.now().minus(retention)).await
+        if !self.audit.has_records_before(self.clock.now().minus(retention)).await? {
+            return Ok(());
+        }
+        let now = self.catalog.checked_now().await?;
+        self.audit.expire(now.minus(retention)).await
     }
 }
 

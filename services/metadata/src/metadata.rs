@@ -193,9 +193,12 @@ impl Metadata {
             tables: Some(tables.clone()),
             observer: Some(Arc::new(ChangeMetrics)),
         };
+        let clock_namespace = (settings.storage_kind != "local").then(|| default_prefix.to_string());
         let upload_grace = settings.catalog.upload_grace.max(settings.intent_ttl);
-        let catalog =
-            Catalog::new(components, braid_catalog::Settings { upload_grace, ..settings.catalog.clone() });
+        let catalog = Catalog::new(
+            components,
+            braid_catalog::Settings { upload_grace, clock_namespace, ..settings.catalog.clone() },
+        );
         let issuers = Issuers::new(&settings.issuers, &parts.clock)?;
         let service = Arc::new_cyclic(|service| {
             Service::new(State {

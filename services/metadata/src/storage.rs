@@ -8,3 +8,4 @@ pub(crate) mod markers;
 pub(crate) mod namespaces;
 pub(crate) mod own_objects;
 pub(crate) mod store_error;
+pub(crate) mod store_time;

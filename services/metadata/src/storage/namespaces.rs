@@ -8,13 +8,14 @@ use braid_catalog::{FileStore, Folder, RefsManifest, Storage};
 use braid_memory_cache::Cache;
 use braid_objects::{Durability, ObjectError, ObjectStore, PutOptions, StorageUri, Stores};
 use braid_tree::{FileId, RangeStore};
-use braid_types::{AddressType, Code, Entry, Error, Result};
+use braid_types::{AddressType, Code, Entry, Error, Random, Result, Time};
 use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::refs_dump::{MANIFEST, decode_manifest, encode_manifest};
 use crate::storage::folder_files::FolderFiles;
 use crate::storage::own_objects::TREES;
 use crate::storage::store_error::store_error;
+use crate::storage::store_time::store_time;
 
 /// The object that marks a namespace as claimed. lakeFS writes one with the same name.
 pub(crate) const MARKER: &str = "_lakefs/dummy";
@@ -224,6 +225,11 @@ impl Storage for Namespaces {
             }
         }
         Ok(false)
+    }
+
+    async fn now(&self, namespace: &str, random: &dyn Random) -> Result<Option<Time>> {
+        let store = Arc::clone(&self.open(namespace)?.store);
+        store_time(&*store, random).await.map(Some).map_err(|error| store_error(&error, namespace))
     }
 
     /// The places of a namespace in directory buckets end with its bucket and prefix.

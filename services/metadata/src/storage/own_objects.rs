@@ -4,9 +4,8 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_catalog::{DataStore, StoredObject};
-use braid_objects::{MAX_PAGE, ObjectError, ObjectMeta, ObjectStore, PutOptions};
-use braid_types::{Code, Result, Time};
-use bytes::Bytes;
+use braid_objects::{MAX_PAGE, ObjectError, ObjectMeta, ObjectStore};
+use braid_types::{Code, Result};
 use futures::{StreamExt, stream};
 
 use crate::storage::namespaces::{Location, MARKER, Namespace, Namespaces};
@@ -34,15 +33,6 @@ impl DataStore for Namespaces {
     fn own_places(&self, namespace: &str) -> Result<Vec<String>> {
         let folders = folders(&*self.open(namespace)?);
         Ok(folders.iter().map(|folder| whole_address(namespace, &folder.address())).collect())
-    }
-
-    /// Writes an empty object, which goes with the ledger's unused files.
-    async fn now(&self, namespace: &str) -> Result<Option<Time>> {
-        let (store, key) =
-            (&self.open(namespace)?.store, [braid_catalog::Folder::Gc.key(), "clock"].concat());
-        let failed = |error| store_error(&error, namespace);
-        store.put(&key, Bytes::new(), PutOptions::default()).await.map_err(failed)?;
-        Ok(Some(Time::from_seconds(store.head(&key).await.map_err(failed)?.last_modified)))
     }
 
     async fn own_objects(&self, namespace: &str, after: Option<&str>) -> Result<Vec<StoredObject>> {

@@ -12,6 +12,7 @@ use futures::{FutureExt, StreamExt, TryStreamExt, stream};
 
 use crate::attempt::{finish, lost_race, repeatable, retry};
 use crate::checker::{Change, ChangeKind, CheckSettings, Checker, Phase, run_rows};
+use crate::clock::is_waiting;
 use crate::context::Context;
 use crate::load::{load_repository, load_row};
 use crate::operation::feed::read::earliest;
@@ -37,9 +38,9 @@ impl Context {
     #[boxed]
     pub async fn repositories_with_hooks(&self) -> Result<Vec<RepositoryName>> {
         let all = self.next_checked("hooks").await?;
-        let idle = all
-            .into_iter()
-            .filter(|checked| checked.runs_hooks && checked.leased_until <= self.now().seconds);
+        let idle = all.into_iter().filter(|checked| {
+            checked.runs_hooks && !is_waiting(checked.leased_until, self.now().seconds, LEASE)
+        });
         idle.map(|checked| RepositoryName::new(checked.name)).collect()
     }
 
@@ -52,7 +53,7 @@ impl Context {
         let (Some(checked), Some(settings)) = (checked, self.checks_of(&snapshot, &repository).await?) else {
             return Ok(true);
         };
-        if checked.leased_until > self.now().seconds {
+        if is_waiting(checked.leased_until, self.now().seconds, LEASE) {
             return Ok(false);
         }
         let end = self.catch_up(&repository).await?;
@@ -90,8 +91,9 @@ impl Follower<'_> {
             let (mut txn, key, now) =
                 (context.begin().await?, check::checked_key(&self.repository.id), context.now());
             let found = load_row::<CheckedRepository>(&txn, &key).await?;
-            let is_free =
-                |found: &CheckedRepository| found.holder == self.holder || found.leased_until <= now.seconds;
+            let is_free = |found: &CheckedRepository| {
+                found.holder == self.holder || !is_waiting(found.leased_until, now.seconds, LEASE)
+            };
             let found = found.filter(is_free).ok_or_else(|| lost_race(name))?;
             let (offset, leased_until) = (found.offset.max(offset.unwrap_or(0)), now.plus(time).seconds);
             txn.put(key, CheckedRepository { offset, holder: self.holder, leased_until, ..found }.to_row());

@@ -12,6 +12,7 @@ use bytes::Bytes;
 
 use super::consumers::not_found;
 use crate::attempt::{Attempt, finish, lost_race, repeatable, retry};
+use crate::clock::is_waiting;
 use crate::context::Context;
 use crate::load::{load_first, load_repository, load_row, reload_repository};
 use crate::record::feed::{DeadLetterRecord, FeedKey};
@@ -178,7 +179,7 @@ impl Context {
         let mut all =
             scan_all(&self.snapshot().await?, webhook::range(None), |_, row| WebhookRecord::from_row(row))
                 .await?;
-        all.retain(|record| record.leased_until <= self.now().seconds);
+        all.retain(|record| !is_waiting(record.leased_until, self.now().seconds, LEASE));
         // The original may still deliver them.
         if !all.is_empty() && self.is_standby().await? {
             return Ok(Vec::new());
@@ -208,7 +209,7 @@ impl WebhookHandle {
     /// Takes the lease, unless another process has it. Returns where delivery resumes.
     #[boxed]
     pub async fn claim(&mut self) -> Result<Option<WatchFrom>> {
-        if self.record.leased_until > self.context.now().seconds {
+        if is_waiting(self.record.leased_until, self.context.now().seconds, LEASE) {
             return Ok(None);
         }
         let holder = u64::from_be_bytes(self.context.random().bytes());

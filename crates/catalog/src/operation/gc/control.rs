@@ -7,7 +7,7 @@ use braid_types::{
 };
 use bytes::Bytes;
 
-use super::job::BATCH_ROWS;
+use super::job::{BATCH_ROWS, is_leased};
 use super::mark::load_gc;
 use super::roots::{find_returned, load_expired};
 use crate::attempt::{Attempt, retry};
@@ -154,7 +154,7 @@ impl Context {
     pub async fn collections_to_run(&self) -> Result<Vec<RepositoryName>> {
         let runs = scan_all(&self.snapshot().await?, gc_run::range(), |_, row| GcRun::from_row(row)).await?;
         runs.into_iter()
-            .filter(|run| run.leased_until <= self.now().seconds)
+            .filter(|run| !is_leased(self, run, self.now()))
             .map(|run| RepositoryName::new(run.repository))
             .collect()
     }

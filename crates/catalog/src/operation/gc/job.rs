@@ -3,11 +3,12 @@
 use braid_boxed::boxed;
 use braid_gc::Progress;
 use braid_kv::Transaction;
-use braid_types::{Code, Error, RepositoryName, Result};
+use braid_types::{Code, Error, RepositoryName, Result, Time};
 use bytes::Bytes;
 use parking_lot::Mutex;
 
 use crate::attempt::{finish, repeatable, retry};
+use crate::clock::is_waiting;
 use crate::context::Context;
 use crate::load::{load_repository, load_row, reload_repository};
 use crate::record::gc::{GcKey, GcRecord};
@@ -30,9 +31,14 @@ impl<'a> Job<'a> {
         let repository = load_repository(&txn, name).await?;
         let key = gc_run::key(&repository.id);
         let found = load_row::<GcRun>(&txn, &key).await?;
-        let Some(run) = found.filter(|run| run.leased_until <= context.now().seconds) else {
+        let now = context.now();
+        let Some(run) = found.filter(|run| !is_leased(context, run, now)) else {
             return Ok(None);
         };
+        if run.holder != 0 {
+            // Deletions of the earlier holder may be in flight until its lease has really ended.
+            context.check_time(now).await?;
+        }
         let run = GcRun {
             holder: u64::from_be_bytes(context.random().bytes()),
             leased_until: lease_end(context),
@@ -131,6 +137,11 @@ impl<'a> Job<'a> {
         })
         .await
     }
+}
+
+/// Returns whether a process holds a run. The deletion of a repository holds its run for good.
+pub(super) fn is_leased(context: &Context, run: &GcRun, now: Time) -> bool {
+    is_waiting(run.leased_until, now.seconds, context.settings.lease_lifetime)
 }
 
 fn lease_end(context: &Context) -> i64 {

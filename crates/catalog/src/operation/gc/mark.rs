@@ -4,13 +4,14 @@ use std::collections::HashSet;
 use std::sync::Arc;
 
 use braid_gc::{Address, Ledger, Partition, Pins, Progress, Scope, Update};
-use braid_types::{Code, Error, Result, xid};
+use braid_types::{Result, Time, xid};
 use bytes::Bytes;
 
 use super::GcStore;
 use super::borrowers::{Borrowed, tree_reader};
 use super::latest_dump::LatestDump;
 use super::roots::Roots;
+use crate::clock::CLOCK_SKEW;
 use crate::context::Context;
 use crate::load::load_row;
 use crate::record::gc::{self, Deadline, GcKey, GcRecord};
@@ -20,9 +21,6 @@ use crate::view::{Reads, scan_all};
 
 /// The folder of trees in a storage namespace.
 pub(super) const TREES: &str = "_lakefs/";
-
-/// The largest difference between the clocks of the object store and of a node with which a collection runs.
-const CLOCK_SKEW_SECONDS: i64 = 15 * 60;
 
 /// Marks one repository, for a run or a plan.
 pub(super) struct Marker<'a> {
@@ -59,10 +57,8 @@ impl<'a> Marker<'a> {
         let snapshot = context.snapshot().await?;
         context.refuse_overlap(&snapshot, &repository.storage_namespace).await?;
         let manifest = load_gc(&snapshot, repository).await?.ledger;
-        let margin = snapshot
-            .get(&GcKey::Predecessor.key(&repository.id, &[]))
-            .await?
-            .map_or(0, |_| CLOCK_SKEW_SECONDS);
+        let margin =
+            snapshot.get(&GcKey::Predecessor.key(&repository.id, &[])).await?.map_or(0, |_| CLOCK_SKEW);
         let ledger = Ledger::open(context.files(repository, Folder::Gc)?, manifest, context.random());
         Ok((
             Self {
@@ -82,16 +78,7 @@ impl<'a> Marker<'a> {
 
     /// Fails unless the object store confirms this node's clock, by which commits expire and quarantines end.
     pub(super) async fn check_clock(&self) -> Result<()> {
-        let Some(theirs) = self.store.now(&self.repository.storage_namespace).await? else { return Ok(()) };
-        let ours = self.context.now();
-        if (self.now - CLOCK_SKEW_SECONDS..=ours.seconds + CLOCK_SKEW_SECONDS).contains(&theirs.seconds) {
-            return Ok(());
-        }
-        let message = format!(
-            "the clock of this server says {}, that of the object store {theirs}: set the wrong one",
-            ours.whole_seconds()
-        );
-        Err(Error::new(Code::PreconditionFailed, self.repository.name.as_str(), message))
+        self.context.check_time_in(&self.repository.storage_namespace, Time::from_seconds(self.now)).await
     }
 
     /// Updates the ledger. Returns the keys of the partitions that need not be listed again once it is stored.

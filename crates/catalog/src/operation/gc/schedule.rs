@@ -6,6 +6,7 @@ use braid_boxed::boxed;
 use braid_types::{GcOptions, RequestId, Result};
 
 use super::mark::load_gc;
+use crate::clock::is_waiting;
 use crate::context::Context;
 use crate::lease::Task;
 use crate::record::gc_run;
@@ -27,11 +28,9 @@ impl Context {
             if rows[0].is_none() || rows[1].is_some() {
                 continue;
             }
-            if load_gc(&snapshot, repository)
-                .await?
-                .last_run
-                .is_none_or(|run| now - run.started >= interval.as_secs().cast_signed())
-            {
+            if load_gc(&snapshot, repository).await?.last_run.is_none_or(|run| {
+                !is_waiting(run.started.saturating_add_unsigned(interval.as_secs()), now, interval)
+            }) {
                 let by = RequestContext {
                     principal: String::new(),
                     request: RequestId::new(format!("gc-{}-{now}", repository.id))?,

@@ -110,6 +110,7 @@ impl Run<'_> {
             (&self.context.settings, self.context.now(), pending_deletion::decode(value)?);
         match dropped {
             PendingDeletion::Token(token) if now >= at.plus(settings.destroy_delay) => {
+                self.context.check_time(now).await?;
                 // No snapshot is as old as the token's last writer, so all rows are visible.
                 report.changes += self.move_changes(token, DroppedToken::decode(value)?).await?;
                 // That of a backup may be. A backup that begins after this check has the moved rows.
@@ -119,6 +120,7 @@ impl Run<'_> {
                 }
             }
             PendingDeletion::Fence(token) if now >= at.plus(settings.fence_delay) => {
+                self.context.check_time(now).await?;
                 self.destroy_fence(token).await?;
                 report.fences += 1;
             }

@@ -14,7 +14,7 @@ mod references;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_types::{RepositoryName, Result, Time};
+use braid_types::{RepositoryName, Result};
 use futures::Stream;
 
 use self::mark::Mark;
@@ -44,12 +44,6 @@ pub trait DataStore: Send + Sync + 'static {
 
     /// Returns the address prefixes of all data of the namespace's repository.
     fn own_places(&self, namespace: &str) -> Result<Vec<String>>;
-
-    /// Returns the time by the store's own clock; `None` if it has none.
-    async fn now(&self, namespace: &str) -> Result<Option<Time>> {
-        let _ = namespace;
-        Ok(None)
-    }
 
     /// Lists a page of the repository's own objects after `after`, in key order; empty at the end. The marker
     /// of the namespace's holder is excluded.

@@ -144,10 +144,12 @@ impl Context {
     /// Removes the notes on uploads that have expired, and returns their number. Stops if another node is doing the same.
     #[boxed]
     pub async fn remove_expired_upload_notes(&self) -> Result<usize> {
-        let (mut range, mut removed) = (note::expired_range(self.now()), 0);
+        let now = self.now();
+        let (mut range, mut removed) = (note::expired_range(now), 0);
         loop {
             let rows = self.snapshot().await?.scan(&range, ScanOptions::first(BATCH)).await?;
             let Some((last, _)) = rows.last() else { return Ok(removed) };
+            self.check_time(now).await?;
             range = range.after(last);
             let mut txn = self.begin().await?;
             rows.iter().for_each(|(key, _)| txn.delete(key.clone()));

@@ -150,7 +150,7 @@ impl Context {
                 let record = ImportRecord::decode(id, row)?;
                 if !record.is_running() {
                     self.forget_import(key, &record).await?;
-                } else if record.lease.is_none_or(|lease| lease.expires <= self.now()) {
+                } else if record.lease.is_none_or(|held| !lease::is_before(held.expires, self.now(), LEASE)) {
                     found.push((of, id));
                 }
             }
@@ -171,7 +171,9 @@ impl Context {
     }
 
     async fn forget_import(&self, key: &Bytes, record: &ImportRecord) -> Result<()> {
-        if record.updated.plus(REMEMBERED) > self.now() {
+        let now = self.now();
+        // A failed check only delays this, and must not keep other imports from being resumed.
+        if record.updated.plus(REMEMBERED) > now || self.check_time(now).await.is_err() {
             return Ok(());
         }
         let mut txn = self.begin().await?;

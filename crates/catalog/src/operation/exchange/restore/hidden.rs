@@ -85,7 +85,8 @@ impl UnpublishedRepository {
 impl Context {
     /// Turns a dead restore into a deleted repository.
     pub(crate) async fn clean_up_restore(&self, id: RepositoryId, lease: &Lease) -> Result<()> {
-        self.give_up_restore(id, Some(lease), |last_sign| self.now() >= last_sign.plus(SILENCE)).await
+        let now = self.checked_now().await?;
+        self.give_up_restore(id, Some(lease), |last_sign| now >= last_sign.plus(SILENCE)).await
     }
 
     async fn give_up_restore(

@@ -9,6 +9,7 @@ use futures::future::BoxFuture;
 
 use super::{BATCH, Run};
 use crate::checker::run_keys;
+use crate::clock::is_waiting;
 use crate::load::{load_repository, load_row};
 use crate::record::Row;
 use crate::record::check::{self, CheckKey, CheckRun, CheckedRepository, PreparedCommit, RUN_ID_BYTES};
@@ -24,7 +25,9 @@ type Expired<'a> = dyn Fn(Bytes, Bytes) -> BoxFuture<'a, Result<Vec<Bytes>>> + S
 impl Run<'_> {
     pub(super) async fn expire_checks(&mut self) -> Result<()> {
         let (all, now) = (self.context.next_checked("checks").await?, self.context.now());
-        for checked in all.into_iter().filter(|checked| checked.next_clean_up <= now.seconds) {
+        for checked in
+            all.into_iter().filter(|checked| !is_waiting(checked.next_clean_up, now.seconds, INTERVAL))
+        {
             self.lease.keep(self.context).await?;
             match load_repository(&self.context.snapshot().await?, &RepositoryName::new(checked.name)?).await
             {
@@ -36,7 +39,7 @@ impl Run<'_> {
     }
 
     async fn expire_checks_of(&self, id: RepositoryId) -> Result<()> {
-        let (context, now) = (self.context, self.context.now());
+        let (context, now) = (self.context, self.context.checked_now().await?);
         self.remove_expired(CheckKey::Prepared.range(&id, &[]), ScanOptions::first(BATCH), &|key, row| {
             Box::pin(async move {
                 Ok(Vec::from_iter((PreparedCommit::from_row(&row)?.expires <= now.seconds).then_some(key)))

@@ -9,6 +9,7 @@ use braid_types::Result;
 
 use super::{Run, SUBJECT};
 use crate::attempt::finish;
+use crate::clock::is_waiting;
 use crate::record::request::{self, RequestRecord};
 
 /// Number of records read at once. One of a large batch has hundreds of kilobytes.
@@ -22,7 +23,9 @@ impl Run<'_> {
     /// Makes a pass if one is due, and returns the number of records removed.
     pub(super) async fn expire_requests(&self) -> Result<usize> {
         let context = self.context;
-        if context.now() < *context.next_request_pass.lock() {
+        let (next, longest_pause) =
+            (*context.next_request_pass.lock(), context.settings.request_lifetime / PASSES);
+        if is_waiting(next.seconds, context.now().seconds, longest_pause) {
             return Ok(0);
         }
         let (mut range, mut removed, mut remaining_bytes) = (request::range(), 0, 0);
@@ -31,9 +34,10 @@ impl Run<'_> {
             let rows = txn.scan(&range, ScanOptions::first(RECORDS)).await?;
             let Some((last, _)) = rows.last() else { break };
             range = range.after(last);
-            let mut expired = 0;
+            let (now, mut expired) = (context.now(), 0);
             for (key, value) in &rows {
-                if RequestRecord::decode(value)?.expires <= context.now() {
+                if RequestRecord::decode(value)?.expires <= now {
+                    context.check_time(now).await?;
                     txn.delete(key.clone());
                     expired += 1;
                 } else {
@@ -48,8 +52,7 @@ impl Run<'_> {
             tokio::task::yield_now().await;
         }
         let pause = Duration::from_secs(remaining_bytes / BYTES_PER_SECOND);
-        *context.next_request_pass.lock() =
-            context.now().plus(pause.min(context.settings.request_lifetime / PASSES));
+        *context.next_request_pass.lock() = context.now().plus(pause.min(longest_pause));
         Ok(removed)
     }
 }

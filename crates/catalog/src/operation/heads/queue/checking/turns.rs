@@ -11,6 +11,7 @@ use tokio::time::Instant;
 
 use crate::attempt::{finish, repeatable};
 use crate::branch_address::BranchAddress;
+use crate::clock::is_waiting;
 use crate::context::Context;
 use crate::load::{load_repository, load_row};
 use crate::record::Row;
@@ -55,8 +56,13 @@ impl<'a> Turns<'a> {
         self.key = Some(key.clone());
         let (stored, now) =
             (load_row::<CheckTurns>(&txn, &key).await?.unwrap_or_default(), self.context.now().seconds);
-        let mut waiters: Vec<_> =
-            stored.waiters.iter().filter(|waiter| waiter.expires > now).cloned().collect();
+        let lifetime = Duration::from_secs(LIFETIME.unsigned_abs());
+        let mut waiters: Vec<_> = stored
+            .waiters
+            .iter()
+            .filter(|waiter| is_waiting(waiter.expires, now, lifetime))
+            .cloned()
+            .collect();
         if waiters.is_empty() && !self.has_lost {
             self.is_listed = false;
             return Ok(has_work);

@@ -1,0 +1,90 @@
+//! Checking this server's clock against the object store's, before anything expires by it.
+
+use std::time::Duration;
+
+use braid_boxed::boxed;
+use braid_kv::ScanOptions;
+use braid_types::{Code, Error, Result, Time};
+
+use crate::context::Context;
+use crate::record::{self, RepositoryRecord};
+
+/// The largest accepted difference between two clocks, in seconds.
+pub(crate) const CLOCK_SKEW: i64 = 15 * 60;
+
+/// A time within this many seconds of a confirmed one needs no new check.
+const CONFIRMED_SECONDS: u64 = 60;
+
+/// Number of repositories whose storage is asked for the time if the default storage does not answer.
+const FALLBACKS: usize = 3;
+
+/// Returns whether a wait that lasts at most `longest` is still going on. Times are Unix seconds.
+///
+/// An end that lies further ahead was written by a wrong clock, and is ignored. It could stop a task for years. The
+/// exception is `i64::MAX`, which means forever, as for a stopped webhook.
+pub(crate) fn is_waiting(until: i64, now: i64, longest: Duration) -> bool {
+    let latest = now.saturating_add_unsigned(longest.as_secs()).saturating_add(2 * CLOCK_SKEW);
+    until == i64::MAX || (now < until && until <= latest)
+}
+
+impl Context {
+    /// Returns the current time, after [checking](Self::check_time) it.
+    #[boxed]
+    pub async fn checked_now(&self) -> Result<Time> {
+        let now = self.now();
+        self.check_time(now).await.map(|()| now)
+    }
+
+    /// Checks a time that was just read from this server's clock. This may write to the object store, so call it only
+    /// once something is due.
+    ///
+    /// # Errors
+    /// [`Code::PreconditionFailed`] if the object store has another time, and the store's error if it tells none.
+    #[boxed]
+    pub async fn check_time(&self, time: Time) -> Result<()> {
+        let Some(namespace) = &self.settings.clock_namespace else { return Ok(()) };
+        let confirmed = *self.confirmed_time.lock();
+        if confirmed.is_some_and(|confirmed| confirmed.seconds.abs_diff(time.seconds) <= CONFIRMED_SECONDS) {
+            return Ok(());
+        }
+        let of_store = match self.parts.storage.now(namespace, self.random()).await {
+            Ok(of_store) => of_store,
+            Err(error) => self.time_of_repositories(error).await?,
+        };
+        self.compare_time(time, of_store)
+    }
+
+    /// Checks a time against the store of one namespace, even if it was confirmed before.
+    pub(crate) async fn check_time_in(&self, namespace: &str, time: Time) -> Result<()> {
+        self.compare_time(time, self.parts.storage.now(namespace, self.random()).await?)
+    }
+
+    /// An installation whose repositories all have their own namespaces may have no access to its default storage.
+    async fn time_of_repositories(&self, of_default: Error) -> Result<Option<Time>> {
+        let all = record::repository::range("");
+        let rows = self.snapshot().await?.scan(&all, ScanOptions::first(FALLBACKS)).await?;
+        for (key, row) in rows {
+            let repository = RepositoryRecord::decode(record::repository::parse_key(&key)?, &row)?;
+            if let Ok(Some(time)) = self.parts.storage.now(&repository.storage_namespace, self.random()).await
+            {
+                return Ok(Some(time));
+            }
+        }
+        let message = format!("cannot check the clock of this server against the object store: {of_default}");
+        Err(Error::new(of_default.code(), "clock", message))
+    }
+
+    fn compare_time(&self, time: Time, of_store: Option<Time>) -> Result<()> {
+        let Some(of_store) = of_store else { return Ok(()) };
+        let is_right = (time.seconds - of_store.seconds).abs() <= CLOCK_SKEW;
+        *self.confirmed_time.lock() = is_right.then_some(time);
+        if is_right {
+            return Ok(());
+        }
+        let message = format!(
+            "the clock of this server says {}, that of the object store {of_store}: set the wrong one",
+            time.whole_seconds()
+        );
+        Err(Error::new(Code::PreconditionFailed, "clock", message))
+    }
+}
