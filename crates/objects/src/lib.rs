@@ -8,6 +8,7 @@ mod port;
 mod presign;
 mod range;
 mod s3;
+mod storage_map;
 mod stores;
 mod stream;
 #[cfg(any(test, feature = "testing"))]
@@ -29,6 +30,7 @@ pub use s3::{
     InvalidCaBundle, NoCredentials, S3Buckets, S3Config, S3Credentials, S3Encryption, S3Timeouts,
     check_ca_bundle, decode_name, encode_name,
 };
+pub use storage_map::{InvalidMapping, MappedStores, StorageMap, StorageMapping};
 pub use stores::{Buckets, Durability, FastCopies, SingleStore, StoreSet, Stores};
 pub use stream::{ByteStream, Reading, Source};
 #[cfg(any(test, feature = "testing"))]

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use dashmap::DashMap;
 
+use crate::storage_map::{self, StorageMap};
 use crate::{Counted, Counters, Counts, ObjectError, ObjectStore, Prefixed, StorageUri, is_directory_bucket};
 
 /// Opens storage namespaces.
@@ -38,6 +39,11 @@ pub trait Stores: Send + Sync + Debug + 'static {
     /// Returns whether every URL for an upload needs headers, because they name the encryption.
     fn uploads_need_headers(&self) -> bool {
         false
+    }
+
+    /// Returns the buckets that [`open`](Self::open) replaces.
+    fn storage_map(&self) -> &StorageMap {
+        &storage_map::EMPTY
     }
 }
 

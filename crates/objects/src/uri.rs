@@ -50,6 +50,11 @@ impl StorageUri {
         Self { bucket: self.bucket.clone(), prefix }
     }
 
+    /// Appends the prefix of `other`.
+    pub(crate) fn with_prefix_of(&self, other: &Self) -> Self {
+        Self { bucket: self.bucket.clone(), prefix: format!("{}{}", self.prefix, other.prefix) }
+    }
+
     /// Returns the part of an absolute address `s3://bucket/key` after this namespace, or `None` if it is
     /// outside the namespace.
     #[must_use]

@@ -1,0 +1,185 @@
+//! Buckets that have been replaced by their replicas.
+//!
+//! Trees and table files are immutable and hold absolute addresses, so stored addresses keep the name of the old bucket. The map
+//! is applied when a store is opened.
+
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use std::fmt;
+use std::str::FromStr;
+use std::sync::Arc;
+
+use crate::{Durability, ObjectError, ObjectStore, StorageUri, Stores};
+
+/// A bucket and the location that replaces it, written as `s3://OLD=s3://NEW[/PREFIX]`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct StorageMapping {
+    from: String,
+    to: StorageUri,
+}
+
+/// The reason why a mapping is refused.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct InvalidMapping(String);
+
+impl FromStr for StorageMapping {
+    type Err = InvalidMapping;
+
+    fn from_str(text: &str) -> Result<Self, InvalidMapping> {
+        let invalid = |rule: &str| InvalidMapping(format!("{rule}, as in s3://lake=s3://lake-replica"));
+        let parse = |uri: &str| uri.parse::<StorageUri>().map_err(|error| InvalidMapping(error.to_string()));
+        let (from, to) =
+            text.split_once('=').ok_or_else(|| invalid("give the old bucket and the new one"))?;
+        let (from, to) = (parse(from)?, parse(to)?);
+        if !from.prefix().is_empty() {
+            return Err(invalid("the old location must be a whole bucket"));
+        }
+        if from.bucket() == to.bucket() {
+            return Err(invalid("the two buckets must differ"));
+        }
+        Ok(Self { from: from.bucket().to_owned(), to })
+    }
+}
+
+impl fmt::Display for StorageMapping {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "s3://{}={}", self.from, self.to)
+    }
+}
+
+/// The present locations of replaced buckets. None is in a replaced bucket, so resolving an address twice changes nothing.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct StorageMap(BTreeMap<String, StorageUri>);
+
+pub(crate) static EMPTY: StorageMap = StorageMap(BTreeMap::new());
+
+impl StorageMap {
+    /// Adds a mapping. Earlier mappings into its old bucket follow it.
+    ///
+    /// # Errors
+    /// If its new bucket is itself replaced, unless this mapping reverses that.
+    pub fn with(mut self, mapping: &StorageMapping) -> Result<Self, InvalidMapping> {
+        let step = Self(BTreeMap::from([(mapping.from.clone(), mapping.to.clone())]));
+        for to in self.0.values_mut() {
+            *to = step.resolve_uri(to);
+        }
+        self.0.extend(step.0);
+        self.0.retain(|from, to| from != to.bucket() || !to.prefix().is_empty());
+        if let Some(replacement) = self.0.get(mapping.to.bucket()) {
+            let bucket = mapping.to.bucket();
+            return Err(InvalidMapping(format!(
+                "cannot map {mapping}: bucket '{bucket}' is itself mapped to {replacement}"
+            )));
+        }
+        Ok(self)
+    }
+
+    /// Returns all mappings.
+    pub fn mappings(&self) -> Vec<StorageMapping> {
+        self.0.iter().map(|(from, to)| StorageMapping { from: from.clone(), to: to.clone() }).collect()
+    }
+
+    /// Returns the present location of an absolute address or a storage namespace.
+    pub fn resolve<'a>(&self, address: &'a str) -> Cow<'a, str> {
+        let Some(path) = address.strip_prefix("s3://") else { return address.into() };
+        let (bucket, key) = path.split_once('/').unwrap_or((path, ""));
+        self.0.get(bucket).map_or(address.into(), |to| format!("{to}{key}").into())
+    }
+
+    /// Returns the present location of a storage namespace.
+    pub fn resolve_uri(&self, uri: &StorageUri) -> StorageUri {
+        self.0.get(uri.bucket()).map_or_else(|| uri.clone(), |to| to.with_prefix_of(uri))
+    }
+
+    /// Returns the other prefixes under which objects with this address prefix can be reached.
+    pub fn aliases(&self, prefix: &str) -> Vec<String> {
+        let resolved = self.resolve(prefix);
+        let old_names = self.0.iter().filter_map(|(from, to)| {
+            let key =
+                to.relative(&resolved).or_else(|| to.to_string().starts_with(&*resolved).then_some(""))?;
+            Some(format!("s3://{from}/{key}"))
+        });
+        old_names.chain([resolved.to_string()]).filter(|alias| alias != prefix).collect()
+    }
+}
+
+/// Stores that open each namespace at its present location.
+#[derive(Debug)]
+pub struct MappedStores {
+    inner: Arc<dyn Stores>,
+    map: StorageMap,
+}
+
+impl MappedStores {
+    /// Applies `map` to everything that is opened in `inner`.
+    pub fn wrap(inner: Arc<dyn Stores>, map: StorageMap) -> Arc<dyn Stores> {
+        if map.0.is_empty() { inner } else { Arc::new(Self { inner, map }) }
+    }
+}
+
+impl Stores for MappedStores {
+    fn open(&self, namespace: &StorageUri) -> Result<Arc<dyn ObjectStore>, ObjectError> {
+        self.inner.open(&self.map.resolve_uri(namespace))
+    }
+
+    /// Workers only know resolved namespaces, and must find the same copy.
+    fn fast_copy(&self, namespace: &StorageUri) -> Option<(Arc<dyn ObjectStore>, Durability)> {
+        self.inner.fast_copy(&self.map.resolve_uri(namespace))
+    }
+
+    fn copy_place(&self, namespace: &StorageUri) -> Option<StorageUri> {
+        self.inner.copy_place(&self.map.resolve_uri(namespace))
+    }
+
+    /// Stored addresses name this location, so it does not move.
+    fn data_place(&self, namespace: &StorageUri) -> Option<StorageUri> {
+        self.inner.data_place(namespace)
+    }
+
+    fn uploads_need_headers(&self) -> bool {
+        self.inner.uploads_need_headers()
+    }
+
+    fn storage_map(&self) -> &StorageMap {
+        &self.map
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn map(mappings: &[&str]) -> Result<StorageMap, InvalidMapping> {
+        mappings.iter().try_fold(StorageMap::default(), |map, text| map.with(&text.parse()?))
+    }
+
+    #[test]
+    fn only_addresses_in_the_replaced_bucket_move() {
+        let map = map(&["s3://lake=s3://replica/old"]).unwrap();
+        assert_eq!(map.resolve("s3://lake/a/b"), "s3://replica/old/a/b");
+        assert_eq!(map.resolve_uri(&"s3://lake/a".parse().unwrap()).to_string(), "s3://replica/old/a/");
+        for other in ["s3://lakes/a", "s3://replica/old/a", "lake/a"] {
+            assert_eq!(map.resolve(other), other);
+        }
+        assert_eq!(map.aliases("s3://lake/a/"), ["s3://replica/old/a/"]);
+        assert_eq!(map.aliases("s3://replica/old/a/"), ["s3://lake/a/"]);
+        assert_eq!(map.aliases("s3://replica/"), ["s3://lake/"]);
+        assert!(map.aliases("s3://replica/new/").is_empty());
+    }
+
+    #[test]
+    fn a_replica_can_be_replaced_by_a_third_bucket_or_by_the_first() {
+        let onward = map(&["s3://one=s3://two", "s3://two=s3://three"]).unwrap();
+        assert_eq!(onward.resolve("s3://one/a"), "s3://three/a");
+        assert_eq!(map(&["s3://one=s3://two", "s3://two=s3://one"]), map(&["s3://two=s3://one"]));
+    }
+
+    #[test]
+    fn mappings_that_cannot_be_applied_are_refused() {
+        for text in ["s3://one", "one=two", "s3://one/a=s3://two/a", "s3://one=s3://one/a"] {
+            assert!(map(&[text]).is_err(), "{text}");
+        }
+        assert!(map(&["s3://two=s3://three", "s3://one=s3://two"]).is_err());
+    }
+}
