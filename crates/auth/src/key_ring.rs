@@ -46,9 +46,12 @@ impl KeyRing {
         };
         let in_use = opener_of(&sealers, &check)?;
         let installation = match snapshot.get(record::INSTALLATION).await? {
-            Some(name) => String::from_utf8_lossy(&name).into_owned(),
-            None => installation_name(&masters[in_use]),
+            Some(id) => id,
+            None => {
+                carry_out(kv, "installation", &KeepId(installation_name(&masters[in_use]).into())).await?
+            }
         };
+        let installation = String::from_utf8_lossy(&installation).into_owned();
         Ok(Self { sealers, random, installation })
     }
 
@@ -95,7 +98,6 @@ impl Change for Reseal<'_> {
     async fn attempt(&self, txn: &mut dyn Transaction, _: bool) -> Result<usize, AuthError> {
         let ring = self.0;
         txn.put(Bytes::from_static(record::CHECK), new_check(&ring.sealers[0], &*ring.random));
-        txn.put(Bytes::from_static(record::INSTALLATION), ring.installation.clone().into());
         let (mut rest, mut count) = (KeyRange::prefix(&record::key("")), 0);
         loop {
             let page = txn.scan(&rest, ScanOptions::first(PAGE)).await?;
@@ -113,7 +115,7 @@ impl Change for Reseal<'_> {
     }
 }
 
-/// Writes the check record, a sealed known text, unless it exists.
+/// Writes the check record, a sealed known text, unless it exists. A new installation gets its id with it.
 struct Check<'a> {
     sealed: &'a Bytes,
 }
@@ -128,7 +130,26 @@ impl Change for Check<'_> {
             return Ok(found);
         }
         txn.insert(key, self.sealed.clone());
+        // The seal has a random nonce, so its hash is a random id.
+        let id = hex::encode(&IdentityHasher::new().bytes(self.sealed).finish()[..16]);
+        KeepId(id.into()).attempt(txn, false).await?;
         Ok(self.sealed.clone())
+    }
+}
+
+/// Returns the stored id of the installation. Stores this one if there is none.
+struct KeepId(Bytes);
+
+#[boxed]
+impl Change for KeepId {
+    type Answer = Bytes;
+
+    async fn attempt(&self, txn: &mut dyn Transaction, _: bool) -> Result<Bytes, AuthError> {
+        if let Some(found) = txn.get(record::INSTALLATION).await? {
+            return Ok(found);
+        }
+        txn.insert(Bytes::from_static(record::INSTALLATION), self.0.clone());
+        Ok(self.0.clone())
     }
 }
 
@@ -141,8 +162,8 @@ fn opener_of(sealers: &[Sealer], check: &[u8]) -> Result<usize, AuthError> {
     sealers.iter().position(|sealer| sealer.open(CHECK_OWNER, check).is_ok()).ok_or(AuthError::WrongMasterKey)
 }
 
-/// Derives the name of an installation from its initial master key. The name is stored in storage namespaces
-/// and reveals nothing about the key.
+/// Derives the id of an installation that was created before data format 4 from its initial master key. The id
+/// is stored in storage namespaces and reveals nothing about the key.
 fn installation_name(first: &MasterKey) -> String {
     let hash = IdentityHasher::new().string("installation").bytes(&first.derive("upload intents")).finish();
     hex::encode(&hash[..16])

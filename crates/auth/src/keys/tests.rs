@@ -253,7 +253,6 @@ async fn a_lost_answer_does_not_lose_the_first_administrators_key() {
 async fn a_rotation_keeps_all_access_keys_and_the_name_of_the_installation() {
     let installation = Installation::new();
     let old = installation.open_with("1").await.unwrap();
-    assert_eq!(old.installation(), "647ccfc4156f4451a359135f23db1f87", "as storage namespaces have it");
     let mut created = Vec::new();
     for user in 0..1_001 {
         created.push(old.create(&user.to_string()).await.unwrap());
@@ -284,4 +283,24 @@ async fn a_key_that_is_created_during_a_reseal_does_not_stay_under_the_old_maste
     keys.put(&mut *txn, ("ada", &keys.new_user(None)), &keys.new_key(), None).await.unwrap();
     keys.reseal().await.unwrap();
     assert!(matches!(txn.commit().await, Outcome::Conflict(_)));
+}
+
+#[tokio::test]
+async fn installations_with_the_same_master_key_have_different_ids() {
+    let (first, mut second) = (Installation::new(), Installation::new());
+    second.random = first.random.clone();
+    let id = first.open_with("1").await.unwrap().installation().to_owned();
+    assert_ne!(second.open_with("1").await.unwrap().installation(), id);
+    assert_eq!(first.open_with("1").await.unwrap().installation(), id);
+}
+
+#[tokio::test]
+async fn an_older_installation_stores_the_id_that_its_namespaces_have() {
+    let (installation, id) = (Installation::new(), "647ccfc4156f4451a359135f23db1f87");
+    installation.open_with("1").await.unwrap();
+    let mut txn = installation.kv.begin(Mode::Optimistic).await.unwrap();
+    txn.delete(record::INSTALLATION.into());
+    assert!(matches!(txn.commit().await, Outcome::Committed(_)));
+    assert_eq!(installation.open_with("21").await.unwrap().installation(), id);
+    assert_eq!(installation.get(record::INSTALLATION).await, id.as_bytes());
 }
