@@ -16,8 +16,12 @@ const RECORD_FORMAT: u8 = 1;
 /// The data format of a store in which every access key may do everything.
 const UNRESTRICTED_FORMAT: u32 = 1;
 
-/// The data format of a store with restrictions, and the newest that this version reads.
-const DATA_FORMAT: u32 = 3;
+/// The data format of a store with restrictions.
+const RESTRICTED_FORMAT: u32 = 3;
+
+/// The newest data format that this version reads. Opening a store does not raise it to this format, so that nodes can be
+/// upgraded one at a time.
+const DATA_FORMAT: u32 = 4;
 
 /// The installation record of a store.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -164,16 +168,20 @@ impl crate::Keys {
     #[boxed]
     pub async fn require_this_version(&self) -> Result<(), Error> {
         let mut txn = self.kv.begin(Mode::Optimistic).await?;
-        shut_out_older_versions(&mut *txn).await?;
+        raise_format(&mut *txn, DATA_FORMAT).await?;
         written(txn).await
     }
 }
 
 /// Raises the data format with the first restriction. Older versions would ignore that, and so must not serve.
 pub(crate) async fn shut_out_older_versions(txn: &mut dyn Transaction) -> Result<(), KvError> {
+    raise_format(txn, RESTRICTED_FORMAT).await
+}
+
+async fn raise_format(txn: &mut dyn Transaction, data_format: u32) -> Result<(), KvError> {
     let record = txn.get(KEY).await?.and_then(|value| Installation::decode(&value, "").ok());
-    if let Some(record) = record.filter(|record| record.data_format < DATA_FORMAT) {
-        txn.put(Bytes::from_static(KEY), Installation { data_format: DATA_FORMAT, ..record }.encode());
+    if let Some(record) = record.filter(|record| record.data_format < data_format) {
+        txn.put(Bytes::from_static(KEY), Installation { data_format, ..record }.encode());
     }
     Ok(())
 }
@@ -255,12 +263,12 @@ mod tests {
 
     #[tokio::test]
     async fn newer_records_are_refused_by_both_versions() {
-        for (value, found) in [(&b"\x01\0\0\0\x04cluster 7"[..], 4), (&b"\x09whatever"[..], 9)] {
+        for (value, found) in [(&b"\x01\0\0\0\x05cluster 7"[..], 5), (&b"\x09whatever"[..], 9)] {
             let kv = store();
             write(&kv, value).await;
             let error = claim(&kv, HOME).await.unwrap_err();
             assert_eq!(error, InstallationError::Newer { home: HOME.into(), found });
-            let said = format!("have format {found}; this version of Braid knows up to format 3");
+            let said = format!("have format {found}; this version of Braid knows up to format 4");
             assert!(error.to_string().contains(&said), "{error}");
         }
         for value in [&b""[..], &b"\x01\0\0\0"[..], &b"\x01\0\0\0\x01\xff"[..]] {

@@ -98,7 +98,7 @@ mod tests {
         assert!(error.to_string().contains("the master key does not match the one"), "{error}");
 
         let mut txn = kv.begin(Mode::Optimistic).await.unwrap();
-        txn.put(Bytes::from_static(b"v"), Bytes::from_static(b"\x01\0\0\0\x04whatever"));
+        txn.put(Bytes::from_static(b"v"), Bytes::from_static(b"\x01\0\0\0\x05whatever"));
         assert!(matches!(txn.commit().await, Outcome::Committed(_)));
         let error = has_records(place.uri(), key("5")).await.unwrap_err();
         assert!(error.to_string().contains("have format 4"), "{error}");
