@@ -44,3 +44,11 @@ record! {
         name: String,
     } with new
 }
+
+record! {
+    /// The result of a take-over.
+    TakeOverReport = TakeOverResponse {
+        /// One message for each location that could not be taken over.
+        warnings: Vec<String>,
+    } with new
+}

@@ -76,7 +76,7 @@ pub use auth::{
     AccessKey, AccessKeys, CreateAccessKey, CreateUser, DeleteAccessKey, DeleteUser, GetAccessKey, GetUser,
     ListAccessKeys, ListUsers, NewAccessKey, User, Users,
 };
-pub use backup::{Backup, Backups, DeleteBackup};
+pub use backup::{Backup, Backups, DeleteBackup, TakeOverReport};
 pub use braid_types::{DiffMode, FsckProgress, PrefixChanges, RefKind, RefsProgress, ResetScope};
 pub use check::{
     Approval, ApprovePullRequest, CheckResult, CheckRun, Checks, CommitStatus, GetCheckRun, GetChecks,
