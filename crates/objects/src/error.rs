@@ -17,12 +17,12 @@ pub enum ObjectError {
         /// The key to be written.
         key: String,
     },
-    /// The object is not the version that the write expected to replace.
+    /// The object is not the version that the write expected to replace or copy.
     #[error("object \"{key}\" is not the one expected: it has etag {found:?}")]
     Changed {
         /// The key to be written.
         key: String,
-        /// The current entity tag; `None` if there is no such object.
+        /// The current entity tag; `None` if there is no such object, or the store did not say.
         found: Option<String>,
     },
     /// The store rejects the credentials, or they lack permission.

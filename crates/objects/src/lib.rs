@@ -35,6 +35,6 @@ pub use stores::{Buckets, Durability, FastCopies, SingleStore, StoreSet, Stores}
 pub use stream::{ByteStream, Reading, Source};
 #[cfg(any(test, feature = "testing"))]
 pub use testing::{Lossy, Synced};
-pub use transfers::{MAX_PART_NUMBER, PartMeta, PartPage, PartPlace, Transfers, UploadMeta};
+pub use transfers::{MAX_PART_NUMBER, PartMeta, PartPage, PartPlace, Transfers, Transport, UploadMeta};
 pub use uri::{InvalidStorageUri, StorageUri, is_directory_bucket, is_local_bucket, split_address};
 pub use wrap::{Counted, Counters, Counts, Failure, Faulty, Operation, Prefixed};

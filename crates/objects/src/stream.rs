@@ -5,6 +5,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 
 use braid_boxed::boxed;
+use braid_types::integrity::Crc;
 use bytes::Bytes;
 use futures::stream::BoxStream;
 use futures::{Stream, StreamExt};
@@ -123,6 +124,10 @@ pub struct Reading {
     pub meta: ObjectMeta,
     /// The requested content.
     pub body: ByteStream<ObjectError>,
+    /// Whether the ETag may look like an MD5 without being one.
+    pub has_opaque_etag: bool,
+    /// The store's CRC of the object, if it has one and no range was requested. The caller compares it.
+    pub crc: Option<Crc>,
 }
 
 #[cfg(test)]

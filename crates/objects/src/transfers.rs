@@ -17,6 +17,11 @@ pub const MAX_PART_NUMBER: u16 = 10_000;
 /// 4. Completion sets the object's content atomically, deletes unlisted parts and ends the upload.
 #[boxed]
 pub trait Transfers: Send + Sync {
+    /// Returns how content travels from the store to this process.
+    fn transport(&self) -> Transport {
+        Transport::Plain
+    }
+
     /// Streams the object, or its `range`.
     ///
     /// # Errors
@@ -44,9 +49,9 @@ pub trait Transfers: Send + Sync {
     /// supports that.
     ///
     /// # Errors
-    /// [`ObjectError::NotFound`] names the source.
-    async fn copy(&self, from: &str, key: &str) -> Result<PutResult, ObjectError> {
-        let _ = from;
+    /// [`ObjectError::NotFound`] names the source. So does [`ObjectError::Changed`], if its ETag is not `if_etag`.
+    async fn copy(&self, from: &str, key: &str, if_etag: Option<&str>) -> Result<PutResult, ObjectError> {
+        let _ = (from, if_etag);
         Err(unsupported(key, "copy"))
     }
 
@@ -75,8 +80,9 @@ pub trait Transfers: Send + Sync {
         part: PartPlace<'_>,
         from: &str,
         range: Option<ByteRange>,
+        if_etag: Option<&str>,
     ) -> Result<PutResult, ObjectError> {
-        let _ = (from, range);
+        let _ = (from, range, if_etag);
         Err(unsupported(part.key, "upload in parts"))
     }
 
@@ -142,6 +148,17 @@ pub trait Transfers: Send + Sync {
     }
 }
 
+/// How content travels from a store to this process, which decides whether it can change unnoticed on the way.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Transport {
+    /// Nothing protects it.
+    Plain,
+    /// TLS protects it.
+    Tls,
+    /// The store is in this process, and checks each block that it reads from its disk.
+    Local,
+}
+
 /// The destination of a part of an upload.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PartPlace<'a> {
@@ -201,6 +218,14 @@ pub struct UploadMeta {
     pub upload: String,
     /// Start time, in seconds since 1970.
     pub started: i64,
+}
+
+/// Refuses the source of a copy if it does not have the expected ETag.
+pub(crate) fn check_source(from: &str, etag: &str, if_etag: Option<&str>) -> Result<(), ObjectError> {
+    if if_etag.is_none_or(|expected| expected == etag) {
+        return Ok(());
+    }
+    Err(ObjectError::Changed { key: from.to_owned(), found: Some(etag.to_owned()) })
 }
 
 fn unsupported(key: &str, what: &str) -> ObjectError {

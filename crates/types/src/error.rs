@@ -196,7 +196,7 @@ codes! {
     /// There is no object at the path.
     ObjectNotFound = "object_not_found", final_, NotFound, 404, "NoSuchKey";
     /// The object's data is missing from the address in its entry.
-    DataNotFound = "data_not_found", final_, NotFound, 410, "NoSuchKey";
+    DataNotFound = "data_not_found", final_, NotFound, 410, "DataNotFound";
     /// A commit id prefix matches several commits.
     AmbiguousRef = "ambiguous_ref", final_, InvalidArgument, 400, "InvalidArgument";
     /// A repository of that name exists.

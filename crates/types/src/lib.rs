@@ -15,6 +15,7 @@ pub mod hadoop_token;
 mod hash;
 mod id;
 pub mod inline;
+pub mod integrity;
 pub mod limits;
 mod name;
 mod path;
@@ -35,6 +36,7 @@ mod subscription;
 mod switch;
 mod time;
 pub mod upload_branch;
+pub mod upload_urls;
 mod url;
 pub mod xid;
 

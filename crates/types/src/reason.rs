@@ -68,6 +68,8 @@ reasons! {
     DirectoryNotEmpty = "directory_not_empty";
     /// A file cannot replace a directory, nor a directory a file.
     KindMismatch = "kind_mismatch";
+    /// The object exists, but its data is missing from the object store.
+    DataLost = "data_lost";
     /// Another installation has taken over from this one, which accepts no more writes.
     Replaced = "replaced";
     /// The position in the change feed is later than the backup from which the installation was restored.

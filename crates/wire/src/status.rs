@@ -34,7 +34,9 @@ pub enum Call {
 
 /// Converts `error` to a status without losing information.
 pub fn status_from_error(error: &Error) -> Status {
-    let code = error.code().grpc() as i32;
+    // A client that goes by the status alone must not take lost data for a path that does not exist.
+    let is_lost = error.reason() == Some(Reason::DataLost);
+    let code = if is_lost { Code::Corrupt } else { error.code() }.grpc() as i32;
     let detail = detail_of(error).encode_to_vec();
     let any = prost_types::Any { type_url: DETAIL_TYPE.to_owned(), value: detail };
     let rich = RpcStatus { code, message: error.message().to_owned(), details: vec![any] };

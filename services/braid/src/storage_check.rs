@@ -122,7 +122,7 @@ async fn check(store: &dyn ObjectStore, is_directory: bool, random: &dyn Random)
         absent(store, &format!("{key}-none")).await,
     );
     findings.add("list objects", &["s3:ListBucket"], list(store, &key).await);
-    findings.add("copy an object", &["s3:GetObject", "s3:PutObject"], store.copy(&key, &copy).await);
+    findings.add("copy an object", &["s3:GetObject", "s3:PutObject"], store.copy(&key, &copy, None).await);
     findings.add(
         "write only what is absent (If-None-Match)",
         &["s3:PutObject"],

@@ -10,9 +10,10 @@ use super::change::Condition;
 use super::multipart::{PartInfo, UploadInfo};
 use super::record::Attributes;
 use super::upload::{Upload, Written};
+use crate::transfers::check_source;
 use crate::{
     ByteRange, ByteStream, MAX_PAGE, ObjectError, Page, PartMeta, PartPage, PartPlace, Presigned, PutResult,
-    Reading, Source, Transfers, UploadMeta,
+    Reading, Source, Transfers, Transport, UploadMeta,
 };
 
 impl LocalBucket {
@@ -54,11 +55,15 @@ impl LocalBucket {
 
 #[boxed]
 impl Transfers for LocalBucket {
+    fn transport(&self) -> Transport {
+        Transport::Local
+    }
+
     async fn read(&self, key: &str, range: Option<ByteRange>) -> Result<Reading, ObjectError> {
         let content = self.store.content(&self.bucket, key)?;
         let range = content.resolve(range)?;
         let meta = meta(key.to_owned(), content.object().clone());
-        Ok(Reading { meta, body: ByteStream::new(content.stream(range)) })
+        Ok(Reading { meta, body: ByteStream::new(content.stream(range)), has_opaque_etag: false, crc: None })
     }
 
     async fn write(
@@ -71,8 +76,9 @@ impl Transfers for LocalBucket {
         self.name(key, written, Attributes { content_type, ..Attributes::default() }).await
     }
 
-    async fn copy(&self, from: &str, key: &str) -> Result<PutResult, ObjectError> {
+    async fn copy(&self, from: &str, key: &str, if_etag: Option<&str>) -> Result<PutResult, ObjectError> {
         let content = self.store.content(&self.bucket, from)?;
+        check_source(from, &content.object().etag, if_etag)?;
         let (all, attributes) = (content.resolve(None)?, content.object().attributes.clone());
         let written = self.written(self.store.upload(key)?, content.stream(all)).await?;
         self.name(key, written, attributes).await
@@ -94,9 +100,11 @@ impl Transfers for LocalBucket {
         part: PartPlace<'_>,
         from: &str,
         range: Option<ByteRange>,
+        if_etag: Option<&str>,
     ) -> Result<PutResult, ObjectError> {
         part.check()?;
         let content = self.store.content(&self.bucket, from)?;
+        check_source(from, &content.object().etag, if_etag)?;
         let range = content.resolve(range)?;
         let written = self.written(self.store.upload_part(part.key)?, content.stream(range)).await?;
         self.name_part(part, written).await

@@ -9,6 +9,7 @@ use futures::TryStreamExt;
 use md5::{Digest, Md5};
 
 use super::MemoryStore;
+use crate::transfers::check_source;
 use crate::{
     ByteRange, MAX_PAGE, ObjectError, ObjectStore, Page, PartMeta, PartPage, PartPlace, Presigned,
     PutOptions, PutResult, Reading, Source, Transfers, UploadMeta, check_key,
@@ -79,7 +80,7 @@ async fn collect(key: &str, source: Source) -> Result<Bytes, ObjectError> {
 impl Transfers for MemoryStore {
     async fn read(&self, key: &str, range: Option<ByteRange>) -> Result<Reading, ObjectError> {
         let (meta, body) = self.part_of(key, range)?;
-        Ok(Reading { meta, body: body.into() })
+        Ok(Reading { meta, body: body.into(), has_opaque_etag: false, crc: None })
     }
 
     async fn write(
@@ -92,8 +93,9 @@ impl Transfers for MemoryStore {
         self.put(key, bytes, PutOptions { content_type, if_absent: false }).await
     }
 
-    async fn copy(&self, from: &str, key: &str) -> Result<PutResult, ObjectError> {
+    async fn copy(&self, from: &str, key: &str, if_etag: Option<&str>) -> Result<PutResult, ObjectError> {
         let (meta, body) = self.part_of(from, None)?;
+        check_source(from, &meta.etag, if_etag)?;
         self.put(key, body, PutOptions { content_type: meta.content_type, if_absent: false }).await
     }
 
@@ -118,9 +120,11 @@ impl Transfers for MemoryStore {
         part: PartPlace<'_>,
         from: &str,
         range: Option<ByteRange>,
+        if_etag: Option<&str>,
     ) -> Result<PutResult, ObjectError> {
         part.check()?;
-        let (_, bytes) = self.part_of(from, range)?;
+        let (meta, bytes) = self.part_of(from, range)?;
+        check_source(from, &meta.etag, if_etag)?;
         self.keep_part(part, bytes)
     }
 

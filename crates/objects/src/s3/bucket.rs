@@ -9,7 +9,7 @@ use aws_sdk_s3::operation::get_object::GetObjectOutput;
 use aws_sdk_s3::operation::list_objects_v2::builders::ListObjectsV2FluentBuilder;
 use aws_sdk_s3::operation::put_object::builders::PutObjectFluentBuilder;
 use aws_sdk_s3::primitives::ByteStream as SdkStream;
-use aws_sdk_s3::types::ServerSideEncryption;
+use aws_sdk_s3::types::{ChecksumMode, ServerSideEncryption};
 use braid_boxed::boxed;
 use braid_types::{Clock, Random};
 use bytes::Bytes;
@@ -24,7 +24,7 @@ use crate::port::ABSENT_KEY;
 use crate::presign::Presigner;
 use crate::{
     Buckets, ByteRange, MAX_PAGE, ObjectError, ObjectMeta, ObjectStore, Page, PresignGetOptions,
-    PresignPutOptions, Presigned, PutOptions, PutResult, check_key, is_directory_bucket,
+    PresignPutOptions, Presigned, PutOptions, PutResult, Transport, check_key, is_directory_bucket,
 };
 
 /// The buckets of one S3 account, which share one connection pool.
@@ -33,6 +33,7 @@ pub struct S3Buckets {
     regions: Arc<Regions>,
     encryption: Option<S3Encryption>,
     checksums: bool,
+    transport: Transport,
     random: Arc<dyn Random>,
     timeouts: S3Timeouts,
 }
@@ -53,7 +54,9 @@ impl S3Buckets {
         let (regions, encryption) =
             (Arc::new(Regions::new(config, clock, is_aws)), config.encryption.clone());
         let (checksums, timeouts) = (config.sends_checksums(), config.timeouts);
-        Self { regions, encryption, checksums, random, timeouts }
+        let has_tls = config.endpoint_url.as_deref().is_none_or(|url| url.starts_with("https:"));
+        let transport = if has_tls { Transport::Tls } else { Transport::Plain };
+        Self { regions, transport, encryption, checksums, random, timeouts }
     }
 
     pub(crate) fn open(&self, name: &str) -> S3Bucket {
@@ -66,6 +69,7 @@ impl S3Buckets {
             // A directory bucket encrypts all its objects the same way.
             encryption: self.encryption.clone().filter(|_| !is_directory),
             checksums: self.checksums,
+            transport: self.transport,
             random: Arc::clone(&self.random),
             timeouts: self.timeouts,
             bucket: name.to_owned(),
@@ -89,6 +93,7 @@ pub(crate) struct S3Bucket {
     conditions: Arc<OnceCell<()>>,
     encryption: Option<S3Encryption>,
     pub(super) checksums: bool,
+    pub(super) transport: Transport,
     pub(super) random: Arc<dyn Random>,
     pub(super) timeouts: S3Timeouts,
     pub(super) bucket: String,
@@ -200,6 +205,7 @@ impl ObjectStore for S3Bucket {
         let invalid = || ObjectError::InvalidRange { key: key.to_owned() };
         let header = range.map(|range| range.header().ok_or_else(invalid)).transpose()?;
         let request = self.client().await.get_object().bucket(&self.bucket).key(key).set_range(header);
+        let request = request.checksum_mode(ChecksumMode::Enabled);
         let mut attempts = self.timeouts.attempts;
         loop {
             let answer = request.clone().send().await.map_err(|error| request_error(key, error))?;

@@ -4,8 +4,8 @@ use aws_sdk_s3::Client;
 use aws_sdk_s3::config::retry::RetryConfig;
 use aws_sdk_s3::config::timeout::TimeoutConfig;
 use aws_sdk_s3::config::{
-    BehaviorVersion, Config, Region, RequestChecksumCalculation, SharedHttpClient,
-    StalledStreamProtectionConfig,
+    BehaviorVersion, Config, Region, RequestChecksumCalculation, ResponseChecksumValidation,
+    SharedHttpClient, StalledStreamProtectionConfig,
 };
 use aws_smithy_http_client::tls::{Provider, rustls_provider::CryptoMode};
 use aws_smithy_http_client::{Builder, Connector};
@@ -34,6 +34,7 @@ pub(crate) fn client(config: &S3Config, endpoint_url: Option<&str>) -> Client {
         } else {
             RequestChecksumCalculation::WhenRequired
         })
+        .response_checksum_validation(ResponseChecksumValidation::WhenRequired)
         .force_path_style(config.path_style.unwrap_or(endpoint_url.is_some()));
     builder = match endpoint_url {
         // The SDK appends a bucket's name to the endpoint's path as it is.

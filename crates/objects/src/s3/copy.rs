@@ -5,6 +5,7 @@ use futures::{StreamExt, TryStreamExt};
 use super::bucket::S3Bucket;
 use super::transfers::about_source;
 use super::upload::Upload;
+use crate::transfers::check_source;
 use crate::{ByteRange, MAX_PART_NUMBER, ObjectError, ObjectMeta, ObjectStore, PutResult};
 
 /// Minimum part size of a copy.
@@ -18,8 +19,10 @@ pub(super) async fn copy_in_parts(
     bucket: &S3Bucket,
     from: &str,
     key: &str,
+    if_etag: Option<&str>,
 ) -> Result<PutResult, ObjectError> {
     let source = bucket.head(from).await.map_err(|error| about_source(error, from))?;
+    check_source(from, &source.etag, if_etag)?;
     let ranges = ranges(source.size, PART_BYTES);
     copy_ranges(bucket, &source, key, ranges).await
 }

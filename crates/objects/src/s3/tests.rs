@@ -152,10 +152,10 @@ async fn what_is_too_large_for_one_copy_is_copied_in_parts() {
     let server = serve_behind(clock(), |router| router.layer(from_fn(refuse))).await;
     let store = server.over_s3(clock());
     store.put("from", "a large one".into(), PutOptions::default()).await.unwrap();
-    let copied = store.copy("from", "to").await.unwrap();
+    let copied = store.copy("from", "to", None).await.unwrap();
     assert_eq!(store.get("to", None).await.unwrap(), "a large one");
     assert!(copied.etag.ends_with("-1"), "{copied:?}");
-    let missing = store.copy("none", "to").await.unwrap_err();
+    let missing = store.copy("none", "to", None).await.unwrap_err();
     assert_eq!(missing, ObjectError::NotFound { key: "none".to_owned() });
 }
 
@@ -203,7 +203,7 @@ async fn write_all(store: &dyn ObjectStore) {
     store.put("created", "body".into(), PutOptions::if_absent()).await.unwrap();
     store.write("streamed", source(Some(3 << 20)), None).await.unwrap();
     store.write("gathered", source(None), None).await.unwrap();
-    store.copy("put", "copied").await.unwrap();
+    store.copy("put", "copied", None).await.unwrap();
     let upload = store.start_upload("parts", None).await.unwrap();
     let part = PartPlace { key: "parts", upload: &upload, number: 1 };
     let etag = store.put_part(part, source(Some(3 << 20))).await.unwrap().etag;

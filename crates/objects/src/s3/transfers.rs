@@ -5,11 +5,12 @@ use std::time::Duration;
 use aws_sdk_s3::config::RequestChecksumCalculation;
 use aws_sdk_s3::operation::get_object::GetObjectOutput;
 use aws_sdk_s3::primitives::ByteStream as SdkStream;
-use aws_sdk_s3::types::{CompletedMultipartUpload, CompletedPart, EncodingType};
+use aws_sdk_s3::types::{ChecksumType, CompletedMultipartUpload, CompletedPart, EncodingType};
 use aws_smithy_types::DateTime;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use braid_boxed::boxed;
+use braid_types::integrity::Crc;
 use bytes::Bytes;
 use md5::{Digest, Md5};
 
@@ -19,7 +20,7 @@ use super::copy::copy_in_parts;
 use super::{decode_name, encode_name, gather, request_error};
 use crate::{
     ByteRange, ByteStream, MAX_PAGE, ObjectError, ObjectMeta, Page, PartMeta, PartPage, PartPlace, Presigned,
-    PutResult, Reading, Source, Transfers, UploadMeta, check_key,
+    PutResult, Reading, Source, Transfers, Transport, UploadMeta, check_key,
 };
 
 /// Maximum size of one PUT in S3.
@@ -75,13 +76,26 @@ impl S3Bucket {
 
 #[boxed]
 impl Transfers for S3Bucket {
+    fn transport(&self) -> Transport {
+        self.transport
+    }
+
     async fn read(&self, key: &str, range: Option<ByteRange>) -> Result<Reading, ObjectError> {
         check_key(key)?;
         let invalid = || ObjectError::InvalidRange { key: key.to_owned() };
         let header = range.map(|range| range.header().ok_or_else(invalid)).transpose()?;
         let request = self.client().await.get_object().bucket(&self.bucket).key(key).set_range(header);
+        // With `checksum_mode` the SDK would compare the checksum too, but only after it has handed out the last bytes.
+        let request = request.customize().mutate_request(|request| {
+            request.headers_mut().insert("x-amz-checksum-mode", "ENABLED");
+        });
         let answer = request.send().await.map_err(|error| request_error(key, error))?;
-        Ok(Reading { meta: meta(key, &answer), body: chunks(key.to_owned(), answer.body) })
+        Ok(Reading {
+            meta: meta(key, &answer),
+            has_opaque_etag: self.is_directory() || has_own_key(&answer),
+            crc: crc(&answer).filter(|_| range.is_none()),
+            body: chunks(key.to_owned(), answer.body),
+        })
     }
 
     async fn write(
@@ -99,16 +113,19 @@ impl Transfers for S3Bucket {
         }
     }
 
-    async fn copy(&self, from: &str, key: &str) -> Result<PutResult, ObjectError> {
+    async fn copy(&self, from: &str, key: &str, if_etag: Option<&str>) -> Result<PutResult, ObjectError> {
         check_key(key)?;
         let request = self.client().await.copy_object().bucket(&self.bucket).key(key);
         let (algorithm, kms_key) = self.encryption();
         let request = request.set_server_side_encryption(algorithm).set_ssekms_key_id(kms_key);
-        let request = request.copy_source(self.copy_source(from)).customize();
+        let request = request
+            .copy_source(self.copy_source(from))
+            .set_copy_source_if_match(if_etag.map(quoted))
+            .customize();
         let copied = request.config_override(working(&self.timeouts)).send().await;
         let copied = match copied.map_err(|error| about_source(request_error(key, error), from)) {
             Err(ObjectError::InvalidRequest { rule, .. }) if is_too_large(&rule) => {
-                return copy_in_parts(self, from, key).await;
+                return copy_in_parts(self, from, key, if_etag).await;
             }
             copied => copied?,
         };
@@ -146,13 +163,14 @@ impl Transfers for S3Bucket {
         part: PartPlace<'_>,
         from: &str,
         range: Option<ByteRange>,
+        if_etag: Option<&str>,
     ) -> Result<PutResult, ObjectError> {
         part.check()?;
         let range = match range {
             Some(range) => Some(self.span(from, range).await?),
             None => None,
         };
-        self.copy_part_if(part, from, range, None).await
+        self.copy_part_if(part, from, range, if_etag.map(quoted)).await
     }
 
     async fn complete_upload(
@@ -252,7 +270,7 @@ impl S3Bucket {
         source: &ObjectMeta,
         range: ByteRange,
     ) -> Result<PutResult, ObjectError> {
-        self.copy_part_if(part, &source.key, range.header(), Some(format!("\"{}\"", source.etag))).await
+        self.copy_part_if(part, &source.key, range.header(), Some(quoted(&source.etag))).await
     }
 
     async fn copy_part_if(
@@ -294,6 +312,21 @@ fn meta(key: &str, answer: &GetObjectOutput) -> ObjectMeta {
     }
 }
 
+/// Returns whether the object is encrypted with SSE-KMS or SSE-C.
+fn has_own_key(answer: &GetObjectOutput) -> bool {
+    answer.server_side_encryption().is_some_and(|algorithm| algorithm.as_str().starts_with("aws:kms"))
+        || answer.sse_customer_algorithm().is_some()
+}
+
+fn crc(answer: &GetObjectOutput) -> Option<Crc> {
+    Crc::from_headers(answer.checksum_crc64_nvme(), answer.checksum_crc32_c(), answer.checksum_crc32())
+        .filter(|_| answer.checksum_type() != Some(&ChecksumType::Composite))
+}
+
+fn quoted(etag: &str) -> String {
+    format!("\"{etag}\"")
+}
+
 fn chunks(key: String, body: SdkStream) -> ByteStream<ObjectError> {
     ByteStream::new(futures::stream::try_unfold((key, body), async |(key, mut body)| {
         match body.next().await {
@@ -312,10 +345,11 @@ fn is_too_large(rule: &str) -> bool {
     rule.contains("larger than the maximum allowable size")
 }
 
-/// Attributes a "not found" error to the source of the copy.
+/// Attributes a "not found" error or a failed condition to the source of the copy.
 pub(super) fn about_source(error: ObjectError, from: &str) -> ObjectError {
     match error {
         ObjectError::NotFound { .. } => ObjectError::NotFound { key: from.to_owned() },
+        ObjectError::AlreadyExists { .. } => ObjectError::Changed { key: from.to_owned(), found: None },
         other => other,
     }
 }

@@ -163,14 +163,16 @@ pub(crate) mod transfers_suite {
 
     pub(crate) async fn a_copy_is_an_object_of_its_own(store: &Store) {
         let options = PutOptions { content_type: Some("text/csv".to_owned()), ..PutOptions::default() };
-        store.put("from *+%20ü", Bytes::from_static(b"content"), options).await.unwrap();
-        let copied = store.copy("from *+%20ü", "to").await.unwrap();
+        let source = store.put("from *+%20ü", Bytes::from_static(b"content"), options).await.unwrap();
+        let refused = store.copy("from *+%20ü", "to", Some("other")).await.unwrap_err();
+        assert!(matches!(&refused, ObjectError::Changed { key, .. } if key == "from *+%20ü"), "{refused}");
+        let copied = store.copy("from *+%20ü", "to", Some(&source.etag)).await.unwrap();
         store.delete("from *+%20ü").await.unwrap();
         let meta = store.head("to").await.unwrap();
         assert_eq!((meta.size, meta.content_type.as_deref()), (7, Some("text/csv")));
         assert_eq!(meta.etag, copied.etag);
         assert_eq!(text(store, "to").await, "content");
-        let error = store.copy("none", "to").await.unwrap_err();
+        let error = store.copy("none", "to", None).await.unwrap_err();
         assert_eq!(error, ObjectError::NotFound { key: "none".to_owned() });
     }
 
@@ -240,8 +242,11 @@ pub(crate) mod transfers_suite {
         put(store, "from", "0123456789").await;
         let upload = start(store, "key").await;
         let copy = async |number, from: &str, range| {
-            store.copy_part(place("key", &upload, number), from, range).await
+            store.copy_part(place("key", &upload, number), from, range, None).await
         };
+        let refused =
+            store.copy_part(place("key", &upload, 1), "from", None, Some("other")).await.unwrap_err();
+        assert!(matches!(refused, ObjectError::Changed { .. }), "{refused}");
         let whole = copy(1, "from", None).await.unwrap().etag;
         let some = copy(2, "from", Some(ByteRange::Span(3, 5))).await.unwrap().etag;
         let error = copy(3, "from", Some(ByteRange::From(10))).await.unwrap_err();
@@ -302,7 +307,7 @@ pub(crate) mod transfers_suite {
             let at = place("key", &upload, number);
             for error in [
                 store.put_part(at, body.into()).await.unwrap_err(),
-                store.copy_part(at, "from", None).await.unwrap_err(),
+                store.copy_part(at, "from", None, None).await.unwrap_err(),
                 store.presign_part(at, Duration::from_secs(9), None).await.unwrap_err(),
             ] {
                 assert!(matches!(error, ObjectError::InvalidRequest { .. }), "{error}");

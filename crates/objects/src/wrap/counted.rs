@@ -11,7 +11,7 @@ use futures::TryStreamExt;
 use crate::{
     ByteRange, ByteStream, ObjectError, ObjectMeta, ObjectStore, Page, PartPage, PartPlace,
     PresignGetOptions, PresignPutOptions, Presigned, PutOptions, PutResult, Reading, Source, Transfers,
-    UploadMeta,
+    Transport, UploadMeta,
 };
 
 /// Counts each call to the wrapped store, whether or not it succeeds.
@@ -201,12 +201,16 @@ impl ObjectStore for Counted {
 
 #[boxed]
 impl Transfers for Counted {
+    fn transport(&self) -> Transport {
+        self.inner.transport()
+    }
+
     async fn read(&self, key: &str, range: Option<ByteRange>) -> Result<Reading, ObjectError> {
         add(&self.counters.gets, 1);
-        let Reading { meta, body } = self.checked(self.inner.read(key, range).await)?;
+        let reading = self.checked(self.inner.read(key, range).await)?;
         let counters = Arc::clone(&self.counters);
-        let body = body.inspect_ok(move |chunk| add(&counters.read, chunk.len() as u64));
-        Ok(Reading { meta, body: ByteStream::new(body) })
+        let body = reading.body.inspect_ok(move |chunk| add(&counters.read, chunk.len() as u64));
+        Ok(Reading { body: ByteStream::new(body), ..reading })
     }
 
     async fn write(
@@ -219,9 +223,9 @@ impl Transfers for Counted {
         self.checked(self.inner.write(key, self.counted(source), content_type).await)
     }
 
-    async fn copy(&self, from: &str, key: &str) -> Result<PutResult, ObjectError> {
+    async fn copy(&self, from: &str, key: &str, if_etag: Option<&str>) -> Result<PutResult, ObjectError> {
         add(&self.counters.puts, 1);
-        self.checked(self.inner.copy(from, key).await)
+        self.checked(self.inner.copy(from, key, if_etag).await)
     }
 
     async fn start_upload(&self, key: &str, content_type: Option<String>) -> Result<String, ObjectError> {
@@ -239,9 +243,10 @@ impl Transfers for Counted {
         part: PartPlace<'_>,
         from: &str,
         range: Option<ByteRange>,
+        if_etag: Option<&str>,
     ) -> Result<PutResult, ObjectError> {
         add(&self.counters.puts, 1);
-        self.checked(self.inner.copy_part(part, from, range).await)
+        self.checked(self.inner.copy_part(part, from, range, if_etag).await)
     }
 
     async fn complete_upload(

@@ -189,11 +189,14 @@ impl ObjectStore for Faulty {
 impl Transfers for Faulty {
     async fn read(&self, key: &str, range: Option<ByteRange>) -> Result<Reading, ObjectError> {
         let failure = self.next(Operation::Get, key);
-        let Reading { meta, body } = under(failure, key, self.inner.read(key, range)).await?;
+        let reading = under(failure, key, self.inner.read(key, range)).await?;
         if failure != Some(Failure::FlippedBit) {
-            return Ok(Reading { meta, body });
+            return Ok(reading);
         }
-        Ok(Reading { meta, body: ByteStream::new(body.map_ok(|chunk| with_a_flipped_bit(&chunk))) })
+        Ok(Reading {
+            body: ByteStream::new(reading.body.map_ok(|chunk| with_a_flipped_bit(&chunk))),
+            ..reading
+        })
     }
 
     async fn write(
@@ -205,8 +208,8 @@ impl Transfers for Faulty {
         self.run(Operation::Put, key, self.inner.write(key, source, content_type)).await
     }
 
-    async fn copy(&self, from: &str, key: &str) -> Result<PutResult, ObjectError> {
-        self.run(Operation::Put, key, self.inner.copy(from, key)).await
+    async fn copy(&self, from: &str, key: &str, if_etag: Option<&str>) -> Result<PutResult, ObjectError> {
+        self.run(Operation::Put, key, self.inner.copy(from, key, if_etag)).await
     }
 
     async fn start_upload(&self, key: &str, content_type: Option<String>) -> Result<String, ObjectError> {
@@ -222,8 +225,9 @@ impl Transfers for Faulty {
         part: PartPlace<'_>,
         from: &str,
         range: Option<ByteRange>,
+        if_etag: Option<&str>,
     ) -> Result<PutResult, ObjectError> {
-        self.run(Operation::Part, part.key, self.inner.copy_part(part, from, range)).await
+        self.run(Operation::Part, part.key, self.inner.copy_part(part, from, range, if_etag)).await
     }
 
     async fn complete_upload(

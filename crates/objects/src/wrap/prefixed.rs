@@ -11,7 +11,7 @@ use crate::port::check_key;
 use crate::{
     ByteRange, ByteStream, ObjectError, ObjectMeta, ObjectStore, Page, PartPage, PartPlace,
     PresignGetOptions, PresignPutOptions, Presigned, PutOptions, PutResult, Reading, Source, Transfers,
-    UploadMeta,
+    Transport, UploadMeta,
 };
 
 /// Prepends a prefix to every key and strips it from every result. The prefix counts towards the wrapped
@@ -121,11 +121,15 @@ impl ObjectStore for Prefixed {
 
 #[boxed]
 impl Transfers for Prefixed {
+    fn transport(&self) -> Transport {
+        self.inner.transport()
+    }
+
     async fn read(&self, key: &str, range: Option<ByteRange>) -> Result<Reading, ObjectError> {
         let reading = self.inner.read(&self.full(key)?, range).await.map_err(|error| error.renamed(key))?;
         let named = key.to_owned();
         let body = ByteStream::new(reading.body.map_err(move |error| error.renamed(&named)));
-        Ok(Reading { meta: self.bare(reading.meta), body })
+        Ok(Reading { meta: self.bare(reading.meta), body, ..reading })
     }
 
     async fn write(
@@ -138,8 +142,8 @@ impl Transfers for Prefixed {
         written.map_err(|error| error.renamed(key))
     }
 
-    async fn copy(&self, from: &str, key: &str) -> Result<PutResult, ObjectError> {
-        let copied = self.inner.copy(&self.full(from)?, &self.full(key)?).await;
+    async fn copy(&self, from: &str, key: &str, if_etag: Option<&str>) -> Result<PutResult, ObjectError> {
+        let copied = self.inner.copy(&self.full(from)?, &self.full(key)?, if_etag).await;
         copied.map_err(|error| self.renamed_either(error, from, key))
     }
 
@@ -158,8 +162,10 @@ impl Transfers for Prefixed {
         part: PartPlace<'_>,
         from: &str,
         range: Option<ByteRange>,
+        if_etag: Option<&str>,
     ) -> Result<PutResult, ObjectError> {
-        let copied = self.inner.copy_part(part.at(&self.full(part.key)?), &self.full(from)?, range).await;
+        let copied =
+            self.inner.copy_part(part.at(&self.full(part.key)?), &self.full(from)?, range, if_etag).await;
         copied.map_err(|error| self.renamed_either(error, from, part.key))
     }
 

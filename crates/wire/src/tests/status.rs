@@ -97,3 +97,10 @@ fn a_write_that_never_arrived_or_was_turned_away_did_not_happen() {
     let refused = transport(ConnectError(Box::new(std::io::Error::other("connection refused"))));
     assert_eq!(error_from_status(&refused, Call::Write).code(), Code::Unavailable);
 }
+
+#[test]
+fn lost_data_does_not_have_the_status_of_a_missing_path() {
+    let lost = Error::new(Code::DataNotFound, "a", "it is gone").with_reason(braid_types::Reason::DataLost);
+    let status = status_from_error(&lost);
+    assert_eq!((status.code(), error_from_status(&status, Call::Read)), (tonic::Code::DataLoss, lost));
+}

@@ -148,7 +148,7 @@ impl ObjectData {
             && place.is_beside(to)
         {
             self.check_source().await?;
-            return Ok(to.store.copy(&place.key, &to.key).await?);
+            return Ok(to.store.copy(&place.key, &to.key, None).await?);
         }
         Ok(to.store.write(&to.key, self.source(None).await?, content_type).await?)
     }
@@ -166,7 +166,7 @@ impl ObjectData {
             && self.size() > 0
         {
             self.check_source().await?;
-            return Ok(to.store.copy_part(part, &place.key, range.map(ByteRange::from)).await?);
+            return Ok(to.store.copy_part(part, &place.key, range.map(ByteRange::from), None).await?);
         }
         Ok(to.store.put_part(part, self.source(range).await?).await?)
     }

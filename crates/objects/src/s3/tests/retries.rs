@@ -119,7 +119,7 @@ async fn copies_and_completions_are_tried_again() {
         let server = serve_behind(clock(), losing_work(1, lost)).await;
         let store = server.over_s3(clock());
         store.put("key", "body".into(), PutOptions::default()).await.unwrap();
-        store.copy("key", "copy").await.unwrap();
+        store.copy("key", "copy", None).await.unwrap();
         assert_eq!(store.get("copy", None).await.unwrap(), "body", "{lost:?}");
     }
 }
@@ -131,7 +131,7 @@ async fn an_error_at_the_end_of_an_answer_may_pass() {
     store.put("key", "body".into(), PutOptions::default()).await.unwrap();
     let upload = store.start_upload("parts", None).await.unwrap();
     for error in [
-        store.copy("key", "copy").await.unwrap_err(),
+        store.copy("key", "copy", None).await.unwrap_err(),
         store.complete_upload("parts", &upload, &[(1, "e".to_owned())]).await.unwrap_err(),
     ] {
         assert!(error.is_retryable() && error.may_have_happened(), "{error}");

@@ -1,0 +1,88 @@
+use super::Verdict::{Other, Same, Unproven};
+use super::*;
+
+const DATA: &[u8] = b"123456789";
+const DAMAGED: &[u8] = b"123456780";
+const MD5: &str = "25f9e794323b453885f5181f1b624d0b";
+const OTHER: &str = "d41d8cd98f00b204e9800998ecf8427e";
+const PARTS: &str = "900150983cd24fb0d6963f7d28e17f72-2";
+const OTHER_PARTS: &str = "d41d8cd98f00b204e9800998ecf8427e-3";
+
+fn own(checksum: &str) -> Recorded {
+    Recorded { address: "s3://lake/a".into(), size: 9, checksum: checksum.into(), modified: 0, is_own: true }
+}
+
+fn found(etag: &str, modified: i64) -> Found {
+    Found { size: 9, etag: etag.into(), has_opaque_etag: false, modified: Some(modified) }
+}
+
+fn whole(recorded: &Recorded, found: &Found, crc: Option<Crc>, bytes: &[u8]) -> Verdict {
+    let mut check = WholeCheck::new(recorded, found, crc, false);
+    bytes.chunks(2).for_each(|chunk| check.update(chunk));
+    check.finish(recorded, found)
+}
+
+#[test]
+fn headers_tell_replaced_data_from_a_copy() {
+    for (checksum, etag, modified, if_own, if_imported) in [
+        (MD5, MD5, 1, Same, Same),
+        (PARTS, PARTS, 1, Same, Same),
+        (MD5, "5927c5d64d94a5786f90003aa26d0159-1", 1, Same, Same),
+        (MD5, OTHER, -1, Other, Other),
+        (MD5, PARTS, 0, Unproven, Unproven),
+        (MD5, PARTS, 1, Unproven, Other),
+        (PARTS, MD5, 0, Unproven, Other),
+        (PARTS, OTHER_PARTS, 0, Unproven, Other),
+        (PARTS, OTHER_PARTS, -1, Unproven, Unproven),
+        ("sha256:abc", MD5, 1, Unproven, Unproven),
+        (MD5, "", 1, Unproven, Unproven),
+    ] {
+        let (imported, found) = (Recorded { is_own: false, ..own(checksum) }, found(etag, modified));
+        assert_eq!(
+            (own(checksum).judge(&found), imported.judge(&found)),
+            (if_own, if_imported),
+            "{checksum} {found:?}"
+        );
+        assert_eq!(own(checksum).judge(&Found { size: 8, ..found }), Other);
+    }
+}
+
+#[test]
+fn an_opaque_etag_is_not_taken_for_an_md5() {
+    let opaque = |etag| Found { has_opaque_etag: true, ..found(etag, 1) };
+    assert_eq!(whole(&own(OTHER), &opaque(OTHER), None, DATA), Same);
+    assert_eq!(whole(&own(MD5), &opaque(OTHER), None, DATA), Unproven);
+    let express = Recorded { address: "s3://lake--use1-az4--x-s3/a".into(), ..own(OTHER) };
+    assert_eq!(whole(&express, &found(MD5, 1), None, DATA), Unproven);
+}
+
+#[test]
+fn each_crc_finds_a_changed_byte() {
+    for (crc64, crc32c, crc32) in
+        [(Some("rosUhgp5mIg="), None, None), (None, Some("4waSgw=="), None), (None, None, Some("y/Q5Jg=="))]
+    {
+        let judge =
+            |bytes| whole(&own(PARTS), &found(PARTS, 0), Crc::from_headers(crc64, crc32c, crc32), bytes);
+        assert_eq!([DATA, DAMAGED].map(judge), [Same, Other]);
+    }
+    assert!(Crc::from_headers(None, None, Some("y/Q5Jg==-2")).is_none());
+}
+
+#[test]
+fn the_md5_decides_unless_the_etag_and_the_checksum_of_the_store_do() {
+    for etag in [MD5, PARTS] {
+        assert_eq!(
+            [DATA, DAMAGED].map(|bytes| whole(&own(MD5), &found(etag, 1), None, bytes)),
+            [Same, Other]
+        );
+    }
+    let crc = Crc::from_headers(Some("rosUhgp5mIg="), None, None);
+    assert_eq!(whole(&own(OTHER), &found(PARTS, 1), crc, DATA), Other, "the CRC is that of the replacement");
+    assert!(!WholeCheck::new(&own(MD5), &found(MD5, 0), None, true).has_checksum());
+}
+
+#[test]
+fn unproven_data_is_cached_only_if_it_is_as_old_as_its_entry() {
+    let responses = [found(MD5, 1), found(PARTS, 0), found(PARTS, 1), found(OTHER, 0)];
+    assert_eq!(responses.map(|found| own(MD5).may_cache(&found)), [true, true, false, false]);
+}
