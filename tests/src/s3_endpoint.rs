@@ -159,6 +159,7 @@ async fn an_expired_url_opens_nothing() {
 }
 
 #[tokio::test]
+#[expect(clippy::disallowed_methods, reason = "the test deletes from its own store")]
 async fn the_key_of_a_user_does_not_open_the_store() {
     let data = tempfile::tempdir().unwrap();
     let (server, client) = serve(data.path(), None).await;

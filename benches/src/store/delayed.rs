@@ -50,6 +50,7 @@ impl ObjectStore for Delayed {
         self.slowly(self.inner.head(key)).await
     }
 
+    #[expect(clippy::disallowed_methods, reason = "it passes the call on")]
     async fn delete(&self, key: &str) -> Result<(), ObjectError> {
         self.slowly(self.inner.delete(key)).await
     }

@@ -53,6 +53,7 @@ impl ObjectStore for Overlay {
         self.holder(key).head(key).await
     }
 
+    #[expect(clippy::disallowed_methods, reason = "it passes the call on")]
     async fn delete(&self, key: &str) -> Result<(), ObjectError> {
         self.keys.lock().remove(key);
         self.written.delete(key).await
@@ -98,6 +99,7 @@ mod tests {
     }
 
     #[tokio::test]
+    #[expect(clippy::disallowed_methods, reason = "the test deletes from its own store")]
     async fn what_is_below_is_read_and_stays_as_it_is() {
         let (below, written) = (empty(), empty());
         let body = Bytes::from_static;

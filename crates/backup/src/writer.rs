@@ -84,6 +84,7 @@ impl Writer {
 
 /// Deletes the backup at the top of `store`, whole or not. The manifest goes first.
 #[boxed]
+#[expect(clippy::disallowed_methods, reason = "callers need a permit of the deletion guard")]
 pub async fn delete(store: &dyn ObjectStore) -> Result<()> {
     let parts = store.list_all(part::FOLDER).await.map_err(|error| failed(&error, part::FOLDER))?;
     for key in [manifest::KEY].into_iter().chain(parts.iter().map(|part| part.key.as_str())) {

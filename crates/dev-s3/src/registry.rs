@@ -48,6 +48,7 @@ impl Registry {
     }
 
     /// Removes a bucket, which must be empty.
+    #[expect(clippy::disallowed_methods, reason = "this server is the object store")]
     pub(crate) async fn remove(&self, bucket: &str) -> Result<(), ObjectError> {
         self.store.bucket(NAMES).delete(bucket).await?;
         self.names.write().remove(bucket);
@@ -55,6 +56,7 @@ impl Registry {
     }
 
     /// Removes all objects and uploads of a bucket.
+    #[expect(clippy::disallowed_methods, reason = "this server is the object store")]
     pub(crate) async fn empty(&self, bucket: &str) -> Result<(), ObjectError> {
         let objects = self.store.bucket(bucket);
         for key in keys(&*objects).await? {
@@ -64,6 +66,7 @@ impl Registry {
     }
 
     /// Aborts all uploads of a bucket.
+    #[expect(clippy::disallowed_methods, reason = "this server is the object store")]
     pub(crate) async fn end_uploads(&self, bucket: &str) -> Result<(), ObjectError> {
         let objects = self.store.bucket(bucket);
         loop {

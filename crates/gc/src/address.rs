@@ -38,7 +38,7 @@ impl Address {
     }
 
     /// Returns the time at which the address was issued, in Unix seconds: the first four bytes of its id.
-    pub(crate) fn time(self) -> i64 {
+    pub fn time(self) -> i64 {
         i64::from(self.0[1] as u32)
     }
 

@@ -234,30 +234,27 @@ impl Ledger {
         self.set_objects(shard, &objects, self.manifest.objects[&shard].pins).await
     }
 
-    /// Deletes the files that the manifest does not list. The manifest must already be stored.
+    /// Returns the files that the manifest does not list. They can be deleted once it is stored.
     #[boxed]
-    pub async fn delete_unused(&self, now: i64) -> Result<()> {
+    pub async fn unused_files(&self, now: i64) -> Result<Vec<String>> {
         let used: HashSet<&str> = self.manifest.shards().map(|shard| &*shard.part.name).collect();
         let planned_at = |name: &str| name.strip_prefix("plan-")?.split_once('-')?.0.parse::<i64>().ok();
-        self.delete_where(|name| {
+        self.files_where(|name| {
             !used.contains(name) && planned_at(name).is_none_or(|time| time < now - PLAN_LIFETIME)
         })
         .await
     }
 
-    /// Deletes all files that were written since the ledger was opened.
+    /// Returns all files that were written since the ledger was opened.
     #[boxed]
-    pub async fn discard(self) -> Result<()> {
-        self.delete_where(|name| name.starts_with(&self.stem)).await
+    pub async fn new_files(&self) -> Result<Vec<String>> {
+        self.files_where(|name| name.starts_with(&self.stem)).await
     }
 
-    async fn delete_where(&self, goes: impl Fn(&str) -> bool) -> Result<()> {
-        for name in self.store.list().await? {
-            // What is in folders below belongs to others.
-            if !name.contains('/') && goes(&name) {
-                self.store.delete(&name).await?;
-            }
-        }
-        Ok(())
+    async fn files_where(&self, matches: impl Fn(&str) -> bool) -> Result<Vec<String>> {
+        let mut names = self.store.list().await?;
+        // What is in folders below belongs to others.
+        names.retain(|name| !name.contains('/') && matches(name));
+        Ok(names)
     }
 }

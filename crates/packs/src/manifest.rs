@@ -113,6 +113,15 @@ impl Manifest {
         listed
     }
 
+    /// Returns those of the listed files that this manifest is the first to use.
+    pub fn added(&self, listed: &[String]) -> Vec<String> {
+        let own = self.name();
+        let used: HashSet<&str> = self.files().map(|file| &*file.name).chain([&*own]).collect();
+        let is_added =
+            |name: &&String| used.contains(name.as_str()) && version_in(name) == Some(self.version);
+        listed.iter().filter(is_added).cloned().collect()
+    }
+
     /// Writes the manifest beside its files, where a restore finds it.
     #[boxed]
     pub async fn save(&self, store: &dyn FileStore) -> Result<()> {

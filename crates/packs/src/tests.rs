@@ -90,6 +90,7 @@ async fn many_small_additions_leave_few_runs_and_a_lookup_reads_little_of_each()
 }
 
 #[tokio::test]
+#[expect(clippy::disallowed_methods, reason = "the test deletes from its own store")]
 async fn unused_files_are_deleted_but_not_those_of_a_later_builder() {
     let mut chain = Chain::default();
     chain.extend(10).await;

@@ -192,11 +192,13 @@ async fn upload(store: &dyn ObjectStore, key: &str) -> Result<(), ObjectError> {
     store.complete_upload(key, &upload, &[(1, put.etag)]).await.map(|_| ())
 }
 
+#[expect(clippy::disallowed_methods, reason = "the check removes only what it has just written")]
 async fn give_up(store: &dyn ObjectStore, key: &str) -> Result<(), ObjectError> {
     let upload = store.start_upload(key, None).await?;
     store.abort_upload(key, &upload).await
 }
 
+#[expect(clippy::disallowed_methods, reason = "the check removes only what it has just written")]
 async fn delete(store: &dyn ObjectStore, keys: &[String]) -> Result<(), ObjectError> {
     for key in keys {
         store.delete(key).await?;

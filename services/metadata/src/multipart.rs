@@ -2,8 +2,8 @@
 //! aborted if never completed.
 
 use braid_catalog::{
-    CompletedUpload, Condition, ListUploads, RepositoryRecord, RequestContext, StagedOperation, UploadPlace,
-    UploadRecord,
+    CompletedUpload, Condition, FileUsage, ListUploads, RepositoryRecord, RequestContext, StagedOperation,
+    UploadPlace, UploadRecord,
 };
 use braid_objects::{MAX_PAGE, ObjectError, PartMeta, PartPlace};
 use braid_policy::PathFilter;
@@ -16,6 +16,7 @@ use braid_wire::{
 use bytes::Bytes;
 
 use crate::service::Service;
+use crate::storage::deletion::{abort_abandoned, abort_upload};
 use crate::storage::namespaces::{Location, upload_address_type};
 use crate::storage::store_error::store_error;
 use crate::uploads::{check_count, check_new_path, staged, whole_address, write_condition};
@@ -295,18 +296,17 @@ impl Service {
 
     /// Aborts an upload.
     pub(crate) async fn abort_multipart(&self, upload: UploadAddress) -> Result<(), Error> {
-        let found = self.under_way(upload).await?;
-        self.end(&found.location, &found.place, &found.record).await
+        let Found { location, place, .. } = self.under_way(upload).await?;
+        let aborted = abort_upload(&*location.store, &location.key, &place.upload).await;
+        aborted.map_err(|error| store_error(&error, place.path.as_str()))?;
+        self.catalog.remove_upload(&place).await
     }
 
-    async fn end(
-        &self,
-        location: &Location,
-        place: &UploadPlace,
-        record: &UploadRecord,
-    ) -> Result<(), Error> {
+    async fn end_old_multipart(&self, place: &UploadPlace, record: &UploadRecord) -> Result<(), Error> {
         if record.completed.is_none() {
-            let aborted = location.store.abort_upload(&location.key, &place.upload).await;
+            let Location { store, key } = self.location(record)?;
+            let permit = self.catalog.deletion_guard(&record.namespace).permit(FileUsage::Expired).await?;
+            let aborted = abort_abandoned(&permit, &*store, &key, &place.upload).await;
             aborted.map_err(|error| store_error(&error, place.path.as_str()))?;
         }
         self.catalog.remove_upload(place).await
@@ -316,10 +316,12 @@ impl Service {
     /// their number. Also removes the notes on expired uploads of any kind.
     pub(crate) async fn end_old_multiparts(&self) -> Result<usize, Error> {
         let age = i64::try_from(self.settings.multipart_ttl.as_secs()).unwrap_or(i64::MAX);
-        let before = Time::from_seconds(self.clock.now().seconds.saturating_sub(age));
+        let now = self.clock.now();
+        let before = Time::from_seconds(now.seconds.saturating_sub(age));
         let mut ended = 0;
         for (place, record) in self.catalog.uploads_before(before).await? {
-            match self.end(&self.location(&record)?, &place, &record).await {
+            self.catalog.check_time(now).await?;
+            match self.end_old_multipart(&place, &record).await {
                 Ok(()) => ended += 1,
                 Err(error) => tracing::warn!(path = %place.path, %error, "cannot abort an old upload"),
             }
@@ -332,7 +334,7 @@ impl Service {
 /// Removes the parts of an upload that no caller will learn of. On failure they are left to the object
 /// store's lifecycle rules.
 async fn give_up(location: &Location, place: &UploadPlace) {
-    if let Err(error) = location.store.abort_upload(&location.key, &place.upload).await {
+    if let Err(error) = abort_upload(&*location.store, &location.key, &place.upload).await {
         tracing::warn!(path = %place.path, %error, "a multipart upload is left in the object store");
     }
 }

@@ -25,6 +25,9 @@ impl Metadata {
 
     /// Deletes the copies of inline objects whose URLs have expired.
     pub async fn delete_expired_inline_copies(&self, repository: &RepositoryRecord) -> Result<(), Error> {
-        self.service.inline_copies.delete_expired(&self.service.namespaces, repository).await
+        self.service
+            .inline_copies
+            .delete_expired(&self.service.catalog, &self.service.namespaces, repository)
+            .await
     }
 }

@@ -62,6 +62,7 @@ async fn a_mistaken_source_commits_and_deletes_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[expect(clippy::disallowed_methods, reason = "the test deletes from its own store")]
 async fn a_failed_pull_goes_on_to_any_commit() {
     let (user, s3) = User::on_s3("lake", &[("a", "1")]).await;
     let folder = user.cloned("folder").await;

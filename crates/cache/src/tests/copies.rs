@@ -64,6 +64,7 @@ async fn what_is_in_the_copy_is_read_from_there() {
 }
 
 #[tokio::test]
+#[expect(clippy::disallowed_methods, reason = "the test deletes from its own store")]
 async fn an_empty_copy_is_filled_by_reading() {
     let copied = Copied::new(false).await;
     assert_eq!(scan(&copied.cache(), copied.room.tree).await.unwrap(), records());

@@ -143,6 +143,7 @@ async fn a_file_that_is_cut_short_is_refused() {
 }
 
 #[tokio::test]
+#[expect(clippy::disallowed_methods, reason = "the test deletes from its own store")]
 async fn a_missing_file_is_named_and_found_once_it_is_there() {
     let room = Room::new().await;
     let (cache, range) = (room.cache(), room.ranges().await[0]);
@@ -156,6 +157,7 @@ async fn a_missing_file_is_named_and_found_once_it_is_there() {
 }
 
 #[tokio::test]
+#[expect(clippy::disallowed_methods, reason = "the test deletes from its own store")]
 async fn a_file_is_not_kept_that_could_not_be_written() {
     let room = Room::new().await;
     let (cache, range) = (room.cache(), room.ranges().await[0]);
@@ -170,6 +172,7 @@ async fn a_file_is_not_kept_that_could_not_be_written() {
 }
 
 #[tokio::test]
+#[expect(clippy::disallowed_methods, reason = "the test deletes from its own store")]
 async fn stored_bytes_are_read_from_the_store_and_not_from_memory() {
     let room = Room::new().await;
     let (cache, range) = (room.cache(), room.ranges().await[0]);

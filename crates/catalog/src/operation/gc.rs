@@ -20,8 +20,8 @@ mod schedule;
 mod sweep;
 mod table_files;
 
+use crate::data_store::DataStore;
 use crate::operation::exchange::import::ImportStore;
-use crate::operation::maintenance::data::DataStore;
 
 /// The object store in which a collection lists and deletes objects.
 pub trait GcStore: DataStore + ImportStore {}

@@ -28,6 +28,8 @@ pub(crate) enum GcKey {
     Partition = b'p',
     /// [`GcRecord`].
     State = b's',
+    /// Key of a pack or a feed segment in the storage namespace → [`UsePeriod`].
+    UsePeriod = b'u',
 }
 
 impl GcKey {
@@ -90,6 +92,21 @@ pub(crate) struct Condemnation {
 pub(crate) struct Deadline {
     #[prost(int64, tag = "1")]
     pub(crate) time: i64,
+}
+
+/// The period in which rows may have named a file.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Message)]
+pub(crate) struct UsePeriod {
+    /// `None` if it is unknown.
+    #[prost(int64, optional, tag = "1")]
+    pub(crate) from: Option<i64>,
+    /// `None` while the file is in use.
+    #[prost(int64, optional, tag = "2")]
+    pub(crate) until: Option<i64>,
+}
+
+impl Row for UsePeriod {
+    const WHAT: &str = "record of a file's use";
 }
 
 impl Row for GcRecord {

@@ -29,7 +29,7 @@ impl DataStore for Objects {
         let objects = self.0.lock();
         let keys = objects.iter().filter_map(|(address, &size)| {
             let key = address.strip_prefix(namespace)?.strip_prefix('/')?;
-            Some(StoredObject { key: key.to_owned(), size })
+            Some(StoredObject { key: key.to_owned(), size, written: 0 })
         });
         Ok(keys.filter(|object| after.is_none_or(|after| *object.key > *after)).take(2).collect())
     }

@@ -5,13 +5,14 @@ use std::time::Duration;
 
 use braid_backup::{Manifest, Writer};
 use braid_boxed::boxed;
-use braid_catalog::{BackupRecord, Catalog};
+use braid_catalog::{BackupRecord, Catalog, FileUsage};
 use braid_objects::{ObjectStore, StorageUri};
 use braid_types::{Code, Error, Result};
 
 use crate::background::clean_up::count;
 use crate::metadata::Metadata;
 use crate::service::Service;
+use crate::storage::deletion::delete_backup;
 
 /// When backups and collections start by themselves.
 #[derive(Debug, Clone)]
@@ -68,8 +69,8 @@ impl Service {
     }
 
     pub(crate) async fn remove_backup(&self, backup: &BackupRecord) -> Result<()> {
-        self.catalog.check_owner(&backup.location).await?;
-        braid_backup::delete(&*self.backup_store(&backup.location)?).await?;
+        let permit = self.catalog.deletion_guard(&backup.location).permit(FileUsage::Unreferenced).await?;
+        delete_backup(&permit, &*self.backup_store(&backup.location)?).await?;
         self.catalog.forget_backup(&backup.name).await
     }
 

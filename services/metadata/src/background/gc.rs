@@ -21,7 +21,7 @@ impl Service {
             let ended = async {
                 let is_done_here = catalog.run_gc(&repository, &*store).await?;
                 if is_done_here {
-                    copies.delete_expired(&store, &catalog.repository(&repository).await?).await?;
+                    copies.delete_expired(&catalog, &store, &catalog.repository(&repository).await?).await?;
                 }
                 Ok::<_, Error>(is_done_here)
             };

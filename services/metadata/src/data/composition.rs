@@ -10,6 +10,7 @@ use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 
 use super::{BucketLocation, DataError, ObjectData};
+use crate::storage::deletion::abort_upload;
 use crate::storage::intact::is_intact;
 
 /// The smallest part of S3, other than the last.
@@ -102,7 +103,7 @@ pub(super) async fn compose(
         .write(pieces, tail)
         .await;
     if written.is_err()
-        && let Err(error) = to.store.abort_upload(&to.key, &upload).await
+        && let Err(error) = abort_upload(&*to.store, &to.key, &upload).await
     {
         tracing::warn!(key = to.key, %error, "an unfinished upload is left in the object store");
     }

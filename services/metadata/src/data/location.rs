@@ -5,6 +5,8 @@ use std::sync::Arc;
 use braid_objects::{ObjectStore, Stores};
 use braid_types::{Code, Error};
 
+use crate::storage::deletion::discard;
+
 /// Location of an object's data.
 #[derive(Debug, Clone)]
 pub(crate) struct BucketLocation {
@@ -34,7 +36,7 @@ impl BucketLocation {
 
     /// Removes written data that will not be linked. On failure, the clean-up of unlinked uploads removes it.
     pub(crate) async fn discard(&self) {
-        if let Err(error) = self.store.delete(&self.key).await {
+        if let Err(error) = discard(&*self.store, &self.key).await {
             tracing::warn!(key = self.key, %error, "unreferenced data is left in the object store");
         }
     }

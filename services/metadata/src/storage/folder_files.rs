@@ -56,6 +56,7 @@ impl FileStore for FolderFiles {
         }
     }
 
+    #[expect(clippy::disallowed_methods, reason = "the catalog calls this only with a permit")]
     async fn delete(&self, name: &str) -> Result<()> {
         self.store.delete(&self.key(name)).await.map_err(|error| store_error(&error, name))
     }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use braid_catalog::{Folder, RepositoryRecord, Storage};
+use braid_catalog::{Catalog, FileUsage, Folder, RepositoryRecord, Storage};
 use braid_objects::{MAX_PRESIGN_TTL, PutOptions};
 use braid_types::{Clock, Result};
 use sha2::{Digest, Sha256};
@@ -38,17 +38,21 @@ impl InlineCopies {
     /// Deletes the copies whose URLs have expired.
     pub(crate) async fn delete_expired(
         &self,
+        catalog: &Catalog,
         namespaces: &Namespaces,
         repository: &RepositoryRecord,
     ) -> Result<()> {
-        let files = namespaces.files(&repository.storage_namespace, Folder::Inline)?;
-        for name in files.list().await? {
+        let namespace = &repository.storage_namespace;
+        let mut names = namespaces.files(namespace, Folder::Inline)?.list().await?;
+        names.retain(|name| {
             let day = name.rsplit_once('/').and_then(|(day, _)| day.parse::<i64>().ok());
-            if day.is_some_and(|day| day < self.today() - KEPT_DAYS) {
-                files.delete(&name).await?;
-            }
+            day.is_some_and(|day| day < self.today() - KEPT_DAYS)
+        });
+        if names.is_empty() {
+            return Ok(());
         }
-        Ok(())
+        let permit = catalog.deletion_guard(namespace).permit(FileUsage::Expired).await?;
+        permit.delete_files(Folder::Inline, &names).await
     }
 
     fn today(&self) -> i64 {

@@ -65,6 +65,7 @@ impl DataStore for Namespaces {
         deleted.map_err(|error| store_error(&error, namespace))
     }
 
+    #[expect(clippy::disallowed_methods, reason = "the catalog calls this only with a permit")]
     async fn release(&self, namespace: &str) -> Result<()> {
         DataStore::check_holder(self, namespace).await?;
         DataStore::delete(self, namespace, vec![MARKER.to_owned()]).await
@@ -90,6 +91,7 @@ fn folders(namespace: &Namespace) -> Vec<Folder> {
     [inside(BRAID), inside(TREES), inside(DATA)].into_iter().chain(elsewhere).collect()
 }
 
+#[expect(clippy::disallowed_methods, reason = "the catalog calls this only with a permit")]
 async fn delete_all(objects: Vec<Location>) -> Result<(), ObjectError> {
     let deletions: Vec<_> = objects.iter().map(|object| object.store.delete(&object.key)).collect();
     // No request is left in flight after a failure.
@@ -109,9 +111,10 @@ impl Folder {
             let page = self.store.list(self.name, after.as_deref(), MAX_PAGE).await?;
             let own = page.items.into_iter().filter(|object| is_own(&object.key));
             let own: Vec<_> = own
-                .map(|ObjectMeta { key, size, .. }| StoredObject {
+                .map(|ObjectMeta { key, size, last_modified, .. }| StoredObject {
                     key: format!("{}{key}", self.place),
                     size,
+                    written: last_modified,
                 })
                 .collect();
             if !own.is_empty() || page.next.is_none() {

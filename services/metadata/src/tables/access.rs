@@ -24,6 +24,7 @@ use super::folder::TableFolder;
 use super::requests::{OpenTableFile, Warehouse};
 use crate::caller::Caller;
 use crate::service::{Reply, Service};
+use crate::storage::deletion::abort_upload;
 use crate::storage::namespaces::Location;
 
 /// What the ids of keys for tables begin with.
@@ -262,7 +263,7 @@ impl TableObject {
     /// Ends an upload, and deletes its parts.
     #[boxed]
     pub async fn abort_upload(&self, upload: &str) -> Result<(), ObjectError> {
-        self.writable()?.abort_upload(&self.key, upload).await
+        abort_upload(self.writable()?, &self.key, upload).await
     }
 
     fn writable(&self) -> Result<&dyn ObjectStore, ObjectError> {

@@ -189,6 +189,7 @@ impl Model {
     }
 
     /// Deletes the sources that no branch shows any more.
+    #[expect(clippy::disallowed_methods, reason = "the test deletes from its own store")]
     async fn delete_sources(&mut self) {
         let shown: BTreeSet<_> =
             self.branches.values().flat_map(State::values).map(|item| item.address.clone()).collect();

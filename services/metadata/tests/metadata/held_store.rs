@@ -90,6 +90,7 @@ impl ObjectStore for Held {
         self.inner.head(key).await
     }
 
+    #[expect(clippy::disallowed_methods, reason = "it passes the call on")]
     async fn delete(&self, key: &str) -> Result<(), ObjectError> {
         self.inner.delete(key).await
     }

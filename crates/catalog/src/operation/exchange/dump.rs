@@ -15,6 +15,7 @@ use bytes::Bytes;
 use super::supplement::Supplement;
 use crate::branch_state::is_clean;
 use crate::context::Context;
+use crate::deletion::FileUsage;
 use crate::load::load_repository;
 use crate::packed::load_packs;
 use crate::record::{self, BranchRecord, RepositoryRecord};
@@ -148,12 +149,14 @@ impl Dump {
             self.keep_fuller_dump().await?;
         }
         let (context, repository) = (&self.context, &self.repository);
+        let permit =
+            context.deletion_guard(&repository.storage_namespace).permit(FileUsage::Unreferenced).await?;
         self.supplement.write(&*context.files(repository, Folder::Dumps)?, &manifest).await?;
         if repository.gc_epoch > 0 {
             let packs = load_packs(&context.snapshot().await?, repository).await?;
             context.save_manifest(repository, &packs.manifest).await?;
         }
-        self.context.parts.storage.put_refs_manifest(&self.repository.storage_namespace, &manifest).await?;
+        permit.replace_dump(&manifest).await?;
         Ok(Some(DumpEvent::Done(Dumped {
             manifest,
             counts: self.counts,

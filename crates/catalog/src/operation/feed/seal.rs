@@ -15,6 +15,7 @@ use tokio::task::yield_now;
 use super::read::BATCHES;
 use crate::attempt::finish;
 use crate::context::Context;
+use crate::deletion::retirement;
 use crate::lease::{Lease, Task};
 use crate::load::{load_first, reload_repository};
 use crate::record::feed::{FeedKey, LayerEnd, SegmentRecord};
@@ -171,11 +172,13 @@ impl Sealer<'_> {
         while !retention.is_zero()
             && let Some(segment) =
                 load_first::<SegmentRecord>(&context.snapshot().await?, &FeedKey::Segment.range(id)).await?
-            && context.now().since(Time::from_seconds(segment.time)) > retention
+            && let now = context.now()
+            && now.since(Time::from_seconds(segment.time)) > retention
             && self.is_owner().await?
         {
-            context.files(self.repository, Folder::Events)?.delete(&segment.footer.name).await?;
-            self.write(None, &[FeedKey::Segment.key(id, "", segment.end)]).await?;
+            context.check_time(now).await?;
+            let retired = retirement(self.repository, Folder::Events, &segment.footer.name, now);
+            self.write(Some(retired), &[FeedKey::Segment.key(id, "", segment.end)]).await?;
             kept_from = Some(segment.end);
         }
         let Some(kept_from) = kept_from else { return Ok(()) };
@@ -189,7 +192,7 @@ impl Sealer<'_> {
         for keys in unused.chunks(DELETED_ROWS) {
             self.write(None, keys).await?;
         }
-        Ok(())
+        context.retire_files(self.repository, Folder::Events, Vec::new()).await
     }
 
     /// Writes and deletes rows in one transaction under the lease.

@@ -11,6 +11,7 @@ use super::borrowers::tree_reader;
 use super::plan::FilesRead;
 use super::roots::Roots;
 use crate::context::Context;
+use crate::deletion::FileUsage;
 use crate::record::RepositoryRecord;
 use crate::storage::Folder;
 
@@ -23,6 +24,8 @@ impl Context {
         uncommitted: bool,
     ) -> Result<(String, String)> {
         let roots = Roots::read(self, repository).await?;
+        // The job deletes whatever the list leaves out, and knows nothing of backups or other installations.
+        self.deletion_guard(&repository.storage_namespace).permit(FileUsage::garbage_since(i64::MAX)).await?;
         // Later ids come first in a listing, as lakeFS's do.
         let mut id: [u8; 12] = self.random().bytes();
         id[..4].copy_from_slice(&(!(self.now().seconds as u32)).to_be_bytes());

@@ -13,9 +13,11 @@ use super::GcStore;
 use super::mark::Marker;
 use super::roots::Roots;
 use crate::context::Context;
+use crate::deletion::FileUsage;
 use crate::load::load_writable;
 use crate::progress::with_ticks;
 use crate::record::RepositoryRecord;
+use crate::storage::Folder;
 
 /// Counts the files that are read.
 #[derive(Default)]
@@ -62,7 +64,9 @@ impl Context {
             ledger.manifest = Manifest::default();
             plan = self.mark_for_plan(&repository, &mut marker, &mut ledger, full, read).await;
         }
-        ledger.discard().await?;
+        let (written, guard) =
+            (ledger.new_files().await?, self.deletion_guard(&repository.storage_namespace));
+        guard.permit(FileUsage::Scratch).await?.delete_files(Folder::Gc, &written).await?;
         plan
     }
 

@@ -14,9 +14,11 @@ use super::mark::Marker;
 use super::roots::Roots;
 use super::sweep::Sweep;
 use crate::context::Context;
+use crate::deletion::{DeletionGuard, FileUsage};
 use crate::record::gc::{Expiry, GcKey};
 use crate::record::gc_run::{GcRun, Phase};
 use crate::record::{ImportRecord, Row, packs};
+use crate::storage::Folder;
 
 impl Context {
     /// Runs the collection that was started for a repository, unless another process is running it. Returns
@@ -63,7 +65,7 @@ async fn collect(job: &Job<'_>, store: &dyn GcStore) -> Result<()> {
     let GcRun { quarantine_seconds, full, .. } = *job.run.lock();
     let cutoff = marker.now.saturating_sub(quarantine_seconds);
     let mut collection = Collection { job, marker, ledger, cutoff };
-    collection.spare_backups().await?;
+    collection.spare_backups(&job.guard()).await?;
     let roots = collection.expire().await?;
     collection.mark(&roots, full).await?;
     let has_due_commits = !roots.quarantined(cutoff).is_empty();
@@ -77,8 +79,9 @@ async fn collect(job: &Job<'_>, store: &dyn GcStore) -> Result<()> {
         Err(error) if is_damage(&error) => tracing::warn!(%error, "packs are left at their size"),
         shrunk => shrunk?,
     }
-    job.context.check_owner(&job.repository.storage_namespace).await?;
-    collection.ledger.delete_unused(collection.marker.now).await
+    let unused = collection.ledger.unused_files(collection.marker.now).await?;
+    job.guard().permit(FileUsage::Unreferenced).await?.delete_files(Folder::Gc, &unused).await?;
+    job.context.delete_retired_files(&job.repository).await
 }
 
 struct Collection<'a> {
@@ -95,12 +98,11 @@ impl Collection<'_> {
     }
 
     /// Keeps what became garbage after the oldest backup began.
-    async fn spare_backups(&mut self) -> Result<()> {
-        let oldest = self.job.context.kept_backups().await?.into_iter().min_by_key(|backup| backup.pin);
-        if let Some(backup) = oldest.filter(|backup| backup.pin < self.cutoff) {
-            self.cutoff = backup.pin;
+    async fn spare_backups(&mut self, guard: &DeletionGuard<'_>) -> Result<()> {
+        if let Some(hold) = guard.oldest_hold().await?.filter(|hold| hold.cutoff < self.cutoff) {
+            self.cutoff = hold.cutoff;
             self.job.run.lock().note =
-                Some(format!("what became garbage since backup '{}' stays while that is kept", backup.name));
+                Some(format!("what became garbage since backup '{}' stays while that is kept", hold.backup));
         }
         Ok(())
     }
@@ -176,14 +178,22 @@ impl Collection<'_> {
             return Ok(());
         }
         // A backup that begins later has nothing that this mark found to be garbage.
-        self.spare_backups().await?;
+        let guard = job.guard();
+        self.spare_backups(&guard).await?;
         // Queued changes refer to trees for their old entries.
         job.context.catch_up(&job.repository).await?;
         self.end_quarantine(roots, packed).await?;
         let pinned = &self.marker.dump.files;
-        Sweep { job, store: self.marker.store, ledger: &mut self.ledger, cutoff: self.cutoff, pinned }
-            .run(&self.marker.places)
-            .await
+        Sweep {
+            job,
+            guard: &guard,
+            store: self.marker.store,
+            ledger: &mut self.ledger,
+            cutoff: self.cutoff,
+            pinned,
+        }
+        .run(&self.marker.places)
+        .await
     }
 
     /// Ends the quarantine of the commits that are due.

@@ -13,6 +13,7 @@ use super::GcStore;
 use super::job::Job;
 use super::mark::TREES;
 use super::roots::load_pending;
+use crate::deletion::{DeletionGuard, FileUsage, Permit};
 use crate::load::reload_repository;
 use crate::record::Row;
 use crate::record::gc::{Condemnation, GcKey};
@@ -24,14 +25,23 @@ use crate::view::scan_all;
 const BATCH: usize = 500;
 
 impl Job<'_> {
+    pub(super) fn guard(&self) -> DeletionGuard<'_> {
+        self.context.deletion_guard(&self.repository.storage_namespace)
+    }
+
     pub(super) fn batch(&self) -> usize {
         self.run.lock().deletes_per_second.map_or(BATCH, |rate| BATCH.min(rate as usize))
     }
 
     /// Deletes within the first half of the lease. The other half allows for late requests and clock skew.
-    pub(super) async fn delete(&self, store: &dyn GcStore, keys: Vec<String>, bytes: u64) -> Result<()> {
+    pub(super) async fn delete(
+        &self,
+        permit: &Permit<'_>,
+        store: &dyn GcStore,
+        keys: Vec<String>,
+        bytes: u64,
+    ) -> Result<()> {
         let Job { context, repository, run } = self;
-        context.check_owner(&repository.storage_namespace).await?;
         let GcRun { leased_until, deletes_per_second, .. } = *run.lock();
         let left = Time::from_seconds(leased_until)
             .since(context.now())
@@ -44,9 +54,7 @@ impl Job<'_> {
         }
         let pace =
             deletes_per_second.map(|rate| tokio::time::sleep(Duration::from_secs(keys.len() as u64) / rate));
-        tokio::time::timeout(left, store.delete(&repository.storage_namespace, keys))
-            .await
-            .map_err(|_| late())??;
+        tokio::time::timeout(left, permit.delete_objects(store, keys)).await.map_err(|_| late())??;
         run.lock().deleted_bytes += bytes;
         if let Some(pace) = pace {
             pace.await;
@@ -100,6 +108,7 @@ impl Job<'_> {
 
 pub(super) struct Sweep<'a> {
     pub(super) job: &'a Job<'a>,
+    pub(super) guard: &'a DeletionGuard<'a>,
     pub(super) store: &'a dyn GcStore,
     pub(super) ledger: &'a mut Ledger,
     pub(super) cutoff: i64,
@@ -161,7 +170,8 @@ impl Sweep<'_> {
     }
 
     async fn delete<T>(&self, keys: Vec<String>, garbage: &[Condemned<T>]) -> Result<()> {
-        self.job.delete(self.store, keys, garbage.iter().map(|one| one.bytes).sum()).await
+        let permit = self.guard.permit(FileUsage::garbage_since(self.cutoff)).await?;
+        self.job.delete(&permit, self.store, keys, garbage.iter().map(|one| one.bytes).sum()).await
     }
 }
 

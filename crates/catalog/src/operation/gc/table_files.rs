@@ -15,6 +15,8 @@ use super::job::Job;
 use super::mark::Marker;
 use super::roots::Roots;
 use crate::context::Context;
+use crate::deletion::FileUsage;
+use crate::ownership::load_ownership;
 use crate::record::RepositoryRecord;
 use crate::storage::Folder;
 use crate::table_store::{TableFile, TableFileKind, TableGarbage, TableStore};
@@ -195,15 +197,18 @@ impl Job<'_> {
         }
         reach.mark_current_roots(marker).await?;
         files.retain(|file| reach.is_garbage(&file.key));
-        let (known, now) = (tables.garbage(namespace).await?, self.context.now().seconds);
-        let since = |file: &Stored| known.get(&file.key).copied().flatten().unwrap_or(now);
+        let (known, now) = (tables.garbage(namespace).await?, self.context.checked_now().await?.seconds);
+        // The dates of an earlier owner do not tell since when a file is garbage here.
+        let owner_since = load_ownership(&self.context.snapshot().await?).await?.since;
+        let since =
+            |file: &Stored| known.get(&file.key).copied().flatten().map_or(now, |time| time.max(owner_since));
         let mut garbage: TableGarbage =
             files.iter().map(|file| (file.key.clone(), (!file.is_young).then(|| since(file)))).collect();
-        tables.set_garbage(namespace, &garbage).await?;
+        self.guard().permit(FileUsage::Unreferenced).await?.replace_table_garbage(tables, &garbage).await?;
 
-        let backups = self.context.kept_backups().await?;
+        let guard = self.guard();
         let cutoff = now.saturating_sub(self.run.lock().quarantine_seconds);
-        let cutoff = backups.iter().map(|backup| backup.pin - 1).fold(cutoff, i64::min);
+        let cutoff = guard.oldest_hold().await?.map_or(cutoff, |hold| hold.cutoff.min(cutoff));
         files.retain(|file| !file.is_young && since(file) <= cutoff);
         if !files.is_empty() {
             // A table may have been registered before the list was stored.
@@ -212,14 +217,19 @@ impl Job<'_> {
             for files in files.chunks(self.batch()) {
                 self.save_progress().await?;
                 self.step(0).await?;
+                let permit = guard.permit(FileUsage::garbage_since(cutoff)).await?;
                 let (keys, bytes) =
                     (files.iter().map(|file| file.key.clone()), files.iter().map(|file| file.size));
-                self.delete(marker.store, keys.collect(), bytes.sum()).await?;
+                self.delete(&permit, marker.store, keys.collect(), bytes.sum()).await?;
                 self.run.lock().deleted_objects += files.len() as u64;
             }
             let deleted: HashSet<_> = files.iter().map(|file| &file.key).collect();
             garbage.retain(|key, _| reach.is_garbage(key) && !deleted.contains(key));
-            tables.set_garbage(namespace, &garbage).await?;
+            self.guard()
+                .permit(FileUsage::Unreferenced)
+                .await?
+                .replace_table_garbage(tables, &garbage)
+                .await?;
         }
         if let Some(doubt) = reach.doubt() {
             self.run.lock().note.get_or_insert(doubt);

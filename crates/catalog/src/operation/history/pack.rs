@@ -1,6 +1,6 @@
 //! Packing the commits of a repository.
 //!
-//! Files are written first, then the manifest is swapped, then unused files are deleted, so a crash at any
+//! Files are written first, then the manifest is swapped, then unused files are retired, so a crash at any
 //! step leaves valid packs. Of two builders, the first to swap wins, and the other continues from its result.
 //! The lease only avoids duplicate work.
 
@@ -9,10 +9,10 @@ use std::collections::HashSet;
 use std::pin::pin;
 
 use braid_boxed::boxed;
-use braid_files::{FileStore, is_damage};
+use braid_files::is_damage;
 use braid_kv::ScanOptions;
 use braid_packs::{Builder, Manifest, Packs, PathChange, PathSpan, Rank};
-use braid_types::{CommitId, PackProgress, RepositoryName, Result};
+use braid_types::{CommitId, PackProgress, RepositoryName, Result, Time};
 use futures::{Stream, StreamExt, TryStreamExt, stream};
 use parking_lot::Mutex;
 
@@ -71,7 +71,8 @@ impl Context {
             if packed.is_ok() {
                 self.visited(Task::Packs, &visit, None).await?;
             }
-            result = packed.and(result);
+            let deleted = self.delete_retired_files(&visit.repository).await;
+            result = packed.and(deleted).and(result);
         }
         result
     }
@@ -85,23 +86,24 @@ impl Context {
     ) -> Result<bool> {
         let (found, store) =
             (load_packs(&self.snapshot().await?, repository).await?, self.files(repository, Folder::Packs)?);
-        let packs = self.packs.open(store.clone(), found.manifest.clone()).await?;
+        let packs = self.packs.open(store, found.manifest.clone()).await?;
         let mut builder = Builder::new(&packs, self.settings.pack_sizes, self.random());
         builder.forget_collected(|id| collected.contains(id)).await?;
         let record = PacksRecord { manifest: builder.finish().await?, ..found };
+        let now = self.now();
         let is_done = self.publish_packs(repository, &record).await?.is_done();
-        self.delete_unused_packs(repository, &*store).await.map(|()| is_done)
+        self.retire_packs(repository, &record.manifest, now).await.map(|()| is_done)
     }
 
-    async fn delete_unused_packs(&self, repository: &RepositoryRecord, store: &dyn FileStore) -> Result<()> {
+    /// Retires the files that the newest manifest does not use. `built` was published, if at all, after the time `since`.
+    async fn retire_packs(&self, repository: &RepositoryRecord, built: &Manifest, since: Time) -> Result<()> {
         if self.foreign_owner(&repository.storage_namespace).await?.is_some() {
             return Ok(());
         }
-        let listed = store.list().await?;
-        for name in load_packs(&self.snapshot().await?, repository).await?.manifest.unused(listed) {
-            store.delete(&name).await?;
-        }
-        Ok(())
+        let listed = self.files(repository, Folder::Packs)?.list().await?;
+        self.record_first_use(repository, Folder::Packs, &built.added(&listed), since).await?;
+        let unused = load_packs(&self.snapshot().await?, repository).await?.manifest.unused(listed);
+        self.retire_files(repository, Folder::Packs, unused).await
     }
 
     async fn is_due(&self, repository: &RepositoryRecord) -> Result<bool> {
@@ -170,12 +172,13 @@ impl Packer {
                 complete_at: rest.is_empty().then_some(stamp),
                 ref_changes,
             };
+            let now = context.now();
             if let lost @ Attempt::LostRace(_) = context.publish_packs(repository, &record).await? {
                 return Ok(lost);
             }
             *manifest = record.manifest;
             self.report(manifest, rest);
-            context.delete_unused_packs(repository, &*store).await?;
+            context.retire_packs(repository, manifest, now).await?;
             if rest.is_empty() {
                 return Ok(Attempt::Done(()));
             }

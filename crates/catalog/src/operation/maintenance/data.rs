@@ -13,48 +13,19 @@ mod references;
 
 use std::sync::Arc;
 
-use braid_boxed::boxed;
+use braid_gc::Address;
 use braid_types::{RepositoryName, Result};
 use futures::Stream;
 
 use self::mark::Mark;
 use self::references::Search;
+use crate::clock::CLOCK_SKEW;
 use crate::context::Context;
+use crate::data_store::{DataStore, StoredObject};
+use crate::deletion::FileUsage;
 use crate::load::load_any_repository;
 use crate::record::{RepositoryRecord, RepositoryState};
 use crate::request_context::RequestContext;
-
-/// An object that a repository owns in its storage namespace.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct StoredObject {
-    /// Its key in the namespace, or its full address if it is elsewhere.
-    pub key: String,
-    /// Its size in bytes.
-    pub size: u64,
-}
-
-/// The object store from which a repository's data is deleted.
-#[boxed]
-pub trait DataStore: Send + Sync + 'static {
-    /// Rejects a namespace that another installation holds. An unclaimed one is accepted.
-    ///
-    /// # Errors
-    /// [`Code::NamespaceInUse`](braid_types::Code::NamespaceInUse).
-    async fn check_holder(&self, namespace: &str) -> Result<()>;
-
-    /// Returns the address prefixes of all data of the namespace's repository.
-    fn own_places(&self, namespace: &str) -> Result<Vec<String>>;
-
-    /// Lists a page of the repository's own objects after `after`, in key order; empty at the end. The marker
-    /// of the namespace's holder is excluded.
-    async fn own_objects(&self, namespace: &str, after: Option<&str>) -> Result<Vec<StoredObject>>;
-
-    /// Deletes the objects with these keys. Missing ones are ignored.
-    async fn delete(&self, namespace: &str, keys: Vec<String>) -> Result<()>;
-
-    /// Releases a namespace that is now empty.
-    async fn release(&self, namespace: &str) -> Result<()>;
-}
 
 /// Progress of a count or a deletion.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -100,7 +71,7 @@ impl Context {
     /// Deletes the objects that a repository keeps in its storage namespace.
     ///
     /// # Errors
-    /// [`Code::PreconditionFailed`](braid_types::Code::PreconditionFailed) if another repository uses any of them;
+    /// [`Code::PreconditionFailed`](braid_types::Code::PreconditionFailed) if a backup or another repository uses any of them;
     /// [`Code::NamespaceInUse`](braid_types::Code::NamespaceInUse) if another installation holds the namespace.
     pub fn delete_data(
         &self,
@@ -115,7 +86,7 @@ impl Context {
             store.check_holder(namespace).await?;
             context.check_owner(namespace).await?;
             if repository.state != RepositoryState::Deleting {
-                context.refuse_backed_up(&repository).await?;
+                context.refuse_backed_up(&repository, &*store).await?;
             }
             let mut progress = DataProgress::default();
             context.refuse_overlap(&context.snapshot().await?, namespace).await?;
@@ -142,7 +113,18 @@ impl Context {
                 }
                 yield progress;
             }
+            // A backup may have begun before the mark was set.
+            let unneeded = match mark.is_irrevocable {
+                true => Ok(()),
+                false => context.refuse_backed_up(&repository, &*store).await,
+            };
+            if unneeded.is_err() {
+                mark.revoke().await?;
+            }
+            unneeded?;
             mark.confirm().await?;
+            // Any later backup has the mark, so its restore never reads the data.
+            let guard = context.deletion_guard(namespace);
             let mut after: Option<String> = None;
             loop {
                 let page = store.own_objects(namespace, after.as_deref()).await?;
@@ -152,12 +134,36 @@ impl Context {
                 // After the last page, list again from the start to find objects written meanwhile.
                 after = page.last().map(|last| last.key.clone());
                 let keys = page.iter().map(|object| object.key.clone()).collect();
-                store.delete(namespace, keys).await?;
+                guard.permit(FileUsage::Unreferenced).await?.delete_objects(&*store, keys).await?;
                 progress.add(&page);
                 yield progress;
             }
-            store.release(namespace).await?;
+            guard.permit(FileUsage::Unreferenced).await?.release(&*store).await?;
             yield progress;
         }
     }
+
+    /// Fails if a backup needs anything in a repository's namespace, including what an earlier repository left there.
+    async fn refuse_backed_up(&self, repository: &RepositoryRecord, store: &dyn DataStore) -> Result<()> {
+        let (namespace, created) = (&repository.storage_namespace, repository.created.seconds);
+        let guard = self.deletion_guard(namespace);
+        guard.permit(FileUsage::Referenced { from: created, until: i64::MAX }).await?;
+        if guard.oldest_hold().await?.is_none() {
+            return Ok(());
+        }
+        let mut after: Option<String> = None;
+        loop {
+            let page = store.own_objects(namespace, after.as_deref()).await?;
+            let Some(oldest) = page.iter().map(first_written).min() else { return Ok(()) };
+            if oldest < created {
+                guard.permit(FileUsage::Referenced { from: oldest - CLOCK_SKEW, until: i64::MAX }).await?;
+            }
+            after = page.last().map(|last| last.key.clone());
+        }
+    }
+}
+
+/// In a copy of a bucket, only an object's address still tells when it was uploaded.
+fn first_written(object: &StoredObject) -> i64 {
+    Address::parse(&object.key).map_or(object.written, |(_, address)| address.time().min(object.written))
 }

@@ -77,7 +77,10 @@ async fn a_word_of_a_dump_costs_the_same_however_long_the_history_is() {
         }
         // Tags end with the dump. For the branch, its open layer is read too.
         assert_eq!(words.len() as u64, 2 * (size as u64 / WORD) + 3, "{words:?}");
-        assert_within(&words, [1, 2, WORD, 0, 0]);
+        let (publishing, batched) = words.split_last().unwrap();
+        assert_within(batched, [1, 2, WORD, 0, 0]);
+        // The owner is checked before the previous dump is replaced.
+        assert_within(std::slice::from_ref(publishing), [2, 1, 0, 0, 0]);
         assert_nothing_is_kept(&lake);
     }
 }

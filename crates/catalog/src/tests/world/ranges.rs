@@ -79,6 +79,7 @@ impl FileStore for TestFiles {
         self.alive()?.list().await
     }
 
+    #[expect(clippy::disallowed_methods, reason = "it passes the call on")]
     async fn delete(&self, name: &str) -> Result<()> {
         self.alive()?.delete(name).await
     }

@@ -18,6 +18,7 @@ fn with_secret(server: &Server, secret: &str) -> S3Config {
 }
 
 #[tokio::test]
+#[expect(clippy::disallowed_methods, reason = "the test deletes from its own store")]
 async fn a_wrong_secret_is_denied() {
     let server = served().await;
     let random = std::sync::Arc::new(braid_types::SeededRandom::new(2));

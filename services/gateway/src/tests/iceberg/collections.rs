@@ -64,6 +64,7 @@ async fn an_entry_at_any_path_keeps_its_files_and_garbage_cannot_be_registered()
 }
 
 #[tokio::test]
+#[expect(clippy::disallowed_methods, reason = "the test deletes from its own store")]
 async fn a_table_with_a_file_that_cannot_be_read_keeps_all() {
     let lake = Lake::new().await;
     let list =

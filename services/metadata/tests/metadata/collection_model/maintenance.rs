@@ -60,6 +60,7 @@ impl Model {
         }
     }
 
+    #[expect(clippy::disallowed_methods, reason = "the test deletes from its own store")]
     pub(super) async fn collect(&mut self, name: &'static str) {
         let (before, objects) = (self.history(name).await.unwrap(), self.node.installation.objects.clone());
         self.node.installation.clock.advance(self.any(&[Duration::ZERO, DAY / 2, 2 * DAY]));
