@@ -11,6 +11,8 @@ impl From<KvError> for Error {
             KvError::LockTimeout { .. } | KvError::Deadlock { .. } | KvError::Busy { .. } => Code::Busy,
             KvError::TooLarge { .. } => Code::LimitExceeded,
             KvError::Unavailable { .. } | KvError::Closed | KvError::Halted { .. } => Code::Unavailable,
+            // Not `StorageFull`, which is final: an earlier attempt of the request may still take effect.
+            KvError::DiskFull { .. } => Code::Unavailable,
             KvError::Format { .. } => Code::UnsupportedFormat,
             KvError::Corrupted { .. } => Code::Corrupt,
             KvError::Cluster { .. } | KvError::InUse { .. } | KvError::Storage { .. } => Code::Internal,

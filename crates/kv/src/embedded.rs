@@ -11,8 +11,9 @@
 //!
 //! A commit is acknowledged only after its sync. If writing fails, commits that were certainly not written
 //! are refused and the others have an unknown outcome. The store then rejects writes until it is reopened,
-//! because the disk's content is unknown after a failed sync.
+//! because the disk's content is unknown after a failed sync. A full disk only pauses writes: see `backlog`.
 
+mod backlog;
 mod compaction;
 mod durable;
 mod file;
@@ -36,6 +37,7 @@ use crate::{
     transaction::{BufferedTransaction, Engine},
     writes::Writes,
 };
+use backlog::Backlog;
 use braid_boxed::boxed;
 use braid_types::{Clock, Random};
 use bytes::Bytes;
@@ -181,18 +183,21 @@ impl Embedded {
         clock: Arc<dyn Clock>,
         random: &dyn Random,
     ) -> Result<Self, KvError> {
+        let backlog = Backlog::default();
+        let (backend, log) = (backlog.database(Arc::new(backend)), backlog.log(Arc::new(log)));
         let database = redb::Builder::new().set_cache_size(settings.cache_bytes).create_with_backend(backend);
         let database = database.map_err(|error| format::open_error(error, &name))?;
         let store_id = format::prepare(&database, random)?;
         let leap = u64::from_be_bytes(random.bytes());
         let recovery = Recovery { name: &name, capacity: settings.log_bytes, leap, accepts_loss };
-        let compactor = folder.map(|folder| Compactor::new(folder, settings, store_id));
+        let compactor = folder.map(|folder| Compactor::new(folder, settings, store_id, backlog.clone()));
         let durable = Durable::recover(database, Box::new(log), &recovery, compactor)?;
+        backlog.switch_to_newest_database();
         let view = durable.view(durable.last()?)?;
         let shared = Arc::new(Shared::new(settings, clock, Arc::clone(&view), length));
 
         let (jobs, queue) = mpsc::channel();
-        let writer = Writer::new(durable, view, Arc::clone(&shared), queue);
+        let writer = Writer::new(durable, backlog, view, Arc::clone(&shared), queue);
         let thread = thread::Builder::new().name("braid-kv-writer".to_owned()).spawn(move || writer.run());
         let thread = thread.map_err(|error| KvError::Storage {
             operation: "start the writer thread",
@@ -235,6 +240,10 @@ impl Kv for Embedded {
 
     fn is_remote(&self) -> bool {
         false
+    }
+
+    fn writable(&self) -> Result<(), KvError> {
+        self.0.shared.writable()
     }
 
     fn lanes(&self) -> u16 {

@@ -66,6 +66,12 @@ pub enum KvError {
         /// The failure that stopped it.
         cause: String,
     },
+    /// The store rejects writes until its disk has space again.
+    #[error("the store's disk is full, and writes resume when space is freed: {cause}")]
+    DiskFull {
+        /// The system's error message.
+        cause: String,
+    },
     /// The file is open already, in this process or another.
     #[error("the store '{store}' is already open")]
     InUse {
@@ -145,6 +151,7 @@ impl KvError {
             Self::TooLarge { .. } => ErrorKind::Refused,
             Self::Closed
             | Self::Halted { .. }
+            | Self::DiskFull { .. }
             | Self::Cluster { .. }
             | Self::InUse { .. }
             | Self::Format { .. }

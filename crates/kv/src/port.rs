@@ -139,6 +139,11 @@ pub trait Kv: Send + Sync + 'static {
         true
     }
 
+    /// Returns the error with which the store is known to refuse all writes now. Needs no round trip.
+    fn writable(&self) -> Result<(), KvError> {
+        Ok(())
+    }
+
     /// Returns the number of lanes that a new [`Fence`](crate::Fence) should have on this store.
     fn lanes(&self) -> u16;
 

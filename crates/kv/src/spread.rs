@@ -127,6 +127,10 @@ impl Kv for Spread<Arc<dyn Kv>> {
         self.inner.is_remote()
     }
 
+    fn writable(&self) -> Result<(), KvError> {
+        self.inner.writable()
+    }
+
     fn lanes(&self) -> u16 {
         self.inner.lanes()
     }

@@ -6,12 +6,13 @@
 
 use super::{
     EmbeddedSettings,
+    backlog::Backlog,
     format::{self, DATA},
     tally::Tally,
     view::{Memtable, Readers},
 };
-use redb::{Database, ReadableDatabase};
-use std::{io, ops::Bound};
+use redb::{Database, ReadableDatabase, StorageBackend};
+use std::{io, ops::Bound, sync::Arc};
 
 /// A file is compacted when it has this many times the bytes of its rows. A new one can have four times as many.
 const MOST_BYTES_PER_LIVE_BYTE: u64 = 5;
@@ -21,8 +22,8 @@ pub(super) trait Folder: Send {
     /// Returns the length of the store's file; 0 if it is unknown.
     fn length(&self) -> u64;
 
-    /// Creates an empty database as the copy.
-    fn create_copy(&self, builder: &redb::Builder) -> Result<Database, redb::Error>;
+    /// Creates an empty file for the copy.
+    fn create_copy(&self) -> Result<Arc<dyn StorageBackend>, redb::Error>;
 
     /// Gives the copy the name of the store's file, atomically.
     fn rename_copy(&self) -> io::Result<()>;
@@ -37,6 +38,7 @@ pub(super) trait Folder: Send {
 /// Decides when to compact, and makes the copy.
 pub(super) struct Compactor {
     pub(super) folder: Box<dyn Folder>,
+    pub(super) backlog: Backlog,
     settings: EmbeddedSettings,
     store_id: [u8; 16],
     copy: Option<FileCopy>,
@@ -61,10 +63,16 @@ pub(super) struct FileCopy {
 
 impl Compactor {
     /// Also removes a copy that a crash has left, so the store's file must be locked.
-    pub(super) fn new(folder: Box<dyn Folder>, settings: EmbeddedSettings, store_id: [u8; 16]) -> Self {
+    pub(super) fn new(
+        folder: Box<dyn Folder>,
+        settings: EmbeddedSettings,
+        store_id: [u8; 16],
+        backlog: Backlog,
+    ) -> Self {
         folder.remove_copy();
         Self {
             folder,
+            backlog,
             settings,
             store_id,
             copy: None,
@@ -115,6 +123,7 @@ impl Compactor {
 
     /// Keeps the file that the copy has replaced until its readers are gone.
     pub(super) fn retire(&mut self, database: Database, readers: Readers, tally: Tally) {
+        self.backlog.switch_to_newest_database();
         (self.retired, self.failures) = (Some((database, readers)), 0);
         // Rows that were deleted during the copy may have left it mostly empty too.
         match tally.live < self.live_at_start - self.live_at_start / 4 {
@@ -129,6 +138,14 @@ impl Compactor {
         self.failures += 1;
         self.pause(tally);
         self.folder.remove_copy()
+    }
+
+    /// Removes an unfinished copy, and a retired file that nobody reads: either may be what has filled the disk.
+    pub(super) fn free_space(&mut self, tally: Tally) {
+        self.retired.take_if(|(_, readers)| readers.are_gone());
+        if self.copy.take().is_some() {
+            self.give_up(&io::Error::from(io::ErrorKind::StorageFull), tally);
+        }
     }
 
     /// Puts off the next compaction until more rows have changed: twice as many after each failure.
@@ -147,8 +164,9 @@ impl Compactor {
     }
 
     fn begin(&self) -> Result<FileCopy, redb::Error> {
+        let file = self.backlog.database(self.folder.create_copy()?);
         let database =
-            self.folder.create_copy(redb::Builder::new().set_cache_size(self.settings.cache_bytes))?;
+            redb::Builder::new().set_cache_size(self.settings.cache_bytes).create_with_backend(file)?;
         format::create(&database, self.store_id)?;
         Ok(FileCopy { database, tally: Tally::default(), after: Bound::Unbounded, missed: Vec::new() })
     }

@@ -112,6 +112,13 @@ impl Durable {
         self.compactor.as_ref()
     }
 
+    /// Gives back the disk space that compaction holds.
+    pub(super) fn free_space(&mut self) {
+        if let Some(compactor) = &mut self.compactor {
+            compactor.free_space(self.tally);
+        }
+    }
+
     /// Begins the log record of a batch.
     pub(super) fn record(&self) -> Record {
         self.log.record()
@@ -165,7 +172,11 @@ impl Durable {
             }
         };
         let (before, epoch) = (compactor.folder.length(), self.log.stamp(0)?);
-        let completed = complete(&mut copy, changes, last, epoch, self.log.capacity());
+        // The copy must not take the file's name before the stamp is on the disk.
+        let completed = match compactor.backlog.cause() {
+            Some(cause) => Err(std::io::Error::other(cause).into()),
+            None => complete(&mut copy, changes, last, epoch, self.log.capacity()),
+        };
         if let Err(error) = completed.and_then(|()| Ok(compactor.folder.rename_copy()?)) {
             drop(copy);
             return if compactor.give_up(&error, self.tally) { Ok(false) } else { Err(error) };

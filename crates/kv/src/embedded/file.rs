@@ -8,12 +8,13 @@ use super::format::{self, failure};
 use super::shared::Length;
 use crate::KvError;
 use braid_types::Random;
-use redb::{Database, backends::FileBackend};
+use redb::{StorageBackend, backends::FileBackend};
 use std::{
     fs::{self, File, OpenOptions},
     io,
     os::unix::fs::{MetadataExt, fchown},
     path::{Path, PathBuf},
+    sync::Arc,
 };
 
 /// Opens the store in the file `path`, creating it if necessary.
@@ -124,13 +125,13 @@ impl Folder for FolderOf {
         length_of(&self.0)()
     }
 
-    fn create_copy(&self, builder: &redb::Builder) -> Result<Database, redb::Error> {
+    fn create_copy(&self) -> Result<Arc<dyn StorageBackend>, redb::Error> {
         let file = File::create_new(name_while_new(&self.0))?;
         let original = fs::metadata(&self.0)?;
         // Only root may give a file away; any other user can go on using the copy.
         let _ = fchown(&file, Some(original.uid()), Some(original.gid()));
         file.set_permissions(original.permissions())?;
-        Ok(builder.create_file(file)?)
+        Ok(Arc::new(FileBackend::new(file)?))
     }
 
     fn rename_copy(&self) -> io::Result<()> {

@@ -51,6 +51,8 @@ struct Pinned {
 struct State {
     /// Cause of the failed write. Earlier commits remain readable.
     halted: Option<String>,
+    /// Cause of the backlog, while writes are paused for it.
+    disk_full: Option<String>,
     /// The newest state; an error when commits were acknowledged that cannot be read.
     view: Result<Arc<View>, KvError>,
     history: History,
@@ -81,7 +83,7 @@ impl Shared {
             settings,
             clock,
             closed: AtomicBool::new(false),
-            state: Mutex::new(State { halted: None, view: Ok(view), history }),
+            state: Mutex::new(State { halted: None, disk_full: None, view: Ok(view), history }),
             ended: watch::Sender::new(()),
             locks: LockTable::default(),
             pins: Pins::new(settings.pins, settings.max_snapshot_age),
@@ -169,7 +171,7 @@ impl Shared {
         self.state.lock().history.given()
     }
 
-    /// Publishes `view` once all admitted commits are durable.
+    /// Publishes `view` once all admitted commits are durable. This ends a pause.
     pub(super) fn publish(&self, view: Result<Arc<View>, KvError>) {
         {
             let mut state = self.state.lock();
@@ -179,6 +181,7 @@ impl Shared {
             // Drop the old view after releasing the lock, because dropping it calls into redb.
             let _old = std::mem::replace(&mut state.view, view);
             state.history.apply();
+            state.disk_full = None;
             drop(state);
         }
         self.let_go_of_pins();
@@ -200,6 +203,18 @@ impl Shared {
         self.ended.send_replace(());
     }
 
+    /// Rejects writes until the next view is published.
+    pub(super) fn pause(&self, cause: &str) {
+        let was_paused = self.state.lock().disk_full.replace(cause.to_owned()).is_some();
+        if !was_paused {
+            tracing::error!(
+                cause,
+                "the disk of the embedded store is full; writes resume when space is freed"
+            );
+            self.ended.send_replace(());
+        }
+    }
+
     /// Rejects new operations from now on.
     pub(super) fn close(&self) {
         self.closed.store(true, Ordering::Release);
@@ -219,7 +234,7 @@ impl Shared {
         self.not_halted()
     }
 
-    /// Checks that no write has failed.
+    /// Checks that no write has failed or waits for space.
     pub(super) fn not_halted(&self) -> Result<(), KvError> {
         self.state.lock().not_halted()
     }
@@ -255,9 +270,10 @@ impl Shared {
 
 impl State {
     fn not_halted(&self) -> Result<(), KvError> {
-        match &self.halted {
-            None => Ok(()),
-            Some(cause) => Err(KvError::Halted { cause: cause.clone() }),
+        match (&self.halted, &self.disk_full) {
+            (None, None) => Ok(()),
+            (None, Some(cause)) => Err(KvError::DiskFull { cause: cause.clone() }),
+            (Some(cause), _) => Err(KvError::Halted { cause: cause.clone() }),
         }
     }
 }

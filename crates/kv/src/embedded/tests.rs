@@ -4,6 +4,7 @@ mod crash;
 mod disk;
 mod faults;
 mod files;
+mod full_disk;
 mod memtable;
 mod mismatch;
 mod recovery;

@@ -1,6 +1,7 @@
 //! The writer thread: it batches waiting jobs, writes them together, syncs once and replies.
 
 use super::{
+    backlog::Backlog,
     compaction::Compactor,
     durable::Durable,
     format::failure,
@@ -36,7 +37,8 @@ const IDLE: Duration = Duration::from_secs(1);
 
 pub(super) struct Writer {
     durable: Durable,
-    /// The state after all durable commits.
+    backlog: Backlog,
+    /// The state after all commits that are durable or in the backlog.
     newest: Arc<View>,
     shared: Arc<Shared>,
     queue: mpsc::Receiver<Job>,
@@ -61,16 +63,19 @@ enum Failure {
     Certain(KvError),
     /// Failed during the commit: the batch may have been written.
     Uncertain(KvError),
+    /// The batch is in the backlog: it is written if the disk gets space before the process ends.
+    Waiting(KvError),
 }
 
 impl Writer {
     pub(super) fn new(
         durable: Durable,
+        backlog: Backlog,
         newest: Arc<View>,
         shared: Arc<Shared>,
         queue: mpsc::Receiver<Job>,
     ) -> Self {
-        Self { durable, newest, shared, queue }
+        Self { durable, backlog, newest, shared, queue }
     }
 
     /// Runs until it receives a stop job or all senders are dropped.
@@ -79,6 +84,7 @@ impl Writer {
         let mut stop = None;
         while stop.is_none() {
             self.compact();
+            self.resume();
             let is_copying = self.durable.compactor().is_some_and(Compactor::is_copying);
             let mut batch = Vec::new();
             match self.queue.recv_timeout(if is_copying && self.is_sound() { Duration::ZERO } else { IDLE }) {
@@ -96,6 +102,8 @@ impl Writer {
             drop(self.durable);
         } else if let Err(error) = self.durable.close(&self.newest.memtable, self.shared.given()) {
             tracing::warn!(%error, "the embedded store was not closed; the next start replays its write-ahead log");
+        } else if let Some(error) = self.backlog.cause() {
+            tracing::warn!(error, "the embedded store was not closed, because its disk is full");
         }
         if let Some(Some(stopped)) = stop {
             // The caller may have stopped waiting.
@@ -105,6 +113,19 @@ impl Writer {
 
     fn is_sound(&self) -> bool {
         self.shared.not_halted().is_ok()
+    }
+
+    /// Writes out the backlog, if there is one, and accepts writes again once it is gone.
+    fn resume(&mut self) {
+        if self.backlog.cause().is_none() || matches!(self.shared.not_halted(), Err(KvError::Halted { .. })) {
+            return;
+        }
+        self.durable.free_space();
+        if let Err(error) = self.backlog.write_out() {
+            self.shared.halt(failure("write", error).to_string());
+        } else if self.publish(Ok(Arc::clone(&self.newest))).is_ok() {
+            tracing::info!("the disk of the embedded store has space again; writes resume");
+        }
     }
 
     /// Releases what may keep a long file from shrinking: expired pins, and deletions in the memtable.
@@ -122,7 +143,7 @@ impl Writer {
             return;
         }
         match self.durable.compact(&self.newest.memtable, self.shared.given()) {
-            Ok(true) => self.publish(self.durable.view(self.newest.timestamp)),
+            Ok(true) => drop(self.publish(self.durable.view(self.newest.timestamp))),
             Ok(false) => {}
             Err(error) => self.shared.halt(failure("compact the file", error).to_string()),
         }
@@ -159,6 +180,9 @@ impl Writer {
                 self.shared.halt(error.to_string());
                 batch.into_iter().for_each(|work| work.refuse(&error));
             }
+            Err(Failure::Waiting(error)) => {
+                batch.into_iter().zip(results).for_each(|(work, result)| work.leave_open(result, &error));
+            }
             Err(Failure::Uncertain(error)) => {
                 self.shared.halt(error.to_string());
                 batch.into_iter().zip(results).for_each(|(work, result)| work.leave_open(result, &error));
@@ -182,29 +206,37 @@ impl Writer {
         if logged.fits() {
             self.durable.append(logged, last).map_err(uncertain)?;
             view.timestamp = last;
-            self.publish(Ok(Arc::new(view)));
+            self.publish(Ok(Arc::new(view))).map_err(Failure::Waiting)
         } else {
             let write = self.durable.begin(&view.memtable).map_err(certain)?;
             self.durable.commit(write, last).map_err(uncertain)?;
-            self.publish(self.durable.view(last));
+            self.publish(self.durable.view(last)).map_err(Failure::Waiting)
         }
-        Ok(())
     }
 
     /// Moves the memtable into the database. If that fails, its changes stay readable, and the log has them.
     fn flush(&mut self) {
         let flushed = self.durable.flush(&self.newest.memtable).map_err(|error| failure("write", error));
         match flushed.and_then(|()| self.durable.view(self.newest.timestamp)) {
-            Ok(view) => self.publish(Ok(view)),
+            Ok(view) => drop(self.publish(Ok(view))),
             Err(error) => self.shared.halt(error.to_string()),
         }
     }
 
-    fn publish(&mut self, view: Result<Arc<View>, KvError>) {
+    /// Shows `view` to readers. If there is a backlog, it pauses writes and fails instead, and `resume` shows the view later.
+    fn publish(&mut self, view: Result<Arc<View>, KvError>) -> Result<(), KvError> {
         if let Ok(view) = &view {
             self.newest = Arc::clone(view);
         }
-        self.shared.publish(view);
+        let Some(cause) = self.backlog.cause() else {
+            self.shared.publish(view);
+            return Ok(());
+        };
+        match view {
+            Ok(_) => self.shared.pause(&cause),
+            Err(error) => self.shared.halt(error.to_string()),
+        }
+        Err(KvError::DiskFull { cause })
     }
 
     fn apply(&self, work: &Work, draft: &mut Draft) -> Result<WriteResult, StorageError> {

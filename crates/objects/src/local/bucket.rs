@@ -11,6 +11,8 @@ use super::error::LocalError;
 use super::listing::{Listed, ListingQuery};
 use super::record::{Attributes, ListedObject, StoredObject};
 use super::store::LocalStore;
+use super::upload::GATHER_BYTES;
+use crate::port::ABSENT_KEY;
 use crate::presign::Presigner;
 use crate::{
     Buckets, ByteRange, InternalKey, ObjectError, ObjectMeta, ObjectStore, Page, PresignGetOptions,
@@ -73,6 +75,16 @@ impl ObjectStore for LocalBucket {
 
     async fn delete(&self, key: &str) -> Result<(), ObjectError> {
         self.store.delete(&self.bucket, key, Condition::None).await.map_err(object_error)
+    }
+
+    /// Also checks that the disk has space, with an upload that reaches it and is never finished.
+    async fn reach(&self) -> Result<(), ObjectError> {
+        match self.store.object(&self.bucket, ABSENT_KEY) {
+            Ok(_) | Err(ObjectError::NotFound { .. }) => {}
+            Err(error) => return Err(error),
+        }
+        let mut probe = self.store.upload(ABSENT_KEY)?;
+        probe.write(vec![0; GATHER_BYTES].into()).await
     }
 
     async fn list(

@@ -15,7 +15,7 @@ use super::record::{FileId, Segment};
 use crate::ObjectError;
 
 /// Number of bytes buffered before they are handed to a thread for writing.
-const GATHER_BYTES: usize = 256 << 10;
+pub(super) const GATHER_BYTES: usize = 256 << 10;
 
 /// Content being written to its own file. Dropping this removes the file.
 #[derive(Debug)]

@@ -12,7 +12,7 @@ const SPARE: u64 = 2 << 20;
 const ROWS: usize = 8_000;
 
 /// Opens a store that is compacted after every few commits, in slices of a few rows.
-fn restless(disk: &Disk) -> Embedded {
+pub(super) fn restless(disk: &Disk) -> Embedded {
     let settings = EmbeddedSettings { spare_bytes: 128 << 10, ..settings() };
     let folder = Some(Box::new(disk.clone()) as Box<dyn Folder>);
     let place = Place { name: "disk".to_owned(), length: Box::new(|| 0), folder, accepts_loss: false };
@@ -34,13 +34,13 @@ async fn fill(store: &Embedded) {
     }
 }
 
-async fn until(is_done: impl Fn() -> bool) {
+pub(super) async fn until(is_done: impl Fn() -> bool) {
     let waiting = async {
         while !is_done() {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     };
-    tokio::time::timeout(Duration::from_secs(120), waiting).await.expect("the file is compacted");
+    tokio::time::timeout(Duration::from_secs(120), waiting).await.expect("the condition holds in time");
 }
 
 #[tokio::test]

@@ -180,13 +180,13 @@ impl Folder for Disk {
         self.files().0.len().unwrap()
     }
 
-    fn create_copy(&self, builder: &redb::Builder) -> Result<redb::Database, redb::Error> {
+    fn create_copy(&self) -> Result<Arc<dyn StorageBackend>, redb::Error> {
         let mut state = self.0.state.lock();
         let number = state.files.len();
         state.files.push(Content::default());
         state.copy = Some(number);
         drop(state);
-        Ok(builder.create_with_backend(File(self.clone(), number))?)
+        Ok(Arc::new(File(self.clone(), number)))
     }
 
     fn rename_copy(&self) -> io::Result<()> {

@@ -41,7 +41,7 @@ async fn assert_halted_if_any_failed(store: &Embedded, told: &[workload::Reporte
     match store.begin(Mode::Optimistic).await {
         Ok(_) => assert!(!failed, "a store in doubt takes no writes: {told:?}"),
         Err(error) => {
-            assert!(matches!(error, KvError::Halted { .. }), "{error}");
+            assert!(matches!(error, KvError::Halted { .. } | KvError::DiskFull { .. }), "{error}");
             assert!(store.destroy(KeyRange::all()).await.is_err());
         }
     }

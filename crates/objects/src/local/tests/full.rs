@@ -79,3 +79,15 @@ async fn a_failed_sync_of_the_index_is_not_taken_for_a_success_or_a_failure() {
     }
     assert!(unknown > 0);
 }
+
+#[tokio::test]
+async fn the_readiness_probe_fails_while_the_disk_is_full_and_leaves_no_file() {
+    let disk = Lossy::default();
+    let store = open(&disk);
+    disk.set_room(Some(0));
+    assert!(matches!(bucket(&store).reach().await, Err(ObjectError::NoSpace { .. })));
+    disk.set_room(None);
+    bucket(&store).reach().await.unwrap();
+    store.settled().await;
+    assert_eq!(disk.count_files(), 0);
+}
