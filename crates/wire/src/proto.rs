@@ -49,3 +49,7 @@ pub const OMIT_GENERATIONS: &str = "braid-omit-generations";
 
 /// The header of a caller that continues after a full page of a list or a diff by name, not by the page token.
 pub const PAGE_BY_NAME: &str = "braid-page-by-name";
+
+/// The header with which a stream names the snapshot that it reads, if other nodes can read it too. A caller sends it back to
+/// continue that stream.
+pub const SNAPSHOT: &str = "braid-snapshot";
