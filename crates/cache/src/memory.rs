@@ -5,6 +5,7 @@ use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
+use braid_memory_budget::{CacheKind, budget};
 use braid_tree::{DataBlock, Metarange, Table, TableIndex, TreeError, open_range};
 use braid_types::RangeId;
 use bytes::Bytes;
@@ -23,7 +24,7 @@ const OVERHEAD_BYTES: usize = 200;
 ///
 /// A lookup takes a single read if the metarange and the range's index are in memory. These take a few
 /// hundred KiB per million entries, so the defaults, meant for a metadata node, cover hundreds of millions of
-/// entries.
+/// entries. They shrink to fit the process's memory budget.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CacheOptions {
     /// Capacity for metaranges, in bytes. A metarange takes about 250 bytes per range.
@@ -42,11 +43,11 @@ pub struct CacheOptions {
 impl Default for CacheOptions {
     fn default() -> Self {
         Self {
-            metarange_bytes: 128 << 20,
-            index_bytes: 192 << 20,
-            block_bytes: 256 << 20,
-            file_bytes: 256 << 20,
-            decoded_bytes: 64 << 20,
+            metarange_bytes: budget().cache_bytes(CacheKind::Metaranges),
+            index_bytes: budget().cache_bytes(CacheKind::RangeIndexes),
+            block_bytes: budget().cache_bytes(CacheKind::Blocks),
+            file_bytes: budget().cache_bytes(CacheKind::RangeFiles),
+            decoded_bytes: budget().cache_bytes(CacheKind::DecodedRanges),
         }
     }
 }

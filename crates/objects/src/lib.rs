@@ -4,6 +4,7 @@ mod error;
 mod key;
 pub mod local;
 mod memory;
+mod part_buffer;
 mod port;
 mod presign;
 mod range;
@@ -21,6 +22,7 @@ pub use error::ObjectError;
 pub use key::InternalKey;
 pub use local::{LocalBuckets, LocalStore, OpenError};
 pub use memory::MemoryStore;
+pub use part_buffer::PartBuffer;
 pub use port::{
     MAX_KEY_BYTES, MAX_PAGE, MAX_PRESIGN_TTL, ObjectMeta, ObjectStore, Page, PresignGetOptions,
     PresignPutOptions, Presigned, PutOptions, PutResult, check_key,

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_files::{FileStore, Footer};
+use braid_memory_budget::{CacheKind, budget};
 use braid_memory_cache::{AsyncCache, CacheBuilder};
 use braid_types::{Code, Error, Result};
 use bytes::Bytes;
@@ -19,10 +20,6 @@ use crate::{Fingerprint, Graph, Manifest, Touch};
 
 /// Maximum number of requests in flight for one query.
 const READS: usize = 16;
-
-const GRAPH_BYTES: u64 = 256 << 20;
-const FOOTER_BYTES: u64 = 32 << 20;
-const TOUCH_BYTES: u64 = 64 << 20;
 
 /// A row group of a file.
 type GroupRef = (Arc<Footer>, usize);
@@ -46,9 +43,16 @@ impl Default for PackCache {
         };
         Self {
             // A new graph must be admitted, however often the one that it replaces was used.
-            graphs: CacheBuilder::new(GRAPH_BYTES).lru().weigher(of_graph).build_async(),
-            footers: CacheBuilder::new(FOOTER_BYTES).weigher(of_footer).build_async(),
-            touches: CacheBuilder::new(TOUCH_BYTES).weigher(of_touches).build_async(),
+            graphs: CacheBuilder::new(budget().cache_bytes(CacheKind::PackGraphs))
+                .lru()
+                .weigher(of_graph)
+                .build_async(),
+            footers: CacheBuilder::new(budget().cache_bytes(CacheKind::PackFooters))
+                .weigher(of_footer)
+                .build_async(),
+            touches: CacheBuilder::new(budget().cache_bytes(CacheKind::PackPaths))
+                .weigher(of_touches)
+                .build_async(),
         }
     }
 }

@@ -5,11 +5,10 @@ use std::io::{self, Write};
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
+use braid_memory_budget::{CacheKind, budget};
+
 use super::files::{Files, ReadFile, WriteFile};
 use super::sweep::shards;
-
-/// Size of the index's in-memory cache.
-const INDEX_CACHE_BYTES: usize = 64 << 20;
 
 /// A folder on a disk.
 #[derive(Debug)]
@@ -100,7 +99,9 @@ impl Files for DiskFiles {
 
     fn open_index(&self, path: &str) -> Result<redb::Database, redb::DatabaseError> {
         self.check_not_lost(&self.path(path))?;
-        redb::Builder::new().set_cache_size(INDEX_CACHE_BYTES).create(self.path(path))
+        redb::Builder::new()
+            .set_cache_size(budget().cache_bytes(CacheKind::ObjectIndex) as usize)
+            .create(self.path(path))
     }
 }
 

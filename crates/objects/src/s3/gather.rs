@@ -1,14 +1,14 @@
 //! Writes of content that is too large for one request or has an unknown length. It is split into parts, or
 //! written as a plain object if it fits in one part.
 
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use futures::StreamExt;
 
 use super::bucket::S3Bucket;
 use super::upload::Upload;
-use crate::{ByteStream, MAX_PART_NUMBER, ObjectError, PutOptions, PutResult, Source};
+use crate::{ByteStream, MAX_PART_NUMBER, ObjectError, PartBuffer, PutOptions, PutResult, Source};
 
-/// Minimum size of every part but the last; this much is held in memory. At this size an upload holds up to
+/// Minimum size of every part but the last; this much is buffered. At this size an upload holds up to
 /// 160 GB.
 const PART_BYTES: u64 = 16 << 20;
 
@@ -25,7 +25,14 @@ pub(super) async fn write(
     content_type: Option<String>,
 ) -> Result<PutResult, ObjectError> {
     let part_bytes = usize::try_from(part_bytes(source.length())).unwrap_or(usize::MAX);
-    let mut parts = Parts { key, body: source.into_checked(), rest: Bytes::new(), part_bytes };
+    let capacity = source.length().map_or(part_bytes, |length| length.min(part_bytes as u64) as usize);
+    let mut parts = Parts {
+        key,
+        body: source.into_checked(),
+        rest: Bytes::new(),
+        part_bytes,
+        buffer: PartBuffer::new(key, capacity),
+    };
     let first = parts.next().await?;
     if first.len() < part_bytes {
         return bucket.put_bytes(key, first, PutOptions { content_type, if_absent: false }).await;
@@ -45,21 +52,21 @@ struct Parts<'k> {
     body: ByteStream<std::io::Error>,
     rest: Bytes,
     part_bytes: usize,
+    buffer: PartBuffer,
 }
 
 impl Parts<'_> {
     /// Returns the next part. Only the last one is shorter, and it may be empty.
     async fn next(&mut self) -> Result<Bytes, ObjectError> {
-        let mut part = BytesMut::new();
-        while part.len() < self.part_bytes {
+        while self.buffer.len() < self.part_bytes {
             if self.rest.is_empty() {
                 let Some(chunk) = self.body.next().await else { break };
                 self.rest = chunk.map_err(|error| self.broken_off(&error))?;
             }
-            let taken = self.rest.len().min(self.part_bytes - part.len());
-            part.extend_from_slice(&self.rest.split_to(taken));
+            let taken = self.rest.len().min(self.part_bytes - self.buffer.len());
+            self.buffer.push(&self.rest.split_to(taken)).await?;
         }
-        Ok(part.freeze())
+        self.buffer.take().await
     }
 
     fn broken_off(&self, error: &std::io::Error) -> ObjectError {
@@ -75,7 +82,8 @@ mod tests {
     async fn all_parts_but_the_last_have_one_length() {
         let chunks = [70, 70, 0, 70, 40].map(|length| Ok(Bytes::from(vec![1; length])));
         let body = ByteStream::new(futures::stream::iter(chunks));
-        let mut parts = Parts { key: "k", body, rest: Bytes::new(), part_bytes: 100 };
+        let mut parts =
+            Parts { key: "k", body, rest: Bytes::new(), part_bytes: 100, buffer: PartBuffer::new("k", 100) };
         for length in [100, 100, 50, 0] {
             assert_eq!(parts.next().await.unwrap().len(), length);
         }

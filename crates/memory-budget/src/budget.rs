@@ -1,0 +1,120 @@
+//! How a budget is divided.
+
+use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
+
+use crate::{CacheKind, Pool};
+
+/// The budget of a process that installs none, such as a test.
+const DEFAULT_BYTES: u64 = 64 << 30;
+/// The share of all caches together.
+const CACHE_PERCENT: u64 = 30;
+/// If parts can spill to disk, they take no more memory than this, however large the budget is.
+const MAX_PART_BYTES: u64 = 1 << 30;
+
+static INSTALLED: OnceLock<Budget> = OnceLock::new();
+
+/// Returns the budget of this process.
+pub fn budget() -> &'static Budget {
+    INSTALLED.get_or_init(|| Budget::new(DEFAULT_BYTES, None))
+}
+
+/// An amount of memory in fixed shares, so that one kind of work cannot starve another. What the shares leave is for the program
+/// and for small requests.
+///
+/// Work waits for the pools in the order of these fields, and never for one of which it holds a share. Its waits therefore form no
+/// cycle. A client can still form one, by finishing an upload only after another has begun, so each wait also has a time limit.
+#[derive(Debug)]
+pub struct Budget {
+    /// Buffers of HTTP requests with a body.
+    pub bodies: Pool,
+    /// Parts of uploads that are being filled in memory.
+    pub parts: Pool,
+    /// Disk space for the parts that found no memory.
+    pub spill: Pool,
+    /// Spilled parts on their way to the object store.
+    pub sending: Pool,
+    /// Child processes: Lua scripts and previews.
+    pub scripts: Pool,
+    /// Open streams of listings, diffs and logs.
+    pub streams: Pool,
+    bytes: u64,
+    spill_folder: Option<PathBuf>,
+}
+
+impl Budget {
+    /// Divides `bytes`. `spill_folder` is a folder on a disk for temporary files.
+    pub fn new(bytes: u64, spill_folder: Option<PathBuf>) -> Self {
+        let percent = |share: u64| (bytes / 100).saturating_mul(share);
+        let (parts, spill, sending) = match spill_folder {
+            Some(_) => (percent(7).min(MAX_PART_BYTES), percent(200), percent(5)),
+            None => (percent(12), 0, 0),
+        };
+        Self {
+            bodies: Pool::new("bodies", "uploads", percent(15)),
+            parts: Pool::new("parts", "uploads", parts),
+            spill: Pool::new("spill", "uploads", spill),
+            sending: Pool::new("sending", "uploads", sending),
+            scripts: Pool::new("scripts", "scripts and previews", percent(15)),
+            streams: Pool::new("streams", "listings", percent(15)),
+            bytes,
+            spill_folder,
+        }
+    }
+
+    /// Makes this the budget of the process. Returns `false` if another one is already in use.
+    #[must_use]
+    pub fn install(self) -> bool {
+        INSTALLED.set(self).is_ok()
+    }
+
+    /// Returns the whole budget in bytes.
+    pub fn bytes(&self) -> u64 {
+        self.bytes
+    }
+
+    /// Returns the folder for the files of [`spill`](Self::spill).
+    pub fn spill_folder(&self) -> Option<&Path> {
+        self.spill_folder.as_deref()
+    }
+
+    /// Returns the capacity of a cache in bytes.
+    pub fn cache_bytes(&self, kind: CacheKind) -> u64 {
+        self.scale_cache(kind.full_bytes())
+    }
+
+    /// Shrinks a capacity, in any unit, by the factor that fits all caches into their share.
+    pub fn scale_cache(&self, capacity: u64) -> u64 {
+        let wanted: u64 = CacheKind::ALL.iter().map(|kind| kind.full_bytes()).sum();
+        let granted = wanted.min(self.bytes / 100 * CACHE_PERCENT);
+        (u128::from(capacity) * u128::from(granted) / u128::from(wanted)) as u64
+    }
+
+    /// Returns all pools.
+    pub fn pools(&self) -> [&Pool; 6] {
+        [&self.bodies, &self.parts, &self.spill, &self.sending, &self.scripts, &self.streams]
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn all_shares_together_leave_an_eighth_of_any_budget() {
+        for bytes in [128 << 20, 1 << 30, 4 << 30, 1 << 40] {
+            for folder in [None, Some(PathBuf::from("spill"))] {
+                let budget = Budget::new(bytes, folder);
+                let caches: u64 = CacheKind::ALL.iter().map(|kind| budget.cache_bytes(*kind)).sum();
+                let pools: u64 = budget.pools().iter().map(|pool| pool.usage().limit).sum();
+                assert!(caches + pools - budget.spill.usage().limit <= bytes / 8 * 7, "{bytes}");
+            }
+        }
+    }
+
+    #[test]
+    fn caches_grow_with_the_budget_up_to_their_full_size() {
+        let blocks = |gibibytes: u64| Budget::new(gibibytes << 30, None).cache_bytes(CacheKind::Blocks) >> 20;
+        assert_eq!([1, 4, 8, 64].map(blocks), [35, 141, 256, 256]);
+    }
+}
