@@ -82,6 +82,12 @@ impl Keys {
         self.ring.reseal(&self.kv).await
     }
 
+    /// Returns a known text that is sealed under the master key in use. It identifies that key, and reveals nothing about it.
+    #[boxed]
+    pub async fn key_check(&self) -> Result<Vec<u8>, AuthError> {
+        Ok(self.kv.snapshot().await?.get(record::CHECK).await?.unwrap_or_default().to_vec())
+    }
+
     /// Creates a key for `user`, and the user too, with full access, if it does not exist.
     #[boxed]
     pub async fn create(&self, user: &str) -> Result<NewKey, AuthError> {

@@ -1,5 +1,6 @@
 //! Copies of a whole key-value store in an object store: numbered parts, and a manifest that is written last.
 
+mod listing;
 mod manifest;
 mod part;
 mod reader;
@@ -7,6 +8,7 @@ mod reader;
 mod tests;
 mod writer;
 
-pub use manifest::Manifest;
+pub use listing::{StoredBackup, list};
+pub use manifest::{Manifest, Origin};
 pub use reader::Reader;
 pub use writer::{Writer, delete};

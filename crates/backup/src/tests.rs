@@ -26,7 +26,7 @@ async fn backup() -> (Arc<MemoryStore>, Rows) {
             .collect::<Rows>()
     };
     put(&kv, &rows(1)).await;
-    let mut writer = Writer::new(kv.held_snapshot().await.unwrap(), store.clone(), "name");
+    let mut writer = Writer::new(kv.held_snapshot().await.unwrap(), store.clone(), "name", Origin::default());
     while writer.write_part().await.unwrap().is_some() {
         put(&kv, &rows(2)).await;
         assert_eq!(read(&store).await.unwrap_err().code(), Code::DataNotFound, "it is not finished");
@@ -57,7 +57,10 @@ async fn damage_and_a_newer_format_are_named() {
     let (store, _) = backup().await;
     let mut shortened = Manifest::read(&*store).await.unwrap();
     shortened.parts.pop();
+    let mut redated = Manifest::read(&*store).await.unwrap();
+    redated.origin.as_mut().unwrap().pin += 1;
     for (key, content, code) in [
+        (manifest::KEY.to_owned(), serde_json::to_vec(&redated).unwrap().into(), Code::Corrupt),
         (part::key(1), store.get(&part::key(0), None).await.unwrap(), Code::Corrupt),
         (manifest::KEY.to_owned(), serde_json::to_vec(&shortened).unwrap().into(), Code::Corrupt),
         (manifest::KEY.to_owned(), "{".into(), Code::Corrupt),
@@ -68,4 +71,29 @@ async fn damage_and_a_newer_format_are_named() {
         assert_eq!(read(&store).await.unwrap_err().code(), code, "{key}");
         store.put(&key, sound, PutOptions::default()).await.unwrap();
     }
+}
+
+#[tokio::test]
+async fn a_listing_tells_finished_damaged_and_unfinished_backups_apart() {
+    let (source, _) = backup().await;
+    let now = Time::parse_rfc3339("2026-01-04T00:00:00Z").unwrap();
+    let folder: Arc<dyn ObjectStore> = Arc::new(MemoryStore::new(Arc::new(ManualClock::at(now))));
+    for (name, left_out) in [
+        ("20260101T000000Z-0001", ""),
+        ("20260102T000000Z-0002", "parts/00000001"),
+        ("20260103T000000Z-0003", manifest::KEY),
+        ("20270101T000000Z-0004", ""),
+        ("2026-reports", ""),
+    ] {
+        for file in source.list_all("").await.unwrap().into_iter().filter(|file| file.key != left_out) {
+            let content = source.get(&file.key, None).await.unwrap();
+            folder.put(&format!("{name}/{}", file.key), content, PutOptions::default()).await.unwrap();
+        }
+    }
+    let listed = list(&folder, "s3://vault/").await.unwrap().unwrap();
+    let states: Vec<_> =
+        listed.iter().map(|backup| (backup.was_finished(), backup.manifest.is_ok())).collect();
+    assert_eq!(states, [(true, true), (true, false), (false, false), (true, true)]);
+    assert_eq!(listed[0].location, "s3://vault/20260101T000000Z-0001");
+    assert_eq!(listed[3].started, now, "a wrong clock named it");
 }

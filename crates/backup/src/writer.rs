@@ -8,7 +8,7 @@ use braid_objects::{ObjectStore, PutOptions};
 use braid_types::Result;
 use bytes::Bytes;
 
-use crate::manifest::{self, Manifest, failed};
+use crate::manifest::{self, Manifest, Origin, failed};
 use crate::part;
 
 /// Size of keys and values, and number of rows, at which a part ends. A restore writes each in one transaction.
@@ -29,10 +29,18 @@ pub struct Writer {
 
 impl Writer {
     /// Prepares a backup at the top of `store`.
-    pub fn new(snapshot: Arc<dyn Snapshot>, store: Arc<dyn ObjectStore>, name: &str) -> Self {
+    pub fn new(snapshot: Arc<dyn Snapshot>, store: Arc<dyn ObjectStore>, name: &str, origin: Origin) -> Self {
         let (name, timestamp) = (name.to_owned(), snapshot.timestamp().into());
-        let manifest =
-            Manifest { format: manifest::FORMAT, name, timestamp, rows: 0, bytes: 0, parts: Vec::new() };
+        let manifest = Manifest {
+            format: manifest::FORMAT,
+            name,
+            timestamp,
+            rows: 0,
+            bytes: 0,
+            parts: Vec::new(),
+            origin_checksum: Some(origin.checksum()),
+            origin: Some(origin),
+        };
         Self { snapshot, store, rest: Some(KeyRange::all()), read: Vec::new().into_iter(), manifest }
     }
 

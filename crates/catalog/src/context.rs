@@ -119,6 +119,8 @@ pub struct Settings {
     /// The location whose object store confirms the clock before anything expires. `None` if the store runs in this
     /// process, and so has the same clock.
     pub clock_namespace: Option<String>,
+    /// The URI of the folder for new backups, without a slash at its end.
+    pub backup_place: Option<String>,
     /// Overrides the tree format, for tests with small ranges. `None` uses that of the repository's format
     /// version.
     pub tree_format: Option<TreeFormat>,
@@ -157,6 +159,7 @@ impl Default for Settings {
             segment_age: Duration::from_secs(600),
             segment_bytes: 32 << 20,
             clock_namespace: None,
+            backup_place: None,
             tree_format: None,
             compute_threads: std::thread::available_parallelism().map_or(1, usize::from),
         }

@@ -5,7 +5,7 @@
 //! of catalogs may share one store: all their in-memory state is safe to lose.
 
 mod attempt;
-mod backup_guards;
+mod backup_list;
 mod branch_address;
 mod branch_state;
 mod catalog;

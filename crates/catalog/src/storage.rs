@@ -7,6 +7,7 @@ use braid_files::FileStore;
 use braid_tree::{FileId, RangeStore, TreeError};
 use braid_types::{Code, Error, Random, Result, Time};
 
+use crate::record::BackupRecord;
 use crate::refs_dump::RefsManifest;
 
 /// A folder of a storage namespace for files other than trees and data.
@@ -82,6 +83,13 @@ pub trait Storage: Send + Sync + 'static {
     /// Returns the time by the clock of a namespace's store; `None` if it has none.
     async fn now(&self, namespace: &str, random: &dyn Random) -> Result<Option<Time>> {
         let _ = (namespace, random);
+        Ok(None)
+    }
+
+    /// Lists this installation's backups in the folder `place`, or the backup that `place` is. Returns `None` if its bucket
+    /// does not exist.
+    async fn backups(&self, place: &str) -> Result<Option<Vec<BackupRecord>>> {
+        let _ = place;
         Ok(None)
     }
 

@@ -140,7 +140,7 @@ async fn fill(
     let keys =
         Arc::new(bootstrap.keys(kv).await.context("run this again with the master key of the backup")?);
     let metadata = Metadata::new(server::parts(bootstrap, kv, stores, &keys), Settings::default())?;
-    metadata.adopt_backup(&manifest).await?;
+    metadata.catalog().adopt_backup(&manifest.name, manifest.rows, manifest.bytes).await?;
     installation::finish_restore(&**kv, home).await?;
     kv.close().await;
     Ok(())

@@ -18,7 +18,7 @@ use ipnet::IpNet;
 
 use crate::admission::{Admission, LoadSettings, probe_of};
 use crate::audit::AuditSettings;
-use crate::background::backups::Schedule;
+use crate::background::backups::{Schedule, backup_place};
 use crate::background::imports::Imports;
 use crate::background::webhooks::WebhookSender;
 use crate::change_metrics::ChangeMetrics;
@@ -197,7 +197,12 @@ impl Metadata {
         let upload_grace = settings.catalog.upload_grace.max(settings.intent_ttl);
         let catalog = Catalog::new(
             components,
-            braid_catalog::Settings { upload_grace, clock_namespace, ..settings.catalog.clone() },
+            braid_catalog::Settings {
+                upload_grace,
+                backup_place: backup_place(&settings),
+                clock_namespace,
+                ..settings.catalog.clone()
+            },
         );
         let issuers = Issuers::new(&settings.issuers, &parts.clock)?;
         let service = Arc::new_cyclic(|service| {

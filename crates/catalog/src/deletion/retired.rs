@@ -11,7 +11,7 @@ use bytes::Bytes;
 
 use super::{FileUsage, Hold};
 use crate::attempt::{finish, repeatable, retry};
-use crate::backup_guards::load_backups;
+use crate::backup_list::load_backups;
 use crate::clock::CLOCK_SKEW;
 use crate::context::Context;
 use crate::load::reload_repository;

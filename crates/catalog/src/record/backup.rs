@@ -22,14 +22,14 @@ pub struct BackupRecord {
     pub started: i64,
     /// Collections delete only what was garbage before this time.
     #[prost(int64, tag = "4")]
-    pub(crate) pin: i64,
+    pub pin: i64,
     /// It has failed if it is not finished by this time.
     #[prost(int64, tag = "5")]
-    pub(crate) leased_until: i64,
-    /// Whether it can be restored.
+    pub leased_until: i64,
+    /// Whether it was written to its end.
     #[prost(bool, tag = "6")]
     pub is_finished: bool,
-    /// Why it failed.
+    /// Why it failed, or why it cannot be restored although it was finished.
     #[prost(string, optional, tag = "7")]
     pub failure: Option<String>,
     /// The rows that are written.
@@ -41,6 +41,15 @@ pub struct BackupRecord {
     /// Whether the schedule made it, and may delete it.
     #[prost(bool, tag = "10")]
     pub is_scheduled: bool,
+    /// When its process last showed that it is alive. Older versions did not store that.
+    #[prost(int64, optional, tag = "11")]
+    pub heartbeat: Option<i64>,
+    /// The identity of that process.
+    #[prost(bytes = "vec", tag = "12")]
+    pub writer: Vec<u8>,
+    /// A text that only the backup's master key opens; empty if that key is unknown.
+    #[prost(bytes = "vec", tag = "13")]
+    pub key_check: Vec<u8>,
 }
 
 impl Row for BackupRecord {
@@ -48,6 +57,19 @@ impl Row for BackupRecord {
 }
 
 impl BackupRecord {
+    /// Returns whether it is finished, and not known to be damaged or unreachable.
+    pub fn is_restorable(&self) -> bool {
+        self.is_finished && self.failure.is_none()
+    }
+
+    /// Returns the URI to list it at: the folder around it, or its own if it is a copy under another name.
+    pub fn place(&self) -> &str {
+        self.location
+            .strip_suffix(self.name.as_str())
+            .and_then(|rest| rest.strip_suffix('/'))
+            .unwrap_or(&self.location)
+    }
+
     /// Returns whether a process is writing it.
     pub fn is_running(&self, now: Time) -> bool {
         !self.is_finished && self.failure.is_none() && now.seconds < self.leased_until

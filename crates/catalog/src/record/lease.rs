@@ -13,7 +13,7 @@ const WHAT: &str = "lease record";
 
 /// The identity of a process as a lease holder.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Holder(pub(super) [u8; 16]);
+pub(crate) struct Holder(pub(crate) [u8; 16]);
 
 impl Holder {
     pub(crate) fn random(random: &dyn Random) -> Self {

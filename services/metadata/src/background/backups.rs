@@ -3,16 +3,23 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_backup::{Manifest, Writer};
+use braid_backup::{Origin, Writer};
 use braid_boxed::boxed;
 use braid_catalog::{BackupRecord, Catalog, FileUsage};
+use braid_kv::Snapshot;
 use braid_objects::{ObjectStore, StorageUri};
-use braid_types::{Code, Error, Result};
+use braid_types::{Code, Error, Result, Time};
 
 use crate::background::clean_up::count;
-use crate::metadata::Metadata;
+use crate::metadata::Settings;
 use crate::service::Service;
 use crate::storage::deletion::delete_backup;
+use crate::storage::namespaces::canonical;
+
+/// Time between two heartbeats of a running backup.
+const HEARTBEAT: Duration = Duration::from_secs(5);
+/// A backup that is dated further ahead was made under a wrong clock.
+const CLOCK_TOLERANCE: Duration = Duration::from_secs(3600);
 
 /// When backups and collections start by themselves.
 #[derive(Debug, Clone)]
@@ -33,36 +40,57 @@ impl Default for Schedule {
     }
 }
 
+/// Returns the URI of the folder for new backups; `None` for a server that keeps its data in its own folder.
+pub(crate) fn backup_place(settings: &Settings) -> Option<String> {
+    (settings.storage_kind != "local").then(|| match &settings.schedule.backup_storage {
+        Some(uri) => canonical(uri),
+        None => format!("{}/_backups", settings.default_storage_prefix.trim_end_matches('/')),
+    })
+}
+
 impl Service {
     /// Begins a backup, which goes on in the background. With an `interval`, only if one is due.
     pub(crate) async fn begin_backup(&self, interval: Option<Duration>) -> Result<Option<BackupRecord>> {
-        if self.settings.storage_kind == "local" {
+        let Some(prefix) = backup_place(&self.settings) else {
             let message = "this server keeps its data in its folder: stop it, and copy the folder";
             return Err(Error::new(Code::PreconditionFailed, "backup", message));
-        }
-        let default = || format!("{}/_backups", self.default_prefix.to_string().trim_end_matches('/'));
-        let prefix = self.settings.schedule.backup_storage.as_ref().map_or_else(default, ToString::to_string);
+        };
         self.backup_store(&prefix)?;
         // Older versions would delete what the backup needs.
         self.keys.require_this_version().await?;
+        self.fail_abandoned_backups().await?;
+        let key_check = self.keys.key_check().await?;
         let Some((backup, snapshot)) = self.catalog.begin_backup(&prefix, interval).await? else {
             return Ok(None);
         };
-        let writer = Writer::new(snapshot, self.backup_store(&backup.location)?, &backup.name);
-        let (catalog, stop, mut record) =
-            (self.catalog.clone(), self.shutdown.draining.clone(), backup.clone());
+        let origin = Origin {
+            installation: self.keys.installation().to_owned(),
+            location: backup.location.clone(),
+            pin: backup.pin,
+            scheduled: backup.is_scheduled,
+        };
+        let writer =
+            Writer::new(Arc::clone(&snapshot), self.backup_store(&backup.location)?, &backup.name, origin);
+        let (catalog, stop, mut record) = (
+            self.catalog.clone(),
+            self.shutdown.draining.clone(),
+            BackupRecord { key_check, ..backup.clone() },
+        );
         tokio::spawn(async move {
             let stopped = Error::new(Code::Unavailable, "backup", "its server was stopped");
             let written = stop
-                .run_until_cancelled(Box::pin(write(&catalog, writer, &mut record)))
+                .run_until_cancelled(Box::pin(write(&catalog, &snapshot, writer, &mut record)))
                 .await
                 .unwrap_or(Err(stopped));
             count("backups", written.as_ref().map(|()| true));
+            count_backups(if written.is_ok() { "finished" } else { "failed" }, 1);
             if let Err(error) = written {
                 tracing::warn!(backup = record.name, %error, "the backup has failed");
                 // Otherwise its lease tells.
                 (record.is_finished, record.failure) = (false, Some(error.to_string()));
                 drop(catalog.save_backup(&record).await);
+            } else {
+                set_last_success(record.started);
             }
         });
         Ok(Some(backup))
@@ -74,6 +102,48 @@ impl Service {
         self.catalog.forget_backup(&backup.name).await
     }
 
+    async fn fail_abandoned_backups(&self) -> Result<()> {
+        for backup in self.catalog.fail_abandoned_backups().await? {
+            tracing::warn!(backup, "the backup has failed, because its server has stopped");
+            count_backups("abandoned", 1);
+        }
+        Ok(())
+    }
+
+    /// Sets the metrics of backups from their records.
+    #[boxed]
+    pub(crate) async fn report_backups(&self) {
+        let interval = self.settings.schedule.backup_interval.unwrap_or_default();
+        metrics::gauge!("braid_backup_interval_seconds").set(interval.as_secs_f64());
+        for result in ["finished", "failed", "abandoned"] {
+            count_backups(result, 0);
+        }
+        match self.catalog.backup_records().await {
+            Ok(records) => {
+                let latest = self.clock.now().plus(CLOCK_TOLERANCE).seconds;
+                let finished = records.iter().filter(|backup| backup.is_finished && backup.started <= latest);
+                set_last_success(finished.map(|backup| backup.started).max().unwrap_or(0));
+            }
+            Err(error) => {
+                tracing::warn!(%error, "cannot read the records of backups; the next run tries again")
+            }
+        }
+    }
+
+    /// Returns whether a backup's bucket is gone, or is unreachable and no longer takes backups.
+    pub(crate) async fn is_in_lost_storage(&self, backup: &BackupRecord) -> Result<bool> {
+        let place = backup.place();
+        match braid_backup::list(&self.backup_store(place)?, place).await {
+            Ok(listed) => Ok(listed.is_none()),
+            Err(error)
+                if backup.is_restorable() || backup_place(&self.settings).as_deref() == Some(place) =>
+            {
+                Err(error)
+            }
+            Err(_) => Ok(true),
+        }
+    }
+
     fn backup_store(&self, uri: &str) -> Result<Arc<dyn ObjectStore>> {
         Ok(Arc::clone(&self.namespaces.open(uri)?.store))
     }
@@ -83,26 +153,28 @@ impl Service {
         if self.catalog.is_standby().await? {
             return Ok(());
         }
-        self.begin_backup(Some(interval)).await?;
-        let (mut newer, now) = (0, self.clock.now());
-        for backup in self
-            .catalog
-            .backups()
-            .await?
-            .iter()
-            .rev()
-            .filter(|backup| backup.is_scheduled && !backup.is_running(now))
-        {
-            if newer >= if backup.is_finished { self.settings.schedule.backup_keep } else { 1 } {
-                self.remove_backup(backup).await?;
-            }
-            newer += usize::from(backup.is_finished);
+        // Beginning a backup shuts older versions out, which must not happen earlier than necessary.
+        if self.catalog.is_backup_due(interval).await? && self.begin_backup(Some(interval)).await?.is_some() {
+            self.catalog.record_stored_backups(&[]).await?;
         }
-        Ok(())
+        let (keep, now) = (self.settings.schedule.backup_keep, self.clock.now());
+        // Most runs have nothing to delete, and need not ask the bucket.
+        if surplus(self.catalog.backup_records().await?, keep, now).is_empty() {
+            return Ok(());
+        }
+        let mut result = Ok(());
+        for backup in surplus(self.catalog.backups().await?, keep, self.catalog.checked_now().await?) {
+            result = result.and(self.remove_backup(&backup).await);
+        }
+        result
     }
 
     /// Starts what the schedule has due.
     pub(crate) async fn follow_schedule(&self) {
+        if let Err(error) = self.fail_abandoned_backups().await {
+            tracing::warn!(%error, "cannot look for abandoned backups; the next run tries again");
+        }
+        self.report_backups().await;
         if let Some(interval) = self.settings.schedule.backup_interval
             && let Err(error) = self.follow_backup_schedule(interval).await
         {
@@ -117,20 +189,83 @@ impl Service {
     }
 }
 
-impl Metadata {
-    /// Makes the restored rows of a backup those of an installation on standby. No server may use them yet.
-    #[boxed]
-    pub async fn adopt_backup(&self, manifest: &Manifest) -> Result<()> {
-        self.service.catalog.adopt_backup(&manifest.name, manifest.rows, manifest.bytes).await
+/// Returns the scheduled backups that are no longer needed, of all backups in the order of time. Only those that can be
+/// restored count towards `keep`. A failed one stays until a later one has succeeded.
+fn surplus(backups: Vec<BackupRecord>, keep: usize, now: Time) -> Vec<BackupRecord> {
+    let (mut newer, mut surplus) = (0, Vec::new());
+    for backup in backups.into_iter().rev().filter(|backup| backup.is_scheduled && !backup.is_running(now)) {
+        let needed = if backup.is_finished { keep } else { 1 };
+        if newer >= needed {
+            surplus.push(backup);
+        } else if backup.is_restorable() {
+            newer += 1;
+        }
     }
+    surplus
 }
 
-async fn write(catalog: &Catalog, mut writer: Writer, record: &mut BackupRecord) -> Result<()> {
-    while let Some(totals) = writer.write_part().await? {
+fn count_backups(result: &'static str, number: u64) {
+    metrics::counter!("braid_backups_total", "result" => result).increment(number);
+}
+
+fn set_last_success(seconds: i64) {
+    metrics::gauge!("braid_backup_last_success_timestamp_seconds").set(seconds as f64);
+}
+
+async fn write(
+    catalog: &Catalog,
+    snapshot: &Arc<dyn Snapshot>,
+    mut writer: Writer,
+    record: &mut BackupRecord,
+) -> Result<()> {
+    with_heartbeats(catalog, record, catalog.make_backup_durable(snapshot)).await?;
+    while let Some(totals) = with_heartbeats(catalog, record, writer.write_part()).await? {
         (record.rows, record.bytes) = (totals.rows, totals.bytes);
         catalog.save_backup(record).await?;
     }
-    writer.finish().await?;
+    with_heartbeats(catalog, record, writer.finish()).await?;
     record.is_finished = true;
     catalog.save_backup(record).await
+}
+
+/// Runs a step of a backup, and saves the backup's record regularly while it lasts.
+async fn with_heartbeats<T>(
+    catalog: &Catalog,
+    record: &BackupRecord,
+    step: impl Future<Output = Result<T>>,
+) -> Result<T> {
+    let mut step = std::pin::pin!(step);
+    loop {
+        if let Ok(done) = tokio::time::timeout(HEARTBEAT, &mut step).await {
+            return done;
+        }
+        catalog.save_backup(record).await?;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_damaged_backup_does_not_replace_a_sound_one() {
+        let backup = |name: &str, is_finished, failure: Option<&str>| BackupRecord {
+            name: name.to_owned(),
+            is_finished,
+            failure: failure.map(str::to_owned),
+            is_scheduled: name != "manual",
+            ..BackupRecord::default()
+        };
+        let backups = vec![
+            backup("manual", true, None),
+            backup("old", true, None),
+            backup("kept", true, None),
+            backup("failed", false, Some("stopped")),
+            backup("damaged", true, Some("a part is missing")),
+            backup("new", true, None),
+        ];
+        let names: Vec<_> =
+            surplus(backups, 2, Time::default()).into_iter().map(|backup| backup.name).collect();
+        assert_eq!(names, ["failed", "old"]);
+    }
 }

@@ -58,9 +58,14 @@ impl Task {
 
 /// Runs due tasks periodically until `stop`, then leaves them to the other nodes.
 pub(crate) async fn run(service: Arc<Service>, stop: CancellationToken) {
+    let first_report = stop.run_until_cancelled(service.report_backups());
     let each = [Task::CleanUp, Task::OldVersions, Task::Imports, Task::Packs, Task::Events, Task::Webhooks];
     let copies = stop.run_until_cancelled(Box::pin(crate::background::durable_copies::run(&service)));
-    tokio::join!(futures::future::join_all(each.map(|task| every(&service, task, &stop))), copies);
+    tokio::join!(
+        first_report,
+        futures::future::join_all(each.map(|task| every(&service, task, &stop))),
+        copies
+    );
     service.webhooks.deliveries.close();
     let release =
         async { tokio::join!(service.catalog.release_leases(), service.webhooks.deliveries.wait()).0 };

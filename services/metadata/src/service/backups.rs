@@ -33,15 +33,18 @@ impl Service {
         let call = call!("grpc.backup.delete_backup").long().about(format!("backup '{}'", request.name));
         let handle = move |wire::DeleteBackup { name, .. }| async move {
             let missing = || Error::new(Code::SettingNotFound, &name, format!("there is no backup '{name}'"));
-            self.remove_backup(
-                self.catalog
-                    .backups()
-                    .await?
-                    .iter()
-                    .find(|backup| backup.name == name)
-                    .ok_or_else(missing)?,
-            )
-            .await
+            // The other backups in its folder must stay known without it.
+            self.catalog.record_stored_backups(&[]).await?;
+            let backups = self.catalog.backups().await?;
+            let backup = backups.iter().find(|backup| backup.name == name).ok_or_else(missing)?;
+            if self.is_in_lost_storage(backup).await? {
+                tracing::warn!(
+                    location = backup.location,
+                    "the backup is unreachable, so only its record is deleted"
+                );
+                return self.catalog.forget_backup(&name).await;
+            }
+            self.remove_backup(backup).await
         };
         self.change(caller, call, request, handle)
     }
@@ -54,7 +57,7 @@ impl Service {
     fn shown(&self, record: BackupRecord) -> wire::Backup {
         let mut backup = wire::Backup::default();
         (backup.state, backup.failure) = match &record.failure {
-            _ if record.is_finished => ("finished".to_owned(), String::new()),
+            _ if record.is_restorable() => ("finished".to_owned(), String::new()),
             _ if record.is_running(self.clock.now()) => ("running".to_owned(), String::new()),
             failure => {
                 ("failed".to_owned(), failure.clone().unwrap_or_else(|| "its server has stopped".to_owned()))

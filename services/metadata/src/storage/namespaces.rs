@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_cache::{CopyState, RangeCache, RangeMemory, Workers};
-use braid_catalog::{FileStore, Folder, RefsManifest, Storage};
+use braid_catalog::{BackupRecord, FileStore, Folder, RefsManifest, Storage};
 use braid_memory_cache::Cache;
 use braid_objects::{Durability, ObjectError, ObjectStore, PutOptions, StorageUri, Stores};
 use braid_tree::{FileId, RangeStore};
@@ -33,6 +33,7 @@ pub(crate) struct Namespaces {
     copies: Arc<CopyState>,
     workers: Option<Arc<Workers>>,
     marker: String,
+    installation: String,
     open: Cache<String, Arc<Namespace>, Error>,
 }
 
@@ -70,7 +71,15 @@ impl Namespaces {
     ) -> Self {
         let marker = format!("This storage namespace is held by Braid installation {installation}.\n");
         let copies = Arc::default();
-        Self { stores, range_memory, copies, workers, marker, open: Cache::new(OPEN_NAMESPACES) }
+        Self {
+            stores,
+            range_memory,
+            copies,
+            workers,
+            marker,
+            installation: installation.to_owned(),
+            open: Cache::new(OPEN_NAMESPACES),
+        }
     }
 
     /// Returns the namespace, which is opened once and shared.
@@ -85,7 +94,8 @@ impl Namespaces {
         let mut ranges = RangeCache::open(&self.range_memory, &*self.stores, &uri, &self.copies)
             .map_err(|_| out_of_reach(&uri))?;
         if let Some(workers) = &self.workers {
-            ranges = ranges.with_workers(canonical(&uri), Arc::clone(workers));
+            ranges = ranges
+                .with_workers(canonical(&self.stores.storage_map().resolve_uri(&uri)), Arc::clone(workers));
         }
         let data = self.stores.data_place(&uri).map(|uri| match self.stores.open(&uri) {
             Ok(store) => Ok(DataPlace { store, uri }),
@@ -232,6 +242,10 @@ impl Storage for Namespaces {
         store_time(&*store, random).await.map(Some).map_err(|error| store_error(&error, namespace))
     }
 
+    async fn backups(&self, place: &str) -> Result<Option<Vec<BackupRecord>>> {
+        super::backups::list(&*self.stores, &self.installation, place).await
+    }
+
     /// The places of a namespace in directory buckets end with its bucket and prefix.
     fn overlapping(&self, namespace: &str) -> Result<Vec<String>> {
         let places =
@@ -241,7 +255,10 @@ impl Storage for Namespaces {
             .match_indices('/')
             .filter_map(|(at, _)| parse(&format!("s3:/{}", &namespace[at..])).ok());
         let owners = tails.filter(|other| places(other).any(|place| place == own));
-        Ok(owners.chain(places(&own)).map(|uri| canonical(&uri)).collect())
+        let map = self.stores.storage_map();
+        let aliases = map.aliases(&own.to_string()).into_iter().filter_map(|alias| parse(&alias).ok());
+        let aliases = aliases.filter(|alias| map.resolve_uri(alias) == map.resolve_uri(&own));
+        Ok(owners.chain(places(&own)).chain(aliases).map(|uri| canonical(&uri)).collect())
     }
 
     async fn fast_ranges(&self, namespace: &str) -> Result<Option<Arc<dyn RangeStore>>> {

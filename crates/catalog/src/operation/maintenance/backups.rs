@@ -5,35 +5,40 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_kv::Snapshot;
-use braid_types::{Code, Error, Result};
+use braid_types::{Code, Error, Result, Time};
 use bytes::Bytes;
+use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::attempt::{Attempt, finish, repeatable, retry};
-use crate::backup_guards::load_backups;
+use crate::backup_list::load_backups;
+use crate::clock::{CLOCK_SKEW, is_waiting};
 use crate::context::Context;
-use crate::load::{load_repositories, load_row};
+use crate::load::{copy_queue, load_repositories, load_row};
 use crate::record::backup::{self, BackupRecord};
 use crate::record::gc::{Expiry, GcKey, GcRecord};
 use crate::record::gc_run::{self, GcRun};
+use crate::record::pending_copy::{self, PendingCopy};
 use crate::record::{RepositoryRecord, Row};
 use crate::view::scan_all;
 
-/// Allowed difference between the clocks of nodes, in seconds.
-const CLOCK_SKEW: i64 = 15 * 60;
+/// Seconds without a heartbeat after which a backup counts as abandoned.
+const SILENCE: i64 = 30;
+/// Number of commits whose files are made durable concurrently.
+const COPIED_AT_ONCE: usize = 16;
 const SUBJECT: &str = "backup";
 
 impl Context {
-    /// Returns all backups, the oldest first.
+    /// Returns whether a schedule with this interval should begin a backup.
     #[boxed]
-    pub async fn backups(&self) -> Result<Vec<BackupRecord>> {
-        load_backups(&self.snapshot().await?).await
+    pub async fn is_backup_due(&self, interval: Duration) -> Result<bool> {
+        Ok(is_due(&self.backup_records().await?, interval, self.now()))
     }
 
     /// Begins a backup under the URI `prefix`, and returns the state to write. With the `interval` of a schedule, returns `None` if
     /// none is due.
     ///
     /// # Errors
-    /// [`Code::PreconditionFailed`] if one is running.
+    /// [`Code::PreconditionFailed`] if one is running, or this server's clock is wrong.
     #[boxed]
     pub async fn begin_backup(
         &self,
@@ -54,18 +59,8 @@ impl Context {
         let (mut txn, now) = (self.begin().await?, self.now());
         let backups = load_backups(&txn).await?;
         let running = backups.iter().find(|backup| backup.is_running(now));
-        if let Some(interval) = interval {
-            // A failed one is repeated sooner.
-            let pause = |backup: &BackupRecord| {
-                if backup.is_finished { interval } else { interval / 8 }.as_secs().cast_signed()
-            };
-            if running.is_some()
-                || backups
-                    .iter()
-                    .any(|backup| backup.is_scheduled && now.seconds < backup.started + pause(backup))
-            {
-                return Ok(Attempt::Done(None));
-            }
+        if interval.is_some_and(|interval| !is_due(&backups, interval, now)) {
+            return Ok(Attempt::Done(None));
         }
         if let Some(BackupRecord { name, .. }) = running {
             return Err(Error::new(
@@ -74,6 +69,8 @@ impl Context {
                 format!("backup '{name}' is running: wait for it, or delete it"),
             ));
         }
+        // A date in the future would let GC delete what the backup needs.
+        self.check_time(now).await?;
         // A collection dates what it finds by its start.
         let runs = scan_all(&txn, gc_run::range(), |_, row| GcRun::from_row(row)).await?;
         let pin = runs
@@ -91,6 +88,8 @@ impl Context {
             pin,
             leased_until: now.plus(self.settings.lease_lifetime).seconds,
             is_scheduled: interval.is_some(),
+            heartbeat: Some(now.seconds),
+            writer: self.holder().0.to_vec(),
             ..BackupRecord::default()
         };
         txn.lock(backup::key(""));
@@ -119,14 +118,84 @@ impl Context {
             }
             txn.put(
                 key.clone(),
-                BackupRecord { leased_until: self.now().plus(lifetime).seconds, ..backup.clone() }.to_row(),
+                BackupRecord {
+                    leased_until: self.now().plus(lifetime).seconds,
+                    heartbeat: Some(self.now().seconds),
+                    ..backup.clone()
+                }
+                .to_row(),
             );
             repeatable(finish(txn, SUBJECT).await)
         })
         .await
     }
 
-    /// Deletes the record of a backup, and so its hold on collections.
+    /// Marks the backups whose processes have died as failed, so that the next one can begin. Returns their names. A process that
+    /// was only paused cannot save its backup afterwards.
+    #[boxed]
+    pub async fn fail_abandoned_backups(&self) -> Result<Vec<String>> {
+        retry(self, || async {
+            let (mut txn, mut names) = (self.begin().await?, Vec::new());
+            let mut abandoned = load_backups(&txn).await?;
+            abandoned.retain(|backup| self.is_abandoned(backup));
+            if abandoned.is_empty() {
+                return Ok(Attempt::Done(names));
+            }
+            self.checked_now().await?;
+            for mut backup in abandoned {
+                backup.failure = Some("its server has stopped".to_owned());
+                txn.put(backup::key(&backup.name), backup.to_row());
+                names.push(backup.name);
+            }
+            Ok(repeatable(finish(txn, SUBJECT).await)?.map(|()| names))
+        })
+        .await
+    }
+
+    fn is_abandoned(&self, backup: &BackupRecord) -> bool {
+        let now = self.now().seconds;
+        let is_alive = is_waiting(backup.leased_until, now, self.settings.lease_lifetime)
+            && match self.parts.kv.is_remote() {
+                true => backup.heartbeat.is_none_or(|heartbeat| now < heartbeat + SILENCE),
+                // Only one process at a time can open an embedded store.
+                false => backup.writer == self.holder().0,
+            };
+        !backup.is_finished && backup.failure.is_none() && !is_alive
+    }
+
+    /// Copies the files that a backup's state has only in the fast store to the durable one. Files that are already known to be
+    /// lost are skipped, since they would stop all backups.
+    #[boxed]
+    pub async fn make_backup_durable(&self, snapshot: &Arc<dyn Snapshot>) -> Result<()> {
+        let mut pending = Vec::new();
+        for range in [copy_queue(snapshot).await?, pending_copy::range(None)] {
+            pending.extend(scan_all(snapshot, range, |_, row| PendingCopy::decode(row)).await?);
+        }
+        let repositories = load_repositories(snapshot).await?;
+        let is_used = |namespace: &str| repositories.iter().any(|one| &*one.storage_namespace == namespace);
+        pending.retain(|copy| !copy.is_lost && is_used(&copy.namespace));
+        let copies: Vec<_> = pending
+            .iter()
+            .map(|copy| self.parts.storage.make_durable(&copy.namespace, &copy.files))
+            .collect();
+        stream::iter(copies).buffer_unordered(COPIED_AT_ONCE).try_collect().await
+    }
+
+    /// Makes the records of finished backups agree with the bucket. Backups are also looked for in `more_places`.
+    #[boxed]
+    pub async fn record_stored_backups(&self, more_places: &[String]) -> Result<()> {
+        let records = self.backup_records().await?;
+        let (found, _) = self.find_backups(&records, more_places).await;
+        let deleted = records.iter().filter(|record| found.iter().all(|backup| backup.name != record.name));
+        let changed = found.iter().filter(|backup| backup.is_restorable() && !records.contains(backup));
+        let rows = deleted
+            .map(|record| (backup::key(&record.name), None))
+            .chain(changed.map(|record| (backup::key(&record.name), Some(record.to_row()))))
+            .collect();
+        self.write_rows(rows).await
+    }
+
+    /// Deletes the record of a backup.
     #[boxed]
     pub async fn forget_backup(&self, name: &str) -> Result<()> {
         self.write_rows(vec![(backup::key(name), None)]).await
@@ -191,4 +260,14 @@ impl Context {
         }
         Ok(())
     }
+}
+
+fn is_due(backups: &[BackupRecord], interval: Duration, now: Time) -> bool {
+    !backups.iter().any(|backup| backup.is_running(now) || delays_next(backup, interval, now.seconds))
+}
+
+/// Returns whether a backup is too recent for the schedule to begin another. A failed one is repeated sooner.
+fn delays_next(backup: &BackupRecord, interval: Duration, now: i64) -> bool {
+    let pause = if backup.is_finished { interval } else { interval / 8 };
+    backup.is_scheduled && is_waiting(backup.started.saturating_add_unsigned(pause.as_secs()), now, pause)
 }

@@ -114,7 +114,7 @@ impl Run<'_> {
                 // No snapshot is as old as the token's last writer, so all rows are visible.
                 report.changes += self.move_changes(token, DroppedToken::decode(value)?).await?;
                 // That of a backup may be. A backup that begins after this check has the moved rows.
-                if !self.context.kept_backups().await?.iter().any(|backup| backup.is_running(now)) {
+                if !self.context.backup_records().await?.iter().any(|backup| backup.is_running(now)) {
                     self.destroy_content(token).await?;
                     report.tokens += 1;
                 }

@@ -1,0 +1,130 @@
+//! Which backups exist.
+//!
+//! The bucket decides. A restored installation has no records of later backups, and still has those of backups that were
+//! deleted since. Records add the backups that are running or have failed, and tell which folders to look in.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use braid_boxed::boxed;
+use braid_types::{Error, Result};
+
+use crate::context::Context;
+use crate::record::Row;
+use crate::record::backup::{self, BackupRecord};
+use crate::view::{Reads, scan_all};
+
+/// Loads the records of backups, the oldest first.
+pub(crate) async fn load_backups(reads: &dyn Reads) -> Result<Vec<BackupRecord>> {
+    scan_all(reads, backup::range(), |_, row| BackupRecord::from_row(row)).await
+}
+
+/// What a search of some folders found.
+#[derive(Default)]
+struct Search {
+    stored: Vec<BackupRecord>,
+    /// The folders that could not be listed, each with the error. A bucket that does not exist has none.
+    unlisted: BTreeMap<String, Option<Error>>,
+}
+
+impl Context {
+    /// Returns the records of backups, the oldest first, without asking the bucket.
+    #[boxed]
+    pub async fn backup_records(&self) -> Result<Vec<BackupRecord>> {
+        load_backups(&self.snapshot().await?).await
+    }
+
+    /// Returns all backups, the oldest first. A finished one has a failure if it is damaged or unreachable.
+    #[boxed]
+    pub async fn backups(&self) -> Result<Vec<BackupRecord>> {
+        Ok(self.find_backups(&self.backup_records().await?, &[]).await.0)
+    }
+
+    /// Returns the backups whose data must be kept, the oldest first: those that are running, and all that were finished.
+    ///
+    /// # Errors
+    /// If a folder of backups cannot be listed, since it may hold unknown ones.
+    pub(crate) async fn kept_backups(&self) -> Result<Vec<BackupRecord>> {
+        let now = self.now();
+        let (mut backups, failure) = self.find_backups(&self.backup_records().await?, &[]).await;
+        backups.retain(|backup| backup.is_finished || backup.is_running(now));
+        failure.map_or(Ok(backups), Err)
+    }
+
+    /// Compares `records` with their folders, the configured one, and `more_places`. Also returns the error of a folder that
+    /// could not be listed.
+    #[boxed]
+    pub(crate) async fn find_backups(
+        &self,
+        records: &[BackupRecord],
+        more_places: &[String],
+    ) -> (Vec<BackupRecord>, Option<Error>) {
+        let mut places: BTreeSet<String> = records.iter().map(|record| record.place().to_owned()).collect();
+        places.extend(self.settings.backup_place.iter().chain(more_places).cloned());
+        let mut search = Search::default();
+        for place in places {
+            match self.parts.storage.backups(&place).await {
+                Ok(Some(stored)) => search.stored.extend(stored),
+                unlisted => {
+                    search.unlisted.insert(place, unlisted.err());
+                }
+            }
+        }
+        let now = self.now();
+        let mut backups: Vec<_> = records
+            .iter()
+            .filter_map(
+                |record| if record.is_running(now) { Some(record.clone()) } else { search.compare(record) },
+            )
+            .collect();
+        for stored in search.stored.iter().filter(|stored| stored.is_finished) {
+            if backups.iter().all(|known| known.name != stored.name) {
+                backups.push(stored.clone());
+            }
+        }
+        backups.sort_by_key(|backup| backup.started);
+        (backups, search.failure())
+    }
+}
+
+impl Search {
+    /// Returns the present state of a recorded backup; `None` if it has been deleted.
+    fn compare(&self, record: &BackupRecord) -> Option<BackupRecord> {
+        let copies = self.stored.iter().filter(|stored| stored.name == record.name);
+        let best = copies.max_by_key(|copy| (copy.is_restorable(), copy.location == record.location));
+        let failure = match best {
+            Some(stored) if stored.is_finished => return Some(found_as(record, stored)),
+            _ if !record.is_finished => record.failure.clone(),
+            Some(stored) => stored.failure.clone(),
+            None => Some(match self.unlisted.get(record.place())? {
+                Some(error) => format!("{} cannot be read: {error}", record.location),
+                None => format!("the bucket of {} does not exist", record.location),
+            }),
+        };
+        Some(BackupRecord { failure, ..record.clone() })
+    }
+
+    fn failure(&self) -> Option<Error> {
+        let (place, error) =
+            self.unlisted.iter().find_map(|(place, error)| Some((place, error.as_ref()?)))?;
+        let message = format!(
+            "cannot tell which backups exist in '{place}': {error}; if that storage is gone for good, stop using it as \
+             --backup-storage, and remove its backups with `braid backup delete`"
+        );
+        Some(Error::new(error.code(), place, message))
+    }
+}
+
+/// Adds what only the record knows to a backup that was found in the bucket.
+fn found_as(record: &BackupRecord, stored: &BackupRecord) -> BackupRecord {
+    BackupRecord {
+        // The dates differ if a wrong clock wrote the record.
+        pin: if stored.started == record.started { record.pin } else { record.pin.min(stored.pin) },
+        is_scheduled: if stored.location == record.location {
+            record.is_scheduled
+        } else {
+            stored.is_scheduled
+        },
+        key_check: record.key_check.clone(),
+        ..stored.clone()
+    }
+}
