@@ -44,6 +44,7 @@ mod resolve;
 mod restriction;
 mod snapshot_overlay;
 mod storage;
+mod stream_snapshot;
 mod table;
 mod table_store;
 mod tails;
@@ -121,6 +122,7 @@ pub use request_context::RequestContext;
 pub use resolve::Resolved;
 pub use restriction::{ChangeGuard, PathLimits};
 pub use storage::{Folder, Storage};
+pub use stream_snapshot::with_stream_snapshot;
 pub use table_store::{
     Combination, MergedTree, TABLE_ENTRIES, TableFile, TableFileKind, TableGarbage, TableMerge, TableStore,
 };

@@ -18,6 +18,8 @@ use crate::client::Client;
 use crate::encoded::Encoded;
 
 /// A stream of response items, in the server's order. It ends after the first error.
+///
+/// Listings, diffs, logs and the like continue at another node if theirs is lost, and still show one snapshot.
 pub type Entries<T> = BoxStream<'static, Result<T, Error>>;
 
 impl Client {

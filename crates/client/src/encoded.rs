@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use braid_types::Error;
 use braid_wire::Call;
-use braid_wire::proto::MAX_MESSAGE_BYTES;
+use braid_wire::proto::{MAX_MESSAGE_BYTES, SNAPSHOT};
 use bytes::{Buf, BufMut, Bytes};
 use futures::future::BoxFuture;
 use futures::{StreamExt, TryStreamExt, stream};
@@ -18,6 +18,7 @@ use tonic::{Status, Streaming};
 
 use crate::call::{Entries, within};
 use crate::client::Client;
+use crate::continuation::Continuation;
 use crate::transport::Transport;
 
 /// One call of a method.
@@ -25,6 +26,31 @@ pub(crate) struct Encoded {
     pub(crate) path: &'static str,
     pub(crate) message: Bytes,
     pub(crate) kind: Call,
+}
+
+/// The responses of a streaming call.
+pub(crate) struct OpenStream {
+    /// The snapshot that it reads, if other nodes can read that too.
+    pub(crate) snapshot: Option<u64>,
+    /// A message that comes before the rest.
+    pub(crate) unread: Option<Bytes>,
+    rest: Streaming<Bytes>,
+    kind: Call,
+}
+
+impl OpenStream {
+    pub(crate) async fn next(&mut self, client: &Client) -> Result<Option<Bytes>, Error> {
+        if self.unread.is_some() {
+            return Ok(self.unread.take());
+        }
+        let message = within(client.timeouts().idle, self.kind, self.rest.message()).await?;
+        if message.is_none()
+            && let Ok(Some(trailers)) = self.rest.trailers().await
+        {
+            client.collect_warnings(&trailers);
+        }
+        Ok(message)
+    }
 }
 
 impl Client {
@@ -42,24 +68,20 @@ impl Client {
         Box::pin(async move { self.attempt_encoded(&call, timeout).await })
     }
 
-    /// Opens a stream of messages. Retries until the first one arrives; after that an error ends the stream, since a new stream
-    /// would read another snapshot.
+    /// Opens a stream of messages. Retries until the first one arrives; after that an error ends the stream, unless it has a
+    /// [`Continuation`].
     pub(crate) fn open(&self, call: Encoded) -> Entries<Bytes> {
         let client = self.clone();
         let opened = async move {
-            let (kind, idle) = (call.kind, client.timeouts().idle);
-            let (first, rest) =
-                client.retries().run(|| within(idle, kind, client.attempt_stream(&call))).await?;
-            let rest = stream::try_unfold((rest, client), move |(mut rest, client)| async move {
-                let message = within(idle, kind, rest.message()).await?;
-                if message.is_none()
-                    && let Ok(Some(trailers)) = rest.trailers().await
-                {
-                    client.collect_warnings(&trailers);
-                }
-                Ok::<_, Error>(message.map(|message| (message, (rest, client))))
-            });
-            Ok::<_, Error>(stream::iter(first.map(Ok)).chain(rest))
+            let messages = client.retries().run(|| client.attempt_stream(&call, None)).await?;
+            let start = (messages, Continuation::of(call), client);
+            Ok::<_, Error>(stream::try_unfold(start, |(mut messages, mut continuation, client)| async move {
+                let message = match &mut continuation {
+                    Some(continuation) => continuation.next(&client, &mut messages).await?,
+                    None => messages.next(&client).await?,
+                };
+                Ok::<_, Error>(message.map(|message| (message, (messages, continuation, client))))
+            }))
         };
         stream::once(opened).try_flatten().boxed()
     }
@@ -73,10 +95,26 @@ impl Client {
         Ok(self.received(within(timeout, call.kind, response).await?))
     }
 
-    async fn attempt_stream(&self, call: &Encoded) -> Result<(Option<Bytes>, Streaming<Bytes>), Status> {
-        let (request, path) = (self.request(call.message.clone()), PathAndQuery::from_static(call.path));
-        let mut messages = self.grpc().await?.server_streaming(request, path, Unchanged).await?.into_inner();
-        Ok((messages.message().await?, messages))
+    /// Opens a stream, at `snapshot` if there is one, and waits for its first message.
+    pub(crate) fn attempt_stream(
+        &self,
+        call: &Encoded,
+        snapshot: Option<u64>,
+    ) -> BoxFuture<'_, Result<OpenStream, Error>> {
+        let (mut request, path, kind) =
+            (self.request(call.message.clone()), PathAndQuery::from_static(call.path), call.kind);
+        if let Some(snapshot) = snapshot {
+            request.metadata_mut().insert(SNAPSHOT, snapshot.into());
+        }
+        let opened = async move {
+            let response = self.grpc().await?.server_streaming(request, path, Unchanged).await?;
+            let snapshot =
+                response.metadata().get(SNAPSHOT).and_then(|value| value.to_str().ok()?.parse().ok());
+            let mut rest = response.into_inner();
+            let unread = rest.message().await?;
+            Ok::<_, Status>(OpenStream { snapshot, unread, rest, kind })
+        };
+        Box::pin(within(self.timeouts().idle, kind, opened))
     }
 
     async fn grpc(&self) -> Result<Grpc<Transport>, Status> {

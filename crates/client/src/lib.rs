@@ -50,6 +50,7 @@ mod cluster;
 mod commits;
 mod config;
 mod connecting;
+mod continuation;
 mod credentials;
 mod data_cache;
 mod deprecated;

@@ -60,6 +60,38 @@ async fn a_stream_that_has_begun_is_not_begun_again() {
     assert_eq!(fake.asked().len(), 2);
 }
 
+fn stopped_after(generations: &[u32]) -> Reply {
+    let stopping = Error::new(Code::Unavailable, "server", "the server is stopping");
+    Reply::Messages(vec![batch(generations)], Some(status_from_error(&stopping)))
+}
+
+#[tokio::test]
+async fn a_replayed_stream_has_no_gap_or_repeat_however_it_is_batched() {
+    let fake = Fake::start().await;
+    fake.on(LOG, stopped_after(&[5, 4])).on(LOG, stopped_after(&[5])).on(LOG, stopped_after(&[5, 4, 3]));
+    fake.on(LOG, Reply::Messages(vec![batch(&[5]), batch(&[4, 3]), batch(&[2, 1])], None));
+    assert_eq!(read(&fake).await, [Ok(5), Ok(4), Ok(3), Ok(2), Ok(1)]);
+}
+
+#[tokio::test]
+async fn a_replay_that_begins_differently_is_an_error() {
+    for changed in [&[6, 5, 4, 3][..], &[5]] {
+        let fake = Fake::start().await;
+        fake.on(LOG, stopped_after(&[5, 4])).on(LOG, Reply::Messages(vec![batch(changed)], None));
+        assert_eq!(read(&fake).await, [Ok(5), Ok(4), Err(Code::Unavailable)]);
+    }
+}
+
+#[tokio::test]
+async fn a_stream_that_gets_no_further_is_given_up() {
+    let fake = Fake::start().await;
+    for _ in 0..9 {
+        fake.on(LOG, stopped_after(&[5]));
+    }
+    assert_eq!(read(&fake).await, [Ok(5), Err(Code::Unavailable)]);
+    assert_eq!(fake.asked().len(), 3);
+}
+
 #[tokio::test]
 async fn a_refused_stream_is_one_error() {
     let fake = Fake::start().await;

@@ -10,8 +10,9 @@ use std::future::ready;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
-use braid_types::Error;
-use braid_wire::proto::MAX_MESSAGE_BYTES;
+use braid_catalog::with_stream_snapshot;
+use braid_types::{Code, Error};
+use braid_wire::proto::{MAX_MESSAGE_BYTES, SNAPSHOT};
 use braid_wire::{rpc, status_from_error};
 use bytes::{Buf, Bytes};
 use futures::future::BoxFuture;
@@ -66,6 +67,7 @@ pub(super) fn streaming<
     render: Render<T, Answers<A>>,
 ) -> Method {
     Method::new(method.path, parse, call, render, |all| all.map_ok(|message| Box::new(message) as _).boxed())
+        .with_snapshot()
 }
 
 fn one(message: Box<dyn Encode>) -> Outgoing {
@@ -90,6 +92,32 @@ impl Method {
         };
         Self { path, handler: Arc::new(handler) }
     }
+
+    /// Lets the caller choose the snapshot of a stream, and names the one that it reads.
+    fn with_snapshot(self) -> Self {
+        let Self { path, handler: inner } = self;
+        let handler =
+            move |service: Arc<Service>, request: Request<Bytes>| -> BoxFuture<'static, Answer<Outgoing>> {
+                let (requested, opening) = (requested_snapshot(&request), inner(service, request));
+                Box::pin(async move {
+                    let (opened, snapshot) = with_stream_snapshot(requested?, opening).await;
+                    let mut response = opened?;
+                    if let Some(snapshot) = snapshot {
+                        response.metadata_mut().insert(SNAPSHOT, snapshot.into());
+                    }
+                    Ok(response)
+                })
+            };
+        Self { path, handler: Arc::new(handler) }
+    }
+}
+
+fn requested_snapshot(request: &Request<Bytes>) -> Result<Option<u64>, Status> {
+    let Some(value) = request.metadata().get(SNAPSHOT) else { return Ok(None) };
+    value.to_str().ok().and_then(|text| text.parse().ok()).map(Some).ok_or_else(|| {
+        let message = format!("the header {SNAPSHOT} must have the value that an earlier stream sent");
+        status_from_error(&Error::new(Code::InvalidArgument, SNAPSHOT, message))
+    })
 }
 
 fn decode<M: Message + Default>(request: Request<Bytes>) -> Result<Request<M>, Status> {

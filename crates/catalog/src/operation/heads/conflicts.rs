@@ -134,7 +134,7 @@ impl Context {
         refs: [&RefExpression; 2],
         rules: Rules<'_>,
     ) -> Result<MergeConflicts> {
-        let snapshot = self.snapshot().await?;
+        let snapshot = self.stream_snapshot().await?;
         let repository = load_repository(&snapshot, repository).await?;
         let mut commits = Vec::new();
         for side in refs {
@@ -154,7 +154,7 @@ impl Context {
         direction: Direction,
     ) -> Result<MergeConflicts> {
         pick.choices.check()?;
-        let snapshot = self.snapshot().await?;
+        let snapshot = self.stream_snapshot().await?;
         let repository = load_repository(&snapshot, repository).await?;
         let branch = load_branch(&snapshot, &repository, &pick.branch).await?;
         let picked = resolve(self, &snapshot, &repository, &pick.commit).await?.committed(&pick.commit)?;

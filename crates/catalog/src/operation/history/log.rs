@@ -53,7 +53,7 @@ impl Context {
     /// Returns the history that `request` selects.
     #[boxed]
     pub async fn log(&self, repository: &RepositoryName, request: LogRequest) -> Result<History> {
-        let snapshot = self.snapshot().await?;
+        let snapshot = self.stream_snapshot().await?;
         let repository = load_repository(&snapshot, repository).await?;
         let start =
             resolve(self, &snapshot, &repository, &request.start).await?.committed(&request.start)?.commit;

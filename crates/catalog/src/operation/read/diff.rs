@@ -35,7 +35,7 @@ impl Context {
     #[boxed]
     pub async fn diff(&self, repository: &RepositoryName, request: &DiffRequest) -> Result<Differences> {
         let query = directory_query(&request.query);
-        self.diff_in(self.snapshot().await?, repository, request, &query).await
+        self.diff_in(self.stream_snapshot().await?, repository, request, &query).await
     }
 
     /// Returns one page of the differences between two refs. All pages read the same snapshot.
@@ -98,7 +98,7 @@ impl Context {
         branch: &BranchName,
         query: &DiffQuery,
     ) -> Result<Differences> {
-        let snapshot = self.snapshot().await?;
+        let snapshot = self.stream_snapshot().await?;
         let repository = load_repository(&snapshot, repository).await?;
         let record = load_branch(&snapshot, &repository, branch).await?;
         let sides = DiffSides { base: record.base, left: record.base, right: Stack::staged(&record) };

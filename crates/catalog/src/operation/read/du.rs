@@ -66,7 +66,7 @@ impl Context {
         prefix: &PathPrefix,
         delimiter: &str,
     ) -> Result<DirectoryUsages> {
-        let snapshot = self.snapshot().await?;
+        let snapshot = self.stream_snapshot().await?;
         let list =
             ListRequest { prefix: prefix.clone(), delimiter: delimiter.to_owned(), after: String::new() };
         let listing = self.cursor_in(Arc::clone(&snapshot), repository, reference, &list).await?;

@@ -172,7 +172,7 @@ impl Context {
         reference: &RefExpression,
         list: &ListRequest,
     ) -> Result<ObjectCursor> {
-        self.cursor_in(self.snapshot().await?, repository, reference, list).await
+        self.cursor_in(self.stream_snapshot().await?, repository, reference, list).await
     }
 
     pub(crate) async fn cursor_in(

@@ -69,7 +69,7 @@ impl Context {
         reference: &RefExpression,
         path: &str,
     ) -> Result<(Arc<dyn Snapshot>, RepositoryRecord, View)> {
-        let mut snapshot = self.snapshot().await?;
+        let mut snapshot = self.stream_snapshot().await?;
         if snapshot.is_remote()
             && let Some(keys) = self.hints().reads(repository, reference, path)
         {
