@@ -7,6 +7,7 @@ use std::time::Duration;
 use braid_files::FileStore;
 use braid_gc::Partition;
 use braid_kv::{Kv, LanePool, Mode, Snapshot, Timestamp, Transaction};
+use braid_memory_budget::{CacheKind, budget};
 use braid_memory_cache::{AsyncCache, Cache, CacheBuilder};
 use braid_packs::{PackCache, Sizes};
 use braid_policy::PathFilter;
@@ -34,8 +35,6 @@ use crate::tails::Tails;
 /// transaction, and a seal or structural change must lock every lane.
 const BRANCH_LANES: u16 = 8;
 
-/// Memory for search indexes.
-const INDEX_BYTES: u64 = 512 << 20;
 /// Format version of new repositories.
 pub(crate) const FORMAT_VERSION: u32 = 1;
 
@@ -147,7 +146,7 @@ impl Default for Settings {
             part_bytes: 32 << 20,
             has_owners: true,
             is_optimistic: true,
-            cached_commits: 100_000,
+            cached_commits: budget().scale_cache(100_000),
             pack_after: 256,
             pack_batch: 10_000,
             pack_sizes: Sizes::default(),
@@ -203,7 +202,7 @@ impl Context {
             commits: Cache::new(settings.cached_commits),
             packs: PackCache::default(),
             tails: Tails::default(),
-            indexes: CacheBuilder::new(INDEX_BYTES)
+            indexes: CacheBuilder::new(budget().cache_bytes(CacheKind::SearchIndexes))
                 .weigher(|_, index: &Arc<Index>| index.bytes())
                 .build_async(),
             partitions: Cache::new(10_000),

@@ -3,6 +3,7 @@
 //! Errors are sentences for the author of a file. Hooks reach the world only through a [`Host`].
 
 mod action;
+mod child_memory;
 mod condition;
 mod event;
 mod hook;
@@ -18,6 +19,7 @@ mod web;
 mod yaml;
 
 pub use action::{ACTION_BYTES, ACTIONS_DIRECTORY, Action, ActionHook, refuse_repeated_names};
+pub use child_memory::{ChildMemory, Outgrown};
 pub use event::Event;
 pub use hook::{Hook, Source};
 pub use host::{Host, Request, Response};
@@ -27,4 +29,4 @@ pub use required::{
     DOCUMENT_BYTES, Paths, Required, RequiredCheck, Rule, is_required_document, parse_required,
 };
 pub use runner::{HookSettings, Outcome, Runner, VARIABLE_PREFIX};
-pub use script::{SCRIPT_ARGUMENT, check_syntax, outgrows, serve_script};
+pub use script::{SCRIPT_ARGUMENT, check_syntax, serve_script};

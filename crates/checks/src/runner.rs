@@ -9,6 +9,7 @@ use braid_boxed::boxed;
 use serde_json::Value;
 use tokio::sync::Semaphore;
 
+use crate::child_memory::ChildMemory;
 use crate::event::Event;
 use crate::hook::{Hook, Kind, Source};
 use crate::host::{Host, within};
@@ -29,7 +30,7 @@ pub struct HookSettings {
     pub timeout: Duration,
     /// The memory of one script, in bytes.
     pub memory: usize,
-    /// Number of scripts that run at once.
+    /// Number of scripts that run at once, if the memory budget allows it.
     pub processes: usize,
     /// The values of `{{ ENV.NAME }}`.
     pub variables: BTreeMap<String, String>,
@@ -79,7 +80,7 @@ pub(crate) struct Job<'a> {
 impl Runner {
     /// Creates a runner.
     pub fn new(settings: HookSettings) -> Self {
-        Self { processes: Semaphore::new(settings.processes), settings }
+        Self { processes: Semaphore::new(settings.processes.min(ChildMemory::max_children())), settings }
     }
 
     /// Runs a hook, whose action and id are `names`. One that `is_nested` in another does not wait for a process, since that
@@ -104,8 +105,11 @@ impl Runner {
             Kind::Lua { source: Source::Path(path), .. } => Err(format!("the script '{path}' was not read")),
             Kind::Lua { source: Source::Text(text), arguments } => {
                 let _place = if is_nested { None } else { self.processes.acquire().await.ok() };
-                within(time, Box::pin(script::run(&mut job, text, Value::Object(arguments.clone()), time)))
-                    .await
+                within(
+                    time,
+                    Box::pin(script::run(&mut job, text, Value::Object(arguments.clone()), time, is_nested)),
+                )
+                .await
             }
         };
         let mut outcome = Outcome {

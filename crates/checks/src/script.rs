@@ -9,7 +9,6 @@ mod time;
 mod values;
 
 pub use child::{check_syntax, serve_script};
-pub use parent::outgrows;
 pub(crate) use parent::run;
 
 /// The only argument of the child process.

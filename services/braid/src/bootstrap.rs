@@ -9,6 +9,7 @@ use braid_auth::installation::{self, InstallationError};
 use braid_auth::{Keys, MasterKey};
 use braid_kv::{Embedded, EmbeddedSettings, Kv};
 use braid_kv_tikv::{Tikv, TikvSettings, TikvUri};
+use braid_memory_budget::{CacheKind, budget};
 use braid_objects::LocalStore;
 use braid_types::{Clock, Random, SystemClock, SystemRandom};
 
@@ -86,7 +87,9 @@ impl Bootstrap {
         let clock = Arc::clone(&self.clock);
         Ok(match &self.kv {
             KvPlace::File(path) => {
-                let kv = Embedded::open(path, EmbeddedSettings::default(), clock, &*self.random)?;
+                let cache_bytes = budget().cache_bytes(CacheKind::EmbeddedStore) as usize;
+                let settings = EmbeddedSettings { cache_bytes, ..EmbeddedSettings::default() };
+                let kv = Embedded::open(path, settings, clock, &*self.random)?;
                 let home = format!("the embedded store {}", hex::encode(kv.store_id()));
                 OpenKv { kv: Arc::new(kv), home }
             }

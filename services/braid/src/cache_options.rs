@@ -37,9 +37,20 @@ impl CacheOptions {
         self.cache_dir.as_deref()
     }
 
-    pub(crate) fn given(&self) -> FileCacheOptions {
+    /// Returns the options for a process with a memory budget of `budget` bytes. The default size shrinks to half of it.
+    pub(crate) fn within(&self, budget: u64) -> FileCacheOptions {
+        let (mut memory_bytes, half) = (self.cache_memory, (budget / 2) as usize);
+        if memory_bytes > half && size(DEFAULT_MEMORY) == Ok(memory_bytes) {
+            tracing::warn!(bytes = half, "--cache-memory is reduced to half of the memory budget");
+            memory_bytes = half;
+        } else if memory_bytes > half {
+            tracing::warn!(
+                budget,
+                "--cache-memory is above half of the memory budget, so the process may be killed"
+            );
+        }
         let disk = self.cache_dir.clone().map(|folder| (folder, self.cache_disk));
-        FileCacheOptions { memory_bytes: self.cache_memory, disk }
+        FileCacheOptions { memory_bytes, disk }
     }
 }
 

@@ -13,6 +13,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::dispatch::Dispatch;
 use crate::http::Ports;
+use crate::memory_options::MemoryOptions;
 use crate::options::{MasterKeyOptions, MetricOptions, advertised};
 use crate::server::reachable;
 use crate::tls_options::ClusterTls;
@@ -73,6 +74,7 @@ impl CoordinatorNode {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         logging::start("braid-coordinator", "info,openraft=off");
         self.metrics.apply();
+        MemoryOptions::default().apply(0)?;
         let tls = self.tls.given()?;
         let scheme = if tls.is_some() { "https" } else { "http" };
         let key = ring::installation_key(&self.master_key.required()?, ring::COORDINATORS, tls);

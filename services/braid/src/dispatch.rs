@@ -1,5 +1,7 @@
 //! Routing of requests on the HTTP port to their protocol.
 
+mod body_memory;
+
 use std::convert::Infallible;
 use std::sync::{Arc, OnceLock};
 use std::task::{Context, Poll};
@@ -10,6 +12,7 @@ use axum::http::header::{AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE, RETRY_AFTE
 use axum::http::{HeaderMap, Method, Request, Response, StatusCode, Uri};
 use axum::response::IntoResponse;
 use braid_gateway::{Gateway, S3Gateway, presigned_by, serves_path, signer, unavailable};
+use braid_memory_budget::budget;
 use braid_metadata::LoadSettings;
 use braid_pages::Pages;
 use braid_s3_server::S3Endpoint;
@@ -18,8 +21,12 @@ use tokio::sync::Semaphore;
 use tower::Service;
 use tracing::{Instrument, Span};
 
+use self::body_memory::BodyMemory;
 use crate::http::{HEALTH_PATH, READY_PATH};
 use crate::{http_span, metrics};
+
+/// The memory budget has at least this much for each request in flight, whose connection has buffers even while it waits.
+const BUDGET_PER_REQUEST: u64 = 512 << 10;
 
 /// The service that handles a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -95,7 +102,8 @@ impl Dispatch {
 
     /// Bounds the requests to the gateway. Uploads spend most of their time outside of the service's own limit.
     pub(crate) fn limited(self, load: LoadSettings) -> Self {
-        Self { room: Arc::new(Semaphore::new(4 * load.max_requests)), ..self }
+        let affordable = (budget().bytes() / BUDGET_PER_REQUEST) as usize;
+        Self { room: Arc::new(Semaphore::new(affordable.min(4 * load.max_requests))), ..self }
     }
 
     /// Returns a router without metrics and readiness, and one with nothing else.
@@ -104,7 +112,7 @@ impl Dispatch {
         (Self { monitors: false, ..self }, monitoring)
     }
 
-    async fn answer(self, mut request: Request<Body>) -> Response<Body> {
+    async fn answer(self, request: Request<Body>) -> Response<Body> {
         let key_id = self.store.as_ref().map(|store| store.key_id.as_str());
         let (uri, headers) = (request.uri(), request.headers());
         let by_host = || self.gateway.as_ref().is_some_and(|gateway| gateway.has_host(headers));
@@ -117,18 +125,7 @@ impl Dispatch {
                 Destination::Api | Destination::S3 | Destination::Pages if permit.is_err() => {
                     overloaded(destination, request.uri())
                 }
-                Destination::Api => self.api(request).await,
-                Destination::S3 => self.s3(request).await,
-                Destination::Pages => self.pages(request).await,
-                Destination::Meters if self.monitors => what_is_counted().await,
-                Destination::Meters => StatusCode::NOT_FOUND.into_response(),
-                Destination::Store => match self.store {
-                    Some(store) => {
-                        forget_other_credentials(&mut request);
-                        answered(store.endpoint.clone().call(request).await)
-                    }
-                    None => StatusCode::NOT_FOUND.into_response(),
-                },
+                _ => self.route_within_budget(destination, request).await,
             }
         };
         let mut response = answering.instrument(span.clone()).await;
@@ -137,6 +134,42 @@ impl Dispatch {
         }
         http_span::finish(&span, response.status());
         if is_head { without_body(response) } else { response }
+    }
+
+    /// Routes a request, or refuses it if its body gets no memory.
+    async fn route_within_budget(
+        self,
+        destination: Destination,
+        mut request: Request<Body>,
+    ) -> Response<Body> {
+        let Some(memory) = BodyMemory::attach(&budget().bodies, &mut request, destination).await else {
+            return self.route(destination, request).await;
+        };
+        let uri = request.uri().clone();
+        let refused = || memory.refusal().map(|refusal| slow_down(destination, &uri, &refusal.to_string()));
+        if let Some(response) = refused() {
+            return response;
+        }
+        let response = self.route(destination, request).await;
+        // A protocol reports a body that was refused midway as the client's fault, which the client would not retry.
+        refused().unwrap_or(response)
+    }
+
+    async fn route(self, destination: Destination, mut request: Request<Body>) -> Response<Body> {
+        match destination {
+            Destination::Api => self.api(request).await,
+            Destination::S3 => self.s3(request).await,
+            Destination::Pages => self.pages(request).await,
+            Destination::Meters if self.monitors => what_is_counted().await,
+            Destination::Meters => StatusCode::NOT_FOUND.into_response(),
+            Destination::Store => match self.store {
+                Some(store) => {
+                    forget_other_credentials(&mut request);
+                    answered(store.endpoint.clone().call(request).await)
+                }
+                None => StatusCode::NOT_FOUND.into_response(),
+            },
+        }
     }
 
     async fn api(self, request: Request<Body>) -> Response<Body> {
@@ -186,14 +219,18 @@ impl Service<Request<Body>> for Dispatch {
 
 fn overloaded(destination: Destination, uri: &Uri) -> Response<Body> {
     ::metrics::counter!("braid_requests_shed_total", "api" => "http", "reason" => "queue_full").increment(1);
-    let (status, message) = (StatusCode::SERVICE_UNAVAILABLE, "the server is overloaded: try again later");
+    slow_down(destination, uri, "the server is overloaded: try again later")
+}
+
+/// Returns the response by which a protocol asks its clients to try again later.
+fn slow_down(destination: Destination, uri: &Uri, message: &str) -> Response<Body> {
     match destination {
         Destination::Api => return unavailable(uri.path(), message),
         Destination::Pages => return braid_pages::unavailable(message),
         _ => {}
     }
     let error = format!("<Error><Code>SlowDown</Code><Message>{message}</Message></Error>");
-    (status, [(CONTENT_TYPE, "application/xml")], error).into_response()
+    (StatusCode::SERVICE_UNAVAILABLE, [(CONTENT_TYPE, "application/xml")], error).into_response()
 }
 
 /// Drops the body of a response to HEAD, which HTTP/2 would send.

@@ -6,6 +6,7 @@ use clap::Args;
 
 use crate::access_options::AccessOptions;
 use crate::config::ServerConfig;
+use crate::memory_options::MemoryOptions;
 use crate::node_options::NodeOptions;
 use crate::operation_options::OperationOptions;
 use crate::options::{
@@ -58,6 +59,9 @@ pub struct GatewayNode {
 
     #[command(flatten)]
     metrics: MetricOptions,
+
+    #[command(flatten)]
+    memory: MemoryOptions,
 }
 
 impl GatewayNode {
@@ -65,6 +69,7 @@ impl GatewayNode {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         logging::start("braid-gateway", "info,s3s=off");
         self.metrics.apply();
+        self.memory.apply(0)?;
         let stores = self.node.summary();
         serve::run(self.config().await?, |server| {
             println!("Braid {} gateway is up.", env!("CARGO_PKG_VERSION"));

@@ -10,6 +10,7 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use axum::{Json, Router, ServiceExt};
+use braid_kv::KvError;
 use braid_objects::{InternalKey, LocalStore};
 use braid_s3_server::s3_endpoint;
 use tokio::net::TcpListener;
@@ -47,6 +48,19 @@ pub(crate) async fn bind_as(address: SocketAddr, what: &str, option: &str) -> an
 /// Serves `/healthz`: the process is running.
 pub(crate) fn health() -> Router {
     Router::new().route(HEALTH_PATH, get(|| async { "ok\n" }))
+}
+
+/// Serves `/healthz` for a process with a key-value store. It fails if only a restart can make that store accept writes again.
+pub(crate) fn health_of(readiness: Arc<Readiness>) -> Router {
+    let answer = move || {
+        std::future::ready(match readiness.kv_writable() {
+            Some(Err(halted @ KvError::Halted { .. })) => {
+                (StatusCode::SERVICE_UNAVAILABLE, format!("{halted}; restart the server\n"))
+            }
+            _ => (StatusCode::OK, "ok\n".to_owned()),
+        })
+    };
+    Router::new().route(HEALTH_PATH, get(answer))
 }
 
 /// Serves `/readyz`: whether the process's dependencies are available, and which are missing.

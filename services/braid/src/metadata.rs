@@ -4,6 +4,7 @@ use clap::Args;
 
 use crate::access_options::AccessOptions;
 use crate::config::ServerConfig;
+use crate::memory_options::MemoryOptions;
 use crate::node_options::NodeOptions;
 use crate::operation_options::OperationOptions;
 use crate::options::{
@@ -54,6 +55,9 @@ pub struct MetadataNode {
 
     #[command(flatten)]
     metrics: MetricOptions,
+
+    #[command(flatten)]
+    memory: MemoryOptions,
 }
 
 impl MetadataNode {
@@ -61,6 +65,7 @@ impl MetadataNode {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         logging::start("braid-metadata", "info");
         self.metrics.apply();
+        self.memory.apply(0)?;
         let stores = self.node.summary();
         serve::run(self.config().await?, |server| {
             println!("Braid {} metadata node is up.", env!("CARGO_PKG_VERSION"));

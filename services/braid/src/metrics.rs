@@ -14,8 +14,8 @@ use metrics_exporter_prometheus::{Matcher, PrometheusBuilder, PrometheusHandle};
 use tokio::time::MissedTickBehavior;
 use tokio_util::sync::CancellationToken;
 
-use samples::Samples;
 pub(crate) use samples::read_from;
+use samples::{Samples, Source};
 pub use table::{Kind, METRICS, Metric, Unit};
 
 /// Interval at which measurements are aggregated. They use memory until then.
@@ -39,6 +39,7 @@ pub(crate) fn serve_aliases(aliases: bool) {
 pub(crate) async fn page() -> Option<String> {
     let counted = meters()?.render();
     let mut read = Samples::of_sources().await;
+    braid_memory_budget::budget().read(&mut read).await;
     process::read(&mut read);
     Some(exposition::page(&counted, &read, ALIASES.load(Ordering::Relaxed)))
 }

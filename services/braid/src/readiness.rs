@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_auth::installation::{self, InstallationError};
-use braid_kv::Kv;
+use braid_kv::{Kv, KvError};
 use braid_objects::ObjectStore;
 use parking_lot::RwLock;
 use serde::Serialize;
@@ -61,6 +61,14 @@ impl Readiness {
         *self.kv.write() = KvState::There { kv, home: home.to_owned() };
     }
 
+    /// Returns whether the key-value store accepts writes; `None` until it is open.
+    pub(crate) fn kv_writable(&self) -> Option<Result<(), KvError>> {
+        match &*self.kv.read() {
+            KvState::Missing(_) => None,
+            KvState::There { kv, .. } => Some(kv.writable()),
+        }
+    }
+
     /// Probes every dependency, unless a recent report is cached.
     pub(crate) async fn report(&self) -> Report {
         let mut last = self.last.lock().await;
@@ -94,7 +102,7 @@ impl Readiness {
         };
         let check = async { installation::check(&*kv.snapshot().await?, &home).await };
         match timeout(PROBE_TIMEOUT, check).await {
-            Ok(Ok(())) => (Ok(()), Ok(())),
+            Ok(Ok(())) => (kv.writable().map_err(|error| error.to_string()), Ok(())),
             Ok(Err(InstallationError::Kv(error))) => not_reached(error.to_string()),
             Ok(Err(error)) => (Ok(()), Err(error.to_string())),
             Err(_) => not_reached(too_slow()),

@@ -100,6 +100,7 @@ impl Server {
         let on_failure = http_stop.clone().drop_guard();
         let storage = stores.open(&config.storage.default_prefix())?;
         let readiness = Arc::new(Readiness::new(storage, stop.clone()));
+        metrics::read_from(&readiness);
         let gateway = config.gateway.then(GatewaySlot::default);
         let dispatch = dispatch(&readiness, local, gateway.clone()).limited(config.operation.load);
         tokio::spawn(metrics::keep_up(http_stop.clone()));
@@ -325,7 +326,7 @@ fn dispatch(
     local: Option<LocalEndpoint>,
     gateway: Option<GatewaySlot>,
 ) -> Dispatch {
-    let checks = http::health().merge(http::ready(Arc::clone(readiness)));
+    let checks = http::health_of(Arc::clone(readiness)).merge(http::ready(Arc::clone(readiness)));
     let store = local.map(|local| http::served(local.store, &local.key));
     Dispatch::new(checks, store, gateway)
 }

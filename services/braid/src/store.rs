@@ -17,6 +17,7 @@ use crate::config::HttpConfig;
 use crate::data_folder::DataFolder;
 use crate::dispatch::Dispatch;
 use crate::http::{Addresses, Ports};
+use crate::memory_options::MemoryOptions;
 use crate::storage::{LOCAL_BUCKET, internal_key};
 use crate::tls_options::HttpTls;
 use crate::{http, logging, shutdown};
@@ -40,6 +41,9 @@ pub struct Store {
 
     #[command(flatten)]
     tls: HttpTls,
+
+    #[command(flatten)]
+    memory: MemoryOptions,
 }
 
 /// An object store that is served from this process.
@@ -93,6 +97,7 @@ impl Store {
     /// Serves until shutdown.
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         logging::start("braid-store", "info,s3s=off");
+        self.memory.apply(0)?;
         let web = HttpConfig { tls: self.tls.given(&Clients::Anonymous)?, monitoring: None };
         let server = StoreServer::start_with(&self.data, self.http, &web).await?;
         let signal = shutdown::watch()?;

@@ -9,6 +9,7 @@ use clap::Args;
 use crate::access_options::AccessOptions;
 use crate::cache_options::CacheOptions;
 use crate::config::{KvConfig, ServerConfig};
+use crate::memory_options::MemoryOptions;
 use crate::operation_options::OperationOptions;
 use crate::options::{
     ClusterOptions, GatewayOptions, Listen, MasterKeyOptions, MetricOptions, S3Options, WebhookOptions,
@@ -85,6 +86,9 @@ pub struct Up {
 
     #[command(flatten)]
     metrics: MetricOptions,
+
+    #[command(flatten)]
+    memory: MemoryOptions,
 }
 
 impl Up {
@@ -106,13 +110,14 @@ impl Up {
     }
 
     async fn config(self) -> anyhow::Result<ServerConfig> {
+        let local_worker = self.all_roles.then(|| self.cache.within(self.memory.bytes()));
+        self.memory.apply(local_worker.as_ref().map_or(0, |cache| cache.memory_bytes))?;
         let storage = match self.storage {
             Some(uri) => self.s3.storage(&uri).await?,
             None => StorageConfig::Local,
         };
-        let cache = self.cache.given();
         if !self.all_roles && !self.cache.are_default() {
-            let option = if cache.disk.is_some() { "--cache-dir" } else { "--cache-memory" };
+            let option = if self.cache.folder().is_some() { "--cache-dir" } else { "--cache-memory" };
             tracing::warn!("{option} has no effect without --all-roles");
         }
         if self.kv.is_none() && !self.cluster.are_default() {
@@ -124,7 +129,7 @@ impl Up {
             web,
             access,
             operation: self.operation.given(),
-            local_worker: self.all_roles.then_some(cache),
+            local_worker,
             mvcc_retention: self.cluster.retention(),
             webhook_hosts: listed(&self.webhooks.webhook_hosts),
             kv: self.kv.map_or(KvConfig::Embedded, KvConfig::Cluster),

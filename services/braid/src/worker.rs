@@ -21,6 +21,7 @@ use crate::config::ServerConfig;
 use crate::data_cache_options::{DataOptions, Surroundings};
 use crate::dispatch::Dispatch;
 use crate::http::Ports;
+use crate::memory_options::MemoryOptions;
 use crate::options::{
     ClusterOptions, MasterKeyOptions, MetricOptions, RingOptions, S3Options, advertised, listed,
 };
@@ -89,6 +90,9 @@ pub struct WorkerNode {
 
     #[command(flatten)]
     metrics: MetricOptions,
+
+    #[command(flatten)]
+    memory: MemoryOptions,
 }
 
 impl WorkerNode {
@@ -96,6 +100,8 @@ impl WorkerNode {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         logging::start("braid-worker", "info");
         self.metrics.apply();
+        let cache = self.cache.within(self.memory.bytes());
+        self.memory.apply(cache.memory_bytes)?;
         let (master, tls) = (self.master_key.required()?, self.ring.tls.given()?);
         let storage = self.s3.storage(&self.storage).await?;
         storage.check()?;
@@ -107,7 +113,7 @@ impl WorkerNode {
         let stop = CancellationToken::new();
         let _on_any_end = stop.clone().drop_guard();
         tokio::spawn(metrics::keep_up(stop.clone()));
-        let cache = cache_options::open(self.cache.given()).await?;
+        let cache = cache_options::open(cache).await?;
         let surroundings = Surroundings {
             folder: self.cache.folder(),
             advertise: self.advertise.as_deref(),

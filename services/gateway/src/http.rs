@@ -23,6 +23,8 @@ use crate::shared::Shared;
 
 /// Maximum body size of a request other than an upload, in bytes.
 pub(crate) const BODY_BYTES: usize = 16 << 20;
+/// The same on a route without authentication, so that strangers cannot hold the memory for uploads.
+pub(crate) const OPEN_BODY_BYTES: usize = 64 << 10;
 
 /// Shared state of the handlers.
 pub(crate) type App = Arc<Shared>;
@@ -102,7 +104,8 @@ pub(crate) async fn around(
 ) -> Response {
     let route = request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str);
     let key = operation_key(request.method(), route);
-    DefaultBodyLimit::max(BODY_BYTES).apply(&mut request);
+    let limit = if matches!(access, Access::Open) { OPEN_BODY_BYTES } else { BODY_BYTES };
+    DefaultBodyLimit::max(limit).apply(&mut request);
     let front = &*front;
     let handle = |request, warnings: Warnings| async move {
         let admitted = match access {

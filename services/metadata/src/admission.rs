@@ -11,6 +11,7 @@ use std::num::NonZeroU32;
 use std::sync::Arc;
 use std::time::Duration;
 
+use braid_memory_budget::budget;
 use braid_types::{Code, Error, Reason};
 use tokio::time::Instant;
 
@@ -26,6 +27,8 @@ const LONGEST_WAIT: Duration = Duration::from_secs(30);
 const BACKGROUND_WAIT: Duration = Duration::from_secs(60);
 /// Bounds of the number of scans in flight, for each core.
 const SCANS_PER_CORE: (usize, usize) = (1, 128);
+/// The memory budget has at least this much for each scan in flight.
+const BUDGET_PER_SCAN: u64 = 16 << 20;
 
 /// Limits on the requests of one process.
 #[derive(Debug, Clone, Copy)]
@@ -104,8 +107,9 @@ impl Admission {
     pub(crate) fn new(settings: LoadSettings, probe: Probe) -> Self {
         let (cores, most) =
             (std::thread::available_parallelism().map_or(1, usize::from), settings.max_requests);
+        let affordable = (budget().bytes() / BUDGET_PER_SCAN).max(1) as usize;
         let [fewest_scans, most_scans] =
-            [SCANS_PER_CORE.0, SCANS_PER_CORE.1].map(|scans| most.min(scans * cores));
+            [SCANS_PER_CORE.0, SCANS_PER_CORE.1].map(|scans| most.min(scans * cores).min(affordable));
         Self {
             requests: Arc::new(Pool::new(most..=most, most)),
             scans: Arc::new(Pool::new(fewest_scans..=most_scans, most)),

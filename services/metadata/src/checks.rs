@@ -15,6 +15,7 @@ use braid_auth::{Author, Principal};
 use braid_boxed::boxed;
 use braid_catalog::{Catalog, Change, Checker, Phase, Verdict};
 use braid_checks::{Action, HookSettings, RequiredCheck, Rule, Runner, parse_required};
+use braid_memory_budget::{CacheKind, budget};
 use braid_memory_cache::{Cache, CacheBuilder};
 use braid_policy::Rights;
 use braid_types::{Code, Error, RepositoryName, Result};
@@ -25,9 +26,6 @@ pub use self::host::RestApi;
 use self::run::Run;
 use crate::outcome::stopping;
 use crate::service::Service;
-
-/// Memory for the files of actions and scripts, and the same for parsed actions and documents, by their text.
-const CACHE_BYTES: u64 = 16 << 20;
 
 tokio::task_local! {
     /// The number of hooks that have led to the present call.
@@ -59,16 +57,17 @@ pub(crate) struct CallerChecks {
 
 impl Checks {
     pub(crate) fn new(service: Weak<Service>, settings: Option<HookSettings>) -> Self {
+        let capacity = budget().cache_bytes(CacheKind::Checks) / 3;
         let weight = |bytes: usize| bytes + 1024;
         Self {
             service,
             runner: settings.map(Runner::new),
             api: OnceLock::new(),
-            files: CacheBuilder::new(CACHE_BYTES).weigher(move |_, file: &Bytes| weight(file.len())).build(),
-            actions: CacheBuilder::new(CACHE_BYTES)
+            files: CacheBuilder::new(capacity).weigher(move |_, file: &Bytes| weight(file.len())).build(),
+            actions: CacheBuilder::new(capacity)
                 .weigher(move |file: &Bytes, _| weight(8 * file.len()))
                 .build(),
-            documents: CacheBuilder::new(CACHE_BYTES)
+            documents: CacheBuilder::new(capacity)
                 .weigher(move |text: &String, _| weight(8 * text.len()))
                 .build(),
             following: Mutex::default(),

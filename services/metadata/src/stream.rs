@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_catalog::PageRequest;
+use braid_memory_budget::{Reservation, budget};
 use braid_types::Error;
 use braid_wire::{Call, Page};
 use futures::future::BoxFuture;
@@ -32,6 +33,9 @@ pub(crate) const MESSAGE_ITEMS: usize = 500;
 
 /// Size in bytes at which a message takes no more items.
 pub(crate) const MESSAGE_BYTES: usize = 1 << 20;
+
+/// Memory of an open scan: the blocks that it has read ahead, and the messages that its client has not taken yet.
+const SCAN_BYTES: u64 = 1 << 20;
 
 /// Time that a message waits for more items once it has one.
 const LINGER: Duration = Duration::from_millis(50);
@@ -100,11 +104,24 @@ pub(crate) struct Limits {
     pub(crate) recheck: Option<Recheck>,
     /// Set if each message needs a slot for scans.
     pub(crate) scan: Option<(Arc<Admission>, Tenant)>,
+    /// The memory of a scan, which is held until its stream ends.
+    pub(crate) memory: Option<Reservation>,
+}
+
+impl Limits {
+    /// Waits for the memory of a scan. The caller must not hold a slot, which open streams need to finish.
+    pub(crate) async fn reserve_memory(&mut self) -> Result<(), Error> {
+        if self.scan.is_some() {
+            let reserved = budget().streams.reserve(SCAN_BYTES).await.map_err(Error::from);
+            self.memory = Some(reserved.inspect_err(|error| report(&self.span, error))?);
+        }
+        Ok(())
+    }
 }
 
 /// Ends a stream at its limits, and records its result.
 pub(crate) fn limited<I: Send + 'static>(mut batches: Messages<I>, limits: Limits) -> Messages<I> {
-    let Limits { effect, deadline, draining, span, entry, recheck, scan } = limits;
+    let Limits { effect, deadline, draining, span, entry, recheck, scan, memory } = limits;
     let entry = entry.lock().take();
     Box::pin(async_stream::stream! {
         let failure = loop {
@@ -122,6 +139,7 @@ pub(crate) fn limited<I: Send + 'static>(mut batches: Messages<I>, limits: Limit
             }
             yield Ok(batch);
         };
+        drop((batches, memory));
         if let Some(entry) = entry {
             entry.end(failure.as_ref());
         }
@@ -251,6 +269,7 @@ mod tests {
             entry: Arc::default(),
             recheck: None,
             scan: None,
+            memory: None,
         }
     }
 

@@ -8,6 +8,7 @@ use braid_cache::{
     CacheOptions, CopyState, FileCache, FileCacheFigures, RangeCache, RangeMemory, TreeFile, Use, Worker,
     Workers,
 };
+use braid_memory_budget::budget;
 use braid_memory_cache::Cache;
 use braid_objects::{ByteRange, StorageUri, Stores};
 use braid_tree::{FileId, TreeError, Value, lookup};
@@ -18,14 +19,11 @@ use tonic::Status;
 /// Maximum number of open storage namespaces.
 const OPEN_NAMESPACES: u64 = 10_000;
 
-/// Cache budget for decoded metaranges and range indexes.
-const DECODED: CacheOptions = CacheOptions {
-    metarange_bytes: 64 << 20,
-    index_bytes: 64 << 20,
-    block_bytes: 0,
-    file_bytes: 0,
-    decoded_bytes: 0,
-};
+/// Returns the capacities for decoded metaranges and range indexes.
+fn decoded_capacities() -> CacheOptions {
+    let bytes = budget().scale_cache(64 << 20);
+    CacheOptions { metarange_bytes: bytes, index_bytes: bytes, ..CacheOptions::none() }
+}
 
 /// Files by storage namespace.
 pub(crate) struct Files {
@@ -44,7 +42,7 @@ impl Files {
             stores,
             cache,
             sources: Cache::new(OPEN_NAMESPACES),
-            memory: Arc::new(RangeMemory::new(DECODED)),
+            memory: Arc::new(RangeMemory::new(decoded_capacities())),
             copies: Arc::default(),
         }
     }

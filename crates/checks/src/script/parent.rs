@@ -4,7 +4,6 @@ use std::io;
 use std::process::Stdio;
 use std::time::Duration;
 
-use braid_boxed::boxed;
 use futures::TryStreamExt;
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -14,22 +13,24 @@ use tokio::process::{ChildStdin, ChildStdout, Command};
 use super::SCRIPT_ARGUMENT;
 use super::calls::{Body, call, no_body};
 use super::frames::{FromScript, Reply, SENT_BYTES, Start, receive, send_chunk};
+use crate::child_memory::{ChildMemory, Outgrown};
 use crate::runner::Job;
 
 /// What the process may take beyond twice the script's memory: a value is held twice while it is converted.
 const PROCESS_BYTES: usize = 128 << 20;
-/// Time between two looks at its memory.
-const WATCH: Duration = Duration::from_millis(25);
 
 pub(crate) async fn run(
     job: &mut Job<'_>,
     script: &[u8],
     mut arguments: Value,
     time: Duration,
+    is_nested: bool,
 ) -> Result<(), String> {
     job.expand_all(&mut arguments)?;
     let (memory, program) =
         (job.settings.memory, job.settings.program.as_ref().ok_or("this server runs no scripts")?);
+    let reserved = if is_nested { ChildMemory::reserve_now() } else { ChildMemory::reserve().await };
+    let mut reserved = reserved.map_err(|exhausted| exhausted.to_string())?;
     let mut command = Command::new(program);
     command.arg(SCRIPT_ARGUMENT).env_clear().current_dir("/").kill_on_drop(true);
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
@@ -41,7 +42,10 @@ pub(crate) async fn run(
     let start = Start { globals, memory, seconds: time.as_secs() + 2 };
     tokio::select! {
         ended = converse(job, pipes, &start, script) => ended,
-        () = outgrows(child.id().unwrap_or_default(), 2 * memory + PROCESS_BYTES) => Err(super::child::out_of_memory(memory)),
+        cause = reserved.outgrown(child.id().unwrap_or_default(), 2 * memory + PROCESS_BYTES) => Err(match cause {
+            Outgrown::Limit => super::child::out_of_memory(memory),
+            Outgrown::Budget(exhausted) => exhausted.to_string(),
+        }),
     }
 }
 
@@ -100,17 +104,5 @@ fn broken(error: io::Error) -> String {
     match error.kind() {
         io::ErrorKind::Other => error.to_string(),
         _ => "the script's process ended without a verdict".to_owned(),
-    }
-}
-
-/// Completes when a process has more memory than `limit`. Only Linux tells.
-#[boxed]
-pub async fn outgrows(process: u32, limit: usize) {
-    let resident = || {
-        let sizes = std::fs::read_to_string(format!("/proc/{process}/statm")).ok()?;
-        Some(sizes.split(' ').nth(1)?.parse::<usize>().ok()? * rustix::param::page_size())
-    };
-    while resident().is_none_or(|resident| resident <= limit) {
-        tokio::time::sleep(WATCH).await;
     }
 }

@@ -3,10 +3,36 @@
 use braid_boxed::boxed;
 use braid_cache::{RangeMemory, Workers};
 use braid_coordinator::Observer;
+use braid_memory_budget::Budget;
 use braid_objects::StoreSet;
 use braid_worker::WorkerServer;
 
 use super::samples::{Samples, Source};
+use crate::readiness::Readiness;
+
+#[boxed]
+impl Source for Budget {
+    async fn read(&self, samples: &mut Samples) {
+        samples.add("braid_memory_budget_bytes", &[], self.bytes() as f64);
+        for pool in self.pools() {
+            let usage = pool.usage();
+            let labels = [("pool", usage.name)];
+            samples.add("braid_memory_pool_limit_bytes", &labels, usage.limit as f64);
+            samples.add("braid_memory_pool_used_bytes", &labels, usage.used as f64);
+            samples.add("braid_memory_waits_total", &labels, usage.waits as f64);
+            samples.add("braid_memory_refusals_total", &labels, usage.refusals as f64);
+        }
+    }
+}
+
+#[boxed]
+impl Source for Readiness {
+    async fn read(&self, samples: &mut Samples) {
+        if let Some(writable) = self.kv_writable() {
+            samples.add("braid_kv_writable", &[], f64::from(u8::from(writable.is_ok())));
+        }
+    }
+}
 
 #[boxed]
 impl Source for RangeMemory {

@@ -135,6 +135,8 @@ pub const METRICS: &[Metric] = &[
     // The key-value store.
     Metric::new("braid_transactions_retried_total", Counter, Count, &[],
         "Transactions retried after a conflict"),
+    Metric::new("braid_kv_writable", Gauge, Count, &[],
+        "0 while the embedded store refuses writes because its disk is full or has failed, else 1"),
     Metric::new("braid_kv_commits_total", Counter, Count, &["outcome"],
         "Commits of the embedded store, by outcome: committed, conflict, refused, unknown"),
     Metric::new("braid_kv_commit_seconds", Histogram, Seconds, &[],
@@ -245,6 +247,30 @@ pub const METRICS: &[Metric] = &[
         "1 while a coordinator belongs to a majority with a leader"),
     Metric::new("braid_coordinator_workers", Gauge, Count, &[],
         "Workers registered with the coordinators"),
+
+    // Backups and the installation.
+    Metric::new("braid_backup_last_success_timestamp_seconds", Gauge, Seconds, &[],
+        "Time of the newest finished backup, in seconds since 1970; 0 if there is none"),
+    Metric::new("braid_backup_interval_seconds", Gauge, Seconds, &[],
+        "The value of --backup-interval; 0 without a schedule"),
+    Metric::new("braid_backups_total", Counter, Count, &["result"],
+        "Backups that have ended, by result: finished, failed, abandoned (their process was killed)"),
+    Metric::new("braid_installation_standby", Gauge, Count, &[],
+        "1 while a restored installation is on standby, else 0"),
+    Metric::new("braid_installation_replaced", Gauge, Count, &[],
+        "1 once another installation has taken over from this one, else 0"),
+
+    // The memory budget.
+    Metric::new("braid_memory_budget_bytes", Gauge, Bytes, &[],
+        "Memory budget of the process, without a worker's --cache-memory"),
+    Metric::new("braid_memory_pool_limit_bytes", Gauge, Bytes, &["pool"],
+        "Size of a pool: bodies, parts, spill (on disk), sending, scripts, streams"),
+    Metric::new("braid_memory_pool_used_bytes", Gauge, Bytes, &["pool"],
+        "Part of a pool that is reserved"),
+    Metric::new("braid_memory_waits_total", Counter, Count, &["pool"],
+        "Reservations that had to wait for a pool"),
+    Metric::new("braid_memory_refusals_total", Counter, Count, &["pool"],
+        "Requests and scripts that were refused because a pool was full"),
 
     // The process.
     Metric::new("braid_build_info", Gauge, Count, &["version"],

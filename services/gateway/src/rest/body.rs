@@ -6,7 +6,7 @@ use http::StatusCode;
 use serde::de::DeserializeOwned;
 
 use super::error::ApiError;
-use crate::http::BODY_BYTES;
+use crate::http::{BODY_BYTES, OPEN_BODY_BYTES};
 
 /// A JSON body, regardless of its `Content-Type`: not all clients set it.
 pub(crate) struct JsonBody<T>(pub(crate) T);
@@ -22,7 +22,9 @@ where
         let bytes = Bytes::from_request(request, state).await;
         let bytes = bytes.map_err(|error| match error.status() {
             StatusCode::PAYLOAD_TOO_LARGE => {
-                let message = format!("the request body is larger than {BODY_BYTES} bytes");
+                let message = format!(
+                    "the request body is larger than {BODY_BYTES} bytes, or {OPEN_BODY_BYTES} for signing in"
+                );
                 ApiError::new(StatusCode::PAYLOAD_TOO_LARGE, message)
             }
             status => ApiError::new(status, error.body_text()),

@@ -297,8 +297,12 @@ impl Service {
         let asked = request.clone();
         limits.recheck =
             Some(self.recheck(caller, Box::new(move |principal| authorize(principal, &asked.permissions()))));
-        let opened = self.read(caller, call, request, move |request| open(request).map_ok(S::boxed));
-        opened.map_ok(move |messages| limited(messages, limits)).boxed()
+        Box::pin(async move {
+            limits.reserve_memory().await?;
+            let messages =
+                self.read(caller, call, request, move |request| open(request).map_ok(S::boxed)).await?;
+            Ok(limited(messages, limits))
+        })
     }
 
     /// Handles a write that streams its progress. The work advances as the response is read, so it stops when
@@ -482,6 +486,7 @@ impl Service {
             entry: Arc::default(),
             recheck: None,
             scan: None,
+            memory: None,
         };
         (Call { stream_entry: Some(Arc::clone(&limits.entry)), ..call.long() }, limits)
     }

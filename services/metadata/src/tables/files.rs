@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
+use braid_memory_budget::{CacheKind, budget};
 use braid_memory_cache::{Cache, CacheBuilder};
 use braid_objects::{ByteRange, ObjectError, PutOptions};
 use braid_tables::iceberg::Metadata;
@@ -20,8 +21,6 @@ use crate::storage::namespaces::{Location, Namespaces, upload_address_type};
 use crate::storage::store_error::store_error;
 use crate::uploads::whole_address;
 
-/// Memory for metadata files, manifests and versions of logs.
-const CACHED_BYTES: u64 = 64 << 20;
 /// Number of times that a file is read while it arrives damaged.
 const ATTEMPTS: u32 = 6;
 
@@ -54,7 +53,7 @@ fn file_of<'a>(namespace: &str, entry: &'a Entry) -> (String, Option<&'a str>) {
 impl TableFiles {
     pub(crate) fn new(namespaces: Arc<Namespaces>, clock: Arc<dyn Clock>, random: Arc<dyn Random>) -> Self {
         let weight = |uri: &String, file: &Bytes| uri.len() + file.len() + 128;
-        let cached = CacheBuilder::new(CACHED_BYTES).weigher(weight).build();
+        let cached = CacheBuilder::new(budget().cache_bytes(CacheKind::TableFiles)).weigher(weight).build();
         Self { namespaces, addresses: Addresses::new(Arc::clone(&random)), clock, random, cached }
     }
 

@@ -4,6 +4,8 @@ use std::io;
 use std::path::PathBuf;
 use std::process::Stdio;
 
+use braid_checks::{ChildMemory, Outgrown};
+use braid_memory_budget::{CacheKind, budget};
 use braid_memory_cache::{Cache, CacheBuilder};
 use braid_metadata::ObjectData;
 use braid_preview::{FromDecoder, PARQUET_ARGUMENT, Table};
@@ -22,8 +24,6 @@ const AT_ONCE: usize = 2;
 const MEMORY_BYTES: u64 = 512 << 20;
 const READ_BYTES: u64 = 128 << 20;
 const MESSAGE_BYTES: u64 = 16 << 20;
-/// Size of the previews that are kept.
-const CACHE_BYTES: u64 = 32 << 20;
 
 pub(crate) struct Decoders {
     program: Option<PathBuf>,
@@ -45,7 +45,7 @@ impl Decoders {
         Self {
             program,
             running: Semaphore::new(AT_ONCE),
-            known: CacheBuilder::new(CACHE_BYTES).weigher(weigh).build(),
+            known: CacheBuilder::new(budget().cache_bytes(CacheKind::Previews)).weigher(weigh).build(),
         }
     }
 
@@ -56,11 +56,15 @@ impl Decoders {
             return Ok(known);
         }
         let _running = self.running.acquire().await;
+        let mut memory = ChildMemory::reserve().await?;
         let (mut child, mut schema) = (self.spawn()?, None);
-        let outgrown = braid_checks::outgrows(child.id().unwrap_or_default(), MEMORY_BYTES as usize);
+        let outgrown = memory.outgrown(child.id().unwrap_or_default(), MEMORY_BYTES as usize);
         let ended = tokio::select! {
             ended = converse(&mut child, data, &mut schema) => ended?,
-            () = outgrown => Err(format!("it needs more than {} of memory", size(MEMORY_BYTES))),
+            cause = outgrown => match cause {
+                Outgrown::Limit => Err(format!("it needs more than {} of memory", size(MEMORY_BYTES))),
+                Outgrown::Budget(exhausted) => return Err(exhausted.into()),
+            },
         };
         let table = match (ended, schema) {
             (Ok(table), _) => table,

@@ -1,0 +1,70 @@
+//! The memory of a child process, which counts against its own limit and against the server's budget.
+//!
+//! Most scripts need a small part of their limit. So a child reserves little at its start, and more as it grows.
+
+use std::time::Duration;
+
+use braid_boxed::boxed;
+use braid_memory_budget::{Exhausted, Reservation, budget};
+
+/// What a child reserves at its start.
+const START_BYTES: u64 = 16 << 20;
+/// Time between two measurements.
+const INTERVAL: Duration = Duration::from_millis(25);
+
+/// A child's share of the budget. Keep it as long as the child runs.
+#[derive(Debug)]
+pub struct ChildMemory(Reservation);
+
+/// Why a child must be ended.
+#[derive(Debug, Clone, Copy)]
+pub enum Outgrown {
+    /// It exceeds its own limit.
+    Limit,
+    /// The budget has no room for its growth.
+    Budget(Exhausted),
+}
+
+impl ChildMemory {
+    /// Returns how many children should run at once, so that half of their share is left for growth.
+    pub(crate) fn max_children() -> usize {
+        (budget().scripts.usage().limit / (2 * START_BYTES)).max(1) as usize
+    }
+
+    /// Waits for the memory to start a child.
+    #[boxed]
+    pub async fn reserve() -> Result<Self, Exhausted> {
+        budget().scripts.reserve(START_BYTES).await.map(Self)
+    }
+
+    /// Reserves without waiting, for a child that another one waits for.
+    pub(crate) fn reserve_now() -> Result<Self, Exhausted> {
+        let pool = &budget().scripts;
+        pool.try_reserve(START_BYTES).map(Self).ok_or_else(|| pool.refuse())
+    }
+
+    /// Completes when the process has more memory than `limit`, or than the budget allows. It is measured only on Linux.
+    #[boxed]
+    pub async fn outgrown(&mut self, process: u32, limit: usize) -> Outgrown {
+        loop {
+            // Waiting first lets the child replace the memory of the server that it was started from.
+            tokio::time::sleep(INTERVAL).await;
+            let Some((resident, shared)) = measure(process) else { continue };
+            if resident > limit {
+                return Outgrown::Limit;
+            }
+            if let Err(exhausted) = budget().scripts.grow(&mut self.0, resident.saturating_sub(shared) as u64)
+            {
+                return Outgrown::Budget(exhausted);
+            }
+        }
+    }
+}
+
+/// Returns the resident bytes of a process, and those of them that it shares, such as its program.
+fn measure(process: u32) -> Option<(usize, usize)> {
+    let pages = std::fs::read_to_string(format!("/proc/{process}/statm")).ok()?;
+    let bytes =
+        |field: usize| Some(pages.split(' ').nth(field)?.parse::<usize>().ok()? * rustix::param::page_size());
+    bytes(1).zip(bytes(2))
+}

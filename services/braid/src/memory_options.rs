@@ -1,0 +1,63 @@
+//! The option for a server's memory budget.
+
+use std::path::{Path, PathBuf};
+
+use braid_memory_budget::Budget;
+use braid_types::parse_size;
+use clap::Args;
+
+use crate::system_memory::{is_in_memory, memory_limit};
+
+/// The budget on a system that does not tell its memory.
+const FALLBACK_BYTES: u64 = 8 << 30;
+
+/// Options for the memory of this process.
+#[derive(Debug, Default, Args)]
+pub(crate) struct MemoryOptions {
+    /// Memory that this process divides among caches, uploads, listings and scripts, such as 4GiB [default: the container's
+    /// limit, or else the machine's memory]
+    #[arg(long, value_name = "SIZE", env = "BRAID_MEMORY_BUDGET", value_parser = budget_size)]
+    memory_budget: Option<u64>,
+}
+
+fn budget_size(text: &str) -> Result<u64, &'static str> {
+    parse_size(text).filter(|bytes| *bytes >= 256 << 20).ok_or("it must be at least 256MiB, such as 4GiB")
+}
+
+impl MemoryOptions {
+    /// Returns the budget in bytes.
+    pub(crate) fn bytes(&self) -> u64 {
+        self.memory_budget.or_else(|| memory_limit(&read)).unwrap_or(FALLBACK_BYTES)
+    }
+
+    /// Sets the budget of this process, less the `worker_cache` bytes that have an option of their own.
+    pub(crate) fn apply(&self, worker_cache: usize) -> anyhow::Result<()> {
+        let (bytes, spill_folder) = (self.bytes(), spill_folder());
+        if let Some(limit) = memory_limit(&read).filter(|limit| *limit < bytes) {
+            tracing::warn!(
+                limit,
+                "--memory-budget is above the memory that this process can get, so it may be killed"
+            );
+        }
+        tracing::info!(bytes, ?spill_folder, "memory budget");
+        let left = bytes.saturating_sub(worker_cache as u64).max(bytes / 4);
+        anyhow::ensure!(
+            Budget::new(left, spill_folder).install(),
+            "the memory budget was used before it was set"
+        );
+        Ok(())
+    }
+}
+
+fn read(path: &Path) -> Option<String> {
+    std::fs::read(path).ok().map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
+}
+
+/// Returns a temporary folder that is writable and on a disk.
+fn spill_folder() -> Option<PathBuf> {
+    let fallback = std::env::var_os("TMPDIR").is_none().then(|| PathBuf::from("/var/tmp"));
+    let folders = std::iter::once(std::env::temp_dir()).chain(fallback);
+    folders
+        .filter_map(|folder| folder.canonicalize().ok())
+        .find(|folder| !is_in_memory(folder, &read) && tempfile::tempfile_in(folder).is_ok())
+}
