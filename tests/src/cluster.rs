@@ -56,7 +56,10 @@ impl Installation {
             express: None,
             express_data: None,
         };
-        ServerConfig::in_cluster(self.place.uri().clone(), self.master.clone(), storage)
+        let mut config = ServerConfig::in_cluster(self.place.uri().clone(), self.master.clone(), storage);
+        // A renewal in the background would be counted as a call of the operation that is measured.
+        config.operation.owner_lease = Some(std::time::Duration::from_secs(3600));
+        config
     }
 
     async fn node(&self) -> Node {

@@ -11,7 +11,7 @@
 //! | `a r` | the number of changes of rights, the latest of them, and the name of an administrator |
 //! | `a o <user> 00 <access key id>` | when that key of the user's was made |
 //! | `a c` | a known text, sealed: tells a wrong master key at start-up |
-//! | `a n` | name of the installation as text, once its first master key was replaced |
+//! | `a n` | id of the installation as text |
 //! | `a f` | id of the first administrator's key: who wrote it first has been given that key |
 //!
 //! A value is a format byte, then protobuf. The format is 2 for a restricted user, for its keys and for a key that expires,

@@ -27,6 +27,7 @@ use crate::part_workers::PartWorkers;
 use crate::record::lease::Holder;
 use crate::record::{OpenLayer, RepositoryRecord};
 use crate::restriction::ChangeGuard;
+use crate::role_lease::RoleLease;
 use crate::storage::{Folder, Storage};
 use crate::table_store::TableStore;
 use crate::tails::Tails;
@@ -120,6 +121,11 @@ pub struct Settings {
     pub clock_namespace: Option<String>,
     /// The URI of the folder for new backups, without a slash at its end.
     pub backup_place: Option<String>,
+    /// The location in which this process looks for a take-over. `None` if the installation cannot have backups.
+    pub owner_location: Option<String>,
+    /// Time for which a process acknowledges writes after it found no take-over. It must be the same in an installation
+    /// and in those restored from it.
+    pub owner_lease: Duration,
     /// Overrides the tree format, for tests with small ranges. `None` uses that of the repository's format
     /// version.
     pub tree_format: Option<TreeFormat>,
@@ -159,6 +165,8 @@ impl Default for Settings {
             segment_bytes: 32 << 20,
             clock_namespace: None,
             backup_place: None,
+            owner_location: None,
+            owner_lease: Duration::from_secs(5),
             tree_format: None,
             compute_threads: std::thread::available_parallelism().map_or(1, usize::from),
         }
@@ -181,6 +189,7 @@ pub struct Context {
     pub(crate) next_request_pass: Arc<Mutex<Time>>,
     /// The last time that the object store confirmed.
     pub(crate) confirmed_time: Arc<Mutex<Option<Time>>>,
+    pub(crate) role_lease: Arc<RoleLease>,
     hints: Hints,
     holder: Holder,
     pool: Pool,
@@ -208,6 +217,13 @@ impl Context {
             partitions: Cache::new(10_000),
             next_request_pass: Arc::default(),
             confirmed_time: Arc::default(),
+            role_lease: Arc::new(RoleLease::new(
+                Arc::clone(&parts.kv),
+                Arc::clone(&parts.storage),
+                Arc::clone(&parts.clock),
+                settings.owner_location.clone(),
+                settings.owner_lease,
+            )),
             holder: Holder::random(&*parts.random),
             hints: Hints::new(settings.fold_layers),
             pool: match settings.compute_threads {

@@ -69,7 +69,9 @@ impl PageStart {
     /// Opens the snapshot that a page is read from. `scope` identifies the list, so that a token of another
     /// list is not accepted.
     pub(crate) async fn open(context: &Context, request: &PageRequest, scope: &[&str]) -> Result<Self> {
-        let (scope, unpinned) = (hash_scope(scope), request.unpinned);
+        // In a restored installation, the timestamp in a token of the original would name another state.
+        let salted = u64::from_be_bytes(hash_scope(scope)) ^ context.role_lease.token_salt().await?;
+        let (scope, unpinned) = (salted.to_be_bytes(), request.unpinned);
         if request.token.is_empty() {
             return Ok(Self { snapshot: context.snapshot().await?, after: None, scope, unpinned });
         }
@@ -132,7 +134,11 @@ fn parse(token: &str, scope: [u8; 8]) -> Result<(Timestamp, Vec<u8>)> {
 }
 
 pub(crate) fn invalid_token(token: &str) -> Error {
-    Error::new(Code::InvalidPageToken, token, "the page token belongs to another list or is damaged")
+    Error::new(
+        Code::InvalidPageToken,
+        token,
+        "the page token belongs to another list or is damaged, or a backup was restored since it was issued",
+    )
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@ use braid_files::FileStore;
 use braid_tree::{FileId, RangeStore, TreeError};
 use braid_types::{Code, Error, Random, Result, Time};
 
+use crate::owner_file::OwnerStore;
 use crate::record::BackupRecord;
 use crate::refs_dump::RefsManifest;
 
@@ -59,6 +60,11 @@ pub trait Storage: Send + Sync + 'static {
 
     /// Claims a namespace for this installation, even if another holds it.
     async fn take_over(&self, namespace: &str) -> Result<()>;
+
+    /// Returns the store of owner files; `None` if no other installation can reach this storage.
+    fn owners(&self) -> Option<&dyn OwnerStore> {
+        None
+    }
 
     /// Stores the manifest of a refs dump in a namespace, replacing any previous one.
     async fn put_refs_manifest(&self, namespace: &str, manifest: &RefsManifest) -> Result<()>;

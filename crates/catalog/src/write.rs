@@ -10,6 +10,8 @@
 //! [`Context::write`] takes all of these steps. An operation that holds fences, prefetches rows or batches
 //! requests takes them itself. Request results, ref changes and path changes can be logged only in a `Write`,
 //! and only this module can begin or commit one. A rule for all writes therefore belongs here.
+//!
+//! An installation that was [replaced](crate::role_lease) begins, commits and acknowledges no write.
 
 mod reads;
 mod request;
@@ -18,7 +20,7 @@ use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 
 use braid_kv::{Mode, Prefetch, Snapshot, Transaction};
-use braid_types::{RepositoryName, Result};
+use braid_types::{Code, Error, RepositoryName, Result};
 use futures::future::BoxFuture;
 
 use crate::attempt::{Attempt, finish, retry};
@@ -26,12 +28,16 @@ use crate::context::Context;
 use crate::load::load_writable;
 use crate::record::RepositoryRecord;
 use crate::record::request::Answer;
+use crate::role_lease::RoleLease;
 
 pub(crate) use reads::TransactionState;
 pub(crate) use request::{Request, log_ref};
 
 /// A transaction on behalf of one or more requests. Dropping it rolls it back.
-pub(crate) struct Write(Box<dyn Transaction>);
+pub(crate) struct Write {
+    txn: Box<dyn Transaction>,
+    lease: Arc<RoleLease>,
+}
 
 /// What an attempt finds when it begins.
 pub(crate) enum Opened {
@@ -53,7 +59,8 @@ type RepositoryChange<'a> = dyn for<'w> Fn(&'w mut Write, &'w Request<'a>, Repos
 impl Context {
     /// Begins a write. Only a pessimistic one can wait for locks.
     pub(crate) async fn begin_write(&self, mode: Mode) -> Result<Write> {
-        Ok(Write(self.parts.kv.begin(mode).await?))
+        self.role_lease.check().await?;
+        Ok(Write { txn: self.parts.kv.begin(mode).await?, lease: Arc::clone(&self.role_lease) })
     }
 
     /// Applies a request to a repository at most once, retrying lost races, and returns its result. An error
@@ -124,7 +131,7 @@ impl Request<'_> {
 impl Write {
     /// Reads rows ahead, in one round trip.
     pub(crate) async fn prefetch(self, rows: Prefetch) -> Result<Self> {
-        Ok(Self(rows.transaction(self.0).await?))
+        Ok(Self { txn: rows.transaction(self.txn).await?, lease: self.lease })
     }
 
     /// Like [`prefetch`](Self::prefetch), and shares the rows with a snapshot.
@@ -133,18 +140,27 @@ impl Write {
         rows: Prefetch,
         snapshot: Arc<dyn Snapshot>,
     ) -> Result<(Self, Arc<dyn Snapshot>)> {
-        let (snapshot, txn) = rows.shared(snapshot, self.0).await?;
-        Ok((Self(txn), snapshot))
+        let (snapshot, txn) = rows.shared(snapshot, self.txn).await?;
+        Ok((Self { txn, lease: self.lease }, snapshot))
     }
 
     /// Commits, with the errors of [`finish`].
     pub(crate) async fn finish(self, subject: &str) -> Result<Attempt<()>> {
-        finish(self.0, subject).await
+        self.lease.check().await?;
+        let attempt = finish(self.txn, subject).await?;
+        // The process may have been paused during the commit, for longer than a take-over waits.
+        if attempt.is_done()
+            && let Err(error) = self.lease.check().await
+        {
+            let message = format!("outcome unknown for '{subject}': {error}");
+            return Err(Error::new(Code::OutcomeUnknown, subject, message));
+        }
+        Ok(attempt)
     }
 
     #[cfg(test)]
     pub(crate) fn into_transaction(self) -> Box<dyn Transaction> {
-        self.0
+        self.txn
     }
 }
 
@@ -152,12 +168,12 @@ impl Deref for Write {
     type Target = dyn Transaction;
 
     fn deref(&self) -> &Self::Target {
-        &*self.0
+        &*self.txn
     }
 }
 
 impl DerefMut for Write {
     fn deref_mut(&mut self) -> &mut Self::Target {
-        &mut *self.0
+        &mut *self.txn
     }
 }

@@ -2,7 +2,7 @@
 
 use braid_types::Error;
 use braid_wire::rpc::backup_service;
-use braid_wire::{Backup, Backups, DeleteBackup, proto};
+use braid_wire::{Backup, Backups, DeleteBackup, TakeOverReport, proto};
 
 use crate::Client;
 use crate::call::{answer, done};
@@ -23,8 +23,14 @@ impl Client {
         self.once(proto::DeleteBackupRequest::from(request), backup_service::DELETE_BACKUP).await.map(drop)
     }
 
-    /// Makes this installation the only one that deletes in its storage.
+    /// Makes this installation the primary. [`take_over_with_report`](Self::take_over_with_report) also returns the
+    /// locations that could not be taken over.
     pub async fn take_over(&self) -> Result<(), Error> {
-        self.once(proto::TakeOverRequest {}, backup_service::TAKE_OVER).await.map(drop)
+        self.take_over_with_report().await.map(drop)
+    }
+
+    /// Makes this installation the primary. The previous primary then refuses writes, and deletes nothing.
+    pub async fn take_over_with_report(&self) -> Result<TakeOverReport, Error> {
+        done(self.once(proto::TakeOverRequest {}, backup_service::TAKE_OVER).await?)
     }
 }

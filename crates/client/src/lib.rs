@@ -116,7 +116,7 @@ pub use braid_wire::{
     RestoredRefs, Retention, RetryPolicy, Revert, RevertWithOptions, Rule, Search, SearchHit, SearchResults,
     Secret, ServerInfo, SetBranchProtection, SetChecks, SetConsumer, SetMember, StartDeviceLogin, StartGc,
     StartImport, StartImportWithOptions, Statuses, StreamDownloads, StreamObjects, StreamUsage, Subject,
-    SubjectGrant, Tag, TemporaryCredentials, TryChecks, UndoGc, UpdateOptions, UpdatePolicy,
+    SubjectGrant, Tag, TakeOverReport, TemporaryCredentials, TryChecks, UndoGc, UpdateOptions, UpdatePolicy,
     UpdatePullRequest, UpdateRepositoryMetadata, Upload, UploadAddress, UploadTarget, Usage, User, Users,
     Warm, Warmed, Watch, WebhookSecret, WorkerFigures, WorkerState, cloud_event, gather_pages,
 };

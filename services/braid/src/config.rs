@@ -75,6 +75,8 @@ pub struct OperationConfig {
     pub schedule: Schedule,
     /// Time for which a new file of a table is safe from collections; `None` for the default.
     pub table_grace: Option<Duration>,
+    /// Overrides the lifetime of the lease for writes, for tests that count requests.
+    pub owner_lease: Option<Duration>,
 }
 
 /// Configuration of the HTTP ports.

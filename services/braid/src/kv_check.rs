@@ -101,6 +101,6 @@ mod tests {
         txn.put(Bytes::from_static(b"v"), Bytes::from_static(b"\x01\0\0\0\x05whatever"));
         assert!(matches!(txn.commit().await, Outcome::Committed(_)));
         let error = has_records(place.uri(), key("5")).await.unwrap_err();
-        assert!(error.to_string().contains("have format 4"), "{error}");
+        assert!(error.to_string().contains("have format 5"), "{error}");
     }
 }

@@ -96,6 +96,7 @@ impl OperationOptions {
             .filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)));
         OperationConfig {
             table_grace: self.table_grace,
+            owner_lease: None,
             hooks: HookSettings {
                 timeout: self.hook_timeout,
                 memory: self.hook_memory,

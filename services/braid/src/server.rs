@@ -299,6 +299,7 @@ pub(crate) fn settings(config: &ServerConfig) -> Settings {
         },
         catalog: braid_metadata::CatalogSettings {
             table_grace: config.operation.table_grace.unwrap_or(defaults.table_grace),
+            owner_lease: config.operation.owner_lease.unwrap_or(defaults.owner_lease),
             fence_delay: config.mvcc_retention.unwrap_or(defaults.fence_delay),
             ..defaults
         },

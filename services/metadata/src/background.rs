@@ -7,6 +7,7 @@ pub(crate) mod durable_copies;
 pub(crate) mod flattening;
 pub(crate) mod gc;
 pub(crate) mod imports;
+mod role;
 pub(crate) mod webhooks;
 
 use std::sync::Arc;
@@ -19,14 +20,17 @@ use crate::service::Service;
 
 /// The tasks of one node. They end soon after their token is cancelled.
 pub(crate) struct Background {
-    tasks: [JoinHandle<()>; 3],
+    tasks: [JoinHandle<()>; 4],
 }
 
 /// Starts all background tasks, which run until `stop`.
 pub(crate) fn start(service: &Arc<Service>, stop: &CancellationToken) -> Background {
     let clean_up = tokio::spawn(clean_up::run(Arc::clone(service), stop.clone()));
     let flattening = tokio::spawn(flattening::run(Arc::clone(service), stop.clone()));
-    Background { tasks: [clean_up, flattening, tokio::spawn(audit::run(Arc::clone(service), stop.clone()))] }
+    let role = tokio::spawn(role::run(Arc::clone(service), stop.clone()));
+    Background {
+        tasks: [role, clean_up, flattening, tokio::spawn(audit::run(Arc::clone(service), stop.clone()))],
+    }
 }
 
 impl Background {

@@ -44,7 +44,7 @@ pub use admission::LoadSettings;
 pub use audit::AuditSettings;
 pub use background::backups::Schedule;
 pub use braid_cache::{CacheHost, EXTENT_BYTES};
-pub use braid_catalog::{Comment, Settings as CatalogSettings, spread_layout};
+pub use braid_catalog::{Comment, InstallationRole, Settings as CatalogSettings, spread_layout};
 pub use braid_checks::HookSettings;
 pub use caller::{Caller, Warnings};
 pub use checks::RestApi;

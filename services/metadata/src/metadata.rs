@@ -200,6 +200,7 @@ impl Metadata {
             braid_catalog::Settings {
                 upload_grace,
                 backup_place: backup_place(&settings),
+                owner_location: clock_namespace.clone(),
                 clock_namespace,
                 ..settings.catalog.clone()
             },

@@ -9,5 +9,6 @@ pub(crate) mod intact;
 pub(crate) mod markers;
 pub(crate) mod namespaces;
 pub(crate) mod own_objects;
+mod owners;
 pub(crate) mod store_error;
 pub(crate) mod store_time;

@@ -5,11 +5,13 @@
 
 mod consumers;
 mod details;
+mod epochs;
 mod events;
 mod layer_ends;
 mod queues;
 pub(crate) mod read;
 mod renames;
+mod restores;
 mod seal;
 mod sequence;
 mod snapshot;

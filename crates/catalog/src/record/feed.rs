@@ -54,7 +54,7 @@ pub(crate) fn range(repository: &RepositoryId) -> KeyRange {
     KeyRange::prefix(&key::key(Table::Feed, &[repository.as_bytes()]))
 }
 
-#[derive(Clone, Copy, PartialEq, Message)]
+#[derive(Clone, PartialEq, Message)]
 pub(crate) struct FeedHead {
     /// The offset of the next event.
     #[prost(uint64, tag = "1")]
@@ -65,6 +65,23 @@ pub(crate) struct FeedHead {
     /// No change with an earlier stamp is queued, or ever will be.
     #[prost(uint64, tag = "3")]
     pub(crate) floor: u64,
+    /// One epoch for each restore, the oldest first.
+    #[prost(message, repeated, tag = "4")]
+    pub(crate) epochs: Vec<Epoch>,
+    /// Whether the next event must tell readers of a restore.
+    #[prost(bool, tag = "5")]
+    pub(crate) owes_restore_event: bool,
+}
+
+/// The events of a feed from one restore to the next.
+#[derive(Clone, Copy, PartialEq, Message)]
+pub(crate) struct Epoch {
+    /// The first part of their positions.
+    #[prost(fixed32, tag = "1")]
+    pub(crate) feed: u32,
+    /// The offset of the first event.
+    #[prost(uint64, tag = "2")]
+    pub(crate) start: u64,
 }
 
 #[derive(Clone, PartialEq, Message)]

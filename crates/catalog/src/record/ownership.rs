@@ -1,4 +1,5 @@
-//! `O` → what tells a restored installation from its original.
+//! `O` → what tells a restored installation from its original. `O | storage namespace` → the repository that was there
+//! at the last take-over.
 
 use bytes::Bytes;
 use prost::Message;
@@ -6,21 +7,50 @@ use prost::Message;
 use super::key::{self, Table};
 use super::value::Row;
 
-/// The default is that of an installation that was never restored.
-#[derive(Clone, Copy, PartialEq, Message)]
+/// The default is that of an installation that was never backed up or restored.
+#[derive(Clone, PartialEq, Message)]
 pub(crate) struct Ownership {
-    /// What it writes into the storage namespaces that it takes over.
+    /// The id that it writes into owner files: random after a restore, otherwise 0.
     #[prost(fixed64, tag = "1")]
     pub(crate) id: u64,
-    /// Whether it was restored, and has not taken over yet.
+    /// Whether it was restored or replaced, and has not taken over since.
     #[prost(bool, tag = "2")]
     pub(crate) is_standby: bool,
+    /// Whether another installation has taken over from it.
+    #[prost(bool, tag = "3")]
+    pub(crate) is_replaced: bool,
+    /// When it last became the primary by a take-over, in Unix seconds; otherwise 0.
+    #[prost(int64, tag = "4")]
+    pub(crate) since: i64,
+    /// The default storage locations of the servers that made its backups. They look for a take-over there.
+    #[prost(string, repeated, tag = "5")]
+    pub(crate) storages: Vec<String>,
+    /// Distinguishes its page tokens from those of its original. It is 0 unless data format 4 or later made the restore.
+    #[prost(fixed64, tag = "6")]
+    pub(crate) token_salt: u64,
 }
 
 impl Row for Ownership {
     const WHAT: &str = "record of a restore";
 }
 
+/// A repository that two installations know, so that its storage namespace must have an owner file.
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct SharedRepository {
+    #[prost(string, tag = "1")]
+    pub(crate) name: String,
+    #[prost(bytes = "vec", tag = "2")]
+    pub(crate) id: Vec<u8>,
+}
+
+impl Row for SharedRepository {
+    const WHAT: &str = "record of a take-over";
+}
+
 pub(crate) fn key() -> Bytes {
     key::key(Table::Ownership, &[])
+}
+
+pub(crate) fn shared_key(namespace: &str) -> Bytes {
+    key::key(Table::Ownership, &[namespace.as_bytes()])
 }

@@ -48,10 +48,16 @@ impl Request<'_> {
     /// # Errors
     /// [`Code::RequestIdReused`] if its id was used for another request.
     pub(crate) async fn replay(&self, context: &Context, reads: &dyn Reads) -> Result<Option<Answer>> {
-        self.replayed(context, reads.get(&self.key()).await?.as_ref())
+        let answer = self.replayed(context, reads.get(&self.key()).await?.as_ref())?;
+        if answer.is_some() {
+            // Returning a stored result acknowledges the write.
+            context.role_lease.check().await.map_err(Error::that_may_have_happened)?;
+        }
+        Ok(answer)
     }
 
-    /// Like `replay`, given the value stored under [`Request::key`].
+    /// Like `replay`, given the value stored under [`Request::key`]. Outside a write, the caller must also call
+    /// [`Context::check_writable`].
     pub(crate) fn replayed(&self, context: &Context, stored: Option<&Bytes>) -> Result<Option<Answer>> {
         let Some(bytes) = stored else {
             return Ok(None);

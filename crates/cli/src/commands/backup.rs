@@ -36,7 +36,7 @@ pub enum BackupAction {
         #[arg(long, short)]
         yes: bool,
     },
-    /// Let a restored installation delete in its bucket; from then on its original does not
+    /// Make this installation the primary; the previous primary then refuses writes
     #[command(after_help = "Example:
   braid backup take-over --yes")]
     TakeOver {
@@ -57,7 +57,7 @@ impl BackupAction {
                 }
                 if listed.standby {
                     session.console.note(
-                        "this installation was restored, and deletes nothing until `braid backup take-over`",
+                        "this installation was restored or replaced, and deletes nothing until `braid backup take-over`",
                     );
                 }
             }
@@ -70,10 +70,12 @@ impl BackupAction {
                 confirm(
                     &mut session,
                     yes,
-                    "take over the storage, where GC runs will delete what only the original has",
+                    "take over the storage, where GC runs will delete what only the previous primary has",
                 )
                 .await?;
-                session.client.take_over().await?;
+                for warning in session.client.take_over_with_report().await?.warnings {
+                    session.console.note(warning);
+                }
                 session.console.note("this installation has taken over");
             }
         }

@@ -296,7 +296,7 @@ fn access_service() -> Vec<Method> {
         unary(rpc::backup_service::START_BACKUP, parse, Service::start_backup, message),
         unary(rpc::backup_service::LIST_BACKUPS, parse, Service::list_backups, message),
         unary(rpc::backup_service::DELETE_BACKUP, parse, Service::delete_backup, empty),
-        unary(rpc::backup_service::TAKE_OVER, parse, Service::take_over, empty),
+        unary(rpc::backup_service::TAKE_OVER, parse, Service::take_over, message),
     ]
 }
 

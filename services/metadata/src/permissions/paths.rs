@@ -111,7 +111,8 @@ impl VisibleEvents {
             event.kind,
             FeedCheckpoint | SnapshotStarted | SnapshotFinished | RepositoryCreated | RepositoryChanged
         );
-        if is_general || self.rights.is_full() {
+        let is_restore = event.kind == FeedIncomplete && event.reference.is_empty();
+        if is_general || is_restore || self.rights.is_full() {
             return Some(event);
         }
         let sight =

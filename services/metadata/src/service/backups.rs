@@ -49,9 +49,18 @@ impl Service {
         self.change(caller, call, request, handle)
     }
 
-    /// Makes this installation the only one that deletes in its storage.
-    pub fn take_over<'a>(&'a self, caller: &'a Caller, request: TakeOver) -> Reply<'a, ()> {
-        self.change(caller, call!("grpc.backup.take_over").long(), request, move |_| self.catalog.take_over())
+    /// Makes this installation the primary.
+    pub fn take_over<'a>(&'a self, caller: &'a Caller, request: TakeOver) -> Reply<'a, wire::TakeOverReport> {
+        let handle = move |_| async move {
+            let warnings = self.catalog.take_over().await?;
+            for warning in &warnings {
+                tracing::warn!(%warning, "the take-over has left out a location");
+            }
+            // Older versions would not notice the next take-over.
+            self.keys.require_this_version().await?;
+            Ok(wire::TakeOverReport::new(warnings))
+        };
+        self.change(caller, call!("grpc.backup.take_over").long(), request, handle)
     }
 
     fn shown(&self, record: BackupRecord) -> wire::Backup {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_cache::{CopyState, RangeCache, RangeMemory, Workers};
-use braid_catalog::{BackupRecord, FileStore, Folder, RefsManifest, Storage};
+use braid_catalog::{BackupRecord, FileStore, Folder, OwnerStore, RefsManifest, Storage};
 use braid_memory_cache::Cache;
 use braid_objects::{Durability, ObjectError, ObjectStore, PutOptions, StorageUri, Stores};
 use braid_tree::{FileId, RangeStore};
@@ -32,8 +32,8 @@ pub(crate) struct Namespaces {
     range_memory: Arc<RangeMemory>,
     copies: Arc<CopyState>,
     workers: Option<Arc<Workers>>,
+    pub(super) installation: String,
     marker: String,
-    installation: String,
     open: Cache<String, Arc<Namespace>, Error>,
 }
 
@@ -142,8 +142,9 @@ impl Namespaces {
         if found == self.marker {
             return Ok(());
         }
-        let message =
-            format!("storage namespace '{namespace}' is held by another installation of Braid or lakeFS");
+        let message = format!(
+            "storage namespace '{namespace}' is held by another installation of Braid or lakeFS, according to its file '{MARKER}'"
+        );
         Err(Error::new(Code::NamespaceInUse, namespace, message))
     }
 }
@@ -202,6 +203,10 @@ impl Storage for Namespaces {
         let options = PutOptions { content_type: Some("text/plain".to_owned()), ..PutOptions::default() };
         let put = store.put(MARKER, self.marker.clone().into(), options).await;
         put.map(|_| ()).map_err(|error| store_error(&error, namespace))
+    }
+
+    fn owners(&self) -> Option<&dyn OwnerStore> {
+        Some(self)
     }
 
     async fn put_refs_manifest(&self, namespace: &str, manifest: &RefsManifest) -> Result<()> {

@@ -47,7 +47,9 @@ async fn position(visit: &Visit, from: WatchFrom) -> Result<Position> {
 
 pub(crate) async fn show(visit: &Visit) -> Answer {
     let end = position(visit, WatchFrom::Latest).await?;
-    let known = match visit.query.number("after")? {
+    // After a restore, the offset of an open page may belong to other events.
+    let is_same_feed = visit.query.number::<u32>("feed")?.is_none_or(|feed| feed == end.feed);
+    let known = match visit.query.number::<u64>("after")?.filter(|_| is_same_feed) {
         Some(offset) => offset,
         None => position(visit, WatchFrom::Earliest).await?.offset,
     };
@@ -56,7 +58,10 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         offset = read(visit, Position { offset, ..end.clone() }, end.offset, &mut rows).await?;
     }
     rows.reverse();
-    visit.page("Activity", &Page { rows, next: visit.link("activity").with("after", end.offset) })
+    visit.page(
+        "Activity",
+        &Page { rows, next: visit.link("activity").with("feed", end.feed).with("after", end.offset) },
+    )
 }
 
 /// Reads the events before `end`, or up to one with many paths. Returns the offset to go on at.

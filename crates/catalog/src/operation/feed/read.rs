@@ -2,8 +2,9 @@
 
 use braid_events::{Batch, read_segment};
 use braid_kv::ScanOptions;
-use braid_types::{Code, Error, Event, Position, RepositoryId, Result};
+use braid_types::{Code, Error, Event, Position, Reason, RepositoryId, Result};
 
+use super::epochs::Epochs;
 use super::layer_ends::add_commits;
 use crate::context::Context;
 use crate::load::{load_feed_head, load_first, reload_repository};
@@ -26,16 +27,27 @@ pub(crate) async fn earliest(reads: &dyn Reads, id: &RepositoryId) -> Result<u64
     }
 }
 
-/// Rejects a position that this feed never had.
+/// Rejects a position that this feed never had, or has lost in a restore.
 pub(super) async fn check_position(
     reads: &dyn Reads,
     repository: &RepositoryRecord,
     position: &Position,
 ) -> Result<()> {
-    let end = Position::before(&repository.id, load_feed_head(reads, &repository.id).await?.end);
-    if position.feed == end.feed && *position <= end {
+    let head = load_feed_head(reads, &repository.id).await?;
+    let epochs = Epochs::new(&repository.id, &head);
+    if epochs.contains(position, head.end) {
         return Ok(());
     }
+    if head.epochs.last().is_some_and(|current| current.feed != position.feed) {
+        let message = format!(
+            "repository '{}' was restored from a backup that does not include position '{position}': watch from 'snapshot'",
+            repository.name
+        );
+        return Err(
+            Error::new(Code::SnapshotExpired, position.to_string(), message).with_reason(Reason::Restored)
+        );
+    }
+    let end = epochs.before(head.end);
     let message = format!(
         "position '{position}' is not in the feed of repository '{}', which ends at '{end}'",
         repository.name
@@ -73,7 +85,8 @@ impl Context {
         let segment =
             load_first::<SegmentRecord>(reads, &FeedKey::Segment.after(&repository.id, "", offset)).await?;
         let Some(segment) = segment.filter(|segment| segment.first <= offset) else {
-            let position = Position::before(&reload_repository(reads, repository).await?.id, offset);
+            let position =
+                self.feed_epochs(&reload_repository(reads, repository).await?.id).await?.before(offset);
             let message = format!(
                 "the events after '{position}' are past their retention: watch from 'snapshot' or 'earliest'"
             );

@@ -111,13 +111,13 @@ impl Sealer<'_> {
     /// Seals one segment if one is full, or its first batch has this age.
     async fn seal(&mut self, age: Duration) -> Result<bool> {
         let Some(Due { format, first, rows, mut keys }) = self.due(age).await? else { return Ok(false) };
-        // Another installation would write other events under the same name.
+        // Only the primary adds files to the folder, which other programs query.
         if !self.is_owner().await? {
             return Ok(false);
         }
         let (id, store) = (&self.repository.id, self.context.files(self.repository, Folder::Events)?);
         let offset = first.first;
-        let name = format!("{id}/{offset:020}.parquet");
+        let name = format!("{id}/{}", self.context.feed_epochs(id).await?.segment_name(offset));
         let later = rows.into_iter().map(|row| Batch::from_row(&row));
         let Segment { content, footer, end, time } =
             self.context.pool().run(move || encode_segment(&name, format, first, later)).await?;

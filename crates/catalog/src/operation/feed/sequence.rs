@@ -78,12 +78,13 @@ impl Context {
             load_feed_head(&snapshot, id),
             read_queues(&snapshot, id, floor, self.settings.feed_batch)
         )?;
-        let taken = self.take(repository, &snapshot, queued).await?;
+        let first = self.restore_event(&head, !queued.is_empty()).await?;
+        let taken = self.take(repository, &snapshot, first, queued).await?;
         let stopped_at = (!is_all || taken.bytes >= BATCH_BYTES).then_some(taken.stamp);
         let settled = self.parts.kv.settled(snapshot.timestamp());
         let floor = floor.max(stopped_at.map_or(settled, |stamp| stamp.min(settled)));
-        if !taken.keys.is_empty()
-            && let Attempt::LostRace(lost) = self.append(repository, head, &taken, floor).await?
+        if !(taken.keys.is_empty() && taken.events.is_empty())
+            && let Attempt::LostRace(lost) = self.append(repository, &head, &taken, floor).await?
         {
             return Ok(Attempt::LostRace(lost));
         }
@@ -92,11 +93,12 @@ impl Context {
         Ok(Attempt::Done(Sequenced { newest, snapshot, stopped_at }))
     }
 
-    /// Converts as many queued rows to events as fit in a transaction.
+    /// Converts as many queued rows to events as fit in a transaction. They follow the event `first`.
     async fn take(
         &self,
         repository: &RepositoryRecord,
         reads: &dyn Reads,
+        first: Option<Event>,
         queued: Vec<Queued>,
     ) -> Result<Taken> {
         let maker = &EventMaker { context: self, repository, reads, ranges: self.ranges(repository).await? };
@@ -108,6 +110,7 @@ impl Context {
             (stamp, keys, is_ref, paths, maker.events(change).await)
         };
         let (mut made, mut taken) = (stream::iter(queued).map(make).buffered(LOOKUPS), Taken::default());
+        taken.events.extend(first);
         while taken.bytes < BATCH_BYTES
             && let Some((stamp, keys, is_ref, paths, events)) = made.next().await
         {
@@ -130,12 +133,12 @@ impl Context {
     async fn append(
         &self,
         repository: &RepositoryRecord,
-        head: FeedHead,
+        head: &FeedHead,
         taken: &Taken,
         floor: Timestamp,
     ) -> Result<Attempt<()>> {
         let (id, mut txn) = (&repository.id, self.begin().await?);
-        if try_join!(reload_repository(&txn, repository), load_feed_head(&txn, id))?.1 != head {
+        if try_join!(reload_repository(&txn, repository), load_feed_head(&txn, id))?.1 != *head {
             return Ok(Attempt::LostRace(lost_race(repository.name.as_str())));
         }
         taken.keys.iter().for_each(|key| txn.delete(key.clone()));
@@ -152,6 +155,8 @@ impl Context {
             end: head.end + taken.events.len() as u64,
             ref_changes: head.ref_changes + taken.ref_changes,
             floor: head.floor.max(floor.into()),
+            epochs: head.epochs.clone(),
+            owes_restore_event: false,
         };
         txn.put(FeedKey::Head.key(id, "", 0), head.to_row());
         finish(txn, repository.name.as_str()).await

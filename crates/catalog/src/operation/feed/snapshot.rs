@@ -4,12 +4,13 @@ use std::sync::Arc;
 
 use async_stream::try_stream;
 use braid_tree::{Cursor, ListQuery, ListedItems, list_page};
-use braid_types::{Event, EventFilter, EventKind, ObjectPath, Position, RequestId, Result};
+use braid_types::{Event, EventFilter, EventKind, ObjectPath, RequestId, Result};
 use bytes::Bytes;
 use futures::stream::{self, BoxStream};
 use futures::{Stream, StreamExt};
 
 use super::details::PAGE_EVENTS;
+use super::epochs::Epochs;
 use super::sequence::Sequenced;
 use super::working_copies::is_left_out;
 use crate::context::Context;
@@ -23,6 +24,7 @@ impl Context {
         &self,
         repository: &RepositoryRecord,
         filter: &EventFilter,
+        epochs: &Epochs,
     ) -> Result<(u64, BoxStream<'static, Result<Vec<Event>>>)> {
         let Sequenced { newest, snapshot, .. } = loop {
             let done = self.sequence(repository).await?;
@@ -40,7 +42,7 @@ impl Context {
         };
         let finished = Event {
             kind: EventKind::SnapshotFinished,
-            position: Some(Position::before(&id, newest.end)),
+            position: Some(epochs.before(newest.end)),
             ..started.clone()
         };
         let listings = stream::iter(branches).flat_map({

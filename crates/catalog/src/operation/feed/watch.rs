@@ -10,6 +10,7 @@ use futures::stream::{self, BoxStream};
 use tokio::sync::watch::Receiver;
 
 use super::details::{Details, PAGE_EVENTS, has_details};
+use super::epochs::Epochs;
 use super::read::{check_position, earliest};
 use super::snapshot::one;
 use super::working_copies::{as_commit, is_wanted};
@@ -38,7 +39,8 @@ impl Context {
     /// snapshot.
     ///
     /// # Errors
-    /// [`Code::SnapshotExpired`](braid_types::Code::SnapshotExpired) if events are past their retention.
+    /// [`Code::SnapshotExpired`](braid_types::Code::SnapshotExpired) if events are past their retention, or were lost in
+    /// a restore.
     #[boxed]
     pub async fn watch(
         &self,
@@ -52,11 +54,12 @@ impl Context {
         {
             from = WatchFrom::After(position);
         }
+        let epochs = self.feed_epochs(&repository.id).await?;
         let (position, first) = match self.start_position(&repository, from).await? {
             Some(position) => (position.clone(), one(checkpoint(self, position)).boxed()),
             None => {
-                let (offset, listing) = self.feed_snapshot(&repository, &filter).await?;
-                (Position::before(&repository.id, offset), listing)
+                let (offset, listing) = self.feed_snapshot(&repository, &filter, &epochs).await?;
+                (epochs.before(offset), listing)
             }
         };
         let end = match until_now {
@@ -69,6 +72,7 @@ impl Context {
             context: self.clone(),
             repository,
             filter,
+            epochs,
             position,
             end,
             stored: VecDeque::new(),
@@ -96,7 +100,7 @@ impl Context {
             WatchFrom::Earliest => earliest(&self.snapshot().await?, &repository.id).await?,
             WatchFrom::Latest => self.catch_up(repository).await?,
         };
-        Ok(Some(Position::before(&repository.id, offset)))
+        Ok(Some(self.feed_epochs(&repository.id).await?.before(offset)))
     }
 }
 
@@ -113,6 +117,7 @@ struct Reader {
     context: Context,
     repository: RepositoryRecord,
     filter: EventFilter,
+    epochs: Epochs,
     position: Position,
     end: End,
     /// Events from `position` on.
@@ -155,13 +160,14 @@ impl Reader {
     /// Advances past a stored event. Returns it if it matches the filter and was not returned before.
     async fn pass(&mut self, mut event: Event) -> Result<Option<Event>> {
         let before = self.position.clone();
-        self.position = Position::before(&self.repository.id, before.offset + 1);
+        self.position = self.epochs.before(before.offset + 1);
         if !is_wanted(&event, &self.filter) {
             return Ok(None);
         }
         event.position = Some(self.position.clone());
         if has_details(event.kind, &self.filter) {
-            event.position = Some(Position { after: Some(String::new()), ..before });
+            let feed = self.epochs.feed_of(before.offset);
+            event.position = Some(Position { feed, offset: before.offset, after: Some(String::new()) });
             let after = before.after.as_deref().unwrap_or_default();
             self.details = Some(
                 Details::open(

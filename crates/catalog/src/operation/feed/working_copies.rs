@@ -13,7 +13,8 @@ pub(super) fn is_left_out(branch: &str, filter: &EventFilter) -> bool {
 /// Returns whether a reader gets a stored event.
 pub(super) fn is_wanted(event: &Event, filter: &EventFilter) -> bool {
     let is_of_branch = !matches!(event.kind, EventKind::TagCreated | EventKind::TagDeleted);
-    filter.matches(event) && !(is_of_branch && is_left_out(&event.reference, filter))
+    let is_restore = event.kind == EventKind::FeedIncomplete && event.reference.is_empty();
+    is_restore || (filter.matches(event) && !(is_of_branch && is_left_out(&event.reference, filter)))
 }
 
 /// Turns the merge of a working copy's branch into a commit. It is stored as a merge, whose changes follow.

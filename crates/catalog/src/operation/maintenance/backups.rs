@@ -48,6 +48,7 @@ impl Context {
         let Some(backup) = retry(self, || self.try_begin_backup(prefix, interval)).await? else {
             return Ok(None);
         };
+        self.record_storage().await?;
         Ok(Some((backup, self.parts.kv.held_snapshot().await?)))
     }
 
@@ -223,7 +224,7 @@ impl Context {
 
     /// The original may since have deleted the ledger's files, and what was in quarantine. The next collection counts anew, and
     /// takes back the commits whose trees it finds.
-    async fn forget_collections(&self, repository: &RepositoryRecord) -> Result<()> {
+    pub(super) async fn forget_collections(&self, repository: &RepositoryRecord) -> Result<()> {
         let (snapshot, id) = (self.snapshot().await?, &repository.id);
         let presumed = |key: &Bytes, row: &Bytes| {
             let expiry = Expiry::from_row(row)?;

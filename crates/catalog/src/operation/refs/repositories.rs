@@ -147,6 +147,7 @@ impl Context {
     /// Returns the repository of this name, unless it is read-only.
     #[boxed]
     pub async fn writable_repository(&self, name: &RepositoryName) -> Result<RepositoryRecord> {
+        self.role_lease.check().await?;
         load_writable(&self.snapshot().await?, name).await
     }
 
@@ -154,6 +155,7 @@ impl Context {
     /// wasted upload.
     #[boxed]
     pub async fn check_upload(&self, name: &RepositoryName, branch: &BranchName) -> Result<RepositoryRecord> {
+        self.role_lease.check().await?;
         let mut snapshot = self.snapshot().await?;
         if let Some(known) = self.known_repository(name) {
             let keys = [record::repository::key(name), record::branch::key(&known.id, branch)];

@@ -6,8 +6,6 @@ use braid_types::{Code, Garbage};
 
 use super::bucket::{Bucket, DAY};
 use crate::BackupRecord;
-use crate::ownership::OWNER_FILE;
-use crate::storage::Folder;
 use crate::tests::lake::repo;
 
 async fn begin(bucket: &Bucket, interval: Option<Duration>) -> Option<BackupRecord> {
@@ -92,18 +90,6 @@ async fn a_restored_installation_deletes_nothing_until_it_takes_over() {
     assert_eq!(bucket.stored(), stored);
     catalog.take_over().await.unwrap();
     assert_ne!(bucket.collect(Duration::ZERO).await.deleted, Garbage::default());
-}
-
-#[tokio::test]
-async fn a_damaged_read_of_the_owner_file_is_no_take_over() {
-    let bucket = Bucket::new().await;
-    let catalog = &bucket.lake.catalog;
-    catalog.adopt_backup("name", 0, 0).await.unwrap();
-    catalog.take_over().await.unwrap();
-    let files = bucket.lake.world.ranges.folder(Folder::Gc);
-    assert!(files.files.lock().contains_key(OWNER_FILE));
-    files.damage_responses();
-    catalog.check_owner("s3://any").await.unwrap();
 }
 
 #[tokio::test]

@@ -19,7 +19,7 @@ impl Restore {
     pub(super) async fn publish(&self) -> Result<()> {
         let context = &self.hidden.context;
         if self.request.create.as_ref().is_some_and(|create| create.take_over) {
-            context.parts.storage.take_over(&self.hidden.repository.storage_namespace).await?;
+            context.take_over_namespace(&self.hidden.repository.storage_namespace).await?;
         }
         let mut attempts = Attempts::new(context);
         let mut in_doubt = false;

@@ -154,6 +154,7 @@ impl Batch<'_> {
     async fn answer_done(&mut self, snapshot: &Arc<dyn Snapshot>) -> Result<()> {
         let keys: Vec<Bytes> = self.requests.iter().map(HeadRequest::key).collect();
         let stored = snapshot.get_many(&keys).await?;
+        self.context.check_writable().await?;
         let mut results = Vec::with_capacity(stored.len());
         for (request, stored) in self.requests.iter().zip(stored) {
             results.push(match (request.stored_result(self.context, stored.as_ref()), &request.ticket) {

@@ -161,6 +161,7 @@ impl Forwarder {
         let mut keys = vec![turn::owner_key(&self.at)];
         keys.extend(self.slots.iter().flat_map(|(slot, merge)| [merge.request.key(), self.key(*slot)]));
         let rows = txn.get_many(&keys).await?;
+        self.queues.context.check_writable().await?;
         let is_alive = self.owner.is_alive(&self.queues, &self.at, rows[0].as_ref()).await?;
         let (mut written, mut returned) = (Vec::new(), Vec::new());
         for ((slot, merge), rows) in std::mem::take(&mut self.slots).into_iter().zip(rows[1..].chunks(2)) {

@@ -1,0 +1,57 @@
+//! The positions of a feed that may have been restored.
+//!
+//! After a restore, new events get offsets that the original has already used for others. Each restore therefore begins
+//! an *epoch*, whose positions and segment files carry a new feed number. Earlier events keep their positions.
+
+use braid_types::{Position, RepositoryId};
+
+use crate::record::feed::{Epoch, FeedHead};
+
+/// Bounds on the number of values from which a new feed number is drawn.
+const FEWEST_CHOICES: u32 = 1 << 20;
+const MOST_CHOICES: u32 = 1 << 26;
+
+/// All epochs of a feed, including the one with which it was created.
+pub(super) struct Epochs(Vec<Epoch>);
+
+impl Epochs {
+    pub(super) fn new(repository: &RepositoryId, head: &FeedHead) -> Self {
+        let first = Epoch { feed: Position::before(repository, 0).feed, start: 0 };
+        Self([&[first], &head.epochs[..]].concat())
+    }
+
+    /// Returns the feed number of the event at an offset.
+    pub(super) fn feed_of(&self, offset: u64) -> u32 {
+        self.0.iter().rfind(|epoch| epoch.start <= offset).expect("the first epoch starts at 0").feed
+    }
+
+    /// Returns the position before an event. It belongs to the epoch of the previous event, whose id it is.
+    pub(super) fn before(&self, offset: u64) -> Position {
+        let feed = offset.checked_sub(1).map_or(self.0[0].feed, |previous| self.feed_of(previous));
+        Position { feed, offset, after: None }
+    }
+
+    /// Returns whether everything before a position is in this feed, which has `end` events.
+    pub(super) fn contains(&self, position: &Position, end: u64) -> bool {
+        let ends = self.0.iter().skip(1).map(|next| next.start).chain([end]);
+        self.0.iter().zip(ends).any(|(epoch, offset)| {
+            position.feed == epoch.feed && *position <= Position { feed: epoch.feed, offset, after: None }
+        })
+    }
+
+    /// Returns a new epoch. Its number is random, because one backup can be restored several times. It is also greater
+    /// than the last one while there is room, so that positions stay ordered.
+    pub(super) fn next(&self, start: u64, random: u32) -> Epoch {
+        let last = self.feed_of(u64::MAX);
+        let choices = ((u32::MAX - last) / 4).clamp(FEWEST_CHOICES, MOST_CHOICES);
+        Epoch { feed: last.wrapping_add(1 + random % choices), start }
+    }
+
+    /// Returns the file name of the segment that begins at an offset. A newer backup may need the original's file.
+    pub(super) fn segment_name(&self, offset: u64) -> String {
+        match self.0[1..].last() {
+            Some(epoch) => format!("{offset:020}-{:08x}.parquet", epoch.feed),
+            None => format!("{offset:020}.parquet"),
+        }
+    }
+}

@@ -1,0 +1,61 @@
+//! Telling the readers of a feed about a restore.
+//!
+//! A reader that keeps its own position is refused if that position was lost. The positions of consumers and webhooks
+//! go back with the backup, so they learn of the restore from an event.
+
+use braid_types::{Event, EventKind, RepositoryId, Result};
+
+use super::epochs::Epochs;
+use crate::attempt::{finish, repeatable, retry};
+use crate::context::Context;
+use crate::load::load_feed_head;
+use crate::record::feed::{FeedHead, FeedKey};
+use crate::record::{RepositoryRecord, Row};
+
+const MESSAGE: &str = "The repository was restored to an earlier state. Start again from a snapshot.";
+
+impl Context {
+    pub(super) async fn feed_epochs(&self, id: &RepositoryId) -> Result<Epochs> {
+        Ok(Epochs::new(id, &load_feed_head(&self.snapshot().await?, id).await?))
+    }
+
+    /// Begins a new epoch in a feed whose rows were just restored.
+    pub(crate) async fn begin_feed_epoch(&self, repository: &RepositoryRecord) -> Result<()> {
+        self.edit_feed_head(repository, &|head| {
+            let epoch =
+                Epochs::new(&repository.id, head).next(head.end, u32::from_be_bytes(self.random().bytes()));
+            head.epochs.push(epoch);
+            head.owes_restore_event = true;
+        })
+        .await
+    }
+
+    /// Makes the next event of a feed tell readers that changes which they have seen may be gone.
+    pub(crate) async fn queue_restore_event(&self, repository: &RepositoryRecord) -> Result<()> {
+        self.edit_feed_head(repository, &|head| head.owes_restore_event = true).await
+    }
+
+    /// Returns the event about a restore if it is due. A standby that is only read keeps the feed of its backup.
+    pub(super) async fn restore_event(&self, head: &FeedHead, has_changes: bool) -> Result<Option<Event>> {
+        let is_due = head.owes_restore_event && (has_changes || !self.is_standby().await?);
+        Ok(is_due.then(|| Event {
+            message: MESSAGE.to_owned(),
+            ..Event::new(EventKind::FeedIncomplete, self.now())
+        }))
+    }
+
+    async fn edit_feed_head(
+        &self,
+        repository: &RepositoryRecord,
+        edit: &(dyn Fn(&mut FeedHead) + Sync),
+    ) -> Result<()> {
+        retry(self, || async {
+            let mut txn = self.begin().await?;
+            let mut head = load_feed_head(&txn, &repository.id).await?;
+            edit(&mut head);
+            txn.put(FeedKey::Head.key(&repository.id, "", 0), head.to_row());
+            repeatable(finish(txn, repository.name.as_str()).await)
+        })
+        .await
+    }
+}
