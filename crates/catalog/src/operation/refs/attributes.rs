@@ -11,7 +11,7 @@ use bytes::Bytes;
 
 use crate::attempt::{Attempt, retry};
 use crate::context::Context;
-use crate::load::{load_repository, load_row, load_writable};
+use crate::load::{load_repository, load_row};
 use crate::record::attributes::{self, AttributesRecord};
 use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::request::Answer;
@@ -19,6 +19,7 @@ use crate::record::{RepositoryRecord, Row};
 use crate::request_context::RequestContext;
 use crate::resolve::resolve;
 use crate::view::Reads;
+use crate::write::Opened;
 
 /// A branch if the expression is its bare name, else a commit.
 struct Subject {
@@ -62,11 +63,10 @@ impl Context {
         );
         retry(self, || async {
             let mut txn = self.begin_write(Mode::Optimistic).await?;
-            let repository = load_writable(&txn, repository).await?;
+            let Opened::Writable(repository) = request.open(self, &txn, repository).await? else {
+                return self.ref_attributes(repository, reference).await.map(Attempt::Done);
+            };
             let Subject { key, mut change } = self.subject(&txn, &repository, reference).await?;
-            if request.replay(self, &txn).await?.is_some() {
-                return Ok(Attempt::Done(change.attributes));
-            }
             edit.apply(&mut change.attributes);
             check_metadata(reference.text(), &change.attributes)?;
             let record = AttributesRecord { values: change.attributes.clone() };

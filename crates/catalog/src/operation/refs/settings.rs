@@ -9,7 +9,7 @@ use bytes::Bytes;
 
 use crate::attempt::{Attempt, retry};
 use crate::context::Context;
-use crate::load::{load_metadata, load_repository, load_writable};
+use crate::load::{load_metadata, load_repository};
 use crate::operation::heads::combining::asks_to_combine;
 use crate::protection::Protection;
 use crate::record::ref_change::{RefEvent, RefMove};
@@ -17,7 +17,7 @@ use crate::record::request::Answer;
 use crate::record::setting::{self, RetentionRules, Setting};
 use crate::record::{self, RepositoryRecord, RepositoryState};
 use crate::request_context::RequestContext;
-use crate::write::{Request, Write};
+use crate::write::{Opened, Request, Write};
 
 impl Context {
     /// Sets whether a repository is read-only. An in-flight change may still commit.
@@ -134,11 +134,10 @@ impl Context {
         let request = by.with(hasher.map(set).strings(&removed));
         retry(self, || async {
             let mut txn = self.begin_write(Mode::Optimistic).await?;
-            let repository = load_writable(&txn, name).await?;
+            let Opened::Writable(repository) = request.open(self, &txn, name).await? else {
+                return self.repository_metadata(name).await.map(Attempt::Done);
+            };
             let mut metadata = load_metadata(&txn, &repository).await?;
-            if request.replay(self, &txn).await?.is_some() {
-                return Ok(Attempt::Done(metadata));
-            }
             metadata.extend(set.clone());
             metadata.retain(|key, _| !removed.contains(&key.as_str()));
             check_metadata(name, &metadata)?;

@@ -100,9 +100,18 @@ impl Context {
         let at = BranchAddress::new(repository, branch);
         let path = Bytes::copy_from_slice(path.as_bytes());
         let ahead = Ahead { requests: vec![request.key()], paths: vec![(0, path.clone())] };
-        let mut staging = match self.begin_staging(&[at], &ahead).await? {
-            Attempt::Done(staging) => staging,
-            Attempt::LostRace(lost) => return Ok(Attempt::LostRace(lost)),
+        let mut staging = match self.begin_staging(&[at], &ahead).await {
+            Ok(Attempt::Done(staging)) => staging,
+            Ok(Attempt::LostRace(lost)) => return Ok(Attempt::LostRace(lost)),
+            Err(error) if error.is_retryable() => return Err(error),
+            // An earlier attempt may have succeeded before the repository became read-only or the branch was deleted.
+            Err(refusal) => {
+                return request
+                    .replay(self, &self.begin().await?)
+                    .await?
+                    .map(|_| Attempt::Done(()))
+                    .ok_or(refusal);
+            }
         };
         if request.replay(self, &staging.txn).await?.is_some() {
             return Ok(Attempt::Done(()));
