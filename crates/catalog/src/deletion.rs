@@ -8,11 +8,12 @@ mod permit;
 mod retired;
 
 use braid_boxed::boxed;
-use braid_types::{Code, Error, Result};
+use braid_types::{Code, Error, Result, Time};
 use tokio::sync::OnceCell;
 
 pub use self::permit::Permit;
 pub(crate) use self::retired::retirement;
+use crate::clock::CLOCK_SKEW;
 use crate::context::Context;
 use crate::ownership::load_ownership;
 use crate::record::BackupRecord;
@@ -60,9 +61,11 @@ pub(crate) struct Hold {
 }
 
 impl Hold {
-    fn new(backup: BackupRecord, owner_since: i64) -> Self {
+    fn new(backup: BackupRecord, owner_since: i64, now: Time) -> Self {
+        // A date in the future does not tell when the backup was made.
+        let is_misdated = backup.started > now.seconds + 2 * CLOCK_SKEW;
         // Until the take-over, two installations shared the files. What was garbage in one may be in a backup of the other.
-        let cutoff = if backup.pin < owner_since { i64::MIN } else { backup.pin };
+        let cutoff = if is_misdated || backup.pin < owner_since { i64::MIN } else { backup.pin };
         Self { backup: backup.name, started: backup.started, cutoff }
     }
 
@@ -125,8 +128,8 @@ impl<'a> DeletionGuard<'a> {
 #[boxed]
 async fn load_holds(context: &Context) -> Result<Vec<Hold>> {
     // By a clock that is ahead, a running backup would count as failed.
-    context.checked_now().await?;
+    let now = context.checked_now().await?;
     let owner_since = load_ownership(&context.snapshot().await?).await?.since;
     let backups = context.kept_backups().await?;
-    Ok(backups.into_iter().map(|backup| Hold::new(backup, owner_since)).collect())
+    Ok(backups.into_iter().map(|backup| Hold::new(backup, owner_since, now)).collect())
 }

@@ -96,7 +96,7 @@ impl Context {
         // Most calls end here, without a request to the object store.
         for backup in load_backups(&self.snapshot().await?).await? {
             if backup.is_finished {
-                let hold = Hold::new(backup, i64::MIN);
+                let hold = Hold::new(backup, i64::MIN, now);
                 files.retain(|_, used| !hold.keeps(usage(*used)));
             }
         }
