@@ -36,7 +36,6 @@ mod visible_page;
 mod weight;
 
 #[cfg(test)]
-#[expect(dead_code, reason = "unit tests use a part of it")]
 #[path = "../tests/metadata/installation.rs"]
 mod installation;
 

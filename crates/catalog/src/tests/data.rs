@@ -8,10 +8,11 @@ use braid_types::{AddressType, Code, Entry, Result};
 use futures::{StreamExt, TryStreamExt};
 use parking_lot::Mutex;
 
+use super::deletion::back_up;
 use super::lake::*;
 use crate::*;
 
-/// Sizes of objects by their addresses. Listings have two objects per page.
+/// Sizes of objects by their addresses. Listings have two objects per page. Only `data/old` predates its repository.
 #[derive(Default)]
 struct Objects(Mutex<BTreeMap<String, u64>>);
 
@@ -29,7 +30,11 @@ impl DataStore for Objects {
         let objects = self.0.lock();
         let keys = objects.iter().filter_map(|(address, &size)| {
             let key = address.strip_prefix(namespace)?.strip_prefix('/')?;
-            Some(StoredObject { key: key.to_owned(), size, written: 0 })
+            Some(StoredObject {
+                key: key.to_owned(),
+                size,
+                written: if key == "data/old" { 0 } else { i64::MAX },
+            })
         });
         Ok(keys.filter(|object| after.is_none_or(|after| *object.key > *after)).take(2).collect())
     }
@@ -172,4 +177,29 @@ async fn a_link_and_a_deletion_never_both_succeed() {
     delete_data(&lake, &objects).await.unwrap();
     lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
     lake.catalog.announce_link(&other, &address).await.unwrap();
+}
+
+#[tokio::test]
+async fn a_backup_keeps_what_an_earlier_repository_left_in_the_namespace() {
+    let (lake, objects, namespace) = filled().await;
+    let (backup, old) = (back_up(&lake).await, format!("{namespace}/data/old"));
+    lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
+    let create =
+        CreateRepository { name: repo(), storage_namespace: namespace, default_branch: branch("main") };
+    lake.catalog.create_repository(create, &lake.by()).await.unwrap();
+    objects.0.lock().insert(old.clone(), 10);
+    let refused = delete_data(&lake, &objects).await.unwrap_err();
+    assert!(refused.message().contains(&backup.name), "{refused}");
+    objects.0.lock().remove(&old).unwrap();
+    assert_eq!(delete_data(&lake, &objects).await.unwrap().objects, 5, "the rest is newer than the backup");
+}
+
+#[tokio::test]
+async fn a_backup_that_begins_just_before_the_mark_keeps_the_data() {
+    let (lake, objects, _) = filled().await;
+    let other = lake.restarted();
+    lake.world.interrupt_begin(move || async move { drop(back_up(&other).await) });
+    assert_eq!(delete_data(&lake, &objects).await.unwrap_err().code(), Code::PreconditionFailed);
+    assert_eq!(objects.0.lock().len(), 6);
+    lake.put("main", "a", "1").await;
 }

@@ -226,7 +226,7 @@ impl World {
         let kv = TestKv { inner: Arc::clone(&self.kv), world: self.clone() };
         let parts = Components {
             kv: Arc::new(kv),
-            storage: Arc::new(TestStorage(Arc::clone(&self.ranges))),
+            storage: Arc::new(TestStorage(Arc::clone(&self.ranges), Arc::clone(&self.clock))),
             clock: self.clock.clone(),
             random: Arc::new(SeededRandom::new(self.seed.fetch_add(1, Ordering::Relaxed))),
             part_workers: None,
@@ -237,6 +237,7 @@ impl World {
         (format.min_bytes, format.max_bytes, format.break_one_in) = (400, 2_000, 3);
         let settings = Settings {
             tree_format: Some(format),
+            clock_namespace: Some("mem://".to_owned()),
             attempts: 400,
             has_owners: false,
             small_directory: self.small_directory,

@@ -33,7 +33,7 @@ impl Context {
     }
 
     /// Puts an installation on standby whose rows were just restored. Writes nothing to the object store.
-    pub(super) async fn enter_standby(&self) -> Result<()> {
+    pub(crate) async fn enter_standby(&self) -> Result<()> {
         for repository in load_repositories(&self.snapshot().await?).await? {
             self.begin_feed_epoch(&repository).await?;
         }

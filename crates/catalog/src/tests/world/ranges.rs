@@ -10,7 +10,7 @@ use braid_files::FileStore;
 use braid_files::testing::MemoryFiles;
 use braid_sstable::Table;
 use braid_tree::{FileId, Metarange, RangeStore, TreeError, open_range};
-use braid_types::{Code, MetarangeId, RangeId, Result};
+use braid_types::{Clock, Code, ManualClock, MetarangeId, Random, RangeId, Result, Time};
 use bytes::Bytes;
 use parking_lot::Mutex;
 
@@ -18,7 +18,7 @@ use super::{Counters, Fuse, Step, dead};
 use crate::storage::Folder;
 use crate::{RefsManifest, Storage};
 
-pub(in crate::tests) struct TestStorage(pub(in crate::tests) Arc<TestRanges>);
+pub(in crate::tests) struct TestStorage(pub(in crate::tests) Arc<TestRanges>, pub(super) Arc<ManualClock>);
 
 #[boxed]
 impl Storage for TestStorage {
@@ -43,6 +43,10 @@ impl Storage for TestStorage {
             Step::Alive => Ok(*self.0.manifest.lock()),
             _ => Err(dead().into()),
         }
+    }
+
+    async fn now(&self, _namespace: &str, _: &dyn Random) -> Result<Option<Time>> {
+        Ok(Some(self.1.now()))
     }
 
     async fn ranges(&self, _namespace: &str) -> Result<Arc<dyn RangeStore>> {

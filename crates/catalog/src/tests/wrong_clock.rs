@@ -1,0 +1,67 @@
+//! A node whose clock is a year ahead deletes nothing, and holds up no other node.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use braid_types::{Code, ManualClock, Result};
+
+use super::lake::{Lake, repo};
+use crate::{Catalog, FileUsage};
+
+const YEAR: Duration = Duration::from_secs(365 * 24 * 3600);
+
+fn ahead(lake: &Lake) -> Catalog {
+    lake.catalog_with(|parts| parts.clock = Arc::new(ManualClock::at(lake.catalog.now().plus(YEAR))))
+}
+
+#[track_caller]
+fn assert_refused<T>(result: Result<T>) {
+    let error = result.map(drop).unwrap_err();
+    assert_eq!((error.code(), error.subject()), (Code::PreconditionFailed, "clock"), "{error}");
+}
+
+#[tokio::test]
+async fn results_of_requests_and_dropped_staging_tokens_stay() {
+    let lake = Lake::new().await;
+    assert_refused(ahead(&lake).clean_up().await);
+    lake.put("main", "a", "1").await;
+    lake.commit("main").await;
+    assert_eq!(lake.clean_up().await.requests, 0, "the lease of the wrong node is ignored");
+    assert_refused(ahead(&lake).clean_up().await);
+    lake.world.clock.advance(2 * YEAR);
+    let report = lake.clean_up().await;
+    assert!(report.tokens > 0 && report.requests > 0, "{report:?}");
+}
+
+#[tokio::test]
+async fn events_stay() {
+    let lake = Lake::new().await;
+    lake.put("main", "a", "1").await;
+    let events = lake.events().await;
+    assert_refused(ahead(&lake).seal_feeds().await);
+    assert!(lake.catalog.seal_feeds().await.unwrap());
+    assert_eq!(lake.events().await, events);
+}
+
+#[tokio::test]
+async fn notes_on_uploads_stay() {
+    let lake = Lake::new().await;
+    let (id, expires) =
+        (lake.catalog.repository(&repo()).await.unwrap().id, lake.catalog.now().plus(YEAR / 2));
+    lake.catalog.note_part(&id, "data/a", expires, (1, "etag"), b"checksum").await.unwrap();
+    assert_refused(ahead(&lake).remove_expired_upload_notes().await);
+    lake.world.clock.advance(YEAR);
+    assert_eq!(lake.catalog.remove_expired_upload_notes().await, Ok(1));
+}
+
+#[tokio::test]
+async fn a_clock_that_jumps_after_it_was_confirmed_gets_no_permit() {
+    let lake = Lake::new().await;
+    let clock = Arc::new(ManualClock::at(lake.catalog.now()));
+    let catalog = lake.catalog_with(|parts| parts.clock = clock.clone());
+    let guard = catalog.deletion_guard("mem://lake");
+    guard.permit(FileUsage::garbage_since(0)).await.unwrap();
+    clock.advance(YEAR);
+    assert_refused(guard.permit(FileUsage::garbage_since(0)).await);
+    assert_refused(guard.permit(FileUsage::Expired).await);
+}
