@@ -34,6 +34,8 @@ pub(super) struct Marker<'a> {
     pub(super) now: i64,
     /// Objects that were written before this time may belong to an earlier repository, which may yet be restored.
     pub(super) own_since: i64,
+    /// Whether the repository had no ledger, as after any kind of restore.
+    pub(super) is_first_run: bool,
     pub(super) borrowed: Borrowed,
     pub(super) dump: LatestDump,
 }
@@ -69,6 +71,7 @@ impl<'a> Marker<'a> {
                 places,
                 now: context.now().seconds,
                 own_since: repository.created.seconds + margin,
+                is_first_run: ledger.manifest.is_new(),
                 borrowed: Borrowed::default(),
                 dump: LatestDump::default(),
             },

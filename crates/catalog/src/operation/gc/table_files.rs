@@ -198,10 +198,13 @@ impl Job<'_> {
         reach.mark_current_roots(marker).await?;
         files.retain(|file| reach.is_garbage(&file.key));
         let (known, now) = (tables.garbage(namespace).await?, self.context.checked_now().await?.seconds);
-        // The dates of an earlier owner do not tell since when a file is garbage here.
-        let owner_since = load_ownership(&self.context.snapshot().await?).await?.since;
+        // The list is in the bucket, so its dates may be from before a restore that brought the files back into use.
+        let earliest = match marker.is_first_run {
+            true => now,
+            false => load_ownership(&self.context.snapshot().await?).await?.since,
+        };
         let since =
-            |file: &Stored| known.get(&file.key).copied().flatten().map_or(now, |time| time.max(owner_since));
+            |file: &Stored| known.get(&file.key).copied().flatten().map_or(now, |time| time.max(earliest));
         let mut garbage: TableGarbage =
             files.iter().map(|file| (file.key.clone(), (!file.is_young).then(|| since(file)))).collect();
         self.guard().permit(FileUsage::Unreferenced).await?.replace_table_garbage(tables, &garbage).await?;
