@@ -67,6 +67,7 @@ async fn collect(job: &Job<'_>, store: &dyn GcStore) -> Result<()> {
     let mut collection = Collection { job, marker, ledger, cutoff };
     collection.spare_backups(&job.guard()).await?;
     let roots = collection.expire().await?;
+    Box::pin(collection.pack_for_backups(&roots)).await?;
     collection.mark(&roots, full).await?;
     let has_due_commits = !roots.quarantined(cutoff).is_empty();
     let packed = if has_due_commits { Box::pin(collection.pack(&roots)).await? } else { 0 };
@@ -142,6 +143,19 @@ impl Collection<'_> {
             })
             .await?;
         self.job.write(listed.into_iter().map(|key| (key, None)).collect()).await
+    }
+
+    /// Packs the commits that stay in quarantine. A later backup does not keep their trees, so its packs must know what
+    /// they changed.
+    async fn pack_for_backups(&self, roots: &Roots) -> Result<()> {
+        if roots.quarantined(i64::MAX).iter().all(|(_, expiry)| expiry.since <= self.cutoff) {
+            return Ok(());
+        }
+        match self.job.pack().await {
+            // Commits that have lost files are dealt with once they are due.
+            Err(error) if error.code() == Code::Corrupt => Ok(()),
+            packed => packed.map(drop),
+        }
     }
 
     /// Packs the changes of expired commits while their trees still exist, so that path logs and blame still

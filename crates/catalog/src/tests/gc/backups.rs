@@ -6,6 +6,7 @@ use braid_types::{Code, Garbage};
 
 use super::bucket::{Bucket, DAY};
 use crate::BackupRecord;
+use crate::packed::load_packs;
 use crate::tests::lake::repo;
 
 async fn begin(bucket: &Bucket, interval: Option<Duration>) -> Option<BackupRecord> {
@@ -35,6 +36,16 @@ async fn what_a_backup_has_stays_until_it_is_deleted() {
     bucket.collect(Duration::ZERO).await;
     assert!(!needed.is_subset(&bucket.stored()));
     bucket.read("main").await.unwrap();
+}
+
+#[tokio::test]
+async fn a_backup_has_packs_of_the_commits_in_quarantine() {
+    let (bucket, _) = Bucket::with_garbage().await;
+    let catalog = &bucket.lake.catalog;
+    assert_eq!(bucket.collect(DAY).await.quarantined.commits, 2);
+    let (_, state) = catalog.begin_backup("s3://backups", None).await.unwrap().unwrap();
+    let packs = load_packs(&state, &catalog.repository(&repo()).await.unwrap()).await.unwrap();
+    assert_eq!(packs.manifest.commits(), 4);
 }
 
 #[tokio::test]
