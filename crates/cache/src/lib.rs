@@ -1,5 +1,6 @@
 //! The range cache: ranges and metaranges from an object store, verified and cached in memory, whole or by
-//! block. Also the caches that workers provide: of trees for all nodes, and of objects' data for clients.
+//! block. Also the caches that workers provide: of trees for all nodes, and of objects' data for clients, and the checked
+//! reader of objects' data that workers share with nodes.
 
 mod computing;
 mod counters;
@@ -20,10 +21,10 @@ mod open_files;
 mod outcome;
 mod pieces;
 mod range_cache;
-mod replaced;
 mod ring;
 mod sound_parts;
 mod source;
+mod stored_data;
 #[cfg(test)]
 mod tests;
 mod turnover;
@@ -40,5 +41,5 @@ pub use file_reads::FileCacheFigures;
 pub use memory::{CacheOptions, RangeMemory};
 pub use open_files::raise_open_file_limit;
 pub use range_cache::RangeCache;
-pub use replaced::{Recorded, is_own};
+pub use stored_data::{DataError, StoredData, VerifiedBytes};
 pub use workers::{TreeFile, Worker, WorkerPlace, Workers};

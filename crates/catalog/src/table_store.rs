@@ -5,9 +5,12 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_tree::{Diff, Pool, RangeStore, TreeId};
+use braid_types::integrity::StorageHistory;
 use braid_types::{Entry, Result};
 
+use crate::load::load_metadata;
 use crate::record::RepositoryRecord;
+use crate::view::Reads;
 
 /// The directory of the entries of the Iceberg catalog.
 pub const TABLE_ENTRIES: &str = "_tables/";
@@ -91,12 +94,19 @@ pub struct TableMerge<'a> {
     /// Whether only the outcome is asked for. Then nothing is written, and a success is [`Combination::Kept`].
     pub is_trial: bool,
     pub(crate) ranges: &'a Arc<dyn RangeStore>,
+    pub(crate) reads: &'a dyn Reads,
     pub(crate) pool: &'a Pool,
     /// In the order of [`MergedTree`].
     pub(crate) trees: [TreeId; 3],
 }
 
 impl TableMerge<'_> {
+    /// Returns what the repository knows about copies of its storage.
+    #[boxed]
+    pub async fn storage_history(&self) -> Result<StorageHistory> {
+        Ok(StorageHistory::new(self.repository.created, &load_metadata(self.reads, self.repository).await?))
+    }
+
     /// Returns the entry of a path.
     #[boxed]
     pub async fn entry(&self, tree: MergedTree, path: &str) -> Result<Option<Entry>> {

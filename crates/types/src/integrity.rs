@@ -5,10 +5,12 @@
 //!
 //! An ETag is *opaque* if it looks like an MD5 and is not one. S3 has such ETags with SSE-KMS, with SSE-C and in directory buckets.
 
+mod storage_history;
 #[cfg(test)]
 mod tests;
 mod whole_check;
 
+pub use storage_history::{COPIED_AT_KEY, StorageHistory};
 pub use whole_check::{Crc, WholeCheck};
 
 use md5::{Digest, Md5};
@@ -28,6 +30,8 @@ pub struct Recorded {
     pub modified: i64,
     /// Whether the data is in its repository's storage namespace, and not imported.
     pub is_own: bool,
+    /// An object that was written up to this time may be a copy with another ETag. See [`StorageHistory`].
+    pub copied_until: Option<i64>,
 }
 
 /// What a response of the store says of the whole object.
@@ -48,14 +52,16 @@ pub struct Found {
 pub enum Verdict {
     /// It has.
     Same,
-    /// The size is right, and the ETag cannot be compared. A healthy object in a copy of a bucket looks like this, so it is read.
+    /// The size is right, and there is a known reason for another ETag, so it is read.
     Unproven,
+    /// It was written again, perhaps with the same bytes. It may be used only if all of it has the recorded MD5.
+    NeedsMd5,
     /// It has other data.
     Other,
 }
 
 impl Recorded {
-    /// Returns what an entry of the repository in `namespace` records.
+    /// Returns what an entry of the repository in `namespace` records, for storage that was never copied.
     pub fn of(entry: &Entry, namespace: &str) -> Self {
         let address = entry.address_type.resolve(namespace, &entry.address).concat();
         let below = address.strip_prefix(namespace.trim_end_matches('/'));
@@ -66,6 +72,7 @@ impl Recorded {
             checksum: entry.checksum.clone(),
             modified: entry.mtime.seconds,
             is_own,
+            copied_until: None,
         }
     }
 
@@ -77,12 +84,20 @@ impl Recorded {
         if is_etag_of(&found.etag, &self.checksum) {
             return Verdict::Same;
         }
-        let has_other_md5 = self.has_md5(found) && looks_like_md5(&found.etag);
-        if has_other_md5 || (!self.is_own && self.was_replaced(found)) {
-            Verdict::Other
-        } else {
-            Verdict::Unproven
+        if looks_like_md5(&self.checksum) && looks_like_md5(&found.etag) && !self.is_opaque(found) {
+            return Verdict::Other;
         }
+        if found.etag.is_empty() || self.may_be_a_copy(found) {
+            return Verdict::Unproven;
+        }
+        // A directory bucket's ETags have no fixed form, and uploads can be in one outside the storage namespace.
+        if self.is_in_directory_bucket() {
+            return if looks_like_md5(&self.checksum) { Verdict::NeedsMd5 } else { Verdict::Other };
+        }
+        if self.is_own {
+            return self.judge_upload(found);
+        }
+        if self.was_replaced(found) { Verdict::Other } else { Verdict::Unproven }
     }
 
     /// Judges all bytes of an object by their MD5, in hexadecimal, and by the headers that they came with.
@@ -95,28 +110,63 @@ impl Recorded {
 
     /// Returns whether the recorded checksum must be the MD5 of the data.
     pub fn has_md5(&self, found: &Found) -> bool {
-        // The address still names a directory bucket when a replica is read in its place.
-        let is_from_directory =
-            self.address.split('/').nth(2).is_some_and(|bucket| bucket.ends_with("--x-s3"));
-        looks_like_md5(&self.checksum) && !found.has_opaque_etag && !is_from_directory
+        // The checksum of an upload is the store's ETag or the MD5. If it is not the first, it is the second.
+        let is_no_etag = || {
+            (self.is_own || self.is_in_directory_bucket())
+                && !found.etag.is_empty()
+                && !self.may_be_a_copy(found)
+                && !is_etag_of(&found.etag, &self.checksum)
+        };
+        looks_like_md5(&self.checksum)
+            && !lacks_part_count(&self.checksum, &found.etag)
+            && (!self.is_opaque(found) || is_no_etag())
     }
 
-    /// Returns whether a shared cache may keep what a response has, going by its headers. Unproven data that was written after
-    /// its entry may be damage, which the cache would go on serving after a repair.
+    /// Returns whether a shared cache may keep what a response has, going by its headers.
     pub fn may_cache(&self, found: &Found) -> bool {
         match self.judge(found) {
             Verdict::Same => true,
-            Verdict::Unproven => {
-                self.is_own && found.modified.is_some_and(|modified| modified <= self.modified)
-            }
-            Verdict::Other => false,
+            Verdict::Unproven => self.is_own,
+            Verdict::NeedsMd5 | Verdict::Other => false,
         }
+    }
+
+    /// Returns advice for an error message if the object would be read in storage that is known to be a copy, and else nothing.
+    pub fn advice(&self, found: &Found) -> &'static str {
+        let copy = Self { copied_until: Some(i64::MAX), ..self.clone() };
+        if self.is_own && !self.may_be_a_copy(found) && copy.judge(found) == Verdict::Unproven {
+            "; if the bucket was copied or encrypted anew, run 'braid repo options REPOSITORY --storage-copied-at now'"
+        } else {
+            ""
+        }
+    }
+
+    fn is_opaque(&self, found: &Found) -> bool {
+        found.has_opaque_etag || self.is_in_directory_bucket()
+    }
+
+    /// The address still names a directory bucket when a replica is read in its place.
+    fn is_in_directory_bucket(&self) -> bool {
+        self.address.split('/').nth(2).is_some_and(|bucket| bucket.ends_with("--x-s3"))
+    }
+
+    fn may_be_a_copy(&self, found: &Found) -> bool {
+        self.copied_until.is_some() && found.modified <= self.copied_until
+    }
+
+    /// Judges an object in the repository's own storage whose ETag is not the recorded checksum.
+    fn judge_upload(&self, found: &Found) -> Verdict {
+        if !looks_like_md5(&self.checksum) {
+            return if looks_like_etag(&self.checksum) { Verdict::Other } else { Verdict::Unproven };
+        }
+        // lakeFS records the MD5 whatever the ETag is. Its objects are no newer than their entries.
+        let is_untouched = found.modified.is_some_and(|modified| modified <= self.modified);
+        if is_untouched { Verdict::Unproven } else { Verdict::NeedsMd5 }
     }
 
     /// Returns whether an imported object, whose ETag is not the recorded checksum, was written after its import.
     fn was_replaced(&self, found: &Found) -> bool {
         match found.modified {
-            _ if found.etag.is_empty() => false,
             None => true,
             Some(_) if !looks_like_etag(&self.checksum) => false,
             // Within one second the order is unknown. But an MD5 was never the ETag of a multipart object.
@@ -129,11 +179,19 @@ impl Recorded {
     }
 }
 
-/// Returns whether an ETag is `checksum`, or that of a multipart object whose only part has this checksum.
+/// Returns whether an ETag is `checksum`, with or without its number of parts, or that of a multipart object whose only part
+/// has this checksum.
 pub fn is_etag_of(etag: &str, checksum: &str) -> bool {
     let is_of_part =
         |hash: &str| hex::decode(checksum).is_ok_and(|part| hex::encode(Md5::digest(part)) == hash);
-    etag.eq_ignore_ascii_case(checksum) || etag.strip_suffix("-1").is_some_and(is_of_part)
+    etag.eq_ignore_ascii_case(checksum)
+        || lacks_part_count(checksum, etag)
+        || etag.strip_suffix("-1").is_some_and(is_of_part)
+}
+
+/// Entries from lakeFS can have a multipart ETag without its number of parts, which then looks like an MD5.
+fn lacks_part_count(checksum: &str, etag: &str) -> bool {
+    etag.split_once('-').is_some_and(|(hash, _)| hash == checksum)
 }
 
 /// Returns whether a text is 32 hexadecimal digits.

@@ -68,6 +68,12 @@ impl Time {
             false => Self::parse_rfc3339(text),
         }
     }
+
+    /// Parses the value of an HTTP header such as `Last-Modified`.
+    pub fn parse_http_date(text: &str) -> Option<Self> {
+        let timestamp = jiff::fmt::rfc2822::DateTimeParser::new().parse_timestamp(text).ok()?;
+        Some(Self::from_seconds(timestamp.as_second()))
+    }
 }
 
 impl fmt::Display for Time {

@@ -45,7 +45,7 @@ impl Service {
             });
         }
         let operations: Vec<ApplyOperation> = stream::iter(known)
-            .map(|(at, known)| look(at, known))
+            .map(|(at, known)| look(self, at, known))
             .buffered(PARALLEL_HEADS)
             .try_collect()
             .await?;
@@ -123,11 +123,13 @@ impl Service {
 }
 
 /// Verifies the uploaded data, if the operation is an upload.
-async fn look(at: BranchAddress, known: Known) -> Result<ApplyOperation, Error> {
+async fn look(service: &Service, at: BranchAddress, known: Known) -> Result<ApplyOperation, Error> {
     match known {
-        Known::Put(repository, checked) => {
-            Ok(ApplyOperation { at, repository_id: Some(repository), operation: uploaded(checked).await? })
-        }
+        Known::Put(repository, checked) => Ok(ApplyOperation {
+            at,
+            repository_id: Some(repository),
+            operation: uploaded(service, checked).await?,
+        }),
         Known::Ready(operation, repository_id) => Ok(ApplyOperation { at, repository_id, operation }),
     }
 }

@@ -6,12 +6,16 @@ mod location;
 mod multipart_upload;
 mod object_data;
 mod pending_upload;
+mod source_failure;
+mod storage_histories;
 mod tree_file;
 
+pub use braid_cache::DataError;
 pub(crate) use cached_urls::CachedUrls;
 pub use cached_urls::UrlForm;
 pub(crate) use location::BucketLocation;
 pub use multipart_upload::OpenMultipartUpload;
-pub use object_data::{DataError, ObjectData};
+pub use object_data::ObjectData;
 pub use pending_upload::{PendingUpload, Staging};
+pub(crate) use storage_histories::{StorageHistories, recorded_in};
 pub use tree_file::TreeFile;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use braid_audit::{AuditLog, Priority};
 use braid_auth::Principal;
-use braid_cache::{DataObject, Grant};
+use braid_cache::Grant;
 use braid_catalog::{ListRequest, Listing};
 use braid_objects::PresignGetOptions;
 use braid_policy::{Action, Resource};
@@ -48,7 +48,7 @@ impl Service {
         caller: &Caller,
     ) -> Result<Download, Error> {
         let object = self.catalog.stat(&asked.repository, &asked.reference, &asked.path).await?;
-        self.downloads(caller, caller.accepts_inline).download(object).await
+        self.downloads(caller, &asked.repository, caller.accepts_inline).await?.download(object).await
     }
 
     /// Streams URLs for all objects under a prefix, from one snapshot.
@@ -58,7 +58,7 @@ impl Service {
         caller: &Caller,
     ) -> Result<impl Stream<Item = Result<Download, Error>> + Send + use<>, Error> {
         let sight = caller.sight(&asked.repository, &asked.reference, &asked.prefix);
-        let downloads = self.downloads(caller, caller.accepts_inline).checking(
+        let downloads = self.downloads(caller, &asked.repository, caller.accepts_inline).await?.checking(
             caller,
             &asked.repository,
             &asked.reference,
@@ -78,16 +78,25 @@ impl Service {
         Ok(made.try_buffered(READ_AHEAD))
     }
 
-    pub(crate) fn downloads(&self, caller: &Caller, accepts_inline: bool) -> Downloads {
-        let urls = caller.prefers_cache.then(|| self.cached_urls()).flatten();
-        Downloads {
+    pub(crate) async fn downloads(
+        &self,
+        caller: &Caller,
+        repository: &RepositoryName,
+        accepts_inline: bool,
+    ) -> Result<Downloads, Error> {
+        let urls = if caller.prefers_cache {
+            self.cached_urls(self.storage_history(repository).await?)
+        } else {
+            None
+        };
+        Ok(Downloads {
             namespaces: Arc::clone(&self.namespaces),
             ttl: self.settings.presign_ttl,
             copies: (!accepts_inline).then(|| self.inline_copies.clone()),
             reader: None,
             audit: Arc::clone(&self.audit),
             cache: urls.map(|urls| (urls, caller.zone.clone())),
-        }
+        })
     }
 }
 
@@ -150,7 +159,7 @@ impl Downloads {
         let grant = Grant {
             content_type: object.entry.content_type.clone(),
             download_name: download_name(&object.path).unwrap_or_default(),
-            ..urls.grant(DataObject::of(&object.entry, &object.namespace)?, 0)
+            ..urls.grant(urls.data_object(&object.entry, &object.namespace)?, 0)
         };
         urls.download(&grant, zone.as_deref())
     }

@@ -25,6 +25,8 @@ pub(crate) struct Intent {
     pub(crate) content_type: String,
     /// The deadline for linking.
     pub(crate) expires: Time,
+    /// The multipart upload that the link completes, if the URL is write-once.
+    pub(crate) upload: Option<String>,
 }
 
 /// A path on a branch.
@@ -49,6 +51,8 @@ struct Body {
     content_type: String,
     #[prost(int64, tag = "6")]
     expires: i64,
+    #[prost(string, optional, tag = "7")]
+    upload: Option<String>,
 }
 
 /// Signs intents and checks them.
@@ -70,6 +74,7 @@ impl Intents {
             address: intent.address.clone(),
             content_type: intent.content_type.clone(),
             expires: intent.expires.seconds,
+            upload: intent.upload.clone(),
         };
         self.seal("", body.encode_to_vec())
     }
@@ -134,7 +139,13 @@ impl Intents {
             path: ObjectPath::new(body.path).ok()?,
         };
         let expires = Time::from_seconds(body.expires);
-        Some(Intent { place, address: body.address, content_type: body.content_type, expires })
+        Some(Intent {
+            place,
+            address: body.address,
+            content_type: body.content_type,
+            expires,
+            upload: body.upload,
+        })
     }
 }
 
@@ -160,6 +171,7 @@ mod tests {
             address: "data/1/2".into(),
             content_type: "text/plain".into(),
             expires: Time::from_seconds(100),
+            upload: Some("id".into()),
         }
     }
 

@@ -34,6 +34,7 @@ mod testing;
 mod uploads;
 mod visible_page;
 mod weight;
+mod write_once;
 
 #[cfg(test)]
 #[path = "../tests/metadata/installation.rs"]

@@ -24,6 +24,7 @@ use crate::background::webhooks::WebhookSender;
 use crate::change_metrics::ChangeMetrics;
 use crate::checks::{Checks, RestApi};
 use crate::cluster::Cluster;
+use crate::data::StorageHistories;
 use crate::intent::Intents;
 use crate::part_workers::RemoteParts;
 use crate::service::call::Shutdown;
@@ -33,6 +34,7 @@ use crate::storage::inline_copies::InlineCopies;
 use crate::storage::markers::Markers;
 use crate::storage::namespaces::Namespaces;
 use crate::tables::TableFiles;
+use crate::write_once::EtagProbes;
 
 /// Dependencies of the service.
 #[derive(Clone)]
@@ -218,6 +220,8 @@ impl Metadata {
                 catalog,
                 namespaces,
                 tables,
+                etag_probes: EtagProbes::default(),
+                storage_histories: StorageHistories::default(),
                 intents,
                 webhooks,
                 inline_copies: InlineCopies::new(Arc::clone(&parts.clock)),

@@ -7,7 +7,7 @@ use braid_catalog::{
 };
 use braid_objects::{MAX_PAGE, ObjectError, PartMeta, PartPlace};
 use braid_policy::PathFilter;
-use braid_types::{Code, Entry, Error, IdentityHasher, Time, limits};
+use braid_types::{BranchName, Code, Entry, Error, IdentityHasher, ObjectPath, Time, limits};
 use braid_wire::{
     CompleteMultipartUpload, CompletedPart, CreateMultipartUpload, ListMultipartUploads, ListParts,
     MultipartUpload, MultipartUploads, Object, Part, PartUpload, Parts, PresignParts, UploadAddress,
@@ -49,17 +49,28 @@ impl Service {
             completed: None,
         };
         entry(&record, &not_yet()).check(asked.path.as_str())?;
+        let (_, place) = self.start_multipart(&repository, asked.branch, asked.path, &record).await?;
+        Ok(shown(place, record))
+    }
+
+    /// Starts the upload that `record` describes. The catalog keeps the record, so that the upload is aborted if it is abandoned.
+    pub(crate) async fn start_multipart(
+        &self,
+        repository: &RepositoryRecord,
+        branch: BranchName,
+        path: ObjectPath,
+        record: &UploadRecord,
+    ) -> Result<(Location, UploadPlace), Error> {
         let typed = Some(record.content_type.clone()).filter(|content_type| !content_type.is_empty());
-        let location = self.namespaces.locate_upload(&namespace, &record.address)?;
+        let location = self.location(record)?;
         let started = location.store.start_upload(&location.key, typed).await;
-        let upload = started.map_err(|error| store_error(&error, asked.path.as_str()))?;
-        let (branch, path) = (asked.branch, asked.path);
+        let upload = started.map_err(|error| store_error(&error, path.as_str()))?;
         let place = UploadPlace { repository: repository.id, branch, path, upload };
-        if let Err(error) = self.catalog.put_upload(&place, &record).await {
+        if let Err(error) = self.catalog.put_upload(&place, record).await {
             give_up(&location, &place).await;
             return Err(error);
         }
-        Ok(shown(place, record))
+        Ok((location, place))
     }
 
     /// Returns an upload in progress, and the checksums that it is to have.

@@ -61,6 +61,7 @@ use crate::background::imports::Imports;
 use crate::background::webhooks::WebhookSender;
 use crate::checks::Checks;
 use crate::cluster::Cluster;
+use crate::data::StorageHistories;
 use crate::intent::Intents;
 use crate::metadata::Settings;
 use crate::storage::address::Addresses;
@@ -69,6 +70,7 @@ use crate::storage::markers::Markers;
 use crate::storage::namespaces::Namespaces;
 use crate::stream::items_of;
 use crate::tables::TableFiles;
+use crate::write_once::EtagProbes;
 
 /// Number of items read from a listing at once.
 const READ_ITEMS: usize = 500;
@@ -102,6 +104,8 @@ pub struct State {
     pub(crate) imports: Imports,
     pub(crate) cluster: Option<Arc<dyn Cluster>>,
     pub(crate) intents: Intents,
+    pub(crate) etag_probes: EtagProbes,
+    pub(crate) storage_histories: StorageHistories,
     pub(crate) webhooks: Arc<WebhookSender>,
     pub(crate) inline_copies: InlineCopies,
     pub(crate) markers: Markers,

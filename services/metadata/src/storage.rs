@@ -5,7 +5,6 @@ mod backups;
 pub(crate) mod deletion;
 pub(crate) mod folder_files;
 pub(crate) mod inline_copies;
-pub(crate) mod intact;
 pub(crate) mod markers;
 pub(crate) mod namespaces;
 pub(crate) mod own_objects;

@@ -3,11 +3,15 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use braid_catalog::{Condition, RepositoryRecord, RequestContext, StagedChange, StagedOperation};
+use braid_catalog::{
+    Condition, RepositoryRecord, RequestContext, StagedChange, StagedOperation, UploadPlace,
+};
 use braid_objects::{ObjectError, ObjectMeta, PresignPutOptions, Presigned};
+use braid_types::integrity::is_etag_of;
 use braid_types::{BranchName, Code, Entry, Error, ObjectPath, RepositoryName, Time, inline, limits};
 use braid_wire::{Link, LinkUpload, Object, Upload, UploadTarget};
 use bytes::Bytes;
+use futures::future::join;
 use futures::{StreamExt, TryStreamExt, stream};
 use md5::{Digest, Md5};
 
@@ -41,7 +45,8 @@ pub(crate) struct Checked {
 }
 
 enum Data {
-    Stored(Location),
+    /// In the store, with the multipart upload of a write-once URL.
+    Stored(Location, Option<Box<UploadPlace>>),
     /// Inline in the address, with its modification time.
     Inline(Time),
 }
@@ -60,14 +65,18 @@ impl Service {
         for target in &targets {
             self.check_target(target)?;
         }
-        let record = self.catalog.check_upload(repository, branch).await?;
+        let is_bare = route == Route::BareUrl;
+        let setting = async { Ok::<_, Error>(is_bare && self.wants_write_once(repository).await?) };
+        let (record, setting) = join(self.catalog.check_upload(repository, branch), setting).await;
+        let record = record?;
         let namespace = self.namespaces.open(&record.storage_namespace)?;
+        let write_once = setting? || (is_bare && !self.etags_are_md5(&record, &namespace).await?);
         let mut uploads = Vec::with_capacity(targets.len());
         for target in targets {
             uploads.push(
                 match accepts_inline && target.size.is_some_and(|size| record.options.is_inline(size)) {
                     true => self.inline_upload(target.path),
-                    false => self.new_upload(&record, branch, &namespace, target, route).await?,
+                    false => self.new_upload(&record, branch, &namespace, target, route, write_once).await?,
                 },
             );
         }
@@ -81,14 +90,21 @@ impl Service {
         namespace: &Namespace,
         target: UploadTarget,
         route: Route,
+        write_once: bool,
     ) -> Result<Upload, Error> {
         let address = self.fresh_address(repository, namespace).await?;
-        let signed = self.presign(namespace, &address, &target, route).await?;
+        let (signed, upload) = if write_once {
+            let (signed, upload) =
+                Box::pin(self.presign_write_once(repository, branch, &address, &target)).await?;
+            (signed, Some(upload))
+        } else {
+            (self.presign(namespace, &address, &target, route).await?, None)
+        };
         let place = Place { repository: repository.id, branch: branch.clone(), path: target.path.clone() };
         let expires = self.clock.now().plus(self.settings.intent_ttl).whole_seconds();
         let physical_address = whole_address(&repository.storage_namespace, &address);
         let intent =
-            self.intents.sign(&Intent { place, address, content_type: target.content_type, expires });
+            self.intents.sign(&Intent { place, address, content_type: target.content_type, expires, upload });
         Ok(Upload {
             path: target.path,
             physical_address,
@@ -196,7 +212,7 @@ impl Service {
         route: Route,
     ) -> Result<(Arc<RepositoryRecord>, StagedOperation), Error> {
         let (record, mut checked) = self.check_links(&repository, &branch, vec![link]).await?;
-        Ok((record, checked.remove(0).into_operation(route, self.clock.now()).await?))
+        Ok((record, checked.remove(0).into_operation(self, route, self.clock.now()).await?))
     }
 
     async fn stage_links(
@@ -208,7 +224,7 @@ impl Service {
         by: &RequestContext,
     ) -> Result<Vec<Object>, Error> {
         let now = self.clock.now().whole_seconds();
-        let operations = stream::iter(checked).map(move |checked| checked.into_operation(route, now));
+        let operations = stream::iter(checked).map(move |checked| checked.into_operation(self, route, now));
         let operations: Vec<StagedOperation> = operations.buffered(PARALLEL_HEADS).try_collect().await?;
         self.catalog.stage_in(record, branch, &operations, by).await?;
         Ok(operations
@@ -307,18 +323,25 @@ impl Service {
         }
         let namespace = self.namespaces.open(&repository.storage_namespace)?;
         let location = self.namespaces.locate_upload(&namespace, &intent.address)?;
-        Ok((intent.address, Data::Stored(location), Some(intent.expires)))
+        let Place { repository, branch, path } = place;
+        let upload = intent.upload.map(|upload| Box::new(UploadPlace { repository, branch, path, upload }));
+        Ok((intent.address, Data::Stored(location, upload), Some(intent.expires)))
     }
 }
 
 impl Checked {
     /// Returns the operation that stages the upload. Data that this process wrote gets the time `now`; any other
     /// data is verified in the object store.
-    async fn into_operation(self, route: Route, now: Time) -> Result<StagedOperation, Error> {
+    async fn into_operation(
+        self,
+        service: &Service,
+        route: Route,
+        now: Time,
+    ) -> Result<StagedOperation, Error> {
         match route {
             // The intent stays in this process, which links it under one request id.
             Route::Direct => Self { expires: None, ..self }.into_put(now),
-            Route::Url | Route::BareUrl => uploaded(self).await,
+            Route::Url | Route::BareUrl => uploaded(service, self).await,
         }
     }
 
@@ -342,12 +365,15 @@ impl Checked {
 }
 
 /// Verifies the uploaded data and returns the operation that stages it.
-pub(crate) async fn uploaded(checked: Checked) -> Result<StagedOperation, Error> {
+pub(crate) async fn uploaded(service: &Service, mut checked: Checked) -> Result<StagedOperation, Error> {
     let path = checked.link.path.as_str();
-    let location = match &checked.data {
-        Data::Stored(location) => location,
+    let (location, upload) = match &checked.data {
+        Data::Stored(location, upload) => (location, upload),
         &Data::Inline(mtime) => return checked.into_put(mtime),
     };
+    if let Some(upload) = upload {
+        Box::pin(service.complete_write_once(location, upload, &checked.link)).await?;
+    }
     let meta = match location.store.head(&location.key).await {
         Ok(meta) => meta,
         Err(ObjectError::NotFound { .. }) => {
@@ -355,6 +381,10 @@ pub(crate) async fn uploaded(checked: Checked) -> Result<StagedOperation, Error>
         }
         Err(error) => return Err(store_error(&error, path)),
     };
+    // The client knows only the ETag of its part, which the completion has checked.
+    if upload.is_some() && !is_etag_of(&meta.etag, &checked.link.checksum) {
+        checked.link.checksum.clone_from(&meta.etag);
+    }
     compare(&checked.link, &meta)?;
     checked.into_put(Time::from_seconds(meta.last_modified))
 }
@@ -389,7 +419,7 @@ fn compare(link: &Link, meta: &ObjectMeta) -> Result<(), Error> {
         let reason = format!("the object store holds {} bytes, the link says {}", meta.size, link.size);
         return Err(mismatch(link.path.as_str(), &reason));
     }
-    if meta.etag != link.checksum {
+    if !is_etag_of(&meta.etag, &link.checksum) {
         let reason =
             format!("the object store's entity tag is '{}', the link's '{}'", meta.etag, link.checksum);
         return Err(mismatch(link.path.as_str(), &reason));

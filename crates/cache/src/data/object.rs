@@ -2,11 +2,9 @@
 
 use std::ops::Range;
 
-use braid_objects::{ObjectMeta, split_address};
-use braid_types::{Code, Entry, Error};
+use braid_objects::split_address;
+use braid_types::integrity::{Recorded, looks_like_etag, looks_like_md5};
 use sha2::{Digest, Sha256};
-
-use crate::replaced::{Recorded, is_entity_tag, is_own};
 
 /// The unit in which data is fetched, checked and evicted.
 pub const BLOCK_BYTES: u64 = 1 << 20;
@@ -28,9 +26,9 @@ pub struct DataObject {
     pub size: u64,
     /// The checksum of its entry.
     pub checksum: String,
-    /// The modification time of its entry, in seconds since 1970.
+    /// The time before which the object may have been written with another ETag, in seconds since 1970.
     pub modified: i64,
-    /// Whether it is in its repository's own storage, where nothing is replaced.
+    /// Whether it is in its repository's own storage, and not imported.
     pub is_own: bool,
 }
 
@@ -55,17 +53,19 @@ pub(super) struct Identified {
 }
 
 impl DataObject {
-    /// Returns the data of an entry of the repository in `namespace`. Returns `None` if it is not cached: it is inline or
+    /// Returns the data of an entry. Returns `None` if it is not cached: it is inline or
     /// empty, or it could be replaced unnoticed.
-    pub fn of(entry: &Entry, namespace: &str) -> Option<Self> {
-        let address = entry.address_type.resolve(namespace, &entry.address).concat();
+    pub fn of(recorded: Recorded) -> Option<Self> {
+        let Recorded { address, size, checksum, modified, is_own, copied_until } = recorded;
+        // An ETag that cannot be an MD5 must match whatever the entry's time is, which a copy of the entry moves forward.
+        let modified = if is_own && !looks_like_md5(&checksum) { 0 } else { modified };
+        let modified = copied_until.map_or(modified, |until| modified.max(until.saturating_add(1)));
         split_address(&address)?;
-        let is_own = is_own(&address, namespace);
-        (entry.size > 0 && (is_own || is_entity_tag(&entry.checksum))).then(|| Self {
+        (size > 0 && (is_own || looks_like_etag(&checksum))).then_some(Self {
             address,
-            size: entry.size,
-            checksum: entry.checksum.clone(),
-            modified: entry.mtime.seconds,
+            size,
+            checksum,
+            modified,
             is_own,
         })
     }
@@ -97,19 +97,9 @@ impl DataObject {
         ObjectId(hash.finalize()[..16].try_into().expect("a hash has 32 bytes"))
     }
 
-    /// Checks the store's description of what it sends. Returns whether that is certainly this version, and so may be kept.
-    pub(super) fn check(&self, found: &ObjectMeta) -> Result<bool, Error> {
-        let Self { address, size, checksum, modified, is_own } = self;
-        let recorded = Recorded { size: *size, checksum, modified: *modified };
-        // Moving a lake to another bucket changes the entity tags of its own objects.
-        if found.size == *size && (*is_own || !recorded.has_changed(found)) {
-            return Ok(*is_own || found.etag == *checksum);
-        }
-        let message = format!(
-            "the data at '{address}' has changed: it has {} bytes and entity tag '{}' now, and had {size} bytes and '{checksum}'",
-            found.size, found.etag
-        );
-        Err(Error::new(if *is_own { Code::Corrupt } else { Code::PreconditionFailed }, address, message))
+    pub(super) fn recorded(&self) -> Recorded {
+        let Self { address, size, checksum, modified, is_own } = self.clone();
+        Recorded { address, size, checksum, modified, is_own, copied_until: modified.checked_sub(1) }
     }
 }
 

@@ -1,10 +1,11 @@
-//! `repo options`: inline objects, the retention of events, and merges of tables.
+//! `repo options`: inline objects, the retention of events, merges of tables, upload URLs, and copies of the storage.
 
 use std::collections::BTreeMap;
 use std::fmt;
 
 use braid_client::{GetOptions, UpdateOptions, UpdateRepositoryMetadata};
-use braid_types::{RepositoryOptions, TABLES_KEY, parse_size};
+use braid_types::integrity::COPIED_AT_KEY;
+use braid_types::{RepositoryOptions, TABLES_KEY, Time, parse_size, upload_urls};
 use clap::Args;
 use serde::Serialize;
 
@@ -30,6 +31,25 @@ pub(super) struct Options {
     /// What merges do if both sides appended to an Iceberg or Delta table
     #[arg(long, value_enum)]
     tables: Option<Tables>,
+    /// Whether the presigned upload URLs of lakeFS's API stop working once their upload is linked. With plain, the default, they
+    /// work until they expire, and readers refuse data that was replaced
+    #[arg(long, value_name = "KIND", allow_hyphen_values = true, value_parser = [upload_urls::PLAIN, upload_urls::WRITE_ONCE])]
+    upload_urls: Option<String>,
+    /// Say that the bucket was copied or encrypted anew by this time: now, a date, or a time in RFC 3339. Objects that were written
+    /// until then are read although their ETags have changed
+    #[arg(long, value_name = "TIME", value_parser = copied_at)]
+    storage_copied_at: Option<CopiedAt>,
+}
+
+/// A time; `None` for now.
+#[derive(Debug, Clone, Copy)]
+struct CopiedAt(Option<Time>);
+
+fn copied_at(text: &str) -> Result<CopiedAt, &'static str> {
+    match Time::parse_time_or_date(text) {
+        None if text != "now" => Err("it must be now, a date, or a time such as 2026-01-31T12:00:00Z"),
+        time => Ok(CopiedAt(time)),
+    }
 }
 
 fn size(text: &str) -> Result<u64, &'static str> {
@@ -42,6 +62,10 @@ struct OptionsView {
     event_retention_days: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     tables: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    upload_urls: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    storage_copied_at: Option<String>,
 }
 
 impl fmt::Display for OptionsView {
@@ -54,7 +78,9 @@ impl fmt::Display for OptionsView {
             0 => write!(f, "event retention:  forever"),
             days => write!(f, "event retention:  {}", Count(days, "day")),
         }?;
-        self.tables.iter().try_for_each(|tables| write!(f, "\ntables:           {}", Plain(tables)))
+        self.tables.iter().try_for_each(|tables| write!(f, "\ntables:           {}", Plain(tables)))?;
+        self.upload_urls.iter().try_for_each(|kind| write!(f, "\nupload URLs:      {}", Plain(kind)))?;
+        self.storage_copied_at.iter().try_for_each(|time| write!(f, "\nstorage copied:   {}", Plain(time)))
     }
 }
 
@@ -64,7 +90,14 @@ impl Options {
             self.repository.0,
             RepositoryOptions { inline_limit: self.inline_limit, event_retention_days: self.event_retention },
         );
-        let mut metadata = match with_tables(BTreeMap::new(), self.tables) {
+        let mut set = BTreeMap::from_iter(self.upload_urls.map(|kind| (upload_urls::KEY.to_owned(), kind)));
+        if let Some(CopiedAt(time)) = self.storage_copied_at {
+            set.insert(
+                COPIED_AT_KEY.to_owned(),
+                time.unwrap_or_else(|| session.clock.now()).whole_seconds().to_string(),
+            );
+        }
+        let mut metadata = match with_tables(set, self.tables) {
             set if set.is_empty() => session.client.get_repository_metadata(&repository).await?,
             set => {
                 let request =
@@ -82,6 +115,8 @@ impl Options {
                 inline_limit: options.inline_limit.unwrap_or(0),
                 event_retention_days: options.event_days(),
                 tables: metadata.remove(TABLES_KEY),
+                upload_urls: metadata.remove(upload_urls::KEY),
+                storage_copied_at: metadata.remove(COPIED_AT_KEY),
             })
             .await?;
         Ok(Exit::Done)

@@ -1,10 +1,9 @@
 //! Verification of data against entity tags.
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
-use crc_fast::{CrcAlgorithm, Digest};
+use braid_types::integrity::{Crc, Found, Recorded, looks_like_md5};
+use braid_types::{Entry, Time};
 use http::HeaderMap;
-use reqwest::Url;
+use reqwest::{Response, Url};
 
 /// Returns the entity tag of a response, without quotes.
 pub(super) fn etag(headers: &HeaderMap) -> Option<String> {
@@ -29,52 +28,44 @@ fn is_in_directory_bucket(url: &Url) -> bool {
     url.host_str().is_some_and(|host| host.contains(".s3express-")) || bucket.ends_with("--x-s3")
 }
 
-/// The running CRC64NVME of received data, and the one that the object store reported.
-pub(super) struct StoredChecksum {
-    digest: Digest,
-    expected: String,
+/// Returns the store's CRC of the whole object, if the response has one.
+pub(super) fn stored_crc(headers: &HeaderMap) -> Option<Crc> {
+    let header = |name| headers.get(name).and_then(|value| value.to_str().ok());
+    Crc::from_headers(
+        header("x-amz-checksum-crc64nvme"),
+        header("x-amz-checksum-crc32c"),
+        header("x-amz-checksum-crc32"),
+    )
+    .filter(|_| header("x-amz-checksum-type") != Some("COMPOSITE"))
 }
 
-impl StoredChecksum {
-    /// Starts from the response that carries the first byte. Returns `None` if the store reported no
-    /// checksum.
-    pub(super) fn of(headers: &HeaderMap) -> Option<Self> {
-        let expected = headers.get("x-amz-checksum-crc64nvme")?.to_str().ok()?.to_owned();
-        Some(Self { digest: Digest::new(CrcAlgorithm::Crc64Nvme), expected })
+/// Returns what a response says of an object. The caller checks that it has `size` bytes.
+pub(super) fn found_in(response: &Response, size: u64) -> Found {
+    let modified = response.headers().get(http::header::LAST_MODIFIED).and_then(|value| value.to_str().ok());
+    Found {
+        size,
+        etag: etag(response.headers()).unwrap_or_default(),
+        has_opaque_etag: !tags_are_md5(response.url(), response.headers()),
+        modified: modified.and_then(Time::parse_http_date).map(|time| time.seconds),
     }
+}
 
-    pub(super) fn update(&mut self, chunk: &[u8]) {
-        self.digest.update(chunk);
-    }
+/// Returns what an entry records, assuming that its storage is a copy. Finding that out takes requests, which only data that is
+/// unproven under this assumption needs.
+pub(super) fn recorded_as_copy(entry: &Entry) -> Recorded {
+    Recorded { copied_until: Some(i64::MAX), ..Recorded::of(entry, "") }
+}
 
-    /// Returns whether the received data matches the stored checksum.
-    pub(super) fn is_right(&self) -> bool {
-        STANDARD.encode(self.digest.finalize().to_be_bytes()) == self.expected
-    }
+/// Returns whether a presigned URL is for another bucket than the address, as after a restore into a replica.
+pub(super) fn is_of_replica(url: &str, address: &str) -> bool {
+    let bucket = address.split('/').nth(2).unwrap_or_default();
+    let is_first_in_path = url.split('/').nth(3) == Some(bucket);
+    !is_first_in_path && !url.contains(&format!("://{bucket}."))
 }
 
 /// Returns whether data with this MD5 was stored under `tag`.
 pub(super) fn stored_as(md5: &str, tag: &str, tags_are_md5: bool) -> bool {
     md5 == tag || !(tags_are_md5 && looks_like_md5(tag))
-}
-
-/// Returns whether data with this MD5 matches an entry with `checksum`, given that the store reports `tag`.
-pub(super) fn described_by(md5: &str, checksum: &str, tag: Option<&str>, tags_are_md5: bool) -> bool {
-    match tag {
-        _ if md5 == checksum => true,
-        None => !looks_like_md5(checksum),
-        Some(tag) => tag == checksum && stored_as(md5, tag, tags_are_md5),
-    }
-}
-
-/// Returns whether data of the right size may match an entry with `checksum` although its entity tag differs:
-/// a copy gets a new tag, unless tags are the MD5 of the whole data.
-pub(super) fn may_be_a_copy(checksum: &str, tags_are_md5: bool) -> bool {
-    !(tags_are_md5 && looks_like_md5(checksum))
-}
-
-pub(super) fn looks_like_md5(text: &str) -> bool {
-    text.len() == 32 && text.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
 #[cfg(test)]
@@ -116,11 +107,11 @@ mod tests {
     fn the_checksum_of_the_store_is_compared() {
         let said = headers(&[("x-amz-checksum-crc64nvme", "rosUhgp5mIg=")]);
         for (data, is_right) in [("123456789", true), ("123456780", false)] {
-            let mut stored = StoredChecksum::of(&said).unwrap();
+            let mut stored = stored_crc(&said).unwrap();
             data.as_bytes().chunks(2).for_each(|chunk| stored.update(chunk));
             assert_eq!(stored.is_right(), is_right);
         }
-        assert!(StoredChecksum::of(&headers(&[])).is_none());
+        assert!(stored_crc(&headers(&[])).is_none());
     }
 
     #[test]
@@ -129,16 +120,5 @@ mod tests {
         assert!(!stored_as(DATA, OTHER, true));
         assert!(stored_as(DATA, OTHER, false));
         assert!(stored_as(DATA, PARTS, true));
-    }
-
-    #[test]
-    fn downloaded_data_is_checked_where_it_can_be() {
-        assert!(described_by(DATA, DATA, Some(OTHER), true), "the data itself is right");
-        assert!(!described_by(DATA, OTHER, Some(OTHER), true), "broken on the way");
-        assert!(described_by(DATA, OTHER, Some(OTHER), false), "the store vouches for it");
-        assert!(described_by(DATA, PARTS, Some(PARTS), true), "the store vouches for it");
-        assert!(!described_by(DATA, PARTS, Some(DATA), true), "other data");
-        assert!(!described_by(DATA, OTHER, None, true));
-        assert!(described_by(DATA, PARTS, None, true), "nothing to check by");
     }
 }

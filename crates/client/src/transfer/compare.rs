@@ -7,10 +7,10 @@
 
 use std::io;
 
+use braid_types::integrity::looks_like_md5;
 use md5::{Digest, Md5};
 
 use super::body::Body;
-use super::checksum::looks_like_md5;
 use super::parts::part_bytes;
 
 /// Part sizes of common S3 clients, in MiB. Some double them for large files.

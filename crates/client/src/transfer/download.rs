@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
+use braid_types::integrity::{Crc, Found, StorageHistory, Verdict};
 use braid_types::{Code, Error, ObjectPath, RefExpression, RepositoryName, inline};
 use braid_wire::{CACHED_DOWNLOAD, Download, Object};
 use http::StatusCode;
@@ -12,7 +13,7 @@ use reqwest::Response;
 use tokio::io::{AsyncWrite, AsyncWriteExt};
 use tokio::time::timeout;
 
-use super::checksum::{StoredChecksum, described_by, etag, may_be_a_copy, tags_are_md5};
+use super::checksum::{found_in, is_of_replica, recorded_as_copy, stored_crc};
 use super::store::{Next, Refusal, traced};
 use super::{Progress, TransferError};
 use crate::client::Client;
@@ -20,7 +21,7 @@ use crate::client::Client;
 impl Client {
     /// Downloads the object at `path` into `sink`, and returns its metadata.
     ///
-    /// The data is checked at the end, when all of it has been written: use it only if this succeeds.
+    /// The data is checked before its last bytes are written: use it only if this succeeds.
     ///
     /// # Errors
     /// `object_not_found`, and those of [`Client::get`].
@@ -43,7 +44,7 @@ impl Client {
     /// fetched a second time if it was corrupted in transit. If the URL is a worker's and that fails, the rest comes
     /// from the object store.
     ///
-    /// The data is checked at the end, when all of it has been written: use it only if this succeeds.
+    /// The data is checked before its last bytes are written: use it only if this succeeds.
     ///
     /// # Errors
     /// [`TransferError::Sink`] if the data cannot be written; `data_not_found` if it no longer exists;
@@ -72,7 +73,7 @@ impl Client {
             }
             let mut got = self.get_once(&download, &mut writing).await?;
             if download.url.contains(CACHED_DOWNLOAD) {
-                if got.is_ok() && writing.difference(&download.object).is_none() {
+                if got.is_ok() && writing.verdict(&download.object) == Verdict::Same {
                     return writing.deliver(&download.object).await;
                 }
                 tracing::debug!(path = %download.object.path, "a download goes on at the object store");
@@ -82,39 +83,46 @@ impl Client {
                 got = self.get_once(&download, &mut writing).await?;
             }
             match got {
-                Ok(()) => match writing.difference(&download.object) {
-                    Some(difference) if !difference.may_be_a_copy && writing.begin_again() => {}
-                    Some(difference) => {
-                        self.settle(repository, &download.object, difference).await?;
+                Ok(()) => match writing.verdict(&download.object) {
+                    Verdict::Other if writing.begin_again() => {}
+                    Verdict::Other | Verdict::NeedsMd5 => {
+                        return Err(mismatch(&download.object, writing.found(), "").into());
+                    }
+                    Verdict::Unproven => {
+                        let (found, md5) = (writing.found().clone(), writing.md5());
+                        self.settle(repository, &download, found, Some(&md5)).await?;
+                        tracing::warn!(path = %download.object.path, "data was checked by its size only: its entity tag has changed");
                         return writing.deliver(&download.object).await;
                     }
-                    None => return writing.deliver(&download.object).await,
+                    Verdict::Same => return writing.deliver(&download.object).await,
                 },
                 Err(refusal) => next = refusal.recover(&mut retries).await?,
             }
         }
     }
 
-    /// Accepts data whose entity tag differs from the recorded one if it may be a copy of an upload to the
-    /// repository's own storage: objects there are never replaced, but whole buckets can be moved.
-    async fn settle(
+    /// Accepts or refuses data with another ETag than the recorded one, by what its repository knows. `md5` is that of a whole read.
+    pub(super) async fn settle(
         &self,
         repository: &RepositoryName,
-        object: &Object,
-        difference: Difference,
-    ) -> Result<(), TransferError> {
-        if difference.may_be_a_copy && self.is_own(repository, object).await? {
-            tracing::warn!(path = %object.path, "data was checked by its size only: its entity tag has changed");
+        Download { object, url, .. }: &Download,
+        mut found: Found,
+        md5: Option<&str>,
+    ) -> Result<(), Error> {
+        if found.etag.is_empty() {
             return Ok(());
         }
-        Err(difference.error.into())
-    }
-
-    /// Returns whether an object's data is in the repository's own storage.
-    pub(super) async fn is_own(&self, repository: &RepositoryName, object: &Object) -> Result<bool, Error> {
-        let namespace = self.get_repository(repository).await?.storage_namespace;
-        let below = object.entry.address.strip_prefix(namespace.trim_end_matches('/'));
-        Ok(below.is_some_and(|rest| rest.starts_with('/')))
+        let record = self.get_repository(repository).await?;
+        let history =
+            StorageHistory::new(record.created_at, &self.get_repository_metadata(repository).await?);
+        let recorded =
+            history.recorded(&object.entry, &record.storage_namespace, |address| is_of_replica(url, address));
+        // An import must have the recorded ETag, whenever it was written.
+        found.modified = found.modified.filter(|_| recorded.is_own || recorded.copied_until.is_some());
+        match md5.map_or_else(|| recorded.judge(&found), |md5| recorded.judge_whole(&found, md5)) {
+            Verdict::Same | Verdict::Unproven => Ok(()),
+            Verdict::NeedsMd5 | Verdict::Other => Err(mismatch(object, &found, recorded.advice(&found))),
+        }
     }
 
     pub(super) async fn renewed(
@@ -173,22 +181,12 @@ fn too_long(path: &str, size: u64) -> Refusal {
     Refusal::Final(Error::new(Code::Corrupt, path, message))
 }
 
-/// The store's description of the data.
-struct Answer {
-    tag: Option<String>,
-    tags_are_md5: bool,
-}
-
-impl Answer {
-    fn of(response: &Response) -> Self {
-        Self { tag: etag(response.headers()), tags_are_md5: tags_are_md5(response.url(), response.headers()) }
-    }
-}
-
-/// A possible mismatch between the data and its entry.
-struct Difference {
-    may_be_a_copy: bool,
-    error: Error,
+fn mismatch(Object { path, entry, .. }: &Object, found: &Found, advice: &str) -> Error {
+    let message = format!(
+        "the data of '{path}' does not match its entry (checksum '{}', ETag '{}'): it was damaged or replaced at '{}'{advice}",
+        entry.checksum, found.etag, entry.address
+    );
+    Error::new(Code::Corrupt, path.as_str(), message)
 }
 
 /// Data of up to this many bytes is buffered until it has been verified.
@@ -198,28 +196,29 @@ const HELD: u64 = 1 << 20;
 struct Writing<'a, W> {
     sink: &'a mut W,
     progress: Option<Progress>,
-    /// Buffer for small data, which is written at the end.
-    held: Option<Vec<u8>>,
+    size: u64,
+    /// What is written only after the check: all of small data, and else the last chunk.
+    held: Vec<u8>,
     has_begun_again: bool,
     written: u64,
     hasher: Md5,
-    stored: Option<StoredChecksum>,
-    answer: Option<Answer>,
+    stored: Option<Crc>,
+    answer: Option<Found>,
 }
 
 impl<'a, W: AsyncWrite + Unpin> Writing<'a, W> {
     fn new(sink: &'a mut W, progress: Option<Progress>, size: u64) -> Self {
-        let held = (size <= HELD).then(Vec::new);
+        let held = Vec::new();
         let (hasher, stored, answer) = (Md5::new(), None, None);
-        Self { sink, progress, held, has_begun_again: false, written: 0, hasher, stored, answer }
+        Self { sink, progress, size, held, has_begun_again: false, written: 0, hasher, stored, answer }
     }
 
     /// Discards the received data for one restart, if none of it has been written.
     fn begin_again(&mut self) -> bool {
-        let Some(held) = self.held.as_mut().filter(|_| !self.has_begun_again) else {
+        if self.size > HELD || self.has_begun_again {
             return false;
-        };
-        held.clear();
+        }
+        self.held.clear();
         (self.has_begun_again, self.written, self.hasher, self.answer) = (true, 0, Md5::new(), None);
         true
     }
@@ -235,9 +234,14 @@ impl<'a, W: AsyncWrite + Unpin> Writing<'a, W> {
         let (path, size) = (object.path.as_str(), object.entry.size);
         // A store without range support restarts from the beginning: skip the bytes already received.
         let mut skip = self.written - if response.status() == StatusCode::PARTIAL_CONTENT { from } else { 0 };
-        self.answer = Some(Answer::of(&response));
+        let found = found_in(&response, size);
+        // Large data is written as it arrives, so it is refused at once if the headers show that it was replaced.
+        if size > HELD && recorded_as_copy(&object.entry).judge(&found) == Verdict::Other {
+            return Ok(Err(Refusal::Final(mismatch(object, &found, ""))));
+        }
+        self.answer = Some(found);
         if self.written == 0 {
-            self.stored = StoredChecksum::of(response.headers());
+            self.stored = stored_crc(response.headers());
         }
         loop {
             let mut chunk = match timeout(idle, response.chunk()).await {
@@ -257,12 +261,11 @@ impl<'a, W: AsyncWrite + Unpin> Writing<'a, W> {
     }
 
     async fn write(&mut self, path: &str, chunk: &[u8]) -> Result<(), TransferError> {
-        match &mut self.held {
-            Some(held) => held.extend_from_slice(chunk),
-            None => {
-                let result = self.sink.write_all(chunk).await;
-                result.map_err(|source| TransferError::Sink { path: path.to_owned(), source })?;
-            }
+        if self.size <= HELD || self.written + chunk.len() as u64 == self.size {
+            self.held.extend_from_slice(chunk);
+        } else {
+            let result = self.sink.write_all(chunk).await;
+            result.map_err(|source| TransferError::Sink { path: path.to_owned(), source })?;
         }
         self.hasher.update(chunk);
         if let Some(stored) = &mut self.stored {
@@ -278,28 +281,25 @@ impl<'a, W: AsyncWrite + Unpin> Writing<'a, W> {
     /// Writes the buffered data and flushes the sink.
     async fn deliver(self, object: &Object) -> Result<(), TransferError> {
         let written = async {
-            self.sink.write_all(&self.held.unwrap_or_default()).await?;
+            self.sink.write_all(&self.held).await?;
             self.sink.flush().await
         };
         written.await.map_err(|source| TransferError::Sink { path: object.path.to_string(), source })
     }
 
-    /// Returns the mismatch between the received data and the entry, if any.
-    fn difference(&self, object: &Object) -> Option<Difference> {
-        let path = object.path.as_str();
-        let md5 = hex::encode(self.hasher.clone().finalize());
-        let checksum = &object.entry.checksum;
-        let answer = self.answer.as_ref().expect("the store has answered before all has come");
-        let is_stored = self.stored.as_ref().is_none_or(StoredChecksum::is_right);
-        if is_stored && described_by(&md5, checksum, answer.tag.as_deref(), answer.tags_are_md5) {
-            return None;
+    fn md5(&self) -> String {
+        hex::encode(self.hasher.clone().finalize())
+    }
+
+    fn found(&self) -> &Found {
+        self.answer.as_ref().expect("the store has answered before all has come")
+    }
+
+    /// Judges the received data, assuming that its storage is a copy.
+    fn verdict(&self, object: &Object) -> Verdict {
+        if !self.stored.as_ref().is_none_or(Crc::is_right) {
+            return Verdict::Other;
         }
-        let may_be_a_copy = is_stored && may_be_a_copy(checksum, answer.tags_are_md5);
-        let tag = answer.tag.as_deref().unwrap_or_default();
-        let message = format!(
-            "the data of '{path}' does not match its entry: checksum '{checksum}', \
-             entity tag '{tag}', MD5 '{md5}'"
-        );
-        Some(Difference { may_be_a_copy, error: Error::new(Code::Corrupt, path, message) })
+        recorded_as_copy(&object.entry).judge_whole(self.found(), &self.md5())
     }
 }

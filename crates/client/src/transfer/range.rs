@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::ops::Range;
 
+use braid_types::integrity::{Found, Verdict};
 use braid_types::{Code, Error, RefExpression, RepositoryName, inline, second_read};
 use braid_wire::{CACHED_DOWNLOAD, Download};
 use bytes::Bytes;
@@ -11,12 +12,12 @@ use http::StatusCode;
 use http::header::{CONTENT_RANGE, RANGE};
 use tokio::time::timeout;
 
-use super::checksum::etag;
+use super::checksum::{found_in, recorded_as_copy};
 use super::store::{Next, Refusal, traced};
 use crate::client::Client;
 
-/// A range as one response had it, with the object's entity tag.
-type Part = (Bytes, Option<String>);
+/// A range as one response had it, with what that said of the object.
+type Part = (Bytes, Found);
 
 impl Client {
     /// Fetches a range of the data of `download`, and requests a new URL if the current one is no longer usable.
@@ -47,21 +48,20 @@ impl Client {
         }
         let (mut source, mut retries, mut next) =
             (Cow::Borrowed(self), self.retries(), self.next_by_clock(download.expires_at));
+        let recorded = recorded_as_copy(&download.object.entry);
         loop {
             if next == Next::Renew {
                 download = source.renewed(repository, reference, download.object).await?;
             }
             next = match self.get_range_verified(&download, &range).await {
-                Ok((data, tag)) if tag.as_ref() == Some(&download.object.entry.checksum) => return Ok(data),
+                Ok((data, found)) if recorded.judge(&found) == Verdict::Same => return Ok(data),
                 _ if download.url.contains(CACHED_DOWNLOAD) && matches!(source, Cow::Borrowed(_)) => {
                     source = Cow::Owned(self.avoiding_cache());
                     Next::Renew
                 }
-                Ok((data, _)) if self.is_own(repository, &download.object).await? => return Ok(data),
-                Ok(_) => {
-                    let message =
-                        format!("the data of '{path}' does not match its entry: its entity tag has changed");
-                    return Err(Error::new(Code::Corrupt, path.as_str(), message));
+                Ok((data, found)) => {
+                    self.settle(repository, &download, found, None).await?;
+                    return Ok(data);
                 }
                 Err(refusal) => refusal.recover(&mut retries).await?,
             };
@@ -75,8 +75,8 @@ impl Client {
         let ranges = second_read::ranges(range, download.object.entry.size);
         let again: Vec<_> = ranges.iter().map(|range| self.get_range_once(download, range)).collect();
         let (first, again) = tokio::try_join!(self.get_range_once(download, range), try_join_all(again))?;
-        let is_alike = |(other, (data, tag)): (&Range<u64>, &Part)| {
-            *tag == first.1 && second_read::are_alike((range, &first.0), (other, data))
+        let is_alike = |(other, (data, found)): (&Range<u64>, &Part)| {
+            *found == first.1 && second_read::are_alike((range, &first.0), (other, data))
         };
         if ranges.iter().zip(&again).all(is_alike) {
             return Ok(first);
@@ -122,7 +122,7 @@ impl Client {
             data.extend_from_slice(&chunk);
         }
         if data.len() == length {
-            Ok((data.into(), etag(response.headers())))
+            Ok((data.into(), found_in(&response, download.object.entry.size)))
         } else {
             Err(Refusal::Busy(other(Code::Unavailable)))
         }

@@ -1,5 +1,8 @@
-use super::Verdict::{Other, Same, Unproven};
+use std::collections::BTreeMap;
+
+use super::Verdict::{NeedsMd5, Other, Same, Unproven};
 use super::*;
+use crate::{AddressType, Time};
 
 const DATA: &[u8] = b"123456789";
 const DAMAGED: &[u8] = b"123456780";
@@ -9,7 +12,14 @@ const PARTS: &str = "900150983cd24fb0d6963f7d28e17f72-2";
 const OTHER_PARTS: &str = "d41d8cd98f00b204e9800998ecf8427e-3";
 
 fn own(checksum: &str) -> Recorded {
-    Recorded { address: "s3://lake/a".into(), size: 9, checksum: checksum.into(), modified: 0, is_own: true }
+    Recorded {
+        address: "s3://lake/a".into(),
+        size: 9,
+        checksum: checksum.into(),
+        modified: 0,
+        is_own: true,
+        copied_until: None,
+    }
 }
 
 fn found(etag: &str, modified: i64) -> Found {
@@ -23,17 +33,17 @@ fn whole(recorded: &Recorded, found: &Found, crc: Option<Crc>, bytes: &[u8]) -> 
 }
 
 #[test]
-fn headers_tell_replaced_data_from_a_copy() {
+fn headers_tell_whether_data_was_replaced() {
     for (checksum, etag, modified, if_own, if_imported) in [
         (MD5, MD5, 1, Same, Same),
         (PARTS, PARTS, 1, Same, Same),
         (MD5, "5927c5d64d94a5786f90003aa26d0159-1", 1, Same, Same),
         (MD5, OTHER, -1, Other, Other),
         (MD5, PARTS, 0, Unproven, Unproven),
-        (MD5, PARTS, 1, Unproven, Other),
-        (PARTS, MD5, 0, Unproven, Other),
-        (PARTS, OTHER_PARTS, 0, Unproven, Other),
-        (PARTS, OTHER_PARTS, -1, Unproven, Unproven),
+        (MD5, PARTS, 1, NeedsMd5, Other),
+        (PARTS, MD5, 0, Other, Other),
+        (PARTS, OTHER_PARTS, 0, Other, Other),
+        (PARTS, OTHER_PARTS, -1, Other, Unproven),
         ("sha256:abc", MD5, 1, Unproven, Unproven),
         (MD5, "", 1, Unproven, Unproven),
     ] {
@@ -51,8 +61,15 @@ fn headers_tell_replaced_data_from_a_copy() {
 fn an_opaque_etag_is_not_taken_for_an_md5() {
     let opaque = |etag| Found { has_opaque_etag: true, ..found(etag, 1) };
     assert_eq!(whole(&own(OTHER), &opaque(OTHER), None, DATA), Same);
-    assert_eq!(whole(&own(MD5), &opaque(OTHER), None, DATA), Unproven);
-    let express = Recorded { address: "s3://lake--use1-az4--x-s3/a".into(), ..own(OTHER) };
+    assert_eq!(whole(&own(MD5), &opaque(OTHER), None, DATA), Same);
+    assert_eq!(whole(&own(MD5), &opaque(OTHER), None, DAMAGED), Other);
+    assert_eq!(
+        whole(&own(OTHER), &found(OTHER_PARTS, 0), None, DATA),
+        Same,
+        "an ETag without its part count"
+    );
+    let express =
+        Recorded { address: "s3://lake--use1-az4--x-s3/a".into(), copied_until: Some(1), ..own(OTHER) };
     assert_eq!(whole(&express, &found(MD5, 1), None, DATA), Unproven);
 }
 
@@ -85,4 +102,41 @@ fn the_md5_decides_unless_the_etag_and_the_checksum_of_the_store_do() {
 fn unproven_data_is_cached_only_if_it_is_as_old_as_its_entry() {
     let responses = [found(MD5, 1), found(PARTS, 0), found(PARTS, 1), found(OTHER, 0)];
     assert_eq!(responses.map(|found| own(MD5).may_cache(&found)), [true, true, false, false]);
+}
+
+#[test]
+fn another_etag_is_accepted_only_for_objects_that_a_known_copy_wrote() {
+    let entry = Entry {
+        address: "a".into(),
+        address_type: AddressType::Relative,
+        size: 9,
+        checksum: PARTS.into(),
+        content_type: String::new(),
+        metadata: BTreeMap::new(),
+        mtime: Time::from_seconds(10),
+    };
+    let (none, set) =
+        (BTreeMap::new(), BTreeMap::from([(COPIED_AT_KEY.to_owned(), Time::from_seconds(50).to_string())]));
+    for (created, metadata, is_replica, expected) in [
+        (10, &none, false, [Other, Other]),
+        (10, &set, false, [Unproven, Other]),
+        (11, &none, false, [Unproven, Other]),
+        (10, &none, true, [Unproven, Unproven]),
+        (10, &set, true, [Unproven, Other]),
+    ] {
+        let recorded =
+            StorageHistory::new(Time::from_seconds(created), metadata)
+                .recorded(&entry, "s3://lake", |_| is_replica);
+        assert_eq!([50, 100_000].map(|written| recorded.judge(&found(OTHER_PARTS, written))), expected);
+    }
+}
+
+#[test]
+fn a_directory_bucket_must_have_the_recorded_etag_whatever_its_form() {
+    for is_own in [true, false] {
+        let recorded =
+            |checksum| Recorded { address: "s3://lake--use1-az4--x-s3/a".into(), is_own, ..own(checksum) };
+        let judge = |checksum| whole(&recorded(checksum), &found("0f41", 0), None, DATA);
+        assert_eq!(["0f41", "0f42", OTHER, MD5].map(judge), [Same, Other, Other, Same]);
+    }
 }

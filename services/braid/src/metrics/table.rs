@@ -231,6 +231,8 @@ pub const METRICS: &[Metric] = &[
         "Data that a worker sent to clients"),
     Metric::new("braid_data_cache_blocks_total", Counter, Count, &["from"],
         "Blocks of data that a worker needed, by source: disk, store, worker, shared (another reader's fetch)"),
+    Metric::new("braid_data_faults_total", Counter, Count, &["kind"],
+        "Reads in which the object store did not send an object's data, by kind: missing, changed (size or ETag), checksum"),
     Metric::new("braid_data_cache_faults_total", Counter, Count, &["kind"],
         "Faults that cost a read of the object store, by kind: damaged (on disk), unwritten (to disk), worker"),
     Metric::new("braid_data_cache_evictions_total", Counter, Count, &[],

@@ -44,6 +44,7 @@ fn class(error: &Error, operation: Option<Operation>) -> (u16, &'static str) {
         Code::DestinationExists => (409, "AlreadyExistsException"),
         _ if error.reason() == Some(Reason::DirectoryNotEmpty) => (409, "NamespaceNotEmptyException"),
         Code::PreconditionFailed | Code::Conflict if is_commit => (409, "CommitFailedException"),
+        _ if error.reason() == Some(Reason::DataLost) => (500, "ServiceFailureException"),
         Code::Unauthenticated => (401, "NotAuthorizedException"),
         Code::Unimplemented => (406, "UnsupportedOperationException"),
         _ if error.is_retryable() => (503, "ServiceUnavailableException"),

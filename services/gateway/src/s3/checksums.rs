@@ -170,7 +170,7 @@ pub(super) async fn compute(
     algorithm: Algorithm,
     key: &str,
 ) -> S3Result<Checksum> {
-    let mut body = data.read(range).await.map_err(|error| data_error(&error, key))?;
+    let mut body = data.read_for_copy(range).await.map_err(|error| data_error(&error, key))?;
     let mut hasher = Algorithm::hasher([algorithm]);
     while let Some(chunk) = body.try_next().await.map_err(|error| store_error(&error, key))? {
         hasher.update(&chunk);

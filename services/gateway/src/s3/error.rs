@@ -21,8 +21,6 @@ pub(super) fn write_error(error: &Error) -> S3Error {
 
 fn coded(error: &Error, code: &str, status: u16) -> S3Error {
     let code = S3ErrorCode::from_bytes(code.as_bytes()).expect("codes of S3 are ASCII");
-    // S3 reports data that is gone as not found.
-    let status = if code == S3ErrorCode::NoSuchKey { 404 } else { status };
     // S3 has no 401.
     let status = if status == 401 { 403 } else { status };
     let mut said = S3Error::with_message(code, error.message().to_owned());
@@ -83,7 +81,8 @@ mod tests {
             assert_eq!(status >= 500, code.http() >= 500, "{code}");
         }
         let gone = s3_error(&Error::new(Code::DataNotFound, "x", "m"));
-        assert_eq!(gone.status_code(), Some(StatusCode::NOT_FOUND));
+        assert_eq!(gone.status_code(), Some(StatusCode::GONE));
+        assert_eq!(gone.code().as_str(), "DataNotFound");
         let no_branch = write_error(&Error::new(Code::BranchNotFound, "x", "m"));
         assert_eq!(no_branch.code(), &S3ErrorCode::NoSuchBucket);
     }

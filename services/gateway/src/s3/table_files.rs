@@ -109,10 +109,9 @@ impl TableS3 {
         let input = &request.input;
         let file = self.open(&request, (&input.bucket, &input.key), false).await?;
         let asked = asked_range(input.range, input.part_number, u64::MAX)?;
-        let reading = file.read(asked).await.map_err(|error| failed(&error, &input.key))?;
-        let (found, range) = (reading.meta, asked);
+        let (found, body) = file.read(asked).await.map_err(|error| failed(&error, &input.key))?;
         ReadConditions::from(input).check(&found.etag, found.last_modified)?;
-        let range = range.and_then(|range| range.within(found.size));
+        let range = asked.and_then(|range| range.within(found.size));
         Ok(S3Response::new(GetObjectOutput {
             accept_ranges: Some("bytes".to_owned()),
             content_length: Some(
@@ -121,7 +120,7 @@ impl TableS3 {
             content_range: range.map(|range| content_range(&range, found.size)),
             e_tag: Some(etag(&found.etag)),
             last_modified: Some(timestamp(found.last_modified)),
-            body: Some(StreamingBlob::wrap(reading.body)),
+            body: Some(StreamingBlob::wrap(body)),
             ..GetObjectOutput::default()
         }))
     }

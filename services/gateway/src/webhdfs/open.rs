@@ -9,7 +9,7 @@ use axum::body::Body;
 use axum::response::IntoResponse;
 use braid_metadata::{ObjectData, ReadVersion, Service, UrlForm};
 use braid_objects::{ByteStream, ObjectError};
-use braid_types::{Code, Error};
+use braid_types::Error;
 use bytes::Bytes;
 use futures::{TryStreamExt, stream};
 use http::header::{CONTENT_LENGTH, CONTENT_TYPE};
@@ -20,8 +20,6 @@ use super::{Answer, Call};
 /// Size of the first request to the object store. Each further one is `GROWTH` times as large.
 const FIRST_PIECE: u64 = 2 << 20;
 const GROWTH: u64 = 8;
-/// Number of requests in a row that may break off without a byte.
-const ATTEMPTS: u32 = 3;
 
 /// A range of an object, read in growing pieces.
 struct Pieces {
@@ -32,9 +30,9 @@ struct Pieces {
 }
 
 impl Pieces {
-    /// Goes on where a piece has ended or broken off.
+    /// Goes on where a piece has ended.
     async fn next(&mut self) -> Result<Option<Bytes>, Error> {
-        let (path, mut failures) = (self.data.object.path.as_str(), 0);
+        let path = self.data.object.path.as_str();
         while !self.left.is_empty() {
             let body = match &mut self.body {
                 Some(body) => body,
@@ -49,22 +47,11 @@ impl Pieces {
                     )
                 }
             };
-            let error = match body.try_next().await {
-                Ok(Some(chunk)) => {
-                    self.left.start += chunk.len() as u64;
-                    return Ok(Some(chunk));
-                }
-                Ok(None) => Error::new(
-                    Code::Unavailable,
-                    path,
-                    format!("the object store sends too little of '{path}'"),
-                ),
-                Err(error) => error.about(path),
-            };
-            (self.body, failures) = (None, failures + 1);
-            if failures > ATTEMPTS || error.code() == Code::Corrupt {
-                return Err(error);
+            if let Some(chunk) = body.try_next().await.map_err(|error| error.about(path))? {
+                self.left.start += chunk.len() as u64;
+                return Ok(Some(chunk));
             }
+            self.body = None;
         }
         Ok(None)
     }
@@ -92,7 +79,9 @@ impl Call {
             (CONTENT_TYPE, "application/octet-stream".to_owned()),
             (CONTENT_LENGTH, (left.end - offset).to_string()),
         ];
-        let mut pieces = Pieces { data, left, piece: FIRST_PIECE, body: None };
+        // Only a read of the whole object can be compared with its checksum.
+        let piece = if left == (0..data.object.entry.size) { left.end } else { FIRST_PIECE };
+        let mut pieces = Pieces { data, left, piece, body: None };
         // An error in the first piece still has a status.
         let first = pieces.next().await?;
         let chunks = stream::try_unfold((first, pieces), async |(ready, mut pieces)| {

@@ -10,10 +10,10 @@ use braid_catalog::{
 use braid_checks::{Event, Hook, Outcome, Runner};
 use braid_types::{COMMIT_VERSION, Commit, CommitId, Result, Time};
 use bytes::Bytes;
-use futures::{TryStreamExt, try_join};
+use futures::try_join;
 
 use crate::convert;
-use crate::data::{DataError, ObjectData};
+use crate::data::ObjectData;
 use crate::service::Service;
 
 /// Maximum size of all logs of a run.
@@ -138,9 +138,9 @@ impl<'a> Run<'a> {
     /// Reads a part of an object's data, whatever the user's rights are.
     pub(super) async fn read(&self, object: &Object, range: Range<u64>) -> Result<Bytes> {
         let (stores, namespace) = (Arc::clone(&self.service.stores), Arc::clone(&object.namespace));
-        let data = ObjectData::new(stores, namespace, convert::object(object.clone()), Bytes::new());
-        let read = async { Ok::<Vec<Bytes>, DataError>(data.read(Some(range)).await?.try_collect().await?) };
-        Ok(read.await.map_err(|error| error.about(object.path.as_str()))?.concat().into())
+        let history = self.service.storage_history(&self.change.repository.name).await?;
+        let data = ObjectData::new(stores, namespace, history, convert::object(object.clone()), Bytes::new());
+        data.bytes(range).await.map_err(|error| error.about(object.path.as_str()))
     }
 }
 

@@ -4,10 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_cache::{CacheHost, DataObject, DataWorkers, EXTENT_BYTES, Grant};
-use braid_types::{Clock, Time};
+use braid_objects::Stores;
+use braid_types::integrity::StorageHistory;
+use braid_types::{Clock, Entry, Time};
 use braid_wire::{CACHED_DOWNLOAD, CACHED_OPEN};
 
-use super::ObjectData;
+use super::{ObjectData, recorded_in};
 
 /// How a client reads from a URL.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -27,9 +29,21 @@ pub(crate) struct CachedUrls {
     pub(crate) workers: Arc<DataWorkers>,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) lifetime: Duration,
+    pub(crate) stores: Arc<dyn Stores>,
+    /// That of the repository which is read.
+    pub(crate) history: StorageHistory,
 }
 
 impl CachedUrls {
+    /// Describes an entry's data to workers, or returns `None` if they do not cache it.
+    pub(crate) fn data_object(&self, entry: &Entry, namespace: &str) -> Option<DataObject> {
+        let map = self.stores.storage_map();
+        let object = DataObject::of(recorded_in(self.history, map, entry, namespace))?;
+        // Workers do not know which buckets a restore has replaced.
+        let address = map.resolve(&object.address).into_owned();
+        Some(DataObject { address, ..object })
+    }
+
     /// Returns a grant for a read of `object` that begins at `offset`.
     pub(crate) fn grant(&self, object: DataObject, offset: u64) -> Grant {
         Grant {
@@ -77,7 +91,8 @@ impl ObjectData {
     }
 
     fn cached(&self) -> Option<(&CachedUrls, DataObject)> {
-        Some((self.cached_urls.as_ref()?, DataObject::of(&self.object.entry, &self.namespace)?))
+        let urls = self.cached_urls.as_ref()?;
+        Some((urls, urls.data_object(&self.object.entry, &self.namespace)?))
     }
 }
 
@@ -93,7 +108,7 @@ mod tests {
     use braid_boxed::boxed;
     use braid_cache::{Blocks, DataMember, DataWorker, GrantKeys, WarmedBlocks};
     use braid_objects::{MemoryStore, SingleStore};
-    use braid_types::{AddressType, Entry, Error, ManualClock, ObjectPath};
+    use braid_types::{AddressType, Error, ManualClock, ObjectPath};
     use braid_wire::Object;
 
     use super::*;
@@ -137,8 +152,11 @@ mod tests {
         let object = Object { path: ObjectPath::new("a").unwrap(), entry, generation: 1 };
         let clock = Arc::new(ManualClock::at(NOW));
         let stores = Arc::new(SingleStore::new(Arc::new(MemoryStore::new(clock.clone()))));
-        let mut data = ObjectData::new(stores, "s3://lake".into(), object, bytes::Bytes::new());
-        data.cached_urls = Some(CachedUrls { workers, clock, lifetime: Duration::from_secs(60) });
+        let history = StorageHistory::default();
+        let mut data =
+            ObjectData::new(stores.clone(), "s3://lake".into(), history, object, bytes::Bytes::new());
+        data.cached_urls =
+            Some(CachedUrls { workers, clock, lifetime: Duration::from_secs(60), stores, history });
         data
     }
 

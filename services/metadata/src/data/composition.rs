@@ -1,7 +1,5 @@
 //! A new object from the data of others, by a multipart upload. Large pieces are copied within the object store.
 
-use std::io;
-use std::ops::Range;
 use std::time::Duration;
 
 use braid_objects::{ObjectError, PartPlace, Source};
@@ -9,9 +7,9 @@ use braid_types::{Code, Error};
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 
+use super::source_failure::SourceFailure;
 use super::{BucketLocation, DataError, ObjectData};
 use crate::storage::deletion::abort_upload;
-use crate::storage::intact::is_intact;
 
 /// The smallest part of S3, other than the last.
 pub(super) const LEAST_PART: u64 = 5 << 20;
@@ -38,36 +36,19 @@ struct Composition<'a> {
 }
 
 /// Returns the pieces and the tail as one source.
-pub(super) fn chained(pieces: Vec<Piece>, tail: Source) -> Source {
+pub(super) fn chained(pieces: Vec<Piece>, tail: Source, failure: SourceFailure) -> Source {
     let length = tail.length().map(|tail| tail + pieces.iter().map(|(_, length)| length).sum::<u64>());
-    let read = |(data, length): Piece| async move {
-        verified(&data, length)
-            .await
-            .map_err(|error| io::Error::other(error.about(data.object.path.as_str())))
-    };
-    Source::new(stream::iter(pieces).then(read).chain(tail.into_checked()), length)
+    let read = |(data, length): Piece| async move { first_bytes(&data, length, length).await };
+    let pieces = stream::iter(pieces).then(read).map_err(move |error| failure.keep(error));
+    Source::new(pieces.chain(tail.into_checked()), length)
 }
 
-/// Reads the first bytes of an object. They get a new checksum, which would hide any damage on the way.
-async fn verified(data: &ObjectData, length: u64) -> Result<Bytes, DataError> {
-    let read = |range: Range<u64>| {
-        retrying(move || {
-            let range = range.clone();
-            async move { Ok(Bytes::from(data.read(Some(range)).await?.try_collect::<Vec<_>>().await?.concat())) }
-        })
-    };
-    for _ in 0..ATTEMPTS {
-        let bytes = read(0..length).await?;
-        if is_intact(&bytes, &data.object.entry.checksum, read).await? {
-            return Ok(bytes);
-        }
+/// Reads the first `length` of the `taken` bytes that an object contributes. Unless that reads all of it, it is checked first.
+async fn first_bytes(data: &ObjectData, length: u64, taken: u64) -> Result<Bytes, DataError> {
+    if taken > 0 && length < data.object.entry.size {
+        retrying(|| data.check_before_copies()).await?;
     }
-    let path = data.object.path.as_str();
-    Err(DataError::Refused(Error::new(
-        Code::Corrupt,
-        path,
-        format!("the object store sends other bytes of '{path}' each time"),
-    )))
+    retrying(|| data.bytes(0..length)).await
 }
 
 /// Repeats a request while the store is not available.
@@ -117,7 +98,7 @@ impl<'a> Composition<'a> {
             let lacking =
                 if self.buffer.is_empty() { 0 } else { LEAST_PART.saturating_sub(self.buffer.len() as u64) };
             let read = if length < lacking + LEAST_PART { length } else { lacking };
-            self.push(verified(&data, read).await?.into()).await?;
+            self.push(first_bytes(&data, read, length).await?.into()).await?;
             if read < length {
                 self.flush().await?;
                 self.copy(&data, read, length).await?;

@@ -6,8 +6,7 @@ use braid_boxed::boxed;
 use braid_objects::{ObjectError, PartPlace, Source};
 use bytes::Bytes;
 
-use super::BucketLocation;
-use super::object_data::{DataError, ObjectData};
+use super::{BucketLocation, DataError, ObjectData};
 
 /// A multipart upload that accepts parts.
 #[derive(Debug)]

@@ -1,18 +1,19 @@
 //! Reading and copying the data of an object.
 
-use std::io;
 use std::ops::Range;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_cache::{Recorded, is_own};
-use braid_objects::{ByteRange, ByteStream, ObjectError, ObjectMeta, PartPlace, PutResult, Source, Stores};
-use braid_types::{Code, Error, inline};
+use braid_cache::{DataError, StoredData};
+use braid_objects::{ByteStream, ObjectError, PartPlace, PutResult, Source, Stores};
+use braid_types::inline;
+use braid_types::integrity::{Recorded, StorageHistory};
 use braid_wire::Object;
 use bytes::Bytes;
 use futures::TryStreamExt;
 
-use super::{BucketLocation, CachedUrls};
+use super::source_failure::SourceFailure;
+use super::{BucketLocation, CachedUrls, recorded_in};
 
 /// An object, with access to its data.
 pub struct ObjectData {
@@ -23,6 +24,7 @@ pub struct ObjectData {
     stores: Arc<dyn Stores>,
     /// The storage namespace of its repository.
     pub(super) namespace: Arc<str>,
+    history: StorageHistory,
     /// `None` on a server without workers.
     pub(crate) cached_urls: Option<CachedUrls>,
 }
@@ -32,39 +34,15 @@ enum Data {
     Inline(Bytes),
 }
 
-/// An error in accessing data.
-#[derive(Debug)]
-pub enum DataError {
-    /// The object store failed.
-    Store(ObjectError),
-    /// The data differs from what was recorded, or that cannot be determined.
-    Refused(Error),
-}
-
-impl From<ObjectError> for DataError {
-    fn from(error: ObjectError) -> Self {
-        Self::Store(error)
-    }
-}
-
-impl DataError {
-    /// Converts to the error for a caller that requested the object at `path`.
-    pub fn about(&self, path: &str) -> Error {
-        match self {
-            Self::Store(error) => error.about(path),
-            Self::Refused(error) => error.clone(),
-        }
-    }
-}
-
 impl ObjectData {
     pub(crate) fn new(
         stores: Arc<dyn Stores>,
         namespace: Arc<str>,
+        history: StorageHistory,
         object: Object,
         checksums: Bytes,
     ) -> Self {
-        Self { object, checksums, stores, namespace, cached_urls: None }
+        Self { object, checksums, stores, namespace, history, cached_urls: None }
     }
 
     fn data(&self) -> Result<Data, DataError> {
@@ -83,59 +61,63 @@ impl ObjectData {
         self.object.entry.size
     }
 
-    /// Streams the data, or a range of it.
+    fn recorded(&self) -> Recorded {
+        recorded_in(self.history, self.stores.storage_map(), &self.object.entry, &self.namespace)
+    }
+
+    fn stored(&self, place: BucketLocation) -> StoredData {
+        StoredData::new(place.store, place.key, self.recorded(), self.object.path.as_str())
+    }
+
+    /// Returns where a range is. The store has no empty range, and may not have an empty object, so neither needs a request.
+    fn data_in(&self, range: &Range<u64>) -> Result<Data, DataError> {
+        if range.is_empty() {
+            return Ok(Data::Inline(Bytes::new()));
+        }
+        Ok(match self.data()? {
+            Data::Inline(data) => Data::Inline(data.slice(range.start as usize..range.end as usize)),
+            stored @ Data::At(_) => stored,
+        })
+    }
+
+    fn clipped(&self, range: Option<Range<u64>>) -> Range<u64> {
+        range.map_or(0..self.size(), |range| range.start..range.end.min(self.size()))
+    }
+
+    /// Streams the data, or a range of it. A whole object that does not have its checksum fails before its last bytes.
     ///
     /// # Errors
-    /// [`Code::PreconditionFailed`] if the object was imported, and its source has other data now; [`ObjectError::Damaged`] if the
-    /// object store holds more or less than was uploaded.
+    /// `corrupt` if the store has other data than was uploaded, `precondition_failed` if it has other data than was imported, and
+    /// `data_not_found` if it has none.
     #[boxed]
     pub async fn read(&self, range: Option<Range<u64>>) -> Result<ByteStream<ObjectError>, DataError> {
-        // The store has no empty range, and may not have an empty object, so no request is made.
-        if self.size() == 0 || range.as_ref().is_some_and(Range::is_empty) {
-            return Ok(ByteStream::from(Bytes::new()));
+        let range = self.clipped(range);
+        match self.data_in(&range)? {
+            Data::Inline(data) => Ok(data.into()),
+            Data::At(place) => self.stored(place).stream(range).await,
         }
-        let place = match (self.data()?, &range) {
-            (Data::At(place), _) => place,
-            (Data::Inline(data), None) => return Ok(data.into()),
-            (Data::Inline(data), Some(range)) => {
-                return Ok(data.slice(range.start as usize..range.end as usize).into());
-            }
-        };
-        let reading = place.store.read(&place.key, range.map(ByteRange::from)).await?;
-        self.check(&reading.meta)?;
-        Ok(reading.body)
     }
 
-    /// Rejects data that differs from what was recorded. Uses the read's response, so no extra request is
-    /// needed.
-    fn check(&self, found: &ObjectMeta) -> Result<(), DataError> {
-        if !Recorded::of(&self.object.entry).has_changed(found) {
-            return Ok(());
+    /// Like [`read`](Self::read), for bytes that get a new checksum. Damage in transit is found in ranges too.
+    #[boxed]
+    pub async fn read_for_copy(
+        &self,
+        range: Option<Range<u64>>,
+    ) -> Result<ByteStream<ObjectError>, DataError> {
+        let range = self.clipped(range);
+        match self.data_in(&range)? {
+            Data::Inline(data) => Ok(data.into()),
+            Data::At(place) => self.stored(place).stream_for_copy(range).await,
         }
-        if !self.is_own() {
-            return Err(DataError::Refused(self.changed(found)));
-        }
-        // Compare only the size: moving a lake to another bucket changes its entity tags.
-        if found.size == self.size() {
-            return Ok(());
-        }
-        let reason = format!("it holds {} bytes, and {} were stored", found.size, self.size());
-        Err(ObjectError::Damaged { key: found.key.clone(), offset: None, reason }.into())
     }
 
-    /// Returns whether the data was uploaded to the repository's own storage, where nothing is replaced.
-    fn is_own(&self) -> bool {
-        is_own(&self.object.entry.address, &self.namespace)
-    }
-
-    fn changed(&self, found: &ObjectMeta) -> Error {
-        let Object { path, entry, .. } = &self.object;
-        let message = format!(
-            "the data of '{path}' changed after it was imported: '{}' has {} bytes and entity tag '{}' now, and had {} bytes and \
-             '{}'; put the old data back, or import it again",
-            entry.address, found.size, found.etag, entry.size, entry.checksum
-        );
-        Error::new(Code::PreconditionFailed, path.as_str(), message)
+    /// Like [`read_for_copy`](Self::read_for_copy), into memory.
+    pub(crate) async fn bytes(&self, range: Range<u64>) -> Result<Bytes, DataError> {
+        let range = self.clipped(Some(range));
+        match self.data_in(&range)? {
+            Data::Inline(data) => Ok(data),
+            Data::At(place) => Ok(self.stored(place).read(range).await?.bytes),
+        }
     }
 
     /// Copies the data to `to`, server-side if both locations are in the same store.
@@ -144,13 +126,14 @@ impl ObjectData {
         to: &BucketLocation,
         content_type: Option<String>,
     ) -> Result<PutResult, DataError> {
-        if let Data::At(place) = self.data()?
+        if let Data::At(place) = self.data_in(&(0..self.size()))?
             && place.is_beside(to)
         {
-            self.check_source().await?;
-            return Ok(to.store.copy(&place.key, &to.key, None).await?);
+            return self.stored(place).copy(&to.key).await;
         }
-        Ok(to.store.write(&to.key, self.source(None).await?, content_type).await?)
+        let failure = SourceFailure::default();
+        let source = self.source(None, &failure).await?;
+        to.store.write(&to.key, source, content_type).await.map_err(|error| failure.or(error.into()))
     }
 
     /// Copies the data, or a range of it, into a part of an upload to `to`, server-side if both locations are
@@ -161,37 +144,42 @@ impl ObjectData {
         to: &BucketLocation,
         part: PartPlace<'_>,
     ) -> Result<PutResult, DataError> {
-        if let Data::At(place) = self.data()?
+        if let Data::At(place) = self.data_in(&(0..self.size()))?
             && place.is_beside(to)
-            && self.size() > 0
         {
-            self.check_source().await?;
-            return Ok(to.store.copy_part(part, &place.key, range.map(ByteRange::from), None).await?);
+            return self.stored(place).copy_part(part, range).await;
         }
-        Ok(to.store.put_part(part, self.source(range).await?).await?)
+        let failure = SourceFailure::default();
+        let source = self.source(range, &failure).await?;
+        to.store.put_part(part, source).await.map_err(|error| failure.or(error.into()))
     }
 
-    /// Checks the source of a copy that does not read it, unless it cannot have been replaced.
+    /// Checks an imported object before another entry shares its data. That entry gets a later time, which could hide a replacement.
     #[boxed]
     pub async fn check_source(&self) -> Result<(), DataError> {
-        let Data::At(place) = self.data()? else { return Ok(()) };
-        if self.is_own() {
-            return Ok(());
+        match self.data()? {
+            Data::At(place) if !self.recorded().is_own => self.stored(place).check_headers().await.map(drop),
+            _ => Ok(()),
         }
-        self.check(&place.store.head(&place.key).await?)
     }
 
-    pub(crate) async fn source(&self, range: Option<Range<u64>>) -> Result<Source, DataError> {
+    /// Checks the data once before ranges of it become part of another object.
+    pub(super) async fn check_before_copies(&self) -> Result<(), DataError> {
+        let Data::At(place) = self.data()? else { return Ok(()) };
+        self.stored(place).check_before_copies().await
+    }
+
+    async fn source(&self, range: Option<Range<u64>>, failure: &SourceFailure) -> Result<Source, DataError> {
         let length = range.as_ref().map_or(self.size(), |range| range.end - range.start);
-        let body = self.read(range).await?;
-        Ok(Source::new(body.map_err(|error| io::Error::other(error.to_string())), Some(length)))
+        let (body, failure) = (self.read_for_copy(range).await?, failure.clone());
+        Ok(Source::new(body.map_err(move |error| failure.keep(error.into())), Some(length)))
     }
 }
 
 #[cfg(test)]
 mod tests {
     use braid_objects::{MemoryStore, PutOptions, SingleStore};
-    use braid_types::{AddressType, Entry, ManualClock, ObjectPath, Time};
+    use braid_types::{AddressType, Code, Entry, ManualClock, ObjectPath, Time};
     use futures::StreamExt;
 
     use super::*;
@@ -221,7 +209,16 @@ mod tests {
             mtime: Time::from_seconds(SECOND),
         };
         let object = Object { path: ObjectPath::new("a").unwrap(), entry, generation: 1 };
-        (ObjectData::new(Arc::new(stores), namespace.into(), object, Bytes::new()), other)
+        (
+            ObjectData::new(
+                Arc::new(stores),
+                namespace.into(),
+                StorageHistory::default(),
+                object,
+                Bytes::new(),
+            ),
+            other,
+        )
     }
 
     async fn replace(stored: &ObjectData, data: &'static str) {
@@ -244,10 +241,21 @@ mod tests {
 
     #[tokio::test]
     async fn data_that_is_not_what_was_uploaded_is_not_given_out() {
-        let (stored, _) = stored("0123456789", "s3://one").await;
-        replace(&stored, "012345678").await;
-        let read = stored.read(None).await;
-        assert!(matches!(read, Err(DataError::Store(ObjectError::Damaged { .. }))));
+        let (stored, to) = stored("0123456789", "s3://one").await;
+        let mut beside = place(&stored);
+        beside.key = "beside".to_owned();
+        for other in ["012345678", "9876543210"] {
+            replace(&stored, other).await;
+            for refused in [
+                stored.read(None).await.unwrap_err(),
+                stored.read(Some(9..10)).await.unwrap_err(),
+                stored.bytes(0..2).await.unwrap_err(),
+                stored.copy(&to, None).await.unwrap_err(),
+                stored.copy(&beside, None).await.unwrap_err(),
+            ] {
+                assert_eq!(refused.about("a").code(), Code::Corrupt, "{refused:?}");
+            }
+        }
     }
 
     #[tokio::test]
@@ -272,6 +280,8 @@ mod tests {
         let (mut stored, _) = stored("0123456789", "s3://one/").await;
         stored.object.entry.checksum = format!("{}-2", "0".repeat(32));
         stored.object.entry.mtime = Time::from_seconds(SECOND - 10);
+        assert!(stored.read(None).await.unwrap_err().about("a").message().contains("--storage-copied-at"));
+        stored.history = StorageHistory::new(Time::from_seconds(SECOND), &std::collections::BTreeMap::new());
         assert!(stored.read(None).await.is_ok());
     }
 

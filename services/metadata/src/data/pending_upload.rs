@@ -12,9 +12,9 @@ use bytes::Bytes;
 use futures::TryStreamExt;
 use md5::{Digest, Md5};
 
-use super::BucketLocation;
 use super::composition::{LEAST_PART, Piece, chained, compose};
-use super::object_data::{DataError, ObjectData};
+use super::source_failure::SourceFailure;
+use super::{BucketLocation, DataError, ObjectData};
 use crate::service::requests::WithChecksums;
 
 /// An upload that is not staged yet.
@@ -67,7 +67,9 @@ impl PendingUpload {
     /// Copies the data of another object.
     #[boxed]
     pub async fn copy(&mut self, from: &ObjectData) -> Result<(), DataError> {
-        let Some(location) = &self.location else { return self.write_inline(from.source(None).await?).await };
+        let Some(location) = &self.location else {
+            return self.write_inline(from.bytes(0..from.object.entry.size).await?.into()).await;
+        };
         self.etag = from.copy(location, self.stored_type()).await?.etag;
         self.size = from.object.entry.size;
         Ok(())
@@ -78,7 +80,11 @@ impl PendingUpload {
         let Some(location) =
             self.location.as_ref().filter(|_| pieces.iter().any(|(_, length)| *length >= LEAST_PART))
         else {
-            return self.write(chained(pieces, tail)).await;
+            let failure = SourceFailure::default();
+            return self
+                .write(chained(pieces, tail, failure.clone()))
+                .await
+                .map_err(|error| failure.or(error));
         };
         (self.size, self.etag) = compose(location, self.stored_type(), pieces, tail).await?;
         Ok(())

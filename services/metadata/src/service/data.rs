@@ -38,9 +38,15 @@ impl Service {
         let handle = move |wire::StatObject { repository, reference, path }| async move {
             let (found, checksums) = self.catalog.stat_with_checksums(&repository, &reference, &path).await?;
             let namespace = Arc::clone(&found.namespace);
-            let mut data =
-                ObjectData::new(Arc::clone(&self.stores), namespace, convert::object(found), checksums);
-            data.cached_urls = self.cached_urls();
+            let history = self.storage_history(&repository).await?;
+            let mut data = ObjectData::new(
+                Arc::clone(&self.stores),
+                namespace,
+                history,
+                convert::object(found),
+                checksums,
+            );
+            data.cached_urls = self.cached_urls(history);
             Ok(data)
         };
         self.read(caller, call, request, handle)
@@ -55,7 +61,7 @@ impl Service {
         let call = call!("grpc.object.list_objects", request.0.repository).scan();
         let handle = move |ListDownloads(request)| async move {
             let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
-            let downloads = &self.downloads(caller, false).checking(
+            let downloads = &self.downloads(caller, &request.repository, false).await?.checking(
                 caller,
                 &request.repository,
                 &request.reference,

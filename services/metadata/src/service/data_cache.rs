@@ -7,6 +7,7 @@ use std::sync::Arc;
 use braid_cache::{DataObject, DataWorkers, WarmedBlocks};
 use braid_catalog::Listing;
 use braid_policy::PathFilter;
+use braid_types::integrity::StorageHistory;
 use braid_types::{Code, Error, ObjectPath};
 use braid_wire::{WarmData, WarmDataProgress};
 use futures::stream::BoxStream;
@@ -47,19 +48,25 @@ impl Service {
     ) -> Reply<'a, Batches<WarmDataProgress>> {
         let call = call!("grpc.object.warm_data", request.repository);
         let open = move |request: WarmData| async move {
-            let workers = self.data_workers().filter(|workers| !workers.names().is_empty());
-            let workers = workers.ok_or_else(no_data_cache)?;
+            let urls = self.cached_urls(self.storage_history(&request.repository).await?);
+            let urls = urls.filter(|urls| !urls.workers.names().is_empty()).ok_or_else(no_data_cache)?;
             let list = list_request(request.prefix, None, None);
             let listed = self.listed(&request.repository, &request.reference, &list, PathFilter::ALL).await?;
-            Ok(warm(workers, listed.boxed()))
+            Ok(warm(urls, listed.boxed()))
         };
         self.stream(caller, call, request, open)
     }
 
     /// Returns `None` if this server has no workers.
-    pub(crate) fn cached_urls(&self) -> Option<CachedUrls> {
+    pub(crate) fn cached_urls(&self, history: StorageHistory) -> Option<CachedUrls> {
         let (workers, lifetime) = (self.data_workers()?, self.settings.presign_ttl);
-        Some(CachedUrls { workers, clock: Arc::clone(&self.clock), lifetime })
+        Some(CachedUrls {
+            workers,
+            clock: Arc::clone(&self.clock),
+            lifetime,
+            stores: Arc::clone(&self.stores),
+            history,
+        })
     }
 
     fn data_workers(&self) -> Option<Arc<DataWorkers>> {
@@ -74,14 +81,15 @@ fn no_data_cache() -> Error {
 }
 
 fn warm(
-    workers: Arc<DataWorkers>,
+    urls: CachedUrls,
     listed: BoxStream<'static, Result<Listing, Error>>,
 ) -> BoxStream<'static, Result<WarmDataProgress, Error>> {
+    let workers = Arc::clone(&urls.workers);
     let mut totals = WarmDataProgress::default();
     totals.limit_bytes = workers.limit_bytes();
     let first = stream::once(ready(Ok(totals.clone())));
     let in_flight = (workers.names().len() * PIECES_PER_WORKER).clamp(1, MOST_PIECES);
-    let steps = listed.map_ok(steps).try_flatten();
+    let steps = listed.map_ok(move |listing| steps(&urls, listing)).try_flatten();
     let done = steps.map_ok(move |step| take(Arc::clone(&workers), step)).try_buffer_unordered(in_flight);
     let progress = done.map_ok(move |done| {
         add(&mut totals, &done);
@@ -90,9 +98,9 @@ fn warm(
     first.chain(progress).boxed()
 }
 
-fn steps(listing: Listing) -> BoxStream<'static, Result<Step, Error>> {
+fn steps(urls: &CachedUrls, listing: Listing) -> BoxStream<'static, Result<Step, Error>> {
     let Listing::Object(object) = listing else { return stream::empty().boxed() };
-    let Some(data) = DataObject::of(&object.entry, &object.namespace) else {
+    let Some(data) = urls.data_object(&object.entry, &object.namespace) else {
         return stream::once(ready(Ok(Step::Skip))).boxed();
     };
     let (pieces, object) = (data.pieces(), Arc::new((object.path, data)));

@@ -261,7 +261,7 @@ impl Service {
         self.intents.seal(&purpose(asked), serde_json::to_vec(&version).expect("texts and numbers are JSON"))
     }
 
-    /// Returns a version of an object with access to its data. Reads nothing.
+    /// Returns a version of an object with access to its data. Its path is not looked up.
     pub fn read_version<'a>(&'a self, caller: &'a Caller, request: ReadVersion) -> Reply<'a, ObjectData> {
         let call = call!("grpc.file_system.read_version", request.0.repository);
         let handle = move |ReadVersion(asked, name)| async move {
@@ -278,9 +278,10 @@ impl Service {
                 );
                 return Err(Error::new(Code::InvalidIntent, asked.path.as_str(), message));
             };
+            let history = self.storage_history(&asked.repository).await?;
             let entry = located(address, size, checksum, Time::from_seconds(seconds));
             let object = wire::Object { path: asked.path, entry, generation: 0 };
-            Ok(ObjectData::new(Arc::clone(&self.stores), namespace.into(), object, Bytes::new()))
+            Ok(ObjectData::new(Arc::clone(&self.stores), namespace.into(), history, object, Bytes::new()))
         };
         self.read(caller, call, request, handle)
     }

@@ -27,9 +27,12 @@ impl Service {
 impl Service {
     async fn search_page(&self, asked: wire::Search, caller: &Caller) -> Result<wire::SearchResults, Error> {
         let sight = &caller.sight(&asked.repository, &asked.reference, &asked.prefix);
-        let downloads = asked.presign.then(|| {
-            self.downloads(caller, false).checking(caller, &asked.repository, &asked.reference, sight)
-        });
+        let downloads = if asked.presign {
+            let downloads = self.downloads(caller, &asked.repository, false).await?;
+            Some(downloads.checking(caller, &asked.repository, &asked.reference, sight))
+        } else {
+            None
+        };
         let (catalog, downloads) = (&self.catalog.showing(sight.visible.clone()), downloads.as_ref());
         let (request, total) = (
             &SearchRequest { prefix: asked.prefix, query: asked.query.parse()?, order: asked.order },

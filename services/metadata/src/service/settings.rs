@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use braid_catalog::{Protection, RequestContext};
-use braid_types::{BranchName, Code, Error};
+use braid_types::integrity::StorageHistory;
+use braid_types::{BranchName, Code, Error, upload_urls};
 use braid_wire as wire;
 
 use super::Service;
@@ -63,7 +64,10 @@ impl Service {
         let call = call!("grpc.settings.update_repository_metadata", request.repository);
         let handle = move |request: wire::UpdateRepositoryMetadata, by: RequestContext| async move {
             let (repository, set, remove) = (&request.repository, &request.set, &request.remove);
+            upload_urls::are_write_once(set)?;
+            StorageHistory::check_setting(set)?;
             let metadata = self.catalog.update_repository_metadata(repository, set, remove, &by).await?;
+            self.storage_histories.forget(repository);
             Ok(wire::RepositoryMetadata { metadata })
         };
         self.write(caller, call, request, handle)

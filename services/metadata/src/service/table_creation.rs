@@ -106,7 +106,7 @@ impl Service {
             Some((key, _)) => self.refuse_garbage(namespace, key).await?,
             None => self.check_foreign(namespace, uri)?,
         }
-        let file = self.tables.fetch(namespace, uri, None).await.map_err(|error| match error.code() {
+        let file = self.tables.fetch(namespace, uri).await.map_err(|error| match error.code() {
             Code::DataNotFound => unregistered(uri, "there is no such file"),
             _ => error,
         })?;

@@ -63,6 +63,10 @@ pub(crate) struct Location {
 }
 
 impl Namespaces {
+    pub(crate) fn storage_map(&self) -> &braid_objects::StorageMap {
+        self.stores.storage_map()
+    }
+
     pub(crate) fn new(
         stores: Arc<dyn Stores>,
         range_memory: Arc<RangeMemory>,

@@ -8,9 +8,10 @@ use std::sync::Arc;
 
 use braid_auth::Principal;
 use braid_boxed::boxed;
+use braid_cache::StoredData;
 use braid_catalog::RepositoryRecord;
 use braid_objects::{
-    ByteRange, ObjectError, ObjectMeta, ObjectStore, Page, PartPlace, PutOptions, Reading, Source,
+    ByteRange, ByteStream, ObjectError, ObjectMeta, ObjectStore, Page, PartPlace, PutOptions, Source,
 };
 use braid_policy::{Action, Grant, Permission, Resource};
 use braid_tables::TableName;
@@ -175,8 +176,11 @@ impl TableObject {
 
     /// Streams it, or a range of it.
     #[boxed]
-    pub async fn read(&self, range: Option<ByteRange>) -> Result<Reading, ObjectError> {
-        self.store.read(&self.key, range).await
+    pub async fn read(
+        &self,
+        range: Option<ByteRange>,
+    ) -> Result<(ObjectMeta, ByteStream<ObjectError>), ObjectError> {
+        StoredData::stream_file(Arc::clone(&self.store), &self.key, range).await
     }
 
     /// Lists the files with it as their prefix. Keys and `after` are what follows the prefix.

@@ -1,28 +1,25 @@
 //! Reading and writing the files of tables.
 
 use std::collections::BTreeMap;
-use std::ops::Range;
 use std::sync::Arc;
 
+use braid_cache::{StoredData, VerifiedBytes};
 use braid_memory_budget::{CacheKind, budget};
 use braid_memory_cache::{Cache, CacheBuilder};
-use braid_objects::{ByteRange, ObjectError, PutOptions};
+use braid_objects::PutOptions;
 use braid_tables::iceberg::Metadata;
 use braid_tables::{FILE_BYTES, Kind, Stamp};
+use braid_types::integrity::{Recorded, StorageHistory};
 use braid_types::{AddressType, Clock, Code, Entry, Error, Random, Result, inline};
 use bytes::Bytes;
-use futures::future::try_join;
 use md5::{Digest, Md5};
 
 use super::folder::TableFolder;
+use crate::data::recorded_in;
 use crate::storage::address::Addresses;
-use crate::storage::intact::is_intact;
 use crate::storage::namespaces::{Location, Namespaces, upload_address_type};
 use crate::storage::store_error::store_error;
 use crate::uploads::whole_address;
-
-/// Number of times that a file is read while it arrives damaged.
-const ATTEMPTS: u32 = 6;
 
 /// The files of all tables.
 pub(crate) struct TableFiles {
@@ -45,9 +42,8 @@ fn checksum(file: &[u8]) -> String {
     hex::encode(Md5::digest(file))
 }
 
-/// Returns the URI and the checksum of an entry's file.
-fn file_of<'a>(namespace: &str, entry: &'a Entry) -> (String, Option<&'a str>) {
-    (whole_address(namespace, &entry.address), Some(&entry.checksum))
+fn too_large(address: &str) -> Error {
+    Error::new(Code::LimitExceeded, address, format!("'{address}' has more than {FILE_BYTES} bytes"))
 }
 
 impl TableFiles {
@@ -66,88 +62,71 @@ impl TableFiles {
         self.namespaces.locate_upload(&*self.namespaces.open(namespace)?, address)
     }
 
-    /// Reads a file from the store. Damage on the way would be merged into a table, or make a collection miss a file.
-    ///
-    /// Without a checksum, the store is asked for the file's entity tag.
-    pub(crate) async fn fetch(
-        &self,
-        namespace: &str,
-        address: &str,
-        checksum: Option<&str>,
-    ) -> Result<Bytes> {
-        let Location { store, key } = &self.locate(namespace, address)?;
-        let failed = |error| store_error(&error, address);
-        let get = |range: Range<u64>| async move {
-            match store.get(key, Some(ByteRange::Span(range.start, range.end))).await {
-                Err(ObjectError::InvalidRange { .. }) => Ok(Bytes::new()),
-                file => file.map_err(failed),
-            }
-        };
-        let tag = async {
-            match checksum {
-                Some(checksum) => Ok(checksum.to_owned()),
-                None => Ok(store.head(key).await.map_err(failed)?.etag),
-            }
-        };
-        let (mut file, tag) = try_join(get(0..FILE_BYTES + 1), tag).await?;
-        for attempt in 0..ATTEMPTS {
-            if attempt > 0 {
-                file = get(0..FILE_BYTES + 1).await?;
-            }
-            if file.len() as u64 > FILE_BYTES {
-                let message = format!("'{address}' has more than {FILE_BYTES} bytes");
-                return Err(Error::new(Code::LimitExceeded, address, message));
-            }
-            if is_intact(&file, &tag, get).await? {
-                return Ok(file);
-            }
-        }
-        Err(Error::new(
-            Code::Corrupt,
-            address,
-            format!("the object store sends other bytes of '{address}' each time"),
-        ))
+    /// Reads a file that has no entry from the store.
+    pub(crate) async fn fetch(&self, namespace: &str, address: &str) -> Result<Bytes> {
+        let Location { store, key } = self.locate(namespace, address)?;
+        let file =
+            StoredData::read_file(store, &key, FILE_BYTES).await.map_err(|error| error.about(address))?;
+        file.ok_or_else(|| too_large(address))
     }
 
-    /// Reads a file from memory or the store. `check` keeps one that is stored damaged out of memory.
-    pub(super) async fn read(
-        &self,
-        namespace: &str,
-        (uri, checksum): (String, Option<&str>),
-        check: impl Fn(&[u8]) -> Result<()>,
-    ) -> Result<Bytes> {
-        if let Some(file) = self.cached.get(&uri) {
+    /// Reads a file that has no entry from memory or the store.
+    pub(super) async fn read(&self, namespace: &str, uri: &str) -> Result<Bytes> {
+        if let Some(file) = self.cached.get(uri) {
             return Ok(file);
         }
-        let file = self.fetch(namespace, &uri, checksum).await?;
-        check(&file)?;
-        self.cached.insert(uri, file.clone());
+        let file = self.fetch(namespace, uri).await?;
+        self.cached.insert(uri.to_owned(), file.clone());
         Ok(file)
     }
 
-    /// Reads the data of any entry.
-    pub(super) async fn read_object(&self, namespace: &str, entry: &Entry) -> Result<Bytes> {
-        match inline::data(&entry.address) {
-            Some(data) => Ok(data.into()),
-            // An imported object can change, so it is not kept.
-            None if entry.address_type.is_whole(&entry.address) => {
-                self.fetch(namespace, &entry.address, Some(&entry.checksum)).await
-            }
-            None => self.read(namespace, file_of(namespace, entry), |_| Ok(())).await,
+    async fn fetch_recorded(&self, namespace: &str, recorded: &Recorded) -> Result<VerifiedBytes> {
+        let address = &recorded.address;
+        if recorded.size > FILE_BYTES {
+            return Err(too_large(address));
         }
+        let Location { store, key } = self.locate(namespace, address)?;
+        let data = StoredData::new(store, key, recorded.clone(), address);
+        data.read(0..recorded.size).await.map_err(|error| error.about(address))
+    }
+
+    /// Reads the data of any entry.
+    pub(super) async fn read_object(
+        &self,
+        namespace: &str,
+        history: StorageHistory,
+        entry: &Entry,
+    ) -> Result<Bytes> {
+        if let Some(data) = inline::data(&entry.address) {
+            return Ok(data.into());
+        }
+        let recorded = recorded_in(history, self.namespaces.storage_map(), entry, namespace);
+        // Entries may record different data for one address, so the key has the checksum too.
+        let key = format!("{} {}", recorded.checksum, recorded.address);
+        if let Some(file) = self.cached.get(&key) {
+            return Ok(file);
+        }
+        let file = self.fetch_recorded(namespace, &recorded).await?;
+        if file.may_cache {
+            self.cached.insert(key, file.bytes.clone());
+        }
+        Ok(file.bytes)
     }
 
     /// Reads the version that the entry of a table or a view names.
     pub(crate) async fn metadata(&self, namespace: &str, kind: Kind, entry: &Entry) -> Result<Metadata> {
-        let check = |file: &[u8]| match checksum(file) == entry.checksum {
-            true => Ok(()),
-            false => Err(Error::new(
-                Code::Corrupt,
-                &entry.address,
-                format!("the metadata file '{}' is damaged", entry.address),
-            )),
-        };
-        Metadata::parse(kind, &self.read(namespace, file_of(namespace, entry), check).await?)
+        let recorded = Recorded::of(entry, namespace);
+        if let Some(file) = self.cached.get(&recorded.address) {
+            return Metadata::parse(kind, &file);
+        }
+        let file = self.fetch_recorded(namespace, &recorded).await?.bytes;
+        // The catalog computed this checksum, so it is an MD5 even where the store's ETags are not.
+        if checksum(&file) != entry.checksum {
+            let message = format!("the metadata file '{}' is damaged", entry.address);
+            return Err(Error::new(Code::Corrupt, &entry.address, message));
+        }
+        self.cached.insert(recorded.address, file.clone());
+        Metadata::parse(kind, &file)
     }
 
     /// Writes a file under a name that is new.

@@ -61,7 +61,7 @@ struct Merging<'a> {
 #[boxed]
 impl iceberg::Files for Merging<'_> {
     async fn read(&self, uri: &str) -> Result<Bytes> {
-        self.files.read(self.namespace, (uri.to_owned(), None), |_| Ok(())).await
+        self.files.read(self.namespace, uri).await
     }
 }
 
@@ -89,7 +89,7 @@ impl delta::Trees for Merging<'_> {
     }
 
     async fn read(&self, entry: &Entry) -> Result<Bytes> {
-        self.files.read_object(self.namespace, entry).await
+        self.files.read_object(self.namespace, self.merge.storage_history().await?, entry).await
     }
 }
 
@@ -186,7 +186,7 @@ impl TableStore for TableFiles {
     }
 
     async fn references(&self, namespace: &str, file: &TableFile) -> Result<Option<Vec<TableFile>>> {
-        match self.fetch(namespace, &file.key, None).await.and_then(|content| uris_in(file.kind, &content)) {
+        match self.fetch(namespace, &file.key).await.and_then(|content| uris_in(file.kind, &content)) {
             Ok(uris) => Ok(Some(uris.iter().flat_map(|(uri, kind)| files_at(uri, *kind)).collect())),
             Err(error) if is_in_files(&error) => Ok(None),
             Err(error) => Err(error),

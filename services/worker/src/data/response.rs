@@ -2,7 +2,7 @@
 
 use braid_cache::{Grant, InvalidGrant};
 use braid_types::{Code, Error};
-use braid_wire::remote_exception::{self, ACCESS_CONTROL, ILLEGAL_ARGUMENT, IO, NOT_FOUND};
+use braid_wire::remote_exception::{self, ACCESS_CONTROL, ILLEGAL_ARGUMENT, IO};
 use bytes::Bytes;
 use futures::{Stream, TryStreamExt, stream};
 use http::header::{
@@ -83,7 +83,7 @@ fn explain(refusal: &Refusal) -> (StatusCode, &'static str, String) {
             (StatusCode::RANGE_NOT_SATISFIABLE, IO, message)
         }
         Refusal::Failed(error) => match error.code() {
-            Code::DataNotFound => (StatusCode::NOT_FOUND, NOT_FOUND, error.to_string()),
+            Code::DataNotFound => (StatusCode::GONE, IO, error.to_string()),
             Code::PreconditionFailed => (StatusCode::PRECONDITION_FAILED, IO, error.to_string()),
             _ if error.is_retryable() => (StatusCode::SERVICE_UNAVAILABLE, IO, error.to_string()),
             _ => (StatusCode::INTERNAL_SERVER_ERROR, IO, error.to_string()),

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use braid_cache::DataObject;
 use braid_objects::{Failure, Operation};
+use braid_types::integrity::Recorded;
 use braid_types::{AddressType, Entry, Time};
 use bytes::Bytes;
 use futures::future::join_all;
@@ -156,12 +157,39 @@ async fn an_address_that_is_overwritten_never_gives_another_version() {
 async fn data_that_cannot_be_told_from_another_version_is_not_kept() {
     let (lake, data) = (Lake::new(), content(100));
     let (worker, object) = (lake.worker().await, lake.put("a", &data).await);
-    let (checksum, modified) = ("0".repeat(32), object.modified + 5);
+    let (checksum, modified) = (format!("{}-2", "0".repeat(32)), object.modified + 5);
     let linked = DataObject { is_own: false, checksum, modified, ..object.clone() };
     get(&lake.download_url(&worker, &linked)).await.assert_is(200, &data);
     let shorter = DataObject { size: 99, ..object };
     assert_eq!(get(&lake.download_url(&worker, &shorter)).await.status, 500);
     assert!(worker.files().is_empty());
+}
+
+#[tokio::test]
+async fn data_that_is_damaged_in_the_store_is_refused_until_it_is_repaired() {
+    for size in [1000, 9 * MIB] {
+        let (lake, data) = (Lake::new(), content(size));
+        let worker = lake.worker().await;
+        let url = lake.open_url(&worker, &lake.put("a", &data).await);
+        lake.put("a", &Bytes::from(vec![1; size])).await;
+        assert_eq!(get(&url).await.status, 500);
+        assert!(worker.files().is_empty());
+        lake.put("a", &data).await;
+        get(&url).await.assert_is(200, &data);
+    }
+}
+
+#[tokio::test]
+async fn another_etag_is_accepted_only_in_a_known_copy_of_the_storage() {
+    let (lake, data) = (Lake::new(), content(100));
+    let (worker, DataObject { address, size, modified, .. }) =
+        (lake.worker().await, lake.put("a", &data).await);
+    for (copied_until, status) in [(None, 500), (Some(modified - 1), 500), (Some(modified), 200)] {
+        let (address, checksum) = (address.clone(), format!("{}-2", "0".repeat(32)));
+        let recorded =
+            Recorded { address, size, checksum, modified: modified + 60, is_own: true, copied_until };
+        assert_eq!(get(&lake.download_url(&worker, &DataObject::of(recorded).unwrap())).await.status, status);
+    }
 }
 
 #[test]
@@ -176,7 +204,7 @@ fn empty_inline_and_untagged_objects_are_not_cached() {
             metadata: std::collections::BTreeMap::new(),
             mtime: Time::from_seconds(0),
         };
-        DataObject::of(&entry, "s3://lake/one").map(|object| object.is_own)
+        DataObject::of(Recorded::of(&entry, "s3://lake/one")).map(|object| object.is_own)
     };
     let tag = "a".repeat(32);
     assert_eq!(of("s3://lake/one/a", 1, "any"), Some(true));

@@ -83,7 +83,7 @@ async fn every_error_is_a_remote_exception() {
         ("GET", format!("{url}&length=x"), 400, "IllegalArgumentException"),
         ("PUT", url.clone(), 405, "IOException"),
         ("GET", format!("{}/other", worker.url), 404, "IOException"),
-        ("GET", gone, 404, "FileNotFoundException"),
+        ("GET", gone, 410, "IOException"),
     ] {
         assert_eq!(ask(method, &url, "").await.exception(), (status, class.to_owned()));
     }

@@ -61,10 +61,11 @@ impl TableDecisions {
         if base == destination || base == source || source == destination {
             return Ok(decisions);
         }
-        let Combining { context, repository, is_trial, .. } = combining;
+        let Combining { context, repository, is_trial, reads, .. } = combining;
         let (pool, can_combine) = (context.pool(), context.parts.tables.is_some());
         let trees = Trees { ranges, pool, sides };
-        let merge = TableMerge { repository, is_trial, ranges, pool, trees: [base, destination, source] };
+        let merge =
+            TableMerge { repository, is_trial, reads, ranges, pool, trees: [base, destination, source] };
         let changed = trees.changed_ranges().await?;
         if can_combine && may_share_entries(&changed) {
             Box::pin(combining.entries(&merge, choices, &mut decisions.combined)).await?;

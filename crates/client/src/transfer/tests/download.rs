@@ -115,7 +115,7 @@ async fn a_copy_of_the_repository_s_own_data_is_taken_by_its_size() {
     for (namespace, taken) in [("s3://bucket/", true), ("s3://other", false), ("s3://buck", false)] {
         let given = Act::Give(200, Bytes::from_static(DATA), "abc-3".to_owned());
         let store = Store::start(vec![given]).await;
-        store.offer_download("one", DATA, "abc-2", 60);
+        store.offer_download("bucket/one", DATA, "abc-2", 60);
         store.keep_data_in(namespace);
         let downloaded = download(&store).await;
         if taken {
@@ -208,4 +208,16 @@ async fn redirects_are_not_followed() {
     store.offer_download("one", DATA, &md5(DATA), 60);
     assert_eq!(code(download(&store).await), Code::Internal);
     assert_eq!(store.urls(), ["/one"]);
+}
+
+#[tokio::test]
+async fn the_last_bytes_of_large_data_wait_for_the_check() {
+    let (right, wrong) = (vec![1; 2 << 20], Bytes::from(vec![2; 2 << 20]));
+    for (tag, most_written) in [(md5(&right), right.len() - 1), (md5(&wrong), 0)] {
+        let (store, mut sink) = (Store::start(vec![Act::Give(200, wrong.clone(), tag)]).await, Vec::new());
+        store.offer_download("one", &right, &md5(&right), 60);
+        let result = store.client().download(&repository(), &reference(), &path(), &mut sink, None).await;
+        assert_eq!(code(result), Code::Corrupt);
+        assert!(sink.len() <= most_written);
+    }
 }

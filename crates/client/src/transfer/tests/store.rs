@@ -156,6 +156,8 @@ impl Store {
             read_only: false,
         };
         self.server.on("RepositoryService/GetRepository", Reply::ok(&repository));
+        self.server
+            .on("SettingsService/GetRepositoryMetadata", Reply::ok(&proto::RepositoryMetadata::default()));
     }
 
     /// Returns the requested link.

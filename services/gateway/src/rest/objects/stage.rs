@@ -66,7 +66,7 @@ pub(crate) async fn place(
                 repository: on.repository,
                 branch: on.branch,
                 target: target(on.path),
-                without_headers: true,
+                without_headers: presign,
             },
         )
         .await?;

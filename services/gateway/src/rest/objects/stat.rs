@@ -95,7 +95,7 @@ pub(crate) async fn stage_allowed(
     service
         .call(
             Service::create_upload,
-            CreateUpload { repository: on.repository, branch: on.branch, target, without_headers: true },
+            CreateUpload { repository: on.repository, branch: on.branch, target, without_headers: false },
         )
         .await?;
     Ok(StatusCode::NO_CONTENT)
