@@ -4,12 +4,17 @@
 //! The first process to open a store writes the record; all others check it. Its key is `v`; its value is
 //! `record format (1) | data format (4, big endian) | home (UTF-8)`.
 
+mod restore;
+
 use braid_boxed::boxed;
-use braid_kv::{KeyRange, ScanOptions};
 use braid_kv::{Kv, KvError, Mode, Outcome, Snapshot, Transaction};
 use braid_types::{Code, Error};
 use bytes::{BufMut, Bytes, BytesMut};
 
+pub use self::restore::{Restore, StoreContents, needs_other_key};
+
+/// The home of a store begins with this while it is being restored.
+const UNFINISHED_RESTORE: &str = "an unfinished restore of backup ";
 const KEY: &[u8] = b"v";
 const RECORD_FORMAT: u8 = 1;
 
@@ -54,6 +59,14 @@ pub enum InstallationError {
         here: String,
         /// The store that they belong to.
         recorded: String,
+    },
+    /// A restore into the store is running, or has failed.
+    #[error("{home} holds {restore}: wait for it, or run `braid backup restore` again")]
+    Restoring {
+        /// The store.
+        home: String,
+        /// A description of the restore.
+        restore: String,
     },
     /// The record is malformed.
     #[error("the record of the installation in {home} cannot be read")]
@@ -108,52 +121,6 @@ pub async fn check(snapshot: &dyn Snapshot, home: &str) -> Result<(), Installati
     }
 }
 
-/// Makes an empty store that of an unfinished restore, which no server opens. Returns `false` if it has other records.
-#[boxed]
-pub async fn begin_restore(kv: &dyn Kv, backup: &str) -> Result<bool, Error> {
-    let record =
-        Installation { data_format: DATA_FORMAT, home: format!("an unfinished restore of backup {backup}") }
-            .encode();
-    let mut txn = kv.begin(Mode::Optimistic).await?;
-    if !txn.scan(&KeyRange::all(), ScanOptions::first(1)).await?.is_empty() {
-        return Ok(txn.get(KEY).await? == Some(record));
-    }
-    txn.insert(Bytes::from_static(KEY), record);
-    written(txn).await.map(|()| true)
-}
-
-/// Writes rows of a backup, except the record of its installation.
-///
-/// # Errors
-/// [`Code::UnsupportedFormat`] if that record is of a newer version.
-#[boxed]
-pub async fn restore_rows(kv: &dyn Kv, rows: Vec<(Bytes, Bytes)>) -> Result<(), Error> {
-    let mut txn = kv.begin(Mode::Optimistic).await?;
-    for (key, value) in rows {
-        if key != KEY {
-            txn.put(key, value);
-        } else if !Installation::decode(&value, "").is_ok_and(|record| record.data_format <= DATA_FORMAT) {
-            return Err(Error::new(
-                Code::UnsupportedFormat,
-                "backup",
-                "a newer version of Braid wrote the backup",
-            ));
-        }
-    }
-    written(txn).await
-}
-
-/// Ends a restore, so that servers open the store.
-#[boxed]
-pub async fn finish_restore(kv: &dyn Kv, home: &str) -> Result<(), Error> {
-    let mut txn = kv.begin(Mode::Optimistic).await?;
-    txn.put(
-        Bytes::from_static(KEY),
-        Installation { data_format: DATA_FORMAT, home: home.to_owned() }.encode(),
-    );
-    written(txn).await
-}
-
 async fn written(txn: Box<dyn Transaction>) -> Result<(), Error> {
     match txn.commit().await {
         Outcome::Committed(_) => Ok(()),
@@ -190,6 +157,9 @@ impl Installation {
     fn compare(&self, home: &str) -> Result<(), InstallationError> {
         if self.data_format > DATA_FORMAT {
             return Err(InstallationError::Newer { home: home.to_owned(), found: self.data_format });
+        }
+        if self.home.starts_with(UNFINISHED_RESTORE) {
+            return Err(InstallationError::Restoring { home: home.to_owned(), restore: self.home.clone() });
         }
         if self.home != home {
             let (here, recorded) = (home.to_owned(), self.home.clone());

@@ -89,6 +89,13 @@ impl KeyRing {
     }
 }
 
+impl MasterKey {
+    /// Returns the position of the key that a [key check](crate::Keys::key_check) was sealed under, if it is one of these.
+    pub fn position_of(&self, key_check: &[u8]) -> Option<usize> {
+        self.each().position(|key| Sealer::new(&key).open(CHECK_OWNER, key_check).is_ok())
+    }
+}
+
 struct Reseal<'a>(&'a KeyRing);
 
 #[boxed]

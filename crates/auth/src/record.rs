@@ -33,6 +33,9 @@ const RESTRICTED_FORMAT: u8 = 2;
 /// The key of the revision, which every change of rights locks.
 pub(crate) const REVISION: &[u8] = b"ar";
 
+/// The prefix of the rows that assign access keys to users.
+pub(crate) const OWNED: &[u8] = b"ao";
+
 /// The key of the check record.
 pub(crate) const CHECK: &[u8] = b"ac";
 
@@ -89,7 +92,7 @@ pub(crate) fn parse_user(key: &[u8]) -> Result<String, AuthError> {
 /// Returns the key of the row that assigns an access key to its user. User names contain no control
 /// characters, so the end of the name is unambiguous.
 pub(crate) fn owned(user: &str, id: &str) -> Bytes {
-    [b"ao", user.as_bytes(), b"\0", id.as_bytes()].concat().into()
+    [OWNED, user.as_bytes(), b"\0", id.as_bytes()].concat().into()
 }
 
 /// Returns the range of a user's keys whose ids begin with `prefix`.

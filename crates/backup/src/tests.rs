@@ -44,6 +44,7 @@ async fn read(store: &Arc<MemoryStore>) -> Result<Rows> {
 }
 
 #[tokio::test]
+#[expect(clippy::disallowed_methods, reason = "the test deletes from its own store")]
 async fn a_backup_has_one_state_row_by_row_and_can_be_deleted() {
     let (store, rows) = backup().await;
     assert!(read(&store).await.unwrap() == rows);

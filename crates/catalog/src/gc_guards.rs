@@ -17,7 +17,7 @@ use crate::attempt::{finish, repeatable, retry};
 use crate::commits::RepositoryCommits;
 use crate::context::Context;
 use crate::graph::Commits;
-use crate::load::{load_any_repository, load_row, reload_repository};
+use crate::load::{load_any_repository, load_repositories, load_row, reload_repository};
 use crate::record::gc::{Condemnation, Deadline, Expiry, GcKey};
 use crate::record::gc_run::{self, GcRun, Phase};
 use crate::record::{self, RepositoryRecord, RepositoryState, Row};
@@ -241,12 +241,28 @@ impl Context {
         if Address::parse(address).is_none() {
             return Ok(());
         }
+        self.refuse_alias(address).await?;
         let key = GcKey::Borrowed.key(&repository.id, address.as_bytes());
         self.extend_deadlines(&[key], self.now().seconds + LINK_SECONDS).await?;
         match deletion_in(&self.snapshot().await?, &[address]).await? {
             Some(run) => Err(refusal(&run, Code::Busy)),
             None => Ok(()),
         }
+    }
+
+    /// Refuses to import or link a repository's data under another name of its bucket, because its GC would not see that use.
+    #[boxed]
+    pub(crate) async fn refuse_alias(&self, prefix: &str) -> Result<()> {
+        for alias in self.parts.storage.aliases(prefix) {
+            let repositories = load_repositories(&self.snapshot().await?).await?;
+            if repositories.iter().any(|owner| overlap(&format!("{}/", owner.storage_namespace), &alias)) {
+                let message = format!(
+                    "'{prefix}' has data of a repository that knows it as '{alias}': use that address"
+                );
+                return Err(Error::new(Code::InvalidArgument, prefix, message));
+            }
+        }
+        Ok(())
     }
 
     /// Records that a repository may refer to addresses with these prefixes.

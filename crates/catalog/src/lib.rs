@@ -46,6 +46,7 @@ mod restriction;
 mod role_lease;
 mod snapshot_overlay;
 mod storage;
+mod store_usage;
 mod stream_snapshot;
 mod table;
 mod table_store;
@@ -93,7 +94,7 @@ pub use operation::history::log::{History, LogRequest};
 pub use operation::maintenance::clean_up::CleanUpReport;
 pub use operation::maintenance::copies::{CopyBacklog, CopyReport};
 pub use operation::maintenance::data::DataProgress;
-pub use operation::maintenance::fsck::{FaultPlace, Fsck, FsckEvent, FsckFault, FsckRequest};
+pub use operation::maintenance::fsck::{EntryScan, FaultPlace, Fsck, FsckEvent, FsckFault, FsckRequest};
 pub use operation::read::diff::DiffRequest;
 pub use operation::read::differences::{ChangeSummary, Changed, DiffQuery, Differences, Side};
 pub use operation::read::du::{DirectoryUsages, PrefixUsage};
@@ -126,6 +127,7 @@ pub use resolve::Resolved;
 pub use restriction::{ChangeGuard, PathLimits};
 pub use role_lease::InstallationRole;
 pub use storage::{Folder, Storage};
+pub use store_usage::StoreUsage;
 pub use stream_snapshot::with_stream_snapshot;
 pub use table_store::{
     Combination, MergedTree, TABLE_ENTRIES, TableFile, TableFileKind, TableGarbage, TableMerge, TableStore,

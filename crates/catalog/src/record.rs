@@ -77,6 +77,7 @@ pub use backup::BackupRecord;
 pub use branch::{BranchRecord, OpenLayer};
 pub use import::{ImportRecord, ImportSource, ImportState};
 pub use key::spread_layout;
+pub(crate) use key::with_owner;
 pub use layer::{Layer, SealedLayer};
 pub use pull::{PullRecord, PullState};
 pub use repository::{CheckState, HookMode, RepositoryRecord, RepositoryState};

@@ -99,6 +99,12 @@ pub trait Storage: Send + Sync + 'static {
         Ok(None)
     }
 
+    /// Returns the other names of an address prefix, if its bucket has been replaced by a replica, or is one.
+    fn aliases(&self, prefix: &str) -> Vec<String> {
+        let _ = prefix;
+        Vec::new()
+    }
+
     /// Returns the other namespaces that would keep files in the same folders as this one.
     fn overlapping(&self, namespace: &str) -> Result<Vec<String>> {
         let _ = namespace;

@@ -32,5 +32,7 @@ pub use io::{Environment, Io, Terminals};
 pub use options::{GlobalOptions, OutputFormat};
 pub use run::run;
 pub use settings::configured;
+pub use text::Plain;
 pub use text_file::{text_of, to_utf8};
 pub use usage_error::escaped;
+pub use view::BackupLine;

@@ -3,7 +3,7 @@
 use std::fmt::{self, Write};
 
 /// Shows text on one line, escaping terminal control characters and bidirectional overrides.
-pub(crate) struct Plain<'a>(pub(crate) &'a str);
+pub struct Plain<'a>(pub &'a str);
 
 impl fmt::Display for Plain<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

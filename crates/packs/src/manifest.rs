@@ -55,13 +55,16 @@ pub(crate) struct PackFile {
 
 impl PackFile {
     pub(crate) async fn footer(&self, store: &dyn FileStore) -> Result<Arc<Footer>> {
-        let part = Part {
+        Footer::read(store, &self.footer_part()).await
+    }
+
+    fn footer_part(&self) -> Part {
+        Part {
             name: self.name.clone(),
             start: self.footer_start,
             end: self.bytes,
             checksum: self.footer_checksum,
-        };
-        Footer::read(store, &part).await
+        }
     }
 }
 
@@ -89,6 +92,11 @@ impl Manifest {
     /// Returns the total size of the files.
     pub fn bytes(&self) -> u64 {
         self.files().map(|file| file.bytes).sum()
+    }
+
+    /// Returns where each file has its footer.
+    pub fn footers(&self) -> Vec<Part> {
+        self.files().map(PackFile::footer_part).collect()
     }
 
     /// Returns the next manifest, without any packs.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
+use braid_audit::{AuditLog, Priority, Record, Target};
 use braid_auth::installation::{self, InstallationError};
 use braid_auth::{Keys, MasterKey};
 use braid_kv::{Embedded, EmbeddedSettings, Kv};
@@ -12,10 +13,14 @@ use braid_kv_tikv::{Tikv, TikvSettings, TikvUri};
 use braid_memory_budget::{CacheKind, budget};
 use braid_objects::LocalStore;
 use braid_types::{Clock, Random, SystemClock, SystemRandom};
+use tokio_util::sync::CancellationToken;
 
 use crate::config::KvConfig;
 use crate::data_folder::DataFolder;
 use crate::storage::{LocalEndpoint, internal_key};
+
+/// How often a process of a cluster checks whether a restore has taken its store.
+pub(crate) const RESTORE_POLL: Duration = Duration::from_secs(2);
 
 /// Data folder, master key and address of the key-value store of a server process.
 pub(crate) struct Bootstrap {
@@ -84,6 +89,12 @@ impl Bootstrap {
 
     /// Opens the key-value store without checking its contents.
     pub(crate) async fn connect_kv(&self) -> Result<OpenKv, InstallationError> {
+        let OpenKv { kv, home } = self.connect_raw_kv().await?;
+        Ok(OpenKv { kv: braid_kv::open_spread(kv).await?, home })
+    }
+
+    /// Opens the key-value store without applying its layout, so that all copies of spread rows are visible.
+    pub(crate) async fn connect_raw_kv(&self) -> Result<OpenKv, InstallationError> {
         let clock = Arc::clone(&self.clock);
         Ok(match &self.kv {
             KvPlace::File(path) => {
@@ -96,7 +107,7 @@ impl Bootstrap {
             KvPlace::Cluster(uri) => {
                 let kv = Tikv::connect(uri, self.cluster, clock, &*self.random).await?;
                 let home = kv.home().to_owned();
-                OpenKv { kv: braid_kv::open_spread(Arc::new(kv)).await?, home }
+                OpenKv { kv: Arc::new(kv), home }
             }
         })
     }
@@ -105,6 +116,20 @@ impl Bootstrap {
     pub(crate) async fn keys(&self, kv: &Arc<dyn Kv>) -> anyhow::Result<Keys> {
         let (clock, random) = (Arc::clone(&self.clock), Arc::clone(&self.random));
         Ok(Keys::open(Arc::clone(kv), &self.master, clock, random).await?)
+    }
+
+    /// Records a change in the audit log that a command has made directly in the store.
+    pub(crate) async fn audit(&self, kv: &Arc<dyn Kv>, operation: &str, target: Target) {
+        let log = AuditLog::new(Arc::clone(kv), Arc::clone(&self.clock), Arc::clone(&self.random));
+        let (operation, result, detail) =
+            (operation.to_owned(), "ok".to_owned(), "with the master key".to_owned());
+        log.add(
+            Record { operation, result, detail, targets: vec![target], ..Record::default() },
+            Priority::High,
+        );
+        if let Err(error) = log.flush().await {
+            tracing::warn!(%error, "the change is not in the audit log");
+        }
     }
 
     /// Returns the data folder's object store, served at the URL `endpoint`, if there is a data folder.
@@ -121,4 +146,25 @@ impl Bootstrap {
         let public_url = public_url.unwrap_or_else(|| endpoint.clone());
         Ok(Some(LocalEndpoint { store, key: internal_key(&self.master), endpoint, public_url }))
     }
+}
+
+/// Stops this process if a restore begins in its cluster. Its background tasks would act on a part of the backup's rows.
+pub(crate) fn stop_on_restore(kv: &Arc<dyn Kv>, home: &str, stop: &CancellationToken) {
+    if !kv.is_remote() {
+        return;
+    }
+    let (kv, home, stop) = (Arc::downgrade(kv), home.to_owned(), stop.clone());
+    tokio::spawn(async move {
+        while stop.run_until_cancelled(tokio::time::sleep(RESTORE_POLL)).await.is_some()
+            && let Some(kv) = kv.upgrade()
+        {
+            if let Ok(snapshot) = kv.snapshot().await
+                && let Err(error @ InstallationError::Restoring { .. }) =
+                    installation::check(&*snapshot, &home).await
+            {
+                tracing::error!(%error, "stopping, because the key-value store is being restored");
+                stop.cancel();
+            }
+        }
+    });
 }

@@ -2,7 +2,6 @@
 
 use std::process::ExitCode;
 
-use braid_cli::BackupAction;
 use braid_cli::{Exit, GlobalOptions, Io, escaped};
 use clap::error::ErrorKind;
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
@@ -158,14 +157,13 @@ async fn run_command(braid: Braid) -> ExitCode {
             Ok(exit) => return exit,
             Err(error) => Err(error),
         },
-        Command::Backup(backup) => {
-            match backup.action.unwrap_or(backup::Action::Client(BackupAction::Create)) {
-                backup::Action::Restore(restore) => Box::pin(restore.run()).await,
-                backup::Action::Client(action) => {
-                    return run_client(braid_cli::Command::Backup(action), braid.options).await;
-                }
+        Command::Backup(backup) => match Box::pin(backup.run(braid.options.output)).await {
+            Ok(backup::Outcome::Ended(exit)) => return exit.into(),
+            Ok(backup::Outcome::NeedsServer(action)) => {
+                return run_client(braid_cli::Command::Backup(action), braid.options).await;
             }
-        }
+            Err(error) => Err(error),
+        },
         Command::Up(up) => up.run().await,
         Command::Metadata(node) => node.run().await,
         Command::Gateway(node) => node.run().await,

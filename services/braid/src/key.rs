@@ -3,16 +3,19 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use braid_audit::{AuditLog, Priority, Record, Target};
-use braid_auth::{AuthError, Keys, NewKey};
+use braid_audit::Target;
+use braid_auth::NewKey;
+use braid_kv::Kv;
 use braid_kv_tikv::TikvUri;
+use braid_metadata::{Metadata, Settings};
+use braid_objects::StoreSet;
 use clap::{Args, Subcommand};
 
 use crate::bootstrap::Bootstrap;
 use crate::config::KvConfig;
 use crate::data_folder::{DataFolder, DataFolderError};
-use crate::logging;
 use crate::options::MasterKeyOptions;
+use crate::{logging, server};
 
 /// Works with access keys without a server: creates the first of a cluster, or reseals all under a new master key.
 #[derive(Debug, Args)]
@@ -73,12 +76,7 @@ impl Key {
                 println!("  export BRAID_ACCESS_KEY_ID={}", key.id);
                 println!("  export BRAID_SECRET_ACCESS_KEY={}", key.secret.expose());
             }
-            Action::Reseal(store) => {
-                let count =
-                    with_keys(&store, ("key.reseal", Target::default()), async |keys| keys.reseal().await)
-                        .await?;
-                println!("All access keys ({count}) are sealed under the first master key.");
-            }
+            Action::Reseal(store) => with_store(&store, ("key.reseal", Target::default()), reseal).await?,
         }
         Ok(())
     }
@@ -86,17 +84,40 @@ impl Key {
 
 async fn create_key(create: &Create) -> anyhow::Result<NewKey> {
     let (action, other) = ("auth:CreateCredentials".to_owned(), format!("user '{}'", create.user));
-    with_keys(&create.store, ("key.create", Target { action, other, ..Target::default() }), async |keys| {
-        keys.create(&create.user).await
-    })
+    with_store(
+        &create.store,
+        ("key.create", Target { action, other, ..Target::default() }),
+        async |bootstrap, kv| Ok(bootstrap.keys(kv).await?.create(&create.user).await?),
+    )
     .await
 }
 
+/// Reseals all secrets, and names the backups that keep theirs under an older key.
+async fn reseal(bootstrap: &Bootstrap, kv: &Arc<dyn Kv>) -> anyhow::Result<()> {
+    let keys = Arc::new(bootstrap.keys(kv).await?);
+    let parts = server::parts(bootstrap, kv, Arc::new(StoreSet::new(None, None)), &keys).await?;
+    let mut backups = Metadata::new(parts, Settings::default())?.catalog().backup_records().await?;
+    backups.retain(|backup| {
+        backup.failure.is_none() && bootstrap.master.position_of(&backup.key_check) != Some(0)
+    });
+    let count = keys.reseal().await?;
+    println!("All access keys ({count}) are sealed under the first master key.");
+    if !backups.is_empty() {
+        println!(
+            "Keep a copy of the old key for these backups, which otherwise restore only --without-secrets:"
+        );
+    }
+    for backup in backups {
+        println!("  {}", backup.name);
+    }
+    Ok(())
+}
+
 /// Opens the store, runs `work`, records that in the audit log, and closes the store.
-async fn with_keys<T>(
+async fn with_store<T>(
     store: &Store,
     (operation, target): (&str, Target),
-    work: impl AsyncFnOnce(Keys) -> Result<T, AuthError>,
+    work: impl AsyncFnOnce(&Bootstrap, &Arc<dyn Kv>) -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
     let bootstrap = match &store.kv {
         Some(uri) => {
@@ -115,21 +136,12 @@ async fn with_keys<T>(
         }
     };
     let kv = bootstrap.open_kv().await?.kv;
-    let done = work(bootstrap.keys(&kv).await?).await;
+    let done = work(&bootstrap, &kv).await;
     if done.is_ok() {
-        let log = AuditLog::new(Arc::clone(&kv), bootstrap.clock, bootstrap.random);
-        let (operation, result, detail) =
-            (operation.to_owned(), "ok".to_owned(), "with the master key".to_owned());
-        log.add(
-            Record { operation, result, detail, targets: vec![target], ..Record::default() },
-            Priority::High,
-        );
-        if let Err(error) = log.flush().await {
-            tracing::warn!(%error, "the change is not in the audit log");
-        }
+        bootstrap.audit(&kv, operation, target).await;
     }
     kv.close().await;
-    Ok(done?)
+    done
 }
 
 #[cfg(test)]

@@ -37,6 +37,7 @@ mod server;
 mod shutdown;
 mod storage;
 mod storage_check;
+mod storage_map;
 mod store;
 mod system_memory;
 mod tls_options;

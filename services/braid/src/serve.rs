@@ -12,6 +12,7 @@ pub(crate) async fn run(config: ServerConfig, announce: impl FnOnce(&Server)) ->
         started = Box::pin(Server::start(config)) => started?,
         () = &mut signal => return Ok(()),
     };
+    server.fail_on_restore();
     announce(&server);
     tokio::select! {
         () = signal => {}

@@ -12,12 +12,12 @@ use braid_cache::{CacheOptions, RangeMemory};
 use braid_gateway::{BoundService, Gateway};
 use braid_kv::Kv;
 use braid_metadata::{Cluster, Metadata, Parts, RestApi, Service, Settings};
-use braid_objects::Stores;
+use braid_objects::{MappedStores, Stores};
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
-use crate::bootstrap::{Bootstrap, OpenKv};
+use crate::bootstrap::{Bootstrap, OpenKv, stop_on_restore};
 use crate::config::{AccessConfig, ServerConfig};
 use crate::data_folder::DataFolder;
 use crate::dispatch::{Dispatch, GatewaySlot};
@@ -49,6 +49,7 @@ pub struct Server {
     tasks: Tasks,
     keys: Arc<Keys>,
     kv: Arc<dyn Kv>,
+    kv_home: String,
     _script_api: Arc<dyn RestApi>,
     _bootstrap: Bootstrap,
 }
@@ -119,7 +120,7 @@ impl Server {
             let parts = Parts {
                 workers: cluster.as_ref().map(|cluster| Arc::clone(&cluster.workers)),
                 cluster: cluster.map(|cluster| cluster as Arc<dyn Cluster>),
-                ..parts(&bootstrap, &kv, stores, &keys)
+                ..parts(&bootstrap, &kv, stores, &keys).await?
             };
             watch(&parts);
             let settings = settings(&config);
@@ -164,6 +165,7 @@ impl Server {
             tasks,
             keys,
             kv,
+            kv_home: home,
             _script_api: script_api,
             _bootstrap: bootstrap,
         })
@@ -200,6 +202,11 @@ impl Server {
     #[boxed]
     pub async fn create_key(&self, user: &str) -> anyhow::Result<NewKey> {
         Ok(self.keys.create(user).await?)
+    }
+
+    /// Makes the server [fail](Self::failed) when a restore begins in its key-value store.
+    pub(crate) fn fail_on_restore(&self) {
+        stop_on_restore(&self.kv, &self.kv_home, &self.stop);
     }
 
     /// Completes when a part of the server fails.
@@ -248,13 +255,15 @@ pub(crate) async fn wait_for_kv(
     }
 }
 
-pub(crate) fn parts(
+/// Returns the dependencies of the service. Its object stores follow the installation's storage map.
+pub(crate) async fn parts(
     bootstrap: &Bootstrap,
     kv: &Arc<dyn Kv>,
     stores: Arc<dyn Stores>,
     keys: &Arc<Keys>,
-) -> Parts {
-    Parts {
+) -> anyhow::Result<Parts> {
+    let stores = MappedStores::wrap(stores, crate::storage_map::load(&**kv).await?);
+    Ok(Parts {
         kv: Arc::clone(kv),
         stores,
         range_memory: Arc::new(RangeMemory::new(CacheOptions::default())),
@@ -264,7 +273,7 @@ pub(crate) fn parts(
         intent_key: bootstrap.master.derive_all("upload intents"),
         clock: Arc::clone(&bootstrap.clock),
         random: Arc::clone(&bootstrap.random),
-    }
+    })
 }
 
 /// Registers the services' components as metric sources.

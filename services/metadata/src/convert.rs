@@ -116,9 +116,12 @@ pub(crate) fn fsck_event(event: FsckEvent, namespace: &str) -> wire::FsckEvent {
     }
 }
 
-fn fsck_fault(fault: FsckFault, namespace: &str) -> wire::FsckFault {
+pub(crate) fn fsck_fault(fault: FsckFault, namespace: &str) -> wire::FsckFault {
     let (kind, subject) = match fault.place {
         FaultPlace::File(file) => (wire::FaultSubject::File, tree_file(namespace, file)),
+        FaultPlace::FolderFile(folder, name) => {
+            (wire::FaultSubject::File, format!("{}/{}{name}", namespace.trim_end_matches('/'), folder.key()))
+        }
         FaultPlace::Commit(id) => (wire::FaultSubject::Commit, id.to_hex()),
         FaultPlace::Branch(name) => (wire::FaultSubject::Branch, name.to_string()),
         FaultPlace::Tag(name) => (wire::FaultSubject::Tag, name.to_string()),

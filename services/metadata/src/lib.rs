@@ -24,6 +24,7 @@ mod outcome;
 mod part_workers;
 mod permissions;
 mod refs_dump;
+mod restore_check;
 mod service;
 mod storage;
 mod stored_items;
@@ -44,7 +45,7 @@ pub use admission::LoadSettings;
 pub use audit::AuditSettings;
 pub use background::backups::Schedule;
 pub use braid_cache::{CacheHost, EXTENT_BYTES};
-pub use braid_catalog::{Comment, InstallationRole, Settings as CatalogSettings, spread_layout};
+pub use braid_catalog::{Comment, InstallationRole, Settings as CatalogSettings, StoreUsage, spread_layout};
 pub use braid_checks::HookSettings;
 pub use caller::{Caller, Warnings};
 pub use checks::RestApi;
@@ -53,6 +54,7 @@ pub use data::{DataError, ObjectData, OpenMultipartUpload, PendingUpload, Stagin
 pub use grpc::{InProcess, ServeError};
 pub use metadata::{Metadata, Parts, Settings};
 pub use part_workers::PartComputer;
+pub use restore_check::{BackupFault, CheckScope, CheckTotals};
 pub use service::files::{EditFile, FileAddress, ReadVersion, Rewrite, WriteFile};
 pub use service::requests::{
     AddComment, BeginUpload, CopyData, DeleteComment, FinishBrowserLogin, GetOwnUser, GetServerInfo,

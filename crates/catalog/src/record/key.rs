@@ -50,6 +50,11 @@ pub(super) fn key(table: Table, fields: &[&[u8]]) -> Bytes {
     key.freeze()
 }
 
+/// Replaces the repository id or the staging token that follows the table tag of a key.
+pub(crate) fn with_owner(key: &[u8], owner: &[u8; 16]) -> Bytes {
+    [&key[..1], &owner[..], &key[1 + owner.len()..]].concat().into()
+}
+
 /// Returns the part of a key after the table tag and `prefix`.
 pub(super) fn rest<'a>(key: &'a [u8], table: Table, prefix: &[u8]) -> Option<&'a [u8]> {
     key.strip_prefix(&[table as u8])?.strip_prefix(prefix)

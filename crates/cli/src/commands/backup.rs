@@ -1,4 +1,4 @@
-//! `backup`: backups of the whole installation. The server's binary adds `restore`.
+//! `backup`: backups of the whole installation. The server's binary adds the commands that need no server.
 
 use std::time::Duration;
 
@@ -22,9 +22,8 @@ pub enum BackupAction {
     #[command(after_help = "Example:
   braid backup create")]
     Create,
-    /// List backups
-    #[command(after_help = "Example:
-  braid backup list")]
+    /// List the backups of the server. The binary parses this command itself
+    #[command(skip)]
     List,
     /// Delete a backup; GC runs then delete the data that only it needed
     #[command(after_help = "Example:
@@ -103,5 +102,8 @@ async fn create(session: &mut Session<'_>) -> Result<(), Failure> {
         )
         .into());
     }
+    session.console.note(
+        "a backup does not contain the master key: keep a copy of it, or a restore loses all access keys",
+    );
     session.console.show(&BackupLine::from(backup)).await
 }

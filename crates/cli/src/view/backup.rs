@@ -9,7 +9,7 @@ use crate::text::Plain;
 
 /// A backup, on one line.
 #[derive(Serialize)]
-pub(crate) struct BackupLine {
+pub struct BackupLine {
     name: String,
     location: String,
     started_at: String,

@@ -29,7 +29,7 @@ pub(crate) use access::{
     AccessView, AttachedView, DecisionView, GrantLine, GroupLine, MemberView, PolicyLine, PolicyView,
 };
 pub(crate) use audit::AuditLine;
-pub(crate) use backup::BackupLine;
+pub use backup::BackupLine;
 pub(crate) use change::{ChangeView, SummaryView};
 pub(crate) use check::{ApprovalLine, ChecksView, FileVerdict, RunLine, RunView, StatusLine};
 pub(crate) use cluster::{CoordinatorLine, CoordinatorView, DrainedView, WorkerLine};

@@ -125,7 +125,7 @@ impl Service {
                 set_last_success(finished.map(|backup| backup.started).max().unwrap_or(0));
             }
             Err(error) => {
-                tracing::warn!(%error, "cannot read the records of backups; the next run tries again")
+                tracing::warn!(%error, "cannot read the records of backups; the next run tries again");
             }
         }
     }

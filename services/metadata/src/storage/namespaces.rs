@@ -20,6 +20,9 @@ use crate::storage::store_time::store_time;
 /// The object that marks a namespace as claimed. lakeFS writes one with the same name.
 pub(crate) const MARKER: &str = "_lakefs/dummy";
 
+/// The marker has this text, and then the id of the installation.
+const HELD_BY: &str = "This storage namespace is held by Braid installation ";
+
 /// Number of files made durable concurrently.
 const COPIED_AT_ONCE: usize = 16;
 
@@ -73,7 +76,7 @@ impl Namespaces {
         workers: Option<Arc<Workers>>,
         installation: &str,
     ) -> Self {
-        let marker = format!("This storage namespace is held by Braid installation {installation}.\n");
+        let marker = format!("{HELD_BY}{installation}.\n");
         let copies = Arc::default();
         Self {
             stores,
@@ -132,6 +135,16 @@ impl Namespaces {
         }
         let (bucket, key) = split_address(address)?;
         Ok(Location { store: self.bucket(bucket)?, key: key.to_owned() })
+    }
+
+    /// Returns the id of the installation of Braid that a namespace's marker names.
+    pub(crate) async fn holder(&self, namespace: &str) -> Result<Option<String>> {
+        let marker = match self.open(namespace)?.store.get(MARKER, None).await {
+            Err(ObjectError::NotFound { .. } | ObjectError::InvalidRequest { .. }) => return Ok(None),
+            marker => marker.map_err(|error| store_error(&error, namespace))?,
+        };
+        let text = String::from_utf8_lossy(&marker);
+        Ok(text.strip_prefix(HELD_BY).and_then(|rest| rest.strip_suffix(".\n")).map(str::to_owned))
     }
 
     /// Opens a whole bucket, named as `s3://bucket`.
@@ -253,6 +266,10 @@ impl Storage for Namespaces {
 
     async fn backups(&self, place: &str) -> Result<Option<Vec<BackupRecord>>> {
         super::backups::list(&*self.stores, &self.installation, place).await
+    }
+
+    fn aliases(&self, prefix: &str) -> Vec<String> {
+        self.stores.storage_map().aliases(prefix)
     }
 
     /// The places of a namespace in directory buckets end with its bucket and prefix.

@@ -111,6 +111,9 @@ impl Context {
         by: &RequestContext,
     ) -> Result<ImportId> {
         import.check()?;
+        for ImportSource::Prefix { uri, .. } | ImportSource::Object { uri, .. } in &import.sources {
+            self.refuse_alias(uri).await?;
+        }
         let id = id_of(by);
         let request = by.with(import.identity(repository));
         self.write(&request, repository, import.branch.as_str(), &|txn, _, repository| {

@@ -7,6 +7,7 @@
 
 mod empty;
 mod expired;
+mod from_backup;
 mod graph;
 mod hidden;
 mod publish;

@@ -1,9 +1,11 @@
-//! Integrity check of a repository: refs, commit records and tree files.
+//! Integrity check of a repository: refs, commit records, tree files and packs.
 //!
 //! Refs are read in batches, and their targets are checked before the next batch. Caches are bypassed:
 //! records come from the latest snapshot, files from durable storage. Checked records and files are
 //! immutable, so no single snapshot is needed. Data created during the check may or may not be checked.
 
+mod entries;
+mod files;
 mod graph;
 mod records;
 mod refs;
@@ -16,6 +18,7 @@ use braid_boxed::boxed;
 use braid_tree::{CheckEvent, CheckProgress, FileId};
 use braid_types::{BranchName, CommitId, FsckProgress, RefExpression, RepositoryName, Result, TagName};
 
+pub use self::entries::EntryScan;
 use self::graph::Graph;
 use self::records::Records;
 use self::refs::Refs;
@@ -23,6 +26,7 @@ use self::trees::Trees;
 use crate::context::Context;
 use crate::load::load_repository;
 use crate::resolve::resolve;
+use crate::storage::Folder;
 
 /// Number of commits checked between two progress reports.
 const COMMITS_PER_REPORT: u64 = 256;
@@ -42,6 +46,8 @@ pub struct FsckRequest {
 pub enum FaultPlace {
     /// In a stored file of a tree.
     File(FileId),
+    /// In a pack or a segment of the change feed, by its name in the folder.
+    FolderFile(Folder, String),
     /// In the record of a commit.
     Commit(CommitId),
     /// In a branch.
@@ -80,6 +86,7 @@ pub struct Fsck {
     found: VecDeque<FsckEvent>,
     /// Progress, excluding the tree that is being checked.
     progress: FsckProgress,
+    includes_packs: bool,
     ended: bool,
 }
 
@@ -103,7 +110,8 @@ impl Context {
         };
         let (found, progress) = (VecDeque::new(), FsckProgress::default());
         let records = Records { context: self.clone(), repository };
-        Ok(Fsck { records, refs, graph, trees, found, progress, ended: false })
+        let includes_packs = request.reference.is_none() || request.history;
+        Ok(Fsck { records, refs, graph, trees, found, progress, includes_packs, ended: false })
     }
 }
 
@@ -139,6 +147,12 @@ impl Fsck {
         }
         if let Some(refs) = self.refs.take() {
             return self.read_refs(refs).await;
+        }
+        if self.includes_packs {
+            let faults = self.records.context.check_packs(&self.records.repository).await?;
+            for fault in faults {
+                self.tell(fault);
+            }
         }
         self.ended = true;
         self.found.push_back(FsckEvent::Progress(self.progress));

@@ -12,7 +12,7 @@ use bytes::Bytes;
 
 use crate::attempt::{Attempt, retry};
 use crate::context::{Context, FORMAT_VERSION};
-use crate::load::{load_any_repository, load_branch, load_repository, load_writable};
+use crate::load::{load_any_repository, load_branch, load_repositories, load_repository, load_writable};
 use crate::page::{Names, Page, PageRequest, PageStart, page_of};
 use crate::protection::{DirectChange, Protection};
 use crate::record::gc::{Deadline, GcKey};
@@ -78,7 +78,7 @@ impl Context {
             let key = record::repository::namespace_key(&other);
             if reads.get(&key).await?.is_some() {
                 let message = format!(
-                    "storage namespace '{namespace}' shares its folders in a directory bucket with the repository in '{other}': use another namespace"
+                    "storage namespace '{namespace}' shares its folders in a directory bucket or a replica with the repository in '{other}': use another namespace"
                 );
                 return Err(Error::new(Code::NamespaceInUse, namespace, message));
             }
@@ -142,6 +142,14 @@ impl Context {
     #[boxed]
     pub async fn repository(&self, name: &RepositoryName) -> Result<RepositoryRecord> {
         load_repository(&self.snapshot().await?, name).await
+    }
+
+    /// Returns all repositories, except those whose data is being deleted.
+    #[boxed]
+    pub async fn all_repositories(&self) -> Result<Vec<RepositoryRecord>> {
+        let mut repositories = load_repositories(&self.snapshot().await?).await?;
+        repositories.retain(|repository| repository.state != RepositoryState::Deleting);
+        Ok(repositories)
     }
 
     /// Returns the repository of this name, unless it is read-only.

@@ -14,8 +14,10 @@ use bytes::Bytes;
 use crate::attempt::{finish, repeatable, retry};
 use crate::context::Context;
 use crate::lease::Lease;
-use crate::record::RepositoryRecord;
+use crate::operation::refs::repositories::refuse_taken;
 use crate::record::pending_deletion::{self, PendingDeletion};
+use crate::record::{self, RepositoryRecord};
+use crate::write::Write;
 
 /// Time without a heartbeat after which a restore counts as dead.
 const SILENCE: Duration = Duration::from_secs(3600);
@@ -59,6 +61,16 @@ impl UnpublishedRepository {
     pub(super) async fn reveal(&self, txn: &mut dyn Transaction) -> Result<()> {
         self.refuse_dead(txn.get(&self.key()).await?.as_ref())?;
         txn.delete(self.key());
+        Ok(())
+    }
+
+    /// Publishes the repository in `txn`, if its name and its storage namespace are free.
+    pub(super) async fn insert(&self, txn: &mut Write) -> Result<()> {
+        let RepositoryRecord { id, name, storage_namespace, .. } = &self.repository;
+        refuse_taken(&*txn, name, storage_namespace).await?;
+        self.reveal(&mut **txn).await?;
+        txn.insert(record::repository::key(name), self.repository.encode());
+        txn.insert(record::repository::namespace_key(storage_namespace), id.as_bytes().to_vec().into());
         Ok(())
     }
 

@@ -7,7 +7,6 @@ use super::Restore;
 use super::empty::refuse_content;
 use crate::attempt::{Attempt, Attempts, lost_race};
 use crate::branch_state::lock_branch;
-use crate::operation::refs::repositories::refuse_taken;
 use crate::record::pending_deletion::{self, PendingDeletion};
 use crate::record::request::Answer;
 use crate::record::{self, RepositoryRecord};
@@ -53,11 +52,7 @@ impl Restore {
         if self.asked().replay(context, &txn).await?.is_some() {
             return Ok(Attempt::Done(()));
         }
-        refuse_taken(&txn, &made.name, &made.storage_namespace).await?;
-        self.hidden.reveal(&mut *txn).await?;
-        txn.insert(record::repository::key(&made.name), made.encode());
-        let namespace = record::repository::namespace_key(&made.storage_namespace);
-        txn.insert(namespace, made.id.as_bytes().to_vec().into());
+        self.hidden.insert(&mut txn).await?;
         self.asked().finish(context, txn, Answer::Done, made.name.as_str()).await
     }
 

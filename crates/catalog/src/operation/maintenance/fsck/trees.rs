@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 use std::sync::{Arc, Mutex};
 
-use braid_tree::{Check, CheckEvent, CheckProgress, Pool, RangeDescriptor, RangeStore, TreeId};
+use braid_tree::{Check, CheckEvent, CheckProgress, FileId, Pool, RangeDescriptor, RangeStore, TreeId};
 use braid_types::{IdentityHasher, MetarangeId, Result};
 
 /// Trees that are to be checked, each once, one after the other.
@@ -30,6 +30,11 @@ impl Trees {
         {
             self.waiting.push(tree);
         }
+    }
+
+    /// Returns the metaranges of all trees that were queued.
+    pub(super) fn visited(&self) -> Vec<FileId> {
+        self.met.iter().copied().map(FileId::from).collect()
     }
 
     /// Returns whether there is a tree to check.

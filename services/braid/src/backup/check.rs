@@ -1,0 +1,124 @@
+//! Checking the loaded rows of a backup against the bucket, and printing the faults.
+
+use std::fmt;
+
+use anyhow::{Context, ensure};
+use braid_boxed::boxed;
+use braid_cli::{OutputFormat, Plain};
+use braid_metadata::{BackupFault, CheckScope, CheckTotals, Metadata};
+use braid_types::RepositoryName;
+use clap::ValueEnum;
+use serde::Serialize;
+
+use super::show;
+
+/// How much is checked. Each level includes those before it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
+pub(super) enum CheckLevel {
+    /// Only the checksums of the backup's own files
+    None,
+    /// Also the trees of branches and tags, the packs, and the files of the change feed
+    Metadata,
+    /// Also the data of branches, tags and staged changes, with one request for each object
+    Heads,
+    /// Also the trees and data of earlier commits
+    History,
+}
+
+/// The result of a check.
+#[derive(Default, Serialize)]
+pub(super) struct Summary {
+    backup: String,
+    repositories: usize,
+    commits: u64,
+    objects: u64,
+    pub(super) faults: u64,
+    #[serde(skip)]
+    has_data_loss: bool,
+}
+
+#[derive(Serialize)]
+struct FaultLine<'a> {
+    repository: &'a str,
+    subject: String,
+    fault: String,
+}
+
+/// Checks one repository or all, and prints each fault and the summary.
+#[boxed]
+pub(super) async fn check(
+    metadata: &Metadata,
+    backup: &str,
+    only: Option<RepositoryName>,
+    level: CheckLevel,
+    output: OutputFormat,
+) -> anyhow::Result<Summary> {
+    let mut repositories = match only {
+        Some(name) => {
+            vec![metadata.catalog().repository(&name).await.with_context(|| format!("backup {backup}"))?]
+        }
+        None => metadata.catalog().all_repositories().await?,
+    };
+    if level == CheckLevel::None {
+        repositories.clear();
+    }
+    let scope = CheckScope { data: level >= CheckLevel::Heads, history: level == CheckLevel::History };
+    let mut summary =
+        Summary { backup: backup.to_owned(), repositories: repositories.len(), ..Summary::default() };
+    for repository in repositories {
+        let mut report = |fault: BackupFault| {
+            summary.faults += 1;
+            summary.has_data_loss |= fault.is_data_loss;
+            show(
+                &FaultLine {
+                    repository: repository.name.as_str(),
+                    subject: fault.subject,
+                    fault: fault.what,
+                },
+                output,
+            );
+        };
+        let checked = metadata.check_restored(&repository, scope, &mut report).await;
+        // One unreachable bucket must not hide the state of the other repositories.
+        let totals = checked.unwrap_or_else(|error| {
+            let (subject, what) =
+                (repository.storage_namespace.to_string(), format!("it cannot be checked: {error}"));
+            report(BackupFault { subject, what, is_data_loss: true });
+            CheckTotals::default()
+        });
+        summary.commits += totals.commits;
+        summary.objects += totals.objects;
+    }
+    show(&summary, output);
+    Ok(summary)
+}
+
+impl Summary {
+    /// Stops a restore that would bring back objects or history that cannot be read.
+    pub(super) fn refuse_data_loss(&self) -> anyhow::Result<()> {
+        ensure!(
+            !self.has_data_loss,
+            "backup {} refers to files that are missing or damaged: put them back, choose another backup, use a replica \
+             with --map-storage, or restore what is left with --allow-damage",
+            self.backup
+        );
+        Ok(())
+    }
+}
+
+impl fmt::Display for Summary {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { backup, repositories, commits, objects, faults, .. } = self;
+        write!(
+            f,
+            "Checked backup {}. Repositories: {repositories}, commits: {commits}, objects: {objects}, faults: {faults}.",
+            Plain(backup)
+        )
+    }
+}
+
+impl fmt::Display for FaultLine<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {}: {}", self.repository, Plain(&self.subject), Plain(&self.fault))
+    }
+}

@@ -1,0 +1,63 @@
+//! `braid backup restore --repository`.
+
+use std::sync::Arc;
+
+use anyhow::Context;
+use braid_audit::Target;
+use braid_auth::installation;
+use braid_boxed::boxed;
+use braid_kv::open_spread;
+use braid_metadata::Metadata;
+use braid_types::RepositoryName;
+
+use super::load::{Scratch, open_metadata, pass_time_of};
+use super::restore::Restore;
+use super::source::Source;
+use crate::bootstrap::{Bootstrap, OpenKv};
+
+#[boxed]
+impl Restore {
+    pub(super) async fn restore_repository(
+        &self,
+        bootstrap: &Bootstrap,
+        raw: &OpenKv,
+        source: &mut Source,
+        name: &RepositoryName,
+    ) -> anyhow::Result<()> {
+        let kv = open_spread(Arc::clone(&raw.kv)).await?;
+        installation::check(&*kv.snapshot().await?, &raw.home)
+            .await
+            .context("--repository needs an existing installation")?;
+        let installation = open_metadata(bootstrap, &kv, source).await?;
+        pass_time_of(source, &*kv).await?;
+        let scratch = Scratch::load(source, Some(Arc::clone(&kv))).await?;
+        let copied = self.copy_repository(&scratch.metadata, &installation, source, name).await;
+        scratch.close().await;
+        let restored = copied?;
+        let (action, other) = ("fs:CreateRepository".to_owned(), format!("backup '{}'", source.name()));
+        let target = Target { action, repository: restored.to_string(), other, ..Target::default() };
+        bootstrap.audit(&kv, "backup.restore", target).await;
+        println!("Restored repository '{restored}' from backup {}.", source.name());
+        println!("Its change feed starts anew, so create its consumers and webhooks again.");
+        Ok(())
+    }
+
+    /// Returns the name of the restored repository.
+    async fn copy_repository(
+        &self,
+        backup: &Metadata,
+        installation: &Metadata,
+        source: &Source,
+        name: &RepositoryName,
+    ) -> anyhow::Result<RepositoryName> {
+        let original =
+            backup.catalog().repository(name).await.with_context(|| format!("backup {}", source.name()))?;
+        let (catalog, name) = (installation.catalog(), self.new_name.as_ref().unwrap_or(name));
+        catalog.check_vacancy(name, &original.storage_namespace).await.context(
+            "the repository needs a free name (see --as) and its old storage namespace, which `braid repo delete` without --data frees",
+        )?;
+        self.check_rows(backup, source).await?;
+        catalog.restore_from_backup(backup.catalog(), &original, name.clone()).await?;
+        Ok(name.clone())
+    }
+}

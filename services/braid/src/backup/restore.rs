@@ -1,0 +1,183 @@
+//! `braid backup restore`, and the restore of a whole installation.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use anyhow::{Context, bail};
+use braid_auth::installation::StoreContents;
+use braid_boxed::boxed;
+use braid_cli::{Exit, OutputFormat};
+use braid_kv::{Kv, open_spread, store_layout};
+use braid_kv_tikv::TikvUri;
+use braid_metadata::{Metadata, StoreUsage, spread_layout};
+use braid_types::RepositoryName;
+use clap::Args;
+
+use super::check::{CheckLevel, check};
+use super::load::{Target, begin};
+use super::source::{Source, SourceOptions};
+use crate::bootstrap::{Bootstrap, OpenKv, RESTORE_POLL};
+use crate::config::KvConfig;
+use crate::data_folder::DataFolder;
+use crate::options::MasterKeyOptions;
+
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:\n  \
+    braid backup restore s3://bucket/braid/_backups --latest --kv tikv://pd1:2379 --master-key-file master.key\n  \
+    braid backup restore s3://bucket/braid/_backups/NAME --data ./lake --master-key-file master.key\n  \
+    braid backup restore s3://bucket/braid/_backups/NAME --data ./lake --repository sales\n\n\
+    If a restore fails or is interrupted, run it again, with the same backup or another.")]
+pub(super) struct Restore {
+    /// Data folder to restore into; its server must be stopped
+    #[arg(long, value_name = "DIR", conflicts_with = "kv")]
+    data: Option<PathBuf>,
+
+    /// TiKV cluster, keyspace or prefix to restore into
+    #[arg(long, value_name = "URI", required_unless_present = "data")]
+    kv: Option<TikvUri>,
+
+    /// Spread the hot keys of each repository over 8 key ranges, for dozens of nodes on one repository
+    #[arg(long, conflicts_with = "data")]
+    spread: bool,
+
+    /// Drop all access keys, so that the backup's master key is not needed
+    #[arg(long)]
+    without_secrets: bool,
+
+    /// Erase an installation in the store, if it has no repositories or is on standby
+    #[arg(long)]
+    replace: bool,
+
+    /// Restore only this repository, into the existing installation
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["spread", "without_secrets", "replace", "map_storage"])]
+    repository: Option<RepositoryName>,
+
+    /// New name for that repository
+    #[arg(long = "as", value_name = "NAME", requires = "repository")]
+    pub(super) new_name: Option<RepositoryName>,
+
+    /// How much to check before the restore takes effect
+    #[arg(long, value_name = "LEVEL", default_value = "heads")]
+    check: CheckLevel,
+
+    /// Finish the restore even if the check finds files that are missing or damaged
+    #[arg(long)]
+    allow_damage: bool,
+
+    #[command(flatten)]
+    master_key: MasterKeyOptions,
+
+    #[command(flatten)]
+    source: SourceOptions,
+}
+
+#[boxed]
+impl Restore {
+    pub(super) async fn run(self) -> anyhow::Result<Exit> {
+        let mut source = self.source.open().await?;
+        let bootstrap = self.bootstrap()?;
+        let opened = bootstrap.connect_raw_kv().await?;
+        let restored = match &self.repository {
+            Some(name) => self.restore_repository(&bootstrap, &opened, &mut source, name).await,
+            None => self.restore_installation(&bootstrap, &opened, &mut source).await,
+        };
+        opened.kv.close().await;
+        restored.map(|()| Exit::Done)
+    }
+
+    fn bootstrap(&self) -> anyhow::Result<Bootstrap> {
+        let master = match (&self.kv, self.without_secrets || self.repository.is_some()) {
+            (None, true) => self.master_key.given()?,
+            (Some(_), true) => Some(self.master_key.required()?),
+            (_, false) => Some(self.master_key.given()?.context(
+                "give the backup's master key with --master-key-file or BRAID_MASTER_KEY; if it is lost, add --without-secrets",
+            )?),
+        };
+        let open = if self.repository.is_some() { DataFolder::open_existing } else { DataFolder::open };
+        let folder = self.data.as_deref().map(open).transpose()?;
+        Bootstrap::open(folder, &self.kv.clone().map_or(KvConfig::Embedded, KvConfig::Cluster), master)
+    }
+
+    async fn restore_installation(
+        &self,
+        bootstrap: &Bootstrap,
+        raw: &OpenKv,
+        source: &mut Source,
+    ) -> anyhow::Result<()> {
+        let place = bootstrap.kv_place();
+        let contents = self.refuse_used_store(&*raw.kv, &place).await?;
+        let restore = begin(bootstrap, &*raw.kv, source).await?;
+        if contents != StoreContents::Nothing {
+            eprintln!("Erasing the installation in {place}.");
+            if raw.kv.is_remote() {
+                // Nodes that still run must stop before they can see the backup's rows.
+                tokio::time::sleep(3 * RESTORE_POLL).await;
+            }
+        }
+        restore.clear(&*raw.kv).await?;
+        if self.spread {
+            store_layout(&*raw.kv, &spread_layout()).await?;
+        }
+        let kv = open_spread(Arc::clone(&raw.kv)).await?;
+        let target = Target { bootstrap, kv: &kv, restore: &restore };
+        target.fill(source, !self.without_secrets).await?;
+        if self.without_secrets {
+            target.drop_secrets(source).await?;
+        }
+        let metadata = target.adopt(source).await?;
+        self.check_rows(&metadata, source).await?;
+        let folder = source.location.strip_suffix(&format!("/{}", source.name())).unwrap_or(&source.location);
+        metadata.catalog().record_stored_backups(&[folder.to_owned()]).await?;
+        restore.finish(&*kv, &raw.home).await?;
+        self.print_next_steps(source, &place);
+        Ok(())
+    }
+
+    /// Returns what a store holds, if that may be erased.
+    async fn refuse_used_store(&self, kv: &dyn Kv, place: &str) -> anyhow::Result<StoreContents> {
+        let snapshot = kv.snapshot().await?;
+        let contents = StoreContents::read(&*snapshot).await?;
+        let usage = match contents {
+            StoreContents::Nothing => return Ok(contents),
+            StoreContents::Unknown => bail!(
+                "{place} is not empty, and this version does not know its records: restore into a new store"
+            ),
+            StoreContents::FirstStart | StoreContents::Users => StoreUsage::read(&snapshot).await?,
+        };
+        let held = match usage {
+            StoreUsage::Primary => bail!(
+                "{place} is not empty: restore into a new store, or restore one repository with --repository"
+            ),
+            StoreUsage::NoRepositories if contents == StoreContents::FirstStart => return Ok(contents),
+            _ if self.replace => return Ok(contents),
+            StoreUsage::NoRepositories => "users or access keys, but no repositories",
+            StoreUsage::Standby => "an installation on standby",
+        };
+        bail!("{place} is not empty, since it holds {held}: stop its servers and add --replace to erase that")
+    }
+
+    pub(super) async fn check_rows(&self, metadata: &Metadata, source: &Source) -> anyhow::Result<()> {
+        let summary =
+            check(metadata, source.name(), self.repository.clone(), self.check, OutputFormat::Text).await?;
+        if self.allow_damage { Ok(()) } else { summary.refuse_data_loss() }
+    }
+
+    fn print_next_steps(&self, source: &Source, place: &str) {
+        println!(
+            "Restored {} records of backup {} into {place}.",
+            source.reader.manifest().rows,
+            source.name()
+        );
+        if self.without_secrets {
+            println!(
+                "All access keys were dropped. Create one for an administrator with `braid key create`."
+            );
+        }
+        let key = if self.without_secrets { "new" } else { "same" };
+        let storage =
+            if source.mappings.is_empty() { "the same --storage" } else { "--storage in the replica" };
+        println!(
+            "Start servers on it with the {key} master key and {storage}. They delete nothing until `braid backup take-over`."
+        );
+    }
+}
