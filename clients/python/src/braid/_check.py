@@ -2,10 +2,11 @@
 
 import base64
 import hashlib
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 
 from awscrt import checksums
 
+from braid._integrity import Verdict
 from braid._store import Tag
 from braid.v1 import object_pb2
 
@@ -29,21 +30,10 @@ class Check:
         if self._needs_md5:
             self._md5.update(data)
 
-    def passes(self, tag: Tag, is_own: Callable[[], bool]) -> bool:
-        """Judges the whole data."""
+    def passes(self, verdict: Verdict) -> bool:
+        """Judges the whole data, given the verdict on its headers."""
         if self._stored_crc and base64.b64encode(self._crc.to_bytes(8, "big")).decode() != self._stored_crc:
             return False
         if self._needs_md5 and self._md5.hexdigest() == self._checksum.lower():
             return True
-        return not tag.is_md5(self._checksum) and is_version(self._checksum, tag, is_own)
-
-
-def is_version(checksum: str, tag: Tag, is_own: Callable[[], bool]) -> bool:
-    """Returns whether a response with this tag is of the data that an entry records.
-
-    Data in the repository's own storage is never replaced. But its bucket may have been copied, which gives new tags
-    unless they are MD5s.
-    """
-    if tag.text is None or tag.text == checksum:
-        return True
-    return not (tag.is_md5(checksum) and tag.is_md5(tag.text)) and is_own()
+        return verdict is Verdict.READABLE

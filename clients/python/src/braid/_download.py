@@ -9,14 +9,15 @@ import base64
 import time
 from collections.abc import Iterator
 
-from braid._check import Check, is_version
+from braid._check import Check
 from braid._connection import INLINE, INLINE_PREFIX, Place
 from braid._http import BrokenError, Response
+from braid._integrity import Origin, Verdict, judge
 from braid._retries import Retries
 from braid._rpc import Headers
 from braid._store import StaleUrlError, Tag, broken, refusal
 from braid.errors import BraidError, ConflictError, CorruptError, NotFoundError
-from braid.v1 import object_pb2, repository_pb2
+from braid.v1 import object_pb2
 
 # Objects up to this size are always read whole, so that every read of them is verified.
 WHOLE_BYTES = 1 << 20
@@ -32,7 +33,7 @@ class Download:
         self._whole: bytes | None = None
         self._check: Check | None = None
         self._tag = Tag(None, may_be_md5=True)
-        self._namespace: str | None = None
+        self._origin: Origin | None = None
 
     @staticmethod
     def of(place: Place, path: str) -> "Download":
@@ -96,8 +97,8 @@ class Download:
                 self._check = Check(self.entry, response.headers, self._tag)
             check = self._check if self._check and self._check.position == start else None
             # Only the MD5 of all of it can show that data with another tag is the same.
-            is_judged_later = check and end == size and self._tag.is_md5(self.entry.checksum)
-            if not is_judged_later and not is_version(self.entry.checksum, self._tag, self._is_own):
+            is_judged_later = check and end == size and "-" not in self.entry.checksum
+            if not is_judged_later and self._verdict() is Verdict.NEEDS_MD5:
                 raise self._mismatch()
             for chunk in _part(response, start, end, size, path):
                 if check:
@@ -121,14 +122,14 @@ class Download:
 
     def _verify(self, check: Check) -> None:
         try:
-            if check.passes(self._tag, self._is_own):
+            if check.passes(self._verdict()):
                 return
             if _OF_WORKER in self._url:
                 # Only the store can tell whether the checksum is an MD5.
                 self._renew(cached=False)
                 self._check = None
                 b"".join(self.chunks(self.entry.size - 1, self.entry.size))
-                if check.passes(self._tag, self._is_own):
+                if check.passes(self._verdict()):
                     return
         except BraidError as error:
             raise _MismatchError(f"the data of '{self.entry.path}' cannot be verified: {error}") from None
@@ -137,7 +138,8 @@ class Download:
     def _mismatch(self) -> CorruptError:
         message = (
             f"the data of '{self.entry.path}' does not match its checksum '{self.entry.checksum}' "
-            f"(entity tag '{self._tag.text}'): it was damaged, or its imported source was overwritten"
+            f"(entity tag '{self._tag.text}'): it was damaged, or its imported source was overwritten; "
+            "if the bucket was copied or encrypted anew, run 'braid repo options REPOSITORY --storage-copied-at now'"
         )
         return _MismatchError(message, subject=self.entry.path)
 
@@ -150,11 +152,12 @@ class Download:
             raise changed(self._place, self.entry.path)
         self._url, self._expires_at = found.url, found.expires_at.seconds
 
-    def _is_own(self) -> bool:
-        if self._namespace is None:
-            request = repository_pb2.GetRepositoryRequest(repository=self._place.repository)
-            self._namespace = self._place.connection.rpc.call(request, repository_pb2.Repository).storage_namespace
-        return self.entry.physical_address.startswith(self._namespace.rstrip("/") + "/")
+    def _verdict(self) -> Verdict:
+        def origin() -> Origin:
+            self._origin = self._origin or Origin.ask(self._place, self.entry, self._url)
+            return self._origin
+
+        return judge(self.entry, self._tag, origin)
 
 
 class _MismatchError(CorruptError):

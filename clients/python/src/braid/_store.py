@@ -3,6 +3,7 @@
 import re
 from collections.abc import Mapping
 from contextlib import suppress
+from email.utils import mktime_tz, parsedate_tz
 from typing import NamedTuple
 
 from braid._http import BrokenError, Response, origin_of
@@ -25,6 +26,7 @@ class Tag(NamedTuple):
 
     text: str | None
     may_be_md5: bool
+    last_modified: str = ""
 
     @staticmethod
     def of(headers: Mapping[str, str], address: str) -> "Tag":
@@ -35,7 +37,12 @@ class Tag(NamedTuple):
             or address.partition("://")[2].partition("/")[0].endswith("--x-s3")
         )
         text = headers.get("etag")
-        return Tag(text and text.removeprefix("W/").strip('"'), not is_other)
+        return Tag(text and text.removeprefix("W/").strip('"'), not is_other, headers.get("last-modified", ""))
+
+    def modified(self) -> int | None:
+        """Returns the time of the object's last write in seconds since 1970, if the store has said it."""
+        parsed = parsedate_tz(self.last_modified)
+        return mktime_tz(parsed) if parsed else None
 
     def is_md5(self, checksum: str | None) -> bool:
         """Returns whether a checksum from this store is the MD5 of its data."""

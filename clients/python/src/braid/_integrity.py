@@ -1,0 +1,90 @@
+"""Decides whether a response has the data that an entry records, by the same rule as the servers."""
+
+import hashlib
+import math
+import re
+from collections.abc import Callable
+from contextlib import suppress
+from enum import Enum, auto
+from typing import NamedTuple
+
+from google.protobuf.timestamp_pb2 import Timestamp
+
+from braid._connection import Place
+from braid._store import Tag
+from braid.v1 import object_pb2, repository_pb2, settings_pb2
+
+_MD5 = re.compile("[0-9a-fA-F]{32}")
+_MULTIPART = re.compile("[0-9a-fA-F]{32}-[0-9]+")
+_COPIED_AT_KEY = ".braid.storage.copied-at"
+# How long after a repository's creation the data of a dump that it was restored from may still have been arriving.
+_ARRIVAL_SECONDS = 24 * 3600
+
+
+class Verdict(Enum):
+    """What the headers of a response say about its data."""
+
+    # It may be read, and the recorded checksum need not be its MD5.
+    READABLE = auto()
+    # It may be read, and all of it must have the recorded MD5.
+    HAS_MD5 = auto()
+    # It may be used only if all of it is read and has the recorded MD5.
+    NEEDS_MD5 = auto()
+
+
+class Origin(NamedTuple):
+    """Whether data is in its repository's own storage, and up to which time a copy may have given it another ETag."""
+
+    is_own: bool
+    copied_until: float
+
+    @staticmethod
+    def ask(place: Place, entry: object_pb2.Object, url: str) -> "Origin":
+        """Asks the server. `url` is the presigned URL of the entry's data."""
+        call, name = place.connection.rpc.call, place.repository
+        repository = call(repository_pb2.GetRepositoryRequest(repository=name), repository_pb2.Repository)
+        settings = call(settings_pb2.GetRepositoryMetadataRequest(repository=name), settings_pb2.RepositoryMetadata)
+        is_own = entry.physical_address.startswith(repository.storage_namespace.rstrip("/") + "/")
+        times: list[float] = []
+        with suppress(ValueError):
+            copied_at = Timestamp()
+            copied_at.FromJsonString(settings.metadata.get(_COPIED_AT_KEY, ""))
+            times.append(copied_at.seconds)
+        # After a restore into a replica, the URL is for another bucket than the address names.
+        bucket = entry.physical_address.split("/")[2]
+        if url.split("/")[3] != bucket and f"://{bucket}." not in url:
+            return Origin(is_own, max(times, default=math.inf))
+        # An entry that is older than its repository came from a dump.
+        if entry.mtime.seconds < repository.created_at.seconds:
+            times.append(repository.created_at.seconds + _ARRIVAL_SECONDS)
+        return Origin(is_own, max(times) if times and is_own else -math.inf)
+
+
+def judge(entry: object_pb2.Object, tag: Tag, origin: Callable[[], Origin]) -> Verdict:
+    """Judges a response. `origin` is called only if the ETag is not the recorded one."""
+    checksum = entry.checksum
+    readable = Verdict.HAS_MD5 if tag.is_md5(checksum) else Verdict.READABLE
+    if not tag.text or tag.text.lower() == checksum.lower() or tag.text == _etag_of_one_part(checksum):
+        return readable
+    # Entries from lakeFS can have a multipart ETag without its number of parts.
+    if tag.text.partition("-")[0] == checksum:
+        return Verdict.READABLE
+    if tag.is_md5(checksum) and tag.is_md5(tag.text):
+        return Verdict.NEEDS_MD5
+    (is_own, copied_until), modified = origin(), tag.modified()
+    if (modified or 0) <= copied_until:
+        return readable
+    is_in_directory_bucket = entry.physical_address.split("/")[2].endswith("--x-s3")
+    if not is_own or is_in_directory_bucket or _MULTIPART.fullmatch(checksum):
+        return Verdict.NEEDS_MD5
+    if not _MD5.fullmatch(checksum):
+        return Verdict.READABLE
+    # lakeFS records the MD5 whatever the ETag is. Its objects are no newer than their entries.
+    is_untouched = modified is not None and modified <= entry.mtime.seconds
+    return Verdict.HAS_MD5 if is_untouched else Verdict.NEEDS_MD5
+
+
+def _etag_of_one_part(checksum: str) -> str | None:
+    if not _MD5.fullmatch(checksum):
+        return None
+    return hashlib.md5(bytes.fromhex(checksum), usedforsecurity=False).hexdigest() + "-1"
