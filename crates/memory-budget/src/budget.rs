@@ -22,12 +22,14 @@ pub fn budget() -> &'static Budget {
 /// An amount of memory in fixed shares, so that one kind of work cannot starve another. What the shares leave is for the program
 /// and for small requests.
 ///
-/// Work waits for the pools in the order of these fields, and never for one of which it holds a share. Its waits therefore form no
-/// cycle. A client can still form one, by finishing an upload only after another has begun, so each wait also has a time limit.
+/// Nothing can deadlock: a holder of `sending` waits for no pool, and the wait for any other has a time limit. An order among the
+/// pools would not be enough, because a client may finish one upload only after another has begun.
 #[derive(Debug)]
 pub struct Budget {
     /// Buffers of HTTP requests with a body.
     pub bodies: Pool,
+    /// Old data of a file that an append or a concatenation has read.
+    pub appends: Pool,
     /// Parts of uploads that are being filled in memory.
     pub parts: Pool,
     /// Disk space for the parts that found no memory.
@@ -52,11 +54,12 @@ impl Budget {
         };
         Self {
             bodies: Pool::new("bodies", "uploads", percent(15)),
+            appends: Pool::new("appends", "appends", percent(3)),
             parts: Pool::new("parts", "uploads", parts),
             spill: Pool::new("spill", "uploads", spill),
             sending: Pool::new("sending", "uploads", sending),
             scripts: Pool::new("scripts", "scripts and previews", percent(15)),
-            streams: Pool::new("streams", "listings", percent(15)),
+            streams: Pool::new("streams", "listings", percent(12)),
             bytes,
             spill_folder,
         }
@@ -91,8 +94,8 @@ impl Budget {
     }
 
     /// Returns all pools.
-    pub fn pools(&self) -> [&Pool; 6] {
-        [&self.bodies, &self.parts, &self.spill, &self.sending, &self.scripts, &self.streams]
+    pub fn pools(&self) -> [&Pool; 7] {
+        [&self.bodies, &self.appends, &self.parts, &self.spill, &self.sending, &self.scripts, &self.streams]
     }
 }
 

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use braid_objects::{ObjectError, PartPlace, Source};
+use braid_memory_budget::{Reservation, budget};
+use braid_objects::{ObjectError, PartBuffer, PartPlace, Source};
 use braid_types::{Code, Error};
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
@@ -15,6 +16,8 @@ use crate::storage::deletion::abort_upload;
 pub(super) const LEAST_PART: u64 = 5 << 20;
 /// Size at which bytes that pass through this process become a part.
 const WRITTEN_PART: usize = 8 << 20;
+/// A piece up to this size reserves no memory. A store may keep several of them while it waits for more.
+const SMALL_PIECE: u64 = 256 << 10;
 /// Size of a copied part, unless a piece would then have more than `MOST_COPIES`.
 const COPIED_PART: u64 = 256 << 20;
 const MOST_COPIES: u64 = 2000;
@@ -31,8 +34,20 @@ struct Composition<'a> {
     upload: &'a str,
     parts: Vec<(u16, String)>,
     /// The next part.
-    buffer: Vec<u8>,
+    buffer: PartBuffer,
     size: u64,
+}
+
+/// Bytes that count against the memory budget until they are dropped.
+struct ReservedBytes {
+    bytes: Bytes,
+    _reservation: Option<Reservation>,
+}
+
+impl AsRef<[u8]> for ReservedBytes {
+    fn as_ref(&self) -> &[u8] {
+        &self.bytes
+    }
 }
 
 /// Returns the pieces and the tail as one source.
@@ -48,7 +63,11 @@ async fn first_bytes(data: &ObjectData, length: u64, taken: u64) -> Result<Bytes
     if taken > 0 && length < data.object.entry.size {
         retrying(|| data.check_before_copies()).await?;
     }
-    retrying(|| data.bytes(0..length)).await
+    // The bytes are held twice while their chunks are joined.
+    let reserved = if length > SMALL_PIECE { Some(budget().appends.reserve(2 * length).await) } else { None };
+    let reservation = reserved.transpose().map_err(|exhausted| DataError::Refused(exhausted.into()))?;
+    let bytes = retrying(|| data.bytes(0..length)).await?;
+    Ok(Bytes::from_owner(ReservedBytes { bytes, _reservation: reservation }))
 }
 
 /// Repeats a request while the store is not available.
@@ -80,9 +99,9 @@ pub(super) async fn compose(
 ) -> Result<(u64, String), DataError> {
     let upload =
         retrying(|| async { Ok(to.store.start_upload(&to.key, content_type.clone()).await?) }).await?;
-    let written = Composition { to, upload: &upload, parts: Vec::new(), buffer: Vec::new(), size: 0 }
-        .write(pieces, tail)
-        .await;
+    let buffer = PartBuffer::new(&to.key, WRITTEN_PART);
+    let written =
+        Composition { to, upload: &upload, parts: Vec::new(), buffer, size: 0 }.write(pieces, tail).await;
     if written.is_err()
         && let Err(error) = abort_upload(&*to.store, &to.key, &upload).await
     {
@@ -132,10 +151,13 @@ impl<'a> Composition<'a> {
             ))
         };
         let mut chunks = source.into_checked();
-        while let Some(chunk) = chunks.try_next().await.map_err(broken)? {
-            self.buffer.extend_from_slice(&chunk);
-            if self.buffer.len() >= WRITTEN_PART {
-                self.flush().await?;
+        while let Some(mut chunk) = chunks.try_next().await.map_err(broken)? {
+            while !chunk.is_empty() {
+                let fitting = chunk.split_to(chunk.len().min(self.buffer.room()));
+                self.buffer.push(&fitting).await?;
+                if self.buffer.room() == 0 {
+                    self.flush().await?;
+                }
             }
         }
         Ok(())
@@ -143,7 +165,7 @@ impl<'a> Composition<'a> {
 
     async fn flush(&mut self) -> Result<(), DataError> {
         if !self.buffer.is_empty() {
-            let (part, bytes) = (self.part(0), Bytes::from(std::mem::take(&mut self.buffer)));
+            let (part, bytes) = (self.part(0), self.buffer.take().await?);
             self.size += bytes.len() as u64;
             let put =
                 retrying(|| async { Ok(self.to.store.put_part(part, bytes.clone().into()).await?) }).await?;

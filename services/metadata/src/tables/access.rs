@@ -11,7 +11,8 @@ use braid_boxed::boxed;
 use braid_cache::StoredData;
 use braid_catalog::RepositoryRecord;
 use braid_objects::{
-    ByteRange, ByteStream, ObjectError, ObjectMeta, ObjectStore, Page, PartPlace, PutOptions, Source,
+    ByteRange, ByteStream, ObjectError, ObjectMeta, ObjectStore, Page, PartBuffer, PartPlace, PutOptions,
+    Source,
 };
 use braid_policy::{Action, Grant, Permission, Resource};
 use braid_tables::TableName;
@@ -199,13 +200,17 @@ impl TableObject {
     /// [`ObjectError::AlreadyExists`]: every branch that has a file relies on its content.
     #[boxed]
     pub async fn write(&self, source: Source) -> Result<String, ObjectError> {
-        if source.length().is_some_and(|length| length <= BUFFERED_BYTES) {
+        if let Some(length) = source.length().filter(|length| *length <= BUFFERED_BYTES) {
             let broken = |error: std::io::Error| ObjectError::BrokenOff {
                 key: self.key.clone(),
                 reason: error.to_string(),
             };
-            let chunks: Vec<Bytes> = source.into_checked().try_collect().await.map_err(broken)?;
-            return self.put(chunks.concat().into()).await;
+            let (mut chunks, mut buffer) =
+                (source.into_checked(), PartBuffer::new(&self.key, length as usize));
+            while let Some(chunk) = chunks.try_next().await.map_err(broken)? {
+                buffer.push(&chunk).await?;
+            }
+            return self.put(buffer.take().await?).await;
         }
         // Only an upload in parts lets the check come after a slow transfer.
         let upload = self.start_upload().await?;
