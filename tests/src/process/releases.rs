@@ -144,10 +144,8 @@ async fn a_folder_of_format_3_opens_whole() {
     features::all_work(&upgraded).await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_backup_of_format_3_restores_whole() {
-    let unpacked = unpack("format-3");
-    let folder = unpacked.path().join("backup");
+/// Restores the backup in `folder`, and starts a server on it.
+async fn restored(folder: PathBuf, has_master_key: bool) -> (Upgraded, StoreServer) {
     let store = StoreServer::start(&folder.join("store"), "127.0.0.1:0".parse().unwrap()).await.unwrap();
     let (endpoint, store_key) = (format!("http://{}", store.address()), store.key());
     let (data, master_key) = (folder.join("data"), folder.join("master.key"));
@@ -159,11 +157,53 @@ async fn a_backup_of_format_3_restores_whole() {
         ("BRAID_MASTER_KEY_FILE", master_key.to_str().unwrap()),
     ];
     let location = std::fs::read_to_string(folder.join("location")).unwrap();
-    binary::run(&["backup", "restore", location.trim(), "--data", data.to_str().unwrap()], &environment).ok();
+    let restore = ["backup", "restore", location.trim(), "--data", data.to_str().unwrap()];
+    if has_master_key {
+        binary::run(&restore, &environment).ok();
+    } else {
+        std::fs::write(&master_key, "7".repeat(64)).unwrap();
+        binary::run(&[&restore[..], &["--without-secrets"]].concat(), &environment).ok();
+        let printed = binary::run(&["key", "create", "--data", data.to_str().unwrap()], &environment).ok();
+        let key: Vec<_> = printed.lines().filter_map(|line| Some(line.split_once('=')?.1)).collect();
+        std::fs::write(folder.join("key"), key.join(" ")).unwrap();
+    }
+    let server = Server::start_with(&data, &NO_GRACE, &environment).await;
+    (Upgraded { server, folder }, store)
+}
 
-    let upgraded = Upgraded { server: Server::start_with(&data, &NO_GRACE, &environment).await, folder };
+async fn restores_whole(name: &str) {
+    let unpacked = unpack(name);
+    let (upgraded, _store) = restored(unpacked.path().join("backup"), true).await;
     answers_as_before(&upgraded).await;
     upgraded.run("backup take-over --yes").ok();
     commits_collects_and_restores_a_dump(&upgraded);
     features::all_work(&upgraded).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_folder_of_format_3_opens_whole() {
+    opens_with_all_features("format-3").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_backup_of_format_3_restores_whole() {
+    restores_whole("format-3").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_folder_of_format_4_opens_whole() {
+    opens_with_all_features("format-4").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_backup_of_format_4_restores_whole() {
+    restores_whole("format-4").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_backup_of_format_3_keeps_its_namespaces_without_its_master_key() {
+    let unpacked = unpack("format-3");
+    let (upgraded, _store) = restored(unpacked.path().join("backup"), false).await;
+    upgraded.run("backup take-over --yes").ok();
+    commits_collects_and_restores_a_dump(&upgraded);
 }

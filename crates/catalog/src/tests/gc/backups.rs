@@ -117,3 +117,42 @@ async fn the_schedule_starts_a_collection_in_each_interval() {
     }
     assert_eq!(started, [true, false, true]);
 }
+
+#[tokio::test]
+async fn a_backup_without_heartbeats_is_given_up_once_and_cannot_resume() {
+    let bucket = Bucket::new().await;
+    let (catalog, clock) = (&bucket.lake.catalog, &bucket.lake.world.clock);
+    let backup = begin(&bucket, None).await.unwrap();
+    for _ in 0..3 {
+        catalog.save_backup(&backup).await.unwrap();
+        clock.advance(Duration::from_secs(20));
+        assert!(catalog.fail_abandoned_backups().await.unwrap().is_empty());
+    }
+    clock.advance(Duration::from_secs(20));
+    assert_eq!(catalog.fail_abandoned_backups().await.unwrap(), [backup.name.as_str()]);
+    assert!(catalog.fail_abandoned_backups().await.unwrap().is_empty());
+    assert_eq!(catalog.save_backup(&backup).await.unwrap_err().code(), Code::PreconditionFailed);
+    assert!(begin(&bucket, None).await.is_some());
+}
+
+#[tokio::test]
+async fn a_backup_that_is_dated_in_the_future_does_not_stop_the_schedule() {
+    let bucket = Bucket::new().await;
+    let backup = begin(&bucket, Some(DAY)).await.unwrap();
+    finish(&bucket, BackupRecord { started: backup.started + 365 * 24 * 3600, ..backup }).await;
+    assert!(begin(&bucket, Some(DAY)).await.is_some());
+}
+
+#[tokio::test]
+async fn nothing_is_deleted_while_a_folder_of_backups_cannot_be_listed() {
+    let (bucket, _) = Bucket::with_garbage().await;
+    let (catalog, stored) = (&bucket.lake.catalog, bucket.stored());
+    let (failed, _) = catalog.begin_backup("s3://denied", None).await.unwrap().unwrap();
+    bucket.lake.world.clock.advance(DAY);
+    bucket.start(Duration::ZERO).await;
+    let refused = bucket.run().await;
+    assert!(format!("{refused:?}").contains("cannot tell which backups exist"), "{refused:?}");
+    assert_eq!(bucket.stored(), stored);
+    catalog.forget_backup(&failed.name).await.unwrap();
+    assert_ne!(bucket.collect(Duration::ZERO).await.deleted, Garbage::default());
+}

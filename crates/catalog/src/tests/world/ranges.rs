@@ -26,6 +26,13 @@ impl Storage for TestStorage {
         Ok(())
     }
 
+    async fn backups(&self, place: &str) -> Result<Option<Vec<crate::BackupRecord>>> {
+        match place {
+            "s3://denied" => Err(braid_types::Error::new(Code::PermissionDenied, place, "access is denied")),
+            _ => Ok(None),
+        }
+    }
+
     async fn take_over(&self, _namespace: &str) -> Result<()> {
         Ok(())
     }
