@@ -1,10 +1,11 @@
 //! Readiness of this process, as reported by `/readyz`.
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use braid_auth::installation::{self, InstallationError};
 use braid_kv::{Kv, KvError};
+use braid_metadata::Service;
 use braid_objects::ObjectStore;
 use parking_lot::RwLock;
 use serde::Serialize;
@@ -32,6 +33,7 @@ pub(crate) struct Report {
 pub(crate) struct Readiness {
     kv: RwLock<KvState>,
     storage: Arc<dyn ObjectStore>,
+    service: RwLock<Weak<Service>>,
     stopping: CancellationToken,
     last: Mutex<Option<(Instant, Report)>>,
 }
@@ -48,7 +50,7 @@ impl Readiness {
     /// once `stopping` is cancelled.
     pub(crate) fn new(storage: Arc<dyn ObjectStore>, stopping: CancellationToken) -> Self {
         let kv = RwLock::new(KvState::Missing("not opened yet".to_owned()));
-        Self { kv, storage, stopping, last: Mutex::default() }
+        Self { kv, storage, service: RwLock::default(), stopping, last: Mutex::default() }
     }
 
     /// Records why the key-value store cannot be opened.
@@ -59,6 +61,11 @@ impl Readiness {
     /// Records the open key-value store and its name.
     pub(crate) fn kv_is(&self, kv: Arc<dyn Kv>, home: &str) {
         *self.kv.write() = KvState::There { kv, home: home.to_owned() };
+    }
+
+    /// Records the service, which knows whether the storage still belongs to this installation.
+    pub(crate) fn service_is(&self, service: &Arc<Service>) {
+        *self.service.write() = Arc::downgrade(service);
     }
 
     /// Returns whether the key-value store accepts writes; `None` until it is open.
@@ -85,7 +92,10 @@ impl Readiness {
     }
 
     async fn ask(&self) -> Report {
-        let ((kv, format), storage) = tokio::join!(self.ask_kv(), self.ask_storage());
+        let ((kv, format), mut storage) = tokio::join!(self.ask_kv(), self.ask_storage());
+        if kv.is_ok() && storage.is_ok() {
+            storage = self.ask_ownership().await;
+        }
         let parts = [&kv, &format, &storage];
         let ready = parts.into_iter().all(Result::is_ok);
         let word = |part: Result<(), String>| part.err().unwrap_or_else(|| "ok".to_owned());
@@ -107,6 +117,12 @@ impl Readiness {
             Ok(Err(error)) => (Ok(()), Err(error.to_string())),
             Err(_) => not_reached(too_slow()),
         }
+    }
+
+    async fn ask_ownership(&self) -> Result<(), String> {
+        let Some(service) = self.service.read().upgrade() else { return Ok(()) };
+        let checked = timeout(PROBE_TIMEOUT, service.check_writable()).await.map_err(|_| too_slow())?;
+        checked.map_err(|error| error.message().to_owned())
     }
 
     async fn ask_storage(&self) -> Result<(), String> {

@@ -149,9 +149,10 @@ impl Server {
                 return Err(error);
             }
         };
+        let service = metadata.service();
+        readiness.service_is(&service);
         // Only now can the gateway answer.
         readiness.kv_is(Arc::clone(&kv), &home);
-        let service = metadata.service();
         let tasks = Tasks { metadata: spawn_metadata(metadata, grpc, stop.clone()), http, local_cluster };
         on_failure.disarm();
         Ok(Self {

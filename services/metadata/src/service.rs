@@ -124,6 +124,11 @@ impl Service {
         Self { state: Box::new(state) }
     }
 
+    /// Refuses if another installation has taken over, or if that cannot be ruled out.
+    pub fn check_writable(&self) -> Reply<'_, ()> {
+        self.catalog.check_writable()
+    }
+
     /// Streams the items of a listing, from one snapshot.
     pub(crate) async fn listed(
         &self,
