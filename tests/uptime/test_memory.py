@@ -1,0 +1,186 @@
+"""A server stays within its memory limit, by slowing or refusing work."""
+
+import http.client
+import json
+import random
+import re
+import threading
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing, suppress
+from pathlib import Path
+from urllib.parse import urlsplit
+
+import pytest
+from botocore.auth import S3SigV4QueryAuth
+from botocore.awsrequest import AWSRequest
+from botocore.credentials import Credentials
+from cgroup import Cgroup
+from harness.client import Client, Refused, at_once
+from harness.failures import wait_until
+from harness.writers import Load
+from lake import REST, fill, headers, send
+
+LIMIT = 1 << 30
+UPLOADS, LISTINGS, OBJECTS = 1000, 200, 50_000
+# Just below the size of a part, so that an upload of unknown length makes the server keep all of it.
+DATA = random.Random(1).randbytes(15 << 20)
+KINDS = ["webhdfs", "rest", "webhdfs", "rest with length", "append", "webhdfs", "s3 with length"]
+
+
+@pytest.fixture
+def cgroup(cluster):
+    try:
+        group = Cgroup(LIMIT)
+    except OSError as error:
+        pytest.skip(f"cannot make a cgroup with a memory limit: {error}")
+    yield group
+    for process in cluster.processes:
+        process.kill()
+    wait_until("the cgroup is empty", group.is_empty)
+    group.folder.rmdir()
+
+
+def peak_mebibytes(server):
+    return int(re.search(r"VmHWM:\s+(\d+)", Path(f"/proc/{server.pid}/status").read_text())[1]) >> 10
+
+
+class Upload:
+    """An upload of DATA, whose last byte is sent by `finish`."""
+
+    def __init__(self, server, key, client, number):
+        self.kind, self.path = KINDS[number % len(KINDS)], f"uploads/{number}"
+        self.connection = http.client.HTTPConnection(server.http, timeout=300)
+        self.headers, self.method = headers(key), "POST"
+        if self.kind.startswith("rest"):
+            self.url = f"{REST}/branches/main/objects?path={self.path}"
+        elif self.kind.startswith("s3"):
+            request = AWSRequest("PUT", f"http://{server.http}/lake/main/{self.path}")
+            S3SigV4QueryAuth(Credentials(key.id, key.secret), "s3", "us-east-1").add_auth(request)
+            self.headers, self.method, self.url = {}, "PUT", request.url
+        else:
+            self.method, operation = ("POST", "APPEND") if self.kind == "append" else ("PUT", "CREATE")
+            if self.kind == "append":
+                client.call("CopyObject", reference="main", source="large", branch="main", path=self.path)
+            first_step = send(server, key, self.method, f"/webhdfs/v1/lake/main/{self.path}?op={operation}")
+            self.url = first_step.headers["Location"]
+        self.is_chunked = not self.kind.endswith("with length")
+        self.headers |= {"Transfer-Encoding": "chunked"} if self.is_chunked else {"Content-Length": len(DATA)}
+
+    def begin(self):
+        url = urlsplit(self.url)
+        self.connection.putrequest(self.method, f"{url.path}?{url.query}")
+        for header in self.headers.items():
+            self.connection.putheader(*header)
+        self.connection.endheaders(b"%x\r\n" % len(DATA) if self.is_chunked else None)
+        # A server that refuses closes the connection. `finish` reads its response.
+        with suppress(ConnectionError):
+            self.connection.send(memoryview(DATA)[:-1])
+
+    def finish(self):
+        with closing(self.connection):
+            with suppress(ConnectionError):
+                self.connection.send(DATA[-1:] + (b"\r\n0\r\n\r\n" if self.is_chunked else b""))
+            response = self.connection.getresponse()
+            self.is_stored, text = response.status in (200, 201), response.read()
+            assert self.is_stored or (response.status in (403, 503) and b"--memory-budget" in text), text
+
+
+def slow_listing(server, key, paths, go_on):
+    """Opens a listing and stops reading until `go_on`. Returns whether it was admitted."""
+    with Client([server.grpc], key) as client:
+        listed = 0
+        try:
+            for message in client.stream("StreamObjects", reference="main", prefix="main/"):
+                go_on.wait()
+                assert message.items[0].object.path == paths[listed]
+                listed += len(message.items)
+        except Refused as refused:
+            assert (refused.code, listed) == ("busy", 0), refused
+            return False
+        assert listed == len(paths)
+        return True
+
+
+@pytest.mark.parametrize("storage", ["s3", "local"])
+def test_open_uploads_beside_large_listings_are_slowed_or_refused(cluster, cgroup, notes, storage):
+    if storage == "s3":
+        cluster.s3("--data", str(cluster.folder / "s3"))
+    server = cluster.server("up", prefix=cgroup.prefix)
+    key, go_on = server.first_key(), threading.Event()
+    with Client([server.grpc], key) as client, ThreadPoolExecutor(LISTINGS) as threads:
+        client.create_repository()
+        client.put("main", "large", DATA[: 5 << 20])
+        paths = fill(client, OBJECTS)
+        client.call("Commit", branch="main", message="fill")
+        uploads = [Upload(server, key, client, number) for number in range(UPLOADS)]
+
+        def list_page():
+            assert send(server, key, "GET", f"{REST}/refs/main/objects/ls?amount=1000").status in (200, 503)
+
+        listings = [threads.submit(slow_listing, server, key, paths, go_on) for _ in range(LISTINGS)]
+        try:
+            with Load() as load:
+                for _ in range(4):
+                    load.repeat(list_page, interval=1)
+                at_once(Upload.begin, uploads)
+                # Small writes do not queue behind the open uploads.
+                assert send(server, key, "POST", f"{REST}/branches/main/objects?path=small", b"1").status == 201
+                go_on.set()
+                at_once(Upload.finish, uploads)
+        finally:
+            go_on.set()
+            assert cgroup.kills() == 0
+        listed = sum(listing.result() for listing in listings)
+
+        stored = [upload for upload in uploads if upload.is_stored]
+        found = client.stream("StreamObjects", reference="main", prefix="uploads/")
+        whole = {item.object.path for message in found for item in message.items if item.object.size >= len(DATA)}
+        assert whole == {upload.path for upload in stored}
+        for upload in stored:
+            assert client.get("main", upload.path).endswith(DATA), upload.path
+    notes.append(
+        f"{storage} storage: peak of {peak_mebibytes(server)} MiB resident; {listed} of {LISTINGS} listings and "
+        f"{len(stored)} of {UPLOADS} uploads were admitted: {dict(Counter(upload.kind for upload in stored))}"
+    )
+    assert 50 <= len(stored) < UPLOADS and 25 <= listed < LISTINGS
+    assert server.metric("braid_memory_budget_bytes") == LIMIT
+    wait_until("all memory is returned", lambda: server.metric("braid_memory_pool_used_bytes") == 0)
+
+
+def test_one_writer_keeps_more_files_open_than_fit_in_memory(cluster):
+    cluster.s3()
+    server = cluster.server("up", "--memory-budget", "256MiB")
+    with Client([server.grpc], server.first_key()) as client:
+        client.create_repository()
+        uploads = [Upload(server, server.first_key(), client, number * len(KINDS)) for number in range(6)]
+        for upload in uploads:
+            upload.begin()
+        assert server.metric("braid_memory_pool_used_bytes", pool="spill") == 5 * (16 << 20)
+        for upload in reversed(uploads):
+            upload.finish()
+            assert client.get("main", upload.path) == DATA
+
+
+def test_a_script_cannot_take_more_than_the_budget_leaves(cluster):
+    server = cluster.server("up", "--memory-budget", "256MiB")
+    with Client([server.grpc], server.first_key()) as client:
+        client.create_repository()
+        cluster.command(server, server.first_key(), "check", "hooks", "lake", "on")
+
+        def commit_with(script):
+            hook = {"id": "hook", "type": "lua", "properties": {"script": script}}
+            action = {"name": "action", "on": {"pre-commit": None}, "hooks": [hook]}
+            client.put("main", "_lakefs_actions/action.yaml", json.dumps(action).encode())
+            client.call("Commit", branch="main", message="hook")
+
+        with pytest.raises(Refused, match="--memory-budget"):
+            commit_with("local text = string.rep('x', 60 * 1024 * 1024) for _ = 1, 1e9 do end")
+        commit_with("local text = string.rep('x', 1024 * 1024)")
+
+
+def test_a_request_without_credentials_cannot_send_a_large_body(cluster):
+    server = cluster.server("up")
+    with closing(http.client.HTTPConnection(server.http)) as connection:
+        connection.request("POST", "/api/v1/auth/login", b" " * 66_000)
+        assert connection.getresponse().status == 413
