@@ -49,6 +49,7 @@ mod structure;
 mod structure_layers;
 mod structure_races;
 mod tables;
+mod take_over;
 mod uploads;
 mod visits;
 mod world;

@@ -18,10 +18,10 @@ fn ask(key: &Key, server: &Server, line: &str) -> Ended {
     key.run(server, &line.split(' ').collect::<Vec<_>>())
 }
 
-/// Returns all rows, except those that a restore changes: of backups, its own mark, leases, and the installation's home.
+/// Returns all rows, except those that a restore changes: of backups, its own mark, feeds, leases, and the installation's home.
 async fn rows(snapshot: &dyn Snapshot) -> BTreeMap<Bytes, Bytes> {
     let all = snapshot.scan(&KeyRange::all(), ScanOptions::first(10_000)).await.unwrap();
-    all.into_iter().filter(|(key, _)| !b"BOlv".contains(&key[0])).collect()
+    all.into_iter().filter(|(key, _)| !b"BOelv".contains(&key[0])).collect()
 }
 
 /// Finds the timestamp in a manifest below a folder.
@@ -96,8 +96,8 @@ async fn a_restore_has_every_record_and_only_one_installation_deletes() {
     }
     ask(&key, &original, "gc run lake").ok();
     ask(&key, &original, "repo delete lake --data --yes").refused(1, &[name]);
-    ask(&key, &restored, "backup take-over --yes").ok();
     ask(&key, &original, "backup take-over --yes").refused(1, &["was not restored"]);
+    ask(&key, &restored, "backup take-over --yes").ok();
     for line in ["gc run lake", &delete] {
         ask(&key, &original, line).refused(1, &["has taken over"]);
         ask(&key, &restored, line).ok();

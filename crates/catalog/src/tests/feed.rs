@@ -1,6 +1,7 @@
 //! The change feed: its events and their order.
 
 mod model;
+mod restores;
 mod sealing;
 mod webhooks;
 mod working_copies;

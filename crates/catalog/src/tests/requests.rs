@@ -4,7 +4,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use braid_kv::Outcome;
-use braid_types::{Code, RequestId};
+use braid_types::{AttributeEdit, Code, RequestId};
 
 use super::lake::*;
 use crate::record::request::{self, Answer, RequestRecord};
@@ -179,4 +179,19 @@ async fn a_write_is_replayed_in_a_read_only_repository_and_a_refused_one_stores_
     assert_eq!(report(&later).await.unwrap_err().code(), Code::ReadOnly);
     lake.catalog.set_read_only(&repo(), false, &lake.by()).await.unwrap();
     assert_eq!(report(&later).await.unwrap(), second);
+}
+
+#[tokio::test]
+async fn retried_edits_and_resets_succeed_after_the_repository_became_read_only() {
+    let lake = Lake::new().await;
+    lake.put("main", "a", "1").await;
+    let edit = AttributeEdit { set: super::attributes::pairs("k=v"), remove: Vec::new() };
+    for _ in 0..2 {
+        let attributes = lake.catalog.edit_ref_attributes(&repo(), &expr("main"), &edit, &by("r1")).await;
+        assert_eq!(attributes.unwrap(), edit.set);
+        let metadata = lake.catalog.update_repository_metadata(&repo(), &edit.set, &[], &by("r2")).await;
+        assert_eq!(metadata.unwrap(), edit.set);
+        lake.catalog.reset(&repo(), &branch("main"), &ResetScope::Path(path("a")), &by("r3")).await.unwrap();
+        lake.catalog.set_read_only(&repo(), true, &lake.by()).await.unwrap();
+    }
 }

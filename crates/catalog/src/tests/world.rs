@@ -139,6 +139,7 @@ impl World {
         let ranges = TestRanges {
             files: Mutex::default(),
             manifest: Mutex::default(),
+            owners: braid_files::testing::MemoryFiles::default(),
             folders: Mutex::default(),
             fuse: Arc::clone(&fuse),
             counters: Arc::clone(&counters),

@@ -10,13 +10,13 @@ use braid_files::FileStore;
 use braid_files::testing::MemoryFiles;
 use braid_sstable::Table;
 use braid_tree::{FileId, Metarange, RangeStore, TreeError, open_range};
-use braid_types::{Clock, Code, ManualClock, MetarangeId, Random, RangeId, Result, Time};
+use braid_types::{Clock, Code, Error, ManualClock, MetarangeId, Random, RangeId, Result, Time};
 use bytes::Bytes;
 use parking_lot::Mutex;
 
 use super::{Counters, Fuse, Step, dead};
 use crate::storage::Folder;
-use crate::{RefsManifest, Storage};
+use crate::{OwnerStore, RefsManifest, Storage};
 
 pub(in crate::tests) struct TestStorage(pub(in crate::tests) Arc<TestRanges>, pub(super) Arc<ManualClock>);
 
@@ -28,13 +28,17 @@ impl Storage for TestStorage {
 
     async fn backups(&self, place: &str) -> Result<Option<Vec<crate::BackupRecord>>> {
         match place {
-            "s3://denied" => Err(braid_types::Error::new(Code::PermissionDenied, place, "access is denied")),
+            "s3://denied" => Err(Error::new(Code::PermissionDenied, place, "access is denied")),
             _ => Ok(None),
         }
     }
 
     async fn take_over(&self, _namespace: &str) -> Result<()> {
         Ok(())
+    }
+
+    fn owners(&self) -> Option<&dyn OwnerStore> {
+        Some(self)
     }
 
     async fn put_refs_manifest(&self, _namespace: &str, manifest: &RefsManifest) -> Result<()> {
@@ -62,6 +66,26 @@ impl Storage for TestStorage {
 
     fn files(&self, _namespace: &str, folder: Folder) -> Result<Arc<dyn FileStore>> {
         Ok(Arc::new(TestFiles { files: self.0.folder(folder), fuse: Arc::clone(&self.0.fuse) }))
+    }
+}
+
+#[boxed]
+impl OwnerStore for TestStorage {
+    fn installation(&self) -> &str {
+        "test"
+    }
+
+    async fn foreign_holder(&self, _namespace: &str) -> Result<Option<Error>> {
+        Ok(None)
+    }
+
+    async fn read_owner(&self, location: &str, key: &str) -> Result<Option<Bytes>> {
+        let content = self.0.owners.read(&format!("{location}/{key}"), 0..1024).await?;
+        Ok((!content.is_empty()).then_some(content))
+    }
+
+    async fn write_owner(&self, location: &str, key: &str, content: Bytes) -> Result<()> {
+        self.0.owners.write(&format!("{location}/{key}"), content).await
     }
 }
 
@@ -99,6 +123,7 @@ impl FileStore for TestFiles {
 pub(in crate::tests) struct TestRanges {
     pub(super) files: Mutex<HashMap<[u8; 32], Bytes>>,
     pub(in crate::tests) manifest: Mutex<Option<RefsManifest>>,
+    pub(in crate::tests) owners: MemoryFiles,
     pub(super) folders: Mutex<HashMap<Folder, Arc<MemoryFiles>>>,
     pub(super) fuse: Arc<Fuse>,
     pub(super) counters: Arc<Counters>,

@@ -1,0 +1,53 @@
+//! A feed that goes on after restores.
+
+use braid_types::{EventFilter, Position, Reason, WatchFrom};
+
+use super::{DAY, after, merged, told};
+use crate::storage::Folder;
+use crate::tests::lake::{Lake, repo};
+
+async fn begin_epoch(lake: &Lake) {
+    lake.catalog.begin_feed_epoch(&lake.catalog.repository(&repo()).await.unwrap()).await.unwrap();
+}
+
+#[tokio::test]
+async fn positions_stay_valid_and_ordered_across_restores_and_lost_ones_are_refused() {
+    let lake = merged().await;
+    let (mut known, mut lost) = (lake.events().await, Vec::new());
+    for path in ["c", "d"] {
+        let end = known.last().unwrap().position.clone().unwrap();
+        lost.push(Position { offset: end.offset + 1, ..end.clone() });
+        lost.push(Position { after: Some(String::new()), ..end });
+        begin_epoch(&lake).await;
+        lake.put("side", path, "1").await;
+        lake.commit("side").await;
+        lake.commit("main").await;
+        lake.merge("side", "main").await;
+        lake.delete("main", path).await;
+        let all = lake.events().await;
+        assert!(all.iter().zip(&known).all(|(now, before)| now.position == before.position));
+        assert_eq!(told(&all)[known.len()], "feed.incomplete");
+        known = all;
+    }
+    assert!(known.is_sorted_by_key(|event| event.position.clone()));
+    for (index, event) in known.iter().enumerate() {
+        assert_eq!(lake.try_events(after(event), EventFilter::default()).await.unwrap(), known[index + 1..]);
+    }
+    for position in lost {
+        let refused = lake.try_events(WatchFrom::After(position), EventFilter::default()).await.unwrap_err();
+        assert_eq!(refused.reason(), Some(Reason::Restored));
+    }
+}
+
+#[tokio::test]
+async fn a_restored_feed_does_not_use_the_file_names_of_its_original() {
+    let lake = merged().await;
+    begin_epoch(&lake).await;
+    let events = lake.events().await;
+    lake.world.clock.advance(DAY);
+    lake.catalog.seal_feeds().await.unwrap();
+    let suffix = format!("-{:08x}.parquet", events[0].position.as_ref().unwrap().feed);
+    let names: Vec<_> = lake.world.ranges.folder(Folder::Events).files.lock().keys().cloned().collect();
+    assert!(!names.is_empty() && names.iter().all(|name| name.ends_with(&suffix)), "{names:?}");
+    assert_eq!(lake.events().await, events);
+}
