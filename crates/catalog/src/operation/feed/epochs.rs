@@ -47,6 +47,12 @@ impl Epochs {
         Epoch { feed: last.wrapping_add(1 + random % choices), start }
     }
 
+    /// Returns whether a file is a segment whose name this installation will not write.
+    pub(super) fn is_of_other_epoch(&self, file: &str) -> bool {
+        let offset = file.get(..20).and_then(|digits| digits.parse().ok());
+        offset.is_some_and(|offset| file != self.segment_name(offset))
+    }
+
     /// Returns the file name of the segment that begins at an offset. A newer backup may need the original's file.
     pub(super) fn segment_name(&self, offset: u64) -> String {
         match self.0[1..].last() {

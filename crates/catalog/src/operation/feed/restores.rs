@@ -3,14 +3,19 @@
 //! A reader that keeps its own position is refused if that position was lost. The positions of consumers and webhooks
 //! go back with the backup, so they learn of the restore from an event.
 
+use std::collections::HashSet;
+
+use braid_boxed::boxed;
 use braid_types::{Event, EventKind, RepositoryId, Result};
 
 use super::epochs::Epochs;
 use crate::attempt::{finish, repeatable, retry};
 use crate::context::Context;
 use crate::load::load_feed_head;
-use crate::record::feed::{FeedHead, FeedKey};
+use crate::record::feed::{FeedHead, FeedKey, SegmentRecord};
 use crate::record::{RepositoryRecord, Row};
+use crate::storage::Folder;
+use crate::view::scan_all;
 
 const MESSAGE: &str = "The repository was restored to an earlier state. Start again from a snapshot.";
 
@@ -42,6 +47,23 @@ impl Context {
             message: MESSAGE.to_owned(),
             ..Event::new(EventKind::FeedIncomplete, self.now())
         }))
+    }
+
+    /// Retires the segments that the previous primary wrote after the backup. No row names them, so they would never expire.
+    #[boxed]
+    pub(crate) async fn retire_foreign_segments(&self, repository: &RepositoryRecord) -> Result<()> {
+        let (id, mut names) = (&repository.id, self.files(repository, Folder::Events)?.list().await?);
+        let (snapshot, epochs, folder) =
+            (self.snapshot().await?, self.feed_epochs(id).await?, format!("{id}/"));
+        let used = scan_all(&snapshot, FeedKey::Segment.range(id), |_, row| {
+            Ok(SegmentRecord::from_row(row)?.footer.name)
+        });
+        let used: HashSet<String> = used.await?.into_iter().collect();
+        names.retain(|name| {
+            !used.contains(name)
+                && name.strip_prefix(&folder).is_some_and(|file| epochs.is_of_other_epoch(file))
+        });
+        self.retire_files(repository, Folder::Events, names).await
     }
 
     async fn edit_feed_head(

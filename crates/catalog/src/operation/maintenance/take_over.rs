@@ -20,8 +20,8 @@ use crate::record::{RepositoryRecord, Row};
 use crate::role_lease::InstallationRole;
 
 const SUBJECT: &str = "backup";
-/// Number of owner files that are written concurrently.
-const WRITTEN_AT_ONCE: usize = 32;
+/// Number of locations that are handled concurrently.
+const LOCATIONS_AT_ONCE: usize = 32;
 /// Time after which a location counts as unreachable.
 const LOCATION_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -66,10 +66,27 @@ impl Context {
             warnings.extend(claim_all(store, &locations, &self.as_owner(&own)).await);
         }
         self.become_primary(&own, &repositories).await?;
-        match self.role().await? {
-            InstallationRole::Primary => Ok(warnings),
-            _ => Err(overtaken()),
+        if self.role().await? != InstallationRole::Primary {
+            return Err(overtaken());
         }
+        warnings.extend(self.retire_all_foreign_segments(&repositories).await);
+        Ok(warnings)
+    }
+
+    /// Returns a warning for each repository that fails.
+    async fn retire_all_foreign_segments(&self, repositories: &[RepositoryRecord]) -> Vec<String> {
+        let each: Vec<_> =
+            repositories.iter().map(|repository| in_time(self.retire_foreign_segments(repository))).collect();
+        let results: Vec<_> = stream::iter(each).buffered(LOCATIONS_AT_ONCE).collect().await;
+        let failed = repositories
+            .iter()
+            .zip(results)
+            .filter_map(|(repository, result)| Some((&repository.name, result.err()?)));
+        failed
+            .map(|(name, error)| {
+                format!("unused change feed files of repository '{name}' may remain: {error}")
+            })
+            .collect()
     }
 
     async fn owns_all(&self, locations: &[String]) -> bool {
@@ -163,7 +180,7 @@ fn add_storage(own: &mut Ownership, location: &str) {
 /// Writes the owner file of each location, and returns a warning for each that fails.
 async fn claim_all(store: &dyn OwnerStore, locations: &[String], owner: &Owner) -> Vec<String> {
     let claims: Vec<_> = locations.iter().map(|location| in_time(claim(store, location, owner))).collect();
-    let results: Vec<_> = stream::iter(claims).buffered(WRITTEN_AT_ONCE).collect().await;
+    let results: Vec<_> = stream::iter(claims).buffered(LOCATIONS_AT_ONCE).collect().await;
     let failed =
         locations.iter().zip(results).filter_map(|(location, result)| Some((location, result.err()?)));
     failed.map(|(location, error)| format!("'{location}' was not taken over: {error}")).collect()

@@ -51,3 +51,21 @@ async fn a_restored_feed_does_not_use_the_file_names_of_its_original() {
     assert!(!names.is_empty() && names.iter().all(|name| name.ends_with(&suffix)), "{names:?}");
     assert_eq!(lake.events().await, events);
 }
+
+#[tokio::test]
+async fn a_take_over_removes_only_the_segments_that_the_original_wrote_later() {
+    let lake = merged().await;
+    lake.world.clock.advance(DAY);
+    lake.catalog.seal_feeds().await.unwrap();
+    lake.catalog.enter_standby().await.unwrap();
+    lake.put("main", "c", "1").await;
+    let feed = lake.events().await.pop().unwrap().position.unwrap().feed;
+    let (id, folder) =
+        (lake.catalog.repository(&repo()).await.unwrap().id, lake.world.ranges.folder(Folder::Events));
+    folder.files.lock().insert(format!("{id}/{:020}-{feed:08x}.parquet", 99), "being sealed".into());
+    let kept = folder.files.lock().clone();
+    assert!(kept.len() > 1);
+    folder.files.lock().insert(format!("{id}/{:020}.parquet", 99), "lost events".into());
+    assert_eq!(lake.catalog.take_over().await, Ok(Vec::new()));
+    assert_eq!(*folder.files.lock(), kept);
+}
