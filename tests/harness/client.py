@@ -54,13 +54,14 @@ class Refused(Failure):
 
     def __init__(self, method: str, error: Any) -> None:
         self.code: str = error.code().name.lower()
+        self.reason = ""
         self.retryable = self.code in ("unavailable", "deadline_exceeded", "cancelled")
         status = dict(error.trailing_metadata() or ()).get("grpc-status-details-bin", b"")
         for field in unknown_fields.UnknownFieldSet(empty_pb2.Empty.FromString(status)):
             if field.field_number == DETAILS:
                 kind = message_factory.GetMessageClass(contract()["ErrorDetail"])
                 detail = kind.FromString(any_pb2.Any.FromString(field.data).value)
-                self.code, self.retryable = detail.code, detail.retryable
+                self.code, self.reason, self.retryable = detail.code, detail.reason, detail.retryable
         super().__init__(f"{method}: {self.code}: {error.details()}")
 
 

@@ -1,0 +1,74 @@
+// A preloaded library that shifts a process's clocks by the offsets in a shared file. See clock.py.
+#define _GNU_SOURCE
+#include <dlfcn.h>
+#include <fcntl.h>
+#include <linux/futex.h>
+#include <stdarg.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+
+// In seconds.
+struct offsets {
+  int64_t date, timers, skew;
+};
+
+static const volatile struct offsets *offsets;
+static int is_server, is_tikv;
+
+__attribute__((constructor)) static void map_offsets(void) {
+  const char *path = getenv("SHIFTED_CLOCK_FILE"), *role = getenv("SHIFTED_CLOCK_ROLE");
+  if (!path) return;
+  int file = open(path, O_RDONLY);
+  void *mapped = mmap(NULL, sizeof *offsets, PROT_READ, MAP_SHARED, file, 0);
+  if (mapped == MAP_FAILED) abort();
+  close(file);
+  is_server = role && !strcmp(role, "server");
+  is_tikv = role && !strcmp(role, "tikv");
+  offsets = mapped;
+}
+
+static int64_t offset_of(clockid_t clock) {
+  if (!offsets) return 0;
+  switch (clock) {
+    case CLOCK_REALTIME:
+    case CLOCK_REALTIME_COARSE:
+      return offsets->date + (is_server ? offsets->skew : 0);
+    case CLOCK_MONOTONIC:
+      return is_server ? offsets->timers : is_tikv ? offsets->date : 0;
+    default:
+      return 0;
+  }
+}
+
+int clock_gettime(clockid_t clock, struct timespec *time) {
+  static int (*_Atomic next)(clockid_t, struct timespec *);
+  if (!next) next = dlsym(RTLD_NEXT, "clock_gettime");
+  int status = next(clock, time);
+  if (status == 0) time->tv_sec += offset_of(clock);
+  return status;
+}
+
+// Rust's timed waits give the kernel a deadline by the shifted clock, which must be shifted back.
+long syscall(long number, ...) {
+  static long (*_Atomic next)(long, ...);
+  if (!next) next = dlsym(RTLD_NEXT, "syscall");
+  long arguments[6];
+  va_list given;
+  va_start(given, number);
+  for (int i = 0; i < 6; i++) arguments[i] = va_arg(given, long);
+  va_end(given);
+
+  struct timespec deadline;
+  if (number == SYS_futex && ((int)arguments[1] & ~FUTEX_PRIVATE_FLAG) == FUTEX_WAIT_BITSET && arguments[3]) {
+    deadline = *(const struct timespec *)arguments[3];
+    deadline.tv_sec -= offset_of(CLOCK_MONOTONIC);
+    if (deadline.tv_sec < 0) deadline.tv_sec = 0;
+    arguments[3] = (long)&deadline;
+  }
+  return next(number, arguments[0], arguments[1], arguments[2], arguments[3], arguments[4], arguments[5]);
+}
