@@ -1,0 +1,92 @@
+"""GC, and the commits that its retention rules let it expire."""
+
+from dataclasses import dataclass
+
+from harness.clock import DAY, HOUR
+
+from ..expectations import expect
+from ..installation import poll
+from ..registry import on, query, step
+from ..state import REAL_TIME
+
+FINISHED, FAILED = 5, 6
+
+
+@dataclass
+class Retention:
+    default_days: int = 1
+    main_days: int = 1
+
+
+@on("repository_created")
+def store_retention(world, repository):
+    rules = repository.part(Retention)
+    retention = {"default_days": rules.default_days, "branches": [{"branch": "main", "days": rules.main_days}]}
+    world.node().call("SetRetention", repository, retention=retention)
+
+
+@step(1)
+def set_retention(world):
+    repository = world.repository()
+    repository.part(Retention).main_days = world.choose([1, 2, 4])
+    store_retention(world, repository)
+
+
+def promised_commits(repository, now):
+    """Returns commits that GC must keep. It also keeps merge bases, which merges test."""
+    rules = repository.part(Retention)
+
+    def is_recent(commit, days):
+        return now - commit.time + REAL_TIME < days * DAY
+
+    kept = {commit for commit in repository.commits if is_recent(commit, rules.default_days)}
+    for branch in repository.branches.values():
+        for commit in branch.head.first_parents():
+            kept.add(commit)
+            if not is_recent(commit, rules.main_days if branch.name == "main" else rules.default_days):
+                break
+    return kept | set(repository.tags.values())
+
+
+def start_gc(world, node, repository, quarantine=0, full=False):
+    repository.expirable |= set(repository.commits) - promised_commits(repository, world.clock.advanced)
+    node.call("StartGc", repository, options={"quarantine_seconds": quarantine, "full": full})
+
+
+def wait_for_gc(node, repository):
+    def ended():
+        status = node.call("GetGcStatus", repository)
+        return status.state in (FINISHED, FAILED) and status
+
+    return poll(f"GC of {repository} has ended", ended)
+
+
+def finish_gc(world, repository):
+    status = wait_for_gc(world.node(), repository)
+    expect(status.state == FINISHED, f"GC of {repository} failed: {status.note}")
+    world.totals["files deleted by GC"] += status.deleted.objects + status.deleted.files
+
+
+@step(4)
+def collect(world):
+    repository = world.repository()
+    world.pass_time(world.choose([0, 26, 26]) * HOUR)
+    start_gc(world, world.node(), repository, world.choose([0, 0, DAY]), world.choose([False, True]))
+    finish_gc(world, repository)
+    world.check_everything(repository.namespace)
+
+
+def collect_all_garbage(world):
+    """Lets all retention periods end, and gives each kind of deletion its turn."""
+    for days in (5, 2):
+        world.pass_time(days * DAY)
+        world.run_background_tasks()
+        for repository in world.repositories():
+            start_gc(world, world.node(), repository, full=True)
+            finish_gc(world, repository)
+            world.node().items("Pack", repository)
+
+
+@query
+def retention_rules(node, repository):
+    return node.call("GetRetention", repository)

@@ -1,0 +1,66 @@
+"""Packs, and the queries over history that they serve."""
+
+from ..expectations import expect, expect_equal
+from ..registry import invariant, query, step
+from ..state import changed_paths
+from ..world import DIRECTORIES, PATHS
+
+
+@step(4)
+def pack(world):
+    repository = world.repository()
+    world.node().items("Pack", repository)
+    history_matches(world, world.node(), repository)
+
+
+@invariant
+def history_matches(world, node, repository):
+    branch, path = world.sampling.choice(list(repository.branches.values())), world.sampling.choice(PATHS)
+    ancestors = {commit.id: commit for commit in branch.head.ancestors()}
+    logged = [commit.id for commit in node.items("Log", repository, reference=branch.name)]
+    expect_equal(f"the log of {repository}/{branch}", sorted(logged), sorted(ancestors))
+
+    line = branch.head.first_parents()[:-1]
+    changing = [commit.id for commit in line if commit.tree.get(path) is not commit.parents[0].tree.get(path)]
+    logged = node.items("Log", repository, reference=branch.name, first_parent=True, paths=[path])
+    expect_equal(f"the log of {repository}/{branch}/{path}", [commit.id for commit in logged], changing)
+
+    blame = node.items("Blame", repository, reference=branch.name)
+    blamed = {line.path: ancestors[line.commit_id].tree.get(line.path) for line in blame}
+    expect_equal(f"the objects in the commits that the blame of {repository}/{branch} names", blamed, branch.head.tree)
+
+
+@invariant
+def diff_matches(world, node, repository):
+    left, right = world.sampling.choices(repository.retained(), k=2)
+    items = node.items("Diff", repository, left=left.id, right=right.id, mode="DIFF_MODE_TWO_DOT")
+    found = [item.entry.path for item in items]
+    expect_equal(f"the diff of {left} and {right} in {repository}", found, changed_paths(left.tree, right.tree))
+
+
+@invariant
+def fsck_passes(world, node, repository):
+    faults = [event.fault for event in node.items("Fsck", repository) if event.HasField("fault")]
+    expect(not faults, f"fsck of {repository} found {faults}")
+
+
+@query
+def logs_of_directories(node, repository):
+    return {prefix: node.items("Log", repository, reference="main", prefixes=[prefix]) for prefix in DIRECTORIES}
+
+
+@query
+def blame_and_merge_bases(node, repository):
+    return {
+        ref: (
+            node.items("Blame", repository, reference=ref),
+            node.call("FindMergeBase", repository, left="main", right=ref),
+        )
+        for ref in repository.branches | repository.tags
+    }
+
+
+@query
+def commits_containing(node, repository):
+    entries = sorted(repository.branches["main"].head.tree.items())[-2:]
+    return [node.items("ListCommitsContaining", repository, size=one.size, checksum=one.checksum) for _, one in entries]

@@ -1,0 +1,58 @@
+"""Nodes that are killed while they work. Whatever moment the kill meets, each step ends in the same state."""
+
+import time
+
+from harness.clock import HOUR, MINUTE
+
+from ..objects import write_file
+from ..registry import step
+from ..world import PATHS
+from .gc import finish_gc, start_gc
+from .refs import record_commit
+
+
+def kill_soon(world, index):
+    time.sleep(world.random.choice([0, 0.003, 0.01, 0.03, 0.1]))
+    world.live.restart(index)
+    # The dead node's locks and leases end.
+    world.clock.advance(6 * MINUTE)
+    world.notify("time_passed")
+    world.totals["kills"] += 1
+
+
+@step(1)
+def kill_during_commit(world):
+    repository, branch = world.branch()
+    index, name = world.choose(range(world.node_count)), world.unique("interrupted")
+    write_file(world, repository, branch, world.choose(PATHS))
+    client = world.live.nodes[index].grpc
+    fields = {"repository": repository.name, "branch": branch.name, "message": name, "request_id": name}
+    pending = client.method("Commit").send.future(client.request("Commit", **fields), metadata=client.login)
+    kill_soon(world, index)
+    pending.cancel()
+    # With the same request id, the commit is made exactly once.
+    record_commit(world, repository, branch, world.node().call("Commit", **fields), branch.tree)
+    world.check_everything()
+
+
+@step(1)
+def kill_during_gc(world):
+    repository, index = world.repository(), world.choose(range(world.node_count))
+    world.pass_time(26 * HOUR)
+    start_gc(world, world.live.nodes[index], repository)
+    kill_soon(world, index)
+    world.run_background_tasks()
+    finish_gc(world, repository)
+    world.check_everything()
+
+
+@step(1)
+def kill_during_backup_and_packing(world):
+    repository, index = world.repository(), world.choose(range(world.node_count))
+    client = world.live.nodes[index].grpc
+    backup = client.call("StartBackup")
+    pending = client.method("Pack").send(client.request("Pack", repository=repository.name), metadata=client.login)
+    kill_soon(world, index)
+    pending.cancel()
+    world.node().call("DeleteBackup", name=backup.name)
+    world.check_everything()

@@ -1,0 +1,48 @@
+"""Merges, reverts and cherry-picks, compared with a three-way merge of dictionaries."""
+
+from ..expectations import must_fail
+from ..registry import step
+from ..state import changed_paths
+from .refs import make_clean, record_commit
+
+
+def merge_bases(left, right):
+    common = left.ancestors() & right.ancestors()
+    return list(common - {parent for commit in common for parent in commit.parents})
+
+
+def apply_changes(world, repository, branch, base, source, method, request, *other_parents):
+    """Makes a call that applies the changes from the tree `base` to the tree `source`."""
+    make_clean(world, repository, branch)
+    changed = changed_paths(base, source)
+    conflicts = [path for path in changed if branch.tree.get(path) not in (base.get(path), source.get(path))]
+    request = request | {"message": world.unique(method), "allow_empty": True}
+    if conflicts:
+        with must_fail(f"{method} with conflicts at {conflicts}", "merge_conflict"):
+            world.node().call(method, repository, **request)
+        winner = world.choose(["SOURCE", "DESTINATION"])
+        request["strategy"] = f"MERGE_STRATEGY_{winner}_WINS"
+        changed = [path for path in changed if winner == "SOURCE" or path not in conflicts]
+    merged = branch.tree | {path: source.get(path) for path in changed}
+    tree = {path: entry for path, entry in merged.items() if entry}
+    record_commit(world, repository, branch, world.node().call(method, repository, **request), tree, *other_parents)
+
+
+@step(6)
+def merge(world):
+    repository, branch = world.branch()
+    bases = {other: merge_bases(other.head, branch.head) for other in repository.branches.values()}
+    # The choice among several merge bases depends on commit ids, which a seed does not fix.
+    source = world.choose(other for other, found in bases.items() if len(found) == 1 and found != [other.head])
+    request = {"source": source.name, "destination": branch.name}
+    apply_changes(world, repository, branch, bases[source][0].tree, source.head.tree, "Merge", request, source.head)
+
+
+@step(2)
+def revert_or_cherry_pick(world):
+    repository, branch = world.branch()
+    retained = repository.retained()
+    commit = world.choose(commit for commit in retained if commit.parents and commit.parents[0] in retained)
+    method, trees = world.choose(["Revert", "CherryPick"]), [commit.parents[0].tree, commit.tree]
+    request = {"branch": branch.name, "reference": commit.id, "parent_number": 1}
+    apply_changes(world, repository, branch, *(trees[::-1] if method == "Revert" else trees), method, request)

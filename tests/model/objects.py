@@ -1,0 +1,146 @@
+"""Ordinary objects, and how each protocol writes and reads them."""
+
+import hashlib
+import json
+import re
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+
+from harness import Failure
+from harness.connection import HttpError
+
+from .expectations import expect, expect_equal
+from .state import Entry
+
+BINARY = {"content-type": "application/octet-stream"}
+
+
+def write_by_grpc(world, node, repository, branch, path, data):
+    upload = node.call("CreateUpload", repository, branch=branch, target={"path": path, "size": len(data)})
+    etag = world.bucket.connection.send("PUT", upload.url, data, dict(upload.headers)).headers["etag"].strip('"')
+    link = {"path": path, "intent": upload.intent, "checksum": etag, "size": len(data)}
+    node.call("LinkUpload", repository, branch=branch, link=link)
+    return upload.url, dict(upload.headers)
+
+
+def write_by_rest(world, node, repository, branch, path, data):
+    node.http("POST", f"/api/v1/repositories/{repository}/branches/{branch}/objects?path={path}", data, BINARY)
+
+
+def write_by_presigned_rest(world, node, repository, branch, path, data):
+    target = f"/api/v1/repositories/{repository}/branches/{branch}/staging/backing?path={path}"
+    staging = json.loads(node.http("GET", f"{target}&presign=true").body)
+    etag = world.bucket.connection.send("PUT", staging["presigned_url"], data).headers["etag"].strip('"')
+    link = {"staging": staging, "checksum": etag, "size_bytes": len(data)}
+    node.http("PUT", target, json.dumps(link).encode(), {"content-type": "application/json"})
+    return staging["presigned_url"], {}
+
+
+def write_by_s3(world, node, repository, branch, path, data):
+    node.s3.send("PUT", f"{repository}/{branch}/{path}", data)
+
+
+def write_by_s3_multipart(world, node, repository, branch, path, data):
+    upload_one_part(node.s3, f"{repository}/{branch}/{path}", data)
+
+
+def write_by_webhdfs(world, node, repository, branch, path, data):
+    webhdfs(node, "PUT", f"{repository}/{branch}/{path}?op=CREATE&overwrite=true", data)
+
+
+def upload_one_part(s3, uri, data, headers=None):
+    upload = s3.send("POST", uri, uploads="").elements("UploadId")[0]
+    part = s3.send("PUT", uri, data, headers, uploadId=upload, partNumber="1")
+    listed = f"<Part><PartNumber>1</PartNumber><ETag>{part.headers['etag'] or part.elements('ETag')[0]}</ETag></Part>"
+    s3.send("POST", uri, f"<CompleteMultipartUpload>{listed}</CompleteMultipartUpload>".encode(), uploadId=upload)
+
+
+def webhdfs(node, method, target, data=b""):
+    response = node.http(method, f"/webhdfs/v1/{target}")
+    return node.http(method, response.headers["location"], data, BINARY) if response.status == 307 else response
+
+
+def read_by_grpc(world, node, repository, ref, path, headers=None):
+    url = node.call("GetDownloadUrl", repository, reference=ref, path=path).url
+    return world.bucket.connection.send("GET", url, headers=headers).body
+
+
+def read_by_rest(world, node, repository, ref, path, headers=None):
+    return node.http("GET", f"/api/v1/repositories/{repository}/refs/{ref}/objects?path={path}", headers=headers).body
+
+
+def read_by_s3(world, node, repository, ref, path, headers=None):
+    return node.s3.send("GET", f"{repository}/{ref}/{path}", headers=headers).body
+
+
+def read_by_webhdfs(world, node, repository, ref, path, headers=None):
+    first, last = map(int, re.findall(r"\d+", headers["range"])) if headers else (0, 0)
+    part = f"&offset={first}&length={last + 1 - first}" if headers else ""
+    return webhdfs(node, "GET", f"{repository}/{ref}/{path}?op=OPEN{part}").body
+
+
+WRITERS = [write_by_grpc, write_by_rest, write_by_presigned_rest, write_by_s3, write_by_s3_multipart, write_by_webhdfs]
+# A presigned download does not pass through Braid, so only these can notice damage.
+VERIFYING_READERS = [read_by_rest, read_by_s3, read_by_webhdfs]
+
+
+@contextmanager
+def damage_may_show(world, *addresses):
+    """Lets an HTTP request fail if one of these objects is damaged. It must not say that the path is absent."""
+    try:
+        yield
+    except HttpError as error:
+        if not world.damaged.keys() & addresses:
+            raise
+        if error.status == 404:
+            raise Failure(f"damaged data is reported as a path that does not exist: {error}") from None
+        world.totals["refusals of damaged data"] += 1
+
+
+@dataclass(frozen=True, eq=False)
+class File(Entry):
+    data: bytes = field(repr=False)
+
+    @property
+    def is_inline(self):
+        return self.address.startswith("data:")
+
+    def check(self, world, node, repository, ref, path):
+        readers = VERIFYING_READERS + ([] if self.address in world.damaged else [read_by_grpc])
+        self.check_by(world.sampling.choice(readers), world, node, repository, ref, path)
+
+    def check_by(self, reader, world, node, repository, ref, path, part=None):
+        headers = {"range": f"bytes={part.start}-{part.stop - 1}"} if part else None
+        with damage_may_show(world, self.address):
+            found = reader(world, node, repository, ref, path, headers)
+            what = f"{reader.__name__} of {repository}/{ref}/{path} ({headers or 'whole'}, at {self.address:.200})"
+            expect(found == self.data[part or slice(None)], f"{what} returned wrong bytes without an error")
+            world.totals["reads"] += 1
+
+
+def new_data(world):
+    """Returns bytes that no other object has."""
+    size = world.random.choices([16, 900, 6_000, 300_000], [8, 8, 8, 1])[0]
+    world.note(f"{size} B")
+    return world.random.randbytes(size)
+
+
+def record_file(world, repository, branch, path, data):
+    """Enters an acknowledged write into the model, with the address that the server chose."""
+    file = File.of(world.node().call("StatObject", repository, reference=branch.name, path=path), data)
+    expect_equal(f"the size of {path}", file.size, len(data))
+    if "-" not in file.checksum:
+        expect_equal(f"the checksum of {path}", file.checksum, hashlib.md5(data).hexdigest())
+    branch.tree[path] = file
+    return file
+
+
+def write_file(world, repository, branch, path, writers=WRITERS):
+    data = new_data(world)
+    world.choose(writers)(world, world.node(), repository, branch.name, path, data)
+    return record_file(world, repository, branch, path, data)
+
+
+def choose_file(world, tree, fits=lambda file: True):
+    path = world.choose(sorted(path for path, entry in tree.items() if isinstance(entry, File) and fits(entry)))
+    return path, tree[path]

@@ -1,0 +1,177 @@
+"""What a step works with: the product, the model of it, and seeded choices."""
+
+import itertools
+import os
+import random
+from collections import Counter
+
+from harness import Key
+from harness.clock import MINUTE, Clock
+from harness.cluster import S3_LOGIN
+from harness.connection import S3, Connection
+
+from . import trees
+from .installation import Installation, poll
+from .state import Branch, Repository, State
+
+# There are few paths, so that steps often meet at one.
+DIRECTORIES = ["a/", "b/", "c/"]
+PATHS = [f"{directory}{name}" for directory in DIRECTORIES for name in ("w", "x", "y", "sub/z")]
+SAMPLE_INTERVAL = 5
+
+
+class NotNow(Exception):
+    """The step does not apply to the current state, and has changed nothing."""
+
+
+class World:
+    def __init__(self, cluster, seed, registry):
+        self.cluster, self.seed, self.registry = cluster, seed, registry
+        # Checks draw from a generator of their own, because what they read can depend on timing.
+        self.random, self.sampling = random.Random(f"steps {seed}"), random.Random(f"checks {seed}")
+        self.state, self.history, self.totals = State(), [], Counter()
+        # These describe the bucket, so a restore does not change them.
+        self.backups, self.damaged = [], {}
+        # The names of the repositories that may have changed since the last `settle`.
+        self._unsettled = set()
+        self._numbers, self._touched = itertools.count(), []
+
+        self.clock = Clock(cluster)
+        cluster.s3()
+        key = Key(S3_LOGIN["AWS_ACCESS_KEY_ID"], S3_LOGIN["AWS_SECRET_ACCESS_KEY"])
+        self.bucket = S3(Connection(cluster.s3_address), key, self.clock.now)
+        self.node_count = 1 if seed % 2 else 2
+        if self.node_count > 1:
+            cluster.tikv("--stores", "1", prefix=Clock.TIKV)
+        self._tikv = cluster.variables.pop("BRAID_KV", None)
+        self.live = self.new_installation("original")
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.live.kill()
+        self.bucket.connection.close()
+
+    def start(self):
+        self.live.start(self.node_count)
+        for name in ("sales", "stock"):
+            self.create_repository(name)
+        self.notify("started")
+        self.settle()
+        self.check_step()
+
+    def new_installation(self, purpose):
+        return Installation(self.cluster, self.clock, self.unique(purpose), self._tikv)
+
+    def create_repository(self, name, namespace=""):
+        created = self.node().call("CreateRepository", name=name, storage_namespace=namespace)
+        repository = self.state.repositories[name] = Repository(name, created.storage_namespace)
+        first = self.node().call("GetCommit", repository, reference="main")
+        repository.branches["main"] = Branch("main", repository.add_commit(first.id, [], {}, self.clock.advanced), {})
+        self.notify("repository_created", repository)
+        self.touch(repository, repository.branches["main"])
+
+    def notify(self, event, *arguments):
+        for function in self.registry.functions(event):
+            function(self, *arguments)
+
+    def begin(self, title):
+        if os.environ.get("VERBOSE") == "1" and self.history:
+            print(self.history[-1], flush=True)
+        self.history.append(title)
+
+    def note(self, *words):
+        """Adds to the current step's line in the history."""
+        self.history[-1] += "".join(f" {getattr(word, '__name__', word)}" for word in words)
+
+    # Choices
+
+    def unique(self, prefix):
+        return f"{prefix}-{next(self._numbers)}"
+
+    def choose(self, choices):
+        """Chooses one and notes it. Raises `NotNow` if there is none."""
+        if not (choices := list(choices)):
+            raise NotNow
+        chosen = self.random.choice(choices)
+        self.note(chosen)
+        return chosen
+
+    def node(self):
+        return self.sampling.choice(self.live.nodes)
+
+    def repositories(self):
+        return list(self.state.repositories.values())
+
+    def repository(self):
+        """Chooses a repository, mostly the same one, so that its history grows long. The step's check covers it."""
+        repository = self.choose([self.state.repositories["sales"]] * 2 + self.repositories())
+        self.touch(repository)
+        return repository
+
+    def branch(self, repository=None):
+        """Chooses a repository and a branch. The step's check covers them."""
+        repository = repository or self.repository()
+        branch = self.choose(repository.branches.values())
+        self.touch(repository, branch)
+        return repository, branch
+
+    # Time
+
+    def pass_time(self, seconds):
+        self.settle()
+        self.clock.advance(seconds)
+        self.notify("time_passed")
+
+    def run_background_tasks(self):
+        """Makes all periodic tasks due, and waits until each node has tried the cleanup and the sealing of events."""
+
+        def runs():
+            tasks = itertools.product(self.live.nodes, ("old_uploads", "events", "packs", "old_versions"))
+            return [node.server.metric("braid_background_runs_total", task=task) for node, task in tasks]
+
+        def have_run():
+            return all(now > then for now, then in zip(runs(), before, strict=True))
+
+        before = runs()
+        self.clock.advance_timers(13 * MINUTE)
+        self.live.reconnect()
+        poll("the background tasks have run", have_run)
+
+    # Checks
+
+    def touch(self, repository, branch=None):
+        """Says that the current step may change a repository, or a branch of it."""
+        self._unsettled.add(repository.name)
+        self._touched.append((repository, branch, dict(branch.tree) if branch else {}))
+
+    def settle(self):
+        """Lets followers catch up. The model must have all changes so far."""
+        for name in sorted(self._unsettled):
+            self.notify("settled", self.state.repositories[name])
+        self._unsettled = {repository.name for repository, *_ in self._touched}
+
+    def check_step(self):
+        """Checks the branches that the step chose, and now and then any commit."""
+        for repository, branch, before in self._touched:
+            if repository in self.repositories() and branch in repository.branches.values():
+                trees.check_tree(self, self.node(), repository, branch.name, branch.tree, set(before.values()))
+        self._touched.clear()
+        if len(self.history) % SAMPLE_INTERVAL == 0:
+            trees.check_sample(self, self.node(), self.sampling.choice(self.repositories()))
+            self.settle()
+
+    def check_repository(self, node, repository):
+        trees.check_all(self, node, repository)
+        for check in self.registry.functions("invariant"):
+            check(self, node, repository)
+
+    def check_everything(self, namespace=""):
+        """Checks all repositories, or only what they have in this storage namespace."""
+        self.settle()
+        for repository in self.repositories():
+            if repository.namespace.startswith(namespace):
+                self.check_repository(self.node(), repository)
+            else:
+                trees.check_entries_under(self, self.node(), repository, namespace)
