@@ -95,8 +95,20 @@ backup:
   interval: ""
   # -- Number of scheduled backups to keep
   keep: 7
-  # -- Where backups are written: `s3://BUCKET/PREFIX`; by default `_backups/` under `storage.uri`. Nodes and gateways need access to it
+  # -- Where backups are written: `s3://BUCKET/PREFIX`; by default `_backups/` under `storage.uri`. Nodes, gateways and workers need access to it
   storage: ""
+
+restore:
+  # -- Stop the servers and [restore this backup](../../docs/operations/kubernetes.md#restoring-a-backup) in a job: `s3://BUCKET/PREFIX/NAME`. Remove it afterwards to start them
+  backup: ""
+  # -- `restore.backup` is a folder of backups, of which the newest finished one is restored
+  latest: false
+  # -- Restore under a new master key, without the access keys
+  withoutSecrets: false
+  # -- Replicas that replace lost buckets, each as `s3://OLD-BUCKET=s3://NEW-BUCKET`
+  mapStorage: []
+  # -- More options of `braid backup restore`, such as `--spread`
+  extraArgs: []
 
 gc:
   # -- [Collect the garbage](../../docs/operations/garbage-collection.md) of each repository that has retention rules this often, such as `7d`; by default only `braid gc run` does
@@ -110,11 +122,22 @@ overload:
   # -- Requests a second for each repository, to each node or gateway; 0 for no limit
   repositoryRate: 0
 
-# -- More variables for all servers, such as `BRAID_S3_CONCURRENCY: "512"`: docs/reference/configuration.md lists them. `mode: single` takes only those for [permissions and audit](../../docs/operations/kubernetes.md#sign-in-permissions-and-audit)
+# -- More variables for all servers, such as `BRAID_S3_CONCURRENCY: "512"`: docs/reference/configuration.md lists them. `mode: single` takes [only some](../../docs/operations/kubernetes.md#one-pod)
 settings: {}
 
+hooks:
+  # -- Secret with the [variables of hooks](../../docs/operations/kubernetes.md#hooks-variables-and-files). Its key `TOKEN` becomes `LAKEFSACTION_TOKEN`
+  secretName: ""
+
+# -- More variables for all servers and jobs, as `env` of a container. They can have any name and come from secrets
+extraEnv: []
+# -- More volumes for all servers and jobs, such as a CA file, as `volumes` of a pod
+extraVolumes: []
+# -- Where they are mounted, as `volumeMounts` of a container
+extraVolumeMounts: []
+
 metadata:
-  # -- Number of metadata nodes, which serve gRPC
+  # -- Number of metadata nodes, which serve gRPC; 0 stops them
   replicas: 2
   # -- Resources of each
   resources: {requests: {cpu: "1", memory: 2Gi}, limits: {memory: 4Gi}}
@@ -151,7 +174,7 @@ metadata:
 gateway:
   # -- Serve lakeFS's REST API and the S3 API
   enabled: true
-  # -- Number of gateways
+  # -- Number of gateways; 0 stops them
   replicas: 2
   # -- Domain of the S3 API, so that `REPOSITORY.DOMAIN` is a bucket
   s3Domain: ""
@@ -168,7 +191,7 @@ gateway:
     routeS3Domain: false
     # -- Secret with the certificate of the host
     tlsSecretName: ""
-    # -- Annotations of the ingress
+    # -- Annotations of the ingress. They override the chart's own, which let ingress-nginx stream uploads of any size
     annotations: {}
   autoscaling:
     # -- Let a HorizontalPodAutoscaler set the number

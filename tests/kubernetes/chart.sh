@@ -139,7 +139,17 @@ backup needs mode=cluster|--set mode=single,backup.storage=s3://backups
 '/storage/express/trees'|--set storage.express.trees=s3://ordinary
 '/monitoring/podMonitor/interval'|--set monitoring.podMonitor.interval=30
 '/worker/cache/disk'|--set worker.cache.disk=10G
-'/metadata/replicas'|--set metadata.replicas=0
+'/metadata/replicas'|--set metadata.replicas=-1
+gateway.replicas=0 stops no pods|--set gateway.replicas=0,gateway.autoscaling.enabled=true
+restore needs mode=cluster|--set mode=single,restore.backup=s3://lake/b
+restore.backup is not set|--set restore.latest=true
+'/restore/backup'|--set restore.backup=latest
+'/restore/mapStorage/0'|--set restore.backup=s3://lake/b,restore.mapStorage={s3://replica}
+extraEnv has BRAID_KV|--set extraEnv[0].name=BRAID_KV
+extraEnv has BRAID_DATA|--set mode=single,extraEnv[0].name=BRAID_DATA
+'/extraEnv/0'|--set extraEnv[0].value=a
+extraVolumes has the name tls|--set extraVolumes[0].name=tls
+extraVolumeMounts names the volume ca|--set extraVolumeMounts[0].name=ca
 '/settings/BRAID_S3_CONCURRENCY'|--set settings.BRAID_S3_CONCURRENCY=12
 CASES
 
@@ -171,6 +181,9 @@ gateway.autoscaling needs a CPU request|--set gateway.autoscaling.enabled=true,g
 gateway.ingress.tlsSecretName is not set|--set gateway.ingress.enabled=true,gateway.ingress.host=a
 the ingress publishes /metrics|--set gateway.ingress.enabled=true,gateway.ingress.host=a
 the ingress does not route|--set gateway.ingress.enabled=true,gateway.ingress.host=a,gateway.s3Domain=s3.a
+settings.BRAID_STORAGE has no effect with mode=single|--set mode=single,settings.BRAID_STORAGE=s3://other
+the network policies may block the hosts|--set settings.BRAID_WEBHOOK_HOSTS=ci.example
+|--values helm/braid/ci/hooks.yaml --set mode=single
 |--values helm/braid/ci/highly-available.yaml
 CASES
 

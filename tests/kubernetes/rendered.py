@@ -135,7 +135,7 @@ class Rendered(unittest.TestCase):
                 self.assertEqual("BRAID_OIDC_ISSUERS" in release.env(role), signs_in)
                 self.assertEqual(8443 in release.ports(role, "egress"), signs_in)
 
-    def test_one_pod_takes_settings_for_rights_and_audit_only(self):
+    def test_one_pod_takes_no_settings_that_move_its_data(self):
         release = Release(
             "single",
             "settings.BRAID_DEFAULT_ROLE=none,settings.BRAID_AUDIT_RETENTION=9d,settings.BRAID_STORAGE=s3://other",
@@ -203,6 +203,52 @@ class Rendered(unittest.TestCase):
             ingress = Release("highly-available", values).of("Ingress")["gateway"]["spec"]
             self.assertEqual([rule["host"] for rule in ingress["rules"]], hosts)
             self.assertEqual(ingress["tls"][0]["hosts"], hosts)
+
+    def test_the_ingress_takes_large_uploads_unless_the_values_limit_them(self):
+        name = "nginx.ingress.kubernetes.io/proxy-body-size"
+        for json, size in ("", "0"), (f'gateway.ingress.annotations={{"{name}": "5g"}}', "5g"):
+            ingress = Release("highly-available", "", json).of("Ingress")["gateway"]
+            self.assertEqual(ingress["metadata"]["annotations"][name], size)
+
+    def test_pods_that_run_hooks_get_their_secret_and_reach_their_hosts(self):
+        secret = {"prefix": "LAKEFSACTION_", "secretRef": {"name": "braid-hooks"}}
+        single = Release("hooks", SINGLE)
+        for release in Release("hooks"), single:
+            for role in release.pods:
+                self.assertEqual(secret in release.container(role)["envFrom"], role != "coordinator")
+                self.assertLessEqual({53, 8443}, release.ports(role, "egress"))
+        self.assertEqual(single.env("single")["BRAID_WEBHOOK_HOSTS"], "ci.example:8443")
+
+    def test_all_servers_and_jobs_get_the_extra_variables_and_files(self):
+        for values in "", SINGLE, "restore.backup=s3://lake/b":
+            for workload in Release("hooks", values).of("Deployment", "StatefulSet", "Job").values():
+                pod = workload["spec"]["template"]["spec"]
+                (container,) = pod["containers"]
+                self.assertIn({"name": "AWS_CA_BUNDLE", "value": "/etc/corp/ca.pem"}, container["env"])
+                for named in pod["volumes"], container["volumeMounts"]:
+                    self.assertIn("corp-ca", [each["name"] for each in named])
+
+    def test_zero_replicas_keep_the_service_accounts_and_network_policies(self):
+        running, stopped = Release("smallest"), Release("smallest", "metadata.replicas=0,gateway.replicas=0")
+        self.assertEqual([each["spec"]["replicas"] for each in stopped.of("Deployment").values()], [0, 0])
+        for kind in "ServiceAccount", "NetworkPolicy", "Service":
+            self.assertEqual(stopped.of(kind), running.of(kind))
+
+    def test_a_restore_stops_all_that_use_tikv_and_has_the_permissions_of_a_node(self):
+        values = "restore.backup=s3://lake/b,metadata.autoscaling.enabled=true,metadata.nodeSelector.pool=lake"
+        release = Release("smallest", values)
+        replicas = {role: each["spec"]["replicas"] for role, each in release.of("Deployment", "StatefulSet").items()}
+        self.assertEqual(replicas, {"metadata": 0, "gateway": 0, "worker": 0, "coordinator": 3})
+        self.assertEqual(release.of("HorizontalPodAutoscaler"), {})
+        (job,) = [each["spec"]["template"]["spec"] for each in release.objects if each["kind"] == "Job"]
+        self.assertEqual(job["containers"][0]["args"], ["backup", "restore", "s3://lake/b"])
+        self.assertEqual(job["serviceAccountName"], release.of("ServiceAccount")["metadata"]["metadata"]["name"])
+        self.assertEqual(job["nodeSelector"], {"pool": "lake"})
+        self.assertLessEqual({443, 2379, 20160}, release.ports("job", "egress"))
+
+    def test_reused_values_without_hooks_extras_and_restore_render_the_same(self):
+        missing = "hooks=null,restore=null,extraEnv=null,extraVolumes=null,extraVolumeMounts=null"
+        self.assertEqual(Release("smallest", missing).objects, Release("smallest").objects)
 
 
 unittest.main()

@@ -23,14 +23,6 @@
 {{- end }}
 {{- end }}
 {{- end }}
-{{- if eq .role "single" }}
-{{- /* Only these: others, such as BRAID_STORAGE, would move the data of the one pod. */}}
-{{- range $variable, $value := .root.Values.settings }}
-{{- if regexMatch "^BRAID_(DEFAULT_ROLE|TRUSTED_PROXIES|SESSION_LIFETIME|AUDIT_.+)$" $variable }}
-{{- $env = append $env (dict "name" $variable "value" $value) }}
-{{- end }}
-{{- end }}
-{{- end }}
 env: {{ toJson $env }}
 mounts:
   {{- range $name, $_ := $sources }}

@@ -55,5 +55,14 @@ helm.sh/chart: {{ .root.Chart.Name }}-{{ .root.Chart.Version }}
 {{- if and $part.enabled .root.Values.worker.replicas }}true{{ end }}
 {{- else if eq .role "gateway" }}
 {{- if $part.enabled }}true{{ end }}
-{{- else if $part.replicas }}true{{ end }}
+{{- else if or (eq .role "metadata") $part.replicas }}true{{ end }}
+{{- end }}
+
+{{/* The field `replicas` of pods that use TiKV. A restore stops them, and an autoscaler sets the field itself. Takes root and part. */}}
+{{- define "braid.replicas" -}}
+{{- if (.root.Values.restore).backup }}
+  replicas: 0
+{{- else if not (.part.autoscaling).enabled }}
+  replicas: {{ .part.replicas }}
+{{- end }}
 {{- end }}

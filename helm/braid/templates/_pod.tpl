@@ -11,6 +11,7 @@ besides HTTP, ready (path of the readiness probe), mounts, volumes, affinity.
 {{- $_ := set $all $list (concat (get $all $list | default list) (get . $list | default list)) }}
 {{- end }}
 {{- end }}
+{{- include "braid.checkExtraEnv" (dict "root" .root "env" $all.env) }}
 {{- $monitoring := int .root.Values.monitoring.port }}
 {{- $scheme := ternary ", scheme: HTTPS" "" (eq (include "braid.httpScheme" .root) "https") -}}
 metadata:
@@ -55,9 +56,15 @@ spec:
     - name: braid
       {{- include "braid.containerBasics" .root | nindent 6 }}
       args: {{- toYaml .args | nindent 8 }}
-      {{- if ne .role "single" }}
+      {{- $hookSecret := and (ne .role "coordinator") (.root.Values.hooks).secretName }}
+      {{- if or (ne .role "single") $hookSecret }}
       envFrom:
+        {{- if ne .role "single" }}
         - configMapRef: {name: {{ include "braid.name" .root }}}
+        {{- end }}
+        {{- with $hookSecret }}
+        - {prefix: LAKEFSACTION_, secretRef: {name: {{ quote . }}}}
+        {{- end }}
       {{- end }}
       env:
         - {name: BRAID_HTTP, value: "0.0.0.0:8000"}
@@ -76,6 +83,9 @@ spec:
         {{- with include "braid.storageKey" .root }}
         {{- trim . | nindent 8 }}
         {{- end }}
+        {{- end }}
+        {{- with .root.Values.extraEnv }}
+        {{- toYaml . | nindent 8 }}
         {{- end }}
       ports:
         - {name: http, containerPort: 8000}
@@ -163,6 +173,9 @@ securityContext:
 {{- if .Values.kv.tls.secretName }}
 - {name: kv, mountPath: /etc/braid/kv, readOnly: true}
 {{- end }}
+{{- with .Values.extraVolumeMounts }}
+{{ toYaml . }}
+{{- end }}
 {{- end }}
 
 {{- define "braid.volumes" -}}
@@ -180,5 +193,8 @@ securityContext:
 {{- with .Values.kv.tls.secretName }}
 - name: kv
   secret: {secretName: {{ . }}, defaultMode: 0440}
+{{- end }}
+{{- with .Values.extraVolumes }}
+{{ toYaml . }}
 {{- end }}
 {{- end }}

@@ -76,6 +76,26 @@
 {{- if and (eq .Values.mode "single") (or (.Values.backup).interval (.Values.backup).storage) }}
 {{- $problems = append $problems "backup needs mode=cluster: the one pod keeps its data on its volume. Take snapshots of that" }}
 {{- end }}
+{{- with .Values.restore }}
+{{- if and .backup (eq $.Values.mode "single") }}
+{{- $problems = append $problems "restore needs mode=cluster: the one pod keeps its data on its volume. Restore a snapshot of that" }}
+{{- end }}
+{{- if and (not .backup) (or .latest .withoutSecrets .mapStorage .extraArgs) }}
+{{- $problems = append $problems "restore.backup is not set. Name a backup, or leave out the rest of restore" }}
+{{- end }}
+{{- end }}
+{{- $volumes := list }}
+{{- range .Values.extraVolumes }}
+{{- if has .name (concat $volumes (list "tmp" "master-key" "kv" "tls" "clients" "oidc" "kubernetes" "data" "cache")) }}
+{{- $problems = append $problems (printf "extraVolumes has the name %s, which is in use. Choose another" .name) }}
+{{- end }}
+{{- $volumes = append $volumes .name }}
+{{- end }}
+{{- range .Values.extraVolumeMounts }}
+{{- if not (has .name $volumes) }}
+{{- $problems = append $problems (printf "extraVolumeMounts names the volume %s. Add it to extraVolumes" .name) }}
+{{- end }}
+{{- end }}
 {{- with .Values.storage.express }}
 {{- if and (eq .durability "express") (not .trees) }}
 {{- $problems = append $problems "storage.express.durability=express needs the directory bucket in storage.express.trees" }}
@@ -89,6 +109,9 @@
 {{- end }}
 {{- range $role := list "metadata" "gateway" }}
 {{- with (index $.Values $role).autoscaling }}
+{{- if and .enabled (eq (toString (index $.Values $role).replicas) "0") }}
+{{- $problems = append $problems (printf "%s.replicas=0 stops no pods under an autoscaler. Set %s.autoscaling.enabled=false" $role $role) }}
+{{- end }}
 {{- if gt (int .min) (int .max) }}
 {{- $problems = append $problems (printf "%s.autoscaling.min is above %s.autoscaling.max" $role $role) }}
 {{- end }}
@@ -105,5 +128,19 @@
 {{- end }}
 {{- if $problems }}
 {{- fail (printf "\n\n  * %s\n" (join "\n  * " $problems)) }}
+{{- end }}
+{{- end }}
+
+{{/* Refuses a variable in extraEnv that would override one of the chart's. Takes root, and the env of a pod. */}}
+{{- define "braid.checkExtraEnv" -}}
+{{- $taken := list "BRAID_HTTP" "BRAID_MONITORING" }}
+{{- if eq .root.Values.mode "cluster" }}
+{{- $taken = concat $taken (list "BRAID_ZONE" "BRAID_MASTER_KEY") (include "braid.settings" .root | fromYaml | keys) }}
+{{- end }}
+{{- range concat .env (include "braid.storageKey" .root | fromYamlArray) }}{{ $taken = append $taken .name }}{{ end }}
+{{- range .root.Values.extraEnv }}
+{{- if has .name $taken }}
+{{- fail (printf "\n\n  * extraEnv has %s, which the chart sets from other values. Remove it from extraEnv\n" .name) }}
+{{- end }}
 {{- end }}
 {{- end }}

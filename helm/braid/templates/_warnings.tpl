@@ -4,6 +4,8 @@
 {{- range $variable, $_ := .Values.settings }}
 {{- if and (hasPrefix "BRAID_" $variable) (not (has $variable $known)) }}
 WARNING: settings.{{ $variable }} is not a variable of Braid {{ $.Chart.AppVersion }}. Check its spelling in docs/reference/configuration.md.
+{{- else if and (eq $.Values.mode "single") (not (hasKey (include "braid.singleSettings" $ | fromYaml) $variable)) }}
+WARNING: settings.{{ $variable }} has no effect with mode=single. To set it anyway, use extraEnv.
 {{- end }}
 {{- end }}
 {{- if eq .Values.mode "cluster" }}
@@ -12,6 +14,9 @@ WARNING: settings.{{ $variable }} is not a variable of Braid {{ $.Chart.AppVersi
 WARNING: settings.{{ $variable }} overrides the {{ $value }} of backup, gc or overload. Set it there instead.
 {{- end }}
 {{- end }}
+{{- end }}
+{{- if and (get (.Values.settings | default dict) "BRAID_WEBHOOK_HOSTS") .Values.networkPolicy.enabled (not .Values.networkPolicy.egress) }}
+WARNING: the network policies may block the hosts of settings.BRAID_WEBHOOK_HOSTS. Allow them in networkPolicy.egress.
 {{- end }}
 {{- if gt (include "braid.cacheShare" . | float64) 0.5 }}
 WARNING: worker.cache.memory is above half of worker.resources.limits.memory. Workers may run out of memory.

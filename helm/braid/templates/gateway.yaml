@@ -10,9 +10,7 @@ metadata:
   name: {{ include "braid.name" . }}-gateway
   labels: {{- include "braid.labels" $pod | nindent 4 }}
 spec:
-  {{- if not $part.autoscaling.enabled }}
-  replicas: {{ $part.replicas }}
-  {{- end }}
+  {{- include "braid.replicas" $pod }}
   strategy: {rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
   selector:
     matchLabels: {{- include "braid.selector" $pod | nindent 6 }}
@@ -40,12 +38,12 @@ metadata:
   name: {{ include "braid.name" $ }}-gateway
   labels: {{- include "braid.labels" $pod | nindent 4 }}
   {{- $annotations := merge (dict) (.annotations | default dict) }}
+  {{- /* By default, ingress-nginx refuses bodies above 1 MB, and stores each upload before it passes it on. */}}
+  {{- $_ := merge $annotations (dict "nginx.ingress.kubernetes.io/proxy-body-size" "0" "nginx.ingress.kubernetes.io/proxy-request-buffering" "off") }}
   {{- if $.Values.tls.allPorts }}
   {{- $_ := merge $annotations (dict "nginx.ingress.kubernetes.io/backend-protocol" "HTTPS" "alb.ingress.kubernetes.io/backend-protocol" "HTTPS") }}
   {{- end }}
-  {{- with $annotations }}
-  annotations: {{- toYaml . | nindent 4 }}
-  {{- end }}
+  annotations: {{- toYaml $annotations | nindent 4 }}
 spec:
   {{- with .className }}
   ingressClassName: {{ . }}

@@ -9,9 +9,7 @@ metadata:
   name: {{ include "braid.name" . }}-metadata
   labels: {{- include "braid.labels" $pod | nindent 4 }}
 spec:
-  {{- if not $part.autoscaling.enabled }}
-  replicas: {{ $part.replicas }}
-  {{- end }}
+  {{- include "braid.replicas" $pod }}
   strategy: {rollingUpdate: {maxSurge: 1, maxUnavailable: 0}}
   selector:
     matchLabels: {{- include "braid.selector" $pod | nindent 6 }}

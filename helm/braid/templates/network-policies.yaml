@@ -73,7 +73,7 @@ spec:
             matchLabels: {{- include "braid.selector" (dict "root" $ "role" "job") | nindent 14 }}
       ports: [{port: 8001}]
     {{- end }}
-  {{- if or (ne $role "single") $issuerPorts }}
+  {{- if or (ne $role "single") $issuerPorts $policy.egress }}
   egress:
     - to:
         - namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: kube-system}}

@@ -4,8 +4,9 @@
   "ports" (list (dict "name" "grpc" "containerPort" 8001)) }}
 {{- $_ := set $pod "env" (list (dict "name" "BRAID_GRPC" "value" "0.0.0.0:8001")
   (dict "name" "BRAID_DATA" "value" "/data/lake") (dict "name" "BRAID_PUBLIC_URL" "value" $part.publicUrl)) }}
-{{- range $variable, $value := include "braid.operation" . | fromYaml }}
-{{- $_ := set $pod "env" (append $pod.env (dict "name" $variable "value" $value)) }}
+{{- range $variable, $value := merge (include "braid.operation" . | fromYaml) (include "braid.singleSettings" . | fromYaml) }}
+{{- /* Kubernetes expands $(NAME) in values. */}}
+{{- $_ := set $pod "env" (append $pod.env (dict "name" $variable "value" (replace "$" "$$" $value))) }}
 {{- end }}
 {{- $_ := set $pod "mounts" (list (dict "name" "data" "mountPath" "/data")) }}
 apiVersion: apps/v1

@@ -1,4 +1,4 @@
-{{- if and .Values.upgradeCheck.enabled (eq .Values.mode "cluster") }}
+{{- if and .Values.upgradeCheck.enabled (eq .Values.mode "cluster") (not (.Values.restore).backup) }}
 {{- $settings := include "braid.settings" . | fromYaml }}
 apiVersion: batch/v1
 kind: Job
@@ -25,6 +25,9 @@ spec:
           env:
             {{- range list "BRAID_KV" "BRAID_MASTER_KEY_FILE" }}
             - {name: {{ . }}, value: {{ get $settings . | quote }}}
+            {{- end }}
+            {{- with .Values.extraEnv }}
+            {{- toYaml . | nindent 12 }}
             {{- end }}
           resources: {requests: {cpu: 50m, memory: 64Mi}, limits: {memory: 512Mi}}
           volumeMounts: {{- include "braid.mounts" . | nindent 12 }}

@@ -38,7 +38,7 @@ metadata:
   labels: {{- include "braid.labels" $pod | nindent 4 }}
 spec:
   serviceName: {{ include "braid.name" . }}-worker
-  replicas: {{ $part.replicas }}
+  {{- include "braid.replicas" $pod }}
   podManagementPolicy: Parallel
   persistentVolumeClaimRetentionPolicy: {whenScaled: Delete, whenDeleted: Delete}
   selector:
