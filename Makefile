@@ -4,8 +4,9 @@
 
 # Property tests draw the same cases in each run. Another seed gives others.
 export PROPTEST_RNG_SEED ?= 1
-# `.ci/tools` installs there.
-export PATH := $(PATH):$(or $(XDG_CACHE_HOME),$(HOME)/.cache)/braid-tools/bin
+# `.ci/tools` and `.ci/run` install there.
+INSTALLED := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/braid
+export PATH := $(PATH):$(INSTALLED)-tools/bin:$(INSTALLED)-helm/bin:$(INSTALLED)-npm/bin:$(INSTALLED)-prometheus/usr/bin
 
 # These workspaces have lock files of their own, which a new dependency of ours makes stale.
 OTHER_WORKSPACES = fuzz tests/tikv-interop
@@ -40,7 +41,7 @@ verify: ## what a change must pass: formatting, clippy, the Rust tests and rustd
 	@tools/timed test $(MAKE) test CRATE= FILTER=
 
 verify-all: ## the full run, which resumes after an interruption; CACHED=1 skips what has passed with the same inputs
-	@tools/suites all $(if $(CACHED),--cached) $(if $(MINUTES),--minutes $(MINUTES)) $(JOB:%=--job %)
+	@tools/suites all $(if $(filter-out 0,$(CACHED)),--cached) $(if $(MINUTES),--minutes $(MINUTES)) $(JOB:%=--job %)
 
 fix: ## formats, and applies clippy's suggestions; it builds in target/, because it changes the checkout
 	set -e; for folder in $(OTHER_WORKSPACES); do cargo update --quiet --workspace --manifest-path $$folder/Cargo.toml; done

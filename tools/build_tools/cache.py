@@ -20,12 +20,16 @@ from typing import IO
 
 CHECKOUT = Path(__file__).resolve().parents[2]
 USER_CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
-CACHE = Path(os.environ.get("BUILD_CACHE") or USER_CACHE / "braid-build").resolve()
+# A relative path starts at the checkout, because the tools run in different folders.
+CACHE = (CHECKOUT / os.path.expanduser(os.environ.get("BUILD_CACHE") or USER_CACHE / "braid-build")).resolve()
 SOURCE = CACHE / "source"
 TARGET = CACHE / "target"
 # No artifact is newer than this file.
 LAST_USE = CACHE / "last-use"
 LOCK = CACHE / "lock"
+# Each has a folder for each suite, with an empty file for each fingerprint with which the suite has passed.
+PASSED = CACHE / "passed"
+PASSED_IN_FULL_RUN = CACHE / "passed-in-full-run"
 
 
 def checkout_files() -> list[str]:
@@ -83,8 +87,13 @@ def _update() -> None:
 
 def _claim() -> None:
     """Creates the cache. A folder with other contents is refused, because updates delete files."""
-    CACHE.mkdir(parents=True, exist_ok=True)
-    if any(CACHE.iterdir()) and not LOCK.exists():
+    try:
+        CACHE.mkdir(parents=True, exist_ok=True)
+    except OSError as error:
+        sys.exit(f"the build cache '{CACHE}' cannot be created ({error.strerror}): set BUILD_CACHE to a new folder")
+    contents = set(CACHE.iterdir())
+    # CI may restore the passes into a cache that was never used.
+    if contents and not (LOCK.is_file() and (LAST_USE.is_file() or contents <= {LOCK, PASSED})):
         sys.exit(f"'{CACHE}' is not a build cache, and is not empty: set BUILD_CACHE to a new folder")
 
 
@@ -139,5 +148,5 @@ def clean() -> None:
     _claim()
     with LOCK.open("a") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        for folder in filter(Path.is_dir, CACHE.iterdir()):
+        for folder in filter(Path.is_dir, [SOURCE, TARGET, PASSED, PASSED_IN_FULL_RUN]):
             shutil.rmtree(folder)

@@ -32,6 +32,11 @@ VARIABLES = [
     "FILTER",
     "PROPTEST_RNG_SEED",
     "PYTEST_ADDOPTS",
+    "REQUIRE_TOOLS",
+    "BRAID_TEST_KV",
+    "PD",
+    "KV_OPTIONS",
+    "NODE_OPTIONS",
 ]
 TEST_CODE = re.compile(r"/tests(/|\.rs$)")
 
@@ -47,6 +52,7 @@ def fingerprint(suite: Suite) -> str:
     for name in checkout_files():
         if f"{name}/".startswith(files) or (name.startswith(folders) and not TEST_CODE.search(name)):
             digest.update(os.fsencode(name) + hashlib.sha256((CHECKOUT / name).read_bytes()).digest())
+            digest.update(bytes([os.access(CHECKOUT / name, os.X_OK)]))
     return digest.hexdigest()
 
 
@@ -56,7 +62,10 @@ def _crates(packages: list[str]) -> tuple[str, tuple[str, ...]]:
         return "", ()
     command = ["cargo", "tree", "--quiet", "--locked", "--edges=no-dev", "--prefix=none", "--format={p} {f}"]
     command += [f"--prune={name[1:]}" if name.startswith("-") else f"--package={name}" for name in packages]
-    tree = subprocess.check_output([*command, "--color=never"], cwd=CHECKOUT, text=True).replace(f"({CHECKOUT}/", "(./")
+    listed = subprocess.run([*command, "--color=never"], cwd=CHECKOUT, stdout=subprocess.PIPE, text=True, check=False)
+    if listed.returncode:
+        raise SystemExit("Cargo cannot list the crates. After a change of dependencies, run 'cargo update --workspace'")
+    tree = listed.stdout.replace(f"({CHECKOUT}/", "(./")
     folders = {f"{folder}/" for folder in re.findall(r"\(\./([^)]+)\)", tree)}
     if "crates/wire/" in folders:
         folders.add("proto/")

@@ -13,13 +13,9 @@ from contextlib import suppress
 from pathlib import Path
 
 from . import binaries
-from .cache import CACHE, CHECKOUT, synchronized
+from .cache import CHECKOUT, PASSED, PASSED_IN_FULL_RUN, synchronized
 from .inputs import fingerprint
 from .suite import Suite
-
-# Each has a folder for each suite, with an empty file for each fingerprint with which the suite has passed.
-PASSED = CACHE / "passed"
-PASSED_IN_FULL_RUN = CACHE / "passed-in-full-run"
 
 
 class _Running:
@@ -55,10 +51,12 @@ class _Running:
 
 class Run:
     """A cached run skips what has ever passed with the same inputs. A full run skips only what has passed in a full
-    run that was interrupted or failed. No suite starts that is expected to end more than `seconds` from now."""
+    run that was interrupted or failed. No suite starts that is expected to end more than `seconds` from now,
+    and one that still runs `grace_seconds` after that is stopped. Neither limit applies to those marked `always`."""
 
-    def __init__(self, cached: bool, seconds: float) -> None:
+    def __init__(self, cached: bool, seconds: float, grace_seconds: float) -> None:
         self.cached, self.deadline = cached, time.monotonic() + seconds
+        self.stop_time = self.deadline + grace_seconds
         self.running: list[_Running] = []
         self.results: list[str] = []
         self.failed: list[Suite] = []
@@ -108,6 +106,16 @@ class Run:
             for ended in [running for running in self.running if running.process.poll() is not None]:
                 self.running.remove(ended)
                 self._finish(ended)
+            if time.monotonic() > self.stop_time:
+                self._stop_late_suites()
+
+    def _stop_late_suites(self) -> None:
+        for late in [running for running in self.running if not running.suite.always]:
+            late.stop()
+            self.running.remove(late)
+            self._leave_out(
+                late.suite, f"it was stopped at the time limit, after {time.monotonic() - late.began:.0f} s"
+            )
 
     def _finish(self, ended: _Running) -> None:
         suite, passed = ended.suite, ended.process.returncode == 0

@@ -15,6 +15,7 @@ class ProjectTest(unittest.TestCase):
     def setUp(self):
         self.folder = Path(tempfile.mkdtemp(prefix="braid tools ")).resolve()
         self.addCleanup(shutil.rmtree, self.folder)
+        self.variables = {}
         self.cache, self.checkout = self.folder / "cache", self.folder / "checkout"
         shutil.copytree(TOOLS, self.checkout / "tools", ignore=shutil.ignore_patterns("__pycache__", "tests"))
         self.write("Cargo.toml", '[workspace]\nmembers = ["app"]\nresolver = "3"\n')
@@ -39,7 +40,7 @@ class ProjectTest(unittest.TestCase):
         self.checkout = shutil.copytree(self.checkout, self.folder / "clone", copy_function=shutil.copy)
 
     def start(self, tool, *arguments):
-        environment = {**os.environ, "BUILD_CACHE": str(self.cache), "PYTHONDONTWRITEBYTECODE": "1"}
+        environment = {**os.environ, "BUILD_CACHE": str(self.cache), "PYTHONDONTWRITEBYTECODE": "1", **self.variables}
         pipes = dict.fromkeys(["stdin", "stdout", "stderr"], subprocess.PIPE)
         return subprocess.Popen([self.checkout / "tools" / tool, *arguments], env=environment, text=True, **pipes)
 

@@ -63,5 +63,25 @@ class CacheTest(ProjectTest):
         self.assertTrue((self.cache / "src/main.rs").exists())
 
     def test_commands_that_would_change_only_the_copy_are_refused(self):
-        for command in [["fmt"], ["clippy", "--fix"]]:
+        for command in [["fmt"], ["-q", "fmt"], ["generate-lockfile"], ["clippy", "--fix"]]:
             self.assertIn("only the cache's copy", self.tool("cargo", *command, fails=True)[1])
+
+    def test_a_file_named_lock_does_not_make_a_folder_a_cache(self):
+        self.write("app/lock", "")
+        self.write("app/source/notes", "")
+        self.cache = self.checkout / "app"
+        for command in ["version", "clean"]:
+            self.assertIn("is not a build cache", self.tool("cargo", command, fails=True)[1])
+        self.cache = self.checkout / "app/lock"
+        self.assertIn("set BUILD_CACHE", self.tool("cargo", "version", fails=True)[1])
+
+    def test_clean_removes_only_the_folders_of_the_cache(self):
+        self.tool("cargo", "version")
+        (self.cache / "notes").mkdir()
+        self.tool("cargo", "clean")
+        self.assertEqual([path.name for path in self.cache.iterdir() if path.is_dir()], ["notes"])
+
+    def test_a_relative_cache_starts_at_the_checkout(self):
+        self.cache = "built"
+        self.tool("cargo", "version")
+        self.assertTrue((self.checkout / "built/source/Cargo.toml").exists())

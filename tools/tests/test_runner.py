@@ -1,8 +1,9 @@
 """Which suites the gate and the full run execute."""
 
+import subprocess
 import time
 
-from project import ProjectTest
+from project import TOOLS, ProjectTest
 
 
 class RunnerTest(ProjectTest):
@@ -63,3 +64,32 @@ class RunnerTest(ProjectTest):
         self.behave("data", "true")
         self.assert_runs("data")
         self.assert_runs("base code data")
+
+    def test_the_mode_of_a_file_is_an_input(self):
+        self.assert_runs("base code data", "--cached")
+        (self.checkout / "data/file").chmod(0o755)
+        self.assert_runs("base data", "--cached")
+
+    def test_a_pass_that_could_skip_tests_does_not_count_when_tools_are_required(self):
+        for value in "", "1":
+            self.variables["REQUIRE_TOOLS"] = value
+            self.assert_runs("base code data", "--cached")
+
+    def test_a_stale_lock_file_is_explained(self):
+        self.write("Cargo.lock", "version = 4\n")
+        self.assertIn("cargo update --workspace", self.tool("suites", "all", fails=True)[1])
+
+    def test_cached_0_is_the_full_run(self):
+        for value in "", "0", "1":
+            command = ["make", "--dry-run", "verify-all", f"CACHED={value}"]
+            self.assertEqual("--cached" in subprocess.check_output(command, cwd=TOOLS.parent, text=True), value == "1")
+
+    def test_a_suite_that_overruns_is_stopped_and_left_out_unless_it_always_runs(self):
+        self.behave("base", "sleep 1")
+        self.behave("code", "sleep 200")
+        # The negative grace leaves time to start each suite, but none to finish it.
+        output, _ = self.tool("suites", "all", "--cached", "--minutes=5", "--grace-minutes=-5")
+        self.assertRegex(output, r"base +passed.*\ncode +LEFT OUT: it was stopped")
+        self.assertIn("To run what was left out: make code data", output)
+        self.behave("code", "true")
+        self.assert_runs("base code data", "--cached")
