@@ -26,6 +26,28 @@ variable "prefix" {
   default     = "braid"
 }
 
+variable "backup_bucket" {
+  description = "Name of a separate bucket to create for backups; empty keeps them beside the data"
+  type        = string
+  default     = ""
+
+  validation {
+    condition     = can(regex("^([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])?$", var.backup_bucket))
+    error_message = "A bucket name has 3 to 63 lowercase letters, digits, dots and hyphens, and begins and ends with a letter or digit."
+  }
+}
+
+variable "versioning_days" {
+  description = "Turns on bucket versioning, and keeps deleted and overwritten objects for this many days; 0 does neither"
+  type        = number
+  default     = 0
+
+  validation {
+    condition     = var.versioning_days >= 0 && floor(var.versioning_days) == var.versioning_days
+    error_message = "The number of days must be a whole number, and not negative."
+  }
+}
+
 variable "express_zone" {
   description = "Id of the zone for a copy of committed trees in S3 Express One Zone, such as use1-az4; empty for none"
   type        = string
@@ -53,18 +75,43 @@ resource "aws_s3_bucket" "lake" {
   bucket = var.bucket
 }
 
-resource "aws_s3_bucket_public_access_block" "lake" {
-  bucket                  = aws_s3_bucket.lake.id
+resource "aws_s3_bucket" "backups" {
+  count  = var.backup_bucket == "" ? 0 : 1
+  bucket = var.backup_bucket
+
+  lifecycle {
+    precondition {
+      condition     = var.backup_bucket != var.bucket
+      error_message = "The backup bucket must differ from the data bucket. Leave backup_bucket empty to keep backups beside the data."
+    }
+  }
+}
+
+resource "aws_s3_bucket_public_access_block" "bucket" {
+  for_each                = local.buckets
+  bucket                  = each.value.id
   block_public_acls       = true
   block_public_policy     = true
   ignore_public_acls      = true
   restrict_public_buckets = true
 }
 
-# Braid never changes what is committed. Rules that delete objects by age would destroy history; this one removes parts of uploads
-# that nobody finished.
-resource "aws_s3_bucket_lifecycle_configuration" "lake" {
-  bucket = aws_s3_bucket.lake.id
+# The roles lack s3:DeleteObjectVersion, so no pod can destroy an old version.
+resource "aws_s3_bucket_versioning" "bucket" {
+  for_each = { for name, bucket in local.buckets : name => bucket if var.versioning_days > 0 }
+  bucket   = each.value.id
+
+  versioning_configuration {
+    status = "Enabled"
+  }
+}
+
+# Braid never changes what is committed. Rules that delete objects by age would destroy history; these remove only parts of uploads
+# that nobody finished, and versions that were deleted or overwritten.
+resource "aws_s3_bucket_lifecycle_configuration" "bucket" {
+  for_each   = local.buckets
+  bucket     = each.value.id
+  depends_on = [aws_s3_bucket_versioning.bucket]
 
   rule {
     id     = "unfinished-uploads"
@@ -74,6 +121,31 @@ resource "aws_s3_bucket_lifecycle_configuration" "lake" {
       days_after_initiation = 7
     }
   }
+
+  dynamic "rule" {
+    for_each = var.versioning_days > 0 ? [var.versioning_days] : []
+    content {
+      id     = "old-versions"
+      status = "Enabled"
+      filter {}
+      noncurrent_version_expiration {
+        noncurrent_days = rule.value
+      }
+      expiration {
+        expired_object_delete_marker = true
+      }
+    }
+  }
+}
+
+moved {
+  from = aws_s3_bucket_public_access_block.lake
+  to   = aws_s3_bucket_public_access_block.bucket["lake"]
+}
+
+moved {
+  from = aws_s3_bucket_lifecycle_configuration.lake
+  to   = aws_s3_bucket_lifecycle_configuration.bucket["lake"]
 }
 
 resource "aws_s3_directory_bucket" "trees" {
@@ -93,6 +165,8 @@ resource "aws_s3_directory_bucket" "trees" {
 }
 
 locals {
+  buckets = merge({ lake = aws_s3_bucket.lake }, { for bucket in aws_s3_bucket.backups : "backups" => bucket })
+
   trees = "${var.bucket}-trees--${var.express_zone}--x-s3"
 
   # Role names are unique in an account and have at most 64 characters. Clusters in two regions may share a name; buckets may not.
@@ -106,14 +180,14 @@ data "aws_iam_policy_document" "storage" {
   # Without a condition on the prefix: S3 does not tell a missing object from a forbidden one otherwise.
   statement {
     actions   = ["s3:ListBucket"]
-    resources = [aws_s3_bucket.lake.arn]
+    resources = [for bucket in local.buckets : bucket.arn]
   }
 
   statement {
     actions = [
       "s3:GetObject", "s3:PutObject", "s3:DeleteObject", "s3:AbortMultipartUpload", "s3:ListMultipartUploadParts",
     ]
-    resources = ["${aws_s3_bucket.lake.arn}/${var.prefix}/*"]
+    resources = [for bucket in local.buckets : "${bucket.arn}/${var.prefix}/*"]
   }
 
   dynamic "statement" {
@@ -169,5 +243,6 @@ output "values" {
       region  = aws_s3_bucket.lake.region
       express = { trees = join("", [for bucket in aws_s3_directory_bucket.trees : "s3://${bucket.bucket}/${var.prefix}"]) }
     }
+    backup = { for bucket in aws_s3_bucket.backups : "storage" => "s3://${bucket.bucket}/${var.prefix}" }
   })
 }
