@@ -2,7 +2,7 @@
 {{- $restore := .Values.restore }}
 {{- $part := .Values.metadata }}
 {{- $labels := dict "root" . "role" "job" }}
-{{- $args := list "backup" "restore" $restore.backup }}
+{{- $args := list "backup" "restore" $restore.backup "--kv" (include "braid.settings" . | fromYaml).BRAID_KV }}
 {{- range $flag, $isSet := dict "--latest" $restore.latest "--without-secrets" $restore.withoutSecrets }}
 {{- if $isSet }}{{ $args = append $args $flag }}{{ end }}
 {{- end }}

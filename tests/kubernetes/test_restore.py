@@ -1,0 +1,116 @@
+"""The chart's jobs, run as processes with the rendered arguments, variables and secrets, and with nothing else."""
+
+import json
+import secrets
+import subprocess
+
+import boto3
+import pytest
+import yaml
+
+S3_KEY = {"AWS_ACCESS_KEY_ID": "dev-s3", "AWS_SECRET_ACCESS_KEY": "dev-s3-secret"}
+
+
+def run_job(cluster, **restore):
+    """Runs the restore job, or without `restore` the upgrade check, on the cluster's current stores and master key."""
+    values = {
+        "kv": {"pd": [cluster.variables["BRAID_KV"].removeprefix("tikv://")]},
+        "storage": {
+            "uri": cluster.variables["BRAID_STORAGE"],
+            "endpoint": cluster.variables["BRAID_S3_ENDPOINT"],
+            "credentialsSecretName": "s3",
+        },
+        "extraEnv": [{"name": "AWS_EC2_METADATA_DISABLED", "value": "true"}],
+        "restore": restore,
+    }
+    command = ["helm", "template", "braid", "helm/braid", "--values", "helm/braid/ci/smallest.yaml", "--values", "-"]
+    objects = list(
+        filter(None, yaml.safe_load_all(subprocess.check_output(command, input=json.dumps(values), text=True)))
+    )
+    data = {each["metadata"]["name"]: each["data"] for each in objects if each["kind"] == "ConfigMap"}
+    data |= {"s3": S3_KEY, "braid-master-key": {"master.key": cluster.variables["BRAID_MASTER_KEY"]}}
+    (pod,) = [each["spec"]["template"]["spec"] for each in objects if each["kind"] == "Job"]
+    (container,) = pod["containers"]
+    files = mount_secrets(pod, data, cluster.folder / "pod")
+    variables = {name: files.get(value, value) for name, value in variables_of(container, data)}
+    return subprocess.run(
+        [cluster.braid, *container["args"]],
+        env={"HOME": str(cluster.folder), **variables},
+        cwd=cluster.folder,
+        capture_output=True,
+        text=True,
+    )
+
+
+def variables_of(container, data):
+    for source in container.get("envFrom", []):
+        yield from data[source["configMapRef"]["name"]].items()
+    for variable in container["env"]:
+        secret = variable.get("valueFrom", {}).get("secretKeyRef")
+        yield variable["name"], data[secret["name"]][secret["key"]] if secret else variable["value"]
+
+
+def mount_secrets(pod, data, root):
+    """Writes the pod's secrets below `root`, and returns their real paths by those in the pod."""
+    mounts = {mount["name"]: mount["mountPath"] for mount in pod["containers"][0]["volumeMounts"]}
+    files = {}
+    for volume in pod["volumes"]:
+        for item in volume.get("secret", {}).get("items", []):
+            path = f"{mounts[volume['name']]}/{item['path']}"
+            files[path] = file = root / path.lstrip("/")
+            file.parent.mkdir(parents=True, exist_ok=True)
+            file.unlink(missing_ok=True)
+            file.write_text(data[volume["secret"]["secretName"]][item["key"]])
+            file.chmod(volume["secret"]["defaultMode"])
+    return files
+
+
+@pytest.fixture
+def key(cluster):
+    """The access key of an installation that made a backup, and whose TiKV was then replaced by an empty one."""
+    tikv = cluster.tikv()
+    cluster.s3("--bucket", "replica")
+    key, node = cluster.create_key(), cluster.node()
+    (cluster.folder / "file").write_text("content")
+    for command in "repo create lake", "put file braid://lake/main/file", "commit braid://lake/main -m first", "backup":
+        cluster.command(node, key, *command.split())
+    node.kill()
+    tikv.kill()
+    cluster.tikv()
+    return key
+
+
+def assert_succeeds(job):
+    assert job.returncode == 0, job.stdout + job.stderr
+
+
+def assert_serves_again(cluster, key):
+    node = cluster.node()
+    cluster.command(node, key, "backup", "take-over", "--yes")
+    assert cluster.command(node, key, "cat", "braid://lake/main/file") == "content"
+    node.stop()
+
+
+def test_the_job_restores_after_a_node_has_started_but_never_overwrites_a_primary(cluster, key):
+    cluster.node().stop()
+    restore = {"backup": "s3://lake/braid/_backups", "latest": True, "extraArgs": ["--check", "history"]}
+    assert_succeeds(run_job(cluster, **restore))
+    assert_succeeds(run_job(cluster))
+    assert_serves_again(cluster, key)
+    again = run_job(cluster, **restore)
+    assert (again.returncode, "not empty" in again.stderr) == (1, True), again.stderr
+
+
+@pytest.mark.usefixtures("key")
+def test_the_job_restores_from_a_replica_under_a_new_master_key(cluster):
+    login = {name.lower(): value for name, value in S3_KEY.items()}
+    s3 = boto3.resource("s3", "us-east-1", endpoint_url=cluster.variables["BRAID_S3_ENDPOINT"], **login)
+    for original in list(s3.Bucket("lake").objects.all()):
+        s3.Object("replica", original.key).copy_from(CopySource={"Bucket": "lake", "Key": original.key})
+        original.delete()
+    cluster.variables |= {"BRAID_STORAGE": "s3://replica/braid", "BRAID_MASTER_KEY": secrets.token_hex(32)}
+    restore = {"backup": "s3://replica/braid/_backups", "latest": True, "mapStorage": ["s3://lake=s3://replica"]}
+    assert "--without-secrets" in run_job(cluster, **restore).stderr
+    assert_succeeds(run_job(cluster, withoutSecrets=True, **restore))
+    assert_succeeds(run_job(cluster))
+    assert_serves_again(cluster, cluster.create_key())
