@@ -70,3 +70,43 @@ tests:
           - exp_labels: {severity: warning, api: grpc, reason: timeout}
             exp_annotations: {summary: "More than 1% of the requests to grpc are refused: timeout", runbook_url: "docs/operations/alerts.md#braidoverloaded"}
       - {alertname: BraidOverloaded, eval_time: 17m, exp_alerts: []}
+
+  - name: HTTP refusals are compared with the requests of all HTTP protocols
+    interval: 1m
+    input_series:
+      - {series: 'braid_requests_total{api="grpc"}', values: 0+100000x30}
+      - {series: 'braid_requests_total{api="rest"}', values: 0+1000x30}
+      - {series: 'braid_requests_total{api="s3"}', values: 0+1000x30}
+      - {series: 'braid_requests_shed_total{api="http", reason="rate"}', values: 0+25x30}
+      - {series: 'braid_requests_shed_total{api="http", reason="timeout"}', values: 0+15x30}
+    promql_expr_test:
+      - expr: count by (alertname, api, reason) (ALERTS)
+        eval_time: 20m
+        exp_samples: [{labels: '{alertname="BraidOverloaded", api="http", reason="rate"}', value: 1}]
+
+  - name: a backup is overdue after one and a half intervals, and never without a schedule
+    interval: 1m
+    input_series:
+      - {series: 'braid_backup_interval_seconds{namespace="hourly"}', values: 3600x150}
+      - {series: 'braid_backup_last_success_timestamp_seconds{namespace="hourly"}', values: 60x130 7800x20}
+      - {series: 'braid_backup_interval_seconds{namespace="manual"}', values: 0x150}
+      - {series: 'braid_backup_last_success_timestamp_seconds{namespace="manual"}', values: 0x150}
+    alert_rule_test:
+      - {alertname: BraidBackupTooOld, eval_time: 115m, exp_alerts: []}
+      - alertname: BraidBackupTooOld
+        eval_time: 125m
+        exp_alerts:
+          - exp_labels: {severity: critical, namespace: hourly}
+            exp_annotations: {summary: The scheduled backup is overdue, runbook_url: "docs/operations/alerts.md#braidbackuptooold"}
+      - {alertname: BraidBackupTooOld, eval_time: 135m, exp_alerts: []}
+
+  - name: one failed backup alerts for an hour, also if a new process counts it before its first scrape
+    interval: 1m
+    input_series:
+      - {series: 'braid_backups_total{instance="old", result="failed"}', values: 0x100 1x100}
+      - {series: 'braid_backups_total{instance="new", result="abandoned"}', values: _x100 1x100}
+      - {series: 'braid_backups_total{instance="new", result="failed"}', values: _x100 0x100}
+      - {series: 'braid_backups_total{instance="new", result="finished"}', values: _x100 0+1x100}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="BraidBackupFails"})', eval_time: 150m, exp_samples: [{labels: "{}", value: 2}]}
+      - {expr: ALERTS, eval_time: 170m, exp_samples: []}

@@ -18,7 +18,7 @@ groups:
         expr: |
           sum by (api) (
             rate(braid_requests_total{code=~"unknown|internal|unavailable|resource_exhausted|data_loss|deadline_exceeded|50[02347]"}[5m])
-              or rate(braid_requests_total{code="cancelled", api=~"grpc|rest|s3",
+              or rate(braid_requests_total{code="cancelled", api=~"grpc|rest|s3|webhdfs|iceberg",
                 operation!~"Watch|watchEvents|Stream.*|Log|Diff|DiffBranch|Blame|List.*Conflicts|ListCommitsContaining|ReadDeadLetters"}[5m]))
             / sum by (api) (rate(braid_requests_total[5m])) > 0.05
         for: 5m
@@ -27,13 +27,17 @@ groups:
           summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.api }} fail"
           runbook_url: docs/operations/alerts.md#braidrequestsfail
 
-      # A burst of half a minute counts, also if all of it is in the first sample of a new series.
+      # A burst of half a minute counts, also if all of it is in the first sample of a new series. Refusals on the HTTP port
+      # have the api `http`, so the requests of all its protocols are added up.
       - alert: BraidOverloaded
         expr: |
           sum by (api, reason) (
             (braid_requests_shed_total unless last_over_time(braid_requests_shed_total[1h] offset 5m))
               or increase(braid_requests_shed_total[5m]))
-            / on (api) group_left sum by (api) (increase(braid_requests_total[5m])) > 0.01
+            / on (api) group_left sum by (api) (
+              increase(braid_requests_total{api="grpc"}[5m])
+                or label_replace(sum(increase(braid_requests_total{api!~"grpc|worker|coordinator"}[5m])) or vector(0), "api", "http", "", "")
+            ) > 0.01
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -42,12 +46,12 @@ groups:
 
       - alert: BraidReadsSlow
         expr: |
-          histogram_quantile(0.95, sum by (le) (
-            rate(braid_request_seconds_bucket{api="grpc", operation=~"StatObject|GetBranch|ListBranches"}[5m]))) > 1
+          histogram_quantile(0.95, sum by (api, le) (
+            rate(braid_request_seconds_bucket{operation=~"(?i)StatObject|GetBranch|ListBranches|HeadObject|GetFileStatus"}[5m]))) > 1
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "Simple reads take {{ $value | humanizeDuration }}"
+          summary: "Simple reads by {{ $labels.api }} take {{ $value | humanizeDuration }}"
           runbook_url: docs/operations/alerts.md#braidreadsslow
 
       # The first one makes a new series, which has not increased yet.
@@ -106,9 +110,10 @@ groups:
           summary: "The background task {{ $labels.task }} has failed for an hour"
           runbook_url: docs/operations/alerts.md#braidbackgroundtaskfails
 
+      # A worker rests for only 10 seconds after each failure, so the gauge has gaps unless the node is busy.
       - alert: BraidWorkerResting
-        expr: min_over_time(braid_workers{state="resting"}[5m]) > 0
-        for: 5m
+        expr: max_over_time(braid_workers{state="resting"}[5m]) > 0
+        for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} workers do not answer {{ $labels.instance }}"
@@ -138,3 +143,66 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of the files and connections that it may open"
           runbook_url: docs/operations/alerts.md#braidfilesrunout
+
+      # Without any backup, the timestamp is 0.
+      - alert: BraidBackupTooOld
+        expr: |
+          count by (namespace) (
+            time() - braid_backup_last_success_timestamp_seconds > 1.5 * (braid_backup_interval_seconds > 0))
+        for: 30m
+        labels: {severity: critical}
+        annotations:
+          summary: "The scheduled backup is overdue"
+          runbook_url: docs/operations/alerts.md#braidbackuptooold
+
+      # Backups and GC runs are rare, so one failure counts, also if it is in the first sample of a new series.
+      - alert: BraidBackupFails
+        expr: |
+          increase(braid_backups_total{result!="finished"}[1h]) > 0
+            or (braid_backups_total{result!="finished"} > 0
+              unless last_over_time(braid_backups_total[1h] offset 1h))
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports a backup as {{ $labels.result }}"
+          runbook_url: docs/operations/alerts.md#braidbackupfails
+
+      - alert: BraidGcFails
+        expr: |
+          increase(braid_background_runs_total{task="gc", result="failed"}[1h]) > 0
+            or (braid_background_runs_total{task="gc", result="failed"} > 0
+              unless last_over_time(braid_background_runs_total[1h] offset 1h))
+        labels: {severity: warning}
+        annotations:
+          summary: "A GC run failed on {{ $labels.instance }}"
+          runbook_url: docs/operations/alerts.md#braidgcfails
+
+      - alert: BraidStandby
+        expr: count by (namespace) (braid_installation_standby == 1)
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "A restored installation is on standby, and makes no backups"
+          runbook_url: docs/operations/alerts.md#braidstandby
+
+      - alert: BraidReplaced
+        expr: braid_installation_replaced == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} refuses writes, because another installation has taken over"
+          runbook_url: docs/operations/alerts.md#braidreplaced
+
+      - alert: BraidStoreNotWritable
+        expr: braid_kv_writable == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot write to its disk"
+          runbook_url: docs/operations/alerts.md#braidstorenotwritable
+
+      - alert: BraidMemoryExhausted
+        expr: increase(braid_memory_refusals_total[10m]) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} refuses requests, because its memory pool {{ $labels.pool }} is full"
+          runbook_url: docs/operations/alerts.md#braidmemoryexhausted
