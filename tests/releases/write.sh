@@ -5,7 +5,8 @@
 # "GET PATH" after "$ ", then its output. The server is killed, so a folder with a write-ahead log needs it.
 #
 # From format 3 on, `backup` has a second installation with the same contents. Only its object store, its master key and
-# the `location` of a backup are kept, with its own `key` and `answers`. Needs Python and curl.
+# the `location` of a backup are kept, with its own `key` and `answers`. From format 4 on, that installation was itself
+# restored, and has taken over. Needs Python and curl.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../harness/suite.sh"
@@ -14,7 +15,7 @@ braid() { "$BRAID" "$@" >/dev/null; }
 put_at() { echo "$2" >file && braid put file "braid://$1"; }
 put() { put_at "lake/$1" "$2"; }
 ask() { echo "\$ $*" >>answers && "$BRAID" "$@" >>answers; }
-has_command() { "$BRAID" help "$1" >/dev/null 2>&1; }
+has_command() { "$BRAID" help "$@" >/dev/null 2>&1; }
 http() { curl --silent --show-error --fail --noproxy '*' --user "$BRAID_ACCESS_KEY_ID:$BRAID_SECRET_ACCESS_KEY" -X "$1" "$SERVER_URL$2" "${@:3}"; }
 
 ask_http() {
@@ -146,6 +147,27 @@ write_all() {
   rm -r file many
 }
 
+make_backup() {
+  "$BRAID" backup -o json | python3 -c 'import json; print(json.loads(input())["location"])' >location
+}
+
+# Replaces the server by one that is restored from its backup. That leaves owner files, a feed epoch and retired packs.
+restore_and_take_over() {
+  local options=(--data "$SERVERS_FOLDER/restored" --master-key-file "$SERVERS_FOLDER/data/master.key" --s3-endpoint "$AWS_ENDPOINT_URL")
+  braid pack warehouse
+  make_backup
+  kill -9 "$SERVER_PID"
+  braid backup restore "$(cat location)" "${options[@]}"
+  "$BRAID" up "${options[@]}" --storage s3://braid.local/braid --http "${SERVER_URL#http://}" --grpc "${BRAID_ENDPOINT#http://}" >/dev/null &
+  SERVER_PID=$!
+  trap 'kill "$SERVER_PID" 2>/dev/null || true' EXIT
+  http GET /readyz --retry 60 --retry-delay 1 --retry-connrefused >/dev/null
+  braid backup take-over --yes
+  braid pack warehouse --rebuild
+  braid tag create braid://warehouse/restored main
+  ask watch -o json warehouse --from earliest --until-now
+}
+
 # stage NAME SERVER…: runs one of the cases below against new servers.
 stage() { "$here/../harness/with-servers" "${@:2}" -- "$here/write.sh" "$1"; }
 
@@ -159,7 +181,8 @@ case ${1:?name a released binary and an archive} in
     write_all
     # A restore forgets what GC has in quarantine.
     sed -i '/^\$ gc status /,+1d' answers
-    "$BRAID" backup -o json | python3 -c 'import json; print(json.loads(input())["location"])' >location
+    if has_command backup verify; then restore_and_take_over; fi
+    make_backup
     kill -9 "$SERVER_PID"
     cp -a "$SERVERS_FOLDER/store" "$SERVERS_FOLDER/data/master.key" .
     ;;
