@@ -32,13 +32,15 @@ impl Context {
     /// Returns the snapshot for a read that may be streamed: the newest, unless [`with_stream_snapshot`] names another.
     pub(crate) async fn stream_snapshot(&self) -> Result<Arc<dyn Snapshot>> {
         let chosen = CHOICE.try_with(|choice| choice.used.get().or(choice.requested)).ok();
+        // With the salt, a snapshot from before a restore counts as expired instead of naming another state.
+        let salt = self.role_lease.token_salt().await?;
         // The snapshots of the embedded store end with its process.
         let snapshot = match chosen.filter(|_| self.parts.kv.is_remote()) {
             None => return self.snapshot().await,
             Some(None) => self.snapshot().await?,
-            Some(Some(timestamp)) => self.parts.kv.snapshot_at(timestamp.into()).await?,
+            Some(Some(salted)) => self.parts.kv.snapshot_at((salted ^ salt).into()).await?,
         };
-        CHOICE.with(|choice| choice.used.set(Some(snapshot.timestamp().into())));
+        CHOICE.with(|choice| choice.used.set(Some(u64::from(snapshot.timestamp()) ^ salt)));
         Ok(snapshot)
     }
 }
