@@ -18,26 +18,36 @@ from .world import NotNow, World
 
 
 def take_steps(world, count):
-    """Adds `count` lines to the history, whose first line is the setup."""
-    for step in world.registry.shuffled_steps(random.Random(world.seed)):
-        world.begin(f"{len(world.history):4} {step.__name__}")
+    """Takes rounds of all steps in random order, so that even a short run tries the rare ones."""
+    steps, order, waiting = world.registry.functions("step"), random.Random(world.seed), []
+    # The steps that do not apply to the current state get another turn later in the round.
+    postponed = set()
+    # The first line of the history is the setup.
+    while len(world.history) <= count:
+        waiting = waiting or order.sample(steps, len(steps))
+        step = waiting.pop(0)
+        world.history.append(f"{len(world.history):4} {step.__name__}")
         try:
             step(world)
         except NotNow:
             world.history.pop()
+            if any(other not in postponed for other in waiting):
+                waiting.insert(order.randint(1, len(waiting)), step)
+            postponed.add(step)
             continue
+        postponed.clear()
+        if os.environ.get("VERBOSE") == "1":
+            print(world.history[-1], flush=True)
         world.check_step()
-        if len(world.history) > count:
-            return
 
 
 def run_seed(seed, steps, registry):
     with Cluster(program("BRAID")) as cluster, World(cluster, seed, registry) as world:
         try:
-            world.begin("     setup")
+            world.history.append("     setup")
             world.start()
             take_steps(world, steps)
-            world.begin("     final checks")
+            world.history.append("     final checks")
             world.check_everything()
             world.notify("finishing")
             world.notify("finished")

@@ -71,9 +71,3 @@ class Registry:
     def functions(self, kind):
         kept = (function for function in _functions[kind] if not _names(function) & self._without)
         return sorted(kept, key=lambda function: function.__module__)
-
-    def shuffled_steps(self, random):
-        """Yields rounds of all steps in random order, so that even a short run tries the rare ones."""
-        steps = self.functions("step")
-        while steps:
-            yield from random.sample(steps, len(steps))

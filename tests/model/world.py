@@ -1,7 +1,6 @@
 """What a step works with: the product, the model of it, and seeded choices."""
 
 import itertools
-import os
 import random
 from collections import Counter
 
@@ -75,11 +74,6 @@ class World:
     def notify(self, event, *arguments):
         for function in self.registry.functions(event):
             function(self, *arguments)
-
-    def begin(self, title):
-        if os.environ.get("VERBOSE") == "1" and self.history:
-            print(self.history[-1], flush=True)
-        self.history.append(title)
 
     def note(self, *words):
         """Adds to the current step's line in the history."""

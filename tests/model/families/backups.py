@@ -89,7 +89,7 @@ def back_up(world):
     check_list(world)
 
 
-@step(1)
+@step(2)
 def delete_backup(world):
     remove_backup(world, world.choose(world.backups))
     check_list(world)
