@@ -2,15 +2,17 @@
 
 Clients put, commit and merge, and repeat a call on the other node with the same request id. Afterwards the branches
 and the change feed must have exactly what was acknowledged, by both programs, and `fsck` must be clean. Then the old
-program must refuse an installation that has made a backup, and one with a restricted user.
+program must refuse an installation that has made a backup. If it has no permissions, it must also refuse one with a
+restricted user.
 
 Variables, besides those of tests/harness/cluster.py:
-    BRAID, BEFORE  the new program, and one from before backups and rights
+    BRAID, BEFORE  the new program, and release f62da8f or c70d8e5
     SECONDS_EACH   time of load on each mix of versions: 3
     KILL           1 kills the nodes instead of stopping them
 """
 
 import os
+import subprocess
 import time
 from contextlib import ExitStack
 
@@ -106,7 +108,8 @@ def main() -> None:
     old, new = program("BEFORE"), program("BRAID")
     upgrade_and_go_back(old, new)
     old_program_refuses(old, new, "a backup", "backup")
-    old_program_refuses(old, new, "a restricted user", "user", "create", "ada", "--role", "none")
+    if subprocess.run([old, "help", "grant"], capture_output=True).returncode != 0:
+        old_program_refuses(old, new, "a restricted user", "user", "create", "ada", "--role", "none")
 
 
 if __name__ == "__main__":
