@@ -2,6 +2,7 @@
 
 import itertools
 import random
+import time
 from collections import Counter
 
 from harness import Key
@@ -119,19 +120,23 @@ class World:
         self.notify("time_passed")
 
     def run_background_tasks(self):
-        """Makes all periodic tasks due, and waits until each node has tried the cleanup and the sealing of events."""
+        """Makes all periodic tasks due, and waits until each node has tried those that delete something."""
 
         def runs():
             tasks = itertools.product(self.live.nodes, ("old_uploads", "events", "packs", "old_versions"))
             return [node.server.metric("braid_background_runs_total", task=task) for node, task in tasks]
 
         def have_run():
+            nonlocal next_jump
+            # A node that has just started may set its timers only after the first jump.
+            if time.monotonic() >= next_jump:
+                self.clock.advance_timers(13 * MINUTE)
+                next_jump = time.monotonic() + 15
             return all(now > then for now, then in zip(runs(), before, strict=True))
 
-        before = runs()
-        self.clock.advance_timers(13 * MINUTE)
-        self.live.reconnect()
+        before, next_jump = runs(), 0
         poll("the background tasks have run", have_run)
+        self.live.reconnect()
 
     # Checks
 

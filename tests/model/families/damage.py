@@ -51,9 +51,8 @@ def use_damaged(world, repository, branch, path):
 
 @step(2)
 def change_object(world):
-    """Leaves out multipart objects: with the same size, Braid cannot tell other bytes from a replica."""
     repository, branch = world.branch()
-    path, file = choose_stored_file(world, {path: one for path, one in branch.tree.items() if "-" not in one.checksum})
+    path, file = choose_stored_file(world, branch.tree)
     store_like(world, file.address, file.checksum, flipped(file.data))
     use_damaged(world, repository, branch, path)
 
