@@ -18,11 +18,12 @@ impl ClassifyRetry for Retries {
         RetryAction::NoActionIndicated
     }
 
-    fn classify_retry_v2(&self, _: &InterceptorContext, others: &RetryAction) -> RetryAction {
-        if others.should_retry() && !self.0.allows_retry() {
+    fn classify_retry_v2(&self, context: &InterceptorContext, others: &RetryAction) -> RetryAction {
+        let is_skewed = is_skewed(context);
+        if (others.should_retry() || is_skewed) && !self.0.allows_retry() {
             return RetryAction::RetryForbidden;
         }
-        RetryAction::NoActionIndicated
+        if is_skewed { RetryAction::transient_error() } else { RetryAction::NoActionIndicated }
     }
 
     fn name(&self) -> &'static str {
@@ -33,6 +34,14 @@ impl ClassifyRetry for Retries {
     fn priority(&self) -> RetryClassifierPriority {
         RetryClassifierPriority::run_after(RetryClassifierPriority::transient_error_classifier())
     }
+}
+
+/// Returns whether the store refused the time of the signature. After a wrong clock was corrected, the SDK signs once more
+/// with its old offset, and does not retry that by itself.
+fn is_skewed(context: &InterceptorContext) -> bool {
+    let refusal = context.response().filter(|response| response.status().as_u16() == 403);
+    let body = refusal.and_then(|response| response.body().bytes());
+    body.is_some_and(|body| String::from_utf8_lossy(body).contains("<Code>RequestTimeTooSkewed<"))
 }
 
 /// Returns whether this request is a retry by the SDK.
