@@ -53,12 +53,13 @@ def start_gc(world, node, repository, quarantine=0, full=False):
     node.call("StartGc", repository, options={"quarantine_seconds": quarantine, "full": full})
 
 
-def wait_for_gc(node, repository):
-    def ended():
-        status = node.call("GetGcStatus", repository)
-        return status.state in (FINISHED, FAILED) and status
+def ended_gc(node, repository):
+    status = node.call("GetGcStatus", repository)
+    return status if status.state in (FINISHED, FAILED) else None
 
-    return poll(f"GC of {repository} has ended", ended)
+
+def wait_for_gc(node, repository):
+    return poll(f"GC of {repository} has ended", lambda: ended_gc(node, repository))
 
 
 def finish_gc(world, repository):

@@ -31,6 +31,19 @@ def history_matches(world, node, repository):
 
 
 @invariant
+def commits_containing_match(world, node, repository):
+    retained = {
+        commit.id: {(one.size, one.checksum) for one in commit.tree.values()} for commit in repository.retained()
+    }
+    if not (contents := sorted(set().union(*retained.values()))):
+        return
+    size, checksum = world.sampling.choice(contents)
+    found = {commit.id for commit in node.items("ListCommitsContaining", repository, size=size, checksum=checksum)}
+    expected = {commit_id for commit_id, held in retained.items() if (size, checksum) in held}
+    expect_equal(f"the retained commits of {repository} that contain {checksum}", found & retained.keys(), expected)
+
+
+@invariant
 def diff_matches(world, node, repository):
     left, right = world.sampling.choices(repository.retained(), k=2)
     items = node.items("Diff", repository, left=left.id, right=right.id, mode="DIFF_MODE_TWO_DOT")
@@ -58,9 +71,3 @@ def blame_and_merge_bases(node, repository):
         )
         for ref in repository.branches | repository.tags
     }
-
-
-@query
-def commits_containing(node, repository):
-    entries = sorted(repository.branches["main"].head.tree.items())[-2:]
-    return [node.items("ListCommitsContaining", repository, size=one.size, checksum=one.checksum) for _, one in entries]

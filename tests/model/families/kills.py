@@ -4,18 +4,22 @@ import time
 
 from harness.clock import HOUR, MINUTE
 
+from ..installation import poll
 from ..objects import write_file
 from ..registry import step
 from ..world import PATHS
-from .gc import finish_gc, start_gc
+from .gc import ended_gc, finish_gc, start_gc
 from .refs import record_commit
+
+# Longer than the lease of a GC run.
+LEASE = 6 * MINUTE
 
 
 def kill_soon(world, index):
     time.sleep(world.random.choice([0, 0.003, 0.01, 0.03, 0.1]))
     world.live.restart(index)
-    # The dead node's locks and leases end.
-    world.clock.advance(6 * MINUTE)
+    # The dead node's locks end, but not yet its lease of a GC run.
+    world.clock.advance(MINUTE)
     world.notify("time_passed")
     world.totals["kills"] += 1
 
@@ -35,15 +39,31 @@ def kill_during_commit(world):
     world.check_everything()
 
 
+def resume_gc(world, repository):
+    """Returns whether the run has ended. It is interrupted again if a jump of the timers makes a request time out."""
+
+    def interruptions():
+        return sum(
+            node.server.metric("braid_background_runs_total", task="gc", result="failed") for node in world.live.nodes
+        )
+
+    before = interruptions()
+    world.pass_time(LEASE)
+    world.run_background_tasks()
+    poll("GC has stopped", lambda: ended_gc(world.node(), repository) or interruptions() > before)
+    return ended_gc(world.node(), repository)
+
+
 @step(1)
 def kill_during_gc(world):
     repository, index = world.repository(), world.choose(range(world.node_count))
     world.pass_time(26 * HOUR)
     start_gc(world, world.live.nodes[index], repository)
     kill_soon(world, index)
-    world.run_background_tasks()
-    finish_gc(world, repository)
     world.check_everything()
+    poll("a resumed GC run has ended", lambda: resume_gc(world, repository))
+    finish_gc(world, repository)
+    world.check_everything(repository.namespace)
 
 
 @step(1)
