@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use braid_objects::PresignGetOptions;
-use braid_types::{Error, RepositoryName};
+use braid_types::{Code, Error, GcState, RepositoryName};
 use braid_wire::{ExportGcRoots, GcExport};
 
 use crate::background::blocking::may_block;
@@ -22,13 +22,18 @@ impl Service {
                 let is_done_here = catalog.run_gc(&repository, &*store).await?;
                 if is_done_here {
                     copies.delete_expired(&catalog, &store, &catalog.repository(&repository).await?).await?;
+                    // A failure that a retry cannot fix ends the run, and is only in its status.
+                    let status = catalog.gc_status(&repository).await?;
+                    if status.state == GcState::Failed {
+                        return Err(Error::new(Code::Internal, "gc", status.note.unwrap_or_default()));
+                    }
                 }
                 Ok::<_, Error>(is_done_here)
             };
             let ended = ended.await;
             count("gc", ended.as_ref().copied());
             if let Err(error) = ended {
-                tracing::warn!(%repository, %error, "garbage collection was interrupted; will resume later");
+                tracing::warn!(%repository, %error, "garbage collection did not finish; see `braid gc status`");
             }
         };
         tokio::spawn(self.shutdown.draining.clone().run_until_cancelled_owned(may_block(Box::pin(run))));
