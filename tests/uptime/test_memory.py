@@ -25,7 +25,13 @@ LIMIT = 1 << 30
 UPLOADS, LISTINGS, OBJECTS = 1000, 200, 50_000
 # Just below the size of a part, so that an upload of unknown length makes the server keep all of it.
 DATA = random.Random(1).randbytes(15 << 20)
+# The content of a file before an append.
+OLD = bytes(5 << 20)
 KINDS = ["webhdfs", "rest", "webhdfs", "rest with length", "append", "webhdfs", "s3 with length"]
+# Of known lengths, the server buffers up to 1 MiB, and passes longer data on as it arrives.
+LENGTHS = {"s3 with length": 1 << 20, "rest with length": 2 << 20}
+# This kind is not held open: its request to S3 times out if the client pauses.
+STREAMED = "rest with length"
 
 
 @pytest.fixture
@@ -46,7 +52,7 @@ def peak_mebibytes(server):
 
 
 class Upload:
-    """An upload of DATA, whose last byte is sent by `finish`."""
+    """An upload whose last byte is sent by `finish`."""
 
     def __init__(self, server, key, client, number):
         self.kind, self.path = KINDS[number % len(KINDS)], f"uploads/{number}"
@@ -64,23 +70,25 @@ class Upload:
                 client.call("CopyObject", reference="main", source="large", branch="main", path=self.path)
             first_step = send(server, key, self.method, f"/webhdfs/v1/lake/main/{self.path}?op={operation}")
             self.url = first_step.headers["Location"]
-        self.is_chunked = not self.kind.endswith("with length")
-        self.headers |= {"Transfer-Encoding": "chunked"} if self.is_chunked else {"Content-Length": len(DATA)}
+        self.is_chunked = self.kind not in LENGTHS
+        self.data = memoryview(DATA)[: LENGTHS.get(self.kind)]
+        self.headers |= {"Transfer-Encoding": "chunked"} if self.is_chunked else {"Content-Length": len(self.data)}
+        self.connection.connect()
 
     def begin(self):
         url = urlsplit(self.url)
         self.connection.putrequest(self.method, f"{url.path}?{url.query}")
         for header in self.headers.items():
             self.connection.putheader(*header)
-        self.connection.endheaders(b"%x\r\n" % len(DATA) if self.is_chunked else None)
+        self.connection.endheaders(b"%x\r\n" % len(self.data) if self.is_chunked else None)
         # A server that refuses closes the connection. `finish` reads its response.
         with suppress(ConnectionError):
-            self.connection.send(memoryview(DATA)[:-1])
+            self.connection.send(self.data[:-1])
 
     def finish(self):
         with closing(self.connection):
             with suppress(ConnectionError):
-                self.connection.send(DATA[-1:] + (b"\r\n0\r\n\r\n" if self.is_chunked else b""))
+                self.connection.send(bytes(self.data[-1:]) + (b"\r\n0\r\n\r\n" if self.is_chunked else b""))
             response = self.connection.getresponse()
             self.is_stored, text = response.status in (200, 201), response.read()
             assert self.is_stored or (response.status in (403, 503) and b"--memory-budget" in text), text
@@ -110,7 +118,7 @@ def test_open_uploads_beside_large_listings_are_slowed_or_refused(cluster, cgrou
     key, go_on = server.first_key(), threading.Event()
     with Client([server.grpc], key) as client, ThreadPoolExecutor(LISTINGS) as threads:
         client.create_repository()
-        client.put("main", "large", DATA[: 5 << 20])
+        client.put("main", "large", OLD)
         paths = fill(client, OBJECTS)
         client.call("Commit", branch="main", message="fill")
         uploads = [Upload(server, key, client, number) for number in range(UPLOADS)]
@@ -118,16 +126,24 @@ def test_open_uploads_beside_large_listings_are_slowed_or_refused(cluster, cgrou
         def list_page():
             assert send(server, key, "GET", f"{REST}/refs/main/objects/ls?amount=1000").status in (200, 503)
 
+        together = threading.Barrier(UPLOADS)
+
+        def begin(upload):
+            together.wait()
+            upload.begin()
+            if upload.kind == STREAMED:
+                upload.finish()
+
         listings = [threads.submit(slow_listing, server, key, paths, go_on) for _ in range(LISTINGS)]
         try:
             with Load() as load:
                 for _ in range(4):
                     load.repeat(list_page, interval=1)
-                at_once(Upload.begin, uploads)
+                at_once(begin, uploads)
                 # Small writes do not queue behind the open uploads.
                 assert send(server, key, "POST", f"{REST}/branches/main/objects?path=small", b"1").status == 201
                 go_on.set()
-                at_once(Upload.finish, uploads)
+                at_once(Upload.finish, [upload for upload in uploads if upload.kind != STREAMED])
         finally:
             go_on.set()
             assert cgroup.kills() == 0
@@ -135,14 +151,17 @@ def test_open_uploads_beside_large_listings_are_slowed_or_refused(cluster, cgrou
 
         stored = [upload for upload in uploads if upload.is_stored]
         found = client.stream("StreamObjects", reference="main", prefix="uploads/")
-        whole = {item.object.path for message in found for item in message.items if item.object.size >= len(DATA)}
-        assert whole == {upload.path for upload in stored}
+        changed = {item.object.path for message in found for item in message.items if item.object.size != len(OLD)}
+        assert changed == {upload.path for upload in stored}
         for upload in stored:
-            assert client.get("main", upload.path).endswith(DATA), upload.path
+            is_intact = client.get("main", upload.path) == (OLD if upload.kind == "append" else b"") + upload.data
+            assert is_intact, upload.path
     notes.append(
         f"{storage} storage: peak of {peak_mebibytes(server)} MiB resident; {listed} of {LISTINGS} listings and "
         f"{len(stored)} of {UPLOADS} uploads were admitted: {dict(Counter(upload.kind for upload in stored))}"
     )
+    # The caches are far from full here, so most of their share must be left.
+    assert peak_mebibytes(server) < 800
     assert 50 <= len(stored) < UPLOADS and 25 <= listed < LISTINGS
     assert server.metric("braid_memory_budget_bytes") == LIMIT
     wait_until("all memory is returned", lambda: server.metric("braid_memory_pool_used_bytes") == 0)

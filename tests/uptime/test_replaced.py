@@ -14,7 +14,7 @@ def test_a_standby_is_ready_and_a_replaced_original_is_not(cluster):
     copy = cluster.server("up", "--data", "copy")
     copy.wait_until("reports standby", lambda: copy.metric("braid_installation_standby") == 1)
 
-    cluster.command(copy, key, "backup", "take-over")
+    cluster.command(copy, key, "backup", "take-over", "--yes")
     original.wait_until("reports the take-over", lambda: original.metric("braid_installation_replaced") == 1)
     assert [request(original.http, "GET", path)[0] for path in ("/readyz", "/healthz")] == [503, 200]
     assert copy.ready()

@@ -35,7 +35,7 @@ pub(crate) const MESSAGE_ITEMS: usize = 500;
 pub(crate) const MESSAGE_BYTES: usize = 1 << 20;
 
 /// Memory of an open scan: the blocks that it has read ahead, and the messages that its client has not taken yet.
-const SCAN_BYTES: u64 = 1 << 20;
+const SCAN_BYTES: u64 = 4 << 20;
 
 /// Time that a message waits for more items once it has one.
 const LINGER: Duration = Duration::from_millis(50);
