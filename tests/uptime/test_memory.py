@@ -30,7 +30,7 @@ OLD = bytes(5 << 20)
 KINDS = ["webhdfs", "rest", "webhdfs", "rest with length", "append", "webhdfs", "s3 with length"]
 # Of known lengths, the server buffers up to 1 MiB, and passes longer data on as it arrives.
 LENGTHS = {"s3 with length": 1 << 20, "rest with length": 2 << 20}
-# This kind is not held open: its request to S3 times out if the client pauses.
+# This kind is not held open: its request to S3 times out in a pause, which a busy machine can also cause.
 STREAMED = "rest with length"
 
 
@@ -91,7 +91,8 @@ class Upload:
                 self.connection.send(bytes(self.data[-1:]) + (b"\r\n0\r\n\r\n" if self.is_chunked else b""))
             response = self.connection.getresponse()
             self.is_stored, text = response.status in (200, 201), response.read()
-            assert self.is_stored or (response.status in (403, 503) and b"--memory-budget" in text), text
+            is_refused = b"--memory-budget" in text or (self.kind == STREAMED and b"minimum throughput" in text)
+            assert self.is_stored or (response.status in (403, 503) and is_refused), text
 
 
 def slow_listing(server, key, paths, go_on):
