@@ -280,6 +280,7 @@ fn is_caught(flaw: Flaw, mix: Mix) -> bool {
     let first = match flaw {
         Flaw::PageStates => 2009,
         Flaw::RequestRecords => 2019,
+        Flaw::SharedFence => 2003,
         _ => 2000,
     };
     let found = (first..first + 100).find(|&seed| gives_away(seed));
