@@ -143,9 +143,8 @@ async fn opens_with_all_features(name: &str) {
     features::all_work(&upgraded).await;
 }
 
-async fn restores_whole(name: &str) {
-    let unpacked = unpack(name);
-    let folder = unpacked.path().join("backup");
+/// Restores the backup in `folder`, and starts a server on it.
+async fn restored(folder: PathBuf, has_master_key: bool) -> (Upgraded, StoreServer) {
     let store = StoreServer::start(&folder.join("store"), "127.0.0.1:0".parse().unwrap()).await.unwrap();
     let (endpoint, store_key) = (format!("http://{}", store.address()), store.key());
     let (data, master_key) = (folder.join("data"), folder.join("master.key"));
@@ -198,4 +197,12 @@ async fn a_folder_of_format_4_opens_whole() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_backup_of_format_4_restores_whole() {
     restores_whole("format-4").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_backup_of_format_3_keeps_its_namespaces_without_its_master_key() {
+    let unpacked = unpack("format-3");
+    let (upgraded, _store) = restored(unpacked.path().join("backup"), false).await;
+    upgraded.run("backup take-over --yes").ok();
+    commits_collects_and_restores_a_dump(&upgraded);
 }
