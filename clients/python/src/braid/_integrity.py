@@ -50,10 +50,11 @@ class Origin(NamedTuple):
             copied_at = Timestamp()
             copied_at.FromJsonString(settings.metadata.get(_COPIED_AT_KEY, ""))
             times.append(copied_at.seconds)
-        # After a restore into a replica, the URL is for another bucket than the address names.
+        # After a restore into a replica, the URL is for another bucket than the address names. A URL may lack the
+        # bucket's name for other reasons, so it counts only for a copy that was declared.
         bucket = entry.physical_address.split("/")[2]
-        if url.split("/")[3] != bucket and f"://{bucket}." not in url:
-            return Origin(is_own, max(times, default=math.inf))
+        if times and url.split("/")[3] != bucket and f"://{bucket}." not in url:
+            return Origin(is_own, max(times))
         # An entry that is older than its repository came from a dump.
         if entry.mtime.seconds < repository.created_at.seconds:
             times.append(repository.created_at.seconds + _ARRIVAL_SECONDS)

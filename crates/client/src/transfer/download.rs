@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
-use braid_types::integrity::{Crc, Found, StorageHistory, Verdict};
+use braid_types::integrity::{COPIED_AT_KEY, Crc, Found, StorageHistory, Verdict};
 use braid_types::{Code, Error, ObjectPath, RefExpression, RepositoryName, inline};
 use braid_wire::{CACHED_DOWNLOAD, Download, Object};
 use http::StatusCode;
@@ -113,10 +113,11 @@ impl Client {
             return Ok(());
         }
         let record = self.get_repository(repository).await?;
-        let history =
-            StorageHistory::new(record.created_at, &self.get_repository_metadata(repository).await?);
-        let recorded =
-            history.recorded(&object.entry, &record.storage_namespace, |address| is_of_replica(url, address));
+        let metadata = self.get_repository_metadata(repository).await?;
+        // A URL may lack the bucket's name for other reasons, so it counts only for a copy that was declared.
+        let is_replica = |address: &str| metadata.contains_key(COPIED_AT_KEY) && is_of_replica(url, address);
+        let history = StorageHistory::new(record.created_at, &metadata);
+        let recorded = history.recorded(&object.entry, &record.storage_namespace, is_replica);
         // An import must have the recorded ETag, whenever it was written.
         found.modified = found.modified.filter(|_| recorded.is_own || recorded.copied_until.is_some());
         match md5.map_or_else(|| recorded.judge(&found), |md5| recorded.judge_whole(&found, md5)) {
