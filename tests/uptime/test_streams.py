@@ -54,6 +54,21 @@ def test_listings_and_diffs_keep_their_snapshot_in_a_rolling_restart(cluster):
             assert streams(nodes) == len(lines), "each stream was finished by a new process"
 
 
+def test_the_audit_log_outlives_a_restart(cluster):
+    server = cluster.node()
+    key, line = server.first_key(), "audit --action WriteObject --path main/ -o json"
+    with Client([server.grpc], key) as client:
+        client.create_repository()
+        fill(client, OBJECTS)
+    expected = output(begin(cluster, [server], key, line))
+    assert len(expected) >= OBJECTS
+    command = begin(cluster, [server], key, line)
+    server.kill()
+    cluster.node(like=server)
+    is_complete = output(command) == expected
+    assert is_complete
+
+
 def test_a_listing_outlives_a_restart_of_a_single_server_unless_its_start_has_changed(cluster):
     server = cluster.node()
     key, line = server.first_key(), "ls -r braid://lake/main/"

@@ -1,14 +1,14 @@
 //! The audit log.
 
-use braid_wire::rpc::audit_service;
-use braid_wire::{AuditRecord, ReadAudit, proto};
+use braid_wire::{AuditRecord, ReadAudit};
 
 use crate::Client;
 use crate::call::Entries;
+use crate::restart::{AuditCall, restarting};
 
 impl Client {
-    /// Streams records of the audit log, the newest first.
+    /// Streams records of the audit log, the newest first. If its node is lost, the stream goes on at another.
     pub fn read_audit(&self, request: ReadAudit) -> Entries<AuditRecord> {
-        self.stream(&proto::ReadAuditRequest::from(request), audit_service::READ_AUDIT)
+        restarting(self, AuditCall::new(request))
     }
 }

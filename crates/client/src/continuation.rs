@@ -144,7 +144,7 @@ fn new_checksum() -> Digest {
     Digest::new(CrcAlgorithm::Crc64Nvme)
 }
 
-fn is_node_lost(error: &Error) -> bool {
+pub(crate) fn is_node_lost(error: &Error) -> bool {
     matches!(error.code(), Code::Unavailable | Code::DeadlineExceeded)
         && error.reason() != Some(Reason::RightsChanged)
 }

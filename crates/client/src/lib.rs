@@ -69,6 +69,7 @@ mod objects;
 mod pulls;
 mod references;
 mod repositories;
+mod restart;
 mod resume;
 mod rotation;
 mod search;

@@ -11,6 +11,7 @@ use futures::{StreamExt, stream};
 
 use crate::call::{Entries, answer, done};
 use crate::client::Client;
+use crate::restart::{DumpCall, FsckCall, restarting};
 
 impl Client {
     /// Creates a repository with one branch at an empty first commit.
@@ -87,15 +88,17 @@ impl Client {
     }
 
     /// Checks the stored data of a repository. Streams faults and progress; the last item has the totals.
+    ///
+    /// If its node is lost, the check and its progress start again at another. No fault is reported twice.
     pub fn fsck(&self, request: Fsck) -> Entries<FsckEvent> {
-        self.stream(&proto::FsckRequest::from(request), repository_service::FSCK)
+        restarting(self, FsckCall::new(request.into()))
     }
 
     /// Dumps a repository's references next to its trees, in lakeFS's format. Streams progress; the last item
-    /// is the result.
+    /// is the result. If its node is lost, the dump and its progress start again at another.
     pub fn dump_refs(&self, repository: &RepositoryName) -> Entries<DumpEvent> {
         let request = DumpRefs { repository: repository.clone() };
-        self.stream(&proto::DumpRefsRequest::from(request), repository_service::DUMP_REFS)
+        restarting(self, DumpCall::new(request.into()))
     }
 
     /// Restores references from a dump. Streams progress; the last item is the result. Dropping the stream
