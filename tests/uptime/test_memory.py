@@ -17,12 +17,16 @@ from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 from cgroup import Cgroup
 from harness.client import Client, Refused, at_once
-from harness.failures import wait_until
+from harness.failures import Failure, wait_until
 from harness.writers import Load
 from lake import REST, fill, headers, send
 
 LIMIT = 1 << 30
-UPLOADS, LISTINGS, OBJECTS = 1000, 200, 50_000
+UPLOADS, LISTINGS, DOWNLOADS, OBJECTS = 1000, 200, 100, 50_000
+# With these, the trees are larger than their caches.
+OTHER_OBJECTS = 80_000
+# The share of all caches, which is 30 % of the 512 MiB that a budget of 1 GiB divides.
+CACHE_BYTES = 154 << 20
 # Just below the size of a part, so that an upload of unknown length makes the server keep all of it.
 DATA = random.Random(1).randbytes(15 << 20)
 # The content of a file before an append.
@@ -51,6 +55,40 @@ def peak_mebibytes(server):
     return int(re.search(r"VmHWM:\s+(\d+)", Path(f"/proc/{server.pid}/status").read_text())[1]) >> 10
 
 
+def presigned(server, key, method, path):
+    request = AWSRequest(method, f"http://{server.http}/lake/main/{path}")
+    S3SigV4QueryAuth(Credentials(key.id, key.secret), "s3", "us-east-1").add_auth(request)
+    return request.url
+
+
+def stalled_download(server, url, headers):
+    """Sends a request, and returns its connection without reading the response."""
+    connection, url = http.client.HTTPConnection(server.http, timeout=120), urlsplit(url)
+    connection.request("GET", f"{url.path}?{url.query}", headers=headers)
+    return connection
+
+
+def is_admitted(download):
+    with closing(download), download.getresponse() as response:
+        assert response.status == 200 or (response.status == 503 and b"--memory-budget" in response.read())
+        return response.status == 200
+
+
+def fill_caches(server, client, paths):
+    """Fills the two large caches of trees: commits keep their files, and lookups their blocks."""
+    client.call("CreateBranch", name="other", source="main")
+    paths = paths + fill(client, OTHER_OBJECTS, "other")
+    client.call("Commit", branch="other", message="fill")
+    for path in paths[::20]:
+        client.call("StatObject", reference="other", path=path)
+
+    def is_full(cache):
+        held, limit = (server.metric(f"braid_cache_{name}", cache=cache) for name in ("bytes", "limit_bytes"))
+        return held > 0.7 * limit
+
+    wait_until("the caches are full", lambda: is_full("files") and is_full("blocks"), 10)
+
+
 class Upload:
     """An upload whose last byte is sent by `finish`."""
 
@@ -61,9 +99,7 @@ class Upload:
         if self.kind.startswith("rest"):
             self.url = f"{REST}/branches/main/objects?path={self.path}"
         elif self.kind.startswith("s3"):
-            request = AWSRequest("PUT", f"http://{server.http}/lake/main/{self.path}")
-            S3SigV4QueryAuth(Credentials(key.id, key.secret), "s3", "us-east-1").add_auth(request)
-            self.headers, self.method, self.url = {}, "PUT", request.url
+            self.headers, self.method, self.url = {}, "PUT", presigned(server, key, "PUT", self.path)
         else:
             self.method, operation = ("POST", "APPEND") if self.kind == "append" else ("PUT", "CREATE")
             if self.kind == "append":
@@ -120,8 +156,11 @@ def test_open_uploads_beside_large_listings_are_slowed_or_refused(cluster, cgrou
     with Client([server.grpc], key) as client, ThreadPoolExecutor(LISTINGS) as threads:
         client.create_repository()
         client.put("main", "large", OLD)
+        client.put("main", "download", DATA)
         paths = fill(client, OBJECTS)
         client.call("Commit", branch="main", message="fill")
+        fill_caches(server, client, paths)
+        cached = server.metric("braid_cache_bytes")
         uploads = [Upload(server, key, client, number) for number in range(UPLOADS)]
 
         def list_page():
@@ -135,6 +174,7 @@ def test_open_uploads_beside_large_listings_are_slowed_or_refused(cluster, cgrou
             if upload.kind == STREAMED:
                 upload.finish()
 
+        downloads = [stalled_download(server, presigned(server, key, "GET", "download"), {}) for _ in range(DOWNLOADS)]
         listings = [threads.submit(slow_listing, server, key, paths, go_on) for _ in range(LISTINGS)]
         try:
             with Load() as load:
@@ -149,6 +189,7 @@ def test_open_uploads_beside_large_listings_are_slowed_or_refused(cluster, cgrou
             go_on.set()
             assert cgroup.kills() == 0
         listed = sum(listing.result() for listing in listings)
+        downloaded = sum(at_once(is_admitted, downloads))
 
         stored = [upload for upload in uploads if upload.is_stored]
         found = client.stream("StreamObjects", reference="main", prefix="uploads/")
@@ -158,12 +199,15 @@ def test_open_uploads_beside_large_listings_are_slowed_or_refused(cluster, cgrou
             is_intact = client.get("main", upload.path) == (OLD if upload.kind == "append" else b"") + upload.data
             assert is_intact, upload.path
     notes.append(
-        f"{storage} storage: peak of {peak_mebibytes(server)} MiB resident; {listed} of {LISTINGS} listings and "
+        f"{storage} storage: peak of {peak_mebibytes(server)} MiB resident with {cached / 2**20:.0f} MiB of cached "
+        f"trees; {listed} of {LISTINGS} listings, {downloaded} of {DOWNLOADS} downloads and "
         f"{len(stored)} of {UPLOADS} uploads were admitted: {dict(Counter(upload.kind for upload in stored))}"
     )
-    # The caches are far from full here, so most of their share must be left.
-    assert peak_mebibytes(server) < 800
-    assert 50 <= len(stored) < UPLOADS and 25 <= listed < LISTINGS
+    # There must be room left for the other caches, with the allocator's overhead, and for scripts.
+    unused = 1.5 * (CACHE_BYTES - cached) + server.metric("braid_memory_pool_limit_bytes", pool="scripts")
+    assert (peak_mebibytes(server) << 20) + unused < LIMIT
+    assert 25 <= len(stored) < UPLOADS and 12 <= listed < LISTINGS and downloaded >= 50
+    assert server.metric("braid_memory_waits_total", pool="downloads") > 0
     assert server.metric("braid_memory_budget_bytes") == LIMIT
     wait_until("all memory is returned", lambda: server.metric("braid_memory_pool_used_bytes") == 0)
 
@@ -182,8 +226,36 @@ def test_one_writer_keeps_more_files_open_than_fit_in_memory(cluster):
             assert client.get("main", upload.path) == DATA
 
 
+def test_a_stalled_download_holds_memory_on_every_protocol(cluster):
+    server = cluster.server("up")
+    key = server.first_key()
+    with Client([server.grpc], key) as client:
+        client.create_repository()
+        client.put("main", "large", DATA * 3)
+        requests = [
+            (f"{REST}/refs/main/objects?path=large", headers(key)),
+            (send(server, key, "GET", "/webhdfs/v1/lake/main/large?op=OPEN").headers["Location"], headers(key)),
+            (presigned(server, key, "GET", "large"), {}),
+            (client.call("GetDownloadUrl", reference="main", path="large").url, {}),
+        ]
+
+    def reserved():
+        return server.metric("braid_memory_pool_used_bytes", pool="downloads")
+
+    for request in requests:
+        with closing(stalled_download(server, *request)) as download, download.getresponse() as response:
+            assert (response.status, reserved()) == (200, 1 << 20), request[0]
+        wait_until("the memory is returned", lambda: reserved() == 0)
+
+
+def test_the_budget_is_not_logged_before_an_error_of_the_start(cluster):
+    with pytest.raises(Failure, match="cannot read the master key file") as failure:
+        cluster.execute([cluster.braid, "up", "--master-key-file", "absent"])
+    assert "memory budget" not in str(failure.value)
+
+
 def test_a_script_cannot_take_more_than_the_budget_leaves(cluster):
-    server = cluster.server("up", "--memory-budget", "256MiB")
+    server = cluster.server("up", "--memory-budget", "512MiB")
     with Client([server.grpc], server.first_key()) as client:
         client.create_repository()
         cluster.command(server, server.first_key(), "check", "hooks", "lake", "on")

@@ -7,6 +7,12 @@ use crate::{CacheKind, Pool};
 
 /// The budget of a process that installs none, such as a test.
 const DEFAULT_BYTES: u64 = 64 << 30;
+/// Memory of the program, its threads and its small requests. A small budget gives it a quarter.
+const PROGRAM_BYTES: u64 = 128 << 20;
+/// One HTTP request may be in flight for each such part of the budget.
+const BUDGET_PER_REQUEST: u64 = 512 << 10;
+/// What a request and the buffers of its connection hold before it has reserved anything.
+const REQUEST_BYTES: u64 = 64 << 10;
 /// The share of all caches together.
 const CACHE_PERCENT: u64 = 30;
 /// If parts can spill to disk, they take no more memory than this, however large the budget is.
@@ -19,8 +25,8 @@ pub fn budget() -> &'static Budget {
     INSTALLED.get_or_init(|| Budget::new(DEFAULT_BYTES, None))
 }
 
-/// An amount of memory in fixed shares, so that one kind of work cannot starve another. What the shares leave is for the program
-/// and for small requests.
+/// An amount of memory in fixed shares, so that one kind of work cannot starve another. What the program, its connections and
+/// its allocator need is taken off first.
 ///
 /// Nothing can deadlock: a holder of `sending` waits for no pool, and the wait for any other has a time limit. An order among the
 /// pools would not be enough, because a client may finish one upload only after another has begun.
@@ -40,6 +46,8 @@ pub struct Budget {
     pub scripts: Pool,
     /// Open streams of listings, diffs and logs.
     pub streams: Pool,
+    /// Buffers of HTTP responses that stream data.
+    pub downloads: Pool,
     bytes: u64,
     spill_folder: Option<PathBuf>,
 }
@@ -47,9 +55,9 @@ pub struct Budget {
 impl Budget {
     /// Divides `bytes`. `spill_folder` is a folder on a disk for temporary files.
     pub fn new(bytes: u64, spill_folder: Option<PathBuf>) -> Self {
-        let percent = |share: u64| (bytes / 100).saturating_mul(share);
+        let percent = |share: u64| shared_bytes(bytes) / 100 * share;
         let (parts, spill, sending) = match spill_folder {
-            Some(_) => (percent(7).min(MAX_PART_BYTES), percent(200), percent(5)),
+            Some(_) => (percent(7).min(MAX_PART_BYTES), bytes.saturating_mul(2), percent(5)),
             None => (percent(12), 0, 0),
         };
         Self {
@@ -60,6 +68,7 @@ impl Budget {
             sending: Pool::new("sending", "uploads", sending),
             scripts: Pool::new("scripts", "scripts and previews", percent(15)),
             streams: Pool::new("streams", "listings", percent(12)),
+            downloads: Pool::new("downloads", "downloads", percent(13)),
             bytes,
             spill_folder,
         }
@@ -76,6 +85,11 @@ impl Budget {
         self.bytes
     }
 
+    /// Returns how many HTTP requests may be in flight, including those that wait for a pool.
+    pub fn max_requests(&self) -> usize {
+        (self.bytes / BUDGET_PER_REQUEST) as usize
+    }
+
     /// Returns the folder for the files of [`spill`](Self::spill).
     pub fn spill_folder(&self) -> Option<&Path> {
         self.spill_folder.as_deref()
@@ -89,14 +103,22 @@ impl Budget {
     /// Shrinks a capacity, in any unit, by the factor that fits all caches into their share.
     pub fn scale_cache(&self, capacity: u64) -> u64 {
         let wanted: u64 = CacheKind::ALL.iter().map(|kind| kind.full_bytes()).sum();
-        let granted = wanted.min(self.bytes / 100 * CACHE_PERCENT);
+        let granted = wanted.min(shared_bytes(self.bytes) / 100 * CACHE_PERCENT);
         (u128::from(capacity) * u128::from(granted) / u128::from(wanted)) as u64
     }
 
     /// Returns all pools.
-    pub fn pools(&self) -> [&Pool; 7] {
-        [&self.bodies, &self.appends, &self.parts, &self.spill, &self.sending, &self.scripts, &self.streams]
+    pub fn pools(&self) -> [&Pool; 8] {
+        let Self { bodies, appends, parts, spill, sending, scripts, streams, downloads, .. } = self;
+        [bodies, appends, parts, spill, sending, scripts, streams, downloads]
     }
+}
+
+/// Returns the part of a budget that caches and pools share.
+fn shared_bytes(budget: u64) -> u64 {
+    let (program, requests) = (PROGRAM_BYTES.min(budget / 4), budget / BUDGET_PER_REQUEST * REQUEST_BYTES);
+    // Caches and pools count the bytes in use. The allocator rounds sizes up, has half-empty pages, and returns memory late.
+    (budget - program - requests) / 3 * 2
 }
 
 #[cfg(test)]
@@ -104,13 +126,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn all_shares_together_leave_an_eighth_of_any_budget() {
-        for bytes in [128 << 20, 1 << 30, 4 << 30, 1 << 40] {
+    fn full_caches_and_pools_leave_room_for_the_program_its_requests_and_the_allocator() {
+        for bytes in [512 << 20, 1 << 30, 4 << 30, 1 << 40] {
             for folder in [None, Some(PathBuf::from("spill"))] {
                 let budget = Budget::new(bytes, folder);
                 let caches: u64 = CacheKind::ALL.iter().map(|kind| budget.cache_bytes(*kind)).sum();
                 let pools: u64 = budget.pools().iter().map(|pool| pool.usage().limit).sum();
-                assert!(caches + pools - budget.spill.usage().limit <= bytes / 8 * 7, "{bytes}");
+                let counted = caches + pools - budget.spill.usage().limit;
+                let uncounted = PROGRAM_BYTES + budget.max_requests() as u64 * REQUEST_BYTES + counted / 2;
+                // Pools are rounded up to whole KiB.
+                assert!((counted + uncounted) >> 20 <= bytes >> 20, "{bytes}");
             }
         }
     }
@@ -118,6 +143,6 @@ mod tests {
     #[test]
     fn caches_grow_with_the_budget_up_to_their_full_size() {
         let blocks = |gibibytes: u64| Budget::new(gibibytes << 30, None).cache_bytes(CacheKind::Blocks) >> 20;
-        assert_eq!([1, 4, 8, 64].map(blocks), [35, 141, 256, 256]);
+        assert_eq!([1, 4, 8, 64].map(blocks), [17, 79, 162, 256]);
     }
 }

@@ -1,6 +1,7 @@
 //! Routing of requests on the HTTP port to their protocol.
 
 mod body_memory;
+mod download_memory;
 
 use std::convert::Infallible;
 use std::sync::{Arc, OnceLock};
@@ -12,7 +13,7 @@ use axum::http::header::{AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE, RETRY_AFTE
 use axum::http::{HeaderMap, Method, Request, Response, StatusCode, Uri};
 use axum::response::IntoResponse;
 use braid_gateway::{Gateway, S3Gateway, presigned_by, serves_path, signer, unavailable};
-use braid_memory_budget::budget;
+use braid_memory_budget::{Exhausted, budget};
 use braid_metadata::LoadSettings;
 use braid_pages::Pages;
 use braid_s3_server::S3Endpoint;
@@ -24,9 +25,6 @@ use tracing::{Instrument, Span};
 use self::body_memory::BodyMemory;
 use crate::http::{HEALTH_PATH, READY_PATH};
 use crate::{http_span, metrics};
-
-/// The memory budget has at least this much for each request in flight, whose connection has buffers even while it waits.
-const BUDGET_PER_REQUEST: u64 = 512 << 10;
 
 /// The service that handles a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -102,7 +100,7 @@ impl Dispatch {
 
     /// Bounds the requests to the gateway. Uploads spend most of their time outside of the service's own limit.
     pub(crate) fn limited(self, load: LoadSettings) -> Self {
-        let affordable = (budget().bytes() / BUDGET_PER_REQUEST) as usize;
+        let affordable = budget().max_requests();
         Self { room: Arc::new(Semaphore::new(affordable.min(4 * load.max_requests))), ..self }
     }
 
@@ -136,23 +134,26 @@ impl Dispatch {
         if is_head { without_body(response) } else { response }
     }
 
-    /// Routes a request, or refuses it if its body gets no memory.
+    /// Routes a request, or refuses it if its body or its download gets no memory.
     async fn route_within_budget(
         self,
         destination: Destination,
         mut request: Request<Body>,
     ) -> Response<Body> {
-        let Some(memory) = BodyMemory::attach(&budget().bodies, &mut request, destination).await else {
-            return self.route(destination, request).await;
-        };
-        let uri = request.uri().clone();
-        let refused = || memory.refusal().map(|refusal| slow_down(destination, &uri, &refusal.to_string()));
+        let (uri, is_get) = (request.uri().clone(), request.method() == Method::GET);
+        let refuse = |refusal: Exhausted| slow_down(destination, &uri, &refusal.to_string());
+        let memory = BodyMemory::attach(&budget().bodies, &mut request, destination).await;
+        let refused = || memory.as_ref()?.refusal().map(refuse);
         if let Some(response) = refused() {
             return response;
         }
         let response = self.route(destination, request).await;
         // A protocol reports a body that was refused midway as the client's fault, which the client would not retry.
-        refused().unwrap_or(response)
+        let response = refused().unwrap_or(response);
+        if !is_get {
+            return response;
+        }
+        download_memory::attach(&budget().downloads, response, destination).await.unwrap_or_else(refuse)
     }
 
     async fn route(self, destination: Destination, mut request: Request<Body>) -> Response<Body> {

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use braid_memory_budget::Budget;
+use braid_memory_budget::{Budget, budget};
 use braid_types::parse_size;
 use clap::Args;
 
@@ -39,7 +39,6 @@ impl MemoryOptions {
                 "--memory-budget is above the memory that this process can get, so it may be killed"
             );
         }
-        tracing::info!(bytes, ?spill_folder, "memory budget");
         let left = bytes.saturating_sub(worker_cache as u64).max(bytes / 4);
         anyhow::ensure!(
             Budget::new(left, spill_folder).install(),
@@ -47,6 +46,11 @@ impl MemoryOptions {
         );
         Ok(())
     }
+}
+
+/// Logs the budget. A server does so once it is up, so that this line does not precede an error of its start.
+pub(crate) fn log_budget() {
+    tracing::info!(bytes = budget().bytes(), spill_folder = ?budget().spill_folder(), "memory budget");
 }
 
 fn read(path: &Path) -> Option<String> {

@@ -1,6 +1,7 @@
 //! Lifecycle of a server process, from startup to the shutdown signal.
 
 use crate::config::ServerConfig;
+use crate::memory_options::log_budget;
 use crate::server::Server;
 use crate::shutdown;
 
@@ -13,6 +14,7 @@ pub(crate) async fn run(config: ServerConfig, announce: impl FnOnce(&Server)) ->
         () = &mut signal => return Ok(()),
     };
     server.fail_on_restore();
+    log_budget();
     announce(&server);
     tokio::select! {
         () = signal => {}

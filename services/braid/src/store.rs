@@ -17,7 +17,7 @@ use crate::config::HttpConfig;
 use crate::data_folder::DataFolder;
 use crate::dispatch::Dispatch;
 use crate::http::{Addresses, Ports};
-use crate::memory_options::MemoryOptions;
+use crate::memory_options::{MemoryOptions, log_budget};
 use crate::storage::{LOCAL_BUCKET, internal_key};
 use crate::tls_options::HttpTls;
 use crate::{http, logging, shutdown};
@@ -101,6 +101,7 @@ impl Store {
         let web = HttpConfig { tls: self.tls.given(&Clients::Anonymous)?, monitoring: None };
         let server = StoreServer::start_with(&self.data, self.http, &web).await?;
         let signal = shutdown::watch()?;
+        log_budget();
         println!("Braid's object store is up.");
         println!("  HTTP    {}", server.addresses.url());
         println!("  bucket  {LOCAL_BUCKET}");

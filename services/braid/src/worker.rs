@@ -21,7 +21,7 @@ use crate::config::ServerConfig;
 use crate::data_cache_options::{DataOptions, Surroundings};
 use crate::dispatch::Dispatch;
 use crate::http::Ports;
-use crate::memory_options::MemoryOptions;
+use crate::memory_options::{MemoryOptions, log_budget};
 use crate::options::{
     ClusterOptions, MasterKeyOptions, MetricOptions, RingOptions, S3Options, advertised, listed,
 };
@@ -129,6 +129,7 @@ impl WorkerNode {
 
         let scheme = if tls.is_some() { "https" } else { "http" };
         let signal = shutdown::watch()?;
+        log_budget();
         println!("Braid {} worker is up.", env!("CARGO_PKG_VERSION"));
         println!("  gRPC     {scheme}://{}", reachable(grpc.local_addr()?));
         println!("  HTTP     {}", web.addresses.url());
