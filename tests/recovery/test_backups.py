@@ -19,6 +19,7 @@ def test_backups_are_listed_and_chosen_without_a_server(lake):
     assert lake.states(BACKUPS) == {older["name"]: "finished", newer["name"]: "failed"}
     assert "an older one" in lake.refused(f"backup verify {BACKUPS} --latest")
     assert "no bucket 'absent'" in lake.refused("backup list s3://absent/backups")
+    assert "--s3-region needs the URI" in lake.refused("backup list --s3-region north", status=2)
 
 
 def test_installations_that_share_a_folder_keep_their_backups_apart(lake):

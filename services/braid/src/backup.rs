@@ -6,6 +6,7 @@ mod load;
 mod repository;
 mod restore;
 mod source;
+mod unused_options;
 mod verify;
 
 use std::io::{ErrorKind, Write};
@@ -14,6 +15,7 @@ use braid_cli::{BackupAction, Exit, OutputFormat};
 use clap::{Args, Subcommand};
 use serde::Serialize;
 
+pub(crate) use self::unused_options::refuse_unused_options;
 use crate::logging;
 
 /// A backup is one state of all records: users, keys, permissions, settings, refs, staged changes. It has neither the data in the bucket nor the master key.

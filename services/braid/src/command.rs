@@ -84,6 +84,7 @@ impl Braid {
             std::process::exit(2)
         });
         let parsed = root.try_get_matches_from_mut(line).and_then(|mut matches| {
+            backup::refuse_unused_options(&matches)?;
             Self::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut root))
         });
         parsed.map_err(escaped).unwrap_or_else(|error| {
