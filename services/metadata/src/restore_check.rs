@@ -126,8 +126,33 @@ struct DataCheck<'a> {
     report: &'a mut (dyn FnMut(BackupFault) + Send),
     /// Addresses with their checksums.
     seen_data: HashSet<(String, String)>,
-    seen_table_files: HashSet<String>,
+    seen_table_files: SeenTableFiles,
     objects: u64,
+}
+
+/// The keys of the table files that were checked last.
+#[derive(Default)]
+struct SeenTableFiles {
+    data: HashSet<String>,
+    /// Files that refer to others. They are forgotten only between tables, or a walk might never end.
+    followed: HashSet<String>,
+}
+
+impl SeenTableFiles {
+    fn begin_table(&mut self) {
+        if self.followed.len() >= REMEMBERED {
+            self.followed.clear();
+        }
+    }
+
+    /// Returns whether the file must be checked.
+    fn insert(&mut self, file: &TableFile) -> bool {
+        if self.data.len() >= REMEMBERED {
+            self.data.clear();
+        }
+        let keys = if file.kind == TableFileKind::Data { &mut self.data } else { &mut self.followed };
+        keys.insert(file.key.clone())
+    }
 }
 
 impl DataCheck<'_> {
@@ -163,6 +188,7 @@ impl DataCheck<'_> {
     async fn check_table(&mut self, path: &str, key: String) -> Result<()> {
         let (service, namespace) = (self.service, self.namespace);
         let (mut pending, mut lost) = (vec![TableFile { key, kind: TableFileKind::Metadata }], Vec::new());
+        self.seen_table_files.begin_table();
         while let Some(file) = pending.pop() {
             let Some(mut files) = service.tables.references(namespace, &file).await? else {
                 lost.push(file.key);
@@ -170,7 +196,7 @@ impl DataCheck<'_> {
             };
             // A percent-encoded key is followed by its decoded form, and only one of the two exists.
             files.dedup_by(|later, earlier| later.key == decoded(&earlier.key));
-            files.retain(|file| self.seen_table_files.insert(file.key.clone()));
+            files.retain(|file| self.seen_table_files.insert(file));
             self.objects += files.len() as u64;
             pending.extend(files.extract_if(.., |file| file.kind != TableFileKind::Data));
             let lookups: Vec<_> =
@@ -240,4 +266,23 @@ async fn has_table_file(service: &Service, namespace: &str, key: &str) -> Result
 
 fn decoded(key: &str) -> String {
     percent_decode_str(key).decode_utf8_lossy().into_owned()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn table_files_are_forgotten_but_none_is_followed_twice_in_a_table() {
+        let file = |number: usize, kind| TableFile { key: number.to_string(), kind };
+        let mut seen = SeenTableFiles::default();
+        for number in 0..=REMEMBERED {
+            assert!(seen.insert(&file(number, TableFileKind::Data)));
+            assert!(seen.insert(&file(number, TableFileKind::Metadata)));
+        }
+        assert!(!seen.insert(&file(REMEMBERED, TableFileKind::Data)));
+        assert!(!seen.insert(&file(0, TableFileKind::Metadata)));
+        seen.begin_table();
+        assert_eq!((seen.data.len(), seen.followed.len()), (1, 0));
+    }
 }
