@@ -21,7 +21,7 @@ pub use combine::{Combined, combine};
 pub use create::{NewTable, NewView};
 pub use file_changes::Files;
 pub use manifest::data_files;
-pub use manifest_list::manifests;
+pub use manifest_list::{manifests, sized_manifests};
 pub use metadata::{Commit, Metadata};
 pub use table::{Snapshot, TableMetadata};
 pub use view::ViewMetadata;

@@ -6,6 +6,7 @@
 mod access;
 mod files;
 mod folder;
+mod named_files;
 pub(crate) mod requests;
 mod store;
 

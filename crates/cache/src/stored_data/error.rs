@@ -42,6 +42,13 @@ impl DataError {
 }
 
 impl StoredData {
+    /// Reports the loss of a file that has no entry, and returns the error for its reader. `owner` is what needs it.
+    pub fn lost_file(address: &str, owner: &str) -> Error {
+        report("missing", address);
+        let message = format!("a file of '{owner}' is missing from the object store: restore '{address}'");
+        Error::new(Code::DataNotFound, address, message).with_reason(Reason::DataLost)
+    }
+
     /// Converts the error of a request for data that should be there.
     pub(super) fn failed(&self, error: ObjectError) -> DataError {
         match error {
@@ -90,13 +97,13 @@ impl StoredData {
         DataError::Refused(Error::new(Code::Corrupt, &self.name, message))
     }
 
-    /// Tells the operator, because a client may see no more than a connection that closes.
     pub(super) fn report(&self, kind: &'static str) {
-        metrics::counter!("braid_data_faults_total", "kind" => kind).increment(1);
-        tracing::warn!(
-            kind,
-            address = self.recorded.address,
-            "the object store did not send an object's data"
-        );
+        report(kind, &self.recorded.address);
     }
+}
+
+/// Tells the operator, because a client may see no more than a connection that closes.
+fn report(kind: &'static str, address: &str) {
+    metrics::counter!("braid_data_faults_total", "kind" => kind).increment(1);
+    tracing::warn!(kind, address, "the object store did not send an object's data");
 }

@@ -12,6 +12,7 @@ use crate::stamp::Stamp;
 const MANIFESTS: usize = 500_000;
 
 const PATH: i64 = 500;
+const LENGTH: i64 = 501;
 const PARTITIONS: i64 = 507;
 const KEY_METADATA: i64 = 519;
 const FIRST_ROW_ID: i64 = 520;
@@ -67,6 +68,14 @@ pub fn manifests(file: &[u8]) -> Result<Vec<String>> {
     read_all(file, path)
 }
 
+/// Returns the URIs of the manifests in a list, with the sizes in bytes that it gives for them.
+pub fn sized_manifests(file: &[u8]) -> Result<Vec<(String, Option<u64>)>> {
+    read_all(file, |schema, record| {
+        let size = schema.get(record, &[LENGTH]).long().and_then(|size| u64::try_from(size).ok());
+        Ok((path(schema, record)?, size))
+    })
+}
+
 pub(crate) fn read_list(file: &[u8]) -> Result<Vec<Listed>> {
     read_all(file, |schema, record| {
         let optional = |id| schema.get(record, &[id]).long();
@@ -85,7 +94,7 @@ pub(crate) fn read_list(file: &[u8]) -> Result<Vec<Listed>> {
         };
         Ok(Listed {
             path: path(schema, record)?,
-            length: number(501)?,
+            length: number(LENGTH)?,
             spec_id: number(502)?,
             content: optional(517).unwrap_or(0),
             sequence_number: optional(515).unwrap_or(0),

@@ -227,6 +227,11 @@ impl TableMetadata {
         self.snapshots.iter().map(|snapshot| snapshot.manifest_list.as_str())
     }
 
+    /// Returns the URI of the manifest list of the current snapshot.
+    pub fn current_manifest_list(&self) -> Option<&str> {
+        self.current_snapshot().map(|snapshot| snapshot.manifest_list.as_str())
+    }
+
     /// Returns the URIs of its files of statistics.
     pub fn statistics_files(&self) -> impl Iterator<Item = &str> {
         self.statistics.iter().chain(&self.partition_statistics).map(|file| file.statistics_path.as_str())

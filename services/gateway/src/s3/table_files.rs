@@ -105,11 +105,24 @@ impl TableS3 {
             .map_err(|error| s3_error(&error))
     }
 
+    /// Converts the error of a read. A file that its table needs is lost, which is not the same as no such key.
+    async fn unread(&self, file: &TableObject, error: ObjectError, key: &str) -> S3Error {
+        if matches!(error, ObjectError::NotFound { .. })
+            && let Err(error) = self.shared.parts.service.check_absent_table_file(file).await
+        {
+            return s3_error(&error);
+        }
+        failed(&error, key)
+    }
+
     async fn get(&self, request: S3Request<GetObjectInput>) -> S3Result<S3Response<GetObjectOutput>> {
         let input = &request.input;
         let file = self.open(&request, (&input.bucket, &input.key), false).await?;
         let asked = asked_range(input.range, input.part_number, u64::MAX)?;
-        let (found, body) = file.read(asked).await.map_err(|error| failed(&error, &input.key))?;
+        let (found, body) = match file.read(asked).await {
+            Ok(read) => read,
+            Err(error) => return Err(self.unread(&file, error, &input.key).await),
+        };
         ReadConditions::from(input).check(&found.etag, found.last_modified)?;
         let range = asked.and_then(|range| range.within(found.size));
         Ok(S3Response::new(GetObjectOutput {
@@ -128,7 +141,10 @@ impl TableS3 {
     async fn head(&self, request: S3Request<HeadObjectInput>) -> S3Result<S3Response<HeadObjectOutput>> {
         let input = &request.input;
         let file = self.open(&request, (&input.bucket, &input.key), false).await?;
-        let found = file.head().await.map_err(|error| failed(&error, &input.key))?;
+        let found = match file.head().await {
+            Ok(found) => found,
+            Err(error) => return Err(self.unread(&file, error, &input.key).await),
+        };
         ReadConditions::from(input).check(&found.etag, found.last_modified)?;
         let range = asked_range(input.range, input.part_number, found.size)?;
         let range =

@@ -16,13 +16,15 @@ use braid_objects::{
 };
 use braid_policy::{Action, Grant, Permission, Resource};
 use braid_tables::TableName;
-use braid_types::{Code, Error, Result, Time};
+use braid_types::{Code, Error, ObjectPath, RefExpression, RepositoryName, Result, Time};
 use braid_wire::Secret;
 use bytes::Bytes;
 use futures::TryStreamExt;
 use serde::{Deserialize, Serialize};
 
+use super::files::kind_of;
 use super::folder::TableFolder;
+use super::named_files::unless_unreadable;
 use super::requests::{OpenTableFile, Warehouse};
 use crate::caller::Caller;
 use crate::service::{Reply, Service};
@@ -74,6 +76,8 @@ pub struct TableObject {
     store: Arc<dyn ObjectStore>,
     key: String,
     is_write: bool,
+    uri: String,
+    grant: TableGrant,
 }
 
 impl TableGrant {
@@ -164,7 +168,31 @@ impl Service {
             self.catalog.check_upload(&repository.name, &grant.reference.parse()?).await?;
         }
         let Location { store, key } = self.tables.locate(&repository.storage_namespace, &uri)?;
-        Ok(TableObject { store, key, is_write })
+        Ok(TableObject { store, key, is_write, uri, grant })
+    }
+
+    /// Checks a file that the object store does not have.
+    ///
+    /// # Errors
+    /// `data_not_found` if its table is known to name it, at the ref of the keys that opened it.
+    pub fn check_absent_table_file<'a>(&'a self, file: &'a TableObject) -> Reply<'a, ()> {
+        Box::pin(async move {
+            match unless_unreadable(self.is_named(&file.grant, &file.uri).await)? {
+                Some(true) => Err(StoredData::lost_file(&file.uri, &file.grant.path)),
+                _ => Ok(()),
+            }
+        })
+    }
+
+    async fn is_named(&self, grant: &TableGrant, uri: &str) -> Result<bool> {
+        let repository: RepositoryName = grant.repository.parse()?;
+        let (reference, path) =
+            (RefExpression::parse(&grant.reference)?, ObjectPath::existing(grant.path.as_str())?);
+        let object = self.catalog.stat(&repository, &reference, &path).await?;
+        let Some((kind, _)) = kind_of(&object.entry) else { return Ok(false) };
+        let metadata = self.tables.metadata(&object.namespace, kind, &object.entry).await?;
+        let Some(table) = metadata.table() else { return Ok(false) };
+        self.tables.names(&object.namespace, table, uri).await
     }
 }
 

@@ -15,6 +15,7 @@ use bytes::Bytes;
 use md5::{Digest, Md5};
 
 use super::folder::TableFolder;
+use super::named_files::ManifestDigests;
 use crate::data::recorded_in;
 use crate::storage::address::Addresses;
 use crate::storage::namespaces::{Location, Namespaces, upload_address_type};
@@ -29,6 +30,7 @@ pub(crate) struct TableFiles {
     random: Arc<dyn Random>,
     /// By URI. Files never change.
     cached: Cache<String, Bytes>,
+    pub(super) manifests: ManifestDigests,
 }
 
 /// Returns what an entry is, and its folder, if the catalog wrote it. Users choose content types, but not addresses.
@@ -49,8 +51,10 @@ fn too_large(address: &str) -> Error {
 impl TableFiles {
     pub(crate) fn new(namespaces: Arc<Namespaces>, clock: Arc<dyn Clock>, random: Arc<dyn Random>) -> Self {
         let weight = |uri: &String, file: &Bytes| uri.len() + file.len() + 128;
-        let cached = CacheBuilder::new(budget().cache_bytes(CacheKind::TableFiles)).weigher(weight).build();
-        Self { namespaces, addresses: Addresses::new(Arc::clone(&random)), clock, random, cached }
+        let bytes = budget().cache_bytes(CacheKind::TableFiles);
+        let cached = CacheBuilder::new(bytes - bytes / 4).weigher(weight).build();
+        let manifests = ManifestDigests::new(bytes / 4);
+        Self { namespaces, addresses: Addresses::new(Arc::clone(&random)), clock, random, cached, manifests }
     }
 
     pub(crate) fn stamp(&self) -> Stamp {
@@ -129,22 +133,22 @@ impl TableFiles {
         Metadata::parse(kind, &file)
     }
 
-    /// Writes a file under a name that is new.
-    pub(super) async fn write(&self, namespace: &str, address: &str, file: Bytes) -> Result<()> {
+    /// Writes a file under a name that is new. Returns its ETag.
+    pub(super) async fn write(&self, namespace: &str, address: &str, file: Bytes) -> Result<String> {
         let Location { store, key } = self.locate(namespace, address)?;
-        store
+        let put = store
             .put(&key, file.clone(), PutOptions::default())
             .await
             .map_err(|error| store_error(&error, address))?;
         self.cached.insert(whole_address(namespace, address), file);
-        Ok(())
+        Ok(put.etag)
     }
 
     /// Writes an object for a path, as an upload would. Returns its entry.
     pub(super) async fn upload(&self, namespace: &str, file: Bytes) -> Result<Entry> {
         let address = self.namespaces.open(namespace)?.upload_address(self.addresses.fresh(self.clock.now()));
-        self.write(namespace, &address, file.clone()).await?;
-        Ok(self.entry(address, &file))
+        let checksum = self.write(namespace, &address, file.clone()).await?;
+        Ok(Entry { checksum, ..self.entry(address, &file) })
     }
 
     /// Writes the version after that of the entry `previous`. Returns its entry.

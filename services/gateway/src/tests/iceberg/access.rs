@@ -10,7 +10,7 @@ use braid_tables::testing::new_table;
 use serde_json::Value::Null;
 use serde_json::{Value, json};
 
-use super::Lake;
+use super::{Lake, key};
 use crate::tests::{restrict, send};
 
 /// Returns the status of a request that failed, and 200 otherwise.
@@ -79,6 +79,37 @@ async fn keys_read_and_add_files_in_the_folder_and_nothing_else() {
         );
     }
     assert_eq!(lake.files("main").await, "a");
+}
+
+#[tokio::test]
+#[expect(clippy::disallowed_methods, reason = "the test deletes from its own store")]
+async fn a_lost_file_of_a_table_is_not_a_missing_key() {
+    let lake = Lake::new().await;
+    let (s3, folder, _server) = lake.s3(&lake.load("main").await).await;
+    let (table, list) = lake.table("main").await;
+    let manifest = braid_tables::iceberg::manifests(&list.unwrap()).unwrap().remove(0);
+    let list = table.table().unwrap().current_manifest_list().unwrap().to_owned();
+    let new = format!("{folder}/data/new");
+    for uri in [format!("{}/data/a", table.location()), manifest, list] {
+        lake.installed.objects.delete(key(&uri)).await.unwrap();
+        let lost = uri.replace("s3://braid.local/", "");
+        assert_eq!([status!(s3.get_object(), &lost), status!(s3.head_object(), &lost)], [410; 2], "{uri}");
+        assert_eq!([status!(s3.get_object(), &new), status!(s3.head_object(), &new)], [404; 2], "{uri}");
+    }
+}
+
+#[tokio::test]
+async fn a_healthy_file_takes_one_request_and_so_does_a_new_name_once_the_manifests_are_known() {
+    let lake = Lake::new().await;
+    let (s3, folder, _server) = lake.s3(&lake.load("main").await).await;
+    let counters = &lake.installed.counters;
+    let before = counters.counts();
+    assert_eq!(status!(s3.head_object(), format!("{folder}/data/a")), 200);
+    assert_eq!(counters.counts().since(&before).requests(), 1);
+    assert_eq!(status!(s3.head_object(), format!("{folder}/data/b")), 404);
+    let before = counters.counts();
+    assert_eq!(status!(s3.head_object(), format!("{folder}/data/c")), 404);
+    assert_eq!(counters.counts().since(&before).requests(), 1);
 }
 
 #[tokio::test]
