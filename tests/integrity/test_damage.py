@@ -28,9 +28,11 @@ def test_replaced_data_is_refused_until_it_is_repaired(lake, size, part_bytes):
     assert_all(lake, data, "right")
 
 
-def test_data_that_is_replaced_in_parts_is_refused(lake):
+@pytest.mark.parametrize("is_later", [False, True])
+def test_data_that_is_replaced_in_parts_is_refused(lake, is_later):
     lake.write(LARGE)
-    next_second()
+    if is_later:
+        next_second()
     lake.replace(LARGE[::-1], 5 * MIB)
     assert_all(lake, LARGE, "refused")
 

@@ -1,10 +1,12 @@
 """Restores without the master key, without the bucket, into a used store, and of one repository."""
 
 import os
+import time
 
+import pytest
 from drill import SALES
-from harness import Key
-from harness.connection import S3, Connection
+from harness import Failure, Key
+from harness.connection import S3, Connection, HttpError
 
 
 def test_only_access_keys_are_lost_with_the_master_key(lake):
@@ -52,6 +54,31 @@ def test_a_replica_replaces_the_bucket(lake):
 
     assert SALES in lake.refused("repo create twin --storage-namespace s3://replica/old/sales")
     assert SALES in lake.refused("import s3://replica/old/sales/data/ braid://other/main/")
+
+
+def test_a_replica_may_have_other_etags_only_from_before_the_restore(lake):
+    upload = lake.s3.send("POST", "s3://lake/raw/a", uploads="").elements("UploadId")[0]
+    etag = lake.s3.send("PUT", "s3://lake/raw/a", b"imported", partNumber="1", uploadId=upload).headers["etag"]
+    part = f"<Part><PartNumber>1</PartNumber><ETag>{etag}</ETag></Part>"
+    parts = f"<CompleteMultipartUpload>{part}</CompleteMultipartUpload>"
+    lake.s3.send("POST", "s3://lake/raw/a", parts.encode(), uploadId=upload)
+    lake.run("import s3://lake/raw/ braid://sales/main/raw/")
+    lake.backup()
+    lake.server.kill()
+    lake.copy("s3://lake/", "s3://replica/")
+    lake.lose_bucket("lake")
+    lake.run("backup restore s3://replica/braid/_backups --latest --data copy --map-storage s3://lake=s3://replica")
+    lake.cluster.variables["BRAID_STORAGE"] = "s3://replica/braid"
+    lake.up("copy")
+    gateway = S3(Connection(lake.server.http), lake.key)
+    assert (lake.cat("raw/a"), gateway.send("GET", "sales/main/raw/a").body) == ("imported", b"imported")
+
+    time.sleep(1.1)
+    lake.s3.send("PUT", "s3://replica/raw/a", b"replaced")
+    with pytest.raises(Failure, match="does not match its entry"):
+        lake.cat("raw/a")
+    with pytest.raises(HttpError, match="PreconditionFailed"):
+        gateway.send("GET", "sales/main/raw/a")
 
 
 def test_a_store_that_nodes_started_on_is_cleared_and_they_stop(lake):

@@ -51,6 +51,7 @@ struct Shared {
     request_ids: RequestIds,
     /// Whether an object store has required the MD5 of the data in a request header.
     sends_md5: AtomicBool,
+    accepted_copies: transfer::AcceptedCopies,
 }
 
 impl Client {
@@ -149,6 +150,7 @@ impl Client {
             gather: Gather::default(),
             request_ids: RequestIds::default(),
             sends_md5: AtomicBool::new(false),
+            accepted_copies: transfer::AcceptedCopies::default(),
         };
         Ok(Self {
             shared: Arc::new(shared),
@@ -160,6 +162,10 @@ impl Client {
             zone: None,
             warnings: None,
         })
+    }
+
+    pub(crate) fn accepted_copies(&self) -> &transfer::AcceptedCopies {
+        &self.shared.accepted_copies
     }
 
     pub(crate) fn transport(&self) -> &Transport {

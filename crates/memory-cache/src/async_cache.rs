@@ -38,6 +38,15 @@ where
         self.backend.contains(&Borrowed::<K, Q>::new(key))
     }
 
+    /// Removes the cached value. A load that is in progress still caches its own.
+    pub async fn invalidate<Q>(&self, key: &Q)
+    where
+        K: Borrow<Q>,
+        Q: Hash + Eq + Sync + ?Sized,
+    {
+        self.backend.delete(&Borrowed::<K, Q>::new(key)).await;
+    }
+
     /// Returns the cached value, or loads and caches it.
     ///
     /// Concurrent calls for one key share one load and its result. An error is not cached.

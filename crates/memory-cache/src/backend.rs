@@ -91,6 +91,7 @@ impl Backend for moka::sync::Cache<Key, Value, BuildHasherDefault<Prehashed>> {
 pub(crate) trait AsyncBackend: Send + Sync {
     fn find<'a>(&'a self, key: &'a dyn Lookup) -> BoxFuture<'a, Option<Value>>;
     fn contains(&self, key: &dyn Lookup) -> bool;
+    fn delete<'a>(&'a self, key: &'a dyn Lookup) -> BoxFuture<'a, ()>;
     fn load<'a>(&'a self, key: Key, load: BoxFuture<'a, Loaded>) -> BoxFuture<'a, Loaded>;
 }
 
@@ -101,6 +102,10 @@ impl AsyncBackend for moka::future::Cache<Key, Value, BuildHasherDefault<Prehash
 
     fn contains(&self, key: &dyn Lookup) -> bool {
         self.contains_key(key)
+    }
+
+    fn delete<'a>(&'a self, key: &'a dyn Lookup) -> BoxFuture<'a, ()> {
+        Box::pin(self.invalidate(key))
     }
 
     fn load<'a>(&'a self, key: Key, load: BoxFuture<'a, Loaded>) -> BoxFuture<'a, Loaded> {

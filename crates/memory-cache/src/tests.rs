@@ -135,3 +135,11 @@ fn a_waiting_call_takes_over_from_a_cancelled_load() {
     drop(first);
     assert_eq!(block_on(second), Ok(2));
 }
+
+#[test]
+fn an_invalidated_value_is_loaded_again() {
+    let cache = async_cache();
+    assert_eq!(block_on(cache.try_get_with("a", ready(Ok(1)))), Ok(1));
+    block_on(cache.invalidate("a"));
+    assert_eq!(block_on(cache.try_get_with("a", ready(Ok(2)))), Ok(2));
+}

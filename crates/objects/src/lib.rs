@@ -18,6 +18,7 @@ mod transfers;
 mod uri;
 mod wrap;
 
+pub use braid_types::integrity::is_directory_bucket;
 pub use error::ObjectError;
 pub use key::InternalKey;
 pub use local::{LocalBuckets, LocalStore, OpenError};
@@ -38,5 +39,5 @@ pub use stream::{ByteStream, Reading, Source};
 #[cfg(any(test, feature = "testing"))]
 pub use testing::{Lossy, Synced};
 pub use transfers::{MAX_PART_NUMBER, PartMeta, PartPage, PartPlace, Transfers, Transport, UploadMeta};
-pub use uri::{InvalidStorageUri, StorageUri, is_directory_bucket, is_local_bucket, split_address};
+pub use uri::{InvalidStorageUri, StorageUri, is_local_bucket, split_address};
 pub use wrap::{Counted, Counters, Counts, Failure, Faulty, Operation, Prefixed};

@@ -9,6 +9,8 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
+use braid_types::Time;
+
 use crate::{Durability, ObjectError, ObjectStore, StorageUri, Stores};
 
 /// A bucket and the location that replaces it, written as `s3://OLD=s3://NEW[/PREFIX]`.
@@ -50,23 +52,30 @@ impl fmt::Display for StorageMapping {
 
 /// The present locations of replaced buckets. None is in a replaced bucket, so resolving an address twice changes nothing.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct StorageMap(BTreeMap<String, StorageUri>);
+pub struct StorageMap(BTreeMap<String, Replica>);
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct Replica {
+    to: StorageUri,
+    restored_at: Time,
+}
 
 pub(crate) static EMPTY: StorageMap = StorageMap(BTreeMap::new());
 
 impl StorageMap {
-    /// Adds a mapping. Earlier mappings into its old bucket follow it.
+    /// Adds the mapping of a restore at this time. Earlier mappings into its old bucket follow it.
     ///
     /// # Errors
     /// If its new bucket is itself replaced, unless this mapping reverses that.
-    pub fn with(mut self, mapping: &StorageMapping) -> Result<Self, InvalidMapping> {
-        let step = Self(BTreeMap::from([(mapping.from.clone(), mapping.to.clone())]));
-        for to in self.0.values_mut() {
-            *to = step.resolve_uri(to);
+    pub fn with(mut self, mapping: &StorageMapping, restored_at: Time) -> Result<Self, InvalidMapping> {
+        let step =
+            Self(BTreeMap::from([(mapping.from.clone(), Replica { to: mapping.to.clone(), restored_at })]));
+        for replica in self.0.values_mut().filter(|replica| replica.to.bucket() == mapping.from) {
+            *replica = Replica { to: step.resolve_uri(&replica.to), restored_at };
         }
         self.0.extend(step.0);
-        self.0.retain(|from, to| from != to.bucket() || !to.prefix().is_empty());
-        if let Some(replacement) = self.0.get(mapping.to.bucket()) {
+        self.0.retain(|from, Replica { to, .. }| from != to.bucket() || !to.prefix().is_empty());
+        if let Some(Replica { to: replacement, .. }) = self.0.get(mapping.to.bucket()) {
             let bucket = mapping.to.bucket();
             return Err(InvalidMapping(format!(
                 "cannot map {mapping}: bucket '{bucket}' is itself mapped to {replacement}"
@@ -75,27 +84,34 @@ impl StorageMap {
         Ok(self)
     }
 
-    /// Returns all mappings.
-    pub fn mappings(&self) -> Vec<StorageMapping> {
-        self.0.iter().map(|(from, to)| StorageMapping { from: from.clone(), to: to.clone() }).collect()
+    /// Returns all mappings, each with the time of its restore.
+    pub fn mappings(&self) -> Vec<(StorageMapping, Time)> {
+        let all = self.0.clone().into_iter();
+        all.map(|(from, Replica { to, restored_at })| (StorageMapping { from, to }, restored_at)).collect()
+    }
+
+    /// Returns when the bucket of an absolute address was replaced by its present replica, if it was.
+    pub fn restored_at(&self, address: &str) -> Option<Time> {
+        let bucket = address.strip_prefix("s3://")?.split('/').next()?;
+        self.0.get(bucket).map(|replica| replica.restored_at)
     }
 
     /// Returns the present location of an absolute address or a storage namespace.
     pub fn resolve<'a>(&self, address: &'a str) -> Cow<'a, str> {
         let Some(path) = address.strip_prefix("s3://") else { return address.into() };
         let (bucket, key) = path.split_once('/').unwrap_or((path, ""));
-        self.0.get(bucket).map_or(address.into(), |to| format!("{to}{key}").into())
+        self.0.get(bucket).map_or(address.into(), |Replica { to, .. }| format!("{to}{key}").into())
     }
 
     /// Returns the present location of a storage namespace.
     pub fn resolve_uri(&self, uri: &StorageUri) -> StorageUri {
-        self.0.get(uri.bucket()).map_or_else(|| uri.clone(), |to| to.with_prefix_of(uri))
+        self.0.get(uri.bucket()).map_or_else(|| uri.clone(), |replica| replica.to.with_prefix_of(uri))
     }
 
     /// Returns the other prefixes under which objects with this address prefix can be reached.
     pub fn aliases(&self, prefix: &str) -> Vec<String> {
         let resolved = self.resolve(prefix);
-        let old_names = self.0.iter().filter_map(|(from, to)| {
+        let old_names = self.0.iter().filter_map(|(from, Replica { to, .. })| {
             let key =
                 to.relative(&resolved).or_else(|| to.to_string().starts_with(&*resolved).then_some(""))?;
             Some(format!("s3://{from}/{key}"))
@@ -151,7 +167,19 @@ mod tests {
     use super::*;
 
     fn map(mappings: &[&str]) -> Result<StorageMap, InvalidMapping> {
-        mappings.iter().try_fold(StorageMap::default(), |map, text| map.with(&text.parse()?))
+        mappings.iter().try_fold(StorageMap::default(), |map, text| map.with(&text.parse()?, Time::default()))
+    }
+
+    #[test]
+    fn a_bucket_has_the_time_of_the_last_restore_that_moved_it() {
+        let mut map = StorageMap::default();
+        for (text, second) in
+            [("s3://one=s3://two", 1), ("s3://raw=s3://raw2", 2), ("s3://two=s3://three", 3)]
+        {
+            map = map.with(&text.parse().unwrap(), Time::from_seconds(second)).unwrap();
+        }
+        let second = |address| map.restored_at(address).map(|time| time.seconds);
+        assert_eq!(["s3://one/a", "s3://raw/a", "s3://three/a"].map(second), [Some(3), Some(2), None]);
     }
 
     #[test]

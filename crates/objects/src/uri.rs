@@ -78,12 +78,6 @@ pub fn is_local_bucket(bucket: &str) -> bool {
     is_bucket_name(bucket) && bucket.contains('.')
 }
 
-/// Returns whether this is a directory bucket (S3 Express One Zone), or an access point of one.
-#[must_use]
-pub fn is_directory_bucket(bucket: &str) -> bool {
-    bucket.ends_with("--x-s3") || bucket.ends_with("--xa-s3")
-}
-
 /// Checks S3's bucket naming rules, except for the reserved prefixes and suffixes.
 fn is_bucket_name(name: &str) -> bool {
     let edge = |c: Option<char>| c.is_some_and(|c| c.is_ascii_lowercase() || c.is_ascii_digit());

@@ -5,11 +5,13 @@
 //!
 //! An ETag is *opaque* if it looks like an MD5 and is not one. S3 has such ETags with SSE-KMS, with SSE-C and in directory buckets.
 
+mod address;
 mod storage_history;
 #[cfg(test)]
 mod tests;
 mod whole_check;
 
+pub use address::is_directory_bucket;
 pub use storage_history::{COPIED_AT_KEY, StorageHistory};
 pub use whole_check::{Crc, WholeCheck};
 
@@ -141,13 +143,18 @@ impl Recorded {
         }
     }
 
+    /// Returns whether Braid uploaded the data. It then recorded the store's ETag, so any other means that it was written again.
+    pub fn is_upload_of_braid(&self) -> bool {
+        self.is_own && address::upload_name(&self.address).is_some()
+    }
+
     fn is_opaque(&self, found: &Found) -> bool {
         found.has_opaque_etag || self.is_in_directory_bucket()
     }
 
     /// The address still names a directory bucket when a replica is read in its place.
     fn is_in_directory_bucket(&self) -> bool {
-        self.address.split('/').nth(2).is_some_and(|bucket| bucket.ends_with("--x-s3"))
+        self.address.split('/').nth(2).is_some_and(is_directory_bucket)
     }
 
     fn may_be_a_copy(&self, found: &Found) -> bool {
@@ -161,7 +168,7 @@ impl Recorded {
         }
         // lakeFS records the MD5 whatever the ETag is. Its objects are no newer than their entries.
         let is_untouched = found.modified.is_some_and(|modified| modified <= self.modified);
-        if is_untouched { Verdict::Unproven } else { Verdict::NeedsMd5 }
+        if is_untouched && !self.is_upload_of_braid() { Verdict::Unproven } else { Verdict::NeedsMd5 }
     }
 
     /// Returns whether an imported object, whose ETag is not the recorded checksum, was written after its import.

@@ -163,8 +163,8 @@ pub use settings::{
 pub use status::{Call, error_from_status, status_from_error};
 pub use structure::{DeletePrefix, MoveDirectory, MoveObject};
 pub use transfer::{
-    CreateUpload, CreateUploads, DirectUpload, Download, GetDownloadUrl, Link, LinkObject, LinkUpload,
-    LinkUploads, StreamDownloads, Upload, UploadTarget,
+    CreateUpload, CreateUploads, DataOrigin, DirectUpload, Download, GetDownloadUrl, Link, LinkObject,
+    LinkUpload, LinkUploads, StreamDownloads, Upload, UploadTarget,
 };
 pub use usage::{GetUsage, PrefixUsage, StreamUsage, Usage};
 pub use warm::{Warm, Warmed};

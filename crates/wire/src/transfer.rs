@@ -154,6 +154,15 @@ pub struct Download {
     pub expires_at: Time,
 }
 
+/// What decides whether an object's data may have another ETag than its checksum. [`Download`] is released, so only its message has this.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct DataOrigin {
+    /// Whether the data is in its repository's storage namespace, and not imported.
+    pub is_own: bool,
+    /// Data that was written up to this time may be a copy with another ETag.
+    pub copied_until: Option<Time>,
+}
+
 /// Streams download URLs for all objects under a prefix.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StreamDownloads {
@@ -199,8 +208,9 @@ message!(LinkObject = LinkObjectRequest {
     if_absent,
     if_etag,
 } mutation);
-message!(GetDownloadUrl = GetDownloadUrlRequest { repository, reference, path });
-message!(Download = Download { object: required, url, expires_at: required });
+message!(GetDownloadUrl = GetDownloadUrlRequest { repository, reference, path; with_origin });
+message!(Download = Download { object: required, url, expires_at: required; origin });
+message!(DataOrigin = DataOrigin { is_own, copied_until: optional });
 message!(StreamDownloads = StreamDownloadsRequest { repository, reference, prefix, after });
 batch!(Upload = CreateUploadsResponse.uploads);
 batch!(Object = LinkUploadsResponse.objects);

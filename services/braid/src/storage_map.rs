@@ -1,10 +1,12 @@
 //! The stored map of buckets to their replicas. Only a restore writes it, so a server reads it once.
 //!
-//! Its key is `V`. Its value is a format byte, then a JSON array of texts `OLD=NEW`.
+//! Its key is `V`. Its value is a format byte, then a JSON array of pairs: the text `OLD=NEW`, and the time of its restore in seconds
+//! since 1970.
 
 use anyhow::{Context, bail};
 use braid_kv::Kv;
 use braid_objects::StorageMap;
+use braid_types::Time;
 use bytes::Bytes;
 
 const KEY: &[u8] = b"V";
@@ -18,13 +20,17 @@ pub(crate) async fn load(kv: &dyn Kv) -> anyhow::Result<StorageMap> {
 
 /// Returns the row that stores a map.
 pub(crate) fn row(map: &StorageMap) -> (Bytes, Bytes) {
-    let texts: Vec<_> = map.mappings().iter().map(ToString::to_string).collect();
-    let json = serde_json::to_vec(&texts).expect("texts are JSON");
+    let pairs: Vec<_> =
+        map.mappings().iter().map(|(mapping, time)| (mapping.to_string(), time.seconds)).collect();
+    let json = serde_json::to_vec(&pairs).expect("texts and numbers are JSON");
     (Bytes::from_static(KEY), [vec![FORMAT], json].concat().into())
 }
 
 fn decode(value: &[u8]) -> anyhow::Result<StorageMap> {
     let Some((&FORMAT, json)) = value.split_first() else { bail!("it does not have format {FORMAT}") };
-    let texts: Vec<String> = serde_json::from_slice(json)?;
-    Ok(texts.iter().try_fold(StorageMap::default(), |map, text| map.with(&text.parse()?))?)
+    let mut map = StorageMap::default();
+    for (text, seconds) in serde_json::from_slice::<Vec<(String, i64)>>(json)? {
+        map = map.with(&text.parse()?, Time::from_seconds(seconds))?;
+    }
+    Ok(map)
 }

@@ -11,13 +11,13 @@ use braid_objects::PresignGetOptions;
 use braid_policy::{Action, Resource};
 use braid_types::{Error, ObjectPath, Time, inline};
 use braid_types::{RefExpression, RepositoryName};
-use braid_wire::{Download, GetDownloadUrl, StreamDownloads};
+use braid_wire::{DataOrigin, Download, GetDownloadUrl, StreamDownloads, proto};
 use futures::{Stream, TryStreamExt};
 
 use crate::audit::{ended, record};
 use crate::caller::Caller;
 use crate::convert;
-use crate::data::CachedUrls;
+use crate::data::{CachedUrls, recorded_in};
 use crate::permissions::{Sight, authorize};
 use crate::service::Service;
 use crate::storage::inline_copies::InlineCopies;
@@ -49,6 +49,27 @@ impl Service {
     ) -> Result<Download, Error> {
         let object = self.catalog.stat(&asked.repository, &asked.reference, &asked.path).await?;
         self.downloads(caller, &asked.repository, caller.accepts_inline).await?.download(object).await
+    }
+
+    /// Returns a URL for one object, and if wanted what a client needs to judge data with another ETag.
+    pub(crate) async fn download_message(
+        &self,
+        asked: GetDownloadUrl,
+        caller: &Caller,
+        with_origin: bool,
+    ) -> Result<proto::Download, Error> {
+        let object = self.catalog.stat(&asked.repository, &asked.reference, &asked.path).await?;
+        let origin = if with_origin {
+            // Not the cached one: a client often asks right after a copy was declared at another node.
+            let history = self.load_storage_history(&asked.repository).await?;
+            let recorded = recorded_in(history, self.stores.storage_map(), &object.entry, &object.namespace);
+            let copied_until = recorded.copied_until.map(Time::from_seconds);
+            Some(proto::DataOrigin::from(DataOrigin { is_own: recorded.is_own, copied_until }))
+        } else {
+            None
+        };
+        let downloads = self.downloads(caller, &asked.repository, caller.accepts_inline).await?;
+        Ok(proto::Download { origin, ..proto::Download::from(downloads.download(object).await?) })
     }
 
     /// Streams URLs for all objects under a prefix, from one snapshot.

@@ -154,7 +154,7 @@ class Download:
 
     def _verdict(self) -> Verdict:
         def origin() -> Origin:
-            self._origin = self._origin or Origin.ask(self._place, self.entry, self._url)
+            self._origin = self._origin or Origin.ask(self._place, self.entry)
             return self._origin
 
         return judge(self.entry, self._tag, origin)

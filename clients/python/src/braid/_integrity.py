@@ -11,11 +11,15 @@ from typing import NamedTuple
 from google.protobuf.timestamp_pb2 import Timestamp
 
 from braid._connection import Place
-from braid._store import Tag
+from braid._store import Tag, is_in_directory_bucket
+from braid.errors import NotFoundError
 from braid.v1 import object_pb2, repository_pb2, settings_pb2
 
 _MD5 = re.compile("[0-9a-fA-F]{32}")
 _MULTIPART = re.compile("[0-9a-fA-F]{32}-[0-9]+")
+_UPLOAD = re.compile(".*/data/([0-9a-v]{20})/([0-9a-v]{20})")
+# The characters of an xid that hold only its machine and process.
+_XID_PROCESS = slice(7, 14)
 _COPIED_AT_KEY = ".braid.storage.copied-at"
 # How long after a repository's creation the data of a dump that it was restored from may still have been arriving.
 _ARRIVAL_SECONDS = 24 * 3600
@@ -39,8 +43,23 @@ class Origin(NamedTuple):
     copied_until: float
 
     @staticmethod
-    def ask(place: Place, entry: object_pb2.Object, url: str) -> "Origin":
-        """Asks the server. `url` is the presigned URL of the entry's data."""
+    def ask(place: Place, entry: object_pb2.Object) -> "Origin":
+        """Asks the server."""
+        request = object_pb2.GetDownloadUrlRequest(
+            repository=place.repository, reference=place.reference, path=entry.path, with_origin=True
+        )
+        with suppress(NotFoundError):
+            found = place.connection.rpc.call(request, object_pb2.Download)
+            if found.HasField("origin") and found.object.physical_address == entry.physical_address:
+                origin = found.origin
+                until = origin.copied_until.seconds if origin.HasField("copied_until") else -math.inf
+                return Origin(origin.is_own, until)
+        # The server is too old to say, or the object is no longer at its path.
+        return Origin._of_repository(place, entry)
+
+    @staticmethod
+    def _of_repository(place: Place, entry: object_pb2.Object) -> "Origin":
+        """A repository knows of all copies except replicas."""
         call, name = place.connection.rpc.call, place.repository
         repository = call(repository_pb2.GetRepositoryRequest(repository=name), repository_pb2.Repository)
         settings = call(settings_pb2.GetRepositoryMetadataRequest(repository=name), settings_pb2.RepositoryMetadata)
@@ -50,11 +69,6 @@ class Origin(NamedTuple):
             copied_at = Timestamp()
             copied_at.FromJsonString(settings.metadata.get(_COPIED_AT_KEY, ""))
             times.append(copied_at.seconds)
-        # After a restore into a replica, the URL is for another bucket than the address names. A URL may lack the
-        # bucket's name for other reasons, so it counts only for a copy that was declared.
-        bucket = entry.physical_address.split("/")[2]
-        if times and url.split("/")[3] != bucket and f"://{bucket}." not in url:
-            return Origin(is_own, max(times))
         # An entry that is older than its repository came from a dump.
         if entry.mtime.seconds < repository.created_at.seconds:
             times.append(repository.created_at.seconds + _ARRIVAL_SECONDS)
@@ -75,14 +89,19 @@ def judge(entry: object_pb2.Object, tag: Tag, origin: Callable[[], Origin]) -> V
     (is_own, copied_until), modified = origin(), tag.modified()
     if (modified or 0) <= copied_until:
         return readable
-    is_in_directory_bucket = entry.physical_address.split("/")[2].endswith("--x-s3")
-    if not is_own or is_in_directory_bucket or _MULTIPART.fullmatch(checksum):
+    if not is_own or is_in_directory_bucket(entry.physical_address) or _MULTIPART.fullmatch(checksum):
         return Verdict.NEEDS_MD5
     if not _MD5.fullmatch(checksum):
         return Verdict.READABLE
     # lakeFS records the MD5 whatever the ETag is. Its objects are no newer than their entries.
     is_untouched = modified is not None and modified <= entry.mtime.seconds
-    return Verdict.HAS_MD5 if is_untouched else Verdict.NEEDS_MD5
+    return Verdict.HAS_MD5 if is_untouched and not _is_upload_of_braid(entry.physical_address) else Verdict.NEEDS_MD5
+
+
+def _is_upload_of_braid(address: str) -> bool:
+    """Braid records the ETag. lakeFS has the same layout, but both parts of its addresses are xids of one process."""
+    parts = _UPLOAD.fullmatch(address)
+    return parts is not None and parts[1][_XID_PROCESS] != parts[2][_XID_PROCESS]
 
 
 def _etag_of_one_part(checksum: str) -> str | None:

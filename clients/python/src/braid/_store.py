@@ -34,7 +34,7 @@ class Tag(NamedTuple):
         is_other = (
             headers.get("x-amz-server-side-encryption", "").startswith("aws:kms")
             or "x-amz-server-side-encryption-customer-algorithm" in headers
-            or address.partition("://")[2].partition("/")[0].endswith("--x-s3")
+            or is_in_directory_bucket(address)
         )
         text = headers.get("etag")
         return Tag(text and text.removeprefix("W/").strip('"'), not is_other, headers.get("last-modified", ""))
@@ -47,6 +47,11 @@ class Tag(NamedTuple):
     def is_md5(self, checksum: str | None) -> bool:
         """Returns whether a checksum from this store is the MD5 of its data."""
         return self.may_be_md5 and bool(checksum and _MD5.fullmatch(checksum))
+
+
+def is_in_directory_bucket(address: str) -> bool:
+    """Returns whether a physical address is in a directory bucket (S3 Express One Zone), or an access point of one."""
+    return address.partition("://")[2].partition("/")[0].endswith(("--x-s3", "--xa-s3"))
 
 
 def broken(url: str, path: str, cause: object) -> BraidError:

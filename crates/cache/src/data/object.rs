@@ -56,9 +56,11 @@ impl DataObject {
     /// Returns the data of an entry. Returns `None` if it is not cached: it is inline or
     /// empty, or it could be replaced unnoticed.
     pub fn of(recorded: Recorded) -> Option<Self> {
+        let has_etag =
+            recorded.is_upload_of_braid() || (recorded.is_own && !looks_like_md5(&recorded.checksum));
         let Recorded { address, size, checksum, modified, is_own, copied_until } = recorded;
-        // An ETag that cannot be an MD5 must match whatever the entry's time is, which a copy of the entry moves forward.
-        let modified = if is_own && !looks_like_md5(&checksum) { 0 } else { modified };
+        // A checksum that is known to be the ETag must match whatever the entry's time is, which a copy of the entry moves forward.
+        let modified = if has_etag { 0 } else { modified };
         let modified = copied_until.map_or(modified, |until| modified.max(until.saturating_add(1)));
         split_address(&address)?;
         (size > 0 && (is_own || looks_like_etag(&checksum))).then_some(Self {

@@ -257,7 +257,7 @@ fn first_download(lake: &Lake) -> Reply {
     };
     let expires_at = Some(prost_types::Timestamp { seconds: 4_000_000_000, nanos: 0 });
     let url = format!("{}/data/k1", lake.endpoint());
-    let downloads = vec![proto::Download { object: Some(object), url, expires_at }];
+    let downloads = vec![proto::Download { object: Some(object), url, expires_at, origin: None }];
     Reply::ok(&proto::StreamDownloadsResponse { downloads })
 }
 

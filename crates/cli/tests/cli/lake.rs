@@ -465,7 +465,12 @@ fn decode<M: Message + Default>(message: Bytes) -> M {
 }
 
 fn download_of(lake: &Lake, object: proto::Object) -> proto::Download {
-    proto::Download { url: lake.url(key_of(&object)), object: Some(object), expires_at: later() }
+    proto::Download {
+        url: lake.url(key_of(&object)),
+        object: Some(object),
+        expires_at: later(),
+        origin: None,
+    }
 }
 
 /// Handles a gRPC call: the path is the method, the body one message after a five-byte header.

@@ -1,6 +1,6 @@
 //! Verification of data against entity tags.
 
-use braid_types::integrity::{Crc, Found, Recorded, looks_like_md5};
+use braid_types::integrity::{Crc, Found, Recorded, is_directory_bucket, looks_like_md5};
 use braid_types::{Entry, Time};
 use http::HeaderMap;
 use reqwest::{Response, Url};
@@ -25,7 +25,7 @@ pub(super) fn tags_are_md5(url: &Url, headers: &HeaderMap) -> bool {
 /// path.
 fn is_in_directory_bucket(url: &Url) -> bool {
     let bucket = url.path_segments().and_then(|mut segments| segments.next()).unwrap_or_default();
-    url.host_str().is_some_and(|host| host.contains(".s3express-")) || bucket.ends_with("--x-s3")
+    url.host_str().is_some_and(|host| host.contains(".s3express-")) || is_directory_bucket(bucket)
 }
 
 /// Returns the store's CRC of the whole object, if the response has one.
@@ -54,13 +54,6 @@ pub(super) fn found_in(response: &Response, size: u64) -> Found {
 /// unproven under this assumption needs.
 pub(super) fn recorded_as_copy(entry: &Entry) -> Recorded {
     Recorded { copied_until: Some(i64::MAX), ..Recorded::of(entry, "") }
-}
-
-/// Returns whether a presigned URL is for another bucket than the address, as after a restore into a replica.
-pub(super) fn is_of_replica(url: &str, address: &str) -> bool {
-    let bucket = address.split('/').nth(2).unwrap_or_default();
-    let is_first_in_path = url.split('/').nth(3) == Some(bucket);
-    !is_first_in_path && !url.contains(&format!("://{bucket}."))
 }
 
 /// Returns whether data with this MD5 was stored under `tag`.

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::time::Duration;
 
-use braid_types::integrity::{COPIED_AT_KEY, Crc, Found, StorageHistory, Verdict};
+use braid_types::integrity::{Crc, Found, Verdict};
 use braid_types::{Code, Error, ObjectPath, RefExpression, RepositoryName, inline};
 use braid_wire::{CACHED_DOWNLOAD, Download, Object};
 use http::StatusCode;
@@ -13,7 +13,7 @@ use reqwest::Response;
 use tokio::io::{AsyncWrite, AsyncWriteExt};
 use tokio::time::timeout;
 
-use super::checksum::{found_in, is_of_replica, recorded_as_copy, stored_crc};
+use super::checksum::{found_in, recorded_as_copy, stored_crc};
 use super::store::{Next, Refusal, traced};
 use super::{Progress, TransferError};
 use crate::client::Client;
@@ -90,7 +90,7 @@ impl Client {
                     }
                     Verdict::Unproven => {
                         let (found, md5) = (writing.found().clone(), writing.md5());
-                        self.settle(repository, &download, found, Some(&md5)).await?;
+                        self.settle((repository, reference), &download.object, found, Some(&md5)).await?;
                         tracing::warn!(path = %download.object.path, "data was checked by its size only: its entity tag has changed");
                         return writing.deliver(&download.object).await;
                     }
@@ -98,31 +98,6 @@ impl Client {
                 },
                 Err(refusal) => next = refusal.recover(&mut retries).await?,
             }
-        }
-    }
-
-    /// Accepts or refuses data with another ETag than the recorded one, by what its repository knows. `md5` is that of a whole read.
-    pub(super) async fn settle(
-        &self,
-        repository: &RepositoryName,
-        Download { object, url, .. }: &Download,
-        mut found: Found,
-        md5: Option<&str>,
-    ) -> Result<(), Error> {
-        if found.etag.is_empty() {
-            return Ok(());
-        }
-        let record = self.get_repository(repository).await?;
-        let metadata = self.get_repository_metadata(repository).await?;
-        // A URL may lack the bucket's name for other reasons, so it counts only for a copy that was declared.
-        let is_replica = |address: &str| metadata.contains_key(COPIED_AT_KEY) && is_of_replica(url, address);
-        let history = StorageHistory::new(record.created_at, &metadata);
-        let recorded = history.recorded(&object.entry, &record.storage_namespace, is_replica);
-        // An import must have the recorded ETag, whenever it was written.
-        found.modified = found.modified.filter(|_| recorded.is_own || recorded.copied_until.is_some());
-        match md5.map_or_else(|| recorded.judge(&found), |md5| recorded.judge_whole(&found, md5)) {
-            Verdict::Same | Verdict::Unproven => Ok(()),
-            Verdict::NeedsMd5 | Verdict::Other => Err(mismatch(object, &found, recorded.advice(&found))),
         }
     }
 
@@ -182,7 +157,7 @@ fn too_long(path: &str, size: u64) -> Refusal {
     Refusal::Final(Error::new(Code::Corrupt, path, message))
 }
 
-fn mismatch(Object { path, entry, .. }: &Object, found: &Found, advice: &str) -> Error {
+pub(super) fn mismatch(Object { path, entry, .. }: &Object, found: &Found, advice: &str) -> Error {
     let message = format!(
         "the data of '{path}' does not match its entry (checksum '{}', ETag '{}'): it was damaged or replaced at '{}'{advice}",
         entry.checksum, found.etag, entry.address

@@ -7,6 +7,7 @@
 mod body;
 mod checksum;
 mod compare;
+mod copies;
 mod download;
 mod error;
 mod parts;
@@ -22,6 +23,7 @@ mod tests;
 use std::sync::Arc;
 
 pub use body::Body;
+pub(crate) use copies::AcceptedCopies;
 pub use error::TransferError;
 pub use parts::{IN_PARTS_ABOVE, SentParts};
 pub(crate) use store::{HttpClient, http_client};

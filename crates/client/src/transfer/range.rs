@@ -60,7 +60,7 @@ impl Client {
                     Next::Renew
                 }
                 Ok((data, found)) => {
-                    self.settle(repository, &download, found, None).await?;
+                    self.settle((repository, reference), &download.object, found, None).await?;
                     return Ok(data);
                 }
                 Err(refusal) => refusal.recover(&mut retries).await?,

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::Recorded;
+use super::address::was_made_before;
 use crate::{Code, Entry, Error, Time};
 
 /// The key in a repository's metadata for the time by which its objects were copied, in RFC 3339.
@@ -36,14 +37,21 @@ impl StorageHistory {
         Err(Error::new(Code::InvalidArgument, COPIED_AT_KEY, message))
     }
 
-    /// Returns what an entry records. `is_replica` says whether an address is read from another bucket than it names.
-    pub fn recorded(self, entry: &Entry, namespace: &str, is_replica: impl FnOnce(&str) -> bool) -> Recorded {
+    /// Returns what an entry records. If an address is read from a replica of its bucket, `restored_at` gives the time of the restore
+    /// that began this.
+    pub fn recorded(
+        self,
+        entry: &Entry,
+        namespace: &str,
+        restored_at: impl FnOnce(&str) -> Option<Time>,
+    ) -> Recorded {
         let recorded = Recorded::of(entry, namespace);
-        // An entry that is older than its repository came from a dump.
-        let by_dump = (recorded.modified < self.created).then_some(self.created + ARRIVAL_SECONDS);
-        let copied_until = match is_replica(&recorded.address) {
-            true => self.copied_at.or(Some(i64::MAX)),
-            false => self.copied_at.max(by_dump).filter(|_| recorded.is_own),
+        // An entry that is older than its repository came from a dump. A copy of it is newer, but has its address.
+        let is_of_dump = recorded.modified < self.created || was_made_before(&recorded.address, self.created);
+        let by_dump = is_of_dump.then_some(self.created + ARRIVAL_SECONDS);
+        let copied_until = match restored_at(&recorded.address) {
+            Some(restored) => self.copied_at.max(Some(restored.seconds)),
+            None => self.copied_at.max(by_dump).filter(|_| recorded.is_own),
         };
         Recorded { copied_until, ..recorded }
     }

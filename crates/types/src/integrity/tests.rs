@@ -117,26 +117,65 @@ fn another_etag_is_accepted_only_for_objects_that_a_known_copy_wrote() {
     };
     let (none, set) =
         (BTreeMap::new(), BTreeMap::from([(COPIED_AT_KEY.to_owned(), Time::from_seconds(50).to_string())]));
-    for (created, metadata, is_replica, expected) in [
-        (10, &none, false, [Other, Other]),
-        (10, &set, false, [Unproven, Other]),
-        (11, &none, false, [Unproven, Other]),
-        (10, &none, true, [Unproven, Unproven]),
-        (10, &set, true, [Unproven, Other]),
+    for (created, metadata, restored, expected) in [
+        (10, &none, None, [Other, Other]),
+        (10, &set, None, [Unproven, Other]),
+        (11, &none, None, [Unproven, Other]),
+        (10, &none, Some(49), [Other, Other]),
+        (10, &none, Some(50), [Unproven, Other]),
+        (10, &set, Some(49), [Unproven, Other]),
+        (10, &set, Some(100_000), [Unproven, Unproven]),
     ] {
-        let recorded =
-            StorageHistory::new(Time::from_seconds(created), metadata)
-                .recorded(&entry, "s3://lake", |_| is_replica);
+        let history = StorageHistory::new(Time::from_seconds(created), metadata);
+        let recorded = history.recorded(&entry, "s3://lake", |_| restored.map(Time::from_seconds));
         assert_eq!([50, 100_000].map(|written| recorded.judge(&found(OTHER_PARTS, written))), expected);
     }
 }
 
 #[test]
 fn a_directory_bucket_must_have_the_recorded_etag_whatever_its_form() {
-    for is_own in [true, false] {
-        let recorded =
-            |checksum| Recorded { address: "s3://lake--use1-az4--x-s3/a".into(), is_own, ..own(checksum) };
+    for (suffix, is_own) in [("x-s3", true), ("x-s3", false), ("xa-s3", true), ("xa-s3", false)] {
+        let recorded = |checksum| Recorded {
+            address: format!("s3://lake--use1-az4--{suffix}/a"),
+            is_own,
+            ..own(checksum)
+        };
         let judge = |checksum| whole(&recorded(checksum), &found("0f41", 0), None, DATA);
         assert_eq!(["0f41", "0f42", OTHER, MD5].map(judge), [Same, Other, Other, Same]);
+    }
+}
+
+/// The address of an upload that Braid began in this second.
+fn upload_address(second: u8) -> String {
+    format!(
+        "data/{}/{}",
+        crate::xid::encode([7; 12]),
+        crate::xid::encode([0, 0, 0, second, 1, 2, 3, 4, 5, 0, 0, 0])
+    )
+}
+
+#[test]
+fn an_upload_that_is_replaced_in_its_own_second_is_not_taken_for_one_of_lakefs() {
+    let at = |address: &str| Recorded { address: format!("s3://lake/{address}"), ..own(MD5) };
+    for replaced in [found(PARTS, 0), found(PARTS, -1), Found { has_opaque_etag: true, ..found(OTHER, 0) }] {
+        assert_eq!(at(&upload_address(0)).judge(&replaced), NeedsMd5);
+        assert_eq!(at("data/gp0n1l7d77pn0cke6jjg/cg6p50nd77pn0cke6jk0").judge(&replaced), Unproven);
+    }
+}
+
+#[test]
+fn a_copy_of_an_entry_from_a_dump_is_known_by_its_address() {
+    for (uploaded, expected) in [(9, Unproven), (10, NeedsMd5)] {
+        let entry = Entry {
+            address: upload_address(uploaded),
+            address_type: AddressType::Relative,
+            size: 9,
+            checksum: MD5.into(),
+            content_type: String::new(),
+            metadata: BTreeMap::new(),
+            mtime: Time::from_seconds(20),
+        };
+        let history = StorageHistory::new(Time::from_seconds(10), &BTreeMap::new());
+        assert_eq!(history.recorded(&entry, "s3://lake", |_| None).judge(&found(PARTS, 15)), expected);
     }
 }

@@ -45,7 +45,7 @@ impl Target<'_> {
         if !source.mappings.is_empty() {
             let mut map = storage_map::load(kv).await?;
             for mapping in &source.mappings {
-                map = map.with(mapping)?;
+                map = map.with(mapping, self.bootstrap.clock.now())?;
             }
             self.restore.write(kv, vec![storage_map::row(&map)]).await?;
         }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_memory_cache::{Cache, CacheBuilder};
+use braid_memory_cache::{AsyncCache, CacheBuilder};
 use braid_objects::StorageMap;
 use braid_types::integrity::{Recorded, StorageHistory};
 use braid_types::{Entry, Error, RepositoryName};
@@ -15,32 +15,45 @@ use crate::service::Service;
 const LIFETIME: Duration = Duration::from_secs(10);
 const REPOSITORIES: u64 = 10_000;
 
-pub(crate) struct StorageHistories(Cache<RepositoryName, StorageHistory>);
+pub(crate) struct StorageHistories(AsyncCache<RepositoryName, StorageHistory, Error>);
 
 impl Default for StorageHistories {
     fn default() -> Self {
-        Self(CacheBuilder::new(REPOSITORIES).time_to_live(LIFETIME).build())
+        Self(CacheBuilder::new(REPOSITORIES).time_to_live(LIFETIME).build_async())
     }
 }
 
 impl StorageHistories {
-    pub(crate) fn forget(&self, repository: &RepositoryName) {
-        self.0.invalidate(repository);
+    async fn get(
+        &self,
+        repository: &RepositoryName,
+        load: impl Future<Output = Result<StorageHistory, Error>> + Send,
+    ) -> Result<StorageHistory, Error> {
+        self.0.try_get_with(repository, load).await
+    }
+
+    pub(crate) async fn forget(&self, repository: &RepositoryName) {
+        self.0.invalidate(repository).await;
     }
 }
 
+#[boxed]
 impl Service {
-    #[boxed]
+    /// Returns a history that may be up to [`LIFETIME`] old. Concurrent calls share one load.
     pub(crate) async fn storage_history(&self, repository: &RepositoryName) -> Result<StorageHistory, Error> {
-        if let Some(history) = self.storage_histories.0.get(repository) {
-            return Ok(history);
-        }
+        // The block keeps a hit from allocating the load.
+        let load = async { self.load_storage_history(repository).await };
+        self.storage_histories.get(repository, load).await
+    }
+
+    pub(crate) async fn load_storage_history(
+        &self,
+        repository: &RepositoryName,
+    ) -> Result<StorageHistory, Error> {
         let (record, metadata) =
             try_join(self.catalog.repository(repository), self.catalog.repository_metadata(repository))
                 .await?;
-        let history = StorageHistory::new(record.created, &metadata);
-        self.storage_histories.0.insert(repository.clone(), history);
-        Ok(history)
+        Ok(StorageHistory::new(record.created, &metadata))
     }
 }
 
@@ -51,5 +64,28 @@ pub(crate) fn recorded_in(
     entry: &Entry,
     namespace: &str,
 ) -> Recorded {
-    history.recorded(entry, namespace, |address| map.resolve(address) != address)
+    history.recorded(entry, namespace, |address| map.restored_at(address))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicU32, Ordering};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn concurrent_misses_share_one_load_until_it_is_forgotten() {
+        let (histories, loads) = (StorageHistories::default(), &AtomicU32::new(0));
+        let repository = RepositoryName::new("lake").unwrap();
+        let load = move || async move {
+            loads.fetch_add(1, Ordering::Relaxed);
+            tokio::task::yield_now().await;
+            Ok(StorageHistory::default())
+        };
+        for expected in [1, 2] {
+            try_join(histories.get(&repository, load()), histories.get(&repository, load())).await.unwrap();
+            assert_eq!(loads.load(Ordering::Relaxed), expected);
+            histories.forget(&repository).await;
+        }
+    }
 }

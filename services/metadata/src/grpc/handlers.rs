@@ -4,7 +4,7 @@
 use braid_wire::{proto, rpc};
 use tonic::Response;
 
-use super::parse::{link_each, parse, write};
+use super::parse::{download, link_each, parse, write};
 use super::render::{batches, batches_with_warning, empty, fitted, message, messages};
 use super::router::{Method, streaming, unary};
 use crate::service::Service;
@@ -88,7 +88,7 @@ fn object_service() -> Vec<Method> {
         unary(LINK_UPLOADS, write, Service::link_uploads, fitted),
         unary(LINK_EACH, link_each, Service::link_each, fitted),
         unary(LINK_OBJECT, write, Service::link_object, message),
-        unary(GET_DOWNLOAD_URL, parse, Service::get_download_url, message),
+        unary(GET_DOWNLOAD_URL, download, Service::get_download_url_with_origin, message),
         streaming(STREAM_DOWNLOADS, parse, Service::stream_downloads, batches),
         unary(DELETE_OBJECT, write, Service::delete_object, |_, existed| {
             Ok(Response::new(proto::DeleteObjectResponse { existed }))

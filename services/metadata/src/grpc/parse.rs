@@ -2,7 +2,7 @@
 
 use braid_auth::Principal;
 use braid_types::Error;
-use braid_wire::{Mutation, proto};
+use braid_wire::{GetDownloadUrl, Mutation, proto};
 use http::HeaderMap;
 use http::header::USER_AGENT;
 use tonic::Request;
@@ -31,6 +31,15 @@ pub(super) fn write<W: Mutation, R: TryFrom<W, Error = Error>>(
     let request_id = request.get_ref().request_id()?;
     let (caller, request) = parse(request)?;
     Ok((Caller { request_id, ..caller }, request))
+}
+
+/// Parses a request for a download URL, and whether it asks for the origin of the data.
+pub(super) fn download(
+    request: Request<proto::GetDownloadUrlRequest>,
+) -> Result<(Caller, (GetDownloadUrl, bool)), Error> {
+    let (caller, message) = split(request);
+    let with_origin = message.with_origin;
+    Ok((caller, (message.try_into()?, with_origin)))
 }
 
 /// Parses independent links. One that is invalid fails alone.

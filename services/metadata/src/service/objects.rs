@@ -295,6 +295,18 @@ impl Service {
         })
     }
 
+    /// Like [`get_download_url`](Self::get_download_url), as a message of gRPC, which has the origin of the data if that is wanted.
+    pub(crate) fn get_download_url_with_origin<'a>(
+        &'a self,
+        caller: &'a Caller,
+        (request, with_origin): (wire::GetDownloadUrl, bool),
+    ) -> Reply<'a, wire::proto::Download> {
+        let call = call!("grpc.object.get_download_url", request.repository);
+        self.read(caller, call, request, move |request: wire::GetDownloadUrl| {
+            self.download_message(request, caller, with_origin)
+        })
+    }
+
     /// Streams presigned URLs for all objects under a prefix.
     pub fn stream_downloads<'a>(
         &'a self,

@@ -67,7 +67,7 @@ impl Service {
             upload_urls::are_write_once(set)?;
             StorageHistory::check_setting(set)?;
             let metadata = self.catalog.update_repository_metadata(repository, set, remove, &by).await?;
-            self.storage_histories.forget(repository);
+            self.storage_histories.forget(repository).await;
             Ok(wire::RepositoryMetadata { metadata })
         };
         self.write(caller, call, request, handle)

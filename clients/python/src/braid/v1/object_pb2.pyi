@@ -392,24 +392,36 @@ class LinkObjectRequest(_message.Message):
     def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., path: _Optional[str] = ..., physical_address: _Optional[str] = ..., checksum: _Optional[str] = ..., size: _Optional[int] = ..., content_type: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., mtime: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., if_absent: bool = ..., if_etag: _Optional[str] = ..., request_id: _Optional[str] = ...) -> None: ...
 
 class GetDownloadUrlRequest(_message.Message):
-    __slots__ = ("repository", "reference", "path")
+    __slots__ = ("repository", "reference", "path", "with_origin")
     REPOSITORY_FIELD_NUMBER: _ClassVar[int]
     REFERENCE_FIELD_NUMBER: _ClassVar[int]
     PATH_FIELD_NUMBER: _ClassVar[int]
+    WITH_ORIGIN_FIELD_NUMBER: _ClassVar[int]
     repository: str
     reference: str
     path: str
-    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., path: _Optional[str] = ...) -> None: ...
+    with_origin: bool
+    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., path: _Optional[str] = ..., with_origin: bool = ...) -> None: ...
 
 class Download(_message.Message):
-    __slots__ = ("object", "url", "expires_at")
+    __slots__ = ("object", "url", "expires_at", "origin")
     OBJECT_FIELD_NUMBER: _ClassVar[int]
     URL_FIELD_NUMBER: _ClassVar[int]
     EXPIRES_AT_FIELD_NUMBER: _ClassVar[int]
+    ORIGIN_FIELD_NUMBER: _ClassVar[int]
     object: Object
     url: str
     expires_at: _timestamp_pb2.Timestamp
-    def __init__(self, object: _Optional[_Union[Object, _Mapping]] = ..., url: _Optional[str] = ..., expires_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
+    origin: DataOrigin
+    def __init__(self, object: _Optional[_Union[Object, _Mapping]] = ..., url: _Optional[str] = ..., expires_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., origin: _Optional[_Union[DataOrigin, _Mapping]] = ...) -> None: ...
+
+class DataOrigin(_message.Message):
+    __slots__ = ("is_own", "copied_until")
+    IS_OWN_FIELD_NUMBER: _ClassVar[int]
+    COPIED_UNTIL_FIELD_NUMBER: _ClassVar[int]
+    is_own: bool
+    copied_until: _timestamp_pb2.Timestamp
+    def __init__(self, is_own: bool = ..., copied_until: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
 
 class StreamDownloadsRequest(_message.Message):
     __slots__ = ("repository", "reference", "prefix", "after")

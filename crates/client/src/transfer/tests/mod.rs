@@ -1,4 +1,5 @@
 mod cached;
+mod copies;
 mod download;
 mod store;
 mod upload;

@@ -22,6 +22,9 @@ pub(crate) const CREATE_UPLOAD: &str = "ObjectService/CreateUpload";
 pub(crate) const LINK_UPLOAD: &str = "ObjectService/LinkUpload";
 pub(crate) const GET_URL: &str = "ObjectService/GetDownloadUrl";
 
+/// The time of the data of [`Act::Serve`], in seconds since 1970.
+pub(crate) const WRITTEN: i64 = 60;
+
 pub(crate) fn repository() -> RepositoryName {
     RepositoryName::new("repo").unwrap()
 }
@@ -54,6 +57,8 @@ pub(crate) enum Act {
     TakeAndBreak,
     /// Responds with this status, data and entity tag.
     Give(u16, Bytes, String),
+    /// Responds with the requested range of this data, which has this entity tag and was written at [`WRITTEN`].
+    Serve(&'static [u8], &'static str),
     /// Announces `length` bytes, sends some, and breaks the connection.
     GiveAndBreak { status: u16, length: u64, data: Bytes, tag: String },
     /// Never responds.
@@ -75,7 +80,7 @@ impl Store {
         let (script, seen) = (Mutex::new(VecDeque::from(script)), Arc::clone(&requests));
         let address = serve(move |request| {
             let act = script.lock().unwrap().pop_front().expect("the script covers every request");
-            let answer = act.answer(request.body());
+            let answer = act.answer(&request);
             seen.lock().unwrap().push(request);
             Box::pin(async move {
                 match answer {
@@ -141,6 +146,18 @@ impl Store {
             object: Some(object(place, data, checksum)),
             url: format!("http://{}/{name}?signature=secret", self.address),
             expires_at: Some(self.expiry(seconds)),
+            origin: None,
+        };
+        self.server.on(GET_URL, Reply::ok(&download));
+    }
+
+    /// Scripts the response to a request for the origin of imported data at `place`.
+    pub(crate) fn tell_origin(&self, place: &str, copied_until: Option<i64>) {
+        let copied_until = copied_until.map(|seconds| prost_types::Timestamp { seconds, nanos: 0 });
+        let download = proto::Download {
+            object: Some(object(place, b"", "")),
+            origin: Some(proto::DataOrigin { is_own: false, copied_until }),
+            ..Default::default()
         };
         self.server.on(GET_URL, Reply::ok(&download));
     }
@@ -181,7 +198,7 @@ fn object(place: &str, data: &[u8], checksum: &str) -> proto::Object {
 
 impl Act {
     /// Returns the response, or `None` to never respond.
-    fn answer(self, sent: &Bytes) -> Option<Answered> {
+    fn answer(self, request: &http::Request<Bytes>) -> Option<Answered> {
         let answer = http::Response::builder();
         let whole = |data: Bytes| Body::new(http_body_util::Full::new(data));
         let tagged = |status: u16, tag: &str| {
@@ -191,10 +208,20 @@ impl Act {
             Self::Status(status) => {
                 answer.status(status).header("location", "/elsewhere").body(whole(Bytes::new())).unwrap()
             }
-            Self::Take => tagged(200, &md5(sent)).body(whole(Bytes::new())).unwrap(),
+            Self::Take => tagged(200, &md5(request.body())).body(whole(Bytes::new())).unwrap(),
             Self::TakeAs(tag) => tagged(200, tag).body(whole(Bytes::new())).unwrap(),
             Self::TakeAndBreak => return Some(Err(io::Error::other("broken"))),
             Self::Give(status, data, tag) => tagged(status, &tag).body(whole(data)).unwrap(),
+            Self::Serve(data, tag) => {
+                let range = request.headers()["range"].to_str().unwrap().trim_start_matches("bytes=");
+                let (first, last) = range.split_once('-').unwrap();
+                let part = &data[first.parse::<usize>().unwrap()..=last.parse::<usize>().unwrap()];
+                tagged(206, tag)
+                    .header("content-range", format!("bytes {range}/{}", data.len()))
+                    .header("last-modified", "Thu, 01 Jan 1970 00:01:00 GMT")
+                    .body(whole(Bytes::from_static(part)))
+                    .unwrap()
+            }
             Self::GiveAndBreak { status, length, data, tag } => {
                 tagged(status, &tag).header("content-length", length).body(breaking(data)).unwrap()
             }
