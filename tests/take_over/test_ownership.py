@@ -25,6 +25,28 @@ def test_a_new_installation_with_the_same_master_key_must_take_a_namespace_over(
     other.run("gc run lake")
 
 
+def test_the_previous_holder_of_a_namespace_refuses_writes_to_it(install, original):
+    original.run("dump lake")
+    original.run("repo create kept")
+    original.client.put("main", "before", b"renews the lease")
+    other = install("other")
+    other.run("restore lake --storage-namespace s3://lake/sales --take-over")
+
+    with pytest.raises(Refused, match="was taken over"):
+        original.client.put("main", "after", b"lost")
+    for line in ["commit braid://lake/main -m lost", "branch create braid://lake/side", "rm braid://lake/main/first"]:
+        assert "was taken over" in original.refusal(line)
+    original.run("cat braid://lake/main/first")
+    original.run("branch create braid://kept/side")
+    other.run("branch create braid://lake/side")
+
+    other.run("dump lake")
+    original.run("repo delete lake --yes")
+    original.run("restore lake --storage-namespace s3://lake/sales --take-over")
+    original.run("branch delete braid://lake/side")
+    assert "was taken over" in other.refusal("branch create braid://lake/late")
+
+
 def test_the_original_acknowledges_no_write_after_a_take_over(original):
     copy = original.restore(original.backup(), "copy")
     assert copy.node.metric("braid_installation_standby") == 1

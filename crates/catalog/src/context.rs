@@ -22,6 +22,7 @@ use parking_lot::Mutex;
 use crate::branch_address::BranchAddress;
 use crate::checker::{CheckSettings, Checker};
 use crate::hints::Hints;
+use crate::namespace_lease::NamespaceLeases;
 use crate::observer::Observer;
 use crate::part_workers::PartWorkers;
 use crate::record::lease::Holder;
@@ -190,6 +191,7 @@ pub struct Context {
     /// The last time that the object store confirmed.
     pub(crate) confirmed_time: Arc<Mutex<Option<Time>>>,
     pub(crate) role_lease: Arc<RoleLease>,
+    pub(crate) namespace_leases: NamespaceLeases,
     hints: Hints,
     holder: Holder,
     pool: Pool,
@@ -224,6 +226,11 @@ impl Context {
                 settings.owner_location.clone(),
                 settings.owner_lease,
             )),
+            namespace_leases: NamespaceLeases::new(
+                Arc::clone(&parts.storage),
+                Arc::clone(&parts.clock),
+                settings.owner_lease,
+            ),
             holder: Holder::random(&*parts.random),
             hints: Hints::new(settings.fold_layers),
             pool: match settings.compute_threads {

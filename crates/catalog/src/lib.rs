@@ -26,6 +26,7 @@ mod hints;
 mod hook_files;
 mod lease;
 mod load;
+mod namespace_lease;
 mod observer;
 mod operation;
 mod owner_file;

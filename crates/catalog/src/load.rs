@@ -6,6 +6,7 @@ use braid_kv::{KeyRange, ScanOptions};
 use braid_types::{BranchName, Code, Error, RepositoryId, RepositoryName, Result};
 use bytes::Bytes;
 
+use crate::context::Context;
 use crate::record::feed::{FeedHead, FeedKey};
 use crate::record::pending_copy::{self, PendingCopy, QueueFloor};
 use crate::record::setting::{self, Setting};
@@ -51,15 +52,23 @@ pub(crate) fn no_repository(name: &RepositoryName) -> Error {
 }
 
 /// Loads a repository by name, for writing.
-pub(crate) async fn load_writable(reads: &dyn Reads, name: &RepositoryName) -> Result<RepositoryRecord> {
-    decode_writable(name, reads.get(&record::repository::key(name)).await?)
+pub(crate) async fn load_writable(
+    context: &Context,
+    reads: &dyn Reads,
+    name: &RepositoryName,
+) -> Result<RepositoryRecord> {
+    decode_writable(context, name, reads.get(&record::repository::key(name)).await?).await
 }
 
-/// Decodes a repository's row, for writing.
-pub(crate) fn decode_writable(name: &RepositoryName, row: Option<Bytes>) -> Result<RepositoryRecord> {
+/// Decodes a repository's row, and refuses it if it is read-only or was taken over.
+pub(crate) async fn decode_writable(
+    context: &Context,
+    name: &RepositoryName,
+    row: Option<Bytes>,
+) -> Result<RepositoryRecord> {
     let repository = decode_repository(name, row)?;
     match repository.state {
-        RepositoryState::Active => Ok(repository),
+        RepositoryState::Active => context.namespace_leases.check(&repository).await.map(|()| repository),
         RepositoryState::ReadOnly | RepositoryState::Deleting => {
             Err(Error::new(Code::ReadOnly, name.as_str(), format!("repository '{name}' is read-only")))
         }

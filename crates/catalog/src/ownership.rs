@@ -3,11 +3,12 @@
 use braid_boxed::boxed;
 use braid_types::{Code, Error, Reason, RepositoryName, Result};
 
+use crate::attempt::{finish, repeatable, retry};
 use crate::context::Context;
-use crate::load::{load_any_repository, load_row};
+use crate::load::{load_any_repository, load_row, reload_repository};
 use crate::owner_file::{Owner, OwnerFile};
-use crate::record::RepositoryState;
 use crate::record::ownership::{self, Ownership, SharedRepository};
+use crate::record::{self, RepositoryRecord, RepositoryState};
 use crate::role_lease::{InstallationRole, replaced};
 use crate::view::Reads;
 
@@ -74,15 +75,46 @@ impl Context {
         self.foreign_owner(namespace).await?.map_or(Ok(()), Err)
     }
 
-    /// Claims one storage namespace, even if another installation holds it.
+    /// Returns whether another installation can reach this one's storage.
+    pub(crate) fn shares_storage(&self) -> bool {
+        self.settings.owner_location.is_some()
+    }
+
+    /// Makes writes to a repository [look for a take-over](crate::namespace_lease). Call it before a dump can be found.
+    #[boxed]
+    pub(crate) async fn record_dump(&self, repository: &RepositoryRecord) -> Result<()> {
+        if repository.has_dump || !self.shares_storage() {
+            return Ok(());
+        }
+        retry(self, || async {
+            let mut txn = self.begin().await?;
+            let current = reload_repository(&txn, repository).await?;
+            txn.put(
+                record::repository::key(&repository.name),
+                RepositoryRecord { has_dump: true, ..current }.encode(),
+            );
+            repeatable(finish(txn, repository.name.as_str()).await)
+        })
+        .await
+    }
+
+    /// Claims one storage namespace, even if another installation holds it, and waits until that one refuses writes.
     #[boxed]
     pub(crate) async fn take_over_namespace(&self, namespace: &str) -> Result<()> {
         self.check_writable().await?;
         self.parts.storage.take_over(namespace).await?;
+        if self.shares_storage() {
+            self.outlast_leases().await;
+        }
         let own = load_ownership(&self.snapshot().await?).await?;
         let Some(store) = self.parts.storage.owners().filter(|_| !own.is_standby) else { return Ok(()) };
         let file = OwnerFile::of_namespace(store, namespace);
         if file.read().await == Ok(None) { Ok(()) } else { file.write(&self.as_owner(&own)).await }
+    }
+
+    /// Waits until all leases that began before this call have expired. The margin covers clocks that run at different rates.
+    pub(crate) async fn outlast_leases(&self) {
+        tokio::time::sleep(self.settings.owner_lease * 6 / 5).await;
     }
 
     /// Returns what this installation writes into owner files.

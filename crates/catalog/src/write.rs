@@ -111,7 +111,7 @@ impl Request<'_> {
     ) -> Result<Opened> {
         Ok(match self.replay(context, txn).await? {
             Some(answer) => Opened::Completed(answer),
-            None => Opened::Writable(load_writable(txn, repository).await?),
+            None => Opened::Writable(load_writable(context, txn, repository).await?),
         })
     }
 

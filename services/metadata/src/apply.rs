@@ -35,7 +35,7 @@ impl Service {
         by: &RequestContext,
     ) -> Result<Vec<ApplyResult>, Error> {
         check_count("operations", asked.steps.len(), limits::TRANSACTION_OPERATIONS)?;
-        let opened = self.open_repositories(&asked.steps).await?;
+        let opened = self.open_repositories(&asked.steps, by).await?;
         let mut known = Vec::with_capacity(asked.steps.len());
         let mut markers = BTreeMap::new();
         for step in asked.steps {
@@ -63,7 +63,11 @@ impl Service {
     }
 
     /// Looks up each repository that objects are put in, once.
-    async fn open_repositories(&self, steps: &[ApplyStep]) -> Result<Repositories, Error> {
+    async fn open_repositories(
+        &self,
+        steps: &[ApplyStep],
+        by: &RequestContext,
+    ) -> Result<Repositories, Error> {
         let mut opened = BTreeMap::new();
         for step in steps {
             let name = match step {
@@ -72,7 +76,7 @@ impl Service {
                 ApplyStep::Attributes(asked) => &asked.repository,
             };
             if !opened.contains_key(name) {
-                opened.insert(name.clone(), self.catalog.writable_repository(name).await?);
+                opened.insert(name.clone(), self.catalog.repository_for_request(name, by).await?);
             }
         }
         Ok(opened)

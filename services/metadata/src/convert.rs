@@ -10,6 +10,9 @@ use braid_catalog::{
 use braid_types::{Commit, CommitId, Error, PathPrefix, Time};
 use braid_wire as wire;
 
+use crate::storage::own_objects::TREES;
+use crate::uploads::whole_address;
+
 pub(crate) fn page_request(size: Option<u32>, token: Option<String>) -> PageRequest {
     PageRequest { token: token.unwrap_or_default(), size: wire::page_items(size), unpinned: false }
 }
@@ -120,7 +123,7 @@ pub(crate) fn fsck_fault(fault: FsckFault, namespace: &str) -> wire::FsckFault {
     let (kind, subject) = match fault.place {
         FaultPlace::File(file) => (wire::FaultSubject::File, tree_file(namespace, file)),
         FaultPlace::FolderFile(folder, name) => {
-            (wire::FaultSubject::File, format!("{}/{}{name}", namespace.trim_end_matches('/'), folder.key()))
+            (wire::FaultSubject::File, whole_address(namespace, &format!("{}{name}", folder.key())))
         }
         FaultPlace::Commit(id) => (wire::FaultSubject::Commit, id.to_hex()),
         FaultPlace::Branch(name) => (wire::FaultSubject::Branch, name.to_string()),
@@ -131,7 +134,7 @@ pub(crate) fn fsck_fault(fault: FsckFault, namespace: &str) -> wire::FsckFault {
 
 /// Returns the full URI of a tree's file. lakeFS uses the same location.
 fn tree_file(namespace: &str, file: FileId) -> String {
-    format!("{}/_lakefs/{}", namespace.trim_end_matches('/'), file.to_hex())
+    whole_address(namespace, &format!("{TREES}{}", file.to_hex()))
 }
 
 pub(crate) fn usage(usage: Usage) -> wire::Usage {

@@ -71,7 +71,7 @@ impl Service {
         copy: StagedOperation,
         by: &RequestContext,
     ) -> Result<Object, Error> {
-        let record = self.catalog.writable_repository(&repository).await?;
+        let record = self.catalog.repository_for_request(&repository, by).await?;
         // The entry's address may be relative to this repository, so another one with the same name must not
         // match.
         let repository_id = Some(record.id);

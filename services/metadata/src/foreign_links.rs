@@ -14,7 +14,7 @@ impl Service {
     /// Stages an object from another bucket, or from elsewhere in the repository's bucket.
     pub(crate) async fn link_foreign(&self, asked: LinkObject, by: &RequestContext) -> Result<Object, Error> {
         check_new_path(&asked.path)?;
-        let record = self.catalog.writable_repository(&asked.repository).await?;
+        let record = self.catalog.repository_for_request(&asked.repository, by).await?;
         let (path, uri) = (asked.path, asked.physical_address);
         let condition = write_condition(&path, asked.if_absent, asked.if_etag.as_deref(), None)?;
         let source = ImportSource::Object { uri: uri.clone(), destination: path.clone() };

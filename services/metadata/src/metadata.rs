@@ -120,6 +120,13 @@ pub struct Settings {
     pub catalog: braid_catalog::Settings,
 }
 
+impl Settings {
+    /// Returns whether the data is in this server's own folder, which no other installation can reach.
+    pub(crate) fn has_local_storage(&self) -> bool {
+        self.storage_kind == "local"
+    }
+}
+
 impl Default for Settings {
     fn default() -> Self {
         Self {
@@ -195,7 +202,7 @@ impl Metadata {
             tables: Some(tables.clone()),
             observer: Some(Arc::new(ChangeMetrics)),
         };
-        let clock_namespace = (settings.storage_kind != "local").then(|| default_prefix.to_string());
+        let clock_namespace = (!settings.has_local_storage()).then(|| default_prefix.to_string());
         let upload_grace = settings.catalog.upload_grace.max(settings.intent_ttl);
         let catalog = Catalog::new(
             components,

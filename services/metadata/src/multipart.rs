@@ -199,7 +199,7 @@ impl Service {
     ) -> Result<Object, Error> {
         check_count("parts", asked.parts.len(), limits::UPLOAD_PARTS)?;
         let mut found = self.find(asked.upload.clone()).await?;
-        self.catalog.writable_repository(&asked.upload.repository).await?;
+        self.catalog.repository_for_request(&asked.upload.repository, by).await?;
         let expires = self.expiry(&found.record);
         if expires < self.clock.now() {
             return Err(found.over(&format!("expired at {expires}")));

@@ -265,7 +265,7 @@ impl Service {
     }
 
     /// Checks all links and finds their repository. A cached repository need not be read again: the intents
-    /// name it by id, and staging fails if it is gone.
+    /// name it by id, and staging fails if it is gone or read-only.
     async fn check_links(
         &self,
         repository: &RepositoryName,
@@ -280,7 +280,7 @@ impl Service {
         {
             return Ok((known, checked));
         }
-        let record = self.catalog.writable_repository(repository).await?;
+        let record = self.catalog.repository(repository).await?;
         let checked = check(&record)?;
         Ok((Arc::new(record), checked))
     }

@@ -47,6 +47,8 @@ pub struct RepositoryRecord {
     pub gc_epoch: u64,
     /// Whether a garbage collection is deleting files of trees.
     pub is_deleting_files: bool,
+    /// Whether its storage namespace has a dump, with which another installation can take the namespace over.
+    pub has_dump: bool,
     /// Its options.
     pub options: RepositoryOptions,
     /// Whether its changes are checked.
@@ -117,6 +119,8 @@ struct StoredRepository {
     checks_revision: u64,
     #[prost(enumeration = "HookMode", tag = "15")]
     hooks: i32,
+    #[prost(bool, tag = "16")]
+    has_dump: bool,
 }
 
 impl RepositoryRecord {
@@ -139,6 +143,7 @@ impl RepositoryRecord {
             deleting: self.state == RepositoryState::Deleting,
             gc_epoch: self.gc_epoch,
             is_deleting_files: self.is_deleting_files,
+            has_dump: self.has_dump,
             inline_limit: self.options.inline_limit,
             event_retention_days: self.options.event_retention_days,
             checks_revision: self.checks.revision,
@@ -174,6 +179,7 @@ impl RepositoryRecord {
             protection: Protection::stored(stored.protected),
             gc_epoch: stored.gc_epoch,
             is_deleting_files: stored.is_deleting_files,
+            has_dump: stored.has_dump,
             options: RepositoryOptions {
                 inline_limit: stored.inline_limit,
                 event_retention_days: stored.event_retention_days,

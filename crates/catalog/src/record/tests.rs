@@ -69,7 +69,9 @@ proptest! {
             format_version: version,
             fence_lanes: lanes,
             gc_epoch: u64::from(lanes % 3),
-            is_deleting_files: lanes % 3 == 2,options: braid_types::RepositoryOptions { inline_limit: Some(lanes.into()), event_retention_days: None },
+            is_deleting_files: lanes % 3 == 2,
+            has_dump: lanes % 5 == 1,
+            options: braid_types::RepositoryOptions { inline_limit: Some(lanes.into()), event_retention_days: None },
             checks: CheckState { revision: u64::from(lanes % 2), hooks: HookMode::Auto },
             protection: Protection::new(vec!["main".into(), "release-*".into()]).unwrap(),
         };

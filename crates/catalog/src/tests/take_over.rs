@@ -1,23 +1,30 @@
 //! The lease for writes, at the moments that a test with real processes cannot choose.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use braid_types::{Code, Reason, Result};
 use bytes::Bytes;
 
 use super::lake::{Lake, branch, put, repo};
+use super::refs_dump::{dumped, made_again, request, restored};
 use super::world::World;
 use crate::{Catalog, RequestContext, Settings};
 
 const LEASE: Duration = Duration::from_secs(30);
 const FILE: &str = "mem://storage/_braid/installations/test";
 
-/// Returns an installation that has begun a backup, and holds a lease.
-async fn original() -> Lake {
+/// Returns an installation whose storage others can reach.
+async fn sharing_storage() -> Lake {
     let Lake { catalog, world } = Lake::new().await;
     let owner_location = Some("mem://storage".to_owned());
     let settings = Settings { owner_location, owner_lease: LEASE, ..(*catalog.settings).clone() };
-    let lake = Lake { catalog: Catalog::new(catalog.parts.clone(), settings), world };
+    Lake { catalog: Catalog::new(catalog.parts.clone(), settings), world }
+}
+
+/// Returns an installation that has begun a backup, and holds a lease.
+async fn original() -> Lake {
+    let lake = sharing_storage().await;
     lake.catalog.begin_backup("s3://backups", None).await.unwrap();
     lake.put("main", "a", "1").await;
     lake
@@ -92,4 +99,75 @@ async fn an_owner_file_that_is_damaged_in_transit_is_read_again() {
     lake.catalog.take_over().await.unwrap();
     lake.world.ranges.owners.damage_responses();
     lake.catalog.check_owner("mem://lake").await.unwrap();
+}
+
+/// Lets the marker of the namespace fail with `fault`, and the lease for it expire.
+fn set_marker(lake: &Lake, fault: Option<Code>) {
+    *lake.world.ranges.marker.fault.lock() = fault;
+    lake.world.clock.advance(LEASE);
+}
+
+fn take_marker_reads(lake: &Lake) -> usize {
+    lake.world.ranges.marker.reads.swap(0, Ordering::Relaxed)
+}
+
+#[tokio::test]
+async fn writes_read_the_marker_only_after_a_dump_and_once_in_each_lease() {
+    let lake = sharing_storage().await;
+    lake.put("main", "a", "1").await;
+    lake.commit("main").await;
+    assert_eq!(take_marker_reads(&lake), 0);
+
+    dumped(&lake).await;
+    take_marker_reads(&lake);
+    lake.put("main", "b", "1").await;
+    lake.commit("main").await;
+    lake.branch("side", "main").await;
+    assert_eq!(take_marker_reads(&lake), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_busy_repository_renews_its_lease_before_it_expires() {
+    let lake = sharing_storage().await;
+    dumped(&lake).await;
+    let check = async || lake.catalog.writable_repository(&repo()).await;
+    check().await.unwrap();
+    lake.world.clock.advance(LEASE * 3 / 4);
+    check().await.unwrap();
+    tokio::time::sleep(Duration::from_millis(1)).await;
+
+    *lake.world.ranges.marker.fault.lock() = Some(Code::NamespaceInUse);
+    lake.world.clock.advance(LEASE / 2);
+    check().await.unwrap();
+    lake.world.clock.advance(LEASE / 2);
+    assert_eq!(check().await.unwrap_err().code(), Code::ReadOnly);
+}
+
+#[tokio::test]
+async fn a_repository_that_was_taken_over_refuses_writes_and_can_be_deleted() {
+    let lake = sharing_storage().await;
+    lake.put("main", "a", "1").await;
+    dumped(&lake).await;
+    set_marker(&lake, Some(Code::NamespaceInUse));
+
+    let refusal = lake.stage("main", &[put("a", "2")]).await.unwrap_err();
+    assert!(refusal.code() == Code::ReadOnly && refusal.message().contains("taken over"), "{refusal}");
+    assert_eq!(lake.try_commit("main").await.unwrap_err().code(), Code::ReadOnly);
+    assert_eq!(lake.try_move("main", "a/", "b/").await.unwrap_err().code(), Code::ReadOnly);
+    assert_eq!(lake.get("main", "a").await.as_deref(), Some("1"));
+    lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
+}
+
+#[tokio::test]
+async fn writes_fail_while_the_marker_of_a_restored_repository_cannot_be_read() {
+    let lake = sharing_storage().await;
+    let manifest = dumped(&lake).await.manifest;
+    *lake.world.ranges.manifest.lock() = None;
+    made_again(&lake).await;
+    restored(&lake, request(Some(manifest))).await.unwrap();
+
+    set_marker(&lake, Some(Code::PermissionDenied));
+    assert_eq!(lake.catalog.writable_repository(&repo()).await.unwrap_err().code(), Code::Unavailable);
+    set_marker(&lake, None);
+    lake.put("main", "a", "1").await;
 }

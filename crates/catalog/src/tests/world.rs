@@ -137,6 +137,7 @@ impl World {
         let fuse = Arc::new(Fuse { left: AtomicI64::new(i64::MAX / 2) });
         let counters = Arc::new(Counters::default());
         let ranges = TestRanges {
+            marker: ranges::Marker::default(),
             files: Mutex::default(),
             manifest: Mutex::default(),
             owners: braid_files::testing::MemoryFiles::default(),

@@ -35,7 +35,7 @@ const FOUND_MANIFEST: &str = "using the dump named by the manifest in the storag
 Restores commits, branches and tags, with the same commit ids, from a dump that `braid dump` or `lakectl refs-dump` wrote into a storage
 namespace. lakectl prints the manifest of its dump but does not store it: pass it with --manifest. The repository must be empty, or is
 created with --storage-namespace over the place that holds the dump and its data. --take-over uses a namespace that belongs to lakeFS or
-to another Braid installation, which must no longer write there.
+to another Braid installation. That one then refuses writes there; lakeFS must be kept from writing.
 
 All hashes are verified, and the result becomes visible in one step. After a failure or an interrupt, run the command again. The trees of
 the commits are not read: `braid fsck REPOSITORY --history` checks them.")]

@@ -42,7 +42,7 @@ impl Default for Schedule {
 
 /// Returns the URI of the folder for new backups; `None` for a server that keeps its data in its own folder.
 pub(crate) fn backup_place(settings: &Settings) -> Option<String> {
-    (settings.storage_kind != "local").then(|| match &settings.schedule.backup_storage {
+    (!settings.has_local_storage()).then(|| match &settings.schedule.backup_storage {
         Some(uri) => canonical(uri),
         None => format!("{}/_backups", settings.default_storage_prefix.trim_end_matches('/')),
     })

@@ -23,7 +23,7 @@ async fn follow(service: &Service) {
         }
         was_failing = role.is_err();
         // A server with its data in a local folder has no backups, so its role never changes.
-        if service.settings.storage_kind == "local" {
+        if service.settings.has_local_storage() {
             return;
         }
         tokio::time::sleep(service.settings.catalog.owner_lease * 2 / 5).await;

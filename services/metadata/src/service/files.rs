@@ -233,7 +233,7 @@ impl Service {
                     changed => return changed,
                 }
             }
-            let record = self.catalog.writable_repository(repository).await?;
+            let record = self.catalog.repository_for_request(repository, by).await?;
             self.change_files_in(caller, &record, branch, operation, None, by).await
         })
     }

@@ -8,6 +8,7 @@ use bytes::Bytes;
 
 use crate::storage::namespaces::Namespaces;
 use crate::storage::store_error::store_error;
+use crate::uploads::whole_address;
 
 #[boxed]
 impl OwnerStore for Namespaces {
@@ -28,16 +29,12 @@ impl OwnerStore for Namespaces {
             Ok(content) => Ok(Some(content)),
             Err(ObjectError::NotFound { .. }) => Ok(None),
             Err(ObjectError::Damaged { .. }) => Ok(Some(Bytes::new())),
-            Err(error) => Err(store_error(&error, &uri(location, key))),
+            Err(error) => Err(store_error(&error, &whole_address(location, key))),
         }
     }
 
     async fn write_owner(&self, location: &str, key: &str, content: Bytes) -> Result<()> {
         let written = self.open(location)?.store.put(key, content, PutOptions::default()).await;
-        written.map(drop).map_err(|error| store_error(&error, &uri(location, key)))
+        written.map(drop).map_err(|error| store_error(&error, &whole_address(location, key)))
     }
-}
-
-fn uri(location: &str, key: &str) -> String {
-    format!("{}/{key}", location.trim_end_matches('/'))
 }

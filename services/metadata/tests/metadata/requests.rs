@@ -111,3 +111,35 @@ async fn nodes_of_one_installation_are_interchangeable() {
     assert_eq!(first, again);
     assert_eq!(paths(&two.client(), "main@").await, ["a"]);
 }
+
+#[tokio::test]
+async fn a_retry_gets_its_result_after_the_repository_became_read_only() {
+    let (node, client) = Node::with_lake().await;
+    let link = proto::LinkUploadRequest {
+        repository: "lake".to_owned(),
+        branch: "main".to_owned(),
+        link: Some(node.uploaded(&client, &main_branch(), "a", "x").await.into()),
+        request_id: "link".to_owned(),
+    };
+    let copy = |request_id: &str| proto::CopyObjectRequest {
+        repository: "lake".to_owned(),
+        reference: "main".to_owned(),
+        source: "a".to_owned(),
+        branch: "main".to_owned(),
+        path: "b".to_owned(),
+        request_id: request_id.to_owned(),
+        ..Default::default()
+    };
+    let mut service = node.object_service();
+    service.link_upload(node.request(link.clone())).await.unwrap();
+    let copied = service.copy_object(node.request(copy("copy"))).await.unwrap().into_inner();
+    client.set_read_only(&lake(), true).await.unwrap();
+
+    // This node has not cached the repository.
+    let other = node.installation.start(braid_metadata::Settings::default()).await;
+    let mut service = other.object_service();
+    service.link_upload(other.request(link)).await.unwrap();
+    assert_eq!(service.copy_object(other.request(copy("copy"))).await.unwrap().into_inner(), copied);
+    let new = service.copy_object(other.request(copy("new"))).await.unwrap_err();
+    assert_eq!(told(&new).code(), Code::ReadOnly);
+}

@@ -1,8 +1,7 @@
 //! Dumps of refs. The commits, branches and tags of one snapshot are written as files beside the trees,
 //! followed by the [supplement](super::supplement) and the manifest.
 //!
-//! A dump does not change the repository, and an interrupted one leaves only unreferenced files. Staged
-//! changes are not dumped.
+//! A dump changes no ref, and an interrupted one leaves only unreferenced files. Staged changes are not dumped.
 
 use std::sync::Arc;
 
@@ -151,6 +150,7 @@ impl Dump {
         let (context, repository) = (&self.context, &self.repository);
         let permit =
             context.deletion_guard(&repository.storage_namespace).permit(FileUsage::Unreferenced).await?;
+        context.record_dump(repository).await?;
         self.supplement.write(&*context.files(repository, Folder::Dumps)?, &manifest).await?;
         if repository.gc_epoch > 0 {
             let packs = load_packs(&context.snapshot().await?, repository).await?;

@@ -55,8 +55,8 @@ pub struct CreateOver {
     pub storage_namespace: String,
     /// One of the dump's branches; `None` for the dumped repository's default, else `main`, else the only branch.
     pub default_branch: Option<BranchName>,
-    /// Take the namespace even if another installation of lakeFS or Braid holds it. That installation must no
-    /// longer write there.
+    /// Take the namespace even if another installation of lakeFS or Braid holds it. Braid then refuses
+    /// writes there; lakeFS must be kept from writing.
     pub take_over: bool,
 }
 
@@ -172,7 +172,7 @@ impl Context {
 
     async fn empty_repository(&self, name: &RepositoryName) -> Result<RepositoryRecord> {
         let snapshot = self.snapshot().await?;
-        let repository = load_writable(&snapshot, name).await?;
+        let repository = load_writable(self, &snapshot, name).await?;
         refuse_content(&snapshot, &repository).await?;
         Ok(repository)
     }
@@ -194,10 +194,16 @@ impl Context {
             inline_limit: supplement.inline_limit,
             event_retention_days: supplement.event_retention_days,
         };
+        let has_dump = self.shares_storage();
         Ok(match replaces {
-            Some(empty) => {
-                RepositoryRecord { id, options, protection, checks: supplement.checks(), ..empty.clone() }
-            }
+            Some(empty) => RepositoryRecord {
+                id,
+                has_dump,
+                options,
+                protection,
+                checks: supplement.checks(),
+                ..empty.clone()
+            },
             None => RepositoryRecord {
                 id,
                 name: request.repository.clone(),
@@ -209,6 +215,7 @@ impl Context {
                 fence_lanes: self.parts.kv.lanes(),
                 gc_epoch: 0,
                 is_deleting_files: false,
+                has_dump,
                 options,
                 protection,
                 checks: supplement.checks(),

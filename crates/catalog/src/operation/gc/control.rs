@@ -115,7 +115,7 @@ impl Context {
     #[boxed]
     pub async fn undo_gc(&self, name: &RepositoryName) -> Result<u64> {
         let snapshot = self.snapshot().await?;
-        let repository = load_writable(&snapshot, name).await?;
+        let repository = load_writable(self, &snapshot, name).await?;
         let expired = load_expired(&snapshot, &repository.id).await?;
         let returned = find_returned(self, &snapshot, &repository, &expired).await?;
         let expired = expired.into_iter().filter(|(id, expiry)| !expiry.is_final || returned.contains(id));

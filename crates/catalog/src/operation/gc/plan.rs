@@ -56,7 +56,7 @@ impl Context {
         store: &dyn GcStore,
         read: &FilesRead,
     ) -> Result<GcPlan> {
-        let repository = load_writable(&self.snapshot().await?, name).await?;
+        let repository = load_writable(self, &self.snapshot().await?, name).await?;
         let (mut marker, ledger) = Marker::open(self, &repository, store, read).await?;
         let mut ledger = ledger.for_plan(marker.now);
         let mut plan = self.mark_for_plan(&repository, &mut marker, &mut ledger, full, read).await;

@@ -72,7 +72,7 @@ impl Context {
         repository: &RepositoryName,
         source: &RefExpression,
     ) -> Result<()> {
-        let repository = load_writable(reads, repository).await?;
+        let repository = load_writable(self, reads, repository).await?;
         let found = resolve(self, reads, &repository, source).await?;
         let merged = self.load_commit(reads, &repository, &found.commit).await?;
         // Data that it shares with its parent is usually in the base too.

@@ -179,7 +179,7 @@ impl<'a> Plan<'a> {
 
     /// Loads a repository for writing.
     pub(crate) async fn repository(&self, name: &RepositoryName) -> Result<RepositoryRecord> {
-        load_writable(&self.draft, name).await
+        load_writable(self.context, &self.draft, name).await
     }
 
     /// Returns a branch with the previous steps applied.

@@ -159,7 +159,7 @@ impl Plan<'_> {
             }
         }
         for tag in &self.tags {
-            if !tag.enter(&lanes, &mut txn).await? {
+            if !tag.enter(self.context, &lanes, &mut txn).await? {
                 return Ok(outdated(tag.name.as_str()));
             }
         }
@@ -365,8 +365,8 @@ enum BranchCheck {
 
 impl PlannedTag {
     /// Returns whether the tag can still be created, and ensures that this holds at commit time.
-    async fn enter(&self, lanes: &Lanes, txn: &mut Write) -> Result<bool> {
-        let repository = match load_writable(txn, &self.repository.name).await {
+    async fn enter(&self, context: &Context, lanes: &Lanes, txn: &mut Write) -> Result<bool> {
+        let repository = match load_writable(context, txn, &self.repository.name).await {
             Ok(repository)
                 if (repository.id, repository.gc_epoch, repository.checks)
                     == (self.repository.id, self.repository.gc_epoch, self.repository.checks) =>

@@ -40,7 +40,7 @@ impl Context {
     ) -> impl Stream<Item = Result<PackProgress>> + Send + use<> {
         let context = self.clone();
         async_stream::try_stream! {
-            let repository = load_writable(&context.snapshot().await?, &name).await?;
+            let repository = load_writable(&context, &context.snapshot().await?, &name).await?;
             let packer = Packer { context, repository, progress: Mutex::default() };
             for await tick in with_ticks(packer.run(rebuild)) {
                 tick?;

@@ -39,7 +39,7 @@ impl Context {
     #[boxed]
     pub async fn fold_if_needed(&self, repository: &RepositoryName, branch: &BranchName) -> Result<bool> {
         let snapshot = self.snapshot().await?;
-        let repository = load_writable(&snapshot, repository).await?;
+        let repository = load_writable(self, &snapshot, repository).await?;
         let record = load_branch(&snapshot, &repository, branch).await?;
         if record.open.fence().numbers_given(&*snapshot).await? >= self.settings.fold_entries {
             self.seal(&repository, branch).await?;

@@ -117,8 +117,7 @@ impl Context {
                 )),
             }
         }
-        // The margin covers clocks that run at different rates.
-        tokio::time::sleep(self.settings.owner_lease * 6 / 5).await;
+        self.outlast_leases().await;
         let found = OwnerFile::of_installation(store, own_location).read().await?;
         if found.is_some_and(|found| found.id == owner.id) { Ok(warnings) } else { Err(overtaken()) }
     }

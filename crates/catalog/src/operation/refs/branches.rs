@@ -187,7 +187,7 @@ impl Context {
             let branch = lock_branch(self, &mut *txn, &repository, name).await?;
             let held = branch.open.fence().exclusive(&mut *txn, self.settings.lock_wait).await?;
             // It may have become the default branch meanwhile. While the fence is held, that cannot happen.
-            let current = load_writable(&txn, &repository.name).await?;
+            let current = load_writable(self, &txn, &repository.name).await?;
             refuse_default_branch(&current, name)?;
             if let Attempt::LostRace(unchecked) =
                 gate.admit(&mut txn, &current, [Some(branch.head), None]).await?

@@ -42,11 +42,11 @@ impl Context {
         if request.replay(self, &self.begin().await?).await?.is_some() {
             return load_repository(&snapshot, name).await.map(Attempt::Done);
         }
-        let expected = load_writable(&snapshot, name).await?;
+        let expected = load_writable(self, &snapshot, name).await?;
         let OpenLayer { token, lanes } = load_branch(&snapshot, &expected, branch).await?.open;
         let lane = self.lanes(token.as_bytes(), lanes).acquire().await;
         let mut txn = self.begin_write(Mode::Optimistic).await?;
-        let mut repository = load_writable(&txn, name).await?;
+        let mut repository = load_writable(self, &txn, name).await?;
         let open = load_branch(&txn, &repository, branch).await?.open;
         if open.token != token {
             return Ok(Attempt::LostRace(lost_race(branch.as_str())));

@@ -59,8 +59,9 @@ impl Context {
                 .into_iter()
                 .for_each(|key| txn.lock(key));
             self.parts.storage.claim(&create.storage_namespace).await?;
-            let repository = self.insert_repository(&mut *txn, &create, &by.principal);
-            if self.parts.storage.refs_manifest(&create.storage_namespace).await != Ok(None) {
+            let has_dump = self.parts.storage.refs_manifest(&create.storage_namespace).await != Ok(None);
+            let repository = self.insert_repository(&mut *txn, &create, &by.principal, has_dump);
+            if has_dump {
                 txn.put(GcKey::Predecessor.key(&repository.id, &[]), Deadline::default().to_row());
             }
             let what = RefMove::new(RefEvent::RepositoryCreated, create.name.as_str(), None, None);
@@ -92,6 +93,7 @@ impl Context {
         txn: &mut dyn Transaction,
         create: &CreateRepository,
         committer: &str,
+        has_dump: bool,
     ) -> RepositoryRecord {
         let repository = RepositoryRecord {
             id: RepositoryId::random(self.random()),
@@ -104,6 +106,7 @@ impl Context {
             fence_lanes: self.parts.kv.lanes(),
             gc_epoch: 0,
             is_deleting_files: false,
+            has_dump: has_dump && self.shares_storage(),
             options: RepositoryOptions::default(),
             protection: Protection::default(),
             checks: record::CheckState { revision: 0, hooks: record::HookMode::Auto },
@@ -156,7 +159,27 @@ impl Context {
     #[boxed]
     pub async fn writable_repository(&self, name: &RepositoryName) -> Result<RepositoryRecord> {
         self.role_lease.check().await?;
-        load_writable(&self.snapshot().await?, name).await
+        load_writable(self, &self.snapshot().await?, name).await
+    }
+
+    /// Like [`writable_repository`](Self::writable_repository), for preparing the request `by`. If that has already completed, a
+    /// read-only repository is returned too, so that a retry gets to its stored result.
+    #[boxed]
+    pub async fn repository_for_request(
+        &self,
+        name: &RepositoryName,
+        by: &RequestContext,
+    ) -> Result<RepositoryRecord> {
+        match self.writable_repository(name).await {
+            Err(refusal) if refusal.code() == Code::ReadOnly => {
+                let snapshot = self.snapshot().await?;
+                match snapshot.get(&record::request::key(&by.principal, &by.request)).await? {
+                    Some(_) => load_repository(&snapshot, name).await,
+                    None => Err(refusal),
+                }
+            }
+            found => found,
+        }
     }
 
     /// Returns the repository if an object could be staged on the branch now. Staging makes the final check; this one avoids a
@@ -169,7 +192,7 @@ impl Context {
             let keys = [record::repository::key(name), record::branch::key(&known.id, branch)];
             snapshot = Prefetch::keys(keys).snapshot(snapshot).await?;
         }
-        let repository = load_writable(&snapshot, name).await?;
+        let repository = load_writable(self, &snapshot, name).await?;
         self.hints().note(&repository, branch, &load_branch(&snapshot, &repository, branch).await?);
         repository.protection.check(name, branch, DirectChange::Write)?;
         Ok(repository)

@@ -171,7 +171,7 @@ impl Context {
         if let Some(hint) = self.hints().of(repository, branch) {
             snapshot = Prefetch::keys(hint.branch_keys(repository, branch)).snapshot(snapshot).await?;
         }
-        let repository = load_writable(&snapshot, repository).await?;
+        let repository = load_writable(self, &snapshot, repository).await?;
         let record = load_branch(&snapshot, &repository, branch).await?;
         self.scene(repository, record, snapshot).await
     }
@@ -213,7 +213,7 @@ impl Context {
             return Ok(Attempt::Done(changed_anything(&answer)));
         }
         plan.write_alongside(self, &mut *txn).await?;
-        let repository = load_writable(locking.reads(&txn), &at.repository).await?;
+        let repository = load_writable(self, locking.reads(&txn), &at.repository).await?;
         repository.protection.check(&repository.name, branch, DirectChange::Write)?;
         let (fence, scene, decision) = if let Locking::Optimistic { snapshot, began } = locking {
             let record = load_branch(&snapshot, &repository, branch).await?;
@@ -233,7 +233,7 @@ impl Context {
             let scene = self.scene(repository, record, snapshot).await?;
             let (answer, repository, decision) = join!(
                 request.replay(self, &txn),
-                load_writable(&txn, &scene.repository.name),
+                load_writable(self, &txn, &scene.repository.name),
                 plan.decide(&scene)
             );
             // Another attempt of the same request may have held the branch until now.

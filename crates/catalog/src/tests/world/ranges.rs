@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::ops::Range;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 use braid_boxed::boxed;
 use braid_files::FileStore;
@@ -75,8 +75,13 @@ impl OwnerStore for TestStorage {
         "test"
     }
 
-    async fn foreign_holder(&self, _namespace: &str) -> Result<Option<Error>> {
-        Ok(None)
+    async fn foreign_holder(&self, namespace: &str) -> Result<Option<Error>> {
+        self.0.marker.reads.fetch_add(1, Ordering::Relaxed);
+        match *self.0.marker.fault.lock() {
+            None => Ok(None),
+            Some(Code::NamespaceInUse) => Ok(Some(Error::new(Code::NamespaceInUse, namespace, "it is held"))),
+            Some(code) => Err(Error::new(code, namespace, "the marker cannot be read")),
+        }
     }
 
     async fn read_owner(&self, location: &str, key: &str) -> Result<Option<Bytes>> {
@@ -120,7 +125,16 @@ impl FileStore for TestFiles {
     }
 }
 
+/// The file that names the holder of a namespace.
+#[derive(Default)]
+pub(in crate::tests) struct Marker {
+    pub(in crate::tests) reads: AtomicUsize,
+    /// `NamespaceInUse` if it names another installation, or the error of reading it.
+    pub(in crate::tests) fault: Mutex<Option<Code>>,
+}
+
 pub(in crate::tests) struct TestRanges {
+    pub(in crate::tests) marker: Marker,
     pub(super) files: Mutex<HashMap<[u8; 32], Bytes>>,
     pub(in crate::tests) manifest: Mutex<Option<RefsManifest>>,
     pub(in crate::tests) owners: MemoryFiles,

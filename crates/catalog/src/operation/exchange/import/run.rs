@@ -234,7 +234,7 @@ impl Context {
         loop {
             let snapshot = self.snapshot().await?;
             // Reject a read-only repository before listing anything.
-            let is_deleting_files = load_writable(&snapshot, &repository.name).await?.is_deleting_files;
+            let is_deleting_files = load_writable(self, &snapshot, &repository.name).await?.is_deleting_files;
             match refuse_deleted_places(&snapshot, &prefixes).await {
                 Ok(()) if !is_deleting_files => return Ok(()),
                 Err(error) if error.code() != Code::Busy => return Err(error),

@@ -53,7 +53,7 @@ impl Sealing {
             (Self::Nothing | Self::Due | Self::Deferred(_), [commit]) if commit.commits_layers() => {
                 let (mut keys, mut sealed) = (Vec::new(), None);
                 for at in commit.steps.iter().filter_map(Step::address) {
-                    let repository = load_writable(&snapshot, &at.repository).await?;
+                    let repository = load_writable(context, &snapshot, &at.repository).await?;
                     sealed = sealed.max(context.seal_after(&snapshot, &repository, &at.branch).await?);
                     keys.push(record::repository::key(&at.repository));
                     keys.push(record::branch::key(&repository.id, &at.branch));
@@ -99,7 +99,7 @@ impl Sealing {
             }
             attempts.again(context, lost_race("the set")).await?;
         }
-        let branches = committed(snapshot, set).await?;
+        let branches = committed(context, snapshot, set).await?;
         let cut = match branches.is_empty() {
             true => Cut::default(),
             false => context.seal_all(&branches).await?,
@@ -119,16 +119,17 @@ async fn defer(
     let Some(at) = step.and_then(Step::address).filter(|at| context.is_optimistic(at)) else {
         return Ok(None);
     };
-    let repository = load_writable(snapshot, &at.repository).await?;
+    let repository = load_writable(context, snapshot, &at.repository).await?;
     DeferredSeal::plan(context, snapshot, load_branch(snapshot, &repository, &at.branch).await?).await
 }
 
 /// Returns the branches whose layers a set commits.
-async fn committed(snapshot: &Arc<dyn Snapshot>, set: &HeadRequest) -> Result<Branches> {
+async fn committed(context: &Context, snapshot: &Arc<dyn Snapshot>, set: &HeadRequest) -> Result<Branches> {
     let mut branches = Branches::new();
     for step in set.steps.iter().filter(|step| step.update.commits_layers()) {
         let Some(at) = step.address() else { continue };
-        let repository = load_writable(snapshot, &at.repository).await.map_err(|error| step.failed(error))?;
+        let repository =
+            load_writable(context, snapshot, &at.repository).await.map_err(|error| step.failed(error))?;
         load_branch(snapshot, &repository, &at.branch).await.map_err(|error| step.failed(error))?;
         branches.insert(record::branch::key(&repository.id, &at.branch), (repository, at.branch));
     }

@@ -59,7 +59,7 @@ impl Context {
         let mut lanes = self.acquire_lanes(&hints).await;
         let rows = Prefetch::keys(ahead.keys(at, &hints, &lanes));
         let txn = self.begin_write(Mode::Optimistic).await?.prefetch(rows).await?;
-        let seen = load_branches(&txn, at).await?;
+        let seen = load_branches(self, &txn, at).await?;
         for (at, (repository, record)) in at.iter().zip(&seen) {
             self.hints().note(repository, &at.branch, record);
         }
@@ -82,7 +82,7 @@ impl Context {
         if let Some(hints) = at.iter().map(known).collect() {
             return Ok(hints);
         }
-        let seen = load_branches(&self.snapshot().await?, at).await?;
+        let seen = load_branches(self, &self.snapshot().await?, at).await?;
         let note = |(at, (repository, record)): (&BranchAddress, &(RepositoryRecord, BranchRecord))| {
             self.hints().note(repository, &at.branch, record)
         };
@@ -187,14 +187,17 @@ impl Staging {
 
 /// Loads the branches at these addresses for writing, in two reads regardless of their number.
 async fn load_branches(
+    context: &Context,
     reads: &dyn Reads,
     at: &[BranchAddress],
 ) -> Result<Vec<(RepositoryRecord, BranchRecord)>> {
     let names: Vec<&RepositoryName> = at.iter().map(|at| &at.repository).collect();
     let keys: Vec<_> = names.iter().map(|name| record::repository::key(name)).collect();
     let rows = reads.get_many(&keys).await?;
-    let repositories =
-        names.iter().zip(rows).map(|(name, row)| decode_writable(name, row)).collect::<Result<Vec<_>>>()?;
+    let mut repositories = Vec::with_capacity(names.len());
+    for (name, row) in names.into_iter().zip(rows) {
+        repositories.push(decode_writable(context, name, row).await?);
+    }
     let keys: Vec<_> = repositories
         .iter()
         .zip(at)

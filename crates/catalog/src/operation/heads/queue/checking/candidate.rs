@@ -98,7 +98,7 @@ impl Waiting {
             let (Some(name), Some(text)) = (step.update.branch(), step.update.text()) else { continue };
             let run = async {
                 let snapshot = context.snapshot().await?;
-                let repository = load_writable(&snapshot, &step.repository).await?;
+                let repository = load_writable(context, &snapshot, &step.repository).await?;
                 let settings = context.checks_of(&snapshot, &repository).await?.filter(|settings| {
                     settings.hooks == HookMode::On && settings.covers(ChangeKind::Commit, name.as_str())
                 });
