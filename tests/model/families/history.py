@@ -1,6 +1,6 @@
 """Packs, and the queries over history that they serve."""
 
-from ..expectations import expect, expect_equal
+from ..expectations import expect, expect_equal, may_fail
 from ..registry import invariant, query, step
 from ..state import changed_paths
 from ..world import DIRECTORIES, PATHS
@@ -60,6 +60,24 @@ def fsck_passes(world, node, repository):
 @query
 def logs_of_directories(node, repository):
     return {prefix: node.items("Log", repository, reference="main", prefixes=[prefix]) for prefix in DIRECTORIES}
+
+
+def is_readable(node, repository, commit_id):
+    with may_fail("data_not_found"):
+        node.items("StreamObjects", repository, reference=commit_id)
+        return True
+    return False
+
+
+@query
+def commits_with_contents(node, repository):
+    """Leaves out the commits in quarantine, which a backup does not keep."""
+    contents = {(one.size, one.checksum) for commit in repository.retained() for one in commit.tree.values()}
+    answers = {}
+    for size, checksum in sorted(contents)[:3]:
+        found = node.items("ListCommitsContaining", repository, size=size, checksum=checksum)
+        answers[checksum] = [commit.id for commit in found if is_readable(node, repository, commit.id)]
+    return answers
 
 
 @query
