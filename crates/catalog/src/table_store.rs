@@ -5,10 +5,8 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_tree::{Diff, Pool, RangeStore, TreeId};
-use braid_types::integrity::StorageHistory;
 use braid_types::{Entry, Result};
 
-use crate::load::load_metadata;
 use crate::record::RepositoryRecord;
 use crate::view::Reads;
 
@@ -101,12 +99,6 @@ pub struct TableMerge<'a> {
 }
 
 impl TableMerge<'_> {
-    /// Returns what the repository knows about copies of its storage.
-    #[boxed]
-    pub async fn storage_history(&self) -> Result<StorageHistory> {
-        Ok(StorageHistory::new(self.repository.created, &load_metadata(self.reads, self.repository).await?))
-    }
-
     /// Returns the entry of a path.
     #[boxed]
     pub async fn entry(&self, tree: MergedTree, path: &str) -> Result<Option<Entry>> {

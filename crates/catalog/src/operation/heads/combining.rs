@@ -5,7 +5,9 @@
 
 use std::collections::BTreeMap;
 
+use braid_boxed::boxed;
 use braid_tree::{Change, Side};
+use braid_types::integrity::StorageHistory;
 use braid_types::{COMBINED_KEY, Code, Entry, Error, PathPattern, Result, TABLES_KEY};
 
 use crate::choices::Choices;
@@ -118,6 +120,14 @@ impl<'a> Combining<'a> {
         }
         let name = if table.directory.is_empty() { "/" } else { &table.directory };
         Ok(into.add(name, &table.log, outcome))
+    }
+}
+
+impl TableMerge<'_> {
+    /// Returns what the repository knows about copies of its storage.
+    #[boxed]
+    pub async fn storage_history(&self) -> Result<StorageHistory> {
+        Ok(StorageHistory::new(self.repository.created, &load_metadata(self.reads, self.repository).await?))
     }
 }
 
