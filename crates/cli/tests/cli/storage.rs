@@ -185,9 +185,11 @@ async fn a_check_that_breaks_off_is_no_sound_one() {
     let lake = Lake::start().await;
     let broken = Error::new(Code::Unavailable, "server", "the server is shutting down");
     lake.on("RepositoryService/Fsck", found(vec![fault(proto::FaultSubject::Tag, "v1", None)]).then(broken));
+    let failed = Error::new(Code::Internal, "server", "the second run has failed");
+    lake.on("RepositoryService/Fsck", found(vec![fault(proto::FaultSubject::Tag, "v1", None)]).then(failed));
     let ended = ran(&lake, &["fsck", "lake"]).await;
     assert_eq!((ended.exit, ended.lines().len()), (Exit::Refused, 1));
-    assert!(ended.stderr.contains("the server is shutting down"), "{}", ended.stderr);
+    assert!(ended.stderr.contains("the second run has failed"), "{}", ended.stderr);
     lake.on("RepositoryService/Fsck", found(vec![fault(proto::FaultSubject::Tag, "v1", None)]));
     let watched = Box::pin(braid(&lake, &["fsck", "lake"]).answering("").run()).await;
     assert_eq!((watched.exit, watched.lines().len()), (Exit::Faulty, 2));

@@ -8,10 +8,12 @@ use super::store::{Act, GET_URL, Store, WRITTEN, path, reference, repository};
 use crate::Client;
 
 const DATA: &[u8] = b"0123456789";
+const CHECKSUM: &str = "0123456789abcdef0123456789abcdef-2";
+const COPY_ETAG: &str = "fedcba9876543210fedcba9876543210-3";
 
 async fn copied() -> (Store, Client, Download) {
-    let store = Store::start((0..20).map(|_| Act::Serve(DATA, "abc-3")).collect()).await;
-    store.offer_download("one", DATA, "abc-2", 60);
+    let store = Store::start((0..20).map(|_| Act::Serve(DATA, COPY_ETAG)).collect()).await;
+    store.offer_download("one", DATA, CHECKSUM, 60);
     let client = store.client();
     let download = client.get_download_url(&repository(), &reference(), &path()).await.unwrap();
     (store, client, download)
