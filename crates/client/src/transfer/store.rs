@@ -84,6 +84,9 @@ impl Refusal {
     pub(super) fn of(path: &str, status: StatusCode, text: &str) -> Self {
         let message = match status {
             StatusCode::INSUFFICIENT_STORAGE => format!("the object store has no space left for '{path}'"),
+            StatusCode::NOT_FOUND if element(text, "Code").as_deref() == Some("NoSuchKey") => {
+                format!("the data of '{path}' is missing from the object store")
+            }
             status => format!("the object store answered {status} for '{path}'{}", explanation(text)),
         };
         let error = |code| Error::new(code, path, message.clone());
@@ -205,6 +208,13 @@ fn element(document: &str, name: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn lost_data_is_not_called_a_missing_key() {
+        let text = "<Error><Code>NoSuchKey</Code></Error>";
+        let lost = Error::new(Code::DataNotFound, "p", "the data of 'p' is missing from the object store");
+        assert_eq!(Refusal::of("p", StatusCode::NOT_FOUND, text), Refusal::Final(lost));
+    }
 
     #[test]
     fn answers_are_told_apart() {
