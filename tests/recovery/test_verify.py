@@ -36,6 +36,20 @@ def test_each_lost_or_damaged_file_is_named(lake):
     assert lake.json(f"{verify} --check heads")[0]["faults"] == 0
 
 
+def test_an_object_with_wrong_bytes_hides_no_other_fault(lake):
+    replaced, lost = lake.put("a", "one"), lake.put("b", "two")
+    verify = f"backup verify {lake.backup()['location']}"
+    lake.s3.send("DELETE", lost)
+    upload = lake.s3.send("POST", replaced, uploads="").elements("UploadId")[0]
+    etag = lake.s3.send("PUT", replaced, b"bad", partNumber="1", uploadId=upload).headers["etag"]
+    part = f"<Part><PartNumber>1</PartNumber><ETag>{etag}</ETag></Part>"
+    parts = f"<CompleteMultipartUpload>{part}</CompleteMultipartUpload>"
+    lake.s3.send("POST", replaced, parts.encode(), uploadId=upload)
+    report = lake.refused(verify, 4)
+    assert "the data of 'a' is damaged" in report and "the data of 'b' is missing" in report
+    assert "matches no repository" in lake.refused(f"{verify} --map-storage s3://typo=s3://replica", 4)
+
+
 def test_the_files_of_a_table_are_followed(lake):
     uri, credential = f"{lake.server.url}/iceberg", f"{lake.key.id}:{lake.key.secret}"
     token_server = {"oauth2-server-uri": f"{uri}/v1/oauth/tokens"}

@@ -235,6 +235,7 @@ async fn data_fault(
         Ok(()) => None,
         Err(DataError::Refused(error)) => Some(format!("cannot be used: {error}")),
         Err(DataError::Store(ObjectError::NotFound { .. })) => Some("is missing".to_owned()),
+        Err(DataError::Store(ObjectError::Damaged { reason, .. })) => Some(format!("is damaged: {reason}")),
         Err(DataError::Store(error @ (ObjectError::Denied { .. } | ObjectError::InvalidRequest { .. }))) => {
             Some(format!("cannot be read: {error}"))
         }

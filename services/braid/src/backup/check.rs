@@ -6,11 +6,13 @@ use anyhow::{Context, ensure};
 use braid_boxed::boxed;
 use braid_cli::{OutputFormat, Plain};
 use braid_metadata::{BackupFault, CheckScope, CheckTotals, Metadata};
-use braid_types::RepositoryName;
+use braid_objects::{StorageMap, StorageMapping};
+use braid_types::{RepositoryName, Time};
 use clap::ValueEnum;
 use serde::Serialize;
 
 use super::show;
+use super::source::Source;
 
 /// How much is checked. Each level includes those before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, ValueEnum)]
@@ -48,17 +50,20 @@ struct FaultLine<'a> {
 #[boxed]
 pub(super) async fn check(
     metadata: &Metadata,
-    backup: &str,
+    source: &Source,
     only: Option<RepositoryName>,
     level: CheckLevel,
     output: OutputFormat,
 ) -> anyhow::Result<Summary> {
+    let backup = source.name();
     let mut repositories = match only {
         Some(name) => {
             vec![metadata.catalog().repository(&name).await.with_context(|| format!("backup {backup}"))?]
         }
         None => metadata.catalog().all_repositories().await?,
     };
+    let namespaces: Vec<_> = repositories.iter().map(|found| &*found.storage_namespace).collect();
+    warn_of_unused_mappings(&source.mappings, &namespaces)?;
     if level == CheckLevel::None {
         repositories.clear();
     }
@@ -91,6 +96,19 @@ pub(super) async fn check(
     }
     show(&summary, output);
     Ok(summary)
+}
+
+/// A mistyped mapping would leave the replica unused. It is no error, because a bucket may hold only imported objects.
+fn warn_of_unused_mappings(mappings: &[StorageMapping], namespaces: &[&str]) -> anyhow::Result<()> {
+    for mapping in mappings {
+        let map = StorageMap::default().with(mapping, Time::default())?;
+        if namespaces.iter().all(|namespace| map.resolve(namespace) == *namespace) {
+            eprintln!(
+                "warning: --map-storage {mapping} matches no repository's storage namespace, so it applies only to other data, such as imports"
+            );
+        }
+    }
+    Ok(())
 }
 
 impl Summary {

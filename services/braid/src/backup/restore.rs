@@ -158,7 +158,7 @@ impl Restore {
 
     pub(super) async fn check_rows(&self, metadata: &Metadata, source: &Source) -> anyhow::Result<()> {
         let summary =
-            check(metadata, source.name(), self.repository.clone(), self.check, OutputFormat::Text).await?;
+            check(metadata, source, self.repository.clone(), self.check, OutputFormat::Text).await?;
         if self.allow_damage { Ok(()) } else { summary.refuse_data_loss() }
     }
 

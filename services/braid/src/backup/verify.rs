@@ -33,7 +33,7 @@ impl Verify {
     pub(super) async fn run(self, output: OutputFormat) -> anyhow::Result<Exit> {
         let mut source = self.source.open().await?;
         let scratch = Scratch::load(&mut source, None).await?;
-        let checked = check(&scratch.metadata, source.name(), self.repository, self.check, output).await;
+        let checked = check(&scratch.metadata, &source, self.repository, self.check, output).await;
         scratch.close().await;
         Ok(if checked?.faults == 0 { Exit::Done } else { Exit::Faulty })
     }
