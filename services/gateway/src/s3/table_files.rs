@@ -105,6 +105,13 @@ impl TableS3 {
             .map_err(|error| s3_error(&error))
     }
 
+    /// Opens a file that the request creates.
+    async fn create<T>(&self, request: &S3Request<T>, name: (&str, &str)) -> S3Result<TableObject> {
+        let file = self.open(request, name, true).await?;
+        self.shared.parts.service.check_new_table_file(&file).await.map_err(|error| s3_error(&error))?;
+        Ok(file)
+    }
+
     /// Converts the error of a read. A file that its table needs is lost, which is not the same as no such key.
     async fn unread(&self, file: &TableObject, error: ObjectError, key: &str) -> S3Error {
         if matches!(error, ObjectError::NotFound { .. })
@@ -209,7 +216,7 @@ impl TableS3 {
     }
 
     async fn put(&self, request: S3Request<PutObjectInput>) -> S3Result<S3Response<PutObjectOutput>> {
-        let file = self.open(&request, (&request.input.bucket, &request.input.key), true).await?;
+        let file = self.create(&request, (&request.input.bucket, &request.input.key)).await?;
         let S3Request { input, headers, trailing_headers, .. } = request;
         check_condition(&write_condition(input.if_match, input.if_none_match)?)?;
         let (source, outcome) =
@@ -242,7 +249,7 @@ impl TableS3 {
         &self,
         request: S3Request<CompleteMultipartUploadInput>,
     ) -> S3Result<S3Response<CompleteMultipartUploadOutput>> {
-        let file = self.open(&request, (&request.input.bucket, &request.input.key), true).await?;
+        let file = self.create(&request, (&request.input.bucket, &request.input.key)).await?;
         let input = request.input;
         check_condition(&write_condition(input.if_match, input.if_none_match)?)?;
         let completed = file.complete_upload(&input.upload_id, &asked_parts(input.multipart_upload)?).await;

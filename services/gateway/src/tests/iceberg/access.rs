@@ -94,6 +94,7 @@ async fn a_lost_file_of_a_table_is_not_a_missing_key() {
         lake.installed.objects.delete(key(&uri)).await.unwrap();
         let lost = uri.replace("s3://braid.local/", "");
         assert_eq!([status!(s3.get_object(), &lost), status!(s3.head_object(), &lost)], [410; 2], "{uri}");
+        assert_eq!(status!(s3.put_object(), &lost), 410, "{uri}");
         assert_eq!([status!(s3.get_object(), &new), status!(s3.head_object(), &new)], [404; 2], "{uri}");
     }
 }
