@@ -43,7 +43,7 @@ def test_the_previous_holder_of_a_namespace_refuses_writes_to_it(install, origin
     other.run("dump lake")
     original.run("repo delete lake --yes")
     original.run("restore lake --storage-namespace s3://lake/sales --take-over")
-    original.run("branch delete braid://lake/side")
+    original.run("branch delete braid://lake/side --yes")
     assert "was taken over" in other.refusal("branch create braid://lake/late")
 
 
