@@ -1,5 +1,7 @@
 """Merges, reverts and cherry-picks, compared with a three-way merge of dictionaries."""
 
+from dataclasses import replace
+
 from ..expectations import must_fail
 from ..registry import step
 from ..state import changed_paths
@@ -11,11 +13,25 @@ def merge_bases(left, right):
     return list(common - {parent for commit in common for parent in commit.parents})
 
 
+def with_merged_label(base, ours, theirs):
+    """Returns the merge of two versions of the same data, or None if their data or their labels conflict."""
+    if not (ours and theirs) or (ours.size, ours.checksum) != (theirs.size, theirs.checksum):
+        return None
+    old_label = base.label if base else ""
+    if theirs.label in (old_label, ours.label):
+        return ours
+    if ours.label != old_label:
+        return None
+    return theirs if ours.address == theirs.address else replace(ours, label=theirs.label)
+
+
 def apply_changes(world, repository, branch, base, source, method, request, *other_parents):
     """Makes a call that applies the changes from the tree `base` to the tree `source`."""
     make_clean(world, repository, branch)
     changed = changed_paths(base, source)
-    conflicts = [path for path in changed if branch.tree.get(path) not in (base.get(path), source.get(path))]
+    by_both = [path for path in changed if branch.tree.get(path) not in (base.get(path), source.get(path))]
+    joined = {path: with_merged_label(base.get(path), branch.tree.get(path), source.get(path)) for path in by_both}
+    conflicts = [path for path in by_both if not joined[path]]
     request = request | {"message": world.unique(method), "allow_empty": True}
     if conflicts:
         with must_fail(f"{method} with conflicts at {conflicts}", "merge_conflict"):
@@ -23,7 +39,7 @@ def apply_changes(world, repository, branch, base, source, method, request, *oth
         winner = world.choose(["SOURCE", "DESTINATION"])
         request["strategy"] = f"MERGE_STRATEGY_{winner}_WINS"
         changed = [path for path in changed if winner == "SOURCE" or path not in conflicts]
-    merged = branch.tree | {path: source.get(path) for path in changed}
+    merged = branch.tree | {path: joined.get(path) or source.get(path) for path in changed}
     tree = {path: entry for path, entry in merged.items() if entry}
     record_commit(world, repository, branch, world.node().call(method, repository, **request), tree, *other_parents)
 
