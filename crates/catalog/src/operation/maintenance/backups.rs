@@ -45,11 +45,32 @@ impl Context {
         prefix: &str,
         interval: Option<Duration>,
     ) -> Result<Option<(BackupRecord, Arc<dyn Snapshot>)>> {
+        for repository in load_repositories(&self.snapshot().await?).await? {
+            if let Err(error) = self.pack_quarantined(&repository).await {
+                tracing::warn!(repository = %repository.name, %error, "the backup may lack the changes of expired commits");
+            }
+        }
         let Some(backup) = retry(self, || self.try_begin_backup(prefix, interval)).await? else {
             return Ok(None);
         };
         self.record_storage().await?;
         Ok(Some((backup, self.parts.kv.held_snapshot().await?)))
+    }
+
+    /// A backup does not keep the trees of commits in quarantine, so its packs must know what they and their children
+    /// changed. GC packs after it has expired them, but it may have failed or been stopped in between.
+    #[boxed]
+    async fn pack_quarantined(&self, repository: &RepositoryRecord) -> Result<()> {
+        if repository.gc_epoch == 0 {
+            return Ok(());
+        }
+        let snapshot = self.snapshot().await?;
+        let is_final = |_: &Bytes, row: &Bytes| Ok(Expiry::from_row(row)?.is_final);
+        if scan_all(&snapshot, GcKey::Expiry.range(&repository.id), is_final).await?.contains(&false) {
+            let mut packing = Box::pin(self.pack(repository.name.clone(), false));
+            while packing.try_next().await?.is_some() {}
+        }
+        Ok(())
     }
 
     async fn try_begin_backup(

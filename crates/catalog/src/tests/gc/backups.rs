@@ -49,6 +49,17 @@ async fn a_backup_has_packs_of_the_commits_in_quarantine() {
 }
 
 #[tokio::test]
+async fn a_backup_packs_the_commits_in_quarantine_that_gc_left_unpacked() {
+    let (bucket, _) = Bucket::with_garbage().await;
+    let catalog = &bucket.lake.catalog;
+    assert_eq!(bucket.collect(DAY).await.quarantined.commits, 2);
+    let repository = catalog.repository(&repo()).await.unwrap();
+    catalog.drop_all_packs(&repository).await.unwrap();
+    let (_, state) = catalog.begin_backup("s3://backups", None).await.unwrap().unwrap();
+    assert_eq!(load_packs(&state, &repository).await.unwrap().manifest.commits(), 4);
+}
+
+#[tokio::test]
 async fn staged_rows_stay_while_a_backup_runs() {
     let bucket = Bucket::new().await;
     bucket.put("main", "a").await;
