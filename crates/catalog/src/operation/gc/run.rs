@@ -66,8 +66,7 @@ async fn collect(job: &Job<'_>, store: &dyn GcStore) -> Result<()> {
     let cutoff = marker.now.saturating_sub(quarantine_seconds);
     let mut collection = Collection { job, marker, ledger, cutoff };
     collection.spare_backups(&job.guard()).await?;
-    let roots = collection.expire().await?;
-    Box::pin(collection.pack_for_backups(&roots)).await?;
+    let roots = Box::pin(collection.expire()).await?;
     collection.mark(&roots, full).await?;
     let has_due_commits = !roots.quarantined(cutoff).is_empty();
     let packed = if has_due_commits { Box::pin(collection.pack(&roots)).await? } else { 0 };
@@ -117,21 +116,55 @@ impl Collection<'_> {
         Ok((roots, retained))
     }
 
+    /// Puts the commits that the rules do not keep into quarantine, once they are packed. A backup does not keep their
+    /// trees, so its packs must know what they and their children changed.
     async fn expire(&self) -> Result<Roots> {
         let (mut roots, retained) = self.read_roots().await?;
-        let expired = roots.expire(&retained, self.marker.now);
+        let expired: HashSet<_> = roots.expire(&retained, self.marker.now).into_iter().collect();
         if expired.is_empty() {
             return Ok(roots);
         }
         if self.job.repository.gc_epoch == 0 {
             self.job.next_epoch(false).await?;
         }
-        self.job
-            .write(expired.iter().map(|id| self.expiry_row(id, Some(roots.expired[id]))).collect())
-            .await?;
+        match self.job.pack().await {
+            Err(error) if error.code() == Code::Corrupt => {
+                // A commit that has lost a file cannot be packed until its quarantine has ended.
+                let incomplete = self.find_incomplete(&roots, i64::MAX).await?;
+                roots = self.quarantine(&incomplete.iter().map(|(id, _)| *id).collect()).await?;
+                if incomplete.iter().any(|(_, expiry)| expiry.since > self.cutoff) {
+                    self.job.run.lock().note = Some(format!(
+                        "other commits expire once those that have lost files have left the quarantine: {error}"
+                    ));
+                    return Ok(roots);
+                }
+                self.pack(&roots).await?;
+            }
+            packed => drop(packed?),
+        }
+        drop((roots, retained));
+        self.quarantine(&expired).await
+    }
+
+    /// Puts these commits into quarantine, unless they have got a ref, and returns the roots after that.
+    async fn quarantine(&self, commits: &HashSet<CommitId>) -> Result<Roots> {
+        let (mut roots, retained) = self.read_roots().await?;
+        let expired = roots.expire(&retained, self.marker.now).into_iter().filter(|id| commits.contains(id));
+        let rows = expired.map(|id| self.expiry_row(&id, Some(roots.expired[&id]))).collect();
+        drop((roots, retained));
+        self.job.write(rows).await?;
         // A ref to one of them may have been created meanwhile.
         self.job.barrier(false).await?;
         Ok(self.read_roots().await?.0)
+    }
+
+    /// Returns the commits that were quarantined by `cutoff` and whose trees lack a file.
+    async fn find_incomplete(&self, roots: &Roots, cutoff: i64) -> Result<Vec<(CommitId, Expiry)>> {
+        let mut commits = roots.quarantined(cutoff);
+        let trees = commits.iter().filter_map(|(id, _)| Some((*id, roots.graph.get(id)?.tree?))).collect();
+        let incomplete = self.job.find_incomplete(trees).await?;
+        commits.retain(|(id, _)| incomplete.contains(id));
+        Ok(commits)
     }
 
     async fn mark(&mut self, roots: &Roots, full: bool) -> Result<()> {
@@ -145,19 +178,6 @@ impl Collection<'_> {
         self.job.write(listed.into_iter().map(|key| (key, None)).collect()).await
     }
 
-    /// Packs the commits that stay in quarantine. A later backup does not keep their trees, so its packs must know what
-    /// they changed.
-    async fn pack_for_backups(&self, roots: &Roots) -> Result<()> {
-        if roots.quarantined(i64::MAX).iter().all(|(_, expiry)| expiry.since <= self.cutoff) {
-            return Ok(());
-        }
-        match self.job.pack().await {
-            // Commits that have lost files are dealt with once they are due.
-            Err(error) if error.code() == Code::Corrupt => Ok(()),
-            packed => packed.map(drop),
-        }
-    }
-
     /// Packs the changes of expired commits while their trees still exist, so that path logs and blame still
     /// include them. Returns the number of packed commits.
     async fn pack(&self, roots: &Roots) -> Result<u64> {
@@ -166,11 +186,7 @@ impl Collection<'_> {
             packed => return packed,
         }
         // Commits that are due may have lost files. They count as empty from now on.
-        let mut due = roots.quarantined(self.cutoff);
-        let trees = due.iter().filter_map(|(id, _)| Some((*id, roots.graph.get(id)?.tree?))).collect();
-        let incomplete = self.job.find_incomplete(trees).await?;
-        due.retain(|(id, _)| incomplete.contains(id));
-        self.make_final(&due, 0).await?;
+        self.make_final(&self.find_incomplete(roots, self.cutoff).await?, 0).await?;
         self.job.pack().await
     }
 

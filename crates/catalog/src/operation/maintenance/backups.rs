@@ -58,7 +58,7 @@ impl Context {
     }
 
     /// A backup does not keep the trees of commits in quarantine, so its packs must know what they and their children
-    /// changed. GC packs after it has expired them, but it may have failed or been stopped in between.
+    /// changed. GC packs before it expires them, but earlier releases did not, and packs can be dropped for a rebuild.
     #[boxed]
     async fn pack_quarantined(&self, repository: &RepositoryRecord) -> Result<()> {
         if repository.gc_epoch == 0 {

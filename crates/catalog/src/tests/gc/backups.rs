@@ -2,12 +2,14 @@
 
 use std::time::Duration;
 
-use braid_types::{Code, Garbage};
+use braid_kv::ScanOptions;
+use braid_types::{Code, Garbage, GcState};
 
 use super::bucket::{Bucket, DAY};
 use crate::BackupRecord;
 use crate::packed::load_packs;
-use crate::tests::lake::repo;
+use crate::record::gc::GcKey;
+use crate::tests::lake::{expr, repo};
 
 async fn begin(bucket: &Bucket, interval: Option<Duration>) -> Option<BackupRecord> {
     bucket.lake.catalog.begin_backup("s3://backups", interval).await.unwrap().map(|(backup, _)| backup)
@@ -39,17 +41,40 @@ async fn what_a_backup_has_stays_until_it_is_deleted() {
 }
 
 #[tokio::test]
-async fn a_backup_has_packs_of_the_commits_in_quarantine() {
-    let (bucket, _) = Bucket::with_garbage().await;
-    let catalog = &bucket.lake.catalog;
-    assert_eq!(bucket.collect(DAY).await.quarantined.commits, 2);
-    let (_, state) = catalog.begin_backup("s3://backups", None).await.unwrap().unwrap();
-    let packs = load_packs(&state, &catalog.repository(&repo()).await.unwrap()).await.unwrap();
-    assert_eq!(packs.manifest.commits(), 4);
+async fn wherever_gc_is_stopped_the_commits_in_quarantine_are_packed() {
+    for step in 0.. {
+        let (bucket, _) = Bucket::with_garbage().await;
+        let (catalog, fuse) = (&bucket.lake.catalog, &bucket.lake.world.fuse);
+        bucket.start(DAY).await;
+        fuse.set(step);
+        let is_finished = bucket.run().await.is_ok_and(|status| status.state == GcState::Finished);
+        fuse.off();
+        let (state, repository) =
+            (catalog.snapshot().await.unwrap(), catalog.repository(&repo()).await.unwrap());
+        let expired = state.scan(&GcKey::Expiry.range(&repository.id), ScanOptions::first(9)).await.unwrap();
+        let packed = load_packs(&state, &repository).await.unwrap().manifest.commits();
+        assert!(expired.is_empty() || packed == 4, "at step {step}");
+        if is_finished {
+            return assert_eq!(expired.len(), 2);
+        }
+    }
 }
 
 #[tokio::test]
-async fn a_backup_packs_the_commits_in_quarantine_that_gc_left_unpacked() {
+async fn commits_that_cannot_be_packed_behind_a_lost_file_do_not_expire() {
+    let (bucket, old) = Bucket::with_garbage().await;
+    let tree = bucket.lake.catalog.commit_at(&repo(), &expr(&old)).await.unwrap().1.metarange.unwrap();
+    bucket.lake.world.ranges.remove(tree.as_bytes());
+    let status = bucket.collect(DAY).await;
+    assert_eq!(status.quarantined.commits, 1);
+    assert!(status.note.unwrap().contains("have lost files"));
+    bucket.lake.world.clock.advance(2 * DAY);
+    let status = bucket.collect(DAY).await;
+    assert_eq!((status.deleted.commits, status.note), (1, None));
+}
+
+#[tokio::test]
+async fn a_backup_packs_the_commits_in_quarantine_whose_packs_were_dropped() {
     let (bucket, _) = Bucket::with_garbage().await;
     let catalog = &bucket.lake.catalog;
     assert_eq!(bucket.collect(DAY).await.quarantined.commits, 2);
