@@ -9,6 +9,7 @@ mod backup_list;
 mod branch_address;
 mod branch_state;
 mod catalog;
+mod checked_lease;
 mod checker;
 mod checks;
 mod choices;

@@ -10,11 +10,10 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_memory_cache::Cache;
-use braid_types::{Clock, Code, Error, Result, Time};
-use parking_lot::RwLock;
-use tokio::sync::Mutex;
-use tokio::time::{Instant, timeout};
+use braid_types::{Clock, Code, Error, Result};
+use tokio::time::timeout;
 
+use crate::checked_lease::CheckedLease;
 use crate::record::RepositoryRecord;
 use crate::storage::Storage;
 
@@ -29,15 +28,7 @@ pub(crate) struct NamespaceLeases {
     storage: Arc<dyn Storage>,
     clock: Arc<dyn Clock>,
     lifetime: Duration,
-    leases: Cache<Arc<str>, Arc<Lease>>,
-}
-
-#[derive(Default)]
-struct Lease {
-    /// When the last successful check began, by both clocks: the monotonic one may stand still in a suspended machine.
-    confirmed: RwLock<Option<(Instant, Time)>>,
-    /// The last failure and its time. The lock is held during a check, so that waiting callers share the result.
-    failure: Arc<Mutex<Option<(Instant, Error)>>>,
+    leases: Cache<Arc<str>, Arc<CheckedLease<()>>>,
 }
 
 impl NamespaceLeases {
@@ -53,52 +44,25 @@ impl NamespaceLeases {
     #[boxed]
     async fn check_lease(&self, repository: &RepositoryRecord) -> Result<()> {
         let lease = self.leases.get_with(&repository.storage_namespace, Arc::default);
-        let age = self.age(&lease);
-        if age < self.lifetime {
-            if age > self.lifetime / 2 {
-                self.renew_in_background(lease, repository);
-            }
-            return Ok(());
+        if lease.younger_than(self.lifetime, &*self.clock).is_none() {
+            return lease.renew(self.lifetime, &*self.clock, self.check_holder(repository)).await;
         }
-        let called = Instant::now();
-        let mut failure = lease.failure.lock().await;
-        if self.age(&lease) < self.lifetime {
-            return Ok(());
+        // Keeps a busy repository from waiting for the object store. If this fails, the lease expires and a write tries again.
+        let half = self.lifetime / 2;
+        if lease.younger_than(half, &*self.clock).is_none() && lease.is_idle(self.lifetime / 10) {
+            let (leases, repository) = (self.clone(), repository.clone());
+            tokio::spawn(
+                async move { lease.renew(half, &*leases.clock, leases.check_holder(&repository)).await },
+            );
         }
-        if let Some((_, error)) = failure.as_ref().filter(|(ended, _)| *ended > called) {
-            return Err(error.clone());
-        }
-        self.renew(&lease, repository)
-            .await
-            .inspect_err(|error| *failure = Some((Instant::now(), error.clone())))
+        Ok(())
     }
 
-    fn age(&self, lease: &Lease) -> Duration {
-        let confirmed = *lease.confirmed.read();
-        confirmed.map_or(Duration::MAX, |(began, at)| began.elapsed().max(self.clock.now().since(at)))
-    }
-
-    /// Keeps a busy repository from waiting for the object store. If this fails, the lease expires and a write tries again.
-    fn renew_in_background(&self, lease: Arc<Lease>, repository: &RepositoryRecord) {
-        let Ok(renewing) = Arc::clone(&lease.failure).try_lock_owned() else { return };
-        let (leases, repository) = (self.clone(), repository.clone());
-        tokio::spawn(async move {
-            if leases.renew(&lease, &repository).await.is_err() {
-                tokio::time::sleep(leases.lifetime / 10).await;
-            }
-            drop(renewing);
-        });
-    }
-
-    async fn renew(&self, lease: &Lease, repository: &RepositoryRecord) -> Result<()> {
+    async fn check_holder(&self, repository: &RepositoryRecord) -> Result<()> {
         let RepositoryRecord { name, storage_namespace, .. } = repository;
         let Some(store) = self.storage.owners() else { return Ok(()) };
-        let began = (Instant::now(), self.clock.now());
         let problem = match timeout(READ_TIMEOUT, store.foreign_holder(storage_namespace)).await {
-            Ok(Ok(None)) => {
-                *lease.confirmed.write() = Some(began);
-                return Ok(());
-            }
+            Ok(Ok(None)) => return Ok(()),
             Ok(Ok(Some(held))) => {
                 let message = format!(
                     "repository '{name}' was taken over and is read-only here, so use the other installation: {}",

@@ -9,12 +9,12 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_kv::{Kv, Mode, ScanOptions};
-use braid_types::{Clock, Code, Error, Reason, Result, Time};
+use braid_types::{Clock, Code, Error, Reason, Result};
 use bytes::Bytes;
-use parking_lot::RwLock;
-use tokio::sync::{Mutex, OnceCell};
-use tokio::time::{Instant, timeout};
+use tokio::sync::OnceCell;
+use tokio::time::timeout;
 
+use crate::checked_lease::CheckedLease;
 use crate::owner_file::OwnerFile;
 use crate::record::ownership::{self, Ownership};
 use crate::record::{Row, backup};
@@ -35,15 +35,6 @@ pub enum InstallationRole {
     Replaced,
 }
 
-/// A role, with the time at which the check for it began.
-#[derive(Clone, Copy)]
-struct Confirmed {
-    role: InstallationRole,
-    began: Instant,
-    /// The monotonic clock may stand still while a machine is suspended.
-    began_at: Time,
-}
-
 /// What one process knows about the role of its installation.
 pub(crate) struct RoleLease {
     kv: Arc<dyn Kv>,
@@ -52,9 +43,7 @@ pub(crate) struct RoleLease {
     /// Where the owner file is. Without it, the installation has no backups and cannot be replaced.
     location: Option<String>,
     lifetime: Duration,
-    confirmed: RwLock<Option<Confirmed>>,
-    /// The last failure and its time. The lock is held during a check, so that waiting callers share the result.
-    failure: Mutex<Option<(Instant, Error)>>,
+    lease: CheckedLease<InstallationRole>,
     token_salt: OnceCell<u64>,
 }
 
@@ -72,8 +61,7 @@ impl RoleLease {
             clock,
             location,
             lifetime,
-            confirmed: RwLock::default(),
-            failure: Mutex::default(),
+            lease: CheckedLease::default(),
             token_salt: OnceCell::new(),
         }
     }
@@ -88,30 +76,14 @@ impl RoleLease {
     }
 
     fn is_valid(&self) -> bool {
-        let confirmed = *self.confirmed.read();
-        confirmed.is_some_and(|confirmed| {
-            confirmed.role != InstallationRole::Replaced
-                && confirmed.began.elapsed().max(self.clock.now().since(confirmed.began_at)) < self.lifetime
-        })
+        let role = self.lease.younger_than(self.lifetime, &*self.clock);
+        role.is_some_and(|role| role != InstallationRole::Replaced)
     }
 
     /// Returns the role as found by a check that began after this call.
     #[boxed]
     pub(crate) async fn renew(&self) -> Result<InstallationRole> {
-        let called = Instant::now();
-        let mut failure = self.failure.lock().await;
-        let confirmed = *self.confirmed.read();
-        if let Some(confirmed) = confirmed.filter(|confirmed| confirmed.began > called) {
-            return Ok(confirmed.role);
-        }
-        if let Some((_, error)) = failure.as_ref().filter(|(ended, _)| *ended > called) {
-            return Err(error.clone());
-        }
-        let (began, began_at) = (Instant::now(), self.clock.now());
-        let role =
-            self.read_role().await.inspect_err(|error| *failure = Some((Instant::now(), error.clone())))?;
-        *self.confirmed.write() = Some(Confirmed { role, began, began_at });
-        Ok(role)
+        self.lease.renew(Duration::ZERO, &*self.clock, self.read_role()).await
     }
 
     async fn read_role(&self) -> Result<InstallationRole> {
