@@ -187,13 +187,11 @@ impl Service {
     /// Refuses to write a file in place of a lost one, because every ref that has the old file would read the new.
     pub fn check_new_table_file<'a>(&'a self, file: &'a TableObject) -> Reply<'a, ()> {
         Box::pin(async move {
-            if unless_unreadable(self.is_named(&file.grant, &file.uri).await)? != Some(true) {
-                return Ok(());
-            }
+            let Err(lost) = self.check_absent_table_file(file).await else { return Ok(()) };
             // The write itself cannot replace a file that exists.
             match file.head().await {
                 Ok(_) => Ok(()),
-                Err(ObjectError::NotFound { .. }) => Err(StoredData::lost_file(&file.uri, &file.grant.path)),
+                Err(ObjectError::NotFound { .. }) => Err(lost),
                 Err(error) => Err(error.about(&file.uri)),
             }
         })
