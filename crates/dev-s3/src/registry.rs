@@ -109,10 +109,6 @@ impl BucketRules for Registry {
         let length = if random[0].is_multiple_of(2) { 16 } else { 14 };
         (BucketKind::of(bucket) == BucketKind::Directory).then(|| hex::encode(&random[..length]))
     }
-
-    fn keeps_checksums(&self) -> bool {
-        true
-    }
 }
 
 async fn keys(bucket: &dyn ObjectStore) -> Result<Vec<String>, ObjectError> {

@@ -1,6 +1,5 @@
-//! Object operations: checksums, storage classes and racing writes, beyond what the store handles.
+//! Object operations: storage classes and racing writes, beyond what the store handles.
 
-use http::HeaderMap;
 use s3s::dto::{
     CopyObjectInput, CopyObjectOutput, DeleteObjectInput, DeleteObjectOutput, DeleteObjectsInput,
     DeleteObjectsOutput, GetObjectInput, GetObjectOutput, GetObjectTaggingInput, GetObjectTaggingOutput,
@@ -12,22 +11,14 @@ use super::{Operations, only_ordinary};
 use crate::bucket::BucketKind;
 use crate::checks::CLASS;
 
-const CHECKSUM_MODE: &str = "x-amz-checksum-mode=ENABLED";
-
 impl Operations {
     pub(super) async fn get(
         &self,
         request: S3Request<GetObjectInput>,
     ) -> S3Result<S3Response<GetObjectOutput>> {
-        let GetObjectInput { bucket, checksum_mode, range, part_number, .. } = &request.input;
-        // Presigned URLs pass it as a query parameter.
-        let asks =
-            checksum_mode.is_some() || request.uri.query().is_some_and(|query| query.contains(CHECKSUM_MODE));
-        let wants_checksums = asks && range.is_none() && part_number.is_none();
-        let class = class(bucket);
+        let class = class(&request.input.bucket);
         let mut response = self.inner.get_object(request).await?;
         response.output.storage_class = class;
-        keep_checksums_if(wants_checksums, &mut response.headers);
         Ok(response)
     }
 
@@ -35,12 +26,9 @@ impl Operations {
         &self,
         request: S3Request<HeadObjectInput>,
     ) -> S3Result<S3Response<HeadObjectOutput>> {
-        let HeadObjectInput { bucket, checksum_mode, range, part_number, .. } = &request.input;
-        let wants_checksums = checksum_mode.is_some() && range.is_none() && part_number.is_none();
-        let class = class(bucket);
+        let class = class(&request.input.bucket);
         let mut response = self.inner.head_object(request).await?;
         response.output.storage_class = class;
-        keep_checksums_if(wants_checksums, &mut response.headers);
         Ok(response)
     }
 
@@ -103,15 +91,4 @@ impl Operations {
 
 fn class(bucket: &str) -> Option<StorageClass> {
     (BucketKind::of(bucket) == BucketKind::Directory).then(|| StorageClass::from_static(CLASS))
-}
-
-/// Removes the checksum headers unless `wanted`. They are returned only on request, and only for the whole
-/// object.
-fn keep_checksums_if(wanted: bool, headers: &mut HeaderMap) {
-    if !wanted {
-        let names = headers.keys().filter(|name| name.as_str().starts_with("x-amz-checksum-"));
-        for name in names.cloned().collect::<Vec<_>>() {
-            headers.remove(name);
-        }
-    }
 }

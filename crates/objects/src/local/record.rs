@@ -62,6 +62,10 @@ pub struct Attributes {
     /// User metadata, without `x-amz-meta-`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub metadata: BTreeMap<String, String>,
+    /// Checksums of the whole content, by their header names. They are apart from `headers`, which earlier releases return
+    /// with a range too.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub checksums: BTreeMap<String, String>,
 }
 
 /// An object.
@@ -142,12 +146,13 @@ mod tests {
         fn objects()(
             size in any::<u64>(), etag in ".{0,40}", modified in any::<i64>(),
             content_type in proptest::option::of(".{0,9}"), headers in texts(), metadata in texts(),
+            checksums in texts(),
             files in proptest::collection::vec(any::<(u64, u64, u64)>(), 0..3), is_small: bool,
         ) -> StoredObject {
             let content = files.into_iter().map(|(boot, number, size)| Segment { file: FileId { boot, number }, size });
             StoredObject {
                 size, etag, modified,
-                attributes: Attributes { content_type, headers, metadata },
+                attributes: Attributes { content_type, headers, metadata, checksums },
                 content: content.collect(),
                 is_small,
             }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 
 use braid_objects::local::Attributes;
 use http::{HeaderMap, HeaderName, HeaderValue};
-use s3s::dto::Checksum;
+use s3s::dto::{Checksum, ChecksumMode};
 
 use crate::protocol::{checksum_headers, description};
 
@@ -16,24 +16,22 @@ pub(super) fn attributes(
 ) -> Attributes {
     let kept = description(headers).map(|(name, value)| (name.to_ascii_lowercase(), value));
     let metadata: BTreeMap<String, String> = metadata.unwrap_or_default().into_iter().collect();
-    Attributes { content_type, headers: kept.collect(), metadata }
+    Attributes { content_type, headers: kept.collect(), metadata, checksums: BTreeMap::new() }
 }
 
 /// Returns an object's checksums in their stored form.
-pub(super) fn checksums(found: &Checksum) -> impl Iterator<Item = (String, String)> {
-    checksum_headers(found).map(|(name, value)| (name.to_owned(), value.to_owned()))
+pub(super) fn checksums(found: &Checksum) -> BTreeMap<String, String> {
+    checksum_headers(found).map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
 }
 
-/// Returns the attributes of a copy, with the stored checksums of its source.
-pub(super) fn with_checksums_of(mut copy: Attributes, source: &Attributes) -> Attributes {
-    let checksums = source.headers.iter().filter(|(name, _)| name.starts_with("x-amz-checksum-"));
-    copy.headers.extend(checksums.map(|(name, value)| (name.clone(), value.clone())));
-    copy
+/// Returns whether a read asks for checksums. A presigned URL does so in its query.
+pub(super) fn asks_for_checksums(mode: Option<&ChecksumMode>, query: Option<&str>) -> bool {
+    mode.is_some() || query.is_some_and(|query| query.contains("x-amz-checksum-mode=ENABLED"))
 }
 
 /// Returns the response headers of a read, other than those that the protocol library handles. The library
 /// applies the overrides in `query`.
-pub(super) fn kept_headers(attributes: &Attributes, query: Option<&str>) -> HeaderMap {
+pub(super) fn kept_headers(attributes: &Attributes, query: Option<&str>, with_checksums: bool) -> HeaderMap {
     let replaced = |name: &str| query.unwrap_or_default().contains(&format!("response-{name}="));
     let parse = |(name, value): (&String, &String)| {
         if replaced(name) {
@@ -42,7 +40,9 @@ pub(super) fn kept_headers(attributes: &Attributes, query: Option<&str>) -> Head
         let name: HeaderName = name.parse().ok()?;
         Some((name, HeaderValue::from_str(value).ok()?))
     };
-    attributes.headers.iter().filter_map(parse).collect()
+    // Earlier releases of `braid dev-s3` stored checksums among the headers.
+    let is_wanted = |(name, _): &(&String, &String)| with_checksums || !name.starts_with("x-amz-checksum-");
+    attributes.headers.iter().chain(&attributes.checksums).filter(is_wanted).filter_map(parse).collect()
 }
 
 /// Returns the user metadata for the response to a read.

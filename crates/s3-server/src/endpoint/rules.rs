@@ -15,10 +15,6 @@ pub trait BucketRules: Debug + Send + Sync + 'static {
 
     /// Returns the entity tag for the next write to a bucket, or `None` to derive it from the content's MD5.
     fn tag(&self, bucket: &str) -> Option<String>;
-
-    /// Returns whether an object's checksum is stored and returned with it: the one sent with the object, or
-    /// else CRC64NVME.
-    fn keeps_checksums(&self) -> bool;
 }
 
 /// The rules of the local store, whose buckets exist implicitly.
@@ -35,9 +31,5 @@ impl BucketRules for LocalRules {
 
     fn tag(&self, _: &str) -> Option<String> {
         None
-    }
-
-    fn keeps_checksums(&self) -> bool {
-        false
     }
 }

@@ -1,6 +1,6 @@
 //! Writing and removing objects.
 
-use braid_objects::local::{Condition, Content, Upload, Written};
+use braid_objects::local::{Attributes, Condition, Content, Upload, Written};
 use futures::StreamExt;
 use http::HeaderMap;
 use s3s::dto::{
@@ -11,7 +11,7 @@ use s3s::dto::{
 use s3s::{S3Error, S3Request, S3Response, S3Result, TrailingHeaders, s3_error as refuse};
 
 use super::LocalS3;
-use super::attributes::{attributes, checksums, with_checksums_of};
+use super::attributes::{attributes, checksums};
 use super::error::s3_error;
 use crate::protocol::{
     Expected, ReadConditions, copied_output, header_condition, put_output, write_condition,
@@ -36,9 +36,7 @@ impl LocalS3 {
         let incoming = Incoming { body: input.body, length: input.content_length, headers, trailers };
         let upload = self.store.upload(&input.key).map_err(s3_error)?;
         let (written, checksum) = self.receive(&input.bucket, upload, incoming).await?;
-        if self.rules.keeps_checksums() {
-            attributes.headers.extend(checksums(&checksum));
-        }
+        attributes.checksums = checksums(&checksum);
         let put = self.store.put(&input.bucket, &input.key, written, attributes, condition);
         let tag = put.await.map_err(s3_error)?;
         Ok(S3Response::new(put_output(&tag, checksum)))
@@ -55,7 +53,7 @@ impl LocalS3 {
             .is_some_and(|said| said.as_str().eq_ignore_ascii_case(MetadataDirective::REPLACE));
         let attributes = if replaces {
             let described = attributes(&headers, input.content_type, input.metadata);
-            with_checksums_of(described, &source.object().attributes)
+            Attributes { checksums: source.object().attributes.checksums.clone(), ..described }
         } else {
             source.object().attributes.clone()
         };
@@ -126,10 +124,7 @@ impl LocalS3 {
         upload: Upload,
         incoming: Incoming,
     ) -> S3Result<(Written, Checksum)> {
-        let mut expected = Expected::of(&incoming.headers, incoming.trailers.clone());
-        if self.rules.keeps_checksums() {
-            expected = expected.or_crc64();
-        }
+        let expected = Expected::of(&incoming.headers, incoming.trailers.clone()).or_crc64();
         let (mut written, checksum) = receive(upload, incoming, expected).await?;
         written.tag = self.rules.tag(bucket);
         Ok((written, checksum))

@@ -2,7 +2,7 @@
 
 use aws_sdk_s3::Client;
 use aws_sdk_s3::primitives::ByteStream;
-use aws_sdk_s3::types::{ChecksumAlgorithm, Delete, MetadataDirective, ObjectIdentifier};
+use aws_sdk_s3::types::{ChecksumAlgorithm, ChecksumMode, Delete, MetadataDirective, ObjectIdentifier};
 use braid_objects::testing::{BUCKET, clock};
 
 use super::server::{Server, serve};
@@ -36,6 +36,21 @@ async fn writes_can_be_conditional() {
     assert_eq!(read(&sdk, "key").await, b"old");
     write().if_match(&etag).send().await.unwrap();
     assert_eq!(read(&sdk, "key").await, b"new");
+}
+
+#[tokio::test]
+async fn a_checksum_is_returned_on_request_with_the_whole_object_and_its_copy() {
+    let (_server, sdk) = served().await;
+    let write = sdk.put_object().bucket(BUCKET).key("key").body(ByteStream::from_static(b"hello"));
+    write.checksum_crc32("NhCmhg==").send().await.unwrap();
+    let copy = sdk.copy_object().bucket(BUCKET).key("copy").copy_source(format!("{BUCKET}/key"));
+    copy.metadata_directive(MetadataDirective::Replace).send().await.unwrap();
+    for key in ["key", "copy"] {
+        let get = || sdk.get_object().bucket(BUCKET).key(key).checksum_mode(ChecksumMode::Enabled);
+        assert_eq!(get().send().await.unwrap().checksum_crc32(), Some("NhCmhg=="));
+        assert_eq!(get().range("bytes=1-2").send().await.unwrap().checksum_crc32(), None);
+        assert_eq!(sdk.head_object().bucket(BUCKET).key(key).send().await.unwrap().checksum_crc32(), None);
+    }
 }
 
 #[tokio::test]
