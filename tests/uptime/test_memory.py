@@ -248,6 +248,11 @@ def test_a_stalled_download_holds_memory_on_every_protocol(cluster):
         wait_until("the memory is returned", lambda: reserved() == 0)
 
 
+def test_a_small_budget_turns_huge_pages_off(cluster):
+    server = cluster.server("up", "--memory-budget", "1GiB")
+    assert "THP_enabled:\t0" in Path(f"/proc/{server.pid}/status").read_text()
+
+
 def test_the_budget_is_not_logged_before_an_error_of_the_start(cluster):
     with pytest.raises(Failure, match="cannot read the master key file") as failure:
         cluster.execute([cluster.braid, "up", "--master-key-file", "absent"])

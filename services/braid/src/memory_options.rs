@@ -11,6 +11,10 @@ use crate::system_memory::{is_in_memory, memory_limit};
 /// The budget on a system that does not tell its memory.
 const FALLBACK_BYTES: u64 = 8 << 30;
 
+/// With huge pages, the allocator holds hundreds of MiB that it does not use. A smaller budget has no room for that.
+#[cfg(target_os = "linux")]
+const HUGE_PAGES_FROM_BYTES: u64 = 8 << 30;
+
 /// Options for the memory of this process.
 #[derive(Debug, Default, Args)]
 pub(crate) struct MemoryOptions {
@@ -38,6 +42,12 @@ impl MemoryOptions {
                 limit,
                 "--memory-budget is above the memory that this process can get, so it may be killed"
             );
+        }
+        #[cfg(target_os = "linux")]
+        if bytes < HUGE_PAGES_FROM_BYTES
+            && let Err(error) = rustix::thread::disable_transparent_huge_pages(true)
+        {
+            tracing::warn!(%error, "huge pages cannot be turned off, so the process may exceed its memory budget");
         }
         let left = bytes.saturating_sub(worker_cache as u64).max(bytes / 4);
         anyhow::ensure!(

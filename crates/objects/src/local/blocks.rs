@@ -34,7 +34,7 @@ pub(super) struct BlockWriter {
 
 impl BlockWriter {
     pub(super) fn new(file: Box<dyn WriteFile>) -> Self {
-        Self { file, block: Vec::new(), size: 0 }
+        Self { file, block: Vec::with_capacity(length(BLOCK + SUM)), size: 0 }
     }
 
     /// Appends content.

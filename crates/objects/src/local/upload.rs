@@ -21,8 +21,8 @@ pub(super) const GATHER_BYTES: usize = 256 << 10;
 #[derive(Debug)]
 pub struct Upload {
     key: String,
-    gathered: Vec<Bytes>,
-    bytes: usize,
+    /// A copy, because a chunk can keep a much larger buffer of its connection alive.
+    gathered: Vec<u8>,
     /// Size limit in bytes for storing the content in the index.
     small: usize,
     /// Whether anything was handed to the sink.
@@ -64,7 +64,7 @@ impl Upload {
     ) -> Self {
         let sink = Sink { files, file, guard, md5: Md5::new(), writer: None };
         let (gathered, has_begun) = (Vec::new(), false);
-        Self { key: key.to_owned(), gathered, bytes: 0, small, has_begun, sink: Some(Box::new(sink)) }
+        Self { key: key.to_owned(), gathered, small, has_begun, sink: Some(Box::new(sink)) }
     }
 
     /// Appends content.
@@ -73,16 +73,19 @@ impl Upload {
     /// [`ObjectError::NoSpace`] or another disk error; nothing more can be appended then.
     #[boxed]
     pub async fn write(&mut self, bytes: Bytes) -> Result<(), ObjectError> {
-        self.bytes += bytes.len();
-        self.gathered.push(bytes);
-        if self.bytes < GATHER_BYTES {
+        if self.gathered.len() + bytes.len() < GATHER_BYTES {
+            self.gathered.extend_from_slice(&bytes);
             return Ok(());
         }
-        (self.bytes, self.has_begun) = (0, true);
-        let gathered = std::mem::take(&mut self.gathered);
-        let mut sink = self.take_sink()?;
-        let work = move || sink.append(&gathered).map(|()| sink);
-        self.sink = Some(on_disk(&self.key, work).await?);
+        self.has_begun = true;
+        let (mut gathered, mut sink) = (std::mem::take(&mut self.gathered), self.take_sink()?);
+        let work = move || {
+            sink.append(&gathered)?;
+            sink.append(&bytes)?;
+            gathered.clear();
+            Ok((gathered, Some(sink)))
+        };
+        (self.gathered, self.sink) = on_disk(&self.key, work).await?;
         Ok(())
     }
 
@@ -100,15 +103,12 @@ impl Upload {
     /// Makes the content durable. Small object content becomes durable later, with the index.
     #[boxed]
     pub async fn finish(mut self) -> Result<Written, ObjectError> {
-        if self.has_begun || self.bytes == 0 || self.bytes > self.small {
+        if self.has_begun || self.gathered.is_empty() || self.gathered.len() > self.small {
             return self.finish_file().await;
         }
         // No file was created.
         self.take_sink()?.guard.keep();
-        let content: Bytes = match &mut self.gathered[..] {
-            [only] => std::mem::take(only),
-            several => several.concat().into(),
-        };
+        let content = Bytes::from(self.gathered);
         let md5 = Md5::digest(&content).into();
         Ok(Written { segment: None, md5, tag: None, guard: None, small: Some(content) })
     }
@@ -122,12 +122,12 @@ impl Upload {
 }
 
 impl Sink {
-    fn append(&mut self, gathered: &[Bytes]) -> io::Result<()> {
-        for bytes in gathered.iter().filter(|bytes| !bytes.is_empty()) {
-            self.md5.update(bytes);
-            self.writer()?.append(bytes)?;
+    fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
+        if bytes.is_empty() {
+            return Ok(());
         }
-        Ok(())
+        self.md5.update(bytes);
+        self.writer()?.append(bytes)
     }
 
     /// Returns the file's writer. The file is created on the first byte, so empty content has none.
