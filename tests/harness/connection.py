@@ -94,6 +94,14 @@ class S3:
             raise HttpError(f"{method} {path}", response.status, response.body.decode())
         return response
 
+    def upload_one_part(self, uri: str, body: bytes, headers: Mapping[str, str] | None = None) -> None:
+        """Writes an object by a multipart upload, so that its ETag is not its MD5. `headers` are those of the part."""
+        upload = self.send("POST", uri, uploads="").elements("UploadId")[0]
+        part = self.send("PUT", uri, body, headers, uploadId=upload, partNumber="1")
+        etag = part.headers["etag"] or part.elements("ETag")[0]
+        listed = f"<Part><PartNumber>1</PartNumber><ETag>{etag}</ETag></Part>"
+        self.send("POST", uri, f"<CompleteMultipartUpload>{listed}</CompleteMultipartUpload>".encode(), uploadId=upload)
+
     def uris(self, prefix: str) -> list[str]:
         """Lists the objects under `s3://BUCKET/PREFIX`."""
         bucket, _, start = prefix.removeprefix("s3://").partition("/")

@@ -41,18 +41,11 @@ def write_by_s3(world, node, repository, branch, path, data):
 
 
 def write_by_s3_multipart(world, node, repository, branch, path, data):
-    upload_one_part(node.s3, f"{repository}/{branch}/{path}", data)
+    node.s3.upload_one_part(f"{repository}/{branch}/{path}", data)
 
 
 def write_by_webhdfs(world, node, repository, branch, path, data):
     webhdfs(node, "PUT", f"{repository}/{branch}/{path}?op=CREATE&overwrite=true", data)
-
-
-def upload_one_part(s3, uri, data, headers=None):
-    upload = s3.send("POST", uri, uploads="").elements("UploadId")[0]
-    part = s3.send("PUT", uri, data, headers, uploadId=upload, partNumber="1")
-    listed = f"<Part><PartNumber>1</PartNumber><ETag>{part.headers['etag'] or part.elements('ETag')[0]}</ETag></Part>"
-    s3.send("POST", uri, f"<CompleteMultipartUpload>{listed}</CompleteMultipartUpload>".encode(), uploadId=upload)
 
 
 def webhdfs(node, method, target, data=b""):

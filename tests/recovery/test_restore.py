@@ -57,11 +57,7 @@ def test_a_replica_replaces_the_bucket(lake):
 
 
 def test_a_replica_may_have_other_etags_only_from_before_the_restore(lake):
-    upload = lake.s3.send("POST", "s3://lake/raw/a", uploads="").elements("UploadId")[0]
-    etag = lake.s3.send("PUT", "s3://lake/raw/a", b"imported", partNumber="1", uploadId=upload).headers["etag"]
-    part = f"<Part><PartNumber>1</PartNumber><ETag>{etag}</ETag></Part>"
-    parts = f"<CompleteMultipartUpload>{part}</CompleteMultipartUpload>"
-    lake.s3.send("POST", "s3://lake/raw/a", parts.encode(), uploadId=upload)
+    lake.s3.upload_one_part("s3://lake/raw/a", b"imported")
     lake.run("import s3://lake/raw/ braid://sales/main/raw/")
     lake.backup()
     lake.server.kill()

@@ -40,11 +40,7 @@ def test_an_object_with_wrong_bytes_hides_no_other_fault(lake):
     replaced, lost = lake.put("a", "one"), lake.put("b", "two")
     verify = f"backup verify {lake.backup()['location']}"
     lake.s3.send("DELETE", lost)
-    upload = lake.s3.send("POST", replaced, uploads="").elements("UploadId")[0]
-    etag = lake.s3.send("PUT", replaced, b"bad", partNumber="1", uploadId=upload).headers["etag"]
-    part = f"<Part><PartNumber>1</PartNumber><ETag>{etag}</ETag></Part>"
-    parts = f"<CompleteMultipartUpload>{part}</CompleteMultipartUpload>"
-    lake.s3.send("POST", replaced, parts.encode(), uploadId=upload)
+    lake.s3.upload_one_part(replaced, b"bad")
     report = lake.refused(verify, 4)
     assert "the data of 'a' is damaged" in report and "the data of 'b' is missing" in report
     assert "matches no repository" in lake.refused(f"{verify} --map-storage s3://typo=s3://replica", 4)

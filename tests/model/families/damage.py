@@ -10,7 +10,6 @@ from ..objects import (
     choose_file,
     new_data,
     record_file,
-    upload_one_part,
     write_by_grpc,
     write_by_presigned_rest,
 )
@@ -29,7 +28,7 @@ def flipped(data):
 def store_like(world, uri, etag, data):
     """Writes to the bucket, by a multipart upload if `etag` is that of one."""
     if "-" in etag:
-        upload_one_part(world.bucket, uri, data)
+        world.bucket.upload_one_part(uri, data)
     else:
         world.bucket.send("PUT", uri, data)
 

@@ -8,7 +8,6 @@ from ..objects import (
     damage_may_show,
     new_data,
     record_file,
-    upload_one_part,
     webhdfs,
     write_file,
 )
@@ -93,7 +92,7 @@ def copy_elsewhere(world, origin, ref, source, file):
         if world.choose(["CopyObject", "UploadPartCopy"]) == "CopyObject":
             world.node().s3.send("PUT", f"{repository}/{branch}/{path}", headers=headers)
         else:
-            upload_one_part(world.node().s3, f"{repository}/{branch}/{path}", b"", headers)
+            world.node().s3.upload_one_part(f"{repository}/{branch}/{path}", b"", headers)
         record_file(world, repository, branch, path, file.data)
         # Merges and diffs would treat two copies of one file as equal, although their addresses differ.
         set_new_label(world, repository, branch, path)
