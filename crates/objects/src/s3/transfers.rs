@@ -12,6 +12,7 @@ use base64::engine::general_purpose::STANDARD;
 use braid_boxed::boxed;
 use braid_types::integrity::Crc;
 use bytes::Bytes;
+use futures::TryStreamExt;
 use md5::{Digest, Md5};
 
 use super::body::{carrying, streamed, working};
@@ -148,6 +149,15 @@ impl Transfers for S3Bucket {
         let rule = "the length of a part must be known".to_owned();
         let unknown = || ObjectError::InvalidRequest { key: part.key.to_owned(), rule };
         let length = source.length().ok_or_else(unknown)?;
+        if length == 0 {
+            // The SDK would not read an empty body, and a source runs its checks when it is read to its end.
+            let read = source.into_checked().try_collect::<Vec<_>>().await;
+            read.map_err(|error| ObjectError::BrokenOff {
+                key: part.key.to_owned(),
+                reason: error.to_string(),
+            })?;
+            return self.put_part_bytes(part, Bytes::new()).await;
+        }
         let (content, broken) = streamed(part.key, source, length);
         let request =
             self.client().await.upload_part().bucket(&self.bucket).key(part.key).upload_id(part.upload);

@@ -8,7 +8,7 @@ macro_rules! conformance_transfers {
             a_source_that_fails_leaves_nothing, a_copy_is_an_object_of_its_own, parts_become_an_object,
             a_part_replaces_its_number, wrong_parts_make_nothing, an_upload_ends_once, parts_can_be_copied,
             parts_are_listed_in_pages, uploads_are_listed_by_key, part_urls_say_what_they_are,
-            what_is_no_part_is_refused,
+            what_is_no_part_is_refused, the_source_of_an_empty_part_is_read_to_its_end,
         );
     };
     ($make:path; $($name:ident),+ $(,)?) => {
@@ -190,6 +190,16 @@ pub(crate) mod transfers_suite {
         assert_eq!(meta.content_type.as_deref(), Some("text/plain"));
         assert!(completed.etag.ends_with("-2"), "{}", completed.etag);
         assert!(store.list_uploads("", None).await.unwrap().items.is_empty());
+    }
+
+    pub(crate) async fn the_source_of_an_empty_part_is_read_to_its_end(store: &Store) {
+        let upload = start(store, "key").await;
+        let failing = Source::new(futures::stream::iter([Err(io::Error::other("wrong checksum"))]), Some(0));
+        let error = store.put_part(place("key", &upload, 1), failing).await.unwrap_err();
+        assert!(matches!(error, ObjectError::BrokenOff { .. }), "{error}");
+        let empty = part(store, "key", &upload, 1, "").await;
+        store.complete_upload("key", &upload, &[empty]).await.unwrap();
+        assert_eq!(text(store, "key").await, "");
     }
 
     pub(crate) async fn a_part_replaces_its_number(store: &Store) {
