@@ -36,6 +36,7 @@ def test_the_previous_holder_of_a_namespace_refuses_writes_to_it(install, origin
         original.client.put("main", "after", b"lost")
     for line in ["commit braid://lake/main -m lost", "branch create braid://lake/side", "rm braid://lake/main/first"]:
         assert "was taken over" in original.refusal(line)
+    assert "was taken over" in original.refusal("repo options lake --inline-limit 1")
     original.run("cat braid://lake/main/first")
     original.run("branch create braid://kept/side")
     other.run("branch create braid://lake/side")

@@ -98,13 +98,15 @@ impl Context {
         swap(txn, repository, record).await
     }
 
-    /// Writes a manifest to the storage namespace, if a restored repository could not make its packs again.
+    /// Writes a manifest to the storage namespace, if a restored repository could not make its packs again. A restore
+    /// takes the newest one, so only the owner of the namespace writes any.
     pub(crate) async fn save_manifest(
         &self,
         repository: &RepositoryRecord,
         manifest: &Manifest,
     ) -> Result<()> {
-        match repository.gc_epoch > 0 && manifest.commits() > 0 {
+        let is_needed = repository.gc_epoch > 0 && manifest.commits() > 0;
+        match is_needed && self.foreign_owner(&repository.storage_namespace).await?.is_none() {
             true => manifest.save(&*self.files(repository, Folder::Packs)?).await,
             false => Ok(()),
         }

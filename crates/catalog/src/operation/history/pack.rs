@@ -133,6 +133,7 @@ struct Packer {
 impl Packer {
     async fn run(&self, rebuild: bool) -> Result<()> {
         if rebuild {
+            self.context.role_lease.check().await?;
             self.context.drop_all_packs(&self.repository).await?;
         }
         retry(&self.context, || async { repeatable(self.attempt().await) }).await

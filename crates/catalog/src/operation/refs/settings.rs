@@ -101,6 +101,9 @@ impl Context {
                 return Ok(Attempt::Done(record));
             }
             change(&mut record)?;
+            if record.state == RepositoryState::Active {
+                self.namespace_leases.check(&record).await?;
+            }
             txn.put(record::repository::key(name), record.encode());
             self.log_change(&mut txn, &record, request);
             Ok(request.finish(self, txn, Answer::Done, name.as_str()).await?.map(|()| record))
