@@ -9,7 +9,7 @@ use braid_boxed::boxed;
 use braid_gc::Address;
 use braid_kv::Transaction;
 use braid_tree::{FileId, TreeError, TreeId, open_tree};
-use braid_types::{Code, CommitId, Error, MetarangeId, Reason, Result, Time};
+use braid_types::{Code, Commit, CommitId, Error, MetarangeId, Reason, Result, Time};
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, future, stream};
 
@@ -139,17 +139,33 @@ impl Context {
         found.try_filter_map(future::ok).try_collect().await
     }
 
-    /// Returns a commit's tree for a history search, or the empty tree if it was collected.
-    pub(crate) async fn remaining_tree(
+    /// Returns the tree of a commit and those of its parents, for a history search. `None` if the commit was collected.
+    ///
+    /// A collected parent is replaced by its nearest ancestor by first parents that has a tree. The changes in between then
+    /// count as this commit's, and no other path does.
+    pub(crate) async fn compared_trees(
         &self,
         reads: &dyn Reads,
         repository: &RepositoryRecord,
         id: &CommitId,
-    ) -> Result<TreeId> {
+        commit: &Commit,
+    ) -> Result<Option<(TreeId, Vec<TreeId>)>> {
         if is_collected(reads, repository, id).await? {
             return Ok(None);
         }
-        Ok(RepositoryCommits::new(self, reads, repository.id).commit(id).await?.metarange)
+        let (commits, mut parents) = (RepositoryCommits::new(self, reads, repository.id), Vec::new());
+        for parent in &commit.parents {
+            let (mut next, mut tree) = (Some(*parent), None);
+            while let Some(id) = next.take() {
+                let ancestor = commits.commit(&id).await?;
+                match is_collected(reads, repository, &id).await? {
+                    true => next = ancestor.parents.first().copied(),
+                    false => tree = ancestor.metarange,
+                }
+            }
+            parents.push(tree);
+        }
+        Ok(Some((commit.metarange, parents)))
     }
 
     /// Takes back the condemned files of trees in the transaction that publishes them. `planned` is the repository as it was before they were

@@ -66,6 +66,7 @@ async fn collect(job: &Job<'_>, store: &dyn GcStore) -> Result<()> {
     let cutoff = marker.now.saturating_sub(quarantine_seconds);
     let mut collection = Collection { job, marker, ledger, cutoff };
     collection.spare_backups(&job.guard()).await?;
+    let cutoff = collection.cutoff;
     let roots = Box::pin(collection.expire()).await?;
     collection.mark(&roots, full).await?;
     let has_due_commits = !roots.quarantined(cutoff).is_empty();
@@ -133,8 +134,10 @@ impl Collection<'_> {
                 let incomplete = self.find_incomplete(&roots, i64::MAX).await?;
                 roots = self.quarantine(&incomplete.iter().map(|(id, _)| *id).collect()).await?;
                 if incomplete.iter().any(|(_, expiry)| expiry.since > self.cutoff) {
-                    self.job.run.lock().note = Some(format!(
-                        "other commits expire once those that have lost files have left the quarantine: {error}"
+                    let mut run = self.job.run.lock();
+                    let hold = run.note.take().map(|hold| format!("; {hold}")).unwrap_or_default();
+                    run.note = Some(format!(
+                        "{error}, so other commits expire only once those that have lost files have left the quarantine{hold}"
                     ));
                     return Ok(roots);
                 }
@@ -185,7 +188,7 @@ impl Collection<'_> {
             Err(error) if error.code() == Code::Corrupt => {}
             packed => return packed,
         }
-        // Commits that are due may have lost files. They count as empty from now on.
+        // Commits that are due may have lost files. Their changes count as their children's from now on.
         self.make_final(&self.find_incomplete(roots, self.cutoff).await?, 0).await?;
         self.job.pack().await
     }

@@ -30,11 +30,8 @@ impl Context {
     ) -> Result<CommitChanges> {
         let snapshot = self.snapshot().await?;
         let commit = self.load_commit(&snapshot, repository, &id).await?;
-        let tree = self.remaining_tree(&snapshot, repository, &id).await?;
-        let mut parents = Vec::new();
-        for parent in &commit.parents {
-            parents.push(self.remaining_tree(&snapshot, repository, parent).await?);
-        }
+        let (tree, parents) =
+            self.compared_trees(&snapshot, repository, &id, &commit).await?.unwrap_or_default();
         let (ranges, mut parents) = (self.ranges(repository).await?, parents.into_iter());
         let diff = Diff::new(Arc::clone(&ranges), self.pool(), parents.next().flatten(), tree);
         let diff = diff.between(span.start, span.end);

@@ -134,12 +134,15 @@ impl Touches<'_> {
         if self.request.paths.is_empty() && self.request.prefixes.is_empty() {
             return Ok(true);
         }
-        let tree = self.context.remaining_tree(self.snapshot, self.repository, id).await?;
-        if commit.parents.is_empty() {
+        let Some((tree, parents)) =
+            self.context.compared_trees(self.snapshot, self.repository, id, commit).await?
+        else {
+            return Ok(false);
+        };
+        if parents.is_empty() {
             return self.between(None, tree).await;
         }
-        for parent in commit.parents.iter().take(if self.request.first_parent { 1 } else { usize::MAX }) {
-            let parent = self.context.remaining_tree(self.snapshot, self.repository, parent).await?;
+        for parent in parents.into_iter().take(if self.request.first_parent { 1 } else { usize::MAX }) {
             if !self.between(parent, tree).await? {
                 return Ok(false);
             }

@@ -3,13 +3,15 @@
 use std::time::Duration;
 
 use braid_kv::ScanOptions;
+use braid_packs::Manifest;
 use braid_types::{Code, Garbage, GcState};
+use futures::TryStreamExt;
 
 use super::bucket::{Bucket, DAY};
-use crate::BackupRecord;
 use crate::packed::load_packs;
 use crate::record::gc::GcKey;
 use crate::tests::lake::{expr, repo};
+use crate::{BackupRecord, Folder};
 
 async fn begin(bucket: &Bucket, interval: Option<Duration>) -> Option<BackupRecord> {
     bucket.lake.catalog.begin_backup("s3://backups", interval).await.unwrap().map(|(backup, _)| backup)
@@ -63,12 +65,17 @@ async fn wherever_gc_is_stopped_the_commits_in_quarantine_are_packed() {
 #[tokio::test]
 async fn commits_that_cannot_be_packed_behind_a_lost_file_do_not_expire() {
     let (bucket, old) = Bucket::with_garbage().await;
+    let backup = finish(&bucket, begin(&bucket, None).await.unwrap()).await;
     let tree = bucket.lake.catalog.commit_at(&repo(), &expr(&old)).await.unwrap().1.metarange.unwrap();
     bucket.lake.world.ranges.remove(tree.as_bytes());
-    let status = bucket.collect(DAY).await;
-    assert_eq!(status.quarantined.commits, 1);
-    assert!(status.note.unwrap().contains("have lost files"));
-    bucket.lake.world.clock.advance(2 * DAY);
+    for is_held in [false, true] {
+        let status = bucket.collect(DAY).await;
+        let note = status.note.unwrap();
+        assert_eq!(status.quarantined.commits, 1);
+        assert!(note.contains("have lost files") && note.contains(&backup) == is_held, "{note}");
+        bucket.lake.world.clock.advance(2 * DAY);
+    }
+    bucket.lake.catalog.forget_backup(&backup).await.unwrap();
     let status = bucket.collect(DAY).await;
     assert_eq!((status.deleted.commits, status.note), (1, None));
 }
@@ -82,6 +89,17 @@ async fn a_backup_packs_the_commits_in_quarantine_whose_packs_were_dropped() {
     catalog.drop_all_packs(&repository).await.unwrap();
     let (_, state) = catalog.begin_backup("s3://backups", None).await.unwrap().unwrap();
     assert_eq!(load_packs(&state, &repository).await.unwrap().manifest.commits(), 4);
+}
+
+#[tokio::test]
+async fn a_standby_leaves_no_manifest_of_packs_that_a_restore_could_take() {
+    let (bucket, _) = Bucket::with_garbage().await;
+    let (catalog, folder) = (&bucket.lake.catalog, bucket.lake.world.ranges.folder(Folder::Packs));
+    bucket.collect(Duration::ZERO).await;
+    let saved = Manifest::saved(&*folder).await.unwrap();
+    catalog.enter_standby().await.unwrap();
+    catalog.pack(repo(), true).try_collect::<Vec<_>>().await.unwrap();
+    assert_eq!(Manifest::saved(&*folder).await.unwrap(), saved);
 }
 
 #[tokio::test]

@@ -140,6 +140,25 @@ async fn packs_that_alone_know_collected_commits_outlast_a_failed_read() {
 }
 
 #[tokio::test]
+async fn the_changes_of_a_lost_commit_go_to_its_child_and_no_others_do() {
+    let (bucket, mut commits) = (Bucket::new().await, Vec::new());
+    for name in ["a", "b", "c"] {
+        bucket.put("main", name).await;
+        commits.push(bucket.lake.commit("main").await);
+    }
+    let (catalog, world) = (&bucket.lake.catalog, &bucket.lake.world);
+    let (_, lost) = catalog.commit_at(&repo(), &expr(&commits[1].to_hex())).await.unwrap();
+    world.ranges.remove(lost.metarange.unwrap().as_bytes());
+    world.clock.advance(2 * DAY);
+    assert_eq!(bucket.collect(Duration::ZERO).await.deleted.commits, 2);
+    let blamed: Vec<_> = catalog.blame(repo(), expr("main"), prefix("")).try_collect().await.unwrap();
+    assert_eq!(
+        blamed.iter().map(|blamed| blamed.id).collect::<Vec<_>>(),
+        [commits[0], commits[2], commits[2]]
+    );
+}
+
+#[tokio::test]
 async fn an_expired_commit_that_lost_a_file_does_not_stop_collections_for_good() {
     let (bucket, old) = Bucket::with_garbage().await;
     let tree = bucket.lake.catalog.commit_at(&repo(), &expr(&old)).await.unwrap().1.metarange.unwrap();

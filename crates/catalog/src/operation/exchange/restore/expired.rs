@@ -63,7 +63,7 @@ impl Restore {
                 Err(error) => return Err(error),
             }
         }
-        tracing::warn!(repository = %repository.name, "no packs were found: collected commits count as empty in logs and blame");
+        tracing::warn!(repository = %repository.name, "no packs were found: logs and blame credit the changes of collected commits to later ones");
         Ok(())
     }
 }
