@@ -126,7 +126,7 @@ async fn writes_read_the_marker_only_after_a_dump_and_once_in_each_lease() {
     assert_eq!(take_marker_reads(&lake), 1);
 }
 
-#[tokio::test(start_paused = true)]
+#[tokio::test]
 async fn a_busy_repository_renews_its_lease_before_it_expires() {
     let lake = sharing_storage().await;
     dumped(&lake).await;
