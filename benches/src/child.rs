@@ -42,7 +42,6 @@ impl Child {
         Ok((mock, address))
     }
 
-    #[cfg(feature = "service")]
     pub(crate) fn id(&self) -> anyhow::Result<u32> {
         self.process.id().context("the process runs")
     }

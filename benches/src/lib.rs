@@ -7,10 +7,6 @@ mod figures;
 mod floor;
 mod machine;
 mod range;
-#[cfg(feature = "service")]
-mod service;
-#[cfg(not(feature = "service"))]
-#[path = "no_service.rs"]
 mod service;
 mod store;
 mod suite;

@@ -1,5 +1,7 @@
 //! Operating system helpers: CPU pinning, CPU time and memory usage.
 
+use std::collections::HashMap;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Context;
@@ -34,6 +36,31 @@ fn computed(clock: ClockId) -> Duration {
     )
 }
 
+/// The CPU time of each thread of another process, in nanoseconds. The kernel reports that of the process only in steps of 10 ms.
+pub(crate) struct ThreadTimes(HashMap<PathBuf, u64>);
+
+impl ThreadTimes {
+    pub(crate) fn of(process: u32) -> anyhow::Result<Self> {
+        let mut times = HashMap::new();
+        for thread in std::fs::read_dir(format!("/proc/{process}/task"))? {
+            let path = thread?.path().join("schedstat");
+            // The thread may have ended since it was listed.
+            if let Ok(numbers) = std::fs::read_to_string(&path) {
+                times.insert(path, numbers.split(' ').next().unwrap_or_default().parse()?);
+            }
+        }
+        anyhow::ensure!(!times.is_empty(), "the kernel has no scheduler statistics");
+        Ok(Self(times))
+    }
+
+    /// Returns the time that these threads have used since an earlier reading.
+    pub(crate) fn since(&self, earlier: &Self) -> Duration {
+        let used =
+            self.0.iter().map(|(thread, time)| time.saturating_sub(*earlier.0.get(thread).unwrap_or(&0)));
+        Duration::from_nanos(used.sum())
+    }
+}
+
 /// Returns the resident memory of this process, in bytes.
 pub(crate) fn resident_bytes() -> anyhow::Result<u64> {
     status("self", "VmRSS:")
@@ -45,7 +72,6 @@ pub(crate) fn peak_bytes() -> anyhow::Result<u64> {
 }
 
 /// Returns the peak memory of another process, in bytes.
-#[cfg(feature = "service")]
 pub(crate) fn peak_bytes_of(process: u32) -> anyhow::Result<u64> {
     status(&process.to_string(), "VmHWM:")
 }

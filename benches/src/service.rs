@@ -55,6 +55,7 @@ pub(crate) fn measure(figures: &mut Figures, suite: &str) -> anyhow::Result<()> 
         "rights" => serve(async |server, fleet, _| rights::measure(figures, server, fleet).await),
         "txn" => block_on(transactions::measure(figures)),
         "gc" => block_on(cluster::gc::measure(figures)),
+        "billion" => block_on(cluster::billion::measure(figures)),
         "history" => block_on(history::measure(figures)),
         "cluster" => block_on(cluster::measure(figures)),
         "express" => block_on(express::measure(figures)),

@@ -21,7 +21,7 @@ enum Suite {
 }
 
 /// The suites that run a whole server.
-const SERVERS: [&str; 13] = [
+const SERVERS: [&str; 14] = [
     "service",
     "merging",
     "references",
@@ -35,6 +35,7 @@ const SERVERS: [&str; 13] = [
     "search",
     "inline",
     "rights",
+    "billion",
 ];
 
 /// The error for an unknown suite name.

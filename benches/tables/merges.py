@@ -55,7 +55,7 @@ class Delta:
     def append(self, branch: str, files: int) -> None:
         log = f"{branch}/events/_delta_log/"
         pages = self.s3.get_paginator("list_objects_v2").paginate(Bucket=self.lake.name, Prefix=log)
-        version = sum(page["KeyCount"] for page in pages)
+        version = sum(entry["Key"].endswith(".json") for page in pages for entry in page["Contents"])
         file = {"partitionValues": {}, "size": 1, "modificationTime": 0, "dataChange": True}
         actions: list[object] = [{"commitInfo": {"operation": "WRITE", "operationParameters": {"mode": "Append"}}}]
         paths = [f"{uuid.uuid4()}.parquet" for _ in range(files)]

@@ -10,7 +10,7 @@ use prost::Message;
 use prost_types::FileDescriptorSet;
 use prost_types::field_descriptor_proto::Type;
 
-const CONTRACTS: [&str; 26] = [
+const CONTRACTS: [&str; 27] = [
     "braid/v1/access.proto",
     "braid/v1/attributes.proto",
     "braid/v1/audit.proto",
@@ -30,6 +30,7 @@ const CONTRACTS: [&str; 26] = [
     "braid/v1/login.proto",
     "braid/v1/multipart.proto",
     "braid/v1/object.proto",
+    "braid/v1/publish.proto",
     "braid/v1/pull.proto",
     "braid/v1/ref.proto",
     "braid/v1/repository.proto",
@@ -39,8 +40,9 @@ const CONTRACTS: [&str; 26] = [
     "braid/v1/worker.proto",
 ];
 
-/// A name for the type that `list_batch.rs` defines, and its path.
-const LIST_BATCH: (&str, &str) = (".braid.v1.ListBatch", "crate::ListBatch");
+/// Streams whose responses are types of this crate, which are the same on the wire as the contract's messages.
+const OWN_RESPONSES: [(&str, &[&str]); 2] =
+    [("ListBatch", &["StreamObjects"]), ("DiffBatch", &["Diff", "DiffBranch"])];
 
 fn main() -> Result<(), Box<dyn Error>> {
     // Read at run time, because checkouts that share a target folder also share this program.
@@ -49,9 +51,12 @@ fn main() -> Result<(), Box<dyn Error>> {
     let mut descriptors = protox::compile(CONTRACTS, [&root])?;
     let set = Path::new(&env::var("OUT_DIR")?).join("braid.v1.bin");
     fs::write(set, descriptors.encode_to_vec())?;
-    stream_list_batches(&mut descriptors)?;
+    use_own_responses(&mut descriptors)?;
     fs::write(Path::new(&env::var("OUT_DIR")?).join("rpc.rs"), methods(&descriptors)?)?;
-    let mut generated = tonic_prost_build::configure().btree_map(".").extern_path(LIST_BATCH.0, LIST_BATCH.1);
+    let mut generated = tonic_prost_build::configure().btree_map(".");
+    for (response, _) in OWN_RESPONSES {
+        generated = generated.extern_path(format!(".braid.own.{response}"), format!("crate::{response}"));
+    }
     // These hold whole files, which should not be copied.
     for message in [
         "ReadFileResponse",
@@ -79,13 +84,17 @@ fn leave_listed_objects_encoded(descriptors: &mut FileDescriptorSet) -> Result<(
     Ok(())
 }
 
-/// Generates `StreamObjects` with `ListBatch` as its response, which is the same on the wire as `StreamObjectsResponse`.
-fn stream_list_batches(descriptors: &mut FileDescriptorSet) -> Result<(), Box<dyn Error>> {
-    let services = descriptors.file.iter_mut().flat_map(|file| &mut file.service);
-    let mut methods = services.flat_map(|service| &mut service.method);
-    let method =
-        methods.find(|method| method.name() == "StreamObjects").ok_or("there is no StreamObjects")?;
-    method.output_type = Some(LIST_BATCH.0.to_owned());
+/// Generates the methods of [`OWN_RESPONSES`] with those types.
+fn use_own_responses(descriptors: &mut FileDescriptorSet) -> Result<(), Box<dyn Error>> {
+    for (response, names) in OWN_RESPONSES {
+        for name in names {
+            let services = descriptors.file.iter_mut().flat_map(|file| &mut file.service);
+            let mut methods = services.flat_map(|service| &mut service.method);
+            let method =
+                methods.find(|method| method.name() == *name).ok_or(format!("there is no {name}"))?;
+            method.output_type = Some(format!(".braid.own.{response}"));
+        }
+    }
     Ok(())
 }
 
@@ -98,7 +107,7 @@ fn methods(descriptors: &FileDescriptorSet) -> Result<String, Box<dyn Error>> {
         for method in service.method.iter().filter(|method| !method.client_streaming()) {
             let kind = if method.server_streaming() { "Streaming" } else { "Unary" };
             let [request, response] = [method.input_type(), method.output_type()]
-                .map(|path| path.replace(LIST_BATCH.0, LIST_BATCH.1).replace(".braid.v1.", "crate::proto::"));
+                .map(|path| path.replace(".braid.own.", "crate::").replace(".braid.v1.", "crate::proto::"));
             let (path, constant) =
                 (format!("/braid.v1.{name}/{}", method.name()), method.name().to_shouty_snake_case());
             writeln!(code, "/// `{path}`\npub const {constant}: super::{kind}<{request}, {response}> =")?;

@@ -23,25 +23,25 @@ def commit_and_replace(lake):
     return lake.http.put(url, b"replaced").ok
 
 
-def test_a_replacement_is_detected_by_default(lake):
+def test_a_replacement_by_a_plain_url_is_detected(lake):
+    assert b"plain" in lake.run("repo", "options", lake.name, "--upload-urls", "plain")
     assert commit_and_replace(lake)
     assert_all(lake, b"approved", "refused")
 
 
-def test_the_setting_prevents_a_replacement(lake):
-    assert b"write-once" in lake.run("repo", "options", lake.name, "--upload-urls", "write-once")
+def test_a_replacement_is_prevented_by_default(lake):
     assert not commit_and_replace(lake)
     assert_all(lake, b"approved", "right")
 
 
 def test_a_replacement_is_always_prevented_where_etags_are_not_md5s(express):
+    express.run("repo", "options", express.name, "--upload-urls", "plain")
     assert not commit_and_replace(express)
     assert_all(express, b"approved", "right")
 
 
 @pytest.mark.parametrize("data", [b"", b"data"])
 def test_a_write_once_upload_is_linked_like_any_other(lake, data):
-    lake.run("repo", "options", lake.name, "--upload-urls", "write-once")
     _, link = upload(lake, data)
     for wrong in {"checksum": "0" * 32}, {"size_bytes": 9}:
         with pytest.raises(requests.HTTPError, match="400"):

@@ -45,6 +45,9 @@ def run_seed(seed, steps, registry):
     with Cluster(program("BRAID")) as cluster, World(cluster, seed, registry) as world:
         try:
             world.history.append("     setup")
+            # Half of the seeds, with one node and with two, have trees of several levels.
+            if seed % 4 in (1, 2):
+                cluster.variables["BRAID_TEST_TINY_TREES"] = "1"
             world.start()
             take_steps(world, steps)
             world.history.append("     final checks")

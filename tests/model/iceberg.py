@@ -18,6 +18,7 @@ DATA_FILE = record(
 MANIFEST = record(
     "manifest_entry", (0, "status", "int"), (1, "snapshot_id", ["null", "long"]), (2, "data_file", DATA_FILE)
 )
+ADDED, DELETED = 1, 2
 NUMBERS = {
     501: "manifest_length",
     502: "partition_spec_id",
@@ -66,7 +67,8 @@ class LoadedTable:
     def scan(self):
         """Returns the contents of the current data files."""
         entries = [entry for manifest in self._manifests() for entry in self._read_avro(manifest["manifest_path"])]
-        return [self._s3.send("GET", entry["data_file"]["file_path"]).body.decode() for entry in entries]
+        live = [entry["data_file"]["file_path"] for entry in entries if entry["status"] != DELETED]
+        return [self._s3.send("GET", uri).body.decode() for uri in live]
 
     def write(self, snapshot_id, overwrite):
         """Commits one new data file, and returns its content. An overwrite also expires all other snapshots."""
@@ -74,7 +76,7 @@ class LoadedTable:
         uri = f"{start}.data"
         self._s3.send("PUT", uri, uri.encode())
         data_file = {"file_path": uri, "record_count": 1, "file_size_in_bytes": len(uri)}
-        entry = {"status": 1, "snapshot_id": snapshot_id, "data_file": data_file}
+        entry = {"status": ADDED, "snapshot_id": snapshot_id, "data_file": data_file}
         manifest = dict.fromkeys(NUMBERS.values(), 0) | {
             "manifest_path": f"{start}-manifest.avro",
             "manifest_length": self._write_avro(f"{start}-manifest.avro", MANIFEST, [entry]),

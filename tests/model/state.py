@@ -33,6 +33,11 @@ class Entry(Immutable):
     def summary(self):
         return self.size, self.checksum, self.label
 
+    @property
+    def usage(self):
+        """The bytes that `du` counts."""
+        return self.size
+
 
 def summary(stored):
     """Returns what the model compares of the API's `Object`."""
@@ -98,22 +103,28 @@ class Branch:
 
 
 @dataclass(eq=False)
-class Repository:
+class Parts:
+    _parts: dict = field(default_factory=dict, kw_only=True)
+
+    def part(self, kind):
+        """Returns a family's own state, which starts as `kind()`."""
+        return self._parts.setdefault(kind, kind())
+
+
+@dataclass(eq=False)
+class Repository(Parts):
     name: str
     namespace: str
+    # Only one family changes the objects and refs of a reserved repository.
+    is_reserved: bool = False
     branches: dict = field(default_factory=dict)
     tags: dict = field(default_factory=dict)
     commits: list = field(default_factory=list)
     # The commits that a GC run was allowed to expire.
     expirable: set = field(default_factory=set)
-    _parts: dict = field(default_factory=dict)
 
     def __repr__(self):
         return self.name
-
-    def part(self, kind):
-        """Returns a family's own state, which starts as `kind()`."""
-        return self._parts.setdefault(kind, kind())
 
     def retained(self):
         return [commit for commit in self.commits if commit not in self.expirable]
@@ -123,6 +134,6 @@ class Repository:
         return self.commits[-1]
 
 
-@dataclass
-class State:
+@dataclass(eq=False)
+class State(Parts):
     repositories: dict = field(default_factory=dict)

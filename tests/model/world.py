@@ -99,15 +99,25 @@ class World:
     def repositories(self):
         return list(self.state.repositories.values())
 
+    def open_repositories(self):
+        """Returns those whose objects and refs any step may change."""
+        return [repository for repository in self.repositories() if not repository.is_reserved]
+
     def repository(self):
         """Chooses a repository, mostly the same one, so that its history grows long. The step's check covers it."""
         repository = self.choose([self.state.repositories["sales"]] * 2 + self.repositories())
         self.touch(repository)
         return repository
 
+    def open_repository(self):
+        """The same for a step that changes objects or refs."""
+        repository = self.choose([self.state.repositories["sales"]] * 2 + self.open_repositories())
+        self.touch(repository)
+        return repository
+
     def branch(self, repository=None):
         """Chooses a repository and a branch. The step's check covers them."""
-        repository = repository or self.repository()
+        repository = repository or self.open_repository()
         branch = self.choose(repository.branches.values())
         self.touch(repository, branch)
         return repository, branch

@@ -73,8 +73,84 @@ test('rights are given and taken, and the audit log shows it', async (t) => {
   await admin.sees('active');
   await admin.inspect('workers');
   await page.locator('header summary').click();
+  const [{ name, value }] = await admin.context.cookies();
+  const copied = async () => (await fetch(`${server.url}/api/v1/user`, { headers: { cookie: `${name}=${value}` } })).status;
+  assert.equal(await copied(), 200);
   await admin.press('Sign out');
   assert.equal((await admin.context.request.get('/api/v1/user')).status(), 401);
+  assert.equal(await copied(), 401);
+});
+
+test('sessions are revoked, users are suspended, and full access is pointed out', async (t) => {
+  const [server, admin] = await session(t);
+  const key = server.createUser('ada', 'reader --repo lake');
+  server.run('user create legacy');
+  const ada = await Session.open(t, server, key);
+  const isSignedIn = async () => (await ada.context.request.get('/api/v1/user')).ok();
+  const marks = (name) => admin.page.locator('li.item', { hasText: name }).locator('.badge').allTextContents();
+  await admin.follow('Users');
+  await admin.sees('braid user require-roles');
+  assert.deepEqual([await marks('legacy'), await marks('ada')], [['full access'], []]);
+
+  await admin.follow('ada');
+  await admin.press('Revoke session');
+  assert.equal(await isSignedIn(), false);
+  await ada.page.reload();
+  await ada.signIn(key);
+  await admin.press('Suspend user');
+  await admin.press('Suspend user');
+  assert.equal(await isSignedIn(), false);
+  await admin.follow('Users');
+  assert.deepEqual(await marks('ada'), ['suspended']);
+  await admin.follow('ada');
+  await admin.press('Resume user');
+  await ada.page.reload();
+  await ada.signIn(key);
+  assert.equal(await isSignedIn(), true);
+  await admin.press('Revoke all');
+  await admin.press('Revoke all');
+  assert.equal(await isSignedIn(), false);
+});
+
+test("a repository's admin grants there, and reads its audit log", async (t) => {
+  const [server] = await session(t);
+  server.run('repo create other');
+  await server.put('other/main', { 'elsewhere.txt': 'x' });
+  const guest = await Session.open(t, server, server.createUser('guest'));
+  const owner = await Session.open(t, server, server.createUser('owner', 'admin --repo lake'));
+  const reads = async () => (await guest.context.request.get('/ui/r/lake/')).status();
+  await owner.follow('lake');
+  await owner.follow('Access');
+  await owner.fill({ Name: 'guest', Path: 'ml/*' });
+  assert.match(await owner.refused('Grant'), /ml\/\*/);
+  await owner.fill({ Path: '' });
+  await owner.press('Grant');
+  await owner.inspect('grants');
+  assert.equal(await reads(), 200);
+  await owner.leave(() => owner.page.locator('.item', { hasText: 'guest' }).getByRole('button').click());
+  assert.equal(await reads(), 403);
+  await owner.follow('Audit log');
+  await owner.sees('guest');
+  await owner.page.goto('/ui/r/lake/audit?repository=other');
+  assert.doesNotMatch(await owner.page.content(), /elsewhere/);
+  assert.equal((await owner.context.request.get('/ui/r/other/access')).status(), 403);
+});
+
+test("the server's warnings are shown, with and without scripts", async (t) => {
+  const [server] = await session(t);
+  for (const javaScriptEnabled of [true, false]) {
+    const admin = await Session.open(t, server, server.admin, { javaScriptEnabled });
+    await admin.page.goto('/ui/r/lake/settings');
+    await admin.fill({ 'Checks in YAML': `checks:\n  - {name: frozen, branches: [mian-${javaScriptEnabled}], type: frozen}` });
+    await admin.warned('Save checks', `matches 'mian-${javaScriptEnabled}'`);
+    await admin.sees('Saved.');
+  }
+});
+
+test('a folder loads at a rate of five requests a second', async (t) => {
+  const [server, admin] = await session(t, ['up', '--user-rate', '5']);
+  server.run('branch create braid://lake/side');
+  for (let round = 0; round < 2; round++) assert.equal((await admin.context.request.get('/ui/r/lake/?ref=side')).status(), 200);
 });
 
 test('settings take effect, the feed is live, and a plan says what a collection would free', async (t) => {
@@ -92,7 +168,7 @@ test('settings take effect, the feed is live, and a plan says what a collection 
 
   await admin.follow('Settings');
   await admin.fill({ 'Branch names': 'main, release-*' });
-  await admin.press('Save protection');
+  await admin.warned('Save protection', "matches 'release-*'");
   await admin.fill({ 'Checks in YAML': 'checks:\n  - {name: frozen, branches: [main], type: icy}' });
   assert.match(await admin.refused('Save checks'), /icy/);
   await admin.fill({ 'Checks in YAML': 'checks:\n  - {name: frozen, branches: [main], type: frozen}' });
@@ -137,6 +213,9 @@ test('a bucket without CORS takes uploads through the gateway, and is imported w
   await admin.page.getByLabel('Choose files').setInputFiles({ name: 'a.txt', mimeType: 'text/plain', buffer: Buffer.from('data') });
   await admin.sees('1 of 1 file uploaded', 'the data passes through Braid');
   assert.equal(String(await server.read('lake/main', 'a.txt')), 'data');
+  await admin.page.route('**/api/v1/**', (route) => route.fulfill({ status: 413, contentType: 'text/html', body: '<html>Too Large</html>' }));
+  await admin.page.getByLabel('Choose files').setInputFiles({ name: 'b.txt', mimeType: 'text/plain', buffer: Buffer.from('data') });
+  await admin.sees('b.txt: A proxy has refused the file because of its size');
 
   await admin.page.goto('/ui/new');
   await admin.fill({ Name: 'imported', Storage: 's3://lake/own' });
@@ -162,4 +241,7 @@ test('a link leads through the sign-in at an issuer to its page', async (t) => {
   await user.press('Continue');
   await user.sees('Repository created');
   assert.equal(await user.page.locator('header summary').textContent(), 'corp:person');
+  const admin = await Session.open(t, server, server.admin);
+  await admin.page.goto('/ui/group?name=ml');
+  await admin.sees('Users of the issuer corp who have the claim ml');
 });

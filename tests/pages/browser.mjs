@@ -49,7 +49,14 @@ export class Session {
 
   /** Does something that leads to another page, and waits for it. */
   async leave(action) {
-    await Promise.all([this.page.waitForEvent('load'), action()]);
+    // A page that has reloaded itself can show its text before its own load event.
+    await this.page.waitForLoadState();
+    try {
+      await Promise.all([this.page.waitForEvent('load'), action()]);
+    } catch (cause) {
+      const notices = await this.page.locator('.notice').allTextContents();
+      throw new Error(`the browser stays at ${this.page.url()}, with the notices ${JSON.stringify(notices)}`, { cause });
+    }
   }
 
   follow(name) {
@@ -64,6 +71,13 @@ export class Session {
   async refused(name) {
     await this.control('button', name).click();
     return this.page.getByRole('alert').textContent();
+  }
+
+  /** Presses a button whose form succeeds with a warning, and goes on. With scripts, the warning loads no new page. */
+  async warned(name, warning) {
+    await this.control('button', name).click();
+    await this.sees(warning);
+    await this.follow('Continue');
   }
 
   async fill(fields) {
@@ -104,6 +118,7 @@ export class Session {
     const { page } = this;
     const pictures = process.env.PICTURES;
     const looks = [['light', PHONE, false], ['dark', WIDE, false], ['dark', PHONE, true], ['light', WIDE, true]];
+    await page.waitForLoadState();
     await this.settle();
     await page.evaluate(axe.source);
     for (const [colorScheme, size, isChecked] of looks.filter((look) => look[2] || pictures)) {

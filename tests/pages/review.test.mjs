@@ -13,7 +13,7 @@ after(() => server.stop());
 const file = (name, text) => ({ name, mimeType: 'text/plain', buffer: Buffer.from(text) });
 const parquet = (columns) => Buffer.from(parquetWriteBuffer({ columnData: Object.entries(columns).map(([name, data]) => ({ name, data })) }));
 
-test('a reader sees everything, and is offered no change', async (t) => {
+test('a reader sees everything, and is offered no change of data', async (t) => {
   const reader = await Session.open(t, server, server.createUser('reader', 'reader --repo lakes'));
   const { page } = reader;
   const offersNothing = async (name) => {
@@ -69,7 +69,7 @@ test('a reader sees everything, and is offered no change', async (t) => {
   await reader.follow('Pull requests');
   await reader.follow('Rank eight lakes, with their continents');
   await reader.sees('5 → 8 (+3)', 'continent');
-  await offersNothing();
+  assert.deepEqual(await page.locator('main form[method="post"] button').allTextContents(), ['Comment', 'Approve']);
 
   const forced = await reader.context.request.post('/ui/r/lakes/branches', { form: { name: 'mine', source: 'main' } });
   assert.equal(forced.status(), 403);
@@ -140,6 +140,7 @@ test('an administrator creates a repository, changes a branch and resolves confl
   await admin.press('Commit selected');
   assert.deepEqual(await server.paths('survey/main@'), ['raw/a.txt']);
   await server.put('survey/main', { 't.parquet': parquet({ id: [1, 2], old: ['x', 'y'] }) });
+  await page.reload();
   await admin.fill({ 'Commit message': 'The rest' });
   await admin.press('Commit all');
   assert.deepEqual(await server.paths('survey/main@'), ['raw/a.txt', 'raw/b.txt', 'raw/c.txt', 't.parquet']);
@@ -176,9 +177,12 @@ test('an administrator creates a repository, changes a branch and resolves confl
   await page.reload();
   await admin.press('Merge into main');
   await admin.inspect('conflicts');
-  assert.match(await admin.refused('Merge into main'), /conflict/);
-  await page.getByLabel('Version to keep for raw/').selectOption('Take work');
   await page.getByLabel('Version to keep for b.txt').selectOption('Keep main');
+  await admin.press('See the result');
+  assert.match(await page.getByRole('alert').textContent(), /raw\/a.txt/);
+  await page.getByLabel('Version to keep for raw/').selectOption('Take work');
+  await admin.press('See the result');
+  await admin.inspect('merge-result');
   await admin.press('Merge into main');
   const contents = async () => (await Promise.all(['raw/a.txt', 'raw/b.txt'].map((path) => server.read('survey/main', path)))).join();
   assert.equal(await contents(), 'work,main');
@@ -251,8 +255,10 @@ test('a table of the catalog shows its rows, files and columns, and its changes 
   await admin.page.goto('/ui/r/tables/compare?ref=job');
   await admin.sees('amount', 'Files', '0 rows');
   await admin.press('Merge into main');
-  assert.match(await admin.refused('Merge into main'), /not combined/);
+  await admin.press('See the result');
+  assert.match(await admin.page.getByRole('alert').textContent(), /not combined/);
   await admin.page.getByLabel('Keep the rows that both sides appended').check();
+  await admin.press('See the result');
   await admin.press('Merge into main');
   await admin.page.goto('/ui/r/tables/?path=_tables/sales/');
   await admin.follow('orders');

@@ -100,6 +100,7 @@ test('a form on another port of the same host changes nothing', async (t) => {
     const [response] = await Promise.all([admin.page.waitForResponse((each) => each.url().startsWith(server.url)), admin.press('Go')]);
     assert.match(await response.request().headerValue('cookie'), /internal_auth_session/);
     assert.equal(response.status(), status);
+    if (status === 403) await admin.sees('Host header');
   }
   assert.doesNotMatch(server.run('branch list forms'), /forged/);
   assert.deepEqual(await server.paths('forms/main'), []);

@@ -6,7 +6,7 @@
 #
 # From format 3 on, `backup` has a second installation with the same contents. Only its object store, its master key and
 # the `location` of a backup are kept, with its own `key` and `answers`. From format 4 on, that installation was itself
-# restored, and has taken over. Needs Python and curl.
+# restored, and has taken over. Needs Python and curl, and from format 4 on Node.js.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../harness/suite.sh"
@@ -17,6 +17,15 @@ put() { put_at "lake/$1" "$2"; }
 ask() { echo "\$ $*" >>answers && "$BRAID" "$@" >>answers; }
 has_command() { "$BRAID" help "$@" >/dev/null 2>&1; }
 http() { curl --silent --show-error --fail --noproxy '*' --user "$BRAID_ACCESS_KEY_ID:$BRAID_SECRET_ACCESS_KEY" -X "$1" "$SERVER_URL$2" "${@:3}"; }
+field() { python3 -c 'import json, sys; print(json.loads(input())[sys.argv[1]])' "$1"; }
+create_key() { "$BRAID" user key create "$1" | sed -n 's/.*export BRAID_.*KEY.*=//p' | paste -s -d ' ' >"$2"; }
+
+# with_key FILE COMMAND…
+with_key() {
+  local id secret
+  read -r id secret <"$1"
+  BRAID_ACCESS_KEY_ID=$id BRAID_SECRET_ACCESS_KEY=$secret "${@:2}"
+}
 
 ask_http() {
   local body
@@ -94,7 +103,6 @@ hooks:
 
 # The user bo, whose key is in `limited-key`, reads `rules` through a group, but a policy denies private/.
 write_permissions() {
-  local id secret
   braid user create bo --role none
   braid group create readers
   braid group add readers bo
@@ -102,14 +110,62 @@ write_permissions() {
   braid policy create no-private - <<<'{"statement": [
     {"effect": "deny", "action": ["fs:ReadObject"], "resource": "arn:lakefs:fs:::repository/rules/object/private/*"}]}'
   braid policy attach no-private --user bo
-  "$BRAID" user key create bo | sed -n 's/.*export BRAID_.*KEY.*=//p' | paste -s -d ' ' >limited-key
-  read -r id secret <limited-key
-  if BRAID_ACCESS_KEY_ID=$id BRAID_SECRET_ACCESS_KEY=$secret braid repo create refused 2>/dev/null; then
+  create_key bo limited-key
+  if with_key limited-key braid repo create refused 2>/dev/null; then
     echo "bo was allowed to create a repository" >&2
     exit 1
   fi
-  ask grants -o json
   ask policy show -o json no-private
+}
+
+# The user corp:ci has left the group `outside` by a token without groups, and keeps its deny. Its key is in `issuer-key`.
+write_identities() {
+  local audience
+  braid group create outside
+  braid group bind outside --issuer corp --claim ml
+  braid policy attach no-private --group outside
+  for audience in urn:groups urn:bare; do
+    curl --silent --show-error --fail --noproxy '*' --user ci:ci "$ISSUER_URL/token" --data "grant_type=client_credentials&resource=$audience" |
+      field access_token | braid login --jwt-file - --print
+  done
+  braid grant reader --user corp:ci --repo rules
+  create_key corp:ci issuer-key
+  echo "$ISSUER_URL" >issuer
+  ask user show -o json corp:ci
+}
+
+# The user cy, whose key is in `team-key`, writes ml/ and the hooks of `teams`. It has a hook, a branch, an approval of the
+# pull request in `pull`, and a revoked token. The reader di, whose key is in `suspended-key`, has a consumer.
+write_teams() {
+  braid repo create teams
+  braid user create cy --role writer --repo teams --path ml/
+  braid grant writer --user cy --repo teams --path _lakefs_actions/
+  create_key cy team-key
+  put_at teams/main/hr/pay secret
+  with_key team-key put_at teams/main/_lakefs_actions/reads.yaml 'name: reads
+on: {pre-create-tag: }
+hooks:
+  - id: reads
+    type: lua
+    properties:
+      script: error("status " .. require("lakefs").get_object("teams", "main", "hr/pay"))'
+  braid commit braid://teams/main -m hook
+  with_key team-key braid branch create braid://teams/own
+  braid branch create braid://teams/side
+  for path in ml/model hr/bonus; do put_at "teams/side/$path" proposed; done
+  braid commit braid://teams/side -m proposed
+  braid check set teams - <<<'checks: [{name: ml, branches: [main], type: approvals, users: [cy], paths: [ml/]}]'
+  echo "braid://teams/$("$BRAID" pr create braid://teams/side main --title Model -o json | field id)" >pull
+  with_key team-key braid pr approve "$(cat pull)"
+  braid token revoke --all --user cy
+  braid token revoke --user cy "$(with_key team-key "$BRAID" token reader --repo teams -o json | field id)"
+
+  braid user create di --role reader --repo teams
+  create_key di suspended-key
+  with_key suspended-key braid watch teams --consumer own --until-now
+  braid user suspend di
+  braid user require-roles --keep ada --yes
+  ask pr show -o json "$(cat pull)"
 }
 
 write_tables() {
@@ -131,14 +187,31 @@ write_directories() {
   for path in '' /empty /done /done/day=1; do ask_http "$root$path?op=LISTSTATUS"; done
 } >/dev/null
 
+# Leaves uncommitted uploads and a deletion, which the server turns into a delta while the rest is written.
+write_deltas() {
+  braid repo create uploads
+  for path in 0 kept z; do put_at "uploads/main/$path" committed; done
+  braid commit braid://uploads/main -m first
+  braid rm braid://uploads/main/0
+  for number in $(seq 12); do put_at "uploads/main/$number" "file $number"; done
+  ask ls -r -o json braid://uploads/main/
+  ask diff -o json braid://uploads/main
+}
+
 write_all() {
   echo "$BRAID_ACCESS_KEY_ID $BRAID_SECRET_ACCESS_KEY" >key
   write_lake
+  if has_command repo upgrade; then write_deltas; fi
   if has_command backup; then
     write_checks_and_hooks
     write_permissions
     write_tables
     write_directories
+    if has_command group bind; then
+      write_identities
+      write_teams
+    fi
+    ask grants -o json
     ask audit -o json --repo rules
     ask audit -o json --user bo
   fi
@@ -148,7 +221,7 @@ write_all() {
 }
 
 make_backup() {
-  "$BRAID" backup -o json | python3 -c 'import json; print(json.loads(input())["location"])' >location
+  "$BRAID" backup -o json | field location >./location
 }
 
 # Replaces the server by one that is restored from its backup. That leaves owner files, a feed epoch and retired packs.
@@ -189,20 +262,29 @@ case ${1:?name a released binary and an archive} in
   *)
     BRAID=$1 archive=$here/${2:?name the archive}.tar.gz
     use_binary BRAID braid
+    # This gives the small trees of the archive pages.
+    export BRAID_TEST_TINY_TREES=1
+    issuers=()
+    if has_command group bind; then
+      use_oidc_provider
+      [ -n "${ISSUER_URL:-}" ] || exec "$here/../harness/with-servers" oidc -- "$here/write.sh" "$BRAID" "$2"
+      for entry in 'urn:groups&groups-claim=groups' 'urn:bare&groups-claim=absent'; do
+        issuers+=(--oidc-issuers "$ISSUER_URL?name=corp&audience=$entry")
+      done
+    fi
     work=$(mktemp -d)
     trap 'rm -rf "$work"' EXIT
     cd "$work"
-    stage --write-folder up --data "$work/data"
+    stage --write-folder up --data "$work/data" "${issuers[@]}"
     # Asked of a new server on a copy: the first one still had collected trees in memory.
     if has_command watch; then
       cp -a data copy
-      read -r id secret <key
-      BRAID_ACCESS_KEY_ID=$id BRAID_SECRET_ACCESS_KEY=$secret stage --ask-feed up --data "$work/copy"
+      with_key key stage --ask-feed up --data "$work/copy"
       rm -r copy
     fi
     if has_command backup; then
       mkdir backup
-      (cd backup && stage --write-backup store + up --data data)
+      (cd backup && stage --write-backup store + up --data data "${issuers[@]}")
     fi
     tar --create --gzip --sparse --owner 0 --group 0 --numeric-owner --file "$archive" -- *
     ;;

@@ -76,7 +76,7 @@ async fn create_repositories(world: &World) {
         };
         let request = RequestId::new(name).expect("it is an id");
         let node = world.node(0).await.expect("nothing fails yet");
-        let by = RequestContext { principal: "first".into(), request };
+        let by = RequestContext { principal: "first".into(), request, user_id: None };
         node.catalog.create_repository(create, &by).await.expect("nothing fails yet");
     }
 }

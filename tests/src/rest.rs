@@ -3,6 +3,7 @@
 mod answers;
 mod diffs;
 mod extensions;
+mod proxies;
 mod uploads;
 
 use std::path::Path;
@@ -22,7 +23,11 @@ struct Served {
 }
 
 async fn serve(data: &Path) -> Served {
-    let server = Server::start(ServerConfig::in_folder(data)).await.unwrap();
+    Box::pin(serve_as(ServerConfig::in_folder(data))).await
+}
+
+async fn serve_as(config: ServerConfig) -> Served {
+    let server = Server::start(config).await.unwrap();
     let key = server.first_key().unwrap();
     let client = impatient(&server.grpc_url(), &key.id, key.secret.expose());
     create_lake(&client).await;

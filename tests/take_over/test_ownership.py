@@ -50,7 +50,7 @@ def test_the_previous_holder_of_a_namespace_refuses_writes_to_it(install, origin
 
 def test_the_original_acknowledges_no_write_after_a_take_over(original):
     copy = original.restore(original.backup(), "copy")
-    assert copy.node.metric("braid_installation_standby") == 1
+    wait_until("the copy reports its role", lambda: copy.node.metric("braid_installation_standby") == 1)
     acknowledged, finished = [], []
 
     def write():

@@ -15,6 +15,7 @@ AS_FOR_TESTS = ["--workspace", "--example", "tikv-test-server"]
 DEBUG_FILES = {
     "braid": "braid-under-test",
     "braid-bench": "braid-bench",
+    "braid-benches": "braid-benches",
     "braid-history": "braid-history",
     "tikv-test-server": "examples/tikv-test-server",
     "tikv-peer": "examples/tikv-peer",
@@ -24,6 +25,7 @@ DEBUG_FILES = {
 RELEASE_PACKAGES = {
     "braid": "braid",
     "braid-bench": "braid-bench",
+    "braid-benches": "braid-benches",
     "braid-history": "braid-history",
     "tikv-test-server": "braid-tikv-mock",
 }

@@ -14,7 +14,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import IO
 
@@ -117,12 +117,28 @@ def _acquire(lock: IO[str]) -> None:
             _update()
 
 
+def _discard_interrupted_work() -> None:
+    """Removes a crate's incremental state if rustc was killed while it generated code.
+
+    By then rustc has overwritten files that it shares with its last finished run, and the next build fails to link.
+    """
+    for working in TARGET.glob("*/incremental/*/*-working"):
+        # The folder can vanish meanwhile, and a running rustc holds the lock.
+        with suppress(OSError), open(str(working).removesuffix("-working") + ".lock", "r+") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            began = os.fstat(lock.fileno()).st_mtime_ns
+            shared = [*working.glob("*.bc"), *working.glob("thin-lto-*")]
+            if any(file.stat().st_mtime_ns > began for file in shared):
+                shutil.rmtree(working.parent)
+
+
 @contextmanager
 def synchronized() -> Iterator[None]:
     """Makes the copy equal to the checkout, and keeps it so. Commands for equal sources run side by side."""
     _claim()
     with LOCK.open("a") as lock:
         _acquire(lock)
+        _discard_interrupted_work()
         try:
             yield
         finally:

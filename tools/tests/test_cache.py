@@ -1,5 +1,6 @@
 """The build cache compiles what has changed, and nothing else."""
 
+import fcntl
 import os
 import shutil
 import time
@@ -55,6 +56,21 @@ class CacheTest(ProjectTest):
             self.assertIn("one", (self.cache / "source/app/src/word.rs").read_text())
             first.communicate()
         self.assertEqual(second.communicate()[0], "ready\ntwo.")
+
+    def test_incremental_state_is_discarded_only_after_a_compiler_died_in_code_generation(self):
+        self.assert_prints("one.")
+        written = {"killed": "a.pre-lto.bc", "running": "a.pre-lto.bc", "type-error": "dep-graph.part.bin"}
+        incremental = self.cache / "target/debug/incremental"
+        for crate, name in written.items():
+            (incremental / crate / "s-1-working").mkdir(parents=True)
+            (incremental / crate / "s-1-working" / name).touch()
+            (incremental / crate / "s-1.lock").touch()
+            os.utime(incremental / crate / "s-1.lock", (1e9, 1e9))
+        with open(incremental / "running/s-1.lock", "w") as lock:
+            os.utime(lock.name, (1e9, 1e9))
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            self.assert_prints("one.", compiles=False)
+        self.assertEqual([crate for crate in written if (incremental / crate).exists()], ["running", "type-error"])
 
     def test_a_folder_with_other_files_is_not_taken_as_the_cache(self):
         self.cache = self.checkout / "app"

@@ -37,6 +37,11 @@ class FeaturesTest(unittest.TestCase):
         self.assertEqual(added("normal", ["-pbraid"], tools), {})
         self.assertEqual(added("normal", ["-pbraid"], ["-pbraid", "-pbraid-tikv-mock"]), {"braid-tikv": {"testing"}})
 
+    def test_no_benchmark_is_built_with_the_dependencies_of_tests(self):
+        command = ["git", "grep", "-lE", r'^[^#]*cargo"? bench ', "--", ":!*.md", ":!*.rs", ":!tools/tests"]
+        found = subprocess.run(command, cwd=TOOLS.parent, capture_output=True, text=True, check=False).stdout.split()
+        self.assertEqual(found, [])
+
     def test_the_binary_that_ships_has_no_test_feature(self):
         shipped = features("normal", "-pbraid")
         for_tests = [name for name in shipped if shipped[name] & {"testing", "test-util"}]

@@ -6,6 +6,7 @@
 //! speed of a commit. The figures therefore include each process's CPU time and an estimate for separate
 //! machines.
 
+pub(super) mod billion;
 mod commits;
 pub(super) mod gc;
 mod reads;

@@ -16,7 +16,7 @@ use std::time::Duration;
 use braid_dev_s3::Settings;
 
 use crate::figures::Figures;
-pub(super) use installation::Installation;
+pub(super) use installation::{Installation, local_client};
 pub(super) use lake::Lake;
 use operations::OPERATIONS;
 pub(super) use storage::{EXPRESS, FLOOR, STANDARD, stores};

@@ -8,6 +8,7 @@ use anyhow::Context;
 use braid_client::Credentials;
 
 use crate::child::Child;
+use crate::machine::ThreadTimes;
 
 /// A server on free ports, killed on drop.
 pub(super) struct Process {
@@ -41,6 +42,10 @@ impl Process {
     /// Returns the CPU time used so far.
     pub(super) fn computed(&self) -> anyhow::Result<Duration> {
         braid_bench::processor_time(self.child.id()?)
+    }
+
+    pub(super) fn thread_times(&self) -> anyhow::Result<ThreadTimes> {
+        ThreadTimes::of(self.child.id()?)
     }
 
     pub(super) fn forget_peak(&self) -> anyhow::Result<()> {

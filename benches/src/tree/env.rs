@@ -1,6 +1,5 @@
 //! The environment of a part: a lake, a scratch store on top of it, and compute threads.
 
-use std::collections::HashSet;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -10,7 +9,9 @@ use braid_cache::{CacheOptions, RangeCache, RangeMemory};
 use braid_objects::{
     Buckets, Counted, Counters, InternalKey, LocalBuckets, LocalStore, MemoryStore, ObjectStore, PutOptions,
 };
-use braid_tree::{Change, Folded, Pool, RangeDescriptor, RangeStore, TreeFormat, TreeId, fold, open_tree};
+use braid_tree::{
+    Change, Folded, Pool, RangeDescriptor, RangeStore, TreeFormat, TreeId, fold, unshared_ranges,
+};
 use braid_types::SystemClock;
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, future, stream};
@@ -142,10 +143,8 @@ pub(super) async fn new_ranges(
     base: TreeId,
     tree: TreeId,
 ) -> anyhow::Result<Vec<RangeDescriptor>> {
-    let base = open_tree(store, base).await?;
-    let had: HashSet<_> = base.ranges().iter().map(|range| range.id).collect();
-    let tree = open_tree(store, tree).await?;
-    Ok(tree.ranges().iter().filter(|range| !had.contains(&range.id)).cloned().collect())
+    let [new, _] = unshared_ranges(store, tree, base).await?;
+    Ok(new)
 }
 
 /// Returns the measured format: the default for new repositories.

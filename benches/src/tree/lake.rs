@@ -105,7 +105,7 @@ fn made_by() -> anyhow::Result<String> {
     let records = Generator::new(data::records(SEED, SAMPLE_ENTRIES, Addresses::Batched));
     let tree = block_on(build(&store, &pool(Cores::One), &format(), records))?.tree;
     let metarange = block_on(open_tree(&*store, tree))?;
-    let ranges = metarange.ranges().iter().map(|range| FileId::from(range.id));
+    let ranges = metarange.files().map(|(file, _)| file);
     let mut checksum = 0;
     for file in ranges.chain(tree.map(FileId::from)) {
         checksum = crc32c::crc32c_append(checksum, &block_on(store.file(file))?);

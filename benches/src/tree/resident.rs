@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_cache::{CacheOptions, RangeMemory};
-use braid_tree::{RangeStore, TreeId, lookup, open_tree};
+use braid_tree::{Bounds, RangeStore, TreeId, lookup, ranges_within};
 
 use super::env::{BenchEnv, Cores};
 use super::lake::Lake;
@@ -42,7 +42,7 @@ pub(super) fn measure(settings: &Settings, figures: &mut Figures) -> anyhow::Res
 
 fn find_in_each_range(env: &BenchEnv, store: &Arc<dyn RangeStore>, tree: TreeId) -> anyhow::Result<()> {
     env.runtime.block_on(async {
-        for range in open_tree(&**store, tree).await?.ranges() {
+        for range in ranges_within(&**store, tree, Bounds::default()).await? {
             let found = lookup(&**store, tree, &range.min_key).await?;
             anyhow::ensure!(found.is_some(), "a range has its first key");
         }

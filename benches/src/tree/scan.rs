@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_cache::CacheOptions;
-use braid_tree::{Cursor, EntryView, FileId, RangeStore, TreeCursor, TreeId, open_tree};
+use braid_tree::{Bounds, Cursor, EntryView, FileId, RangeStore, TreeCursor, TreeId, ranges_within};
 
 use super::env::{BenchEnv, Cores, small_cache};
 use super::lake::Lake;
@@ -60,7 +60,7 @@ pub(super) async fn scan(store: &Arc<dyn RangeStore>, tree: TreeId, most: usize)
 
 /// Reads and discards the bytes of every range.
 async fn read(store: &Arc<dyn RangeStore>, tree: TreeId) -> anyhow::Result<()> {
-    for range in open_tree(&**store, tree).await?.ranges() {
+    for range in ranges_within(&**store, tree, Bounds::default()).await? {
         std::hint::black_box(store.file(FileId::from(range.id)).await?);
     }
     Ok(())

@@ -3,6 +3,7 @@
 import json
 import pickle
 from itertools import islice
+from unittest.mock import Mock
 
 import pytest
 from harness import Key
@@ -74,7 +75,7 @@ def test_it_resumes_in_the_middle_of_an_epoch_only(repository, main):
         braid.Dataset(main, seed=4).resume(position)
 
 
-def test_a_job_with_a_limited_token_reads_its_commit_or_fails(lake, repository, main):
+def test_a_job_with_a_limited_token_reads_its_commit_or_fails(lake, repository, main, monkeypatch):
     def dataset(ref, *limit):
         token = json.loads(lake.run("token", "reader", "--repo", repository.name, *limit, "-o", "json"))["token"]
         return braid.Dataset(braid.Client(token=token).repository(repository.name).ref(ref), "d/", shuffle=False)
@@ -85,12 +86,15 @@ def test_a_job_with_a_limited_token_reads_its_commit_or_fails(lake, repository, 
         dataset("v1", "--ref", "v1"),
         dataset("main", "--ref", "main"),
     )
+    # Older servers refuse such a token the id of a commit.
+    monkeypatch.setattr("braid._listing.first_path", Mock(side_effect=braid.PermissionDeniedError("refused")))
+    by_name = dataset("main", "--ref", "main")
     main.delete(PATHS[0])
-    assert paths(by_id) == paths(by_tag) == paths(by_branch) == PATHS[:3]
+    assert paths(by_id) == paths(by_tag) == paths(by_branch) == paths(by_name) == PATHS[:3]
     main.commit("Delete")
-    assert paths(by_id) == paths(by_tag) == PATHS[:3]
+    assert paths(by_id) == paths(by_tag) == paths(by_branch) == PATHS[:3]
     with pytest.raises(braid.ConflictError, match="has moved"):
-        list(by_branch)
+        list(by_name)
 
 
 def test_an_epoch_fails_if_rights_to_some_samples_were_taken_away(lake, repository, main):

@@ -75,6 +75,7 @@ impl AuditLog {
             return pending.records.push(record);
         }
         let targets = std::mem::take(&mut record.targets);
+        record.is_split = true;
         let parts =
             targets.chunks(RECORD_TARGETS).map(|part| Record { targets: part.to_vec(), ..record.clone() });
         pending.records.extend(parts);

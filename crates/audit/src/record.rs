@@ -48,6 +48,15 @@ pub struct Record {
     /// Joins a record with the result [`STARTED`] to the one that replaces it; otherwise 0.
     #[prost(fixed64, tag = "10")]
     pub pair: u64,
+    /// The id of the session or token that was used.
+    #[prost(string, tag = "11")]
+    pub token_id: String,
+    /// Whether a required check or a hook has refused it. The result does not tell that from other failed preconditions.
+    #[prost(bool, tag = "12")]
+    pub has_failed_check: bool,
+    /// Whether other records have more of its targets.
+    #[prost(bool, tag = "13")]
+    pub is_split: bool,
 }
 
 /// An action on a resource. Fields that do not apply are empty.
@@ -77,6 +86,12 @@ impl Record {
     /// Returns when the request ended.
     pub fn time(&self) -> Time {
         Time::default().plus(std::time::Duration::from_micros(self.micros))
+    }
+
+    /// Returns whether it lacked credentials or permissions, or was refused by protection, read-only or a check.
+    pub fn is_refused(&self) -> bool {
+        let refusals = [Code::Unauthenticated, Code::PermissionDenied, Code::ProtectedBranch, Code::ReadOnly];
+        self.has_failed_check || refusals.iter().any(|code| code.name() == self.result)
     }
 }
 

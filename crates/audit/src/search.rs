@@ -28,20 +28,26 @@ pub struct Filter {
     pub since: Option<Time>,
     /// The time before which they ended.
     pub until: Option<Time>,
-    /// Whether only requests are wanted that lacked credentials or rights.
+    /// Whether only [refused](Record::is_refused) requests are wanted.
     pub only_refused: bool,
+    /// Whether the reader may know only of `repository`. It then gets no detail that can be about another.
+    pub is_confined: bool,
 }
 
 impl Filter {
     /// Returns the record with those of its targets that are selected.
     fn select(&self, mut record: Record) -> Option<Record> {
         let time = record.time();
+        let is_foreign = |target: &Target| target.repository != self.repository;
+        if self.is_confined && (record.is_split || record.targets.iter().any(is_foreign)) {
+            record.detail.clear();
+        }
         record.targets.retain(|target| self.has_target(target));
         let is_selected = !record.targets.is_empty()
             && (self.user.is_empty() || self.user == record.user)
             && self.since.is_none_or(|since| since <= time)
             && self.until.is_none_or(|until| time < until)
-            && (!self.only_refused || matches!(&*record.result, "permission_denied" | "unauthenticated"));
+            && (!self.only_refused || record.is_refused());
         is_selected.then_some(record)
     }
 

@@ -80,3 +80,22 @@ async fn unknown_callers_cannot_crowd_out_changes() {
     let found = paths(&log, Filter::default()).await;
     assert_eq!((found.len(), &*found[0]), (101, "changed"));
 }
+
+#[tokio::test]
+async fn the_reader_of_one_repository_gets_no_detail_about_another() {
+    let (_, [log, _]) = nodes();
+    let target = |name: &&str| Target { repository: (*name).to_owned(), ..Target::default() };
+    let many = [vec!["lake"; 200], vec!["other"]].concat();
+    for (detail, names) in [("own", vec!["lake"]), ("shared", vec!["lake", "other"]), ("split", many)] {
+        let targets = names.iter().map(target).collect();
+        log.add(Record { detail: detail.to_owned(), targets, ..Record::default() }, Priority::High);
+    }
+    log.flush().await.unwrap();
+    for (is_confined, expected) in [(false, ["own", "shared", "split"]), (true, ["", "", "own"])] {
+        let filter = Filter { repository: "lake".into(), is_confined, ..Filter::default() };
+        let mut details: Vec<_> =
+            log.search(filter).map_ok(|record| record.detail).try_collect().await.unwrap();
+        details.sort();
+        assert_eq!(details, expected);
+    }
+}

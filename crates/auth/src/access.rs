@@ -8,13 +8,14 @@ mod tests;
 use braid_boxed::boxed;
 use braid_kv::{KeyRange, Mode, ScanOptions, Transaction};
 use braid_policy::{BUILT_IN_GROUPS, Grant, built_in_policies};
-use braid_types::{Code, Error, Reason, Time};
+use braid_types::{Code, Error, Reason, RepositoryName, Time};
 
 pub use self::change::AccessChange;
-pub(crate) use self::change::{MOST_LINKS, save_user};
-pub(crate) use self::revision::Edit;
+pub(crate) use self::change::{MOST_LINKS, NAME_BYTES, restrict_keys, save_user};
+pub(crate) use self::revision::{Edit, LOCK_WAIT};
+use crate::cache::Grants;
 use crate::loader::{Known, Loader, Named, find, load_user};
-use crate::record::{self, Link, StoredGrant, StoredGroup, StoredPolicy, StoredUser};
+use crate::record::{self, Link, StoredGrant, StoredGroup, StoredPolicy, StoredRevision, StoredUser};
 use crate::users::{MOST_LISTED, Part, Span, User};
 use crate::{AuthError, Keys};
 
@@ -54,7 +55,9 @@ pub struct Policy {
 pub struct Access {
     /// Whether it is a user who has full access because it was never given anything.
     pub is_unrestricted: bool,
-    /// Who vouches for a user from OIDC or a certificate; otherwise empty.
+    /// Whether it is a suspended user.
+    pub is_suspended: bool,
+    /// The identity of a user from OIDC or a certificate; otherwise empty.
     pub origin: String,
     /// The groups of a user.
     pub groups: Vec<Group>,
@@ -113,7 +116,7 @@ impl Keys {
         let mut items = Vec::new();
         for (name, value) in names.into_iter().zip(txn.get_many(&keys).await?) {
             let stored = value.map(|value| StoredUser::decode_value(&name, &value)).transpose()?;
-            items.extend(stored.map(|stored| User { name, created: stored.created() }));
+            items.extend(stored.map(|stored| User::new(name, &stored)));
         }
         Ok(Part { items, more })
     }
@@ -129,7 +132,8 @@ impl Keys {
                 let mut groups = Known::default();
                 let groups = groups.follow(&*txn, &user.groups).await?;
                 access.groups = groups.into_iter().map(|(link, stored)| group(&link.name, stored)).collect();
-                (access.is_unrestricted, access.origin) = (user.rights.is_none(), user.origin.clone());
+                (access.is_unrestricted, access.is_suspended) = (user.rights.is_none(), user.is_suspended);
+                user.identity().unwrap_or(&user.origin).clone_into(&mut access.origin);
                 if is_effective {
                     Loader::default().given(&*txn, &user).await?
                 } else {
@@ -149,29 +153,23 @@ impl Keys {
     /// Returns the grants of all groups, then of all users.
     #[boxed]
     pub async fn grants(&self) -> Result<Vec<(Subject, Grant)>, AuthError> {
-        let (txn, mut all) = (self.reads().await?, Vec::new());
-        for (empty, is_group) in [(record::group(""), true), (record::user(""), false)] {
-            let mut rest = KeyRange::prefix(&empty);
-            loop {
-                let page = txn.scan(&rest, ScanOptions::first(MOST_LISTED)).await?;
-                let Some((last, _)) = page.last() else { break };
-                rest = rest.after(last);
-                for (key, value) in &page {
-                    let name = record::name_after(&empty, key)?;
-                    let (rights, subject) = match is_group {
-                        true => (record::decode::<StoredGroup>(&name, value)?.rights, Subject::Group(name)),
-                        false => (
-                            StoredUser::decode_value(&name, value)?.rights.unwrap_or_default(),
-                            Subject::User(name),
-                        ),
-                    };
-                    for grant in &rights.grants {
-                        all.push((subject.clone(), grant.grant()?));
-                    }
-                }
+        all_grants(&*self.reads().await?).await
+    }
+
+    /// Returns the grants that name a repository, also by a pattern. While no permission changes, it reads only the revision.
+    #[boxed]
+    pub async fn grants_on(&self, repository: &RepositoryName) -> Result<Vec<(Subject, Grant)>, AuthError> {
+        let (now, txn) = (self.clock.now(), self.reads().await?);
+        let revision = StoredRevision::decode_value(txn.get(record::REVISION).await?.as_deref())?.number;
+        let all = match self.cache.grants(revision, now) {
+            Some(cached) => cached,
+            None => {
+                let all = Grants::from(all_grants(&*txn).await?);
+                self.cache.insert_grants(revision, now, &all);
+                all
             }
-        }
-        Ok(all)
+        };
+        Ok(all.iter().filter(|(_, grant)| grant.names(repository)).cloned().collect())
     }
 
     /// Begins a transaction that only reads.
@@ -197,6 +195,32 @@ impl Keys {
     }
 }
 
+async fn all_grants(txn: &dyn Transaction) -> Result<Vec<(Subject, Grant)>, AuthError> {
+    let mut all = Vec::new();
+    for (empty, is_group) in [(record::group(""), true), (record::user(""), false)] {
+        let mut rest = KeyRange::prefix(&empty);
+        loop {
+            let page = txn.scan(&rest, ScanOptions::first(MOST_LISTED)).await?;
+            let Some((last, _)) = page.last() else { break };
+            rest = rest.after(last);
+            for (key, value) in &page {
+                let name = record::name_after(&empty, key)?;
+                let (rights, subject) = match is_group {
+                    true => (record::decode::<StoredGroup>(&name, value)?.rights, Subject::Group(name)),
+                    false => (
+                        StoredUser::decode_value(&name, value)?.rights.unwrap_or_default(),
+                        Subject::User(name),
+                    ),
+                };
+                for grant in &rights.grants {
+                    all.push((subject.clone(), grant.grant()?));
+                }
+            }
+        }
+    }
+    Ok(all)
+}
+
 /// Returns the stored names of a page, and the one after it.
 async fn names(
     txn: &dyn Transaction,
@@ -215,7 +239,7 @@ fn cut(names: &mut Vec<String>, span: Span<'_>) -> bool {
     count > limit
 }
 
-async fn load<T: Named>(txn: &dyn Transaction, name: &str) -> Result<T, AuthError> {
+pub(crate) async fn load<T: Named>(txn: &dyn Transaction, name: &str) -> Result<T, AuthError> {
     let reason = if T::KIND == StoredGroup::KIND { Reason::GroupNotFound } else { Reason::PolicyNotFound };
     let missing = || Error::new(Code::SettingNotFound, name, format!("there is no {} '{name}'", T::KIND));
     find(txn, name).await?.ok_or_else(|| missing().with_reason(reason).into())

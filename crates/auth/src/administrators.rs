@@ -69,7 +69,7 @@ impl Keys {
         user: &StoredUser,
     ) -> Result<bool, AuthError> {
         Ok(loader.rights(txn, &self.cache, name, user).await?.can_administer()
-            && (!user.origin.is_empty()
+            && (!matches!(user.origin.as_str(), "" | record::UNBOUND)
                 || keys_of(txn, name).await?.iter().any(|(_, key)| key.expires().is_none())))
     }
 }

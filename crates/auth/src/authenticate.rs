@@ -8,10 +8,11 @@ use braid_kv::Mode;
 use braid_policy::Rights;
 use braid_types::{Code, Error, Reason, Time};
 use bytes::Bytes;
+use parking_lot::Mutex;
 
 use crate::cache::{Account, OpenedKey};
 use crate::loader::Loader;
-use crate::record::{self, StoredKey, StoredRevision, StoredUser};
+use crate::record::{self, StoredKey, StoredRevision, StoredRevocations, StoredUser};
 use crate::{AuthError, Author, Keys, Principal, Secret};
 
 /// How old the state may be by which a caller is judged.
@@ -77,7 +78,7 @@ impl Keys {
     /// Returns a caller that was authenticated earlier, with its present rights.
     ///
     /// # Errors
-    /// One with [`Code::Unauthenticated`] if its credentials have expired, or its key or user is gone.
+    /// One with [`Code::Unauthenticated`] if its credentials have expired or were revoked, or its user is gone or suspended.
     #[boxed]
     pub async fn refresh(&self, principal: &Principal, freshness: Freshness) -> Result<Principal, AuthError> {
         let Some(user_id) = principal.user_id else { return Ok(principal.clone()) };
@@ -88,7 +89,7 @@ impl Keys {
     /// Returns the present rights of an author.
     ///
     /// # Errors
-    /// One with [`Code::Unauthenticated`] if the user is gone, or its credentials have expired.
+    /// One with [`Code::Unauthenticated`] if the user is gone or suspended, or its credentials have expired.
     #[boxed]
     pub async fn author(&self, author: &Author) -> Result<Principal, AuthError> {
         let claimed = Principal {
@@ -98,7 +99,7 @@ impl Keys {
         self.complete(claimed, Some(author.id), Freshness::Cached).await
     }
 
-    /// Returns a user's present rights.
+    /// Returns a user's present rights. A suspended user has none.
     ///
     /// # Errors
     /// [`AuthError::UserNotFound`].
@@ -108,15 +109,22 @@ impl Keys {
         Ok(account.ok_or_else(|| AuthError::UserNotFound { name: user.to_owned() })?.rights.clone())
     }
 
+    /// Returns the user who has this name now, unless it is suspended.
+    #[boxed]
+    pub async fn active_user(&self, user: &str) -> Result<Option<Principal>, AuthError> {
+        let account = self.account(user, Freshness::Latest).await?.filter(|account| !account.is_suspended);
+        Ok(account.map(|account| Principal::of_account(user, &account)))
+    }
+
     async fn owner(&self, id: &str, key: &OpenedKey) -> Result<Principal, AuthError> {
         self.check_key(id, key)?;
         let account = self.account(&key.user, Freshness::Cached).await?.ok_or(AuthError::Unauthenticated)?;
+        account.check_active(&key.user)?;
         Ok(Principal {
             key_id: id.to_owned(),
-            user_id: Some(account.id),
             expires: key.expires,
             key_expires: key.expires,
-            ..Principal::in_process(&key.user, account.rights.clone())
+            ..Principal::of_account(&key.user, &account)
         })
     }
 
@@ -139,15 +147,29 @@ impl Keys {
         }
         let is_same = |account: &Arc<Account>| user_id.is_none_or(|id| id == account.id);
         let account = match self.account(&claimed.user, freshness).await? {
-            Some(other) if !is_same(&other) => self.account(&claimed.user, Freshness::Latest).await?,
+            // The token may be newer than the cache.
+            Some(other) if !is_same(&other) || !claimed.is_of_epoch(&other) => {
+                self.account(&claimed.user, Freshness::Latest).await?
+            }
             found => found,
         };
         let account = account.filter(is_same).ok_or(AuthError::Unauthenticated)?;
+        account.check_active(&claimed.user)?;
+        if claimed.identity.is_some() && claimed.identity != account.identity {
+            return Err(AuthError::Unauthenticated);
+        }
+        self.check_not_revoked(&claimed, &account).await?;
         let rights = claimed
             .scopes
             .iter()
             .fold(account.rights.clone(), |rights, scope| rights.narrowed(scope.scope()));
-        Ok(Principal { rights, user_id: Some(account.id), ..claimed })
+        Ok(Principal {
+            rights,
+            user_id: Some(account.id),
+            user_created: account.created,
+            epoch: account.revocations.epoch,
+            ..claimed
+        })
     }
 
     fn check_key(&self, id: &str, key: &OpenedKey) -> Result<(), AuthError> {
@@ -193,7 +215,8 @@ impl Keys {
             return Ok(Some(account));
         }
         let txn = self.kv.begin(Mode::Optimistic).await?;
-        let values = txn.get_many(&[record::user(user), Bytes::from_static(record::REVISION)]).await?;
+        let keys = [record::user(user), Bytes::from_static(record::REVISION), record::revocations(user)];
+        let values = txn.get_many(&keys).await?;
         let revision = StoredRevision::decode_value(values[1].as_deref())?.number;
         self.cache.note_revision(revision, now);
         let Some(value) = &values[0] else { return Ok(None) };
@@ -202,7 +225,16 @@ impl Keys {
         }
         let stored = StoredUser::decode_value(user, value)?;
         let rights = Loader::default().rights(&*txn, &self.cache, user, &stored).await?;
-        let account = Arc::new(Account { id: stored.id, origin: stored.origin, rights, revision });
+        let account = Arc::new(Account {
+            id: stored.id,
+            created: stored.created(),
+            identity: stored.identity().map(Arc::from),
+            rights,
+            is_suspended: stored.is_suspended,
+            revocations: StoredRevocations::decode_value(stored.id, values[2].as_deref())?,
+            valid_tokens: Mutex::default(),
+            revision,
+        });
         self.cache.insert_account(user, Arc::clone(&account));
         Ok(Some(account))
     }

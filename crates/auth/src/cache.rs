@@ -1,25 +1,35 @@
 //! Cache of recently read keys and rights, so that not every call reads the store.
 //!
-//! A deleted key or a changed right takes effect on all nodes after at most one [`TIME_TO_LIVE`]. Rights are valid as long as
+//! A deleted key, a revoked token or a changed right takes effect on all nodes after at most one [`TIME_TO_LIVE`]. Rights are valid as long as
 //! the revision stays the same, and that is read together with keys. Only what exists is cached, so callers cannot fill the
 //! cache by guessing.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use braid_policy::{Rights, Rules};
+use braid_policy::{Grant, Rights, Rules};
 use braid_types::Time;
 use parking_lot::Mutex;
 
-use crate::Secret;
+use crate::record::StoredRevocations;
+use crate::{AuthError, Secret, Subject};
 
 /// Time for which a cached key or revision is valid.
 pub(crate) const TIME_TO_LIVE: Duration = Duration::from_secs(10);
 
-/// Maximum number of cached keys, of users, and of policies.
+/// Maximum number of cached keys, of users, of sign-ins, of policies, and of the tokens of one user.
 const CAPACITY: usize = 20_000;
+
+/// Maximum number of grants that are cached.
+const GRANTS: usize = 100_000;
+
+/// Time for which grants are cached. Release `c70d8e5` creates a user with grants without raising the revision.
+pub(crate) const GRANTS_TIME_TO_LIVE: Duration = Duration::from_secs(60);
+
+/// The grants of all groups and users.
+pub(crate) type Grants = Arc<[(Subject, Grant)]>;
 
 /// A key with its secret unsealed.
 #[derive(Debug)]
@@ -35,9 +45,29 @@ pub(crate) struct OpenedKey {
 #[derive(Debug)]
 pub(crate) struct Account {
     pub(crate) id: u64,
-    pub(crate) origin: String,
+    pub(crate) created: Time,
+    pub(crate) identity: Option<Arc<str>>,
     pub(crate) rights: Rights,
+    pub(crate) is_suspended: bool,
+    pub(crate) revocations: StoredRevocations,
+    /// The tokens that are known not to be revoked at this revision.
+    pub(crate) valid_tokens: Mutex<HashSet<String>>,
     pub(crate) revision: u64,
+}
+
+impl Account {
+    /// Refuses a suspended user.
+    pub(crate) fn check_active(&self, name: &str) -> Result<(), AuthError> {
+        if self.is_suspended { Err(AuthError::Suspended { name: name.to_owned() }) } else { Ok(()) }
+    }
+
+    pub(crate) fn note_valid_token(&self, id: &str) {
+        let mut tokens = self.valid_tokens.lock();
+        if tokens.len() >= CAPACITY {
+            tokens.clear();
+        }
+        tokens.insert(id.to_owned());
+    }
 }
 
 #[derive(Debug, Default)]
@@ -46,8 +76,12 @@ pub(crate) struct Cache {
     /// The highest revision seen, and when the revision was last read.
     revision: Mutex<(u64, Option<Time>)>,
     accounts: Mutex<HashMap<String, Arc<Account>>>,
+    /// By the digest of what a caller presents: its user, and a revision at which its sign-in changed nothing.
+    sign_ins: Mutex<HashMap<String, (String, u64)>>,
     /// By name: the JSON and the rules of policies that are the same for all users.
     policies: Mutex<HashMap<String, (String, Arc<Rules>)>>,
+    /// With the revision and the time at which they were read.
+    grants: Mutex<Option<(u64, Time, Grants)>>,
 }
 
 impl Cache {
@@ -91,6 +125,23 @@ impl Cache {
 
     pub(crate) fn insert_account(&self, user: &str, account: Arc<Account>) {
         insert(&mut self.accounts.lock(), user, account);
+    }
+
+    pub(crate) fn sign_in(&self, digest: &str) -> Option<(String, u64)> {
+        self.sign_ins.lock().get(digest).cloned()
+    }
+
+    pub(crate) fn insert_sign_in(&self, digest: &str, user: &str, revision: u64) {
+        insert(&mut self.sign_ins.lock(), digest, (user.to_owned(), revision));
+    }
+
+    pub(crate) fn grants(&self, revision: u64, now: Time) -> Option<Grants> {
+        let (known, read, grants) = self.grants.lock().clone()?;
+        (known == revision && (read..read.plus(GRANTS_TIME_TO_LIVE)).contains(&now)).then_some(grants)
+    }
+
+    pub(crate) fn insert_grants(&self, revision: u64, now: Time, grants: &Grants) {
+        *self.grants.lock() = (grants.len() <= GRANTS).then(|| (revision, now, Arc::clone(grants)));
     }
 
     pub(crate) fn rules(&self, policy: &str, json: &str) -> Option<Arc<Rules>> {

@@ -23,6 +23,12 @@ pub enum AuthError {
         /// The name.
         name: String,
     },
+    /// The user is suspended.
+    #[error("user '{name}' is suspended: an administrator can run `braid user resume`")]
+    Suspended {
+        /// The name.
+        name: String,
+    },
     /// A user of that name exists.
     #[error("user '{name}' already exists")]
     UserExists {
@@ -108,6 +114,8 @@ impl From<AuthError> for Error {
             AuthError::Unauthenticated => Error::new(Code::Unauthenticated, "access key", message),
             AuthError::InvalidUser { name, .. } => Error::new(Code::InvalidName, name, message),
             AuthError::UserNotFound { name } => Error::new(Code::UserNotFound, name, message),
+            AuthError::Suspended { name } => Error::new(Code::Unauthenticated, name, message)
+                .with_reason(braid_types::Reason::UserSuspended),
             AuthError::UserExists { name } => Error::new(Code::UserExists, name, message),
             AuthError::KeyNotFound { id, .. } => Error::new(Code::KeyNotFound, id, message),
             AuthError::TooManyKeys { user, .. } => Error::new(Code::LimitExceeded, user, message),

@@ -145,6 +145,11 @@ pub(crate) async fn shut_out_older_versions(txn: &mut dyn Transaction) -> Result
     raise_format(txn, RESTRICTED_FORMAT).await
 }
 
+/// Raises the data format to the newest, with a change that the previous release would ignore.
+pub(crate) async fn require_newest_format(txn: &mut dyn Transaction) -> Result<(), KvError> {
+    raise_format(txn, DATA_FORMAT).await
+}
+
 async fn raise_format(txn: &mut dyn Transaction, data_format: u32) -> Result<(), KvError> {
     let record = txn.get(KEY).await?.and_then(|value| Installation::decode(&value, "").ok());
     if let Some(record) = record.filter(|record| record.data_format < data_format) {

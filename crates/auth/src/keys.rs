@@ -19,6 +19,7 @@ use crate::key_ring::KeyRing;
 use crate::last_use::Uses;
 use crate::loader::find_user;
 use crate::record::{self, StoredKey, StoredRights, StoredUser};
+use crate::required_roles::are_roles_required;
 use crate::secret::random_key_id;
 use crate::tokens::Tokens;
 use crate::{AuthError, MasterKey, Secret};
@@ -88,7 +89,11 @@ impl Keys {
         Ok(self.kv.snapshot().await?.get(record::CHECK).await?.unwrap_or_default().to_vec())
     }
 
-    /// Creates a key for `user`, and the user too, with full access, if it does not exist.
+    /// Creates a key for `user`, and the user too if it does not exist: with full access, or with the role admin if roles are
+    /// required.
+    ///
+    /// # Errors
+    /// [`AuthError::Suspended`].
     #[boxed]
     pub async fn create(&self, user: &str) -> Result<NewKey, AuthError> {
         check_user(user)?;
@@ -134,7 +139,8 @@ impl Keys {
         carry_out(&self.kv, user, &change).await
     }
 
-    pub(crate) fn new_key(&self) -> NewKey {
+    /// Returns a random key, which is not stored.
+    pub fn new_key(&self) -> NewKey {
         NewKey { id: random_key_id(&*self.random), secret: Secret::random(&*self.random) }
     }
 
@@ -159,7 +165,7 @@ impl Keys {
     ) -> Result<(), AuthError> {
         let mut stored = StoredKey::new(name, self.ring.seal(txn, name, key).await?, self.clock.now());
         stored.expires_seconds = expires.map(|time| time.seconds);
-        stored.is_restricted = expires.is_some() || user.rights.is_some();
+        stored.is_restricted = expires.is_some() || user.rights.is_some() || user.is_suspended;
         if stored.is_restricted {
             shut_out_older_versions(txn).await?;
         }
@@ -191,7 +197,7 @@ impl Change for PutNew<'_> {
     type Answer = bool;
 
     async fn attempt(&self, txn: &mut dyn Transaction, _: bool) -> Result<bool, AuthError> {
-        let (marker, user) = (Bytes::from_static(record::FIRST_ADMIN), record::user(self.user));
+        let marker = Bytes::from_static(record::FIRST_ADMIN);
         match txn.get(&marker).await? {
             Some(first) if self.marker == Marker::Only && first != self.key.id.as_bytes() => {
                 return Ok(false);
@@ -199,12 +205,22 @@ impl Change for PutNew<'_> {
             Some(_) => {}
             None => txn.insert(marker, Bytes::copy_from_slice(self.key.id.as_bytes())),
         }
-        let found = find_user(txn, self.user).await?;
-        match found {
-            Some(_) => txn.lock(user),
-            None => txn.insert(user, self.created.encode_value()),
-        }
-        self.keys.put(txn, (self.user, found.as_ref().unwrap_or(self.created)), self.key, None).await?;
+        let user = match find_user(txn, self.user).await? {
+            Some(found) if found.is_suspended => {
+                return Err(AuthError::Suspended { name: self.user.to_owned() });
+            }
+            Some(found) => {
+                txn.lock(record::user(self.user));
+                found
+            }
+            None => {
+                let mut user = self.created.clone();
+                user.rights = are_roles_required(txn).await?.then(StoredRights::of_administrator);
+                txn.insert(record::user(self.user), user.encode_value());
+                user
+            }
+        };
+        self.keys.put(txn, (self.user, &user), self.key, None).await?;
         Ok(true)
     }
 }

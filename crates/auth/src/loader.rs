@@ -12,6 +12,9 @@ use crate::AuthError;
 use crate::cache::Cache;
 use crate::record::{self, Link, StoredGroup, StoredPolicy, StoredRights, StoredUser};
 
+/// Users with their names.
+pub(crate) type Users = Vec<(String, StoredUser)>;
+
 /// A group or a policy.
 pub(crate) trait Named: Message + Default + Clone {
     const KIND: &str;
@@ -109,6 +112,21 @@ pub(crate) async fn find_user(txn: &dyn Transaction, name: &str) -> Result<Optio
     txn.get(&record::user(name)).await?.map(|value| StoredUser::decode_value(name, &value)).transpose()
 }
 
+/// Returns those of the users that exist, in one request.
+pub(crate) async fn find_users(txn: &dyn Transaction, names: &[String]) -> Result<Users, AuthError> {
+    if names.is_empty() {
+        return Ok(Vec::new());
+    }
+    let keys: Vec<Bytes> = names.iter().map(|name| record::user(name)).collect();
+    let (values, mut users) = (txn.get_many(&keys).await?, Vec::new());
+    for (name, value) in names.iter().zip(values) {
+        if let Some(value) = value {
+            users.push((name.clone(), StoredUser::decode_value(name, &value)?));
+        }
+    }
+    Ok(users)
+}
+
 pub(crate) async fn load_user(txn: &dyn Transaction, name: &str) -> Result<StoredUser, AuthError> {
     find_user(txn, name).await?.ok_or_else(|| AuthError::UserNotFound { name: name.to_owned() })
 }
@@ -144,7 +162,9 @@ impl Loader {
         name: &str,
         user: &StoredUser,
     ) -> Result<Rights, AuthError> {
-        if user.rights.is_none() {
+        if user.is_suspended {
+            return Ok(Rights::new([]));
+        } else if user.rights.is_none() {
             return Ok(Rights::full());
         }
         let (given, mut sources) = (self.given(txn, user).await?, Vec::new());
@@ -154,6 +174,15 @@ impl Loader {
         for (link, policy) in self.policies.follow(txn, &given.policies).await? {
             sources.push(rules(cache, &link.name, &policy.json, name)?);
         }
+        for (Link { name: group, .. }, stored) in self.groups.follow(txn, &user.unconfirmed_groups).await? {
+            let reason = format!(
+                "kept from the group '{group}' until a sign-in has the groups claim, or an administrator runs `braid group remove`"
+            );
+            for (link, policy) in self.policies.follow(txn, &stored.rights.policies).await? {
+                sources.push(Arc::new(rules(cache, &link.name, &policy.json, name)?.denies(&reason)));
+            }
+        }
+        sources.push(Arc::new(Rules::of_own_tokens(name)));
         Ok(Rights::new(sources))
     }
 }

@@ -6,6 +6,8 @@ use std::sync::Arc;
 use braid_policy::{Grant, Rights};
 use braid_types::{Error, Time};
 
+use crate::cache::Account;
+
 /// An authenticated caller.
 #[derive(Debug, Clone)]
 pub struct Principal {
@@ -19,9 +21,16 @@ pub struct Principal {
     pub expires: Option<Time>,
     /// `None` for a caller that is not a stored user.
     pub(crate) user_id: Option<u64>,
+    pub(crate) user_created: Time,
     pub(crate) key_expires: Option<Time>,
     pub(crate) scopes: Vec<Grant>,
     pub(crate) proof: Option<Arc<dyn Proof>>,
+    /// The ids of the tokens that its own was made from, and then that of its own. Empty if it has none.
+    pub(crate) tokens: Vec<String>,
+    /// The epoch of its token, and of those that it makes.
+    pub(crate) epoch: u64,
+    /// The identity that its certificate or its issuer's token has.
+    pub(crate) identity: Option<Arc<str>>,
 }
 
 /// Credentials that can be revoked elsewhere, such as a certificate.
@@ -50,9 +59,23 @@ impl Principal {
             rights,
             expires: None,
             user_id: None,
+            user_created: Time::default(),
             key_expires: None,
             scopes: Vec::new(),
             proof: None,
+            tokens: Vec::new(),
+            epoch: 0,
+            identity: None,
+        }
+    }
+
+    /// Returns a stored user with all its rights, and without credentials.
+    pub(crate) fn of_account(user: &str, account: &Account) -> Self {
+        Self {
+            user_id: Some(account.id),
+            user_created: account.created,
+            epoch: account.revocations.epoch,
+            ..Self::in_process(user, account.rights.clone())
         }
     }
 
@@ -67,9 +90,24 @@ impl Principal {
         if self.key_id.is_empty() && self.user == user { self.expires } else { self.key_expires }
     }
 
+    /// Returns what tells its user from others that had the name; `None` if it is not a stored user.
+    pub fn id(&self) -> Option<u64> {
+        self.user_id
+    }
+
+    /// Returns when its user was created; the Unix epoch if it is not a stored user.
+    pub fn user_created(&self) -> Time {
+        self.user_created
+    }
+
     /// Returns the caller as an author; `None` if it is not a stored user.
     pub fn author(&self) -> Option<Author> {
         Some(Author { user: self.user.clone(), id: self.user_id?, expires: self.key_expires })
+    }
+
+    /// Returns the id of its session or token; empty if it has none.
+    pub fn token_id(&self) -> &str {
+        self.tokens.last().map_or("", String::as_str)
     }
 
     /// Returns whether a token limits it to a part of its user's rights.

@@ -8,6 +8,14 @@
 //! | `a g <group>` | its id, policies and grants; absent for a built-in group that was never changed |
 //! | `a m <group> 00 <group id> <user>` | nothing: lists the members |
 //! | `a p <policy>` | its id and its JSON |
+//! | `a i <digest of an identity>` | the users that have the identity, and the one that signs in |
+//! | `a b <group>` | the group's id and its bindings; absent while it has the default |
+//! | `a x <digest of an issuer and a claim>` | the groups that an administrator has bound to the claim |
+//! | `a s` | the URL of the first issuer |
+//! | `a t <user> 00 <token id>` | a session or a token: what it was made from, its end, and whether it is revoked |
+//! | `a e <end> <user> 00 <token id>` | nothing: finds the expired ones |
+//! | `a v <user>` | the user's id, the epoch of its tokens, and the latest end of a revoked one |
+//! | `a d` | nothing: new users get no implicit full access |
 //! | `a r` | the number of changes of rights, the latest of them, and the name of an administrator |
 //! | `a o <user> 00 <access key id>` | when that key of the user's was made |
 //! | `a c` | a known text, sealed: tells a wrong master key at start-up |
@@ -15,20 +23,31 @@
 //! | `a f` | id of the first administrator's key: who wrote it first has been given that key |
 //!
 //! A value is a format byte, then protobuf. The format is 2 for a restricted user, for its keys and for a key that expires,
-//! so that a running process of an older version refuses them.
+//! and 3 for a suspended user, so that a running process of an older version refuses them.
 
 mod access;
+mod sign_in;
+mod tokens;
 
 use braid_kv::{KeyRange, Transaction};
 use braid_types::Time;
 use bytes::{BufMut, Bytes, BytesMut};
 use prost::Message;
+use sha2::{Digest, Sha256};
 
 pub(crate) use self::access::{Link, StoredGrant, StoredGroup, StoredPolicy, StoredRevision, StoredRights};
+pub(crate) use self::sign_in::{StoredBinding, StoredBindings, StoredFirstIssuer, StoredNames};
+pub(crate) use self::tokens::{
+    StoredRevocations, StoredToken, expired_range, revocations, token, token_of_expiry,
+};
 use crate::AuthError;
 
 const FORMAT: u8 = 1;
 const RESTRICTED_FORMAT: u8 = 2;
+const SUSPENDED_FORMAT: u8 = 3;
+
+/// The value of a row that says all by its key.
+pub(crate) const NOTHING: &[u8] = &[FORMAT];
 
 /// The key of the revision, which every change of rights locks.
 pub(crate) const REVISION: &[u8] = b"ar";
@@ -44,6 +63,18 @@ pub(crate) const INSTALLATION: &[u8] = b"an";
 
 /// The key of the marker which records that the first administrator's key was issued.
 pub(crate) const FIRST_ADMIN: &[u8] = b"af";
+
+/// The key of the first issuer's record.
+pub(crate) const FIRST_ISSUER: &[u8] = b"as";
+
+/// The key of the marker which records that roles are required.
+pub(crate) const ROLES_REQUIRED: &[u8] = b"ad";
+
+/// The origin of a user that signs in with a certificate.
+pub(crate) const CERTIFICATE: &str = "a client certificate";
+
+/// The origin of a user that an administrator has released from its identity.
+pub(crate) const UNBOUND: &str = "whoever signs in next under this name";
 
 /// Returns the key of an access key's record.
 pub(crate) fn key(id: &str) -> Bytes {
@@ -68,6 +99,28 @@ pub(crate) fn member(group: &Link, user: &str) -> Bytes {
 
 pub(crate) fn policy(name: &str) -> Bytes {
     [b"ap", name.as_bytes()].concat().into()
+}
+
+pub(crate) fn bindings(group: &str) -> Bytes {
+    [b"ab", group.as_bytes()].concat().into()
+}
+
+pub(crate) fn identity(identity: &str) -> Bytes {
+    [b"ai", &digest(&[identity])[..]].concat().into()
+}
+
+pub(crate) fn claim(issuer: &str, claim: &str) -> Bytes {
+    [b"ax", &digest(&[issuer, claim])[..]].concat().into()
+}
+
+/// Returns the SHA-256 of texts, each after its length.
+pub(crate) fn digest(texts: &[&str]) -> [u8; 32] {
+    let mut hasher = Sha256::new();
+    for text in texts {
+        hasher.update((text.len() as u64).to_be_bytes());
+        hasher.update(text.as_bytes());
+    }
+    hasher.finalize().into()
 }
 
 /// Returns the name with which a key ends, after the key of the empty name.
@@ -133,9 +186,20 @@ pub(crate) struct StoredUser {
     pub(crate) rights: Option<StoredRights>,
     #[prost(message, repeated, tag = "5")]
     pub(crate) groups: Vec<Link>,
-    /// Who vouches for a user that signs in by OIDC or with a certificate.
+    /// An issuer's URL, a blank and a `sub`; [`CERTIFICATE`]; [`UNBOUND`]; or empty for a user that has only access keys.
     #[prost(string, tag = "6")]
     pub(crate) origin: String,
+    /// The CA and the subject of its certificates. It is not part of the origin, which older versions compare.
+    #[prost(string, tag = "7")]
+    pub(crate) certificate: String,
+    /// When the token was issued that last changed its groups.
+    #[prost(int64, tag = "8")]
+    pub(crate) claimed_seconds: i64,
+    #[prost(bool, tag = "9")]
+    pub(crate) is_suspended: bool,
+    /// The groups that it has left because a token had no groups claim. Their denies still apply.
+    #[prost(message, repeated, tag = "10")]
+    pub(crate) unconfirmed_groups: Vec<Link>,
 }
 
 impl StoredUser {
@@ -147,8 +211,29 @@ impl StoredUser {
         Time { seconds: self.created_seconds, nanos: self.created_nanos }
     }
 
+    /// Returns the identity that it is bound to.
+    pub(crate) fn identity(&self) -> Option<&str> {
+        match self.origin.as_str() {
+            "" | UNBOUND => None,
+            CERTIFICATE => Some(self.certificate.as_str()).filter(|certificate| !certificate.is_empty()),
+            origin => Some(origin),
+        }
+    }
+
+    /// Returns the URL of its issuer.
+    pub(crate) fn issuer(&self) -> Option<&str> {
+        match self.origin.as_str() {
+            UNBOUND | CERTIFICATE => None,
+            origin => origin.split_once(' ').map(|(url, _)| url),
+        }
+    }
+
     pub(crate) fn encode_value(&self) -> Bytes {
-        encode(self, self.rights.is_some())
+        if self.is_suspended {
+            encode_as(SUSPENDED_FORMAT, self)
+        } else {
+            encode(self, self.rights.is_some())
+        }
     }
 
     /// Decodes the record of the user with this name.
@@ -170,7 +255,7 @@ pub(crate) struct StoredKey {
     created_nanos: u32,
     #[prost(int64, optional, tag = "5")]
     pub(crate) expires_seconds: Option<i64>,
-    /// Whether it expires, or its user is restricted.
+    /// Whether it expires, or its user is restricted or was suspended.
     #[prost(bool, tag = "6")]
     pub(crate) is_restricted: bool,
 }
@@ -206,8 +291,12 @@ impl StoredKey {
 }
 
 pub(crate) fn encode(message: &impl Message, is_restricted: bool) -> Bytes {
+    encode_as(if is_restricted { RESTRICTED_FORMAT } else { FORMAT }, message)
+}
+
+fn encode_as(format: u8, message: &impl Message) -> Bytes {
     let mut value = BytesMut::with_capacity(message.encoded_len() + 1);
-    value.put_u8(if is_restricted { RESTRICTED_FORMAT } else { FORMAT });
+    value.put_u8(format);
     message.encode(&mut value).expect("a growing buffer has room");
     value.freeze()
 }
@@ -215,11 +304,11 @@ pub(crate) fn encode(message: &impl Message, is_restricted: bool) -> Bytes {
 pub(crate) fn decode<M: Message + Default>(record: &str, value: &[u8]) -> Result<M, AuthError> {
     let corrupt = |reason| AuthError::Corrupt { record: record.to_owned(), reason };
     match value.split_first() {
-        Some((&(FORMAT | RESTRICTED_FORMAT), message)) => {
+        Some((&(FORMAT..=SUSPENDED_FORMAT), message)) => {
             M::decode(message).map_err(|error| corrupt(error.to_string()))
         }
         Some((&found, _)) => {
-            Err(AuthError::Format { record: record.to_owned(), found, supported: RESTRICTED_FORMAT })
+            Err(AuthError::Format { record: record.to_owned(), found, supported: SUSPENDED_FORMAT })
         }
         None => Err(corrupt("it is empty".to_owned())),
     }
@@ -237,8 +326,8 @@ mod tests {
 
     #[test]
     fn a_newer_format_and_damage_are_told_apart() {
-        let newer = StoredKey::decode_value("K", &[3, 0]).unwrap_err();
-        assert_eq!(newer, AuthError::Format { record: "access key K".into(), found: 3, supported: 2 });
+        let newer = StoredKey::decode_value("K", &[4, 0]).unwrap_err();
+        assert_eq!(newer, AuthError::Format { record: "access key K".into(), found: 4, supported: 3 });
         for damaged in [&[][..], &[1, 0xff]] {
             let error = StoredKey::decode_value("K", damaged).unwrap_err();
             assert!(matches!(error, AuthError::Corrupt { .. }), "{error}");

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use braid_kv::{Kv, Memory, MemorySettings, Mode, Outcome};
-use braid_policy::Grant;
+use braid_policy::{Action, Grant, Resource};
 use braid_types::{Error, ManualClock, Reason, SeededRandom, Time};
 use bytes::Bytes;
 
-use crate::{AuthError, Keys, MasterKey, NewKey, Principal};
+use crate::{AuthError, ExternalIdentity, ExternalUser, Freshness, Keys, MasterKey, NewKey, Principal};
 
 pub(crate) struct Installation {
     pub(crate) kv: Arc<dyn Kv>,
@@ -56,8 +56,31 @@ impl Installation {
     }
 }
 
+impl Keys {
+    pub(crate) async fn create_key_of(&self, user: &str, expires: Option<Time>) -> Result<NewKey, AuthError> {
+        let key = self.new_key();
+        self.add_key(user, &key, expires).await?;
+        Ok(key)
+    }
+}
+
 pub(crate) async fn owner(keys: &Keys, key: &NewKey) -> Result<Principal, AuthError> {
     keys.authenticate(&key.id, key.secret.expose(), None).await
+}
+
+pub(crate) fn token(name: &str, issuer: &str, subject: &str, groups: &[&str]) -> ExternalUser {
+    let (issuer, subject) = (issuer.to_owned(), subject.to_owned());
+    let groups = Some(groups.iter().map(ToString::to_string).collect());
+    let identity = ExternalIdentity::Token { issuer, subject, groups, issued: None };
+    ExternalUser { name: name.to_owned(), identity, expires: Time::from_seconds(9_000), proof: None }
+}
+
+pub(crate) async fn sign_in(keys: &Keys, user: ExternalUser) -> Result<Principal, AuthError> {
+    Ok(keys.sign_in(user, Freshness::Latest).await?.principal)
+}
+
+pub(crate) fn reads(principal: &Principal) -> bool {
+    principal.rights.allows(&Action::ReadObject.on(Resource::Object("lake", "main", "a")))
 }
 
 pub(crate) fn on_lake(role: &str, reference: &str, path: &str) -> Grant {

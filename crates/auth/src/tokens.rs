@@ -1,4 +1,4 @@
-//! Tokens: JSON Web Tokens signed with HS256, which are stored nowhere. The audience says what a token is for.
+//! Tokens: JSON Web Tokens signed with HS256. The audience says what a token is for.
 //!
 //! | audience | what |
 //! |---|---|
@@ -7,8 +7,11 @@
 //! | `s3` | the session token of a temporary access key. It appears in presigned URLs, so it is worth nothing without the secret |
 //! | `state` | what a browser carries through a sign-in |
 //!
-//! A token names its user and the access key that it was made from, and becomes invalid when either is deleted.
+//! A token names its user and the access key that it was made from, and becomes invalid when either is deleted. It also has
+//! the ids of itself and of the tokens that it was made from, and ends when any of them is revoked.
 
+mod issued;
+mod revocation;
 #[cfg(test)]
 mod tests;
 
@@ -24,7 +27,9 @@ use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey, Header, Validation};
 use serde::{Deserialize, Serialize};
 use sha2::Sha256;
 
-use crate::{AuthError, DerivedKeys, Freshness, Keys, NewKey, Principal, Secret};
+pub use self::issued::TokenInfo;
+pub(crate) use self::revocation::end_all_tokens;
+use crate::{AuthError, DerivedKeys, Freshness, Keys, NewKey, Principal, Secret, record};
 
 const ISSUER: &str = "auth";
 const LOGIN: &str = "login";
@@ -42,6 +47,9 @@ const STATE_LIFETIME: Duration = Duration::from_secs(600);
 
 /// Maximum number of times that credentials are narrowed.
 const MOST_SCOPES: usize = 4;
+
+/// Number of bytes that tell the ids of one second apart.
+const ID_BYTES: usize = 6;
 
 /// A token and its expiry time.
 #[derive(Clone)]
@@ -81,6 +89,26 @@ struct Claims {
     /// The id of the temporary access key.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     sid: String,
+    /// The ids of the tokens that it was made from, and then its own.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    ids: Vec<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    epoch: Option<u64>,
+}
+
+impl Claims {
+    /// Returns the id of a token that has none, such as one of an older version.
+    fn derived_id(&self) -> String {
+        let numbers = format!("{} {} {}", self.iat, self.exp, self.uid.unwrap_or_default());
+        let mut texts = vec![self.sub.as_str(), self.key.as_str(), numbers.as_str()];
+        texts.extend(self.scopes.iter().flatten().map(String::as_str));
+        token_id(self.iat, &record::digest(&texts)[..ID_BYTES])
+    }
+}
+
+/// Returns an id. Ids are ordered by the second in which they were made.
+fn token_id(seconds: i64, unique: &[u8]) -> String {
+    format!("{seconds:08x}{}", hex::encode(unique))
 }
 
 /// Signs and verifies tokens.
@@ -140,7 +168,8 @@ fn invalid(subject: &str, message: String) -> Error {
 }
 
 impl Keys {
-    /// Starts a session for a caller that has just signed in.
+    /// Signs the token of a session, and stores nothing. For a caller that has a token, it is another form of that one.
+    /// A sign-in uses [`Self::issue_session`].
     pub fn begin_session(&self, principal: &Principal) -> Session {
         let longest = self.clock.now().whole_seconds().plus(LOGIN_LIFETIME);
         let expires = principal.expires.map_or(longest, |expires| expires.min(longest));
@@ -151,6 +180,7 @@ impl Keys {
     }
 
     /// Creates credentials with those rights of `maker` that `scope` allows. They end with the maker's at the latest.
+    /// They are not stored, and count as the maker's token if it has one. [`Self::issue_token`] gives them an id of their own.
     ///
     /// # Errors
     /// [`Code::InvalidArgument`] for a lifetime or a role that they cannot have.
@@ -189,7 +219,7 @@ impl Keys {
     /// Verifies a bearer token.
     ///
     /// # Errors
-    /// One with [`Code::Unauthenticated`] if the token is forged or expired, or its key or user was deleted.
+    /// One with [`Code::Unauthenticated`] if the token is forged, expired or revoked, or its key or user was deleted.
     #[boxed]
     pub async fn bearer(&self, token: &str) -> Result<Principal, AuthError> {
         let claims = self.tokens.verify(token, &[LOGIN, BEARER]);
@@ -238,6 +268,8 @@ impl Keys {
             uid: principal.user_id,
             scopes: principal.scopes.iter().map(fields).collect(),
             sid: String::new(),
+            ids: principal.tokens.clone(),
+            epoch: Some(principal.epoch).filter(|epoch| *epoch != 0),
         }
     }
 
@@ -247,8 +279,11 @@ impl Keys {
         }
         let scope =
             |[role, repository, reference, path]: &[String; 4]| Grant::new(role, repository, reference, path);
+        let tokens = if claims.ids.is_empty() { vec![claims.derived_id()] } else { claims.ids };
         let claimed = Principal {
             key_id: claims.key,
+            tokens,
+            epoch: claims.epoch.unwrap_or_default(),
             expires: Some(Time::from_seconds(claims.exp)),
             scopes: claims.scopes.iter().map(scope).collect::<Result<_, _>>()?,
             ..Principal::in_process(&claims.sub, self.no_rights.clone())

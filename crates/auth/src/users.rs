@@ -4,16 +4,18 @@
 mod tests;
 
 use braid_boxed::boxed;
-use braid_kv::{ScanOptions, Snapshot, Transaction};
+use braid_kv::{Mode, ScanOptions, Snapshot, Transaction};
 use braid_policy::Grant;
 use braid_types::{Code, Error, Time};
 use bytes::Bytes;
 
-use crate::access::{Edit, MOST_LINKS};
+use crate::access::{Edit, LOCK_WAIT, MOST_LINKS};
 use crate::change::{Change, carry_out};
+use crate::identities::unindex;
 use crate::installation::shut_out_older_versions;
 use crate::keys::{Keys, check_user};
 use crate::record::{self, StoredGrant, StoredKey, StoredRights, StoredUser};
+use crate::required_roles::are_roles_required;
 use crate::{AuthError, NewKey, last_use, loader};
 
 /// Maximum number of users or keys per page.
@@ -29,6 +31,17 @@ pub struct User {
     pub name: String,
     /// Creation time.
     pub created: Time,
+    /// Whether it has full access because it was never given anything.
+    pub is_unrestricted: bool,
+    /// Whether it is suspended.
+    pub is_suspended: bool,
+}
+
+impl User {
+    pub(crate) fn new(name: String, stored: &StoredUser) -> Self {
+        let (is_unrestricted, is_suspended) = (stored.rights.is_none(), stored.is_suspended);
+        Self { name, created: stored.created(), is_unrestricted, is_suspended }
+    }
 }
 
 /// An access key without its secret.
@@ -67,7 +80,7 @@ pub struct Part<T> {
 }
 
 impl Keys {
-    /// Creates a user without a key. It has these grants, or with `None` full access.
+    /// Creates a user without a key. It has these grants, or with `None` full access, unless roles are required.
     ///
     /// # Errors
     /// [`AuthError::UserExists`].
@@ -87,8 +100,13 @@ impl Keys {
             grants: grants.iter().map(StoredGrant::new).collect(),
         };
         let user = self.new_user(grants.map(rights));
-        carry_out(&self.kv, name, &CreateUser(name, &user)).await?;
-        Ok(User { name: name.to_owned(), created: user.created() })
+        let create = CreateUser(name, &user);
+        let made = match grants {
+            // Grants are cached by the revision.
+            Some([_, ..]) => self.revise(name, &create).await?,
+            _ => carry_out(&self.kv, name, &create).await?,
+        };
+        Ok(User::new(name.to_owned(), &made))
     }
 
     /// Returns the user with this name.
@@ -107,8 +125,8 @@ impl Keys {
         let rows = self.rows(&all, span.limit).await?;
         part(rows, span.limit, |key, value| {
             let name = record::parse_user(key)?;
-            let created = StoredUser::decode_value(&name, value)?.created();
-            Ok(User { name, created })
+            let stored = StoredUser::decode_value(&name, value)?;
+            Ok(User::new(name, &stored))
         })
     }
 
@@ -124,15 +142,13 @@ impl Keys {
         Ok(())
     }
 
-    /// Creates a key for an existing user.
+    /// Gives a [new key](Self::new_key) to an existing user.
     ///
     /// # Errors
     /// [`AuthError::UserNotFound`]; [`AuthError::TooManyKeys`].
     #[boxed]
-    pub async fn create_key_of(&self, user: &str, expires: Option<Time>) -> Result<NewKey, AuthError> {
-        let key = self.new_key();
-        carry_out(&self.kv, user, &CreateKey { keys: self, user, key: &key, expires }).await?;
-        Ok(key)
+    pub async fn add_key(&self, user: &str, key: &NewKey, expires: Option<Time>) -> Result<(), AuthError> {
+        carry_out(&self.kv, user, &CreateKey { keys: self, user, key, expires }).await
     }
 
     /// Returns one of a user's keys.
@@ -191,7 +207,7 @@ impl Keys {
 async fn load_user(snapshot: &dyn Snapshot, name: &str) -> Result<User, AuthError> {
     let value = snapshot.get(&record::user(name)).await?;
     let value = value.ok_or_else(|| AuthError::UserNotFound { name: name.to_owned() })?;
-    Ok(User { name: name.to_owned(), created: StoredUser::decode_value(name, &value)?.created() })
+    Ok(User::new(name.to_owned(), &StoredUser::decode_value(name, &value)?))
 }
 
 /// Builds a page from the rows of a scan for `limit + 1` rows.
@@ -224,20 +240,38 @@ pub(crate) async fn keys_of(
 struct CreateUser<'a>(&'a str, &'a StoredUser);
 
 #[boxed]
-impl Change for CreateUser<'_> {
-    type Answer = ();
+impl Edit for CreateUser<'_> {
+    type Outcome = StoredUser;
 
-    async fn attempt(&self, txn: &mut dyn Transaction, again: bool) -> Result<(), AuthError> {
-        let Self(name, user) = *self;
+    const KEEPS_ADMINISTRATOR: bool = false;
+
+    async fn write(&self, _: &Keys, txn: &mut dyn Transaction) -> Result<StoredUser, AuthError> {
+        self.attempt(txn, false).await
+    }
+}
+
+#[boxed]
+impl Change for CreateUser<'_> {
+    type Answer = StoredUser;
+
+    const MODE: Mode = Mode::Pessimistic;
+
+    async fn attempt(&self, txn: &mut dyn Transaction, again: bool) -> Result<StoredUser, AuthError> {
+        let (name, mut user) = (self.0, self.1.clone());
+        if user.rights.is_none() {
+            // Concurrent creations wait here, and would otherwise conflict.
+            txn.lock_for_update(record::ROLES_REQUIRED, LOCK_WAIT).await?;
+            user.rights = are_roles_required(txn).await?.then(StoredRights::default);
+        }
         match loader::find_user(txn, name).await? {
-            Some(found) if again && found.id == user.id => {}
+            Some(found) if again && found.id == user.id => return Ok(found),
             Some(_) => return Err(AuthError::UserExists { name: name.to_owned() }),
             None => txn.insert(record::user(name), user.encode_value()),
         }
         if user.rights.is_some() {
             shut_out_older_versions(txn).await?;
         }
-        Ok(())
+        Ok(user)
     }
 }
 
@@ -245,16 +279,25 @@ struct DeleteUser<'a>(&'a str);
 
 #[boxed]
 impl Edit for DeleteUser<'_> {
+    type Outcome = ();
+
     async fn write(&self, _: &Keys, txn: &mut dyn Transaction) -> Result<(), AuthError> {
-        for group in &loader::load_user(txn, self.0).await?.groups {
-            txn.delete(record::member(group, self.0));
-        }
-        for (id, _) in keys_of(txn, self.0).await? {
-            delete_key(txn, self.0, &id);
-        }
-        txn.delete(record::user(self.0));
-        Ok(())
+        remove_user(txn, self.0).await
     }
+}
+
+/// Deletes the records of a user. Those of its tokens are void, and go when they expire.
+pub(crate) async fn remove_user(txn: &mut dyn Transaction, name: &str) -> Result<(), AuthError> {
+    let user = loader::load_user(txn, name).await?;
+    for group in &user.groups {
+        txn.delete(record::member(group, name));
+    }
+    for (id, _) in keys_of(txn, name).await? {
+        delete_key(txn, name, &id);
+    }
+    txn.delete(record::user(name));
+    txn.delete(record::revocations(name));
+    unindex(txn, name, &user).await
 }
 
 struct CreateKey<'a> {
@@ -287,6 +330,8 @@ struct DeleteKey<'a> {
 
 #[boxed]
 impl Edit for DeleteKey<'_> {
+    type Outcome = ();
+
     async fn write(&self, _: &Keys, txn: &mut dyn Transaction) -> Result<(), AuthError> {
         txn.get(&record::owned(self.user, self.id)).await?.ok_or_else(|| no_key(self.user, self.id))?;
         delete_key(txn, self.user, self.id);

@@ -15,7 +15,7 @@ use braid_types::{Code, Error, RangeId};
 use bytes::Bytes;
 use foyer::{
     BlockEngineConfig, DeviceBuilder, FsDeviceBuilder, HybridCacheBuilder, HybridCachePolicy, LfuConfig,
-    PsyncIoEngineConfig,
+    PsyncIoEngineConfig, Spawner,
 };
 
 use crate::disk_space::{DiskSpace, FreeBytes, free_bytes};
@@ -101,7 +101,10 @@ impl FileCache {
                     .with_buffer_pool_size(waiting)
                     .with_submit_queue_size_threshold(waiting)
                     .with_flushers(2);
-                builder.with_io_engine_config(PsyncIoEngineConfig::new()).with_engine_config(engine)
+                builder
+                    .with_spawner(disk_runtime()?)
+                    .with_io_engine_config(PsyncIoEngineConfig::new())
+                    .with_engine_config(engine)
             }
         };
         let kept = builder.build().await.map_err(failed)?;
@@ -237,6 +240,17 @@ impl FileCache {
             Err(_) => tracing::warn!("the cache was not written to the disk in time"),
         }
     }
+}
+
+/// Starts a runtime for the disk's tasks, which lives as long as any of them.
+///
+/// foyer spawns tasks while it holds locks that their destructors take. A runtime that is shutting down drops a new task at
+/// once, so on the caller's runtime that thread would wait for itself.
+fn disk_runtime() -> Result<Spawner, Error> {
+    let runtime = tokio::runtime::Builder::new_multi_thread().thread_name("tree-cache").enable_time().build();
+    runtime.map(Spawner::from).map_err(|error| {
+        Error::new(Code::Internal, "cache", format!("cannot start the threads of the disk cache: {error}"))
+    })
 }
 
 /// Returns the bytes of the queue to the disk. foyer takes twice as many again for its buffers.

@@ -49,9 +49,11 @@ where
             Entry::Occupied(flight) => return (flight.get().clone(), false),
             Entry::Vacant(place) => place,
         };
-        let landing = FlightGuard { key, under_way: Arc::clone(&self.under_way) };
+        let under_way = Arc::clone(&self.under_way);
         let landed = async move {
-            let _landing = landing;
+            // The guard takes the lock that `place` holds, so it must not exist before the task runs: a runtime that is
+            // shutting down drops the task within `spawn`.
+            let _landing = FlightGuard { key, under_way };
             work.await
         };
         let task = tokio::spawn(landed.in_current_span());

@@ -155,6 +155,10 @@ impl CachedPieces {
     }
 
     async fn get(&self, name: PieceName) -> Found {
+        // foyer spawns a task for each miss, which is safe only on the runtime that a disk has.
+        if self.disk.is_none() {
+            return self.pieces.memory().get(&name).map(|entry| (entry.value().clone(), Place::Memory));
+        }
         match self.pieces.get(&name).await {
             Ok(entry) => {
                 let entry = entry?;

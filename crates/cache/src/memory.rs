@@ -27,7 +27,7 @@ const OVERHEAD_BYTES: usize = 200;
 /// entries. They shrink to fit the process's memory budget.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CacheOptions {
-    /// Capacity for metaranges, in bytes. A metarange takes about 250 bytes per range.
+    /// Capacity for metaranges and their pages, in bytes. They take about 300 bytes per range.
     pub metarange_bytes: u64,
     /// Capacity for range indexes, in bytes.
     pub index_bytes: u64,
@@ -79,9 +79,12 @@ impl RangeMemory {
     pub fn new(options: CacheOptions) -> Self {
         Self {
             options,
-            metaranges: LoadingCache::new(options.metarange_bytes, |metarange: &Arc<Metarange>| {
-                metarange.memory_bytes() + OVERHEAD_BYTES
-            }),
+            // A branch's new head must displace the old ones, however often those were used.
+            metaranges: LoadingCache::with_policy(
+                EvictionPolicy::lru(),
+                options.metarange_bytes,
+                |metarange: &Arc<Metarange>| metarange.memory_bytes() + OVERHEAD_BYTES,
+            ),
             indexes: LoadingCache::new(options.index_bytes, |index: &Arc<TableIndex>| {
                 index.memory_bytes() + OVERHEAD_BYTES
             }),

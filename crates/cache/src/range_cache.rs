@@ -18,7 +18,7 @@ use crate::memory::{KeptFile, RangeMemory};
 use crate::source::{SoundRead, Source, off_the_runtime, read_block};
 use crate::workers::Workers;
 
-/// Stores trees in an object store, as `_lakefs/<id>`, and caches what is read or written in memory.
+/// Stores trees in an object store, each file under its [key](FileId::key), and caches what is read or written in memory.
 ///
 /// Files are immutable, so cached data is valid forever. Data from the object store is verified before it is
 /// served or cached, and corrupt data is not cached:
@@ -113,6 +113,14 @@ impl RangeCache {
 
     pub(crate) fn key(&self, id: &[u8; 32]) -> FileKey {
         FileKey { namespace: self.namespace, id: *id }
+    }
+
+    async fn kept_file(&self, id: &RangeId) -> Result<KeptFile, TreeError> {
+        let key = self.key(id.as_bytes());
+        match self.memory.files.hit(&key) {
+            Some(file) => Ok(file),
+            None => self.memory.files.fill(key, self.clone().read_range(*id)).await,
+        }
     }
 
     async fn read_range(self, id: RangeId) -> Result<KeptFile, TreeError> {
@@ -220,11 +228,7 @@ impl RangeCache {
 #[boxed]
 impl RangeStore for RangeCache {
     async fn range(&self, id: &RangeId) -> Result<Table, TreeError> {
-        let key = self.key(id.as_bytes());
-        let file = match self.memory.files.hit(&key) {
-            Some(file) => file,
-            None => self.memory.files.fill(key, self.clone().read_range(*id)).await?,
-        };
+        let (key, file) = (self.key(id.as_bytes()), self.kept_file(id).await?);
         if !file.note_read() || self.memory.options().decoded_bytes == 0 {
             return file.table(id);
         }
@@ -286,7 +290,7 @@ impl RangeStore for RangeCache {
     async fn prefetch(&self, id: &RangeId) -> Result<(), TreeError> {
         match self.source.prefetch((*id).into()).await {
             true => Ok(()),
-            false => self.range(id).await.map(drop),
+            false => self.kept_file(id).await.map(drop),
         }
     }
 
@@ -317,8 +321,12 @@ impl RangeStore for RangeCache {
         Ok(())
     }
 
-    async fn put_metarange(&self, id: &MetarangeId, file: Bytes) -> Result<(), TreeError> {
-        let metarange = Arc::new(Metarange::decode(id, file.clone())?);
+    async fn put_metarange(
+        &self,
+        id: &MetarangeId,
+        file: Bytes,
+        metarange: Arc<Metarange>,
+    ) -> Result<(), TreeError> {
         self.source.write((*id).into(), file, &self.memory.metaranges.counters).await?;
         self.memory.metaranges.insert(self.key(id.as_bytes()), metarange);
         Ok(())

@@ -72,7 +72,7 @@ impl Source {
 
     /// Writes a file to the durable store. An existing object of that name must have the same content.
     pub(crate) async fn put_durable(&self, file: FileId, content: Bytes) -> Result<(), TreeError> {
-        match self.durable.put(&object_key(file), content, PutOptions::if_absent()).await {
+        match self.durable.put(&file.key(), content, PutOptions::if_absent()).await {
             Ok(_) | Err(ObjectError::AlreadyExists { .. }) => Ok(()),
             Err(error) => Err(tree_error(file, &error)),
         }
@@ -80,14 +80,14 @@ impl Source {
 
     /// Checks that the durable store has a file.
     pub(crate) async fn check_durable(&self, file: FileId) -> Result<(), TreeError> {
-        let found = self.durable.head(&object_key(file)).await;
+        let found = self.durable.head(&file.key()).await;
         found.map(|_| ()).map_err(|error| tree_error(file, &error))
     }
 
     /// Reads a file from the copy. Returns `None` if it is not there.
     pub(crate) async fn copied(&self, file: FileId) -> Result<Option<Bytes>, TreeError> {
         let Some(copy) = &self.copy else { return Ok(None) };
-        match copy.get(&object_key(file)).await {
+        match copy.get(&file.key()).await {
             Ok(content) => Ok(Some(content)),
             Err(ObjectError::NotFound { .. }) => Ok(None),
             Err(error) => Err(tree_error(file, &error)),
@@ -105,7 +105,7 @@ impl Source {
         {
             return Ok(content);
         }
-        let key = object_key(file);
+        let key = file.key();
         match &self.copy {
             Some(copy) => copy.read(&self.durable, &key, range).await,
             None => self.durable.get(&key, range).await,
@@ -197,7 +197,7 @@ impl Source {
     async fn store(&self, file: FileId, body: Bytes, counters: &Counters) -> Result<(), TreeError> {
         let len = body.len();
         if let Some(copy) = self.copy.as_ref().filter(|copy| copy.is_good()) {
-            let key = object_key(file);
+            let key = file.key();
             if !self.is_copy_enough {
                 copy.fill(&self.durable, &key, Some(body.clone()));
             } else if copy.write(&key, body.clone()).await.is_ok() {
@@ -258,7 +258,7 @@ impl SoundRead {
             return None;
         }
         if let (Some(_), Some(copy), Ok(_)) = (&self.durable, &self.all.copy, &read) {
-            copy.fill(&self.all.durable, &object_key(self.file), None);
+            copy.fill(&self.all.durable, &self.file.key(), None);
         }
         Some(read)
     }
@@ -279,11 +279,6 @@ pub(crate) fn read_block(
     // Copy, because an uncompressed block shares its input buffer and must not pin the memory of its
     // neighbours.
     read_range_block(id, index, block, &Bytes::copy_from_slice(&stored))
-}
-
-/// Returns the key of a range or metarange, relative to the storage namespace.
-pub(crate) fn object_key(file: FileId) -> String {
-    format!("_lakefs/{}", file.to_hex())
 }
 
 /// Decoding this many bytes takes a few hundred microseconds.

@@ -39,6 +39,7 @@ pub(crate) async fn is_clean(reads: &dyn Reads, record: &BranchRecord) -> Result
 /// returns them. `None` if the branch has changed in another way than by newer layers or by flattening older ones.
 ///
 /// The content at a layer never changes while the layer and the base stay, so only the newest one must be there.
+/// If compaction has joined it with newer ones, their delta stays: applying its older changes again has no effect.
 pub(crate) fn take_folded(
     found: &BranchRecord,
     folded: usize,
@@ -47,7 +48,14 @@ pub(crate) fn take_folded(
     if (current.incarnation, current.head, current.base) != (found.incarnation, found.head, found.base) {
         return None;
     }
-    let depth = depth(current, found.sealed[..folded].last().map(|layer| layer.id))?;
+    let folded = &found.sealed[..folded];
+    let is_partly_folded = |delta: &SealedLayer| {
+        delta.layer.is_delta()
+            && folded.iter().any(|layer| layer.oldest() == delta.oldest())
+            && folded.iter().all(|layer| layer.id != delta.id)
+    };
+    let depth = depth(current, folded.last().map(|layer| layer.id))
+        .or_else(|| current.sealed.iter().position(is_partly_folded))?;
     Some(current.sealed.drain(..depth).collect())
 }
 

@@ -7,8 +7,10 @@ mod objects;
 use std::ops::Deref;
 use std::sync::Arc;
 
+pub use self::heads::Preview;
 use crate::checker::Checker;
 use crate::context::{Components, Context, Settings};
+use crate::expected::Expected;
 use crate::operation::heads::queue::BranchQueues;
 use crate::operation::staging::stage::GroupCommits;
 use crate::restriction::ChangeGuard;
@@ -35,12 +37,20 @@ impl Catalog {
         Self { context, heads, staging }
     }
 
-    /// Returns a catalog whose merges, reverts, cherry-picks and resets are held to the limits of `guard`.
+    /// Returns a catalog whose changes of refs are held to the limits of `guard`.
     #[must_use]
     pub fn guarded(&self, guard: Arc<dyn ChangeGuard>) -> Self {
         let mut guarded = self.clone();
         guarded.context.guard = Some(guard);
         guarded
+    }
+
+    /// Returns a catalog whose commits, merges and other changes of heads land only on the expected state. A commit set takes
+    /// one for each member.
+    #[must_use]
+    pub fn expecting(mut self, expected: Vec<Expected>) -> Self {
+        self.context.expected = expected;
+        self
     }
 
     /// Returns a catalog whose changes are checked by `checker`. Without one, a change that has checks fails.

@@ -4,18 +4,25 @@ use std::fmt::{Debug, Write};
 use std::sync::Arc;
 
 use braid_boxed::boxed;
+use braid_kv::KeyRange;
 use braid_types::{
     Code, CommitId, Error, PathPattern, PullId, Reason, RepositoryId, RepositoryName, Result, upload_branch,
 };
 use bytes::Bytes;
 
 use crate::commit_text::CommitText;
-use crate::record::check::{self, CheckKey, CheckRun, DueHooks, HookUser, RequiredChecks, RunLogs};
+use crate::record::check::{
+    self, Approval, CheckKey, CheckRun, CommitStatus, DueHooks, HookUser, RequiredChecks, RunLogs,
+};
 use crate::record::{HookMode, RepositoryRecord, Row};
 use crate::request_context::RequestContext;
+use crate::view::{Reads, scan_all};
 
 /// Number of failed checks that a refusal names.
 const NAMED_FAILURES: usize = 3;
+
+/// What a refusal says in place of a failure that is withheld.
+const WITHHELD: &str = "its reason can name data that the user may not read, so only those who may read all of the refs that it read are told";
 
 /// Rows to write, and to delete where there is no value.
 pub(crate) type Rows = Vec<(Bytes, Option<Bytes>)>;
@@ -102,14 +109,29 @@ impl CheckSettings {
     /// Returns whether a change of this ref may have checks. The branches that working copies upload to have none: what
     /// leaves them is checked.
     pub(crate) fn covers(&self, kind: ChangeKind, name: &str) -> bool {
-        let is_guarded =
-            |pattern: &String| PathPattern::new(pattern).map_or(true, |pattern| pattern.matches(name));
         match kind.is_of_tag() {
             true => self.hooks == HookMode::On,
             false if upload_branch::is_one(name) => false,
-            false => self.hooks == HookMode::On || self.required.branches.iter().any(is_guarded),
+            false => self.hooks == HookMode::On || self.are_required_on(name),
         }
     }
+
+    /// Returns whether a required check may guard a branch.
+    pub(crate) fn are_required_on(&self, branch: &str) -> bool {
+        // Release c70d8e5 stored `1.1` for `1.10`, and `true` for `True`. Only the document tells which was typed.
+        let is_guarded = |pattern: &String| {
+            (may_be_respelled(pattern) && may_be_respelled(branch))
+                || PathPattern::new(pattern).map_or(true, |pattern| pattern.matches(branch))
+        };
+        self.required.branches.iter().any(is_guarded)
+    }
+}
+
+/// Returns whether YAML may read a name as a number or a truth value.
+fn may_be_respelled(name: &str) -> bool {
+    let is_number = name.trim_start_matches('_').starts_with(|first: char| first.is_ascii_digit())
+        && name.chars().all(|each| each.is_ascii_hexdigit() || "xXoO._-".contains(each));
+    is_number || name.eq_ignore_ascii_case("true") || name.eq_ignore_ascii_case("false")
 }
 
 /// A change of one ref.
@@ -148,6 +170,50 @@ pub struct Verdict {
     pub due_hooks: Option<HookUser>,
 }
 
+/// The approvals of a pull request and the statuses of its commit, at one moment.
+#[derive(Debug, Clone, Default)]
+pub struct Reviews {
+    /// The approvals by user, also those of earlier commits.
+    pub approvals: Vec<Approval>,
+    /// The statuses, by name and user.
+    pub statuses: Vec<CommitStatus>,
+    /// Where the approvals were read.
+    pub(crate) approval_rows: Option<KeyRange>,
+    /// What the keys of the statuses begin with. Whoever reports one locks this key.
+    pub(crate) status_lock: Option<Bytes>,
+}
+
+impl Reviews {
+    /// Reads them again from the same rows.
+    pub(crate) async fn read_from(&self, reads: &dyn Reads) -> Result<Self> {
+        let mut found = self.clone();
+        if let Some(rows) = self.approval_rows.clone() {
+            found.approvals = scan_all(reads, rows, |_, row| Approval::from_row(row)).await?;
+        }
+        if let Some(prefix) = &self.status_lock {
+            found.statuses =
+                scan_all(reads, KeyRange::prefix(prefix), |_, row| CommitStatus::from_row(row)).await?;
+        }
+        Ok(found)
+    }
+
+    pub(crate) async fn are_in(&self, reads: &dyn Reads) -> Result<bool> {
+        let found = self.read_from(reads).await?;
+        Ok(found.approvals == self.approvals && found.statuses == self.statuses)
+    }
+}
+
+/// Whether a verdict that has passed still stands.
+#[derive(Debug, Clone)]
+pub enum Standing {
+    /// It depends on no approval or status.
+    Final,
+    /// It stands as long as these stay as they are. The transaction that publishes the change reads them again.
+    While(Reviews),
+    /// It does not.
+    Void,
+}
+
 /// Runs checks.
 #[boxed]
 pub trait Checker: Debug + Send + Sync {
@@ -155,8 +221,8 @@ pub trait Checker: Debug + Send + Sync {
     async fn check(&self, change: &Change) -> Result<Verdict>;
 
     /// Returns whether what others had said for a change that passed still stands, just before it is published.
-    async fn still_holds(&self, _change: &Change) -> Result<bool> {
-        Ok(true)
+    async fn still_holds(&self, _change: &Change) -> Result<Standing> {
+        Ok(Standing::Final)
     }
 
     /// Says that [hooks are due](crate::Context::run_due_hooks) in a repository.
@@ -215,6 +281,7 @@ impl Checked {
         // lakeFS's clients look for this beginning.
         let mut message = format!("{} hook aborted, run id '{}': ", run.event, run.id);
         for (result, failure) in failures.iter().take(NAMED_FAILURES) {
+            let failure = if result.is_withheld { WITHHELD } else { failure };
             let _ = match result.action.as_str() {
                 "" => write!(message, "check '{}' failed: {failure}; ", result.name),
                 action => write!(message, "hook '{}' of action '{action}' failed: {failure}; ", result.name),
@@ -289,6 +356,24 @@ pub(crate) fn write_rows(txn: &mut dyn braid_kv::Transaction, rows: &Rows) {
         match row {
             Some(row) => txn.put(key, row),
             None => txn.delete(key),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_name_that_was_stored_as_a_number_covers_the_branch_that_was_typed() {
+        let covers = |stored: &str, branch: &str| {
+            let required = RequiredChecks { document: String::new(), branches: vec![stored.to_owned()] };
+            CheckSettings { hooks: HookMode::Off, required }.covers(ChangeKind::Commit, branch)
+        };
+        for (stored, typed) in
+            [("1.1", "1.10"), ("202401", "2024_01"), ("7.0", "007"), ("16", "0x10"), ("true", "True")]
+        {
+            assert!(covers(stored, typed) && !covers(stored, "main") && !covers("main", typed), "{typed}");
         }
     }
 }

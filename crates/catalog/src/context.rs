@@ -21,6 +21,7 @@ use parking_lot::Mutex;
 
 use crate::branch_address::BranchAddress;
 use crate::checker::{CheckSettings, Checker};
+use crate::expected::Expected;
 use crate::hints::Hints;
 use crate::namespace_lease::NamespaceLeases;
 use crate::observer::Observer;
@@ -38,7 +39,7 @@ use crate::tails::Tails;
 const BRANCH_LANES: u16 = 8;
 
 /// Format version of new repositories.
-pub(crate) const FORMAT_VERSION: u32 = 1;
+pub(crate) const FORMAT_VERSION: u32 = TreeFormat::LATEST;
 
 /// Dependencies of a [`Catalog`](crate::Catalog).
 #[derive(Clone)]
@@ -79,6 +80,11 @@ pub struct Settings {
     /// Interval at which an import's progress is stored. Must be below 30 seconds, after which another node
     /// takes over.
     pub import_beat: Duration,
+    /// Time after which the fold of a commit goes on as a job.
+    pub commit_job_after: Duration,
+    /// Age of a request at which it stops waiting for such a job, and asks its caller to repeat it. Must be below the
+    /// callers' time limit for a commit.
+    pub commit_job_wait: Duration,
     /// Directories with at most this many entries are moved, deleted and reset entry by entry, which adds no
     /// layer. At least 1.
     pub small_directory: usize,
@@ -86,6 +92,8 @@ pub struct Settings {
     pub fold_layers: usize,
     /// Approximate number of staged entries in one layer at which a branch is folded without a commit.
     pub fold_entries: u64,
+    /// Maximum number of a tree's entries that such a fold rewrites. If it would be more, the staged entries become a delta.
+    pub flatten_entries: u64,
     /// Minimum number of staged entries in each part of a large tree that a worker computes.
     pub part_entries: u64,
     /// Minimum bytes of records to compare in each part of a merge that a worker computes.
@@ -134,6 +142,21 @@ pub struct Settings {
     pub compute_threads: usize,
 }
 
+impl Settings {
+    /// Makes ranges and pages so small that a tree of a dozen objects has three levels, and a delta of five writes. For tests.
+    #[must_use]
+    pub fn with_tiny_trees(self) -> Self {
+        let pages = Some(braid_tree::PageFormat::TINY);
+        let tiny = |format| TreeFormat { min_bytes: 1, max_bytes: 300, break_one_in: 2, pages, ..format };
+        Self {
+            tree_format: TreeFormat::version(FORMAT_VERSION).map(tiny),
+            fold_entries: 5,
+            flatten_entries: 0,
+            ..self
+        }
+    }
+}
+
 impl Default for Settings {
     fn default() -> Self {
         Self {
@@ -145,9 +168,12 @@ impl Default for Settings {
             fence_delay: Duration::from_secs(24 * 3600),
             lease_lifetime: Duration::from_secs(5 * 60),
             import_beat: Duration::from_secs(1),
+            commit_job_after: Duration::from_secs(5),
+            commit_job_wait: Duration::from_secs(14 * 60),
             small_directory: 32,
             fold_layers: 8,
             fold_entries: 100_000,
+            flatten_entries: 400_000,
             // At each boundary between parts, about 10,000 entries are built into ranges twice.
             part_entries: 100_000,
             part_bytes: 32 << 20,
@@ -197,8 +223,10 @@ pub struct Context {
     pool: Pool,
     /// The paths that listings, diffs, searches and totals show.
     pub(crate) visible: PathFilter,
-    /// Limits what this context's merges, reverts, cherry-picks and resets may change.
+    /// Limits this context's changes of refs.
     pub(crate) guard: Option<Arc<dyn ChangeGuard>>,
+    /// What each step of this context's changes of heads expects.
+    pub(crate) expected: Vec<Expected>,
     /// Runs the checks of this context's changes.
     pub(crate) checker: Option<Arc<dyn Checker>>,
     /// The checks of repositories, by revision.
@@ -239,6 +267,7 @@ impl Context {
             },
             visible: PathFilter::ALL,
             guard: None,
+            expected: Vec::new(),
             checker: None,
             check_settings: Cache::new(1_000),
             parts,
@@ -349,7 +378,7 @@ impl Context {
     /// Returns the tree format of a format version. `repository` names the repository that uses it.
     pub(crate) fn format_of_version(&self, version: u32, repository: &str) -> Result<TreeFormat> {
         if let Some(format) = self.settings.tree_format {
-            return Ok(format);
+            return Ok(TreeFormat { pages: format.pages.filter(|_| version > 1), ..format });
         }
         TreeFormat::version(version).ok_or_else(|| {
             let message = format!(

@@ -8,7 +8,7 @@ use std::collections::HashSet;
 use braid_boxed::boxed;
 use braid_gc::Address;
 use braid_kv::Transaction;
-use braid_tree::{FileId, TreeError, TreeId, open_tree};
+use braid_tree::{FileId, RangeStore, TreeError, TreeId, Unshared};
 use braid_types::{Code, Commit, CommitId, Error, MetarangeId, Reason, Result, Time};
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, future, stream};
@@ -139,6 +139,27 @@ impl Context {
         found.try_filter_map(future::ok).try_collect().await
     }
 
+    /// Returns whether all files of a tree that `base` lacks are in a repository's storage.
+    #[boxed]
+    pub(crate) async fn is_stored(
+        &self,
+        repository: &RepositoryRecord,
+        base: TreeId,
+        tree: TreeId,
+    ) -> Result<bool> {
+        if !self.missing_files(repository, tree.into_iter().map(FileId::from).collect()).await?.is_empty() {
+            return Ok(false);
+        }
+        let store = self.ranges(repository).await?;
+        let mut unshared = Unshared::open(&*store, tree, base).await?;
+        while self.missing_files(repository, unshared.left_files().collect()).await?.is_empty() {
+            if !unshared.descend(&*store).await? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
     /// Returns the tree of a commit and those of its parents, for a history search. `None` if the commit was collected.
     ///
     /// A collected parent is replaced by its nearest ancestor by first parents that has a tree. The changes in between then
@@ -182,26 +203,24 @@ impl Context {
         if current.is_some_and(|current| current.gc_epoch != planned.gc_epoch) {
             return Ok(Admission::Outdated(Vec::new()));
         }
+        self.note_pages(planned, trees).await?;
         if !planned.is_deleting_files {
             return Ok(Admission::Granted);
         }
-        // Metaranges first: one that is being deleted cannot be opened.
+        // From the top down: a file that is being deleted cannot be opened.
         let deleted = take_back(txn, planned, trees.iter().map(|tree| (*tree).into()).collect()).await?;
         if !deleted.is_empty() {
             return Ok(Admission::Outdated(deleted));
         }
-        let (store, mut ranges) = (self.ranges(planned).await?, HashSet::new());
+        let store = self.ranges(planned).await?;
         for tree in trees {
-            match store.metarange(tree).await {
+            match take_back_below(txn, planned, &*store, *tree, base).await {
+                Ok(deleted) if deleted.is_empty() => {}
                 Err(TreeError::Missing { .. }) => return Ok(Admission::Outdated(Vec::new())),
-                read => ranges.extend(read?.ranges().iter().map(|range| FileId::from(range.id))),
+                deleted => return Ok(Admission::Outdated(deleted?)),
             }
         }
-        for range in open_tree(&*store, base).await?.ranges() {
-            ranges.remove(&range.id.into());
-        }
-        let deleted = take_back(txn, planned, ranges).await?;
-        Ok(if deleted.is_empty() { Admission::Granted } else { Admission::Outdated(deleted) })
+        Ok(Admission::Granted)
     }
 
     /// Allows files whose deletion has finished to be written again. The new epoch stops writers that wrote
@@ -263,6 +282,21 @@ impl Context {
         match deletion_in(&self.snapshot().await?, &[address]).await? {
             Some(run) => Err(refusal(&run, Code::Busy)),
             None => Ok(()),
+        }
+    }
+
+    /// Restarts the quarantine in a table's folder, whose garbage is about to be registered. Call it before checking the files.
+    ///
+    /// # Errors
+    /// [`Code::Busy`] while a collection is deleting in the repository.
+    #[boxed]
+    pub async fn revive_table(&self, repository: &RepositoryRecord, folder: &str) -> Result<()> {
+        let key = GcKey::RevivedTable.key(&repository.id, folder.as_bytes());
+        self.extend_deadlines(&[key], self.now().seconds).await?;
+        let run = load_row::<GcRun>(&self.snapshot().await?, &gc_run::key(&repository.id)).await?;
+        match run.is_some_and(|run| run.phase() == Phase::Deleting) {
+            true => Err(deleting(repository.name.as_str())),
+            false => Ok(()),
         }
     }
 
@@ -328,6 +362,23 @@ fn refusal(run: &GcRun, code: Code) -> Error {
             name,
             format!("repository '{name}' is being deleted with its data, which cannot be used any more"),
         ),
+    }
+}
+
+/// Takes back the pages and ranges of a tree that `base` lacks, down to the first level at which it is too late for some.
+async fn take_back_below(
+    txn: &mut dyn Transaction,
+    repository: &RepositoryRecord,
+    store: &dyn RangeStore,
+    tree: MetarangeId,
+    base: TreeId,
+) -> Result<Vec<Bytes>, TreeError> {
+    let mut unshared = Unshared::open(store, Some(tree), base).await?;
+    loop {
+        let deleted = take_back(txn, repository, unshared.left_files().collect()).await?;
+        if !deleted.is_empty() || !unshared.descend(store).await? {
+            return Ok(deleted);
+        }
     }
 }
 

@@ -113,7 +113,7 @@ impl Hints {
         branch: &BranchName,
         record: &BranchRecord,
     ) {
-        if record.sealed.len() > self.fold_layers {
+        if record.has_many_layers(self.fold_layers) {
             self.fold_queue.note(&BranchAddress::new(&repository.name, branch));
         }
     }

@@ -8,7 +8,7 @@ use std::collections::HashSet;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_tree::{Cursor, RangeStore, TreeCursor, TreeId, Wanted, open_tree, prefix_end};
+use braid_tree::{Bounds, Cursor, RangeStore, Ranges, TreeCursor, TreeId, Wanted, prefix_end};
 use braid_types::{RepositoryName, Result};
 use futures::future::{FutureExt, ready};
 use futures::{StreamExt, stream};
@@ -103,8 +103,9 @@ fn note_search(repository: &RepositoryName, found: Result<bool>) {
 
 /// Reads from a range only if it has paths on both sides of the directory's start.
 pub(crate) async fn has_hook_files(ranges: Arc<dyn RangeStore>, tree: TreeId) -> Result<bool> {
-    let (directory, metarange) = (DIRECTORY.as_bytes(), open_tree(&*ranges, tree).await?);
-    let Some(range) = metarange.ranges().get(metarange.position(directory)) else { return Ok(false) };
+    let directory = DIRECTORY.as_bytes();
+    let mut found = Ranges::open(&*ranges, tree, Bounds::under(directory)).await?;
+    let Some(range) = found.next(&*ranges).await? else { return Ok(false) };
     if &range.min_key[..] >= directory {
         return Ok(range.min_key.starts_with(directory));
     }

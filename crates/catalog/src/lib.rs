@@ -17,8 +17,10 @@ mod clock;
 mod commit_text;
 mod commits;
 mod context;
+mod creator;
 mod data_store;
 mod deletion;
+mod expected;
 mod file_rules;
 mod fold_queue;
 mod gc_guards;
@@ -34,23 +36,29 @@ mod owner_file;
 mod ownership;
 mod packed;
 mod page;
+mod paged_trees;
 mod part_workers;
 mod path_log;
 mod path_set;
 mod progress;
 mod protection;
 mod record;
+mod ref_guard;
 mod ref_names;
 mod refs_dump;
 mod request_context;
 mod resolve;
 mod restriction;
 mod role_lease;
+mod script_authors;
+mod sealed_rows;
 mod snapshot_overlay;
 mod storage;
 mod store_usage;
 mod stream_snapshot;
 mod table;
+mod table_claims;
+mod table_merge;
 mod table_store;
 mod tails;
 #[cfg(test)]
@@ -65,16 +73,19 @@ pub use braid_search::Query;
 pub use braid_tree::{DifferenceKind, FileId, Side as MergeSide, Strategy, Usage};
 pub use braid_types::{DiffMode, FsckProgress, PrefixChanges, RefKind, RefsProgress, ResetScope};
 pub use branch_address::BranchAddress;
-pub use catalog::Catalog;
-pub use checker::{Change, ChangeKind, CheckSettings, Checker, Phase, Verdict};
+pub use catalog::{Catalog, Preview};
+pub use checker::{Change, ChangeKind, CheckSettings, Checker, Phase, Reviews, Standing, Verdict};
 pub use choices::Choices;
 pub use commit_text::CommitText;
 pub use context::{Components, Context, Settings};
+pub use creator::{Creator, UserId};
 pub use data_store::{DataStore, StoredObject};
 pub use deletion::{DeletionGuard, FileUsage, Permit};
+pub use expected::{ChangeDigest, Expected};
 pub use file_rules::{FileChange, FileGuard, FileOperation};
 pub use hook_files::{HOOK_FILES_WARNING, noting_hook_files};
 pub use observer::{Observed, Observer};
+pub use operation::checks::reviews::Review;
 pub use operation::checks::runs::RunFilter;
 pub use operation::checks::trees::{CommitDiff, CommitFiles};
 pub use operation::exchange::dump::{Dump, DumpEvent, Dumped};
@@ -84,6 +95,7 @@ pub use operation::feed::watch::WatchRequest;
 pub use operation::feed::webhooks::{WebhookAuthor, WebhookHandle};
 pub use operation::gc::GcStore;
 pub use operation::heads::commit::CommitRequest;
+pub use operation::heads::commit_job::CommitJob;
 pub use operation::heads::commit_paths::CommitPaths;
 pub use operation::heads::commit_set::{SetAction, SetMember};
 pub use operation::heads::commit_tree::CommitTree;
@@ -96,9 +108,11 @@ pub use operation::history::log::{History, LogRequest};
 pub use operation::maintenance::clean_up::CleanUpReport;
 pub use operation::maintenance::copies::{CopyBacklog, CopyReport};
 pub use operation::maintenance::data::DataProgress;
-pub use operation::maintenance::fsck::{EntryScan, FaultPlace, Fsck, FsckEvent, FsckFault, FsckRequest};
+pub use operation::maintenance::fsck::{
+    CommitTables, EntryScan, FaultPlace, Fsck, FsckEvent, FsckFault, FsckRequest,
+};
 pub use operation::read::diff::DiffRequest;
-pub use operation::read::differences::{ChangeSummary, Changed, DiffQuery, Differences, Side};
+pub use operation::read::differences::{ChangeSummary, Changed, DiffQuery, Differences, Side, StoredChange};
 pub use operation::read::du::{DirectoryUsages, PrefixUsage};
 pub use operation::read::files::{DirectoryCursor, FileCounts, FileStatus};
 pub use operation::read::list_objects::{ListRequest, Listing, ListingView, ObjectCursor, StoredListings};
@@ -115,23 +129,27 @@ pub use page::{Names, Page, PageRequest};
 pub use part_workers::PartWorkers;
 pub use protection::{DirectChange, Protection};
 pub use record::check::{
-    Approval, CheckResult, CheckRun, Comment, CommitStatus, HookUser, RequiredChecks, new_run_id,
+    Approval, CheckResult, CheckRun, Comment, CommitStatus, HookAuthor, HookLimits, HookUser, RequiredChecks,
+    ScriptAuthor, new_run_id,
 };
 pub use record::setting::RetentionRules;
 pub use record::{
-    BackupRecord, BranchRecord, CompletedUpload, ImportRecord, ImportSource, ImportState, Layer, OpenLayer,
-    PullRecord, PullState, RepositoryRecord, RepositoryState, SealedLayer, UploadPlace, UploadRecord,
+    BackupRecord, BranchOrigin, BranchRecord, CompletedUpload, ImportRecord, ImportSource, ImportState,
+    Layer, OpenLayer, PullRecord, PullState, RepositoryRecord, RepositoryState, SealedLayer, UploadPlace,
+    UploadRecord,
 };
 pub use record::{CheckState, HookMode, spread_layout};
+pub use ref_guard::{RefSelection, is_transaction};
 pub use refs_dump::RefsManifest;
 pub use request_context::RequestContext;
 pub use resolve::Resolved;
 pub use restriction::{ChangeGuard, PathLimits};
 pub use role_lease::InstallationRole;
+pub use script_authors::{is_script_path, script_data_id};
 pub use storage::{Folder, Storage};
 pub use store_usage::StoreUsage;
 pub use stream_snapshot::with_stream_snapshot;
-pub use table_store::{
-    Combination, MergedTree, TABLE_ENTRIES, TableFile, TableFileKind, TableGarbage, TableMerge, TableStore,
-};
+pub use table::table_of_log_file;
+pub use table_merge::{MergedTree, TableMerge};
+pub use table_store::{TABLE_ENTRIES, TableFile, TableFileKind, TableGarbage, TableOutcome, TableStore};
 pub use view::Object;

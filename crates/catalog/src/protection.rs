@@ -52,12 +52,17 @@ impl Protection {
         hex::encode(IdentityHasher::new().string("branch protection").strings(&patterns).finish())
     }
 
+    /// Returns whether a branch is protected.
+    pub fn covers(&self, branch: &BranchName) -> bool {
+        self.0.iter().any(|pattern| fits(pattern.as_bytes(), branch.as_str().as_bytes()))
+    }
+
     /// Rejects a direct change to a protected branch.
     ///
     /// # Errors
     /// [`Code::ProtectedBranch`].
     pub fn check(&self, repository: &RepositoryName, branch: &BranchName, touch: DirectChange) -> Result<()> {
-        if !self.0.iter().any(|pattern| fits(pattern.as_bytes(), branch.as_str().as_bytes())) {
+        if !self.covers(branch) {
             return Ok(());
         }
         let what = match touch {

@@ -9,6 +9,7 @@
 //! | `O` | what tells a restored installation from its original | [`ownership`] |
 //! | `E` | repositories that background tasks are to visit | [`visit`] |
 //! | `H`, `K` | checks: prepared commits, runs, approvals, comments, statuses | [`check`] |
+//! | `J` | the latest long commit of a branch | [`commit_job`] |
 //! | `T` | the owner of a busy branch, and the requests to it | [`turn`] |
 //! | `M` | note on an upload: that it was linked; the checksums of a part | [`upload::note`] |
 //! | `b` | branch, with its layers | [`branch`], [`layer`] |
@@ -42,6 +43,7 @@ pub(crate) mod backup;
 pub(crate) mod branch;
 pub(crate) mod check;
 pub(crate) mod commit;
+pub(crate) mod commit_job;
 pub(crate) mod feed;
 pub(crate) mod gc;
 pub(crate) mod gc_run;
@@ -74,7 +76,7 @@ pub(crate) mod webhook;
 mod who;
 
 pub use backup::BackupRecord;
-pub use branch::{BranchRecord, OpenLayer};
+pub use branch::{BranchOrigin, BranchRecord, OpenLayer};
 pub use import::{ImportRecord, ImportSource, ImportState};
 pub use key::spread_layout;
 pub(crate) use key::with_owner;

@@ -4,12 +4,15 @@ use std::fmt::Debug;
 
 use braid_boxed::boxed;
 use braid_policy::{PathFilter, PathScan};
-use braid_tree::{Cursor, Record, TreeError, Wanted, prefix_end};
+use braid_tree::{Cursor, Diff, Record, TreeError, Wanted, prefix_end};
 use braid_types::{BranchName, Error, RepositoryName, Result};
 use bytes::Bytes;
 
-/// Limits the paths that a merge, a revert, a cherry-pick or a reset may change.
+/// Limits what a caller may do to refs, and which of their paths it may change.
 pub trait ChangeGuard: Debug + Send + Sync {
+    /// Returns the id of the caller's user; `None` if it is not a stored user.
+    fn user_id(&self) -> Option<u64>;
+
     /// Returns the caller's limits on a branch.
     fn limits(&self, repository: &RepositoryName, branch: &BranchName) -> PathLimits;
 
@@ -21,6 +24,15 @@ pub trait ChangeGuard: Debug + Send + Sync {
         path: Option<&str>,
         is_removal: bool,
     ) -> Error;
+
+    /// Refuses a caller that may not remove the protection of a branch.
+    fn check_unprotect(&self, repository: &RepositoryName, branch: &BranchName) -> Result<()>;
+
+    /// Refuses a caller that may list or read something at the ref `target` that it may not at the ref `source`.
+    fn check_source(&self, repository: &RepositoryName, source: &str, target: &str) -> Result<()>;
+
+    /// Returns prefixes of the refs on which the caller has more permissions than on others.
+    fn ref_prefixes(&self) -> Vec<String>;
 }
 
 /// What a caller may do to the paths of a branch.
@@ -71,6 +83,20 @@ impl<'a> ChangeCheck<'a> {
         }
         let regions = write.region.zip(removal.region).filter(|_| write.is_member && removal.is_member);
         Ok(regions.map(|(one, other)| one.max(other)))
+    }
+
+    /// Checks all changes of a diff. The inner error is the refusal.
+    pub(crate) async fn check_diff(mut self, mut diff: Diff) -> Result<Result<()>> {
+        while let Some(difference) = Box::pin(diff.next()).await? {
+            match self.check(&difference.key, difference.right.is_none()).map(|region| region.map(prefix_end))
+            {
+                Ok(Some(Some(end))) => diff.seek(&end),
+                Ok(Some(None)) => break,
+                Ok(None) => {}
+                Err(refusal) => return Ok(Err(refusal)),
+            }
+        }
+        Ok(Ok(()))
     }
 }
 

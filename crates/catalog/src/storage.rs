@@ -30,6 +30,8 @@ pub enum Folder {
     Dumps,
     /// The files of Iceberg tables, in a folder for each.
     Tables,
+    /// Flat copies of paged trees, for lakeFS. They share their folder with the ranges.
+    FlatCopies,
 }
 
 impl Folder {
@@ -43,6 +45,7 @@ impl Folder {
             Self::Inline => "_braid/inline/",
             Self::Dumps => "_braid/dumps/",
             Self::Tables => "_braid/tables/",
+            Self::FlatCopies => FileId::LAKEFS_FOLDER,
             Self::GcExports => "_lakefs/retention/gc/",
         }
     }

@@ -2,6 +2,9 @@
 //!
 //! A table is a directory. One directory in it, its *log*, says which of its files make up each version.
 
+/// The directory of a Delta log, within that of its table.
+pub(crate) const DELTA_LOG: &str = "_delta_log/";
+
 /// The format of a table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum TableFormat {
@@ -21,6 +24,14 @@ pub(crate) struct Table {
 }
 
 impl Table {
+    pub(crate) fn delta(directory: &str) -> Self {
+        Self {
+            format: TableFormat::Delta,
+            directory: directory.to_owned(),
+            log: format!("{directory}{DELTA_LOG}"),
+        }
+    }
+
     /// Returns the outermost table of whose log `path` is a part.
     pub(crate) fn of_log_file(path: &str) -> Option<Self> {
         possible_logs(path).find(|table| {
@@ -34,18 +45,18 @@ impl Table {
     pub(crate) fn delta_version(&self, path: &[u8]) -> Option<u64> {
         str::from_utf8(path).ok()?.strip_prefix(&self.log)?.strip_suffix(".json")?.parse().ok()
     }
+}
 
-    /// Returns the pattern that matches all of the table's paths.
-    pub(crate) fn pattern(&self) -> String {
-        match self.directory.as_str() {
-            "" => "**".to_owned(),
-            directory => literal_pattern(directory),
-        }
-    }
+/// Returns the directory of the outermost table of whose log `path` is a part. A choice of sides takes it whole.
+pub fn table_of_log_file(path: &str) -> Option<String> {
+    Table::of_log_file(path).map(|table| table.directory)
 }
 
 /// Returns the pattern that matches only this path, or everything in this directory.
 pub(crate) fn literal_pattern(path: &str) -> String {
+    if path.is_empty() {
+        return "**".to_owned();
+    }
     path.replace('\\', r"\\").replace('*', r"\*").replace('?', r"\?")
 }
 
@@ -102,7 +113,8 @@ mod tests {
 
     #[test]
     fn the_pattern_of_a_table_matches_only_its_paths() {
-        let pattern = |path| PathPattern::new(Table::of_log_file(path).unwrap().pattern()).unwrap();
+        let pattern =
+            |path| PathPattern::new(literal_pattern(&Table::of_log_file(path).unwrap().directory)).unwrap();
         assert!(pattern("_delta_log/1.json").matches("a/b"));
         let odd = pattern(r"a*\?/_delta_log/1.json");
         assert!(odd.matches(r"a*\?/x") && !odd.matches(r"ab\c/x"));

@@ -1,14 +1,11 @@
 //! The catalog's interface to what reads and writes the files of tables.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_tree::{Diff, Pool, RangeStore, TreeId};
 use braid_types::{Entry, Result};
 
-use crate::record::RepositoryRecord;
-use crate::view::Reads;
+use crate::table_merge::TableMerge;
 
 /// The directory of the entries of the Iceberg catalog.
 pub const TABLE_ENTRIES: &str = "_tables/";
@@ -16,15 +13,16 @@ pub const TABLE_ENTRIES: &str = "_tables/";
 /// Reads and writes the files of tables.
 #[boxed]
 pub trait TableStore: Send + Sync + 'static {
-    /// Combines the versions of a table of the Iceberg catalog: those of the base, the destination and the source.
-    async fn combine_entries(
+    /// Merges the table of the Iceberg catalog at `path`, given its entries in the base, the destination and the source.
+    async fn merge_entries(
         &self,
         merge: &TableMerge<'_>,
+        path: &str,
         entries: [Option<Entry>; 3],
-    ) -> Result<Combination>;
+    ) -> Result<TableOutcome>;
 
-    /// Combines the logs of the Delta table in `directory`.
-    async fn combine_logs(&self, merge: &TableMerge<'_>, directory: &str) -> Result<Combination>;
+    /// Merges the Delta table in `directory`; `None` if no side has one there.
+    async fn merge_delta(&self, merge: &TableMerge<'_>, directory: &str) -> Result<Option<TableOutcome>>;
 
     /// Returns the files in the namespace's folder of tables that a file refers to; `None` if it is missing or malformed.
     async fn references(&self, namespace: &str, file: &TableFile) -> Result<Option<Vec<TableFile>>>;
@@ -55,74 +53,31 @@ pub enum TableFileKind {
     Metadata,
     /// The manifests of a snapshot.
     ManifestList,
+    /// The manifests of a snapshot before or after a compaction. Merges read them, but not their data files.
+    CompactedList,
     /// A list of data files.
     Manifest,
     /// A file that refers to none.
     Data,
 }
 
-/// The outcome of combining a table.
+/// The outcome of merging a table.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Combination {
-    /// The destination's entry or log stays.
-    Kept,
-    /// The destination's entry is replaced with this one.
-    Replaced(Entry),
-    /// The destination's log gets a file with this name.
-    Extended(String, Entry),
+pub enum TableOutcome {
+    /// It is safe.
+    Merged {
+        /// Whether it has changes of both sides.
+        is_combined: bool,
+        /// How it differs from a merge by path in which the destination wins the conflicts of its entry or log.
+        changes: Vec<(String, Option<Entry>)>,
+    },
     /// It is not safe, for this reason.
     Refused(String),
 }
 
-/// One of the three trees of a merge.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum MergedTree {
-    /// The merge base.
-    Base,
-    /// The branch that is merged into.
-    Destination,
-    /// What is merged.
-    Source,
-}
-
-/// A merge whose tables are combined.
-pub struct TableMerge<'a> {
-    /// The repository.
-    pub repository: &'a RepositoryRecord,
-    /// Whether only the outcome is asked for. Then nothing is written, and a success is [`Combination::Kept`].
-    pub is_trial: bool,
-    pub(crate) ranges: &'a Arc<dyn RangeStore>,
-    pub(crate) reads: &'a dyn Reads,
-    pub(crate) pool: &'a Pool,
-    /// In the order of [`MergedTree`].
-    pub(crate) trees: [TreeId; 3],
-}
-
-impl TableMerge<'_> {
-    /// Returns the entry of a path.
-    #[boxed]
-    pub async fn entry(&self, tree: MergedTree, path: &str) -> Result<Option<Entry>> {
-        let found = braid_tree::lookup(&**self.ranges, self.trees[tree as usize], path.as_bytes()).await?;
-        Ok(found.map(|record| record.entry()).transpose()?)
-    }
-
-    /// Returns up to `limit` paths with a prefix that differ between the base and a tree, with their entries in both.
-    #[boxed]
-    pub async fn changes(
-        &self,
-        tree: MergedTree,
-        prefix: &str,
-        limit: usize,
-    ) -> Result<Vec<(String, [Option<Entry>; 2])>> {
-        let diff = Diff::new(Arc::clone(self.ranges), self.pool, self.trees[0], self.trees[tree as usize]);
-        let (mut diff, mut changes) = (diff.under(prefix.as_bytes()), Vec::new());
-        while changes.len() < limit
-            && let Some(found) = diff.next().await?
-        {
-            let [old, new] =
-                [found.left, found.right].map(|side| side.map(|record| record.entry()).transpose());
-            changes.push((String::from_utf8_lossy(&found.key).into_owned(), [old?, new?]));
-        }
-        Ok(changes)
+impl TableOutcome {
+    /// Returns that of a table that only one side changed.
+    pub fn one_sided(changes: Vec<(String, Option<Entry>)>) -> Self {
+        Self::Merged { is_combined: false, changes }
     }
 }

@@ -3,7 +3,11 @@
 mod changes;
 mod composed;
 mod directories;
+mod fold_cost;
+mod fold_plan;
 mod layers;
+mod lookup;
+mod moved;
 mod overlay;
 mod path_interval;
 mod reads;
@@ -19,15 +23,17 @@ use braid_tree::{Cursor, RangeStore, Record, TreeCursor, TreeId};
 use braid_types::{Entry, ObjectPath, Result};
 use bytes::Bytes;
 
-pub(crate) use changes::Changes;
+pub(crate) use changes::{Changes, staged_changes};
 pub(crate) use directories::{add_directories, first_under};
+pub(crate) use fold_plan::FoldPlan;
 pub(crate) use layers::{FIRST_PAGE, Layers, Staged};
+pub(crate) use lookup::value_in;
 pub(crate) use path_interval::{LayerInterval, PathInterval};
 pub(crate) use reads::{Reads, impl_reads, scan_all, scan_rows};
 pub(crate) use stack::{Stack, Trace};
 
 use crate::record::{BranchRecord, staged};
-use composed::Composed;
+pub(crate) use composed::Composed;
 
 /// An object as a reader sees it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -79,21 +85,17 @@ impl View {
         self.stack.trace(path).staged.iter().map(|(token, path)| staged::key(token, path)).collect()
     }
 
-    /// Looks up `path`. Costs one read of the key-value store if there are layers, and at most one range.
+    /// Looks up `path`. Costs one read of the key-value store if there are layers, and at most one range of each tree.
     pub(crate) async fn get(&self, reads: &dyn Reads, path: &[u8]) -> Result<Option<Record>> {
-        let Trace { staged, bottom } = self.stack.trace(path);
+        let trace = self.stack.trace(path);
         let record = |value| Record { key: path.to_vec().into(), value };
-        if !staged.is_empty() {
-            let keys: Vec<_> = staged.iter().map(|(token, path)| staged::key(token, path)).collect();
+        if !trace.staged.is_empty() {
+            let keys: Vec<_> = trace.staged.iter().map(|(token, path)| staged::key(token, path)).collect();
             if let Some(newest) = reads.get_many(&keys).await?.into_iter().flatten().next() {
                 return Ok(staged::decode(&newest)?.map(record));
             }
         }
-        let Some((tree, there)) = bottom else {
-            return Ok(None);
-        };
-        let found = braid_tree::lookup(&*self.ranges, tree, &there).await?;
-        Ok(found.map(|found| record(found.value)))
+        Ok(value_in(&*self.ranges, path, &trace.below_staged(path)).await?.map(record))
     }
 
     /// Returns a cursor over all visible entries, in path order.

@@ -3,11 +3,10 @@
 use std::collections::{BTreeMap, HashSet};
 
 use regex::Regex;
-use serde_json::Value;
 
 use crate::condition::Condition;
 use crate::hook::Hook;
-use crate::yaml::{self, Fields};
+use crate::yaml::{self, Fields, Node};
 
 /// The directory whose objects are actions.
 pub const ACTIONS_DIRECTORY: &str = "_lakefs_actions/";
@@ -35,9 +34,19 @@ pub struct Action {
     /// Its name.
     pub name: String,
     /// The branches of each event; all if there are none.
-    on: BTreeMap<String, Vec<Regex>>,
+    on: BTreeMap<String, Vec<BranchPattern>>,
     /// Its hooks.
     pub hooks: Vec<ActionHook>,
+    /// A sentence for each pattern that lakeFS accepts, but that no branch can match.
+    pub warnings: Vec<String>,
+}
+
+/// A pattern of the branches of an event.
+#[derive(Debug, Clone)]
+pub struct BranchPattern {
+    /// The pattern as it was typed.
+    pub text: String,
+    regex: Regex,
 }
 
 /// A hook of an action.
@@ -60,9 +69,14 @@ impl Action {
                 "the name '{name}' must be 2 to 256 letters, digits, '_', '-', '.' and blanks"
             ));
         }
-        let on =
-            fields.mapping("on")?.into_iter().map(|(event, on)| Ok((event.clone(), branches(&event, on)?)));
-        let on: BTreeMap<_, _> = on.collect::<Result<_, String>>()?;
+        let (mut on, mut warnings) = (BTreeMap::new(), Vec::new());
+        for (event, filter) in fields.mapping("on")? {
+            let patterns = branches(&event, filter)?;
+            warnings.extend(patterns.iter().filter(|text| text.contains([',', ' ', '/'])).map(|text| {
+                format!("no branch can match '{text}' of '{event}': a name has no comma, blank or '/'")
+            }));
+            on.insert(event, compile(&patterns)?);
+        }
         if on.is_empty() {
             return Err("'on' is missing: name an event, such as 'pre-merge'".to_owned());
         }
@@ -73,19 +87,37 @@ impl Action {
             return Err(format!("it has {} hooks; the limit is {MOST}", hooks.len()));
         }
         refuse_repeated_names("hooks", hooks.iter().map(|hook| hook.id.as_str()))?;
-        Ok(Self { name, on, hooks })
+        Ok(Self { name, on, hooks, warnings })
     }
 
     /// Returns whether it runs for an event of a branch. A tag has no branch.
     pub fn matches(&self, event: &str, branch: &str) -> bool {
         self.on
             .get(event)
-            .is_some_and(|patterns| patterns.is_empty() || patterns.iter().any(|one| one.is_match(branch)))
+            .is_some_and(|patterns| patterns.is_empty() || patterns.iter().any(|one| one.matches(branch)))
+    }
+
+    /// Returns the patterns that are meant for existing branches: all but those for the creation of a branch.
+    pub fn patterns_of_existing_branches(&self) -> Vec<&BranchPattern> {
+        let events = self.on.iter().filter(|(event, _)| !event.ends_with("-create-branch"));
+        events.flat_map(|(_, patterns)| patterns).collect()
+    }
+}
+
+impl BranchPattern {
+    /// Returns the text with which every match begins.
+    pub fn prefix(&self) -> &str {
+        self.text.split(['*', '?', '[', '\\']).next().unwrap_or_default()
+    }
+
+    /// Returns whether it matches a branch's name.
+    pub fn matches(&self, branch: &str) -> bool {
+        self.regex.is_match(branch)
     }
 }
 
 impl ActionHook {
-    fn parse(value: Value) -> Result<Self, String> {
+    fn parse(value: Node) -> Result<Self, String> {
         let mut fields = Fields::of(value, "it")?;
         let id = fields.required("id")?;
         if !is_name(&id, |first| first.is_ascii_alphabetic(), "-") {
@@ -94,7 +126,7 @@ impl ActionHook {
             ));
         }
         let condition =
-            fields.text("if")?.map_or(Ok(Condition::default()), |text| Condition::parse(&text))?;
+            fields.normalized("if")?.map_or(Ok(Condition::default()), |text| Condition::parse(&text))?;
         let kind = fields.required("type")?;
         let hook = Hook::parse(&kind, &mut Fields::of(fields.take("properties"), "'properties'")?)?;
         Ok(Self {
@@ -125,7 +157,7 @@ pub(crate) fn is_name(name: &str, is_first: fn(char) -> bool, others: &str) -> b
         && name.chars().all(|each| each.is_ascii_alphanumeric() || each == '_' || others.contains(each))
 }
 
-fn branches(event: &str, on: Value) -> Result<Vec<Regex>, String> {
+fn branches(event: &str, on: Node) -> Result<Vec<String>, String> {
     let change = event.strip_prefix("pre-").or(event.strip_prefix("post-"));
     if event != "prepare-commit" && change.is_none_or(|change| !CHANGES.contains(&change)) {
         return Err(format!(
@@ -140,10 +172,15 @@ fn branches(event: &str, on: Value) -> Result<Vec<Regex>, String> {
     if patterns.len() > MOST {
         return Err(format!("'{event}' has more than {MOST} patterns"));
     }
-    patterns
-        .iter()
-        .map(|text| glob(text).ok_or_else(|| format!("'{text}' is not a valid pattern of branches")))
-        .collect()
+    Ok(patterns)
+}
+
+fn compile(patterns: &[String]) -> Result<Vec<BranchPattern>, String> {
+    let compiled = |text: &String| {
+        let regex = glob(text).ok_or_else(|| format!("'{text}' is not a valid pattern of branches"))?;
+        Ok(BranchPattern { text: text.clone(), regex })
+    };
+    patterns.iter().map(compiled).collect()
 }
 
 /// Compiles a pattern as Go's `path.Match` reads it.

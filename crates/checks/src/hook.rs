@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde_json::{Map, Value};
 
-use crate::yaml::{self, Fields};
+use crate::yaml::Fields;
 
 /// A hook's time unless it says otherwise.
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -63,14 +63,14 @@ impl Hook {
                 dag: properties.required("dag_id")?,
                 user: properties.required("username")?,
                 password: properties.required("password")?,
-                configuration: properties.mapping("dag_conf")?,
+                configuration: properties.data("dag_conf")?,
                 waits: properties.switch("wait_for_dag")?,
             }),
             "lua" => {
                 let (text, path) = (properties.text("script")?, properties.text("script_path")?);
                 let source = text.map(|text| Source::Text(text.into_bytes())).or(path.map(Source::Path));
                 let source = source.ok_or("'script' or 'script_path' is missing")?;
-                Kind::Lua { source, arguments: properties.mapping("args")? }
+                Kind::Lua { source, arguments: properties.data("args")? }
             }
             _ => return Ok(None),
         };
@@ -93,8 +93,8 @@ impl Hook {
 fn pairs(properties: &mut Fields, key: &str) -> Result<Vec<(String, String)>, String> {
     let mut pairs = Vec::new();
     for (name, values) in properties.mapping(key)? {
-        for value in yaml::list(values) {
-            pairs.push((name.clone(), yaml::scalar(value, &name)?));
+        for value in values.into_list() {
+            pairs.push((name.clone(), value.into_text(&name)?));
         }
     }
     Ok(pairs)

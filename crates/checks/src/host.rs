@@ -36,13 +36,13 @@ pub struct Response {
     pub body: BoxStream<'static, Result<Bytes, String>>,
 }
 
-/// The server that runs a hook for one user.
+/// The server that runs one hook.
 #[boxed]
 pub trait Host: Send + Sync {
     /// Sends a request to a host that the operator allows.
     async fn send(&self, request: Request) -> Result<Response, String>;
 
-    /// Calls lakeFS's REST API with the user's rights.
+    /// Calls lakeFS's REST API with the hook's permissions.
     async fn call_api(&self, request: Request) -> Result<Response, String>;
 
     /// Returns the clock.

@@ -18,7 +18,7 @@ mod tests;
 mod web;
 mod yaml;
 
-pub use action::{ACTION_BYTES, ACTIONS_DIRECTORY, Action, ActionHook, refuse_repeated_names};
+pub use action::{ACTION_BYTES, ACTIONS_DIRECTORY, Action, ActionHook, BranchPattern, refuse_repeated_names};
 pub use child_memory::{ChildMemory, Outgrown};
 pub use event::Event;
 pub use hook::{Hook, Source};
@@ -26,7 +26,8 @@ pub use host::{Host, Request, Response};
 pub use log::Log;
 pub use parquet::{AddedColumns, FOOTER_END_BYTES, Schema, footer_bytes};
 pub use required::{
-    DOCUMENT_BYTES, Paths, Required, RequiredCheck, Rule, is_required_document, parse_required,
+    Approvers, DOCUMENT_BYTES, Paths, Required, RequiredCheck, Rule, is_required_document, parse_required,
+    parse_stored_required,
 };
 pub use runner::{HookSettings, Outcome, Runner, VARIABLE_PREFIX};
 pub use script::{SCRIPT_ARGUMENT, check_syntax, serve_script};

@@ -1,14 +1,15 @@
 //! The document of a repository's required checks. Unlike in an action, a key that means nothing is refused.
 
+mod pitfalls;
+
 use std::collections::BTreeMap;
 
 use braid_types::{PathPattern, parse_size};
 use regex::{Regex, RegexBuilder};
-use serde_json::Value;
 
-use crate::action::{is_name, refuse_repeated_names};
+use crate::action::refuse_repeated_names;
 use crate::hook::{Airflow, Hook, Kind, Source, Webhook};
-use crate::yaml::{self, Fields};
+use crate::yaml::{self, Fields, Node};
 
 /// Maximum size of the document.
 pub const DOCUMENT_BYTES: usize = 256 << 10;
@@ -16,6 +17,9 @@ pub const DOCUMENT_BYTES: usize = 256 << 10;
 const CHECKS: usize = 200;
 /// Maximum size of a compiled expression.
 const REGEX_BYTES: usize = 1 << 20;
+
+/// The directory of the Iceberg catalog, in which each table is one object.
+const TABLES: &str = "_tables/";
 
 const TYPES: &str = "frozen, append_only, max_deleted, file_endings, attributes, commit_metadata, parquet_schema, quota, \
     approvals, status, webhook, airflow or lua";
@@ -36,9 +40,9 @@ pub struct RequiredCheck {
 pub enum Rule {
     /// No object is added, changed or deleted.
     Frozen(Paths),
-    /// No object is changed or deleted.
+    /// No object is changed or deleted, and tables only get more rows.
     AppendOnly(Paths),
-    /// At most a share of the objects under a prefix is deleted.
+    /// At most a share of the objects under a prefix is deleted, and of the rows of its Iceberg tables.
     MaxDeleted {
         /// The prefix.
         prefix: String,
@@ -64,10 +68,8 @@ pub enum Rule {
     },
     /// The change is a pull request whose head others have approved.
     Approvals {
-        /// The number of users.
-        count: usize,
-        /// Whose approvals count; everybody's if there are none.
-        users: Vec<String>,
+        /// Who must approve.
+        approvers: Approvers,
         /// Whether the merge must give the very tree that was approved.
         up_to_date: bool,
     },
@@ -84,9 +86,26 @@ pub enum Rule {
     Hook(Hook),
 }
 
-/// Patterns of paths. One without a wildcard also means the directory of that name.
+/// Who must approve a change.
 #[derive(Debug, Clone)]
-pub struct Paths(Vec<PathPattern>);
+pub struct Approvers {
+    /// The number of users.
+    pub count: usize,
+    /// Users whose approvals count.
+    pub users: Vec<String>,
+    /// Groups whose members' approvals count.
+    pub groups: Vec<String>,
+    /// If there are any, only changes of these paths need the approvals, and approvers need to see only those.
+    pub paths: Option<Paths>,
+}
+
+/// Patterns of paths. One without a wildcard also means the directory of that name, and a directory of the Iceberg catalog also
+/// means the table of that name.
+#[derive(Debug, Clone)]
+pub struct Paths {
+    typed: Vec<String>,
+    patterns: Vec<PathPattern>,
+}
 
 /// Keys that must have a value, each with an expression that all of the value must match.
 #[derive(Debug, Clone)]
@@ -97,8 +116,18 @@ pub fn is_required_document(content: &[u8]) -> bool {
     yaml::parse(content).is_ok_and(|document| document.get("checks").is_some())
 }
 
-/// Parses a document.
+/// Parses a document that is about to be set.
 pub fn parse_required(content: &[u8]) -> Result<Vec<RequiredCheck>, String> {
+    let checks = parse_stored_required(content)?;
+    for check in &checks {
+        check.refuse_mistakes().map_err(|error| format!("check '{}': {error}", check.name))?;
+    }
+    refuse_repeated_names("checks", checks.iter().map(|check| check.name.as_str()))?;
+    Ok(checks)
+}
+
+/// Parses a document that any release has accepted. It may have mistakes that [`parse_required`] refuses.
+pub fn parse_stored_required(content: &[u8]) -> Result<Vec<RequiredCheck>, String> {
     if content.len() > DOCUMENT_BYTES {
         return Err(format!("it has {} bytes; the limit is {DOCUMENT_BYTES}", content.len()));
     }
@@ -108,35 +137,56 @@ pub fn parse_required(content: &[u8]) -> Result<Vec<RequiredCheck>, String> {
     if listed.len() > CHECKS {
         return Err(format!("it has {} checks; the limit is {CHECKS}", listed.len()));
     }
-    let parse = |(number, value): (usize, Value)| {
-        let name = value["name"].as_str().map_or(number.to_string(), |name| format!("'{name}'"));
-        RequiredCheck::parse(value).map_err(|error| format!("check {name}: {error}"))
+    let parse = |(number, node): (usize, Node)| {
+        let name = node.get("name").and_then(|name| name.clone().into_text("name").ok());
+        let name = name.map_or(number.to_string(), |name| format!("'{name}'"));
+        RequiredCheck::parse(node).map_err(|error| format!("check {name}: {error}"))
     };
-    let checks: Vec<_> = (1..).zip(listed).map(parse).collect::<Result<_, _>>()?;
-    refuse_repeated_names("checks", checks.iter().map(|check| check.name.as_str()))?;
-    Ok(checks)
+    (1..).zip(listed).map(parse).collect()
 }
 
 impl RequiredCheck {
-    fn parse(value: Value) -> Result<Self, String> {
-        let mut fields = Fields::of(value, "it")?;
+    fn parse(node: Node) -> Result<Self, String> {
+        let mut fields = Fields::of(node, "it")?;
         let name = fields.required("name")?;
-        if !is_name(&name, |first| first.is_ascii_alphanumeric(), "-. ") {
-            return Err("its name must be 2 to 256 letters, digits, '_', '-', '.' and blanks".to_owned());
-        }
-        let branches = some(&mut fields, "branches")?.into_iter().map(|text| {
-            let is_valid = text.chars().all(|each| each.is_ascii_alphanumeric() || "_-.*?".contains(each));
-            let pattern = PathPattern::new(&text).ok().filter(|_| is_valid);
-            pattern.ok_or_else(|| {
-                format!(
-                    "no branch can match '{text}': a pattern has letters, digits, '_', '-', '.', '*' and '?'"
-                )
-            })
-        });
-        let (branches, rule) = (branches.collect::<Result<_, _>>()?, Rule::parse(&mut fields)?);
+        let branches = patterns(some(&mut fields, "branches")?)?;
+        let rule = Rule::parse(&mut fields)?;
         fields.text("description")?;
         fields.end()?;
         Ok(Self { name, branches, rule })
+    }
+
+    /// Returns its `paths` or its `prefix`, as they were typed.
+    pub fn paths(&self) -> Vec<&str> {
+        use Rule::*;
+        match &self.rule {
+            Frozen(paths)
+            | AppendOnly(paths)
+            | FileEndings(paths, _)
+            | Attributes(paths, _)
+            | ParquetSchema(paths)
+            | Approvals { approvers: Approvers { paths: Some(paths), .. }, .. } => {
+                paths.typed.iter().map(String::as_str).collect()
+            }
+            MaxDeleted { prefix, .. } | Quota { prefix, .. } if !prefix.is_empty() => vec![prefix.as_str()],
+            _ => Vec::new(),
+        }
+    }
+
+    /// Returns the users that it names.
+    pub fn users(&self) -> &[String] {
+        match &self.rule {
+            Rule::Approvals { approvers: Approvers { users, .. }, .. } | Rule::Status { users, .. } => users,
+            _ => &[],
+        }
+    }
+
+    /// Returns the groups that it names.
+    pub fn groups(&self) -> &[String] {
+        match &self.rule {
+            Rule::Approvals { approvers, .. } => &approvers.groups,
+            _ => &[],
+        }
     }
 
     /// Returns whether it applies to a branch.
@@ -157,7 +207,8 @@ impl Rule {
             "frozen" => Self::Frozen(Paths::parse(fields)?),
             "append_only" => Self::AppendOnly(Paths::parse(fields)?),
             "max_deleted" => {
-                let percent = fields.required("percent")?.trim_end_matches(['%', ' ']).parse().ok();
+                let percent = fields.normalized("percent")?.ok_or("'percent' is missing")?;
+                let percent = percent.trim_end_matches(['%', ' ']).parse::<f64>().ok();
                 let percent = percent
                     .filter(|percent| (0.0..=100.0).contains(percent))
                     .ok_or("'percent' must be 0 to 100")?;
@@ -175,17 +226,14 @@ impl Rule {
                     parse_size(&text).ok_or_else(|| format!("'bytes: {text}' is not a size, such as 10GB"))
                 };
                 let (objects, bytes) =
-                    (number(fields, "objects")?, fields.text("bytes")?.map(size).transpose()?);
+                    (number(fields, "objects")?, fields.normalized("bytes")?.map(size).transpose()?);
                 objects.or(bytes).ok_or("'objects' or 'bytes' is missing")?;
                 Self::Quota { prefix: prefix(fields)?, objects, bytes }
             }
-            "approvals" => {
-                let (count, users) = (number(fields, "count")?.unwrap_or(1) as usize, fields.texts("users")?);
-                if !users.is_empty() && users.len() < count {
-                    return Err(format!("'users' names fewer than the {count} who must approve"));
-                }
-                Self::Approvals { count, users, up_to_date: fields.switch("up_to_date")? }
-            }
+            "approvals" => Self::Approvals {
+                approvers: Approvers::parse(fields)?,
+                up_to_date: fields.switch("up_to_date")?,
+            },
             "status" => Self::Status {
                 name: fields.required("status")?,
                 users: some(fields, "users")?,
@@ -220,11 +268,15 @@ fn some(fields: &mut Fields, key: &str) -> Result<Vec<String>, String> {
     }
 }
 
+fn patterns(texts: Vec<String>) -> Result<Vec<PathPattern>, String> {
+    texts.into_iter().map(|text| PathPattern::new(text).map_err(|error| error.to_string())).collect()
+}
+
 fn number(fields: &mut Fields, key: &str) -> Result<Option<u64>, String> {
     let parse = |text: String| {
         text.replace('_', "").parse().map_err(|_| format!("'{key}: {text}' is not a whole number"))
     };
-    fields.text(key)?.map(parse).transpose()
+    fields.normalized(key)?.map(parse).transpose()
 }
 
 fn ending(text: &str) -> String {
@@ -247,31 +299,50 @@ fn relative(path: String) -> Result<String, String> {
     }
 }
 
+impl Approvers {
+    fn parse(fields: &mut Fields) -> Result<Self, String> {
+        let count = number(fields, "count")?.unwrap_or(1) as usize;
+        let (users, groups, paths) =
+            (fields.texts("users")?, fields.texts("groups")?, fields.texts("paths")?);
+        if !users.is_empty() && groups.is_empty() && users.len() < count {
+            return Err(format!("'users' names fewer than the {count} who must approve"));
+        }
+        Ok(Self { count, users, groups, paths: (!paths.is_empty()).then(|| Paths::new(paths)).transpose()? })
+    }
+
+    /// Returns whether the check names nobody, so that the approval of any writer counts.
+    pub fn are_anyone(&self) -> bool {
+        self.users.is_empty() && self.groups.is_empty()
+    }
+}
+
 impl Paths {
     fn parse(fields: &mut Fields) -> Result<Self, String> {
-        let mut texts = fields.texts("paths")?.into_iter().map(relative).collect::<Result<Vec<_>, _>>()?;
-        if let Some(text) = texts.iter().find(|text| text.contains('{') && text.contains(',')) {
+        Self::new(fields.texts("paths")?)
+    }
+
+    fn new(texts: Vec<String>) -> Result<Self, String> {
+        let typed = texts.into_iter().map(relative).collect::<Result<Vec<_>, _>>()?;
+        if let Some(text) = typed.iter().find(|text| text.contains('{') && text.contains(',')) {
             return Err(format!("'{text}' cannot have alternatives in braces: list each path"));
         }
-        let names = texts.iter().filter(|text| !text.ends_with('/') && !text.contains(['*', '?']));
-        let directories: Vec<_> = names.map(|name| format!("{name}/")).collect();
-        texts.extend(directories);
-        texts.extend(texts.is_empty().then(|| "**".to_owned()));
-        texts
-            .into_iter()
-            .map(|text| PathPattern::new(text).map_err(|error| error.to_string()))
-            .collect::<Result<_, _>>()
-            .map(Self)
+        let mut texts = if typed.is_empty() { vec!["**".to_owned()] } else { typed.clone() };
+        let names = typed.iter().filter(|text| !text.ends_with('/') && !text.contains(['*', '?']));
+        texts.extend(names.map(|name| format!("{name}/")));
+        let directories = typed.iter().filter_map(|text| text.trim_end_matches('*').strip_suffix('/'));
+        let tables = directories.filter(|name| name.starts_with(TABLES) && !name.ends_with('\\'));
+        texts.extend(tables.map(str::to_owned));
+        Ok(Self { typed, patterns: patterns(texts)? })
     }
 
     /// Returns whether a path is among them.
     pub fn contains(&self, path: &str) -> bool {
-        self.0.iter().any(|pattern| pattern.matches(path))
+        self.patterns.iter().any(|pattern| pattern.matches(path))
     }
 
     /// Returns prefixes, in order, of which each path has exactly one.
     pub fn prefixes(&self) -> Vec<&str> {
-        let mut prefixes: Vec<_> = self.0.iter().map(PathPattern::prefix).collect();
+        let mut prefixes: Vec<_> = self.patterns.iter().map(PathPattern::prefix).collect();
         prefixes.sort_unstable();
         prefixes.dedup_by(|later, earlier| later.starts_with(*earlier));
         prefixes
@@ -281,17 +352,21 @@ impl Paths {
 impl Required {
     /// Takes a list of keys, or a mapping of keys to expressions.
     fn parse(fields: &mut Fields) -> Result<Self, String> {
-        let given: Vec<_> = match fields.take("require") {
-            Value::Object(patterns) => patterns.into_iter().collect(),
-            keys => yaml::list(keys)
+        let given: Vec<(String, Node)> = match fields.take("require") {
+            Node::Mapping(expressions) => expressions.into_iter().collect(),
+            keys => keys
+                .into_list()
                 .into_iter()
-                .map(|key| Ok((yaml::scalar(key, "require")?, Value::Null)))
-                .collect::<Result<_, String>>()?,
+                .map(|key| key.into_text("require").map(|key| (key, Node::default())))
+                .collect::<Result<_, _>>()?,
         };
-        let compile = |(key, pattern): (String, Value)| {
-            let text = yaml::scalar(pattern, &key)?;
+        let compile = |(key, pattern): (String, Node)| {
+            let is_number = pattern.is_number();
+            let text = if pattern.is_null() { String::new() } else { pattern.into_text(&key)? };
+            // A number such as `+1.10` stands for itself.
+            let expression = if is_number { regex::escape(&text) } else { text.clone() };
             let build = |text: &str| RegexBuilder::new(text).size_limit(REGEX_BYTES).build();
-            let regex = build(&text).and_then(|_| build(&format!("^(?:{text})$")));
+            let regex = build(&expression).and_then(|_| build(&format!("^(?:{expression})$")));
             let regex = regex.map_err(|error| format!("'{text}' is not a regular expression: {error}"))?;
             Ok((key, (!text.is_empty()).then_some((text, regex))))
         };

@@ -5,8 +5,10 @@ use std::sync::Arc;
 use ::parquet::file::writer::SerializedFileWriter;
 use ::parquet::schema::parser::parse_message_type;
 use proptest::prelude::*;
+use serde_json::json;
 
 use crate::condition::Condition;
+use crate::hook::Kind;
 use crate::*;
 
 const ACTION: &str = "name: guard\non:\n  pre-merge:\n    branches: [main]\nhooks:\n  - id: ask\n    type: webhook\n    \
@@ -126,6 +128,139 @@ fn paths_name_files_directories_and_patterns() {
     assert!(["raw", "raw/a/b", "logs/a", "tables/a/b/c.csv"].iter().all(|path| paths.contains(path)));
     assert!(!["rawer", "logs", "tables/a.json"].iter().any(|path| paths.contains(path)));
     assert_eq!(paths.prefixes(), ["logs/", "raw", "tables/"]);
+}
+
+const SPELLINGS: [&str; 13] = [
+    "1.10",
+    "2024_01",
+    "007",
+    "0x10",
+    "0o17",
+    "1e3",
+    "1e999",
+    "20240101120000123456789",
+    "true",
+    "True",
+    "no",
+    "null",
+    "NULL",
+];
+
+#[test]
+fn a_text_in_a_required_check_stays_as_it_was_typed() {
+    for text in SPELLINGS {
+        // The comment makes bytes and characters differ.
+        let document = format!(
+            "# é\nchecks:\n- name: {text}\n  branches: &all [{text}]\n  type: approvals\n  users:\n  - {text} # one\n  \
+             groups: *all\n  paths: [{text}, ~]\n- {{name: keys, branches: *all, type: commit_metadata, require: [{text}]}}"
+        );
+        let checks = parse_required(document.as_bytes()).unwrap();
+        let (check, Rule::CommitMetadata(keys)) = (&checks[0], &checks[1].rule) else { panic!() };
+        assert!(check.guards(text) && checks[1].guards(text), "{text}");
+        assert_eq!([&check.name, &check.users()[0], &check.groups()[0]], [text; 3]);
+        assert_eq!(check.paths(), [text, "~"]);
+        assert_eq!(keys.lacks(|key| (key == text).then_some("1")), None);
+    }
+    let checks = required("type: commit_metadata, require: {1.10: +1.10, any: ~}").unwrap();
+    let Rule::CommitMetadata(keys) = &checks[0].rule else { panic!() };
+    let fits = |value: &str| keys.lacks(|key| ["1.10", "any"].contains(&key).then_some(value)).is_none();
+    assert_eq!(["+1.10", "1.1", "+1x10"].map(fits), [true, false, false]);
+}
+
+#[test]
+fn numbers_and_nothing_keep_their_meaning_where_no_text_is_wanted() {
+    let checks = required("type: quota, prefix: null, objects: 0x10, bytes: 1_000").unwrap();
+    assert!(matches!(checks[0].rule, Rule::Quota { objects: Some(16), bytes: Some(1000), .. }));
+    assert!(
+        checks[0].paths().is_empty() && required("type: frozen, paths: ~").unwrap()[0].paths().is_empty()
+    );
+    let action =
+        Action::parse(format!("{}    if: True\n", ACTION.replace("[main]", "null")).as_bytes()).unwrap();
+    assert!(action.matches("pre-merge", "any") && action.hooks[0].runs(true));
+}
+
+#[test]
+fn a_text_in_an_action_stays_as_it_was_typed_and_arguments_keep_their_types() {
+    for text in SPELLINGS {
+        let more =
+            format!("      headers: {{a: {text}, b: }}\n      query_params: {{{text}: [{text}, ~]}}\n");
+        let action = Action::parse((ACTION.replace("main", text) + &more).as_bytes()).unwrap();
+        assert!(action.matches("pre-merge", text), "{text}");
+        let Kind::Webhook(webhook) = &action.hooks[0].hook.kind else { panic!() };
+        let pair = |name: &str, value: &str| (name.to_owned(), value.to_owned());
+        assert_eq!(webhook.headers, [pair("a", text)]);
+        assert_eq!(webhook.query, [pair(text, text), pair(text, "~")]);
+    }
+    let lua = |arguments: &str| required(&format!("type: lua, properties: {{script: x, args: {arguments}}}"));
+    let checks = lua("{a: [1.10, 0x10, true, no, ~, '007'], b: {c: -1}}").unwrap();
+    let Rule::Hook(Hook { kind: Kind::Lua { arguments, .. }, .. }) = &checks[0].rule else { panic!() };
+    assert_eq!(json!(arguments), json!({"a": [1.1, 16, true, "no", null, "007"], "b": {"c": -1}}));
+    assert!(lua("{a: 1e999}").unwrap_err().contains("put it in quotes"));
+}
+
+#[test]
+fn a_mistake_is_refused_when_it_is_set_and_loads_when_it_is_stored() {
+    for (keys, cause) in [
+        ("name: one, branches: main, type: frozen, paths: 'hr/, ml/'", "list several as [hr/, ml/]"),
+        ("name: one, branches: main, type: approvals, paths: 'hr/*,ml/*'", "read as one path"),
+        ("name: one, branches: main, type: quota, objects: 1, prefix: 'hr/, ml/'", "a check of its own"),
+        ("name: one, branches: 'main, dev', type: frozen", "no branch can match"),
+        ("name: one, branches: [+1], type: frozen", "no branch can match"),
+        ("name: one, branches: ['.*'], type: frozen", "no branch can match"),
+        ("name: +10, branches: main, type: frozen", "its name must be"),
+    ] {
+        let document = format!("checks: [{{{keys}}}]");
+        let error = parse_required(document.as_bytes()).unwrap_err();
+        assert!(error.contains(cause), "{error}");
+        assert_eq!(parse_stored_required(document.as_bytes()).unwrap().len(), 1);
+    }
+}
+
+#[test]
+fn what_is_probably_a_mistake_is_warned_of() {
+    for (keys, doubt) in [
+        ("type: frozen, paths: 'hr, ml'", "read as one path"),
+        ("type: frozen, paths: hr/ ml/", "read as one path"),
+        ("type: frozen, paths: 'hr/ '", "read as one path"),
+        ("type: frozen, paths: ' hr'", "with a blank"),
+        ("type: frozen, paths: hr//a", "match only themselves"),
+        ("type: frozen, paths: ../hr", "match only themselves"),
+        (r"type: frozen, paths: 'hr\pay'", "separated by '/'"),
+        ("type: frozen, paths: '!tmp/'", "the wildcards are"),
+        ("type: frozen, paths: main/hr/", "as in 'hr/'"),
+        ("type: append_only, paths: _tables/sales.orders", "write '_tables/sales/orders'"),
+        ("type: parquet_schema, paths: _tables/", "does not read"),
+        ("type: quota, objects: 1, prefix: 'day=?/'", "no wildcards"),
+        ("type: max_deleted, percent: 100", "everything"),
+        ("type: approvals, count: 0, users: ada", "needs no approval"),
+        ("type: approvals, groups: 'hr, ml'", "'hr, ml' in 'groups'"),
+        ("type: status, status: tests, users: 'ci '", "'ci ' in 'users'"),
+        ("type: file_endings, allow: 'csv, txt'", "in 'allow'"),
+        ("type: attributes, require: 'owner, team'", "in 'require'"),
+    ] {
+        let warnings = required(keys).unwrap()[0].warnings();
+        assert!(matches!(&warnings[..], [one] if one.contains(doubt)), "{keys}: {warnings:?}");
+    }
+    for keys in [
+        "type: frozen",
+        "type: frozen, paths: [raw, 'my files/', '**.csv', '_tables/sales/v1.2']",
+        "type: quota, objects: 1",
+        "type: approvals, users: [Ada Lovelace]",
+    ] {
+        assert_eq!(required(keys).unwrap()[0].warnings(), Vec::<String>::new());
+    }
+    let warnings = |branches| Action::parse(ACTION.replace("[main]", branches).as_bytes()).unwrap().warnings;
+    assert_eq!(["main, dev", "feature/*", "[main, dev]"].map(|branches| warnings(branches).len()), [1, 1, 0]);
+}
+
+#[test]
+fn a_directory_of_the_catalog_also_names_the_table() {
+    for text in ["_tables/a/t", "_tables/a/t/", "_tables/a/t/*", "_tables/a/t/**", "_tables/a"] {
+        let checks = required(&format!("type: frozen, paths: '{text}'")).unwrap();
+        let Rule::Frozen(paths) = &checks[0].rule else { panic!() };
+        assert!(paths.contains("_tables/a/t") && !paths.contains("_tables/ab/t"), "{text}");
+        assert!("_tables/a/t".starts_with(paths.prefixes()[0]), "{text}");
+    }
 }
 
 fn footer(columns: &str) -> Vec<u8> {

@@ -1,6 +1,15 @@
 //! YAML as people save it.
 
+mod node;
+
+use std::collections::BTreeMap;
+
+use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
+use serde_saphyr::{NonFiniteFloatPolicy, Spanned};
+
+pub(crate) use self::node::Node;
+use self::node::Parsed;
 
 /// Decodes UTF-8, or UTF-16 with a byte-order mark.
 pub(crate) fn text(content: &[u8]) -> Result<String, String> {
@@ -20,84 +29,102 @@ pub(crate) fn text(content: &[u8]) -> Result<String, String> {
         .ok_or_else(|| "it is not text in UTF-8: save it as that".to_owned())
 }
 
-/// Parses one document. The library bounds depth and aliases.
-pub(crate) fn parse(content: &[u8]) -> Result<Value, String> {
-    // In YAML 1.1, the key `on` would be `true`.
-    let options = serde_saphyr::options! { strict_booleans: true, with_snippet: false };
-    let documents: Vec<Value> = serde_saphyr::from_multiple_with_options(&text(content)?, options)
-        .map_err(|error| format!("it is not valid YAML: {error}"))?;
-    let mut documents = documents.into_iter().filter(|document| !document.is_null());
-    match (documents.next(), documents.next()) {
-        (only, None) => Ok(only.unwrap_or_default()),
-        _ => Err("it has several YAML documents: give each a file".to_owned()),
-    }
+/// Parses one document as data, with the types that YAML gives its scalars.
+pub(crate) fn parse_data(content: &[u8]) -> Result<Value, String> {
+    Ok(only_document::<Value>(&text(content)?, NonFiniteFloatPolicy::Reject)?.unwrap_or_default())
 }
 
-/// A mapping whose keys are taken one by one.
-pub(crate) struct Fields(Map<String, Value>);
+/// Parses one document, and keeps the spelling of its scalars.
+pub(crate) fn parse(content: &[u8]) -> Result<Node, String> {
+    let source = text(content)?;
+    // A name such as `1e999` is too large as a number.
+    let parsed = only_document::<Spanned<Parsed>>(&source, NonFiniteFloatPolicy::PassThrough)?;
+    Ok(parsed.map(|parsed| Node::new(parsed, &source)).unwrap_or_default())
+}
+
+/// The library leaves out empty documents, and bounds depth and aliases.
+fn only_document<T: DeserializeOwned>(
+    source: &str,
+    non_finite: NonFiniteFloatPolicy,
+) -> Result<Option<T>, String> {
+    // In YAML 1.1, the key `on` would be `true`.
+    let mut options = serde_saphyr::options! { strict_booleans: true, with_snippet: false };
+    (options.null_as_string, options.non_finite_float_policy) = (true, non_finite);
+    let mut documents: Vec<T> = serde_saphyr::from_multiple_with_options(source, options)
+        .map_err(|error| format!("it is not valid YAML: {error}"))?;
+    if documents.len() > 1 {
+        return Err("it has several YAML documents: give each a file".to_owned());
+    }
+    Ok(documents.pop())
+}
+
+/// A mapping whose keys are taken one by one. A key that may be left out counts as left out if its value is `null` or `~`.
+pub(crate) struct Fields(BTreeMap<String, Node>);
 
 impl Fields {
     /// Nothing counts as an empty mapping. `what` names the value in errors.
-    pub(crate) fn of(value: Value, what: &str) -> Result<Self, String> {
-        match value {
-            Value::Null => Ok(Self(Map::new())),
-            Value::Object(map) => Ok(Self(map)),
+    pub(crate) fn of(node: Node, what: &str) -> Result<Self, String> {
+        match node {
+            Node::Mapping(pairs) => Ok(Self(pairs)),
+            nothing if nothing.is_null() => Ok(Self(BTreeMap::new())),
             _ => Err(format!("{what} must be a mapping of keys to values")),
         }
     }
 
-    pub(crate) fn take(&mut self, key: &str) -> Value {
-        self.0.remove(key).unwrap_or_default()
+    pub(crate) fn take(&mut self, key: &str) -> Node {
+        self.0.remove(key).filter(|node| !node.is_null()).unwrap_or_default()
     }
 
-    pub(crate) fn mapping(&mut self, key: &str) -> Result<Map<String, Value>, String> {
+    pub(crate) fn mapping(&mut self, key: &str) -> Result<BTreeMap<String, Node>, String> {
         Ok(Self::of(self.take(key), &format!("'{key}'"))?.0)
     }
 
-    /// Returns `None` also for an empty text.
-    pub(crate) fn text(&mut self, key: &str) -> Result<Option<String>, String> {
-        Ok(Some(scalar(self.take(key), key)?).filter(|text| !text.is_empty()))
+    /// Returns a mapping that is handed on, with the types that YAML gives its scalars.
+    pub(crate) fn data(&mut self, key: &str) -> Result<Map<String, Value>, String> {
+        self.mapping(key)?
+            .into_iter()
+            .map(|(name, node)| node.into_json().map(|value| (name, value)))
+            .collect()
     }
 
+    /// Returns a text as it was typed; `None` also for an empty one.
+    pub(crate) fn text(&mut self, key: &str) -> Result<Option<String>, String> {
+        Ok(Some(self.take(key).into_text(key)?).filter(|text| !text.is_empty()))
+    }
+
+    /// Returns a text as it was typed, even if that is `null`.
     pub(crate) fn required(&mut self, key: &str) -> Result<String, String> {
-        self.text(key)?.ok_or_else(|| format!("'{key}' is missing"))
+        let text = self.0.remove(key).unwrap_or_default().into_text(key)?;
+        if text.is_empty() { Err(format!("'{key}' is missing")) } else { Ok(text) }
+    }
+
+    /// Like [`Self::text`], but gives numbers and truth values in their usual form: `16` for `0x10`, and `true` for `True`.
+    pub(crate) fn normalized(&mut self, key: &str) -> Result<Option<String>, String> {
+        if let Some(Node::Scalar { spelling, value: Some(value @ (Value::Bool(_) | Value::Number(_))) }) =
+            self.0.get_mut(key)
+        {
+            *spelling = value.to_string();
+        }
+        self.text(key)
     }
 
     pub(crate) fn switch(&mut self, key: &str) -> Result<bool, String> {
         let parse = |text: String| {
             braid_types::parse_switch(&text).ok_or_else(|| format!("'{key}' must be true or false"))
         };
-        self.text(key)?.map_or(Ok(false), parse)
+        self.normalized(key)?.map_or(Ok(false), parse)
     }
 
-    pub(crate) fn list(&mut self, key: &str) -> Vec<Value> {
-        list(self.take(key))
+    pub(crate) fn list(&mut self, key: &str) -> Vec<Node> {
+        self.take(key).into_list()
     }
 
     pub(crate) fn texts(&mut self, key: &str) -> Result<Vec<String>, String> {
-        self.list(key).into_iter().map(|value| scalar(value, key)).collect()
+        self.list(key).into_iter().map(|node| node.into_text(key)).collect()
     }
 
     /// Refuses keys that were not taken.
     pub(crate) fn end(self) -> Result<(), String> {
         self.0.keys().next().map_or(Ok(()), |key| Err(format!("'{key}' is not a key that it can have")))
-    }
-}
-
-/// A single value counts as a list of one.
-pub(crate) fn list(value: Value) -> Vec<Value> {
-    match value {
-        Value::Null => Vec::new(),
-        Value::Array(items) => items,
-        one => vec![one],
-    }
-}
-
-pub(crate) fn scalar(value: Value, key: &str) -> Result<String, String> {
-    match value {
-        Value::Null => Ok(String::new()),
-        Value::String(text) => Ok(text),
-        Value::Bool(_) | Value::Number(_) => Ok(value.to_string()),
-        _ => Err(format!("'{key}' must be a single value; put it in quotes if it begins with '{{' or '['")),
     }
 }

@@ -40,7 +40,7 @@ pub enum Command {
     Branch(branch::Branch),
     /// Create, list, show and delete tags
     Tag(tag::Tag),
-    /// List and show Iceberg tables
+    /// List and show Iceberg and Delta tables
     Table(table::Table),
     /// Upload a file or a folder
     Put(put::Put),
@@ -126,13 +126,13 @@ pub enum Command {
     Dump(dump::Dump),
     /// Restore branches, tags and commits from a dump
     Restore(restore::Restore),
-    /// Create, list and delete users and access keys
+    /// Create, list, suspend and delete users, and manage their access keys
     User(user::User),
     /// Sign in through an OIDC issuer
     Login(login::Login),
-    /// Forget the session of `braid login`
+    /// End the session of `braid login`
     Logout(login::Logout),
-    /// Create short-lived credentials for a job
+    /// Create short-lived credentials for a job; list and revoke sessions and tokens
     Token(token::Token),
     /// Create, list and delete groups, and change their members
     Group(group::Group),
@@ -210,7 +210,7 @@ impl Command {
             Self::Fsck(command) => command.run(session).await,
             Self::Dump(command) => command.run(session).await,
             Self::Restore(command) => Box::pin(command.run(session)).await,
-            Self::User(command) => command.run(session).await,
+            Self::User(command) => Box::pin(command.run(session)).await,
             Self::Login(command) => Box::pin(command.run(session)).await,
             Self::Logout(command) => Box::pin(command.run(session)).await,
             Self::Token(command) => Box::pin(command.run(session)).await,

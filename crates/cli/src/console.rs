@@ -80,9 +80,13 @@ impl Console {
 
     /// Prints a note for a human reader. Omitted in quiet mode and in JSON output.
     pub(crate) fn note(&mut self, text: impl Display) {
-        if !self.quiet && self.format == OutputFormat::Text {
+        if self.shows_notes() {
             self.say(&Plain(&text.to_string()));
         }
+    }
+
+    pub(crate) fn shows_notes(&self) -> bool {
+        !self.quiet && self.format == OutputFormat::Text
     }
 
     /// Prints an important line on standard error. Write errors are ignored, as they cannot be reported.

@@ -6,6 +6,9 @@ use braid_types::{Code, Error};
 use crate::command::Command;
 use crate::failure::Failure;
 
+/// The permission to change which branches are protected.
+const SET_PROTECTION: &str = "branches:SetBranchProtectionRules";
+
 /// Facts about the invocation that hints refer to.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Called {
@@ -14,17 +17,19 @@ pub(crate) struct Called {
     resolving: Option<&'static str>,
     /// The command's way to create an empty commit.
     committing_nothing: Option<&'static str>,
+    /// Whether the command is `branch`.
+    is_about_branch: bool,
 }
 
 impl Called {
     pub(crate) fn new(command: &Command, endpoint: String) -> Self {
         let resolving = match command {
             Command::Merge(_) | Command::Pr(_) | Command::Revert(_) | Command::CherryPick(_) => Some(
-                "use --strategy source-wins or dest-wins for all conflicts, or --take for some paths: see --help",
+                "use --strategy source-wins or dest-wins for all conflicts, or --take for some paths; for a table, that drops the other side's new rows: see --help",
             ),
-            Command::CommitSet(_) => {
-                Some("add \"strategy\" or \"take\" to the line to resolve conflicts: see --help")
-            }
+            Command::CommitSet(_) => Some(
+                "add \"strategy\" or \"take\" to the line to resolve conflicts; for a table, that drops the other side's new rows: see --help",
+            ),
             _ => None,
         };
         let committing_nothing = match command {
@@ -34,7 +39,12 @@ impl Called {
             Command::CommitSet(_) => Some("add \"allow_empty\": true to the line to commit anyway"),
             _ => None,
         };
-        Self { endpoint, resolving, committing_nothing }
+        Self {
+            endpoint,
+            resolving,
+            committing_nothing,
+            is_about_branch: matches!(command, Command::Branch(_)),
+        }
     }
 }
 
@@ -47,7 +57,15 @@ pub(crate) fn hint(failure: &Failure, called: &Called) -> Option<String> {
     if is_unreachable(error) {
         return unreachable(error.message(), &called.endpoint);
     }
+    if is_hidden_conflict(error) {
+        return Some("ask someone who may change those paths to resolve the conflicts".into());
+    }
     match error.reason() {
+        Some(Reason::MissingPermission) if called.is_about_branch && error.subject() == SET_PROTECTION => {
+            return Some(
+                "a maintainer can delete the branch, or end its protection with `braid repo protect`".into(),
+            );
+        }
         Some(Reason::MissingPermission) => {
             return Some("`braid can-i` explains a decision; an administrator can use `braid grant`".into());
         }
@@ -59,6 +77,12 @@ pub(crate) fn hint(failure: &Failure, called: &Called) -> Option<String> {
         _ => {}
     }
     by_code(error.code(), called).map(str::to_owned)
+}
+
+/// Returns whether all conflicts are in paths that the user may not list. The server then names none, and refuses a choice of
+/// sides.
+pub(crate) fn is_hidden_conflict(error: &Error) -> bool {
+    error.code() == Code::MergeConflict && error.subject().is_empty()
 }
 
 /// Returns whether the server itself did not respond. Errors from the server never have the server as their
@@ -151,7 +175,7 @@ mod tests {
             let has = |option: &str| command.get_arguments().any(|known| known.get_long() == Some(option));
             for (code, option) in [(Code::MergeConflict, "strategy"), (Code::NothingToCommit, "allow-empty")]
             {
-                let failure = Failure::Service(Error::new(code, "", ""));
+                let failure = Failure::Service(Error::new(code, "a", ""));
                 assert_eq!(hint(&failure, &called).is_some(), has(option), "{line}: {option}");
             }
         }

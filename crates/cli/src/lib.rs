@@ -13,6 +13,7 @@ mod io;
 mod moment;
 mod on_interrupt;
 mod options;
+mod remote_tree;
 mod run;
 mod session;
 mod settings;

@@ -3,10 +3,11 @@
 use braid_types::Error;
 use braid_wire::rpc::access_service;
 use braid_wire::{
-    Access, AccessDecision, AddGrant, AddGroupMember, AttachPolicy, CheckAccess, CreateGroup, CreatePolicy,
-    CreateUserWithGrants, DeleteGroup, DeletePolicy, DetachPolicy, GetAccess, GetGroup, GetPolicy, Group,
-    Groups, ListGroupMembers, ListGroups, ListPolicies, Policies, Policy, RemoveGrant, RemoveGroupMember,
-    SubjectGrant, UpdatePolicy, User, Users, proto,
+    Access, AccessDecision, AddGrant, AddGroupMember, AttachPolicy, BindGroup, CheckAccess, CreateGroup,
+    CreatePolicy, CreateUserWithGrants, DeleteGroup, DeletePolicy, DetachPolicy, GetAccess, GetGroup,
+    GetPolicy, Group, GroupBindings, Groups, ListGroupBindings, ListGroupMembers, ListGroups, ListPolicies,
+    ListRepositoryGrants, Policies, Policy, RebindUser, RemoveGrant, RemoveGroupMember, SubjectGrant,
+    UnbindGroup, UnbindUser, UpdatePolicy, User, Users, proto,
 };
 
 use crate::Client;
@@ -64,6 +65,35 @@ impl Client {
             self.read(proto::ListGroupMembersRequest::from(request), access_service::LIST_GROUP_MEMBERS)
                 .await?,
         )
+    }
+
+    /// Makes those who have a claim of an OIDC issuer members of a group, from their next sign-in.
+    pub async fn bind_group(&self, request: BindGroup) -> Result<(), Error> {
+        self.once(proto::BindGroupRequest::from(request), access_service::BIND_GROUP).await.map(drop)
+    }
+
+    /// Ends a binding, and at once the memberships that only it gave.
+    pub async fn unbind_group(&self, request: UnbindGroup) -> Result<(), Error> {
+        self.once(proto::UnbindGroupRequest::from(request), access_service::UNBIND_GROUP).await.map(drop)
+    }
+
+    /// Returns the claims that lead into a group.
+    pub async fn list_group_bindings(&self, request: ListGroupBindings) -> Result<GroupBindings, Error> {
+        answer(
+            self.read(proto::ListGroupBindingsRequest::from(request), access_service::LIST_GROUP_BINDINGS)
+                .await?,
+        )
+    }
+
+    /// Releases a user from its issuer and `sub`, or its CA and subject. The next identity that signs in under its name
+    /// becomes this user.
+    pub async fn unbind_user(&self, request: UnbindUser) -> Result<(), Error> {
+        self.once(proto::UnbindUserRequest::from(request), access_service::UNBIND_USER).await.map(drop)
+    }
+
+    /// Gives a user the identity of another, which is deleted.
+    pub async fn rebind_user(&self, request: RebindUser) -> Result<(), Error> {
+        self.once(proto::RebindUserRequest::from(request), access_service::REBIND_USER).await.map(drop)
     }
 
     /// Creates a policy.
@@ -124,5 +154,13 @@ impl Client {
     /// Streams the grants of all groups, then of all users.
     pub fn list_grants(&self) -> Entries<SubjectGrant> {
         self.stream(&proto::ListGrantsRequest {}, access_service::LIST_GRANTS)
+    }
+
+    /// Streams the grants that name a repository, also by a pattern.
+    pub fn list_repository_grants(&self, request: ListRepositoryGrants) -> Entries<SubjectGrant> {
+        self.stream(
+            &proto::ListRepositoryGrantsRequest::from(request),
+            access_service::LIST_REPOSITORY_GRANTS,
+        )
     }
 }

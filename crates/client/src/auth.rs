@@ -7,6 +7,7 @@ use braid_wire::{
     ListAccessKeys, ListUsers, NewAccessKey, User, Users, proto,
 };
 use braid_wire::{AccessKeyInfos, CreateExpiringAccessKey, IssuedAccessKey};
+use braid_wire::{RequireRoles, ResumeUser, RoleChanges, SuspendUser, UnrestrictedUsers, UserInfos};
 
 use crate::call::{answer, done};
 use crate::client::Client;
@@ -33,6 +34,33 @@ impl Client {
     /// Lists a page of users, ordered by name.
     pub async fn list_users(&self, request: ListUsers) -> Result<Users, Error> {
         answer(self.read(proto::ListUsersRequest::from(request), auth_service::LIST_USERS).await?)
+    }
+
+    /// Lists a page of users, and tells which are suspended or have implicit full access.
+    pub async fn list_user_infos(&self, request: ListUsers) -> Result<UserInfos, Error> {
+        answer(self.read(proto::ListUsersRequest::from(request), auth_service::LIST_USERS).await?)
+    }
+
+    /// Returns the users who have full access because they were never given a role, a policy or a group.
+    pub async fn list_unrestricted_users(&self) -> Result<UnrestrictedUsers, Error> {
+        answer(
+            self.read(proto::ListUnrestrictedUsersRequest {}, auth_service::LIST_UNRESTRICTED_USERS).await?,
+        )
+    }
+
+    /// Ends that implicit full access, for present and future users. The request is sent once.
+    pub async fn require_roles(&self, request: RequireRoles) -> Result<RoleChanges, Error> {
+        done(self.once(proto::RequireRolesRequest::from(request), auth_service::REQUIRE_ROLES).await?)
+    }
+
+    /// Refuses all credentials of a user, and ends its sessions and tokens for good.
+    pub async fn suspend_user(&self, request: SuspendUser) -> Result<(), Error> {
+        self.once(proto::SuspendUserRequest::from(request), auth_service::SUSPEND_USER).await.map(drop)
+    }
+
+    /// Ends a suspension.
+    pub async fn resume_user(&self, request: ResumeUser) -> Result<(), Error> {
+        self.once(proto::ResumeUserRequest::from(request), auth_service::RESUME_USER).await.map(drop)
     }
 
     /// Deletes a user and all their keys.

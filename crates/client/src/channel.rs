@@ -13,6 +13,7 @@ use tonic::transport::{Certificate, ClientTlsConfig, Endpoint};
 use tower::ServiceExt;
 
 use crate::config::{ClientConfig, TlsOptions};
+use crate::connecting::options_reason;
 use crate::credentials::Credentials;
 use crate::liveness::{MonitoredSocket, OpenSockets, PING_INTERVAL};
 use crate::nodes::Node;
@@ -74,7 +75,9 @@ fn node(endpoint: &str, config: &ClientConfig) -> Result<Node, Error> {
     if encrypted {
         connection = connection
             .tls_config(identity.into_iter().fold(tls(&config.tls), ClientTlsConfig::identity))
-            .map_err(|error| invalid(endpoint, &format!("invalid TLS options: {error}")))?;
+            .map_err(|error| {
+                invalid(endpoint, &format!("invalid TLS options: {}", options_reason(&error)))
+            })?;
     }
     let sockets = OpenSockets::default();
     let open = sockets.clone();

@@ -1,18 +1,19 @@
 //! Calls about commits, history, differences and merges.
 
-use braid_types::{Error, RefExpression, RepositoryName};
+use braid_types::{BranchName, Error, RefExpression, RepositoryName};
 use braid_wire::rpc::commit_service;
 use braid_wire::{
-    CherryPick, CherryPickWithOptions, CommitBranch, CommitInfo, CommitPaths, CommitSet, CommitTree, Diff,
-    DiffBranch, DiffItem, DiffSummary, GetCommit, ListConflicts, ListDiff, ListMergeConflicts, Log, Merge,
-    MergeConflict, MergeWithChoices, Page, Revert, RevertWithOptions, proto,
+    CancelCommitJob, CherryPick, CherryPickWithOptions, CommitBranch, CommitInfo, CommitJob, CommitPaths,
+    CommitSet, CommitTree, Diff, DiffBranch, DiffItem, DiffSummary, GetCommit, GetCommitJob, ListConflicts,
+    ListDiff, ListMergeConflicts, Log, Merge, MergeConflict, MergeWithChoices, Page, Revert,
+    RevertWithOptions, proto,
 };
 
 use crate::call::{Entries, answer, as_many, done};
 use crate::client::Client;
 
 impl Client {
-    /// Commits a branch's uncommitted changes.
+    /// Commits a branch's uncommitted changes, and waits however long that takes.
     ///
     /// # Errors
     /// `nothing_to_commit`.
@@ -35,6 +36,22 @@ impl Client {
     /// `metarange_not_found`, `dirty_branch`, `protected_branch`.
     pub async fn commit_tree(&self, request: CommitTree) -> Result<CommitInfo, Error> {
         done(self.mutate_long(proto::CommitTreeRequest::from(request), commit_service::COMMIT_TREE).await?)
+    }
+
+    /// Returns the progress of a branch's long commit, if one is running.
+    pub async fn get_commit_job(
+        &self,
+        repository: &RepositoryName,
+        branch: &BranchName,
+    ) -> Result<Option<CommitJob>, Error> {
+        let request = proto::GetCommitJobRequest::from(GetCommitJob::new(repository.clone(), branch.clone()));
+        self.read(request, commit_service::GET_COMMIT_JOB).await?.job.map(answer).transpose()
+    }
+
+    /// Cancels a branch's long commit, and returns whether one was running. Its changes stay uncommitted.
+    pub async fn cancel_commit_job(&self, request: CancelCommitJob) -> Result<bool, Error> {
+        let request = proto::CancelCommitJobRequest::from(request);
+        Ok(self.once(request, commit_service::CANCEL_COMMIT_JOB).await?.cancelled)
     }
 
     /// Returns a commit.

@@ -22,6 +22,20 @@ pub(crate) fn unreachable(endpoint: &str, error: &(dyn StdError + 'static)) -> E
     Error::new(Code::Unavailable, "server", format!("cannot connect to {endpoint}: {reason}"))
 }
 
+/// Returns why certificates or a key cannot be used.
+pub(crate) fn options_reason(error: &transport::Error) -> String {
+    let reason = causes(error).last().map(ToString::to_string).unwrap_or_default();
+    // Neither has a variant of its own.
+    if reason.contains("UnsupportedCertVersion") {
+        "the client certificate is not of X.509 version 3; have it issued with an extension, such as extendedKeyUsage=clientAuth".to_owned()
+    } else if reason.contains("failed to parse private key") {
+        "the key of the client certificate must be RSA with 2048 to 4096 bits, P-256, P-384 or Ed25519"
+            .to_owned()
+    } else {
+        reason
+    }
+}
+
 fn causes<'a>(error: &'a (dyn StdError + 'static)) -> impl Iterator<Item = &'a (dyn StdError + 'static)> {
     std::iter::successors(Some(error), |&error| error.source())
 }

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use braid_types::Error;
+use braid_types::{Error, Reason};
 use braid_wire::Call;
 use braid_wire::proto::{MAX_MESSAGE_BYTES, SNAPSHOT};
 use bytes::{Buf, BufMut, Bytes};
@@ -60,7 +60,17 @@ impl Client {
         call: Encoded,
         timeout: Duration,
     ) -> BoxFuture<'_, Result<Bytes, Error>> {
-        Box::pin(async move { self.retries().run(|| self.attempt_encoded(&call, timeout)).await })
+        Box::pin(async move {
+            let mut retries = self.retries();
+            loop {
+                match self.attempt_encoded(&call, timeout).await {
+                    Ok(response) => return Ok(response),
+                    // The server has waited for minutes, and the work goes on.
+                    Err(error) if error.reason() == Some(Reason::CommitRunning) => retries = self.retries(),
+                    Err(error) => retries.after(error).await?,
+                }
+            }
+        })
     }
 
     /// Sends a unary call once.

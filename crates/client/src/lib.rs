@@ -66,6 +66,7 @@ mod login;
 mod multipart;
 mod nodes;
 mod objects;
+mod publish;
 mod pulls;
 mod references;
 mod repositories;
@@ -89,15 +90,15 @@ pub use braid_wire::{
     Access, AccessDecision, AccessKey, AccessKeyInfo, AccessKeyInfos, AccessKeys, AccessMatch, AddGrant,
     AddGroupMember, Apply, ApplyOperation, ApplyResult, ApplyStep, ApplyWithAttributes, Approval,
     ApprovePullRequest, AttachPolicy, AuditRecord, Backup, Backups, Blame, BlameLine, Branch,
-    BranchProtection, BranchRetention, CheckAccess, CheckResult, CheckRun, Checks, CherryPick,
-    CherryPickWithOptions, ClusterCoordinator, ClusterCoordinators, ClusterWorker, ClusterWorkers,
-    CommitBranch, CommitInfo, CommitPaths, CommitSet, CommitStatus, CommitTree, CompleteMultipartUpload,
-    CompletedPart, ConflictChoice, CoordinatorRole, Copy, CopyObject, CountFiles, CreateBranch,
-    CreateExpiringAccessKey, CreateFile, CreateGroup, CreateMultipartUpload, CreatePolicy, CreatePullRequest,
-    CreateRepository, CreateTag, CreateToken, CreateUserWithGrants, CreateWebhook, DeleteBackup,
-    DeleteConsumer, DeleteGroup, DeletePath, DeletePolicy, DeletePrefix, DeleteWebhook, DetachPolicy,
-    DeviceLogin, DeviceLoginState, Diff, DiffBranch, DiffEntry, DiffItem, DiffKind, DiffMode, DiffSummary,
-    DirectUpload, Download, DumpEvent, DumpRefs, DumpedRefs, EditAttributes, EditRefAttributes,
+    BranchProtection, BranchRetention, CancelCommitJob, CheckAccess, CheckResult, CheckRun, Checks,
+    CherryPick, CherryPickWithOptions, ClusterCoordinator, ClusterCoordinators, ClusterWorker,
+    ClusterWorkers, CommitBranch, CommitInfo, CommitJob, CommitPaths, CommitSet, CommitStatus, CommitTree,
+    CompleteMultipartUpload, CompletedPart, ConflictChoice, CoordinatorRole, Copy, CopyObject, CountFiles,
+    CreateBranch, CreateExpiringAccessKey, CreateFile, CreateGroup, CreateMultipartUpload, CreatePolicy,
+    CreatePullRequest, CreateRepository, CreateTag, CreateToken, CreateUserWithGrants, CreateWebhook,
+    DeleteBackup, DeleteConsumer, DeleteGroup, DeletePath, DeletePolicy, DeletePrefix, DeleteWebhook,
+    DetachPolicy, DeviceLogin, DeviceLoginState, Diff, DiffBranch, DiffEntry, DiffItem, DiffKind, DiffMode,
+    DiffSummary, DirectUpload, Download, DumpEvent, DumpRefs, DumpedRefs, EditAttributes, EditRefAttributes,
     EncodedListItem, Event, ExchangeToken, ExportGcRoots, FaultSubject, FileCounts, FileStatus, Fsck,
     FsckEvent, FsckFault, FsckProgress, GcExport, GetAccess, GetCheckRun, GetChecks, GetFileStatus,
     GetGcStatus, GetGroup, GetOptions, GetPolicy, GetRefAttributes, GetUsage, GetWebhookSecret, Grant, Group,
@@ -120,6 +121,17 @@ pub use braid_wire::{
     SubjectGrant, Tag, TakeOverReport, TemporaryCredentials, TryChecks, UndoGc, UpdateOptions, UpdatePolicy,
     UpdatePullRequest, UpdateRepositoryMetadata, Upload, UploadAddress, UploadTarget, Usage, User, Users,
     Warm, Warmed, Watch, WebhookSecret, WorkerFigures, WorkerState, cloud_event, gather_pages,
+};
+pub use braid_wire::{
+    BindGroup, GroupBinding, GroupBindings, ListGroupBindings, RebindUser, UnbindGroup, UnbindUser,
+};
+pub use braid_wire::{
+    ChangesDigest, CompareRefs, Comparison, ExpectedState, GetChangesDigest, HeadChange, Preview, Publish,
+    PublishSet,
+};
+pub use braid_wire::{
+    ListRepositoryGrants, ListTokens, RequireRoles, ResumeUser, RevokeAllTokens, RevokeToken, RoleChanges,
+    SignOut, SuspendUser, TokenInfo, TokenInfos, UnrestrictedUsers, UserInfo, UserInfos,
 };
 pub use braid_wire::{WarmData, WarmDataProgress};
 pub use call::Entries;

@@ -1,10 +1,10 @@
-//! Calls that return tokens. Use one with [`Credentials::token`](crate::Credentials::token).
+//! Calls that return, list and end tokens. Use one with [`Credentials::token`](crate::Credentials::token).
 
 use braid_types::Error;
 use braid_wire::rpc::{login_service, token_service};
 use braid_wire::{
-    CreateToken, DeviceLogin, DeviceLoginState, ExchangeToken, Login, PollDeviceLogin, StartDeviceLogin,
-    TemporaryCredentials, proto,
+    CreateToken, DeviceLogin, DeviceLoginState, ExchangeToken, ListTokens, Login, PollDeviceLogin,
+    RevokeAllTokens, RevokeToken, SignOut, StartDeviceLogin, TemporaryCredentials, TokenInfos, proto,
 };
 
 use crate::Client;
@@ -37,5 +37,31 @@ impl Client {
     /// Creates short-lived credentials with a part of the caller's rights.
     pub async fn create_token(&self, request: CreateToken) -> Result<TemporaryCredentials, Error> {
         answer(self.read(proto::CreateTokenRequest::from(request), token_service::CREATE_TOKEN).await?)
+    }
+
+    /// Ends a session or a bearer token, and all that was made from it. Returns whether it was valid. Needs no credentials.
+    pub async fn sign_out(&self, request: SignOut) -> Result<bool, Error> {
+        self.check_private()?;
+        Ok(self.once(proto::SignOutRequest::from(request), login_service::SIGN_OUT).await?.ended)
+    }
+
+    /// Lists a page of a user's valid sessions and tokens, oldest first.
+    pub async fn list_tokens(&self, request: ListTokens) -> Result<TokenInfos, Error> {
+        answer(self.read(proto::ListTokensRequest::from(request), token_service::LIST_TOKENS).await?)
+    }
+
+    /// Ends a session or a token, and all that was made from it.
+    ///
+    /// # Errors
+    /// `key_not_found`.
+    pub async fn revoke_token(&self, request: RevokeToken) -> Result<(), Error> {
+        self.once(proto::RevokeTokenRequest::from(request), token_service::REVOKE_TOKEN).await.map(drop)
+    }
+
+    /// Ends all sessions and tokens of a user. Its access keys stay.
+    pub async fn revoke_all_tokens(&self, request: RevokeAllTokens) -> Result<(), Error> {
+        self.once(proto::RevokeAllTokensRequest::from(request), token_service::REVOKE_ALL_TOKENS)
+            .await
+            .map(drop)
     }
 }

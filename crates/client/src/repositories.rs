@@ -5,7 +5,7 @@ use braid_wire::rpc::repository_service;
 use braid_wire::{
     CreateRepository, DeleteRepository, DeleteRepositoryData, DumpEvent, DumpRefs, Fsck, FsckEvent,
     GetRepository, ListRepositories, MeasureRepositoryData, Page, Repository, RepositoryDataProgress,
-    RestoreEvent, RestoreRefs, proto,
+    RestoreEvent, RestoreRefs, WriteDump, proto,
 };
 use futures::{StreamExt, stream};
 
@@ -98,6 +98,12 @@ impl Client {
     /// is the result. If its node is lost, the dump and its progress start again at another.
     pub fn dump_refs(&self, repository: &RepositoryName) -> Entries<DumpEvent> {
         let request = DumpRefs { repository: repository.clone() };
+        restarting(self, DumpCall::new(request.into()))
+    }
+
+    /// Like [`dump_refs`](Self::dump_refs), but lets lakeFS read the paged trees of all commits, and not only those of branches and tags.
+    pub fn dump_all_commits(&self, repository: &RepositoryName) -> Entries<DumpEvent> {
+        let request = WriteDump { repository: repository.clone(), all_commits: true };
         restarting(self, DumpCall::new(request.into()))
     }
 

@@ -7,7 +7,7 @@ use braid_wire::rpc::settings_service;
 use braid_wire::{
     BranchProtection, DeleteRetention, GetBranchProtection, GetOptions, GetRepositoryMetadata, GetRetention,
     Repository, RepositoryMetadata, Retention, SetBranchProtection, SetDefaultBranch, SetReadOnly,
-    SetRetention, UpdateOptions, UpdateRepositoryMetadata, proto,
+    SetRetention, UpdateOptions, UpdateRepositoryMetadata, UpgradeRepository, proto,
 };
 
 use crate::Client;
@@ -22,6 +22,13 @@ impl Client {
     ) -> Result<Repository, Error> {
         let request = SetReadOnly { repository: repository.clone(), read_only };
         done(self.mutate(proto::SetReadOnlyRequest::from(request), settings_service::SET_READ_ONLY).await?)
+    }
+
+    /// Lets a repository of an earlier release store large trees in pages. Once it has such a tree, those releases refuse it.
+    pub async fn upgrade_repository(&self, repository: &RepositoryName) -> Result<Repository, Error> {
+        let request =
+            proto::UpgradeRepositoryRequest::from(UpgradeRepository { repository: repository.clone() });
+        done(self.mutate(request, settings_service::UPGRADE_REPOSITORY).await?)
     }
 
     /// Makes another branch the default one, which cannot be deleted.

@@ -47,7 +47,7 @@ pub(crate) struct FileRow {
     id: Vec<u8>,
     #[prost(bool, tag = "2")]
     is_metarange: bool,
-    /// For a range, the number of live trees that contain it. For a metarange, 1 if it is live.
+    /// For a range or a page, the number of live files that list it. For the top of a tree, 1 if it is live.
     #[prost(int64, tag = "3")]
     pub(crate) references: i64,
     #[prost(uint64, tag = "4")]

@@ -68,6 +68,36 @@ impl TreeReader {
         self.pool.run(read).await
     }
 
+    /// Adds the files of a tree to `seen`, without reading the pages that are in it already. Returns the ranges that were added, and
+    /// a metarange file that is missing, if any.
+    async fn unseen_ranges(
+        &self,
+        tree: MetarangeId,
+        seen: &mut HashSet<FileId>,
+        progress: &dyn Progress,
+    ) -> Result<(Vec<RangeId>, Option<FileId>)> {
+        let (mut level, mut ranges, mut missing) =
+            (Vec::from_iter(seen.insert(tree.into()).then_some(tree)), Vec::new(), None);
+        let read = |id| async move { self.metarange(id).await.map(|read| (id, read)) };
+        while !level.is_empty() {
+            let mut reads = stream::iter(std::mem::take(&mut level)).map(read).buffered(READ_AHEAD);
+            while let Some((id, read)) = reads.try_next().await? {
+                let Some((metarange, _)) = read else {
+                    missing = Some(id.into());
+                    continue;
+                };
+                for (file, _) in metarange.files().filter(|(file, _)| seen.insert(*file)) {
+                    match file {
+                        FileId::Metarange(page) => level.push(page),
+                        FileId::Range(range) => ranges.push(range),
+                    }
+                }
+                progress.step(1).await?;
+            }
+        }
+        Ok((ranges, missing))
+    }
+
     /// Calls `visit` with each upload address in a tree. Skips the files in `seen`, and adds the others to
     /// it. Returns a file that is missing, if any.
     #[boxed]
@@ -90,20 +120,14 @@ impl TreeReader {
         progress: &dyn Progress,
         visit: &mut (dyn FnMut(&str) + Send),
     ) -> Result<Option<FileId>> {
-        if !seen.insert(tree.into()) {
-            return Ok(None);
-        }
-        let Some((metarange, _)) = self.metarange(tree).await? else { return Ok(Some(tree.into())) };
-        progress.step(1).await?;
-        let new: Vec<RangeId> =
-            metarange.ranges().iter().map(|range| range.id).filter(|id| seen.insert((*id).into())).collect();
+        let (new, mut missing) = self.unseen_ranges(tree, seen, progress).await?;
         let read = |id| async move {
             let wanted = move |_: &[u8], entry: &EntryView<'_>| {
                 is_wanted(entry.address).then(|| entry.address.to_owned())
             };
             self.entries(id, wanted).await.map(|read| (id, read))
         };
-        let (mut reads, mut missing) = (stream::iter(new).map(read).buffered(READ_AHEAD), None);
+        let mut reads = stream::iter(new).map(read).buffered(READ_AHEAD);
         while let Some((id, read)) = reads.try_next().await? {
             match read {
                 Some((addresses, _)) => addresses.iter().for_each(|address| visit(address)),

@@ -1,4 +1,5 @@
-//! Ledger updates: changes of trees become changes of ranges, and those become changes of objects.
+//! Ledger updates: changes of trees become changes of pages, level by level, then of ranges, and then of objects. A change
+//! ends at a file that was live and stays so, which is not read.
 //!
 //! The contents of an expired commit are condemned no earlier than the commit expired, so a commit in
 //! quarantine is complete.
@@ -8,7 +9,7 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_files::Part;
-use braid_tree::{EntryView, FileId, identify_unlabelled};
+use braid_tree::{EntryView, FileId, MetarangeKind, identify_unlabelled};
 use braid_types::{Code, CommitId, Error, MetarangeId, RangeId, Result};
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
@@ -100,11 +101,12 @@ impl<'a> Update<'a> {
     /// Records a tree file that a listing found. If no tree refers to it, it is condemned, unless it belongs
     /// to a dump.
     pub async fn found_file(&mut self, id: RangeId) -> Result<()> {
-        if [id.into(), MetarangeId::from_bytes(*id.as_bytes()).into()]
-            .iter()
-            .any(|file| self.files.contains_key(file))
-        {
+        let metarange = MetarangeId::from_bytes(*id.as_bytes());
+        if [id.into(), metarange.into()].iter().any(|file| self.files.contains_key(file)) {
             return Ok(());
+        }
+        if MetarangeKind::of(&metarange) != MetarangeKind::Flat {
+            return self.change_trees(vec![(metarange, Change::default())]).await;
         }
         let content = if_present(self.scope.reader.ranges.file(id.into()).await)?;
         match content.and_then(|content| identify_unlabelled(*id.as_bytes(), content)) {
@@ -117,16 +119,29 @@ impl<'a> Update<'a> {
     async fn change_trees(&mut self, trees: Vec<(MetarangeId, Change)>) -> Result<()> {
         let reader = self.scope.reader;
         let read = |(id, change)| async move { reader.metarange(id).await.map(|read| (id, change, read)) };
-        let mut reads = stream::iter(trees).map(read).buffered(READ_AHEAD);
+        let mut levels: BTreeMap<MetarangeKind, BTreeMap<MetarangeId, Change>> = BTreeMap::new();
+        for (id, change) in trees {
+            levels.entry(MetarangeKind::of(&id)).or_default().insert(id, change);
+        }
         let mut ranges: HashMap<RangeId, (Vec<u8>, Change)> = HashMap::new();
-        while let Some((id, change, read)) = reads.try_next().await? {
-            self.count(id.into(), change.references);
-            let Some(metarange) = self.accept(id.into(), read).await? else { continue };
-            for range in metarange.ranges() {
-                let (_, sum) =
-                    ranges.entry(range.id).or_insert_with(|| (range.min_key.to_vec(), Change::default()));
-                sum.references += change.references;
-                sum.commit = sum.commit.max(change.commit);
+        // From the top down, so that a page has all its changes when it is counted.
+        while let Some((_, mut level)) = levels.pop_last() {
+            level.retain(|id, change| self.count((*id).into(), change));
+            let mut reads = stream::iter(level).map(read).buffered(READ_AHEAD);
+            while let Some((id, change, read)) = reads.try_next().await? {
+                let Some(metarange) = self.accept(id.into(), read).await? else { continue };
+                for (file, min_key) in metarange.files() {
+                    let sum = match file {
+                        FileId::Metarange(id) => {
+                            levels.entry(MetarangeKind::of(&id)).or_default().entry(id).or_default()
+                        }
+                        FileId::Range(id) => {
+                            &mut ranges.entry(id).or_insert_with(|| (min_key.to_vec(), Change::default())).1
+                        }
+                    };
+                    sum.references += change.references;
+                    sum.commit = sum.commit.max(change.commit);
+                }
             }
         }
         // Versions of a range have mostly the same objects, so in path order their changes are combined in
@@ -137,11 +152,7 @@ impl<'a> Update<'a> {
     }
 
     async fn change_ranges(&mut self, mut ranges: Vec<(RangeId, Change)>) -> Result<()> {
-        ranges.retain_mut(|(id, change)| {
-            let (was_live, is_live) = self.count((*id).into(), change.references);
-            change.references = i64::from(is_live) - i64::from(was_live);
-            !(was_live && is_live)
-        });
+        ranges.retain_mut(|(id, change)| self.count((*id).into(), change));
         let (reader, places, now) = (self.scope.reader, Arc::clone(&self.scope.places), self.scope.now);
         let read = |(id, change)| {
             let rows = reader.entries(id, object_change(change, Arc::clone(&places), now));
@@ -155,14 +166,16 @@ impl<'a> Update<'a> {
         Ok(())
     }
 
-    /// Adds to a file's references. Returns whether it had any before, and whether it has any now.
-    fn count(&mut self, file: FileId, references: i64) -> (bool, bool) {
+    /// Applies a change to a file's references, and turns it into the change for what the file lists. Returns whether there is one.
+    fn count(&mut self, file: FileId, change: &mut Change) -> bool {
         self.has_changed_files = true;
         let row = self.files.entry(file).or_default();
         let was_live = row.references > 0;
-        row.references += references;
+        row.references += change.references;
         row.condemned = (row.references == 0).then_some(self.scope.now);
-        (was_live, row.references > 0)
+        let is_live = row.references > 0;
+        change.references = i64::from(is_live) - i64::from(was_live);
+        !(was_live && is_live)
     }
 
     /// Records the size of a file that was read. Only a dead file may be missing.
@@ -249,7 +262,9 @@ fn tree_changes(
     files: &HashMap<FileId, FileRow>,
     trees: &HashMap<MetarangeId, TreeState>,
 ) -> Vec<(MetarangeId, Change)> {
-    let changed = trees.iter().filter_map(|(id, state)| {
+    // Only the files above a page count its references.
+    let is_tree = |id: &MetarangeId| MetarangeKind::of(id).is_tree();
+    let changed = trees.iter().filter(|(id, _)| is_tree(id)).filter_map(|(id, state)| {
         let (references, condemned) =
             files.get(&(*id).into()).map_or((0, None), |row| (row.references, row.condemned));
         match *state {
@@ -259,7 +274,7 @@ fn tree_changes(
         }
     });
     let dropped = files.iter().filter_map(|(file, row)| match file {
-        FileId::Metarange(id) if row.references > 0 && !trees.contains_key(id) => {
+        FileId::Metarange(id) if is_tree(id) && row.references > 0 && !trees.contains_key(id) => {
             Some((*id, Change { references: -1, commit: None }))
         }
         _ => None,

@@ -97,14 +97,23 @@ impl Budget {
 
     /// Returns the capacity of a cache in bytes.
     pub fn cache_bytes(&self, kind: CacheKind) -> u64 {
-        self.scale_cache(kind.full_bytes())
+        match kind {
+            // Every lookup needs a file of each level, so these shrink last.
+            CacheKind::Metaranges => kind.full_bytes().min(self.share_of_caches() / 3),
+            _ => self.scale_cache(kind.full_bytes()),
+        }
     }
 
-    /// Shrinks a capacity, in any unit, by the factor that fits all caches into their share.
+    /// Shrinks a capacity, in any unit, by the factor that fits all caches into what metaranges leave of their share.
     pub fn scale_cache(&self, capacity: u64) -> u64 {
-        let wanted: u64 = CacheKind::ALL.iter().map(|kind| kind.full_bytes()).sum();
-        let granted = wanted.min(shared_bytes(self.bytes) / 100 * CACHE_PERCENT);
+        let others = CacheKind::ALL.iter().filter(|kind| **kind != CacheKind::Metaranges);
+        let wanted: u64 = others.map(|kind| kind.full_bytes()).sum();
+        let granted = wanted.min(self.share_of_caches() - self.cache_bytes(CacheKind::Metaranges));
         (u128::from(capacity) * u128::from(granted) / u128::from(wanted)) as u64
+    }
+
+    fn share_of_caches(&self) -> u64 {
+        shared_bytes(self.bytes) / 100 * CACHE_PERCENT
     }
 
     /// Returns all pools.
@@ -143,6 +152,7 @@ mod tests {
     #[test]
     fn caches_grow_with_the_budget_up_to_their_full_size() {
         let blocks = |gibibytes: u64| Budget::new(gibibytes << 30, None).cache_bytes(CacheKind::Blocks) >> 20;
-        assert_eq!([1, 4, 8, 64].map(blocks), [17, 79, 162, 256]);
+        assert_eq!([1, 4, 8, 64].map(blocks), [12, 68, 156, 256]);
+        assert_eq!(Budget::new(1 << 30, None).cache_bytes(CacheKind::Metaranges) >> 20, 51);
     }
 }

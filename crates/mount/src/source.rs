@@ -83,6 +83,14 @@ impl Source {
         let (reference, path) = (reference(commit), ObjectPath::existing(path)?);
         match patiently(|| self.client.stat_object(&self.repository, &reference, &path)).await {
             Err(error) if error.code() == Code::ObjectNotFound => Ok(None),
+            // Permissions that begin at a directory do not cover an object of its name. A listing has what the user may see.
+            Err(error) if error.code() == Code::PermissionDenied => {
+                let listed = Box::pin(self.list(commit, path.as_str(), "", 1)).await?;
+                Ok(match listed.items.into_iter().next() {
+                    Some(ListItem::Object(object)) if object.path == path => Some(object),
+                    _ => None,
+                })
+            }
             found => found.map(Some),
         }
     }

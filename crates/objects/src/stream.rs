@@ -8,7 +8,7 @@ use braid_boxed::boxed;
 use braid_types::integrity::Crc;
 use bytes::Bytes;
 use futures::stream::BoxStream;
-use futures::{Stream, StreamExt};
+use futures::{Stream, StreamExt, TryStreamExt};
 use parking_lot::Mutex;
 
 use crate::{ObjectError, ObjectMeta};
@@ -79,6 +79,14 @@ impl Source {
             }
             Ok(Some((chunk, (body, so_far, length))))
         }))
+    }
+
+    /// Returns the checked chunks for a write to `key`. They fail with [`ObjectError::BrokenOff`].
+    pub fn into_chunks_for(self, key: &str) -> ByteStream<ObjectError> {
+        let key = key.to_owned();
+        let broken =
+            move |error: io::Error| ObjectError::BrokenOff { key: key.clone(), reason: error.to_string() };
+        ByteStream::new(self.into_checked().map_err(broken))
     }
 
     /// Finds the length of a source that has none, if it ends within `most` bytes.

@@ -1,4 +1,4 @@
-//! The settings of an issuer: its URL, with options in the query.
+//! The settings of an issuer: its URL, with options in the query. An issuer can have several such entries.
 
 use std::path::PathBuf;
 use std::str::FromStr;
@@ -6,7 +6,7 @@ use std::str::FromStr;
 use reqwest::Url;
 
 const OPTIONS: &str = "name, audience, client-id, client-secret-file, redirect-uri, scopes, username-claim, groups-claim, \
-                       require, ca and token-file";
+                       require, require-one-of, keys-url, ca and token-file";
 
 /// The settings of an issuer.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -15,16 +15,21 @@ pub struct IssuerConfig {
     pub(crate) url: String,
     /// What the names of its users begin with.
     pub(crate) name: String,
-    /// What a token must have in `aud` to be traded.
-    pub(crate) audience: Option<String>,
+    /// A token must have one of them in `aud` to be traded. Without any, it must have the client's id.
+    pub(crate) audiences: Vec<String>,
     pub(crate) client_id: Option<String>,
     pub(crate) client_secret_file: Option<PathBuf>,
     pub(crate) redirect_uri: Option<String>,
     pub(crate) scopes: Option<String>,
-    pub(crate) username_claim: Option<String>,
+    /// The first of them that a token has names a new user.
+    pub(crate) username_claims: Vec<String>,
     pub(crate) groups_claim: Option<String>,
     /// Claims with the value that each must have. One that ends in `*` is a prefix.
     pub(crate) required: Vec<(String, String)>,
+    /// The same, but one value is enough for each claim.
+    pub(crate) required_one_of: Vec<(String, String)>,
+    /// Where its keys are read, in place of the address that it publishes.
+    pub(crate) keys_url: Option<String>,
     pub(crate) ca: Option<PathBuf>,
     /// A bearer token for reading its keys.
     pub(crate) token_file: Option<PathBuf>,
@@ -62,7 +67,7 @@ impl FromStr for IssuerConfig {
         if config.client_id.is_some() {
             return Ok(config);
         }
-        if config.audience.is_none() {
+        if config.audiences.is_empty() {
             return Err("add audience=AUDIENCE for tokens of jobs, or client-id=ID for people".to_owned());
         }
         if config.client_secret_file.is_some() || config.redirect_uri.is_some() || config.scopes.is_some() {
@@ -73,31 +78,60 @@ impl FromStr for IssuerConfig {
 }
 
 impl IssuerConfig {
+    /// Checks that two entries are of different issuers, or agree on what belongs to the issuer.
+    pub(crate) fn check_beside(&self, other: &Self) -> Result<(), &'static str> {
+        match (self.url == other.url, self.name == other.name) {
+            (false, true) => Err("another issuer has its name"),
+            (true, false) => Err("all its entries must have the same name"),
+            // A sign-in through one of them would drop the groups, and with them their denies.
+            (true, true) if self.groups_claim.is_some() != other.groups_claim.is_some() => {
+                Err("either all its entries or none must have groups-claim")
+            }
+            _ => Ok(()),
+        }
+    }
+
     fn set(&mut self, option: &str, value: String) -> Result<(), String> {
         if value.is_empty() {
             return Err(format!("the option '{option}' has no value"));
         }
         let is_repeated = match option {
             "name" => !std::mem::replace(&mut self.name, value).is_empty(),
-            "audience" => self.audience.replace(value).is_some(),
+            "audience" => add(&mut self.audiences, value),
             "client-id" => self.client_id.replace(value).is_some(),
             "client-secret-file" => self.client_secret_file.replace(value.into()).is_some(),
             "redirect-uri" => secure_url(&value).map(|_| self.redirect_uri.replace(value).is_some())?,
             "scopes" => self.scopes.replace(value).is_some(),
-            "username-claim" => self.username_claim.replace(value).is_some(),
+            "username-claim" => add(&mut self.username_claims, value),
             "groups-claim" => self.groups_claim.replace(value).is_some(),
+            "keys-url" => secure_url(&value).map(|_| self.keys_url.replace(value).is_some())?,
             "ca" => self.ca.replace(value.into()).is_some(),
             "token-file" => self.token_file.replace(value.into()).is_some(),
             "require" => {
-                let (claim, wanted) = value.split_once(':').ok_or("expected require=CLAIM:VALUE")?;
-                if wanted.trim_end_matches('*').contains('*') {
-                    return Err("in require=CLAIM:VALUE, only the end of the value can be '*'".to_owned());
-                }
-                self.required.push((claim.to_owned(), wanted.to_owned()));
+                self.required.push(requirement(option, &value)?);
+                false
+            }
+            "require-one-of" => {
+                self.required_one_of.push(requirement(option, &value)?);
                 false
             }
             _ => return Err(format!("an issuer has no option '{option}': there are {OPTIONS}")),
         };
         if is_repeated { Err(format!("the option '{option}' is given twice")) } else { Ok(()) }
     }
+}
+
+/// Returns whether the list had the value already.
+fn add(list: &mut Vec<String>, value: String) -> bool {
+    let is_repeated = list.contains(&value);
+    list.push(value);
+    is_repeated
+}
+
+fn requirement(option: &str, text: &str) -> Result<(String, String), String> {
+    let (claim, wanted) = text.split_once(':').ok_or_else(|| format!("expected {option}=CLAIM:VALUE"))?;
+    if wanted.trim_end_matches('*').contains('*') {
+        return Err(format!("in {option}=CLAIM:VALUE, only the end of the value can be '*'"));
+    }
+    Ok((claim.to_owned(), wanted.to_owned()))
 }

@@ -8,6 +8,7 @@ use jsonwebtoken::jwk::{AlgorithmParameters, Jwk, PublicKeyUse};
 use serde::Deserialize;
 use serde_json::Value;
 
+use crate::http::SecretPlace;
 use crate::issuer::Issuer;
 
 /// Time for which keys are trusted without asking again.
@@ -16,13 +17,34 @@ pub(crate) const KEYS_LIFETIME: Duration = Duration::from_secs(300);
 /// Minimum time between two requests for keys, so that unknown key ids cause no flood.
 pub(crate) const PAUSE: Duration = Duration::from_secs(2);
 
-#[derive(Deserialize)]
+#[derive(Default, Deserialize)]
 pub(crate) struct Endpoints {
     issuer: String,
     jwks_uri: String,
     pub(crate) authorization_endpoint: Option<String>,
     pub(crate) token_endpoint: Option<String>,
     pub(crate) device_authorization_endpoint: Option<String>,
+    pub(crate) userinfo_endpoint: Option<String>,
+    code_challenge_methods_supported: Option<Vec<String>>,
+    token_endpoint_auth_methods_supported: Option<Vec<String>>,
+}
+
+impl Endpoints {
+    pub(crate) fn has_pkce(&self) -> bool {
+        self.code_challenge_methods_supported.iter().flatten().any(|method| method == "S256")
+    }
+
+    /// Returns how the issuer takes a client's secret.
+    pub(crate) fn secret_place(&self) -> SecretPlace {
+        let has = |name: &str| {
+            self.token_endpoint_auth_methods_supported.iter().flatten().any(|method| method == name)
+        };
+        if has("client_secret_post") && !has("client_secret_basic") {
+            SecretPlace::Body
+        } else {
+            SecretPlace::Header
+        }
+    }
 }
 
 pub(crate) struct Discovered {
@@ -55,7 +77,7 @@ impl Issuer {
         if let Some((_, result)) = known.attempt.as_ref().filter(|(ended, _)| is_within(ended, PAUSE)) {
             return result.clone();
         }
-        let result = self.fetch().await.map(Arc::new);
+        let result = Box::pin(self.fetch()).await.map(Arc::new);
         match &result {
             Ok(found) => known.valid = Some((now, Arc::clone(found))),
             Err(error) => tracing::warn!(%error, "cannot read the keys of an OIDC issuer"),
@@ -69,17 +91,27 @@ impl Issuer {
         struct KeySet {
             keys: Vec<Value>,
         }
-        let url = format!("{}/.well-known/openid-configuration", self.config.url.trim_end_matches('/'));
-        let endpoints: Endpoints = self.get(&url).await?;
-        if endpoints.issuer != self.config.url {
-            return Err(self.unavailable(format!("it calls itself '{}'", endpoints.issuer.escape_debug())));
-        }
+        let endpoints = self.fetch_endpoints().await?;
+        let url = self.config.keys_url.as_deref().unwrap_or(&endpoints.jwks_uri);
         // A key of an unknown kind does not spoil the others.
-        let keys = self.get::<KeySet>(&endpoints.jwks_uri).await?.keys.into_iter();
+        let keys = self.get::<KeySet>(url).await?.keys.into_iter();
         let keys = keys.filter_map(|key| serde_json::from_value(key).ok()).filter(|key: &Jwk| {
             key.common.public_key_use.as_ref().is_none_or(|usage| *usage == PublicKeyUse::Signature)
                 && !matches!(key.algorithm, AlgorithmParameters::OctetKey(_))
         });
         Ok(Discovered { endpoints, keys: keys.collect() })
+    }
+
+    async fn fetch_endpoints(&self) -> Result<Endpoints, Error> {
+        // Then nothing but the keys is needed, and the public address may be out of reach.
+        if self.config.keys_url.is_some() && self.config.client_id.is_none() {
+            return Ok(Endpoints::default());
+        }
+        let url = format!("{}/.well-known/openid-configuration", self.config.url.trim_end_matches('/'));
+        let endpoints: Endpoints = self.get(&url).await?;
+        if endpoints.issuer != self.config.url {
+            return Err(self.unavailable(format!("it calls itself '{}'", endpoints.issuer.escape_debug())));
+        }
+        Ok(endpoints)
     }
 }

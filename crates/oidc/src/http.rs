@@ -6,13 +6,32 @@ use std::time::Duration;
 use braid_types::{Code, Error};
 use reqwest::redirect::Policy;
 use reqwest::{Certificate, Client, RequestBuilder, StatusCode};
+use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use serde_json::Value;
 
 use crate::config::{IssuerConfig, secure_url};
-use crate::issuer::Issuer;
+use crate::issuer::{Issuer, refused};
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 const RESPONSE_BYTES: usize = 1 << 20;
+
+/// Maximum number of characters that are shown of an issuer's text.
+const SHOWN_CHARACTERS: usize = 400;
+
+/// Where a request has the client's secret, if there is one.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum SecretPlace {
+    Header,
+    Body,
+}
+
+/// An error of OAuth.
+#[derive(Deserialize)]
+pub(crate) struct Refusal {
+    pub(crate) error: String,
+    pub(crate) error_description: Option<String>,
+}
 
 /// Builds a client that follows no redirect.
 pub(crate) fn client(config: &IssuerConfig) -> Result<Client, String> {
@@ -21,7 +40,8 @@ pub(crate) fn client(config: &IssuerConfig) -> Result<Client, String> {
     let builder = || {
         let builder = Client::builder().redirect(Policy::none()).timeout(TIMEOUT).user_agent("braid");
         // Only an issuer on this machine is reached without TLS.
-        if config.url.starts_with("http:") { builder.no_proxy() } else { builder }
+        let is_local = config.keys_url.iter().chain([&config.url]).any(|url| url.starts_with("http:"));
+        if is_local { builder.no_proxy() } else { builder }
     };
     let built = match &config.ca {
         None => builder().build().or_else(|_| builder().tls_certs_only([]).build()),
@@ -64,35 +84,71 @@ impl Issuer {
         }
     }
 
-    /// Posts a form as the client. Returns the response, or the code of an OAuth error.
+    /// Logs an issuer's refusal, and returns it as an error.
+    pub(crate) fn denied(&self, refusal: &Refusal) -> Error {
+        let shown =
+            |text: &str| text.chars().take(SHOWN_CHARACTERS).collect::<String>().escape_debug().to_string();
+        let mut answer = format!("'{}'", shown(&refusal.error));
+        if let Some(description) = refusal.error_description.as_deref().filter(|text| !text.is_empty()) {
+            answer = format!("{answer}: {}", shown(description));
+        }
+        tracing::warn!(
+            issuer = self.name(),
+            answer = answer.as_str(),
+            "an OIDC issuer has refused a sign-in"
+        );
+        refused(format!("the issuer answers {answer}"))
+    }
+
+    /// Asks the UserInfo endpoint for the claims of an access token's user.
+    pub(crate) async fn user_info(&self, url: &str, access_token: &str) -> Result<Value, Error> {
+        let request = self.http.get(secure_url(url).map_err(|reason| self.unavailable(reason))?);
+        match self.send(request.bearer_auth(access_token)).await? {
+            (StatusCode::OK, body) => self.parse(&body, url),
+            (status, body) => Err(match serde_json::from_slice::<Refusal>(&body) {
+                Ok(refusal) if status.is_client_error() => self.denied(&refusal),
+                _ => self.unavailable(format!("{url} answers {status}")),
+            }),
+        }
+    }
+
+    /// Posts a form as the client.
     pub(crate) async fn post<T: DeserializeOwned>(
         &self,
         url: &str,
         fields: &[(&str, &str)],
-    ) -> Result<Result<T, String>, Error> {
-        #[derive(serde::Deserialize)]
-        struct Refusal {
-            error: String,
-        }
-        let id = self.client_id()?;
-        let form = form_urlencoded::Serializer::new(String::new())
-            .extend_pairs(fields)
-            .append_pair("client_id", id)
-            .finish();
-        let request = self.http.post(secure_url(url).map_err(|reason| self.unavailable(reason))?);
-        let mut request = request.header("content-type", "application/x-www-form-urlencoded").body(form);
-        if let Some(file) = &self.config.client_secret_file {
-            let encode = |text: &str| form_urlencoded::byte_serialize(text.as_bytes()).collect::<String>();
-            request = request.basic_auth(
-                encode(id),
-                Some(encode(&read(file).map_err(|reason| self.unavailable(reason))?)),
-            );
-        }
+        place: SecretPlace,
+    ) -> Result<Result<T, Refusal>, Error> {
+        let request = self.form(url, fields, place)?;
         match self.send(request).await? {
             (StatusCode::OK, body) => self.parse(&body, url).map(Ok),
-            (status, body) if status.is_client_error() => Ok(Err(self.parse::<Refusal>(&body, url)?.error)),
+            (status, body) if status.is_client_error() => self.parse(&body, url).map(Err),
             (status, _) => Err(self.unavailable(format!("{url} answers {status}"))),
         }
+    }
+
+    /// Names the client in the header or in the body. Some issuers refuse both at once.
+    fn form(&self, url: &str, fields: &[(&str, &str)], place: SecretPlace) -> Result<RequestBuilder, Error> {
+        let id = self.client_id()?;
+        let secret = self.config.client_secret_file.as_deref().map(read).transpose();
+        let secret = secret.map_err(|reason| self.unavailable(reason))?;
+        let mut request = self.http.post(secure_url(url).map_err(|reason| self.unavailable(reason))?);
+        let mut form = form_urlencoded::Serializer::new(String::new());
+        form.extend_pairs(fields);
+        match (secret, place) {
+            (Some(secret), SecretPlace::Header) => {
+                let encode =
+                    |text: &str| form_urlencoded::byte_serialize(text.as_bytes()).collect::<String>();
+                request = request.basic_auth(encode(id), Some(encode(&secret)));
+            }
+            (Some(secret), SecretPlace::Body) => {
+                form.append_pair("client_id", id).append_pair("client_secret", &secret);
+            }
+            (None, _) => {
+                form.append_pair("client_id", id);
+            }
+        }
+        Ok(request.header("content-type", "application/x-www-form-urlencoded").body(form.finish()))
     }
 
     async fn send(&self, request: RequestBuilder) -> Result<(StatusCode, Vec<u8>), Error> {

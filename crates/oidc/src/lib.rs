@@ -1,5 +1,6 @@
 //! A client of OpenID Connect issuers: their keys, their tokens, the device flow, and the code flow with PKCE.
 
+mod claims;
 mod config;
 mod discovery;
 mod flows;

@@ -1,24 +1,25 @@
-//! Verification of an issuer's tokens. The library checks the signature. Claims are checked here, by type and against this
-//! process's clock.
+//! Verification of an issuer's tokens. The library checks the signature. Kind, issuer and times are checked here, by type and
+//! against this process's clock.
 
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use braid_types::Error;
 use jsonwebtoken::jwk::Jwk;
 use jsonwebtoken::{Algorithm, DecodingKey, Header, Validation};
 use serde_json::Value;
 
 use crate::config::IssuerConfig;
-use crate::issuer::{Identity, Issuer, refused};
+use crate::issuer::{Issuer, refused};
 
 /// Allowed difference between the clocks of the issuer and of this process, in seconds.
-const LEEWAY: f64 = 60.0;
+pub(crate) const LEEWAY: f64 = 60.0;
+
+/// Maximum size of a token, in bytes.
+const TOKEN_BYTES: usize = 64 << 10;
 
 impl Issuer {
-    pub(crate) async fn verify(
-        &self,
-        token: &str,
-        audience: &str,
-        nonce: Option<&str>,
-    ) -> Result<Identity, Error> {
+    /// Returns the claims of a valid token of this issuer, whoever it is for.
+    pub(crate) async fn verify(&self, token: &str) -> Result<Value, Error> {
         let header = jsonwebtoken::decode_header(token).ok();
         let header = header
             .filter(|header| ![Algorithm::HS256, Algorithm::HS384, Algorithm::HS512].contains(&header.alg));
@@ -30,12 +31,33 @@ impl Issuer {
         })?;
         let claims = keys.find_map(|key| signed_claims(token, key, header.alg));
         let claims = claims.ok_or_else(|| refused("the token's signature is wrong"))?;
-        if nonce.is_some_and(|nonce| claims["nonce"] != nonce) {
-            return Err(refused("the token belongs to another sign-in"));
-        }
-        self.config.check(&claims, audience, self.clock.now().seconds as f64).map_err(refused)?;
-        self.config.identity(&claims).map_err(refused)
+        check_kind(token, &header, &claims).map_err(refused)?;
+        self.config.check(&claims, self.clock.now().seconds as f64).map_err(refused)?;
+        Ok(claims)
     }
+}
+
+/// Returns the header (0) or the claims (1) of a token, without verifying it.
+pub(crate) fn unverified(token: &str, part: usize) -> Option<Value> {
+    let part = token.split('.').nth(part).filter(|_| token.len() <= TOKEN_BYTES)?;
+    serde_json::from_slice(&URL_SAFE_NO_PAD.decode(part).ok()?).ok()
+}
+
+/// Refuses what an issuer signs for other purposes, such as telling of a logout.
+fn check_kind(token: &str, header: &Header, claims: &Value) -> Result<(), String> {
+    if unverified(token, 0).ok_or_else(not_a_jwt)?.get("crit").is_some() {
+        return Err("the token needs an extension of JWT ('crit') that Braid does not know".to_owned());
+    }
+    let kind = header.typ.as_deref().unwrap_or_default().to_ascii_lowercase();
+    let purpose = kind.trim_start_matches("application/").strip_suffix("+jwt");
+    if purpose.is_some_and(|purpose| !matches!(purpose, "at" | "id_token")) || claims["events"].is_object() {
+        return Err("the token is neither an ID token nor an access token".to_owned());
+    }
+    Ok(())
+}
+
+pub(crate) fn not_a_jwt() -> String {
+    format!("the token is not a JWT of up to {TOKEN_BYTES} bytes")
 }
 
 fn is_named(key: &Jwk, header: &Header) -> bool {
@@ -52,27 +74,16 @@ fn signed_claims(token: &str, key: &Jwk, algorithm: Algorithm) -> Option<Value> 
     jsonwebtoken::decode(token, &DecodingKey::from_jwk(key).ok()?, &validation).ok().map(|token| token.claims)
 }
 
-/// Returns a claim by its name, or else by the names of nested objects, joined by dots.
-fn claim<'a>(claims: &'a Value, name: &str) -> &'a Value {
-    claims.get(name).unwrap_or_else(|| name.split('.').fold(claims, |value, part| &value[part]))
-}
-
-/// Returns the texts of a claim that is one text or a list.
-fn texts(value: &Value) -> Option<Vec<&str>> {
-    match value {
-        Value::Null => Some(Vec::new()),
-        Value::Array(items) => items.iter().map(Value::as_str).collect(),
-        one => Some(vec![one.as_str()?]),
-    }
-}
-
 impl IssuerConfig {
-    fn check(&self, claims: &Value, audience: &str, now: f64) -> Result<(), String> {
-        if claims["iss"] != self.url.as_str() {
+    /// Returns whether claims name this issuer. Google may leave the scheme out.
+    pub(crate) fn is_named_in(&self, claims: &Value) -> bool {
+        let without_scheme = self.url.split_once("://").map(|(_, rest)| rest);
+        claims["iss"].as_str().is_some_and(|named| named == self.url || Some(named) == without_scheme)
+    }
+
+    fn check(&self, claims: &Value, now: f64) -> Result<(), String> {
+        if !self.is_named_in(claims) {
             return Err(format!("the token is not from {}", self.url));
-        }
-        if !texts(&claims["aud"]).is_some_and(|audiences| audiences.contains(&audience)) {
-            return Err(format!("the token is not for the audience '{audience}'"));
         }
         if now >= claims["exp"].as_f64().ok_or("the token has no time of expiry")? + LEEWAY {
             return Err("the token has expired".to_owned());
@@ -80,51 +91,6 @@ impl IssuerConfig {
         if claims.get("nbf").is_some_and(|start| start.as_f64().is_none_or(|start| now < start - LEEWAY)) {
             return Err("the token is not valid yet".to_owned());
         }
-        for (name, wanted) in &self.required {
-            let is_wanted = |value: &&str| {
-                wanted.strip_suffix('*').map_or(value == wanted, |prefix| value.starts_with(prefix))
-            };
-            if !texts(claim(claims, name)).is_some_and(|values| values.iter().any(is_wanted)) {
-                return Err(format!(
-                    "the token's claim '{name}' does not have the value that the server requires"
-                ));
-            }
-        }
         Ok(())
-    }
-
-    fn identity(&self, claims: &Value) -> Result<Identity, String> {
-        let text = |name: &str| {
-            claim(claims, name)
-                .as_str()
-                .filter(|text| !text.is_empty())
-                .ok_or(format!("the token has no text in the claim '{name}'"))
-        };
-        let username_claim = self.username_claim.as_deref().unwrap_or("sub");
-        if username_claim == "email"
-            && claims.get("email_verified").is_some_and(|verified| *verified != true && *verified != "true")
-        {
-            return Err("the issuer has not verified the email address".to_owned());
-        }
-        let groups = match &self.groups_claim {
-            None => Vec::new(),
-            // A group that is left out may be one with a deny.
-            Some(name) if claims["_claim_names"].get(name).is_some() => {
-                return Err(format!(
-                    "the issuer left the claim '{name}' out of the token, because it is too long"
-                ));
-            }
-            Some(name) => texts(claim(claims, name))
-                .ok_or(format!("the token's claim '{name}' is not a list of names"))?,
-        };
-        Ok(Identity {
-            name: format!("{}:{}", self.name, text(username_claim)?),
-            origin: format!("{} {}", self.url, text("sub")?),
-            // Keycloak writes groups as paths.
-            groups: groups
-                .into_iter()
-                .map(|group| group.strip_prefix('/').unwrap_or(group).to_owned())
-                .collect(),
-        })
     }
 }

@@ -1,4 +1,4 @@
-//! Actions. Those of the service `braid` are Braid's own; all others have lakeFS's names.
+//! Actions. Those of the service `braid`, and those that are part of another, are Braid's own; all others have lakeFS's names.
 
 use crate::glob::Glob;
 
@@ -158,17 +158,31 @@ actions! {
     AttachPolicy in auth: Administration,
     /// Take a policy or a role from a user or a group.
     DetachPolicy in auth: Administration,
+    /// List the grants on a repository.
+    ListGrants in auth: Read,
+    /// Give a role on one repository, with no permission that the caller lacks.
+    GrantRole in auth: Administration,
+    /// Take away a role on one repository.
+    RevokeRole in auth: Administration,
+    /// List a user's sessions and tokens.
+    ListTokens in auth: Read,
+    /// End a user's sessions and tokens.
+    RevokeToken in auth: Administration,
+    /// Suspend or resume a user.
+    SuspendUser in auth: Administration,
     /// Commit or cherry-pick to a branch.
     CommitBranch in braid: Data,
     /// Merge into a branch.
     MergeBranch in braid: Data,
+    /// Comment on a pull request, or approve it.
+    ReviewPullRequest in braid: Administration,
     /// Write all refs and commits to a repository's storage.
     DumpRefs in braid: Administration,
     /// Fill a repository from a dump.
     RestoreRefs in braid: Administration,
     /// Create short-lived credentials with a part of one's own rights.
     CreateToken in braid: Administration,
-    /// Read the audit log, which shows all paths.
+    /// Read the audit log of the installation or of a repository. It shows all paths.
     ReadAudit in braid: Read,
     /// Read the files of trees, which show all paths.
     ReadTreeFiles in braid: Read,
@@ -182,6 +196,8 @@ actions! {
     WatchEvents in braid: Read,
     /// Move or delete a consumer of the change feed.
     WriteConsumer in braid: Data,
+    /// Create a consumer of the change feed, and move or delete those that one has created.
+    WriteOwnConsumer in braid: Data,
     /// Create and delete webhooks, and read their secrets and dead letters.
     ManageWebhooks in braid: Administration,
     /// List workers and coordinators.
@@ -209,9 +225,19 @@ impl Action {
         Self::ALL.iter().find(is_named).copied()
     }
 
-    /// Returns the action of lakeFS that includes this one.
+    /// Returns the wider action that includes this one.
     pub fn part_of(self) -> Option<Self> {
-        matches!(self, Self::CommitBranch | Self::MergeBranch).then_some(Self::CreateCommit)
+        match self {
+            Self::CommitBranch | Self::MergeBranch => Some(Self::CreateCommit),
+            Self::ReviewPullRequest => Some(Self::WritePullRequest),
+            Self::WriteOwnConsumer => Some(Self::WriteConsumer),
+            Self::ListGrants | Self::GrantRole => Some(Self::AttachPolicy),
+            Self::RevokeRole => Some(Self::DetachPolicy),
+            Self::ListTokens => Some(Self::ListCredentials),
+            Self::RevokeToken => Some(Self::DeleteCredentials),
+            Self::SuspendUser => Some(Self::DeleteUser),
+            _ => None,
+        }
     }
 
     /// Returns whether the action reads or changes users, keys, groups or policies.

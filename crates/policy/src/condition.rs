@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use ipnet::IpNet;
 
 use crate::glob::{Coverage, Glob};
-use crate::resource::EVERY_REF;
+use crate::resource::{EVERY_REF, Query};
 
 /// A test of one field. One of its values must match, or none if it is negated.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -18,6 +18,8 @@ pub(crate) struct Condition {
 pub(crate) enum Field {
     SourceIp(Vec<IpNet>),
     Ref(Vec<Glob>),
+    /// The caller has created the branch. Only roles have this condition.
+    OwnBranch,
     /// A field of lakeFS's Iceberg catalog, which no request has.
     Absent,
 }
@@ -29,9 +31,10 @@ impl Condition {
 
     /// Returns for how many of the refs in question the condition holds. As in lakeFS, it fails without its
     /// field, also if it is negated. An unknown address decides nothing, which denies.
-    pub(crate) fn holds(&self, reference: Option<&str>, address: Option<IpAddr>, is_deny: bool) -> Coverage {
+    pub(crate) fn holds(&self, query: &Query<'_>, address: Option<IpAddr>, is_deny: bool) -> Coverage {
         let matching =
-            match (&self.field, reference, address) {
+            match (&self.field, query.reference, address) {
+                (Field::OwnBranch, ..) => Coverage::of(query.is_own),
                 (Field::Absent, ..) | (Field::Ref(_), None, _) => return Coverage::None,
                 (Field::SourceIp(_), _, None) => return Coverage::of(is_deny),
                 (Field::SourceIp(networks), _, Some(address)) => {

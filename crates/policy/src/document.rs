@@ -1,5 +1,7 @@
 //! Policies in lakeFS's JSON.
 
+mod warnings;
+
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 

@@ -2,14 +2,16 @@
 
 use std::fmt;
 use std::str::FromStr;
+use std::sync::Arc;
 
-use braid_types::{Code, Error, PathPrefix, RepositoryName, limits};
+use braid_types::{Code, Error, PathPrefix, RepositoryName, TagName, limits};
 
 use crate::action::Action::{self, *};
 use crate::action::Actions;
-use crate::condition::Condition;
-use crate::glob::{Glob, literal};
-use crate::resource::{BRANCH, OBJECT, TAG, USER};
+use crate::condition::{Condition, Field};
+use crate::glob::{Coverage, Glob, literal};
+use crate::resource::{BRANCH, EVERY_REF, OBJECT, Permission, Resource, TAG, USER};
+use crate::rights::Rights;
 use crate::rule::{Rule, Rules};
 
 const READ_REPOSITORY: &[Action] = &[
@@ -29,7 +31,9 @@ const COMMIT: &[Action] = &[CommitBranch, WriteRefAttributes];
 /// These bring the content of other refs to a ref.
 const MOVE_REFS: &[Action] =
     &[CreateBranch, CreateTag, MergeBranch, RevertBranch, CreateCommit, ImportCancel];
-const COLLABORATE: &[Action] = &[WritePullRequest, WriteConsumer];
+const COLLABORATE: &[Action] = &[WritePullRequest, ReviewPullRequest, WriteConsumer, WriteOwnConsumer];
+/// A reader has these too, but a reader's token changes nothing.
+const TAKE_PART: &[Action] = &[ReviewPullRequest, WriteOwnConsumer];
 const MAINTAIN: &[Action] = &[
     DeleteTag,
     UpdateRepository,
@@ -44,6 +48,7 @@ const MAINTAIN: &[Action] = &[
     ManageWebhooks,
 ];
 const OWN_KEYS: &[Action] = &[ListCredentials, CreateCredentials, ReadCredentials, DeleteCredentials];
+const OWN_TOKENS: &[Action] = &[ListTokens, RevokeToken];
 
 /// A named set of rights. Each includes those before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -99,6 +104,20 @@ fn invalid(subject: &str, message: String) -> Error {
     Error::new(Code::InvalidArgument, subject, message)
 }
 
+fn on_user(actions: &[Action], user: &str) -> Rule {
+    Rule::allow(Actions::of(actions), vec![literal(USER).chain(literal(user)).collect()])
+}
+
+impl Rules {
+    /// Returns the rules by which any user lists and ends its own sessions and tokens.
+    pub fn of_own_tokens(user: &str) -> Self {
+        Self {
+            label: "every user's control of its own tokens".to_owned(),
+            rules: vec![on_user(OWN_TOKENS, user)],
+        }
+    }
+}
+
 impl Grant {
     /// Creates a grant.
     ///
@@ -130,10 +149,51 @@ impl Grant {
         Ok(Self { role, repository, reference, path })
     }
 
+    /// Checks a grant that is about to be given. Stored grants are not held to this, so that they can be read and revoked.
+    ///
+    /// # Errors
+    /// [`Code::InvalidArgument`] for a path or a ref that would not give what it seems to.
+    pub fn check_limits(&self) -> Result<(), Error> {
+        let (path, reference) = (&self.path, &self.reference);
+        if path.starts_with('/') || path.contains('*') {
+            let message = format!(
+                "the path '{path}' would be taken literally: give the beginning of paths, without wildcards and \
+                 without '/' in front, such as images/"
+            );
+            return Err(invalid(path, message));
+        }
+        // A tag can have any name that a branch or a commit has.
+        if !reference.is_empty() && TagName::new(reference.replace(['*', '?'], "x")).is_err() {
+            return Err(invalid(reference, format!("no branch or tag can have a name like '{reference}'")));
+        }
+        Ok(())
+    }
+
+    /// Returns whether it names a repository, also by a pattern. The admin of the installation names none.
+    pub fn names(&self, repository: &RepositoryName) -> bool {
+        Glob::parse(&self.repository).matches(repository.as_str())
+    }
+
+    /// Returns all that it allows in the one repository that it names, as if it were not limited by ref.
+    pub fn permissions(&self) -> Vec<Permission<'_>> {
+        let (given, repository) = (Rights::new([Arc::new(self.rules(""))]), self.repository.as_str());
+        let resources = [
+            Resource::Prefix(repository, EVERY_REF, &self.path),
+            Resource::Ref(repository, EVERY_REF),
+            Resource::Repository(repository),
+        ];
+        let all = resources.into_iter().flat_map(|on| Action::ALL.iter().map(move |action| action.on(on)));
+        all.filter(|permission| given.coverage(permission) != Coverage::None).collect()
+    }
+
     /// Returns the rules of a user who has the grant. A writer reads on every ref: a new branch can start anywhere.
     pub fn rules(&self, user: &str) -> Rules {
         let mut rules = self.role_rules(self.role == Role::Reader, true);
-        rules.push(Rule::allow(Actions::of(OWN_KEYS), vec![literal(USER).chain(literal(user)).collect()]));
+        if self.role == Role::Reader {
+            let repositories = Some(Glob::parse(&self.repository));
+            rules.push(Rule { repositories, ..Rule::allow(Actions::of(TAKE_PART), vec![Glob::parse("")]) });
+        }
+        rules.push(on_user(OWN_KEYS, user));
         Rules { label: format!("role {self}"), rules }
     }
 
@@ -163,8 +223,11 @@ impl Grant {
         let refs = [Glob::parse(""), Glob::under(BRANCH), Glob::under(TAG)];
         let objects = [Glob::under(&[OBJECT, &self.path].concat())];
         let (writes, of) = (self.role >= Role::Writer, Actions::of);
+        let mut deletion = rule(of(&[DeleteBranch]), &refs, true);
         // To delete a branch discards all its paths.
-        let deletes_branches = self.path.is_empty() || !self.reference.is_empty();
+        if !self.path.is_empty() && self.reference.is_empty() {
+            deletion.conditions.push(Condition { field: Field::OwnBranch, is_negated: false });
+        }
         let all = [
             (true, rule(of(READ_REPOSITORY), &refs, false)),
             (true, rule(of(READ_REFS), &refs, limits_reads)),
@@ -173,7 +236,7 @@ impl Grant {
             (writes, rule(of(COMMIT), &refs, true)),
             (writes && moves_refs, rule(of(MOVE_REFS), &refs, true)),
             (writes && moves_refs, rule(of(COLLABORATE), &refs, false)),
-            (writes && moves_refs && deletes_branches, rule(of(&[DeleteBranch]), &refs, true)),
+            (writes && moves_refs, deletion),
             (self.role == Role::Maintainer, rule(of(MAINTAIN), &refs, false)),
         ];
         all.into_iter().filter_map(|(is_given, rule)| is_given.then_some(rule)).collect()

@@ -35,6 +35,23 @@ impl PathFilter {
         self.0.is_empty()
     }
 
+    /// Returns whether all of its paths are certainly in `other`.
+    pub fn is_within(&self, other: &Self) -> bool {
+        let fits = |inner: &Patterns, outer: &Patterns| {
+            let is_allowed = |glob: &Glob| {
+                outer.allowed.iter().any(|wide| wide == glob || wide.coverage(glob.head()) == Coverage::All)
+            };
+            let is_excluded = |glob: &Glob| {
+                inner.denied.contains(glob)
+                    || inner.allowed.iter().all(|allowed| allowed.coverage(glob.head()) == Coverage::None)
+            };
+            inner.allowed.iter().all(is_allowed) && outer.denied.iter().all(is_excluded)
+        };
+        let all = Patterns { allowed: vec![Glob::under("")], denied: Vec::new() };
+        self.coverage("") == Coverage::None
+            || other.0.iter().all(|outer| fits(&all, outer) || self.0.iter().any(|inner| fits(inner, outer)))
+    }
+
     /// Returns whether a path is in the set.
     pub fn contains(&self, path: &str) -> bool {
         let matches = |globs: &[Glob]| globs.iter().any(|glob| glob.matches(path));

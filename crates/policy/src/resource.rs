@@ -5,6 +5,7 @@ use std::fmt;
 use braid_types::upload_branch;
 
 use crate::action::Action;
+use crate::ref_facts::RefFacts;
 
 /// The ref in a resource that stands for all refs.
 pub const EVERY_REF: &str = "";
@@ -62,6 +63,34 @@ pub struct Permission<'a> {
     pub resource: Resource<'a>,
 }
 
+/// A [`Permission`] that owns its names.
+#[derive(Debug, Clone)]
+pub struct OwnedPermission {
+    action: Action,
+    /// The resource with empty names.
+    kind: Resource<'static>,
+    names: Vec<String>,
+}
+
+impl From<&Permission<'_>> for OwnedPermission {
+    fn from(permission: &Permission<'_>) -> Self {
+        let mut names = Vec::new();
+        let kind = permission.resource.renamed(|name| {
+            names.push(name.to_owned());
+            ""
+        });
+        Self { action: permission.action, kind, names }
+    }
+}
+
+impl OwnedPermission {
+    /// Returns the permission.
+    pub fn get(&self) -> Permission<'_> {
+        let mut names = self.names.iter();
+        self.action.on(self.kind.renamed(|_| names.next().map_or("", String::as_str)))
+    }
+}
+
 impl Action {
     /// Returns the permission for this action on `resource`.
     pub fn on(self, resource: Resource<'_>) -> Permission<'_> {
@@ -82,16 +111,19 @@ impl Action {
         let named = |resource, expected| when(!text.is_empty(), resource, expected);
         match self {
             ListUsers | ListGroups | ListPolicies | ReadConfig | ListBackups | ManageBackups
-            | ReadCluster | ManageCluster | ReadAudit | CreateToken => {
+            | ReadCluster | ManageCluster | CreateToken => {
                 when(text.is_empty(), Resource::Installation, "no resource")
             }
+            ReadAudit if text.is_empty() => Ok(Resource::Installation),
             CreateGroup | ReadGroup | DeleteGroup | AddGroupMember | RemoveGroupMember => {
                 named(Resource::Group(text), "the name of a group")
             }
             CreatePolicy | ReadPolicy | UpdatePolicy | DeletePolicy => {
                 named(Resource::Policy(text), "the name of a policy")
             }
-            _ if self.manages_access() => named(Resource::User(text), "the name of a user"),
+            _ if self.manages_access() && !matches!(self, ListGrants | GrantRole | RevokeRole) => {
+                named(Resource::User(text), "the name of a user")
+            }
             ImportFromStorage if text.ends_with('/') => Ok(Resource::StoragePrefix(text)),
             ImportFromStorage | AttachStorageNamespace => named(Resource::Storage(text), "a URI"),
             ListRepositories if text.is_empty() => Ok(Resource::SomeRepository),
@@ -167,6 +199,25 @@ impl<'a> Resource<'a> {
         }
     }
 
+    /// Returns the same kind of resource with other names, which are asked for in order.
+    fn renamed<'b>(self, mut new: impl FnMut(&'a str) -> &'b str) -> Resource<'b> {
+        match self {
+            Self::Installation => Resource::Installation,
+            Self::SomeRepository => Resource::SomeRepository,
+            Self::User(name) => Resource::User(new(name)),
+            Self::Group(name) => Resource::Group(new(name)),
+            Self::Policy(name) => Resource::Policy(new(name)),
+            Self::Storage(uri) => Resource::Storage(new(uri)),
+            Self::StoragePrefix(uri) => Resource::StoragePrefix(new(uri)),
+            Self::Repository(name) => Resource::Repository(new(name)),
+            Self::SomeRef(name) => Resource::SomeRef(new(name)),
+            Self::Ref(name, at) => Resource::Ref(new(name), new(at)),
+            Self::Object(name, at, path) => Resource::Object(new(name), new(at), new(path)),
+            Self::Prefix(name, at, path) => Resource::Prefix(new(name), new(at), new(path)),
+            Self::Within(name, at, path) => Resource::Within(new(name), new(at), new(path)),
+        }
+    }
+
     /// Returns whether a right to any part of the resource is enough.
     pub(crate) fn takes_part(self) -> bool {
         matches!(self, Self::SomeRepository | Self::SomeRef(_) | Self::Within(..))
@@ -182,14 +233,24 @@ pub(crate) struct Query<'a> {
     pub(crate) is_prefix: bool,
     pub(crate) repository: Option<&'a str>,
     pub(crate) reference: Option<&'a str>,
+    /// Whether the ref is known to be a branch that the caller has created.
+    pub(crate) is_own: bool,
 }
 
 impl<'a> Query<'a> {
-    pub(crate) fn new(&Permission { action, resource }: &Permission<'a>) -> Self {
+    pub(crate) fn new(
+        &Permission { action, resource }: &Permission<'a>,
+        facts: Option<&'a RefFacts>,
+    ) -> Self {
         // A working copy's branch has the rights of the branch that it is for. Who may create it may delete it.
         let target = resource.reference().and_then(upload_branch::target);
         let action =
             if target.is_some() && action == Action::DeleteBranch { Action::CreateBranch } else { action };
+        let known = facts.zip(resource.repository().zip(resource.reference()));
+        let is_own = known.is_some_and(|(facts, (repository, name))| facts.is_own(repository, name));
+        let target = target.or_else(|| {
+            known.and_then(|(facts, (repository, name))| facts.stand_in(action, repository, name))
+        });
         let of_ref = |repository, name: &'a str| match action.ref_kind() {
             Some(kind) => ([REPOSITORY, repository, kind, name], name == EVERY_REF),
             None => ([REPOSITORY, repository, "", ""], false),
@@ -211,7 +272,7 @@ impl<'a> Query<'a> {
             }
         };
         let (repository, reference) = (resource.repository(), target.or(resource.reference()));
-        Self { action, arn: parts.concat(), is_prefix, repository, reference }
+        Self { action, arn: parts.concat(), is_prefix, repository, reference, is_own }
     }
 
     /// Returns the length of the repository's ARN; 0 outside of a repository.

@@ -4,8 +4,10 @@ use std::net::IpAddr;
 use std::sync::{Arc, LazyLock};
 
 use crate::action::{Action, Actions};
+use crate::condition::Field;
 use crate::glob::{Coverage, Glob};
 use crate::path_filter::PathFilter;
+use crate::ref_facts::{RefFact, RefFacts};
 use crate::resource::{Permission, Query, Resource};
 use crate::rule::{Rule, Rules};
 
@@ -22,6 +24,10 @@ pub struct Rights {
     layers: Arc<[Layer]>,
     is_full: bool,
     address: Option<IpAddr>,
+    /// What the request has found out. Clones share it.
+    facts: Option<Arc<RefFacts>>,
+    /// Explains a refusal by a layer that [`Self::and`] has added.
+    limit: Option<Arc<str>>,
 }
 
 type Layer = Arc<[Arc<Rules>]>;
@@ -48,7 +54,8 @@ fn layer(sources: impl IntoIterator<Item = Arc<Rules>>) -> Layer {
 impl Rights {
     /// Returns the rights of a user with these policies and grants.
     pub fn new(sources: impl IntoIterator<Item = Arc<Rules>>) -> Self {
-        let mut rights = Self { layers: [layer(sources)].into(), is_full: false, address: None };
+        let mut rights =
+            Self { layers: [layer(sources)].into(), is_full: false, address: None, facts: None, limit: None };
         rights.is_full = rights.unconditional() == Actions::ALL;
         rights
     }
@@ -63,7 +70,61 @@ impl Rights {
     #[must_use]
     pub fn narrowed(&self, scope: Rules) -> Self {
         let layers = self.layers.iter().cloned().chain([layer([Arc::new(scope)])]).collect();
-        Self { layers, is_full: false, address: self.address }
+        Self { layers, is_full: false, ..self.clone() }
+    }
+
+    /// Returns the permissions that `other` has too. `limit` says why the rest is refused.
+    #[must_use]
+    pub fn and(&self, other: &Self, limit: &str) -> Self {
+        if other.is_full {
+            return self.clone();
+        }
+        let layers = self.layers.iter().chain(other.layers.iter()).cloned().collect();
+        Self { layers, is_full: false, limit: Some(limit.into()), ..self.clone() }
+    }
+
+    /// Returns the last reason that was given to [`Self::and`].
+    pub fn limit(&self) -> Option<&str> {
+        self.limit.as_deref()
+    }
+
+    /// Returns the permissions of one request, which can [learn](Self::learn) without changing these.
+    #[must_use]
+    pub fn for_request(mut self) -> Self {
+        if !self.is_full {
+            self.facts = Some(Arc::new(self.facts.as_deref().map(RefFacts::fork).unwrap_or_default()));
+        }
+        self
+    }
+
+    /// Makes the permissions of a [request](Self::for_request), and their clones, take a fact into account.
+    pub fn learn(&self, fact: RefFact) {
+        if let Some(facts) = &self.facts {
+            facts.add(fact);
+        }
+    }
+
+    /// Returns the permissions as they would be if a fact were true.
+    #[must_use]
+    pub fn assuming(&self, fact: RefFact) -> Self {
+        let assumed = self.clone().for_request();
+        assumed.learn(fact);
+        assumed
+    }
+
+    /// Returns prefixes of all refs that conditions single out for more of an action than other refs have.
+    pub fn ref_prefixes(&self, action: Action) -> Vec<String> {
+        let mut prefixes = Vec::new();
+        for rule in self.layers.iter().flat_map(rules).filter(|rule| rule.actions.contains(action)) {
+            for condition in rule.conditions.iter().filter(|condition| condition.is_negated == rule.is_deny) {
+                if let Field::Ref(patterns) = &condition.field {
+                    prefixes.extend(patterns.iter().map(|pattern| pattern.head().to_owned()));
+                }
+            }
+        }
+        prefixes.sort_unstable();
+        prefixes.dedup_by(|later, earlier| later.starts_with(earlier.as_str()));
+        prefixes
     }
 
     /// Returns the rights without the scopes of tokens.
@@ -119,7 +180,7 @@ impl Rights {
         if self.is_full {
             return Coverage::All;
         }
-        let query = Query::new(permission);
+        let query = Query::new(permission, self.facts.as_deref());
         let of_layer = |layer| {
             let (mut allowed, mut denied) = (Coverage::None, Coverage::None);
             for rule in rules(layer) {
@@ -138,7 +199,8 @@ impl Rights {
         if self.allows(&action.on(Resource::Prefix(repository, reference, prefix))) {
             return PathFilter::ALL;
         }
-        let query = Query::new(&action.on(Resource::Prefix(repository, reference, "")));
+        let query =
+            Query::new(&action.on(Resource::Prefix(repository, reference, "")), self.facts.as_deref());
         let of_layer = |layer| {
             let patterns = |is_deny| {
                 let all = rules(layer).filter(|rule| rule.is_deny == is_deny);
@@ -150,9 +212,17 @@ impl Rights {
         self.layers.iter().map(of_layer).fold(PathFilter::ALL, |all, one| all.and(&one))
     }
 
+    /// Returns whether something in a directory may be written, while its marker is neither allowed nor expressly denied.
+    pub fn writes_only_below(&self, repository: &str, branch: &str, directory: &str) -> bool {
+        let marker = Action::WriteObject.on(Resource::Object(repository, branch, directory));
+        !self.allows(&marker)
+            && self.allows(&Action::WriteObject.on(Resource::Within(repository, branch, directory)))
+            && !self.explain(&marker).iter().any(|found| found.is_deny)
+    }
+
     /// Returns the policies and grants that apply to a permission.
     pub fn explain(&self, permission: &Permission<'_>) -> Vec<Match> {
-        let (query, mut matches) = (Query::new(permission), Vec::new());
+        let (query, mut matches) = (Query::new(permission, self.facts.as_deref()), Vec::new());
         for source in self.layers.iter().flat_map(|layer| layer.iter()) {
             for is_deny in [true, false] {
                 let rules = source.rules.iter().filter(|rule| rule.is_deny == is_deny);

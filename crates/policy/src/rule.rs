@@ -26,6 +26,15 @@ pub(crate) struct Rule {
     pub(crate) conditions: Vec<Condition>,
 }
 
+impl Rules {
+    /// Returns only the rules that deny. Explanations give the `reason` why they apply.
+    #[must_use]
+    pub fn denies(&self, reason: &str) -> Self {
+        let rules = self.rules.iter().filter(|rule| rule.is_deny).cloned().collect();
+        Self { label: format!("{} ({reason})", self.label), rules }
+    }
+}
+
 impl Rule {
     /// Returns a rule that allows actions on the ARNs that match.
     pub(crate) fn allow(actions: Actions, resources: Vec<Glob>) -> Self {
@@ -88,8 +97,7 @@ impl Rule {
     }
 
     fn condition_coverage(&self, query: &Query<'_>, address: Option<IpAddr>) -> Coverage {
-        let each =
-            self.conditions.iter().map(|condition| condition.holds(query.reference, address, self.is_deny));
+        let each = self.conditions.iter().map(|condition| condition.holds(query, address, self.is_deny));
         each.min().unwrap_or(Coverage::All)
     }
 }

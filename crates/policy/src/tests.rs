@@ -1,5 +1,6 @@
 mod documents;
 mod naive;
+mod refs;
 mod roles;
 
 use std::sync::Arc;

@@ -5,4 +5,4 @@ pub mod protocol;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;
 
-pub use endpoint::{BucketRules, S3Endpoint, local_s3, s3_endpoint};
+pub use endpoint::{BucketRules, NeverReplace, S3Endpoint, local_s3, s3_endpoint};

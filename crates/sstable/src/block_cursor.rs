@@ -232,7 +232,11 @@ impl BlockCursor {
             return user_len > previous.len();
         }
         let suffix = &self.block.contents()[entry.suffix.clone()];
-        previous[shared..] < suffix[..user_len - shared]
+        match (&previous[shared..], &suffix[..user_len - shared]) {
+            // Writers share all that they can, so the first byte usually decides.
+            ([before, ..], [after, ..]) if before != after => before < after,
+            (before, after) => before < after,
+        }
     }
 
     #[inline]

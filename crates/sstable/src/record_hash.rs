@@ -13,11 +13,13 @@ use crate::identhash;
 #[derive(Clone)]
 pub struct RecordHasher {
     hash: Context,
+    /// Encoded records that are not hashed yet.
+    pending: Vec<u8>,
 }
 
 impl Default for RecordHasher {
     fn default() -> Self {
-        Self { hash: Context::new(&SHA256) }
+        Self { hash: Context::new(&SHA256), pending: Vec::new() }
     }
 }
 
@@ -35,44 +37,53 @@ impl RecordHasher {
 
     /// Adds the next record, with its whole value.
     pub fn add(&mut self, key: &[u8], value: &[u8]) {
-        let (mut key_digits, mut value_digits) = ([0; DECIMAL_DIGITS], [0; DECIMAL_DIGITS]);
-        let (key_len, value_len) =
-            (decimal(key.len() as u64, &mut key_digits), decimal(value.len() as u64, &mut value_digits));
-        let parts = [key_len, key, b"|", value_len, value, b"|"];
-        if parts.iter().map(|part| part.len()).sum::<usize>() > JOINED_BYTES {
-            return parts.into_iter().for_each(|part| self.hash.update(part));
+        for part in [key, value] {
+            put_decimal(&mut self.pending, part.len());
+            if part.len() > BATCH_BYTES {
+                self.flush();
+                self.hash.update(part);
+            } else {
+                self.pending.extend_from_slice(part);
+            }
+            self.pending.push(b'|');
         }
-        let (mut joined, mut len) = ([0; JOINED_BYTES], 0);
-        for part in parts {
-            joined[len..len + part.len()].copy_from_slice(part);
-            len += part.len();
+        if self.pending.len() >= BATCH_BYTES {
+            self.flush();
         }
-        self.hash.update(&joined[..len]);
+    }
+
+    /// Returns a copy that holds no buffer, for a caller that keeps many.
+    #[must_use]
+    pub fn snapshot(&mut self) -> Self {
+        self.flush();
+        self.clone()
+    }
+
+    fn flush(&mut self) {
+        self.hash.update(&self.pending);
+        self.pending.clear();
     }
 
     /// Returns the id of a range with these properties. lakeFS hashes only `type`, which is `ranges` or
     /// `metaranges`.
     pub fn finish(mut self, hashed_properties: &BTreeMap<String, String>) -> [u8; 32] {
+        self.flush();
         identhash::map(&mut self.hash, hashed_properties);
         self.hash.finish().as_ref().try_into().expect("SHA-256 has 32 bytes")
     }
 }
 
-/// A record up to this size is hashed in one call, which is faster than one for each of its parts.
-const JOINED_BYTES: usize = 512;
+/// Records are hashed in batches of this size, which is faster than one call for each.
+const BATCH_BYTES: usize = 4096;
 
-/// Enough for any 64-bit number.
-const DECIMAL_DIGITS: usize = 20;
-
-fn decimal(mut number: u64, digits: &mut [u8; DECIMAL_DIGITS]) -> &[u8] {
-    let mut start = DECIMAL_DIGITS;
-    loop {
-        start -= 1;
-        digits[start] = b'0' + (number % 10) as u8;
-        number /= 10;
-        if number == 0 {
-            return &digits[start..];
-        }
+#[inline]
+fn put_decimal(out: &mut Vec<u8>, number: usize) {
+    let digit = |place: usize| b'0' + (number / place % 10) as u8;
+    match number {
+        0..10 => out.push(digit(1)),
+        10..100 => out.extend_from_slice(&[digit(10), digit(1)]),
+        100..1000 => out.extend_from_slice(&[digit(100), digit(10), digit(1)]),
+        _ => out.extend_from_slice(number.to_string().as_bytes()),
     }
 }
 
@@ -90,7 +101,7 @@ mod tests {
 
     #[test]
     fn short_and_long_records_are_hashed_alike() {
-        for len in JOINED_BYTES - 20..JOINED_BYTES + 5 {
+        for len in BATCH_BYTES - 20..BATCH_BYTES + 5 {
             let (mut hasher, mut plain, value) = (RecordHasher::new(), RecordHasher::new(), "v".repeat(len));
             hasher.add(b"key", value.as_bytes());
             plain.hash.update(format!("3key|{len}{value}|").as_bytes());
@@ -107,8 +118,10 @@ mod tests {
 
     #[test]
     fn lengths_are_decimal() {
-        for number in [0, 9, 10, 41_943_040, u64::MAX] {
-            assert_eq!(decimal(number, &mut [0; DECIMAL_DIGITS]), number.to_string().as_bytes());
+        for number in [0, 9, 10, 99, 100, 999, 1000, 41_943_040] {
+            let mut digits = Vec::new();
+            put_decimal(&mut digits, number);
+            assert_eq!(digits, number.to_string().as_bytes());
         }
     }
 }

@@ -17,6 +17,9 @@ pub const MAX_VALUE_BYTES: usize = 2 * (40 * 1024 * 1024 + 4);
 /// Maximum total size of the names and values of user properties, in bytes.
 pub const MAX_PROPERTIES_BYTES: usize = 1024 * 1024;
 
+/// The longest file for which memory is allocated in advance, in bytes.
+const MAX_RESERVED_BYTES: usize = 4 << 20;
+
 /// Number of bytes of a rejected key that are quoted in the error.
 const QUOTED_KEY_BYTES: usize = 64;
 
@@ -117,6 +120,7 @@ impl Writer {
             return Ok(None);
         }
         let mut writer = Self::new(options);
+        writer.reserve_like(table);
         for block in 0..blocks {
             let stored = table.stored_data(block)?;
             table.check_checksum(block, stored)?;
@@ -131,6 +135,14 @@ impl Writer {
         writer.data.pass(&at.last_key);
         (writer.totals, writer.end) = (at.totals, Some(at.clone()));
         Ok(Some(writer))
+    }
+
+    /// Makes room for a file a little longer than that of `table`. Growing step by step copies a file several times.
+    fn reserve_like(&mut self, table: &Table) {
+        let expected = table.file().len().min(MAX_RESERVED_BYTES);
+        if self.file.capacity() < expected {
+            self.file.reserve_exact(expected + expected / 16 - self.file.len());
+        }
     }
 
     /// Returns the checkpoint after the last stored block.
@@ -195,6 +207,7 @@ impl Writer {
         let (Some(first), true) = (first, self.options.blocks.end_after(len, records.user_key())) else {
             return Ok(false);
         };
+        self.reserve_like(table);
         if self.data.count() > 0 {
             self.store_block();
             (totals.data_blocks, totals.data_size) = (self.totals.data_blocks, self.totals.data_size);
@@ -288,6 +301,7 @@ impl Writer {
     }
 }
 
+#[inline]
 fn check_lengths(key: &[u8], value: &[u8]) -> Result<(), WriteError> {
     if key.len() > MAX_KEY_BYTES {
         let start = key[..QUOTED_KEY_BYTES].to_vec();

@@ -18,3 +18,19 @@ pub(crate) fn outdated(message: impl Display) -> Error {
 pub(crate) fn conflict(reason: impl Display) -> Error {
     Error::new(Code::MergeConflict, "table", reason.to_string())
 }
+
+/// Returns the error for a table that exceeds a limit.
+pub(crate) fn too_large(message: impl Display) -> Error {
+    Error::new(Code::LimitExceeded, "table", message.to_string())
+}
+
+/// Puts a subject before an error's message.
+pub(crate) fn about(subject: impl Display, error: &Error) -> Error {
+    Error::new(error.code(), error.subject(), format!("{subject} {error}"))
+}
+
+/// Returns whether an error is about a table's files, so that a retry would meet it again.
+pub fn is_in_files(error: &Error) -> bool {
+    use Code::*;
+    matches!(error.code(), MergeConflict | InvalidArgument | LimitExceeded | DataNotFound | UnsupportedFormat)
+}

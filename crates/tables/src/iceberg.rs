@@ -1,27 +1,38 @@
 //! Apache Iceberg: tables of formats 1 to 3, and views.
 
-mod combine;
+mod contents;
 mod create;
+mod divergence;
 mod file_changes;
+mod journal;
 mod layout;
 pub(crate) mod manifest;
 pub(crate) mod manifest_list;
+mod merge;
 mod metadata;
+mod new_snapshots;
+mod relocate;
 mod requirement;
 mod schema;
+mod sequence_numbers;
 mod snapshots;
 mod table;
 mod update;
+mod upkeep;
+mod uri;
 mod view;
 
 #[cfg(test)]
 mod tests;
 
-pub use combine::{Combined, combine};
+pub use contents::{Difference, Size, compare, count_rows, measure};
 pub use create::{NewTable, NewView};
 pub use file_changes::Files;
 pub use manifest::data_files;
 pub use manifest_list::{manifests, sized_manifests};
+pub use merge::{Merged, MergedVersion, differ, merge};
 pub use metadata::{Commit, Metadata};
+pub use relocate::{Copies, relocate_data_files, relocate_manifests};
 pub use table::{Snapshot, TableMetadata};
+pub use uri::canonical_uri;
 pub use view::ViewMetadata;

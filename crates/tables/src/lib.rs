@@ -1,4 +1,4 @@
-//! The metadata of Iceberg and Delta tables: reading it, changing it, and combining the appends of two branches.
+//! The metadata of Iceberg and Delta tables: reading it, changing it, comparing versions, and merging the tables of two branches.
 //!
 //! All of it is users' input, so sizes, counts and nesting are bounded. Nothing here writes: functions return the files to write.
 
@@ -7,14 +7,17 @@ pub mod delta;
 mod error;
 pub mod iceberg;
 mod name;
+mod plan;
 mod stamp;
 mod summary;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;
 
+pub use error::is_in_files;
 pub use name::{ENTRIES, Namespace, TableName};
+pub use plan::MergeOptions;
 pub use stamp::Stamp;
-pub use summary::{Column, Kind, TableChange, TableSummary};
+pub use summary::{Column, Format, Kind, TableChange, TableSummary};
 
 /// Maximum size of a metadata file, a manifest or a version of a log, as it is stored.
 pub const FILE_BYTES: u64 = 64 << 20;

@@ -10,6 +10,10 @@ pub struct Stamp {
     pub(crate) id: [u8; 16],
 }
 
+pub(crate) fn format_uuid(id: [u8; 16]) -> String {
+    [&id[..4], &id[4..6], &id[6..8], &id[8..10], &id[10..]].map(hex::encode).join("-")
+}
+
 impl Stamp {
     /// Creates a stamp.
     pub fn new(now: Time, random: &dyn Random) -> Self {
@@ -23,7 +27,12 @@ impl Stamp {
     pub fn uuid(&self) -> String {
         let mut id = self.id;
         (id[6], id[8]) = (id[6] & 0x0f | 0x40, id[8] & 0x3f | 0x80);
-        [&id[..4], &id[4..6], &id[6..8], &id[8..10], &id[10..]].map(hex::encode).join("-")
+        format_uuid(id)
+    }
+
+    /// Returns the stamp of one of several snapshots or versions that a change writes.
+    pub(crate) fn step(&self, index: usize) -> Self {
+        Self { id: u128::from_be_bytes(self.id).wrapping_add(index as u128).to_be_bytes(), ..*self }
     }
 
     /// Returns the id as a positive number.

@@ -1,4 +1,4 @@
-//! What the entry of a table says about it, so that lists and diffs read no metadata file.
+//! Summaries of tables and of their changes. An Iceberg table's is in its entry, so that lists and diffs read no metadata file.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -25,10 +25,20 @@ pub enum Kind {
     View,
 }
 
+/// The format of a table.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Format {
+    /// A table or a view of the Iceberg catalog.
+    Iceberg,
+    /// A directory with a Delta log.
+    Delta,
+}
+
 /// A column at the top of a schema.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Column {
-    /// Its id, which stays when it is renamed.
+    /// Its id, which stays when it is renamed; 0 in a Delta table without column mapping.
     pub id: i32,
     /// Its name.
     pub name: String,
@@ -40,13 +50,15 @@ pub struct Column {
 /// A table or a view. A number is `None` if the last writer did not record it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct TableSummary {
-    /// Its namespace and name, joined by dots.
+    /// Its namespace and name, joined by dots, or the directory of a Delta table.
     pub name: String,
     /// Whether it is a table or a view.
     pub kind: Kind,
-    /// The path of its entry.
+    /// Its format.
+    pub format: Format,
+    /// The path of its entry or its directory.
     pub path: String,
-    /// The rows in its data files, including those that delete files hide.
+    /// The rows in its data files, including those that Iceberg's delete files hide.
     pub rows: Option<u64>,
     /// The number of data files.
     pub files: Option<u64>,
@@ -54,7 +66,7 @@ pub struct TableSummary {
     pub delete_files: Option<u64>,
     /// The size of both.
     pub bytes: Option<u64>,
-    /// The id of the current snapshot.
+    /// The id of the current snapshot, or the number of the current version.
     pub snapshot: Option<String>,
     /// Its columns; `None` if they are too many for the entry.
     pub columns: Option<Vec<Column>>,
@@ -63,7 +75,7 @@ pub struct TableSummary {
 /// The difference between two versions of a table.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct TableChange {
-    /// Its namespace and name, joined by dots.
+    /// Its namespace and name, joined by dots, or the directory of a Delta table.
     pub name: String,
     /// Whether it is a table or a view.
     pub kind: Kind,
@@ -131,13 +143,19 @@ impl Metadata {
     }
 }
 
+/// Returns a number among the attributes that the catalog wrote.
+pub(crate) fn recorded(entry: &Entry, key: &str) -> Option<u64> {
+    entry.metadata.get(&[PREFIX, key].concat())?.parse().ok()
+}
+
 impl TableSummary {
     /// Returns the summary in an entry; `None` if it is not that of a table or a view.
     pub fn of(path: &str, entry: &Entry) -> Option<Self> {
         let text = |key: &str| entry.metadata.get(&[PREFIX, key].concat());
-        let number = |key| text(key)?.parse().ok();
+        let number = |key: &str| recorded(entry, key);
         Some(Self {
             kind: Kind::of(entry)?,
+            format: Format::Iceberg,
             name: TableName::of_path(path)?.to_string(),
             path: path.to_owned(),
             rows: number("rows"),
@@ -153,7 +171,11 @@ impl TableSummary {
 impl TableChange {
     /// Compares two entries of a path; `None` if neither is that of a table or a view.
     pub fn between(path: &str, old: Option<&Entry>, new: Option<&Entry>) -> Option<Self> {
-        let sides = [old, new].map(|entry| TableSummary::of(path, entry?));
+        Self::of_summaries(&[old, new].map(|entry| TableSummary::of(path, entry?)))
+    }
+
+    /// Compares a table before and after; `None` if it exists at neither time.
+    pub fn of_summaries(sides: &[Option<TableSummary>; 2]) -> Option<Self> {
         let named = sides[1].as_ref().or(sides[0].as_ref())?;
         let change = |count: fn(&TableSummary) -> Option<u64>| {
             let [old, new] = sides.each_ref().map(|side| side.as_ref().map_or(Some(0), count));
@@ -162,7 +184,11 @@ impl TableChange {
         let columns =
             sides.each_ref().map(|side| side.as_ref().map_or(Some(&[][..]), |side| side.columns.as_deref()));
         let (old, new) = columns[0].zip(columns[1]).unwrap_or_default();
-        let has_id = |columns: &[Column], column: &Column| columns.iter().any(|other| other.id == column.id);
+        let has_ids = named.format == Format::Iceberg || old.iter().chain(new).all(|column| column.id != 0);
+        let is_same = |left: &Column, right: &Column| {
+            if has_ids { left.id == right.id } else { left.name == right.name }
+        };
+        let has = |columns: &[Column], column: &Column| columns.iter().any(|other| is_same(other, column));
         let names = |columns: &[Column], is_wanted: &dyn Fn(&Column) -> bool| {
             columns.iter().filter(|column| is_wanted(column)).map(|column| column.name.clone()).collect()
         };
@@ -172,9 +198,9 @@ impl TableChange {
             rows: change(|side| side.rows),
             files: change(|side| side.files),
             delete_files: change(|side| side.delete_files),
-            added_columns: names(new, &|column| !has_id(old, column)),
-            removed_columns: names(old, &|column| !has_id(new, column)),
-            changed_columns: names(new, &|column| has_id(old, column) && !old.contains(column)),
+            added_columns: names(new, &|column| !has(old, column)),
+            removed_columns: names(old, &|column| !has(new, column)),
+            changed_columns: names(new, &|column| has(old, column) && !old.contains(column)),
         })
     }
 }

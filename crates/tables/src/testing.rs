@@ -1,12 +1,12 @@
 //! A writer of tables for tests, and what fuzz targets run.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::BTreeMap;
 
-use braid_types::{SeededRandom, Time};
+use braid_types::{Code, Result, SeededRandom, Time};
 use serde_json::{Value as Json, json};
 
 use crate::avro::{Header, Value};
-use crate::iceberg::manifest::Manifest;
+use crate::iceberg::manifest::{Manifest, Status};
 use crate::iceberg::manifest_list::{Listed, read_list, write_list};
 use crate::iceberg::{Commit, Metadata, NewTable, Snapshot};
 use crate::{Kind, Stamp, delta};
@@ -32,7 +32,7 @@ pub fn write(
     let table = metadata.table().expect("it is a table");
     let (id, number) =
         (stamp.number(), if table.format_version > 1 { table.last_sequence_number + 1 } else { 0 });
-    let paths: Vec<_> = names.iter().map(|name| format!("{}/data/{name}", table.location)).collect();
+    let paths: Vec<_> = names.iter().map(|name| data_uri(&table.location, name)).collect();
     let (manifest, files) = (manifest(&paths, id, stamp), names.len() as i64);
     let mut listed = vec![Listed {
         path: format!("{}/metadata/{id}-m0.avro", table.location),
@@ -69,6 +69,11 @@ pub fn write(
     (commit, BTreeMap::from([(listed.swap_remove(0).path, manifest), (parsed.manifest_list, list)]))
 }
 
+/// A name that is a URI stays as it is.
+fn data_uri(location: &str, name: &str) -> String {
+    if name.contains("://") { name.to_owned() } else { format!("{location}/data/{name}") }
+}
+
 /// Returns a field of an Avro schema.
 pub(crate) fn field(id: i64, kind: impl Into<Json>) -> Json {
     json!({"name": format!("f{id}"), "field-id": id, "type": kind.into()})
@@ -96,12 +101,10 @@ fn any_stamp() -> Stamp {
 pub fn any_manifest(bytes: &[u8]) {
     let stamp = any_stamp();
     if let (Ok(manifest), Ok(paths)) = (Manifest::read(bytes), crate::iceberg::data_files(bytes)) {
-        let (all, mut listed) =
-            (paths.iter().cloned().collect(), Listed { first_row_id: Some(0), ..Listed::default() });
-        let copies = [
-            manifest.without(&HashSet::new(), &mut listed, &stamp),
-            manifest.with_added(&all, &mut listed, &stamp),
-        ];
+        let listed = Listed { first_row_id: Some(0), ..Listed::default() };
+        let copies = [Status::Existing, Status::Added].map(|status| {
+            manifest.copy(&listed, &mut listed.clone(), &stamp, &|_, numbers| Some((status, numbers)))
+        });
         for copy in copies.into_iter().flatten() {
             assert_eq!(crate::iceberg::data_files(&copy).as_ref(), Ok(&paths));
         }
@@ -133,6 +136,35 @@ pub fn any_json(bytes: &[u8]) {
         metadata.attributes(None);
         if let Ok(file) = metadata.to_file() {
             Metadata::parse(metadata.kind(), &file).expect("what was written can be read");
+        }
+    }
+}
+
+/// The names of the actions that a Delta checkpoint can have.
+pub const CHECKPOINT_ACTIONS: [&str; 8] =
+    ["add", "remove", "metaData", "protocol", "txn", "domainMetadata", "sidecar", "checkpointMetadata"];
+
+/// Returns the wanted actions of a Delta checkpoint, sorted by name.
+pub fn checkpoint_actions<'a>(file: &[u8], wanted: &[&'a str]) -> Result<Vec<(&'a str, Json)>> {
+    let mut actions = Vec::new();
+    delta::read_checkpoint(file.to_vec().into(), wanted, &mut |name, action| {
+        actions.push((*wanted.iter().find(|wanted| **wanted == name).expect("it is wanted"), action));
+        Ok(())
+    })?;
+    actions.sort_by_key(|(name, _)| *name);
+    Ok(actions)
+}
+
+/// Reads any bytes as a Delta checkpoint. A copy of what can be read must have the same actions.
+pub fn any_checkpoint(bytes: &[u8]) {
+    match checkpoint_actions(bytes, &CHECKPOINT_ACTIONS) {
+        Err(error) => assert_eq!(error.code(), Code::InvalidArgument),
+        Ok(mut actions) => {
+            // A copy of very many could exceed a limit that the original just meets.
+            actions.truncate(100);
+            if let Ok(copy) = delta::write_checkpoint(&mut actions.iter().cloned()) {
+                assert_eq!(checkpoint_actions(&copy, &CHECKPOINT_ACTIONS), Ok(actions));
+            }
         }
     }
 }

@@ -1,25 +1,25 @@
 //! The certificate that a client presented.
 
+use std::sync::{Arc, OnceLock};
+
 use parking_lot::Mutex;
 use rustls::CertificateError;
 use rustls::pki_types::{CertificateDer, UnixTime};
 use tokio::time::Instant;
-use webpki::EndEntityCert;
-use yasna::models::TaggedDerValue;
-use yasna::tags::TAG_SEQUENCE;
-use yasna::{BERReader, PCBit};
 
+use crate::holder::Holder;
 use crate::reloading::INTERVAL;
 use crate::server::ServerTls;
 
-const COMMON_NAME: [u64; 4] = [2, 5, 4, 3];
+type Verdict = Result<Arc<Holder>, RefusedCertificate>;
 
 /// A certificate whose key the client has. Nothing else is known of it until it is verified.
 #[derive(Debug)]
 pub struct ClientCertificate {
     tls: ServerTls,
     chain: Vec<CertificateDer<'static>>,
-    verdict: Mutex<Option<(Instant, Result<String, RefusedCertificate>)>>,
+    verdict: Mutex<Option<(Instant, Verdict)>>,
+    holder: OnceLock<Arc<Holder>>,
 }
 
 /// Why a client's certificate is not accepted.
@@ -29,30 +29,25 @@ pub struct RefusedCertificate(String);
 
 impl ClientCertificate {
     pub(crate) fn new(tls: ServerTls, chain: Vec<CertificateDer<'static>>) -> Self {
-        Self { tls, chain, verdict: Mutex::default() }
+        Self { tls, chain, verdict: Mutex::default(), holder: OnceLock::new() }
     }
 
-    /// Checks the chain against the present authorities and revocation lists, at most once a second. Returns
-    /// the client's name: its URI, else its common name, else its DNS name.
-    pub fn verify(&self) -> Result<String, RefusedCertificate> {
+    /// Checks the chain against the present authorities and revocation lists, at most once a second.
+    pub fn verify(&self) -> Result<Arc<Holder>, RefusedCertificate> {
         let mut verdict = self.verdict.lock();
         verdict.take_if(|(checked, _)| checked.elapsed() >= INTERVAL);
         verdict.get_or_insert_with(|| (Instant::now(), self.check().map_err(RefusedCertificate))).1.clone()
     }
 
-    fn check(&self) -> Result<String, String> {
+    fn check(&self) -> Result<Arc<Holder>, String> {
         let (own, intermediates) = self.chain.split_first().ok_or("is missing")?;
-        self.tls
-            .0
-            .current()
-            .clients
-            .verify_client_cert(own, intermediates, UnixTime::now())
-            .map_err(reason)?;
-        let parsed = EndEntityCert::try_from(own).map_err(|error| format!("cannot be read: {error}"))?;
-        let name =
-            parsed.valid_uri_names().next().map(str::to_owned).or_else(|| common_name(parsed.subject()));
-        let name = name.or_else(|| parsed.valid_dns_names().next().map(str::to_owned));
-        Ok(name.ok_or("names nobody: it has no URI, common name or DNS name")?)
+        let (loaded, now) = (self.tls.0.current(), UnixTime::now());
+        loaded.clients.verify_client_cert(own, intermediates, now).map_err(reason)?;
+        if let Some(holder) = self.holder.get() {
+            return Ok(Arc::clone(holder));
+        }
+        let holder = Holder::read(own, intermediates, &loaded.authorities, now)?;
+        Ok(Arc::clone(self.holder.get_or_init(|| Arc::new(holder))))
     }
 }
 
@@ -71,21 +66,4 @@ fn reason(error: rustls::Error) -> String {
         other => return format!("is refused: {other}"),
     }
     .to_owned()
-}
-
-/// Returns the last common name in the content of a subject, which is the most specific.
-fn common_name(subject: &[u8]) -> Option<String> {
-    let subject = TaggedDerValue::from_tag_pc_and_bytes(TAG_SEQUENCE, PCBit::Constructed, subject.to_vec());
-    let mut name = None;
-    let mut attribute = |reader: BERReader<'_, '_>| {
-        let (kind, value) =
-            reader.read_sequence(|pair| Ok((pair.next().read_oid()?, pair.next().read_tagged_der()?)))?;
-        if kind.components()[..] == COMMON_NAME {
-            name = String::from_utf8(value.value().to_vec()).ok();
-        }
-        Ok(())
-    };
-    let der = yasna::construct_der(|writer| writer.write_tagged_der(&subject));
-    yasna::parse_ber(&der, |reader| reader.read_sequence_of(|part| part.read_set_of(&mut attribute))).ok()?;
-    name.filter(|name| !name.is_empty())
 }

@@ -3,6 +3,7 @@
 mod client;
 mod client_certificate;
 mod connection;
+mod holder;
 mod pem;
 mod reloading;
 mod server;
@@ -16,5 +17,6 @@ mod tests;
 pub use client::{ClientTls, connect_unverified};
 pub use client_certificate::{ClientCertificate, RefusedCertificate};
 pub use connection::{Connection, Peer, incoming};
+pub use holder::Holder;
 pub use reloading::{Decode, InvalidTls};
 pub use server::{Clients, Protocol, ServerTls, TlsFiles};

@@ -4,9 +4,9 @@ use std::fmt;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use rustls::ServerConfig;
 use rustls::server::danger::ClientCertVerifier;
 use rustls::server::{NoClientAuth, WebPkiClientVerifier};
+use rustls::{RootCertStore, ServerConfig};
 
 use crate::pem;
 use crate::reloading::{Decode, File, InvalidTls, Reloading};
@@ -55,6 +55,7 @@ pub struct ServerTls(pub(crate) Arc<Reloading<Loaded>>);
 pub(crate) struct Loaded {
     pub(crate) config: Arc<ServerConfig>,
     pub(crate) clients: Arc<dyn ClientCertVerifier>,
+    pub(crate) authorities: Arc<RootCertStore>,
 }
 
 impl ServerTls {
@@ -91,7 +92,9 @@ fn build(files: &[File], is_optional: bool, protocol: Protocol) -> Result<Loaded
         Protocol::Http1 => vec![b"http/1.1".to_vec(), b"http/1.0".to_vec()],
         Protocol::Grpc => vec![b"h2".to_vec(), b"http/1.1".to_vec()],
     };
-    Ok(Loaded { config: Arc::new(config), clients })
+    let authorities = files.get(2).map(pem::authorities).transpose()?;
+    let authorities = authorities.unwrap_or_else(|| Arc::new(RootCertStore::empty()));
+    Ok(Loaded { config: Arc::new(config), clients, authorities })
 }
 
 fn verifier(

@@ -31,7 +31,7 @@ async fn connect(server: &ServerTls, client: &ClientTls) -> io::Result<Peer> {
 }
 
 fn verdict(peer: &Peer) -> String {
-    peer.certificate().unwrap().verify().unwrap_or_else(|error| error.to_string())
+    peer.certificate().unwrap().verify().map_or_else(|error| error.to_string(), |holder| holder.name.clone())
 }
 
 #[tokio::test]

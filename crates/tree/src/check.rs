@@ -4,21 +4,24 @@ mod file;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
-use std::vec;
 
 use bytes::Bytes;
 use futures::StreamExt;
 use futures::future::{BoxFuture, FutureExt};
 use futures::stream::FuturesOrdered;
 
-use crate::{FileId, Pool, RangeDescriptor, RangeStore, TreeError, TreeId};
+use crate::descriptor::Child;
+use crate::{FileId, PageDescriptor, Pool, RangeDescriptor, RangeStore, TreeError, TreeId};
 use file::Report;
 
 /// Number of files read or checked concurrently.
 const FILES_AT_ONCE: usize = 4;
 
-/// A filter that selects the ranges to check.
-type Wanted = Box<dyn FnMut(&RangeDescriptor) -> bool + Send>;
+/// A filter that selects the ranges or the pages to check.
+type Wanted<T> = Box<dyn FnMut(&T) -> bool + Send>;
+
+/// A function that is called with the key of each entry, from several threads.
+type Visit = Arc<dyn Fn(&[u8]) + Send + Sync>;
 
 /// A defect in a stored file.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -55,8 +58,8 @@ pub enum CheckEvent {
     Progress(CheckProgress),
 }
 
-/// A read-only check of a tree's stored files ([`RangeStore::file`]): first the metarange, then the ranges in
-/// key order.
+/// A read-only check of a tree's stored files ([`RangeStore::file`]): each metarange file, then the files that it lists,
+/// in key order.
 ///
 /// For each file, it reads all blocks and verifies their checksums, the key order, the separators in the
 /// index and the counts in the properties. It decodes each entry or descriptor, compares the hash of all
@@ -71,8 +74,11 @@ pub struct Check {
     pool: Pool,
     /// The tree that remains to be checked.
     tree: TreeId,
-    ranges: vec::IntoIter<RangeDescriptor>,
-    wanted: Wanted,
+    /// The files that were listed and remain to be checked, in reverse order.
+    listed: Vec<Child>,
+    wanted: Wanted<RangeDescriptor>,
+    wanted_pages: Wanted<PageDescriptor>,
+    visit: Visit,
     /// Files being read and checked, in order.
     in_flight: FuturesOrdered<BoxFuture<'static, Result<Report, TreeError>>>,
     found: VecDeque<CheckEvent>,
@@ -86,8 +92,10 @@ impl Check {
             store,
             pool: pool.clone(),
             tree,
-            ranges: Vec::new().into_iter(),
+            listed: Vec::new(),
+            wanted_pages: Box::new(|_| true),
             wanted: Box::new(|_| true),
+            visit: Arc::new(|_| ()),
             in_flight: FuturesOrdered::new(),
             found: VecDeque::new(),
             progress: CheckProgress { files_total: tree.iter().len() as u64, ..CheckProgress::default() },
@@ -99,6 +107,20 @@ impl Check {
     #[must_use]
     pub fn only(mut self, wanted: impl FnMut(&RangeDescriptor) -> bool + Send + 'static) -> Self {
         self.wanted = Box::new(wanted);
+        self
+    }
+
+    /// Like [`only`](Self::only), for pages. Nothing below a page that is left out is checked.
+    #[must_use]
+    pub fn only_pages(mut self, wanted: impl FnMut(&PageDescriptor) -> bool + Send + 'static) -> Self {
+        self.wanted_pages = Box::new(wanted);
+        self
+    }
+
+    /// Calls `visit` with the key of each entry that is checked, in no particular order.
+    #[must_use]
+    pub fn visiting(mut self, visit: impl Fn(&[u8]) + Send + Sync + 'static) -> Self {
+        self.visit = Arc::new(visit);
         self
     }
 
@@ -132,9 +154,13 @@ impl Check {
             self.begin(tree.into(), move |file| file::check_metarange(tree, file));
         }
         while self.in_flight.len() < FILES_AT_ONCE
-            && let Some(range) = self.ranges.next()
+            && let Some(child) = self.listed.pop()
         {
-            self.begin(range.id.into(), move |file| file::check_range(&range, file));
+            let visit = Arc::clone(&self.visit);
+            self.begin(child.file(), move |file| match child {
+                Child::Range(range) => file::check_range(&range, file, &*visit),
+                Child::Page(page) => file::check_described_page(&page, file),
+            });
         }
     }
 
@@ -152,16 +178,17 @@ impl Check {
     }
 
     fn receive(&mut self, mut report: Report) {
-        report.ranges.retain(|range| (self.wanted)(range));
+        report.listed.retain(|child| match child {
+            Child::Range(range) => (self.wanted)(range),
+            Child::Page(page) => (self.wanted_pages)(page),
+        });
         self.progress.files += 1;
-        self.progress.files_total += report.ranges.len() as u64;
+        self.progress.files_total += report.listed.len() as u64;
         self.progress.bytes += report.bytes;
         self.progress.entries += report.records;
         self.progress.faults += report.faults.len() as u64;
         self.found.extend(report.faults.into_iter().map(CheckEvent::Fault));
         self.found.push_back(CheckEvent::Progress(self.progress));
-        if !report.ranges.is_empty() {
-            self.ranges = report.ranges.into_iter();
-        }
+        self.listed.extend(report.listed.into_iter().rev());
     }
 }

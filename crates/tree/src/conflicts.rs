@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::intervals::{ChangedIntervals, Interval};
+use crate::intervals::Interval;
 use crate::run::{Bounds, Recorder, Run};
 use crate::scan::{Look, Scan};
 use crate::three_way::{BASE, DEST, Outcome, SOURCE, Sides, in_order, keeps_dest, takes_source, three_way};
@@ -45,8 +45,8 @@ struct LookForConflicts;
 impl Look<3> for LookForConflicts {
     type Found = Conflict;
 
-    fn unread(&self, intervals: &ChangedIntervals<3>, interval: &Interval<3>) -> Option<Vec<Conflict>> {
-        (keeps_dest(intervals, interval) || takes_source(intervals, interval)).then(Vec::new)
+    fn unread(&self, interval: &Interval<3>) -> Option<Vec<Conflict>> {
+        (keeps_dest(interval) || takes_source(interval)).then(Vec::new)
     }
 
     fn look(&self, runs: [Run; 3]) -> Result<Vec<Conflict>, TreeError> {

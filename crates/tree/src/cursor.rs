@@ -12,9 +12,12 @@ use futures::future::{self, BoxFuture, FutureExt, MaybeDone};
 
 use crate::jumps::{self, Landing};
 use crate::open_range::{OpenRange, Stepped};
+use crate::pages::Leaf;
 use crate::range_file::{index_described, open_described, read_blocks};
 use crate::read_ahead::{ReadAhead, records_a_block};
-use crate::{ListQuery, Metarange, RangeDescriptor, RangeStore, Record, TreeError, TreeId, open_tree};
+use crate::{
+    ListQuery, Metarange, RangeDescriptor, RangeStore, Record, TreeError, TreeId, key_after, open_tree,
+};
 
 /// Iterates over records in key order.
 #[boxed]
@@ -64,8 +67,8 @@ impl Wanted {
 pub struct TreeCursor {
     store: Arc<dyn RangeStore>,
     tree: TreeId,
-    metarange: Option<Arc<Metarange>>,
-    /// Index of the range that the cursor is in or before.
+    leaf: Option<Leaf>,
+    /// Index in the leaf of the range that the cursor is in or before.
     place: usize,
     /// If that range is not open, the cursor resumes at the first key at or after this one.
     from: Option<Bytes>,
@@ -78,6 +81,8 @@ pub struct TreeCursor {
     landings: Vec<Landing>,
     /// Number of ranges that were entered since the last hint.
     entered: usize,
+    /// The value of `entered` up to which the ranges of a listing were prefetched across pages.
+    prefetched: usize,
     /// The read in flight.
     fetch: Option<Fetch>,
     /// The corruption error that the cursor hit.
@@ -87,7 +92,7 @@ pub struct TreeCursor {
 /// A read request.
 #[derive(Debug, Clone, PartialEq, Eq)]
 enum Want {
-    Metarange,
+    Leaf,
     Index(usize),
     Whole(usize),
     Blocks(usize, Range<usize>),
@@ -95,7 +100,7 @@ enum Want {
 
 /// The result of a read.
 enum Fetched {
-    Metarange(Arc<Metarange>),
+    Leaf(Leaf),
     Index(Arc<TableIndex>),
     Whole(Table),
     Blocks(Range<usize>, Vec<DataBlock>),
@@ -115,7 +120,7 @@ impl TreeCursor {
         Self {
             store,
             tree,
-            metarange: None,
+            leaf: None,
             place: 0,
             from: None,
             until: None,
@@ -124,6 +129,7 @@ impl TreeCursor {
             listing: None,
             landings: Vec::new(),
             entered: 0,
+            prefetched: 0,
             fetch: None,
             failed: None,
         }
@@ -132,7 +138,8 @@ impl TreeCursor {
     /// Returns the record with this key. Nearby keys that are looked up in ascending order are read as in a
     /// scan.
     pub(crate) async fn find(&mut self, key: &Bytes) -> Result<Option<Record>, TreeError> {
-        while self.metarange.is_none() {
+        while !self.leaf.as_ref().is_some_and(|leaf| leaf.has(key)) {
+            self.leave_leaf(key.clone());
             self.fetch().await?;
         }
         if self.metarange().covering(key).is_none() {
@@ -147,12 +154,12 @@ impl TreeCursor {
     /// memory, or if `is_scan` is set and the record is near.
     fn go(&mut self, key: Bytes, is_scan: bool) -> Result<(), TreeError> {
         self.failed = None;
-        let Some(metarange) = &self.metarange else {
-            self.from = Some(key);
+        let Some(leaf) = self.leaf.as_ref().filter(|leaf| leaf.has(&key)) else {
+            self.leave_leaf(key);
             return Ok(());
         };
-        let place = metarange.position(&key);
-        let is_inside = metarange.ranges().get(place).is_some_and(|range| range.min_key < key);
+        let place = leaf.file.position(&key);
+        let is_inside = leaf.file.range(place).is_some_and(|range| range.min_key < key);
         let from = is_inside.then_some(key);
         if let (Some(open), true) = (&mut self.open, place == self.place) {
             if let Err(error) = open.seek(from) {
@@ -168,6 +175,12 @@ impl TreeCursor {
         (self.place, self.from, self.open) = (place, from, None);
         self.ahead.jump();
         Ok(())
+    }
+
+    /// Forgets all that belongs to the current leaf, so that the next read opens the leaf of `key`.
+    fn leave_leaf(&mut self, key: Bytes) {
+        (self.leaf, self.open, self.fetch, self.from) = (None, None, None, Some(key));
+        self.landings.clear();
     }
 
     /// Returns the next record if that needs no read; `None` at the end.
@@ -197,8 +210,14 @@ impl TreeCursor {
         }
     }
 
-    fn step_between_ranges(&self) -> Result<Option<Step>, TreeError> {
-        let is_at_end = self.metarange.is_some() && self.range_before_end(self.place).is_none();
+    fn step_between_ranges(&mut self) -> Result<Option<Step>, TreeError> {
+        if let Some(Leaf { file, through: Some(last), .. }) = &self.leaf
+            && file.range(self.place).is_none()
+            && self.until.as_ref().is_none_or(|until| last < until)
+        {
+            self.leave_leaf(key_after(last));
+        }
+        let is_at_end = self.leaf.is_some() && self.range_before_end(self.place).is_none();
         Ok((!is_at_end).then_some(Step::Fetch))
     }
 
@@ -222,8 +241,8 @@ impl TreeCursor {
 
     fn receive(&mut self, fetched: Fetched) -> Result<(), TreeError> {
         match fetched {
-            Fetched::Metarange(metarange) => {
-                self.metarange = Some(metarange);
+            Fetched::Leaf(leaf) => {
+                self.leaf = Some(leaf);
                 if let Some(key) = self.from.take() {
                     self.go(key, false)?;
                 }
@@ -251,7 +270,7 @@ impl TreeCursor {
     }
 
     fn enter(&mut self, open: impl FnOnce(&RangeDescriptor) -> OpenRange) -> Result<(), TreeError> {
-        let mut open = open(&self.metarange().ranges()[self.place]);
+        let mut open = open(self.range(self.place));
         open.seek(self.from.take())?;
         (self.open, self.entered) = (Some(open), self.entered + 1);
         Ok(())
@@ -259,7 +278,7 @@ impl TreeCursor {
 
     fn wanted_now(&self) -> Want {
         match &self.open {
-            _ if self.metarange.is_none() => Want::Metarange,
+            _ if self.leaf.is_none() => Want::Leaf,
             None => self.wanted_to_enter(self.place, self.from.is_some()),
             Some(open) => self.wanted_blocks(open, open.at()),
         }
@@ -281,7 +300,7 @@ impl TreeCursor {
     }
 
     fn wanted_to_enter(&self, place: usize, is_inside: bool) -> Want {
-        let range = &self.metarange().ranges()[place];
+        let range = self.range(place);
         let is_all = !is_inside && self.until.as_ref().is_none_or(|until| range.max_key < *until);
         match is_all && self.ahead.takes_whole(range.count) {
             true => Want::Whole(place),
@@ -301,7 +320,7 @@ impl TreeCursor {
     }
 
     fn range_before_end(&self, place: usize) -> Option<&RangeDescriptor> {
-        let range = self.metarange().ranges().get(place)?;
+        let range = self.metarange().range(place)?;
         self.until.as_ref().is_none_or(|until| range.min_key < *until).then_some(range)
     }
 
@@ -313,15 +332,19 @@ impl TreeCursor {
     }
 
     fn metarange(&self) -> &Arc<Metarange> {
-        self.metarange.as_ref().expect("the metarange is read first")
+        &self.leaf.as_ref().expect("the leaf is read first").file
+    }
+
+    fn range(&self, place: usize) -> &RangeDescriptor {
+        self.metarange().range(place).expect("only ranges of the leaf are entered")
     }
 
     /// Starts a read, which makes progress when it is polled.
     fn start(&mut self, want: Want) -> Fetch {
-        let (store, tree) = (Arc::clone(&self.store), self.tree);
-        let described = |cursor: &Self, place: usize| cursor.metarange().ranges()[place].clone();
+        let store = Arc::clone(&self.store);
+        let described = |cursor: &Self, place: usize| cursor.range(place).clone();
         let read = match want.clone() {
-            Want::Metarange => async move { open_tree(&*store, tree).await.map(Fetched::Metarange) }.boxed(),
+            Want::Leaf => self.open_leaf(),
             Want::Index(place)
                 if place == self.place && self.landings.first().is_some_and(|next| next.place == place) =>
             {
@@ -357,6 +380,24 @@ impl TreeCursor {
             }
         };
         Fetch { want, read: future::maybe_done(read) }
+    }
+
+    fn open_leaf(&mut self) -> BoxFuture<'static, Result<Fetched, TreeError>> {
+        let (store, tree, key) = (Arc::clone(&self.store), self.tree, self.from.clone().unwrap_or_default());
+        let most = jumps::AHEAD.min(2 * self.entered);
+        let listing = self.listing.clone().filter(|_| most > 0 && self.entered >= self.prefetched);
+        if listing.is_some() {
+            self.prefetched = self.entered + most;
+        }
+        Box::pin(async move {
+            let top = open_tree(&*store, tree).await?;
+            let leaf =
+                Leaf::open(&*store, Arc::clone(&top), std::slice::from_ref(&key)).await?.swap_remove(0);
+            if let Some(query) = listing {
+                jumps::prefetch(&*store, top, (&leaf, key), &query, most).await;
+            }
+            Ok(Fetched::Leaf(leaf))
+        })
     }
 
     /// Polls the read in flight without waiting for it.
@@ -424,6 +465,6 @@ impl Cursor for TreeCursor {
 
     fn expect(&mut self, wanted: Wanted) {
         self.ahead.expect(&wanted);
-        (self.until, self.listing, self.entered) = (wanted.end, wanted.listing, 0);
+        (self.until, self.listing, self.entered, self.prefetched) = (wanted.end, wanted.listing, 0, 0);
     }
 }

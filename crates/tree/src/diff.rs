@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
-use crate::intervals::{ChangedIntervals, Interval};
+use crate::intervals::Interval;
 use crate::record::same_content;
 use crate::run::{Bounds, Recorder, Run};
 use crate::scan::{Look, Scan};
@@ -189,8 +189,8 @@ fn address(run: &Run) -> Option<&str> {
 impl Look<2> for Differences {
     type Found = Difference;
 
-    fn unread(&self, intervals: &ChangedIntervals<2>, interval: &Interval<2>) -> Option<Vec<Difference>> {
-        let is_one_sided = (0..2).any(|tree| intervals.ranges(interval, tree).is_empty());
+    fn unread(&self, interval: &Interval<2>) -> Option<Vec<Difference>> {
+        let is_one_sided = interval.ranges.iter().any(Vec::is_empty);
         (*self == Self::AddressOnly && is_one_sided).then(Vec::new)
     }
 

@@ -1,5 +1,6 @@
 //! The diff of two trees, by directory.
 
+mod gaps;
 mod look;
 mod parts;
 mod stored;
@@ -19,7 +20,7 @@ pub use stored::{decode_items, encode_items};
 /// Iterates over the differences of two trees in key order, rolled up by a delimiter.
 ///
 /// Ranges that both trees share are not read. Neither are ranges that lie under one common prefix and overlap
-/// nothing in the other tree: their records are counted from the metarange. A common prefix is returned as
+/// no key of the other tree: their records are counted from the metarange. A common prefix is returned as
 /// soon as it is known to be complete. Read-ahead is bounded as in [`Diff`](crate::Diff).
 pub struct DirectoryDiff {
     scan: ItemScan,
@@ -46,7 +47,8 @@ impl DirectoryDiff {
         right: TreeId,
         query: &DirectoryQuery,
     ) -> Self {
-        let scan = Scan::new(store, pool, [left, right], LookForItems::of(query));
+        let look = LookForItems::of(&store, pool, query);
+        let scan = Scan::new(store, pool, [left, right], look);
         Self::of_scan(ItemScan::Plain(scan), left == right, query)
     }
 
@@ -64,7 +66,8 @@ impl DirectoryDiff {
         if base == dest {
             return Self::new(store, pool, dest, source, query);
         }
-        let scan = Scan::new(store, pool, in_order(base, dest, source), LookForItems::of(query));
+        let look = LookForItems::of(&store, pool, query);
+        let scan = Scan::new(store, pool, in_order(base, dest, source), look);
         Self::of_scan(ItemScan::Merge(scan), source == base || source == dest, query)
     }
 
@@ -75,6 +78,13 @@ impl DirectoryDiff {
         let bounds = Bounds { from: start, until: prefix_end(&query.prefix) };
         scan.restart(bounds);
         Self { scan, rolled, ready: None, is_empty }
+    }
+
+    /// Restricts the diff to the paths within `bounds`, which must be among those that its query selects.
+    #[must_use]
+    pub fn between(mut self, bounds: Bounds) -> Self {
+        self.scan.restart(bounds);
+        self
     }
 
     /// Offloads large parts of the diff to other processes.

@@ -54,6 +54,18 @@ impl<'a> EntryView<'a> {
             mtime: self.mtime,
         }
     }
+
+    /// Overwrites an owned entry, and reuses the memory of its strings.
+    pub fn copy_to(&self, entry: &mut Entry) {
+        let Entry { address, address_type, size, checksum, content_type, metadata, mtime } = entry;
+        self.address.clone_into(address);
+        self.checksum.clone_into(checksum);
+        self.content_type.clone_into(content_type);
+        (*address_type, *size, *mtime) = (self.address_type, self.size, self.mtime);
+        if !(metadata.is_empty() && self.metadata.is_empty()) {
+            *metadata = self.metadata.iter().map(|(key, value)| (key.to_owned(), value.to_owned())).collect();
+        }
+    }
 }
 
 impl<'a> MetadataView<'a> {
@@ -187,6 +199,17 @@ mod tests {
         assert_eq!(time(3, 999_999_999), Ok(Time { seconds: 3, nanos: 999_999_999 }));
         assert!(time(0, 1_000_000_000).is_err());
         assert!(time(0, -1).is_err());
+    }
+
+    #[test]
+    fn a_copy_leaves_nothing_of_the_entry_that_it_overwrites() {
+        let full = b"\x0a\x01a\x12\x02\x08\x05\x18\x07\x22\x01c\x2a\x06\x0a\x01x\x12\x011\x30\x01\x3a\x01t";
+        let [full, empty] = [&full[..], b""].map(|data| EntryView::parse(data).unwrap());
+        let mut entry = empty.to_entry();
+        for view in [full, empty] {
+            view.copy_to(&mut entry);
+            assert_eq!(entry, view.to_entry());
+        }
     }
 
     #[test]

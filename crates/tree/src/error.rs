@@ -6,18 +6,39 @@ use braid_sstable::{Corruption, WriteError};
 use braid_types::{Code, MetarangeId, RangeId};
 use bytes::Bytes;
 
-use crate::ValueError;
+use crate::{MetarangeKind, ValueError};
 
 /// One file of a tree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum FileId {
     /// A range.
     Range(RangeId),
-    /// A metarange.
+    /// A flat metarange, or the root or a page of one in levels.
     Metarange(MetarangeId),
 }
 
 impl FileId {
+    /// The folder of ranges and flat metaranges in a storage namespace.
+    pub const LAKEFS_FOLDER: &str = "_lakefs/";
+    /// The folder of roots and pages.
+    pub const PAGES_FOLDER: &str = "_braid/pages/";
+
+    /// Returns the kind of a metarange file; `None` for a range. A file sorts after all that it can list.
+    pub fn kind(&self) -> Option<MetarangeKind> {
+        match self {
+            Self::Range(_) => None,
+            Self::Metarange(id) => Some(MetarangeKind::of(id)),
+        }
+    }
+
+    /// Returns the file's key in its storage namespace.
+    pub fn key(self) -> String {
+        match self.kind() {
+            None | Some(MetarangeKind::Flat) => [Self::LAKEFS_FOLDER, &self.to_hex()].concat(),
+            Some(_) => [Self::PAGES_FOLDER, &self.to_hex()].concat(),
+        }
+    }
+
     /// Returns the id: a hash of the file's content.
     pub fn as_bytes(&self) -> &[u8; 32] {
         match self {
@@ -39,6 +60,7 @@ impl fmt::Display for FileId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Range(id) => write!(f, "range '{id}'"),
+            Self::Metarange(id) if !MetarangeKind::of(id).is_tree() => write!(f, "metarange page '{id}'"),
             Self::Metarange(id) => write!(f, "metarange '{id}'"),
         }
     }

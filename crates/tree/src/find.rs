@@ -4,10 +4,10 @@ use braid_sstable::Table;
 use braid_types::RangeId;
 use bytes::Bytes;
 
-use crate::value::data;
+use crate::value::{TOMBSTONE, data};
 use crate::{EntryView, TreeError, open_range};
 
-/// Calls `visit` with the path and the entry of each record of a range.
+/// Calls `visit` with the path and the entry of each record of a range. Tombstones are skipped.
 ///
 /// # Errors
 /// [`TreeError::Corrupt`] if the range cannot be read.
@@ -20,6 +20,9 @@ pub fn visit_entries(
     while let Some((key, value)) =
         records.next().map_err(|corruption| TreeError::corruption(*range, &corruption))?
     {
+        if value == TOMBSTONE {
+            continue;
+        }
         let entry = data(value).and_then(EntryView::parse).map_err(|error| {
             TreeError::corrupt(*range, format!("entry of '{}': {error}", key.escape_ascii()))
         })?;

@@ -73,7 +73,7 @@ impl Summary {
 /// has an effect, the base's id is returned and nothing is written. A tree built in this format comes out as
 /// [`build`] would write it. A tree with other range boundaries keeps them.
 ///
-/// Apart from the trees' descriptors, memory use does not grow with the tree or the changes. At any time it
+/// Apart from the descriptors in the pages that it touches, memory use does not grow with the tree or the changes. At any time it
 /// holds one unit per pool thread plus two, the ranges that they produce, and up to 8 ranges being uploaded.
 /// Each unit has at most 8 MiB of records from ranges and changes (up to four times that where changes are
 /// dense).
@@ -114,7 +114,8 @@ pub(crate) async fn fold_within(
     changes: impl Stream<Item = Result<Change, TreeError>> + Send + Unpin,
 ) -> Result<Folded, TreeError> {
     let metarange = open_tree(&**store, base).await?;
-    let mut jobs = FoldJobs::new(store, pool, format, (&metarange, Bounds::default()), limits, changes);
+    let mut jobs =
+        FoldJobs::new(store, pool, format, (&metarange, Bounds::default()), limits, changes).await?;
     let mut assembly = Assembly::new(store, pool, format, (base, metarange), limits);
     assembly.add_all(&mut jobs).await?;
     let folded = assembly.finish(jobs.opened()).await?;

@@ -4,14 +4,20 @@
 //! keys whose ends no range crosses. A range that all trees share needs no comparison and forms no interval.
 //! An interval with many ranges is split, to bound the data compared at a time. A range that crosses the
 //! split belongs to both intervals.
+//!
+//! Only the differences of the last two trees matter. A third, the destination of a merge, is read only where those differ, and an
+//! interval may lack ranges that those two share.
 
 use std::ops::Range;
 use std::sync::Arc;
 
+use braid_types::MetarangeId;
 use bytes::Bytes;
 
+use crate::descriptor::Child;
+use crate::pages::{PAGES_AT_ONCE, PageReader, Walk};
 use crate::run::Bounds;
-use crate::{Metarange, RangeDescriptor};
+use crate::{Metarange, RangeDescriptor, RangeStore, TreeError};
 
 /// Factor by which an interval may exceed the target size in order to end where a range of the first tree
 /// starts.
@@ -47,8 +53,12 @@ pub(crate) struct Interval<const K: usize> {
     /// The interval's bounds, where it starts or ends inside a range. Without bounds, it covers all keys of
     /// its ranges.
     pub(crate) bounds: Bounds,
-    /// For each tree, the indices of its ranges.
-    pub(crate) ranges: [Range<usize>; K],
+    /// The ranges of each tree.
+    pub(crate) ranges: [Vec<RangeDescriptor>; K],
+    /// Their indices in the whole trees.
+    pub(crate) indices: [Range<usize>; K],
+    /// For each tree, whether no range follows them.
+    pub(crate) has_last: [bool; K],
 }
 
 impl<const K: usize> Interval<K> {
@@ -56,123 +66,173 @@ impl<const K: usize> Interval<K> {
     pub(crate) fn is_whole(&self) -> bool {
         self.bounds == Bounds::default()
     }
+
+    /// Returns whether two trees have the same ranges here.
+    pub(crate) fn same(&self, left: usize, right: usize) -> bool {
+        self.ranges[left].iter().map(|range| range.id).eq(self.ranges[right].iter().map(|range| range.id))
+    }
+
+    /// Returns its lowest possible key.
+    pub(crate) fn first_key(&self) -> Bytes {
+        let first = self.ranges.iter().flatten().map(|range| &range.min_key).min();
+        first.max(self.bounds.from.as_ref()).cloned().unwrap_or_default()
+    }
+
+    /// Returns the bytes of the records of all its ranges.
+    pub(crate) fn size(&self) -> u64 {
+        self.ranges.iter().flatten().map(|range| range.size).sum()
+    }
 }
 
-/// A lazy iterator over the intervals in which trees may differ, in key order.
-#[derive(Debug, Clone)]
+/// A lazy iterator over the intervals in which trees may differ, in key order. Pages that they share are not read.
 pub(crate) struct ChangedIntervals<const K: usize> {
-    trees: [Arc<Metarange>; K],
-    /// For each tree, the first range not yet consumed.
-    heads: [usize; K],
-    /// The start of the next interval, if it may be inside a range.
-    from: Option<Bytes>,
-    until: Option<Bytes>,
+    heads: Heads<K>,
+    reader: PageReader,
     ramp: Ramp,
+}
+
+/// For each tree, the first range or page that is not yet consumed.
+#[derive(Clone)]
+struct Heads<const K: usize> {
+    walks: [Walk; K],
+    /// The keys that are left. They have a start only if it may be inside a range.
+    bounds: Bounds,
 }
 
 impl<const K: usize> ChangedIntervals<K> {
     /// Creates an iterator over the intervals within `bounds`. Once an interval has the ramp's size, it ends
     /// before a range, preferably a nearby range of the first tree.
     pub(crate) fn new(trees: [Arc<Metarange>; K], bounds: Bounds, ramp: Ramp) -> Self {
-        let Bounds { from, until } = bounds;
-        let is_empty = from.as_ref().is_some_and(|from| until.as_ref().is_some_and(|until| from >= until));
-        let heads = std::array::from_fn(|k| match &from {
-            _ if is_empty => trees[k].ranges().len(),
-            Some(from) => trees[k].position(from),
-            None => 0,
+        let is_empty = bounds.until.is_some() && bounds.from >= bounds.until;
+        let walks = trees.map(|top| {
+            let mut walk = Walk::new(if is_empty { Arc::default() } else { top });
+            walk.pass_before(bounds.from.as_deref().unwrap_or_default());
+            walk
         });
-        Self { trees, heads, from, until, ramp }
+        Self { heads: Heads { walks, bounds }, reader: PageReader::default(), ramp }
     }
 
-    /// Returns the ranges of one tree in an interval.
-    pub(crate) fn ranges(&self, interval: &Interval<K>, tree: usize) -> &[RangeDescriptor] {
-        &self.trees[tree].ranges()[interval.ranges[tree].clone()]
-    }
-
-    /// Returns whether two trees have the same ranges in an interval.
-    pub(crate) fn same(&self, interval: &Interval<K>, left: usize, right: usize) -> bool {
-        same_ranges(self.ranges(interval, left), self.ranges(interval, right))
-    }
-
-    /// Returns the lowest possible key of the next interval; `None` if there is none.
-    pub(crate) fn first_key(&mut self) -> Option<Bytes> {
-        self.skip_equal();
-        let (_, range) = self.lowest(&self.heads)?;
-        Some(self.from.clone().unwrap_or_default().max(range.min_key.clone()))
-    }
-
-    /// Skips ranges that all trees share.
-    fn skip_equal(&mut self) {
-        while let Some(first) = self.head(0)
-            && self.until.as_ref().is_none_or(|until| first.min_key < until)
-            && (1..K).all(|k| self.head(k).is_some_and(|range| range.id == first.id))
-        {
-            self.heads = self.heads.map(|head| head + 1);
-            self.from = None;
+    /// Returns the next interval. If the future is dropped, no interval is lost.
+    pub(crate) async fn next(&mut self, store: &dyn RangeStore) -> Result<Option<Interval<K>>, TreeError> {
+        loop {
+            while self.heads.pass_unchanged() {}
+            let Some(tree) = self.heads.page_at_start() else { return self.gather(store).await };
+            self.heads.enter(tree, store, &mut self.reader).await?;
         }
     }
 
-    fn head(&self, tree: usize) -> Option<&RangeDescriptor> {
-        self.trees[tree].ranges().get(self.heads[tree])
-    }
-
-    /// Returns the tree whose range at its index in `at` has the lowest first key, and that range.
-    fn lowest(&self, at: &[usize; K]) -> Option<(usize, &RangeDescriptor)> {
-        let heads = (0..K).filter_map(|k| Some((k, self.trees[k].ranges().get(at[k])?)));
-        let lowest = heads.min_by(|(_, left), (_, right)| left.min_key.cmp(&right.min_key));
-        lowest.filter(|(_, range)| self.until.as_ref().is_none_or(|until| range.min_key < until))
-    }
-
-    /// Returns the next interval's end index in each tree, its greatest key, and the key at which it is
-    /// split, if any.
-    fn gather(&self) -> ([usize; K], Option<Bytes>, Option<Bytes>) {
-        let (mut ends, mut size, mut last) = (self.heads, 0, None::<&Bytes>);
-        while let Some((tree, range)) = self.lowest(&ends) {
-            if last.is_some_and(|last| range.min_key > last) {
-                break;
-            }
+    /// Consumes the lowest range and those that overlap with it, up to the size of an interval.
+    async fn gather(&mut self, store: &dyn RangeStore) -> Result<Option<Interval<K>>, TreeError> {
+        let (mut heads, mut ranges) = (self.heads.clone(), std::array::from_fn(|_| Vec::new()));
+        let mut at_last_range: [Option<Walk>; K] = std::array::from_fn(|_| None);
+        let (mut size, mut last, mut cut) = (0, None::<Bytes>, None);
+        while let Some((tree, head)) = heads.lowest()
+            && last.as_ref().is_none_or(|last| head.min_key() <= last)
+        {
+            let Child::Range(range) = head else {
+                heads.enter(tree, store, &mut self.reader).await?;
+                continue;
+            };
             let wanted =
                 if tree == 0 { self.ramp.size() } else { self.ramp.size().saturating_mul(MAX_OVERSHOOT) };
-            let goes_on = self.from.as_ref().is_none_or(|from| range.min_key > from);
+            let goes_on = heads.bounds.from.as_ref().is_none_or(|from| range.min_key > from);
             if size >= wanted && last.is_some() && goes_on {
-                return (ends, last.cloned(), Some(range.min_key.clone()));
+                cut = Some(range.min_key.clone());
+                break;
             }
-            ends[tree] += 1;
             size += range.size;
-            last = last.max(Some(&range.max_key));
+            last = last.max(Some(range.max_key.clone()));
+            ranges[tree].push(range.clone());
+            at_last_range[tree] = Some(heads.walks[tree].clone());
+            heads.walks[tree].pass(1);
         }
-        (ends, last.cloned(), None)
+        let Some(last) = last else { return Ok(None) };
+        let end = heads.bounds.until.clone().filter(|until| last >= until);
+        let interval = Interval {
+            bounds: Bounds { from: heads.bounds.from.take(), until: cut.clone().or(end) },
+            ranges,
+            indices: std::array::from_fn(|k| self.heads.walks[k].passed()..heads.walks[k].passed()),
+            has_last: heads.walks.each_ref().map(|walk| walk.head().is_none()),
+        };
+        // In each tree, only the last range can extend past the split.
+        for (walk, before) in heads.walks.iter_mut().zip(at_last_range) {
+            if let (Some(cut), Some(before)) = (&cut, before) {
+                *walk = before;
+                walk.pass_before(cut);
+            }
+        }
+        heads.bounds.from = cut;
+        self.heads = heads;
+        self.ramp.step();
+        Ok(Some(interval))
     }
 }
 
-/// Returns whether two trees, or parts of them, consist of the same ranges.
-pub(crate) fn same_ranges(left: &[RangeDescriptor], right: &[RangeDescriptor]) -> bool {
-    left.len() == right.len() && left.iter().zip(right).all(|(left, right)| left.id == right.id)
-}
+impl<const K: usize> Heads<K> {
+    fn head(&self, tree: usize) -> Option<&Child> {
+        self.walks[tree].head().filter(|head| self.bounds.reach(head))
+    }
 
-impl<const K: usize> Iterator for ChangedIntervals<K> {
-    type Item = Interval<K>;
+    /// Returns the head with the lowest first key, and its tree.
+    fn lowest(&self) -> Option<(usize, &Child)> {
+        (0..K).filter_map(|k| Some((k, self.head(k)?))).min_by_key(|(_, head)| head.min_key())
+    }
 
-    fn next(&mut self) -> Option<Interval<K>> {
-        self.skip_equal();
-        let (ends, last, cut) = self.gather();
-        let last = last?;
-        self.ramp.step();
-        let ranges: [Range<usize>; K] = std::array::from_fn(|k| self.heads[k]..ends[k]);
-        let end = self.until.clone().filter(|until| last >= until);
-        let bounds = Bounds { from: self.from.take(), until: cut.clone().or(end) };
-        self.heads = match &cut {
-            // In each tree, only the last range can extend past the split.
-            Some(cut) => std::array::from_fn(|k| {
-                let across = ranges[k].end.checked_sub(1).filter(|last| ranges[k].contains(last));
-                match across {
-                    Some(across) if self.trees[k].ranges()[across].max_key >= cut => across,
-                    _ => ranges[k].end,
-                }
-            }),
-            None => ends,
+    /// Passes one range or page that needs no comparison, and returns whether there was one.
+    ///
+    /// What a bound cuts is passed only if all trees have it. The work on the other side of the bound then passes it too.
+    fn pass_unchanged(&mut self) -> bool {
+        let (left, right) = (self.head(K - 2), self.head(K - 1));
+        let shared = left.filter(|left| right.is_some_and(|right| left.file() == right.file()));
+        let is_before_both =
+            |head: &Child| [left, right].iter().flatten().all(|next| head.max_key() < next.min_key());
+        let trees = match (shared, self.head(0)) {
+            (Some(shared), Some(first)) if first.file() == shared.file() => 0..K,
+            (_, Some(first)) if is_before_both(first) && self.bounds.enclose(first) => 0..1,
+            (Some(page @ Child::Page(_)), _) if self.bounds.enclose(page) => K - 2..K,
+            _ => return false,
         };
-        self.from = cut;
-        Some(Interval { bounds, ranges })
+        if trees.len() == K {
+            self.bounds.from = None;
+        }
+        self.walks[trees].iter_mut().for_each(|walk| walk.pass(1));
+        true
+    }
+
+    /// Returns a tree whose head is a page that starts with the next key. The highest comes first, as it may list the others.
+    fn page_at_start(&self) -> Option<usize> {
+        let start = Some(self.lowest()?.1.min_key()).max(self.bounds.from.as_ref())?;
+        let heads =
+            (0..K).filter_map(|k| Some((self.head(k).filter(|head| head.min_key() <= start)?.level(), k)));
+        heads.max().filter(|(level, _)| *level > 0).map(|(_, tree)| tree)
+    }
+
+    async fn enter(
+        &mut self,
+        tree: usize,
+        store: &dyn RangeStore,
+        reader: &mut PageReader,
+    ) -> Result<(), TreeError> {
+        let page = self.walks[tree].head().and_then(Child::page).expect("the head is a page");
+        let opened = reader.open(store, page, || self.pages_ahead()).await?;
+        self.walks[tree].enter(opened);
+        self.walks[tree].pass_before(self.bounds.from.as_deref().unwrap_or_default());
+        Ok(())
+    }
+
+    /// Returns the next pages that will probably be entered.
+    fn pages_ahead(&self) -> Vec<MetarangeId> {
+        let pages = |tree: usize| {
+            self.walks[tree].rest().iter().take_while(|next| next.level() > 0 && self.bounds.reach(next))
+        };
+        let own = |tree, other: usize| {
+            pages(tree).filter(move |page| !self.walks[other].lists(page)).take(PAGES_AT_ONCE / 2)
+        };
+        let changed: Vec<_> = own(K - 2, K - 1).chain(own(K - 1, K - 2)).collect();
+        let is_met = |page: &&Child| {
+            changed.iter().any(|other| other.min_key() <= page.max_key() && page.min_key() <= other.max_key())
+        };
+        let beside = (0..K - 2).flat_map(pages).filter(is_met).take(PAGES_AT_ONCE / 2);
+        beside.chain(changed.iter().copied()).filter_map(|page| Some(page.page()?.id)).collect()
     }
 }

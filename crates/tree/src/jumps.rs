@@ -11,11 +11,12 @@ use bytes::Bytes;
 use futures::future;
 
 use crate::list::common_prefix;
+use crate::pages::Leaf;
 use crate::range_file::{index_described, read_blocks};
 use crate::{ListQuery, Metarange, RangeStore, TreeError, prefix_end};
 
 /// Maximum number of ranges that are opened ahead of the current one.
-const AHEAD: usize = 16;
+pub(crate) const AHEAD: usize = 16;
 
 /// The index of a range in the metarange, and the key that is sought there.
 pub(crate) type Target = (usize, Bytes);
@@ -37,7 +38,7 @@ pub(crate) fn targets(
     mut short_jumps: usize,
 ) -> impl Iterator<Item = Target> {
     let mut after = move |place: usize| {
-        let key = prefix_end(&common_prefix(&metarange.ranges().get(place)?.max_key, query)?)?;
+        let key = prefix_end(&common_prefix(metarange.children().get(place)?.max_key(), query)?)?;
         let next = metarange.position(&key);
         short_jumps = short_jumps.checked_sub((next == place + 1).into())?;
         Some((next, key))
@@ -57,12 +58,37 @@ pub(crate) async fn open(
     Ok((now?, ahead.into_iter().flatten().collect()))
 }
 
+/// Loads the next `most` targets of a listing into the store's cache, from its jump to `key` in `leaf` on. They can be in as many
+/// pages. Errors are left to the reads that need these files.
+pub(crate) async fn prefetch(
+    store: &dyn RangeStore,
+    top: Arc<Metarange>,
+    (leaf, key): (&Leaf, Bytes),
+    query: &ListQuery,
+    most: usize,
+) {
+    let Some(parent) = &leaf.parent else { return };
+    let from = |file: &Metarange, key: Bytes| -> Vec<Target> {
+        let place = file.position(&key);
+        let all = iter::once((place, key)).chain(targets(file, place, query, most));
+        all.take_while(|(place, _)| *place < file.children().len()).take(most).collect()
+    };
+    let keys: Vec<_> = from(parent, key).into_iter().map(|(_, key)| key).collect();
+    let Ok(leaves) = Leaf::open(store, top, &keys).await else { return };
+    let mut landings = Vec::new();
+    for (leaf, key) in leaves.iter().zip(keys) {
+        landings.extend(from(&leaf.file, key).into_iter().map(|target| land(store, &leaf.file, target)));
+    }
+    landings.truncate(most);
+    future::join_all(landings).await;
+}
+
 async fn land(
     store: &dyn RangeStore,
     metarange: &Metarange,
     (place, key): Target,
 ) -> Result<Landing, TreeError> {
-    let range = &metarange.ranges()[place];
+    let range = metarange.range(place).expect("a target is a range of this file");
     let index = index_described(store, range).await?;
     let first_block = index.find(&key).ok_or_else(|| TreeError::ends_early(range.id))?;
     let blocks = read_blocks(store, &range.id, &index, first_block..first_block + 1).await?;

@@ -12,10 +12,12 @@ use braid_sstable::{Cursor, Table, WriterOptions};
 use braid_types::{MetarangeId, RangeId};
 use bytes::Bytes;
 
+use crate::descriptor::Child;
+use crate::metarange::Encoder;
 use crate::range_builder::RangeBuilder;
 use crate::range_file::check_described;
 use crate::{
-    FileId, Metarange, Pool, RangeDescriptor, RangeStore, Record, TreeError, TreeFormat, metarange,
+    FileId, Metarange, MetarangeKind, Pool, RangeDescriptor, RangeStore, Record, TreeError, TreeFormat,
     open_range, verify_range,
 };
 
@@ -83,8 +85,10 @@ impl LabelledWriter {
     #[boxed]
     pub async fn finish(mut self) -> Result<MetarangeId, TreeError> {
         self.end_range().await?;
-        let (id, file) = metarange::encode_labelled(&self.ranges, &self.labels, self.format.table);
-        self.store.put_metarange(&id, file).await?;
+        let ranges: Vec<_> = self.ranges.into_iter().map(Child::Range).collect();
+        let (id, file) =
+            Encoder::new(self.format.table).with(&ranges).finish(MetarangeKind::Flat, &self.labels);
+        self.store.put_metarange(&id, file, Arc::new(Metarange::new(ranges)?)).await?;
         Ok(id)
     }
 
@@ -144,7 +148,10 @@ impl LabelledReader {
         let file = store.file(id.into()).await?;
         let metarange = Metarange::decode(&id, file.clone())?;
         check_entity(id, file, entity)?;
-        let (count, ranges) = (metarange.count(), metarange.ranges().to_vec().into_iter());
+        let ranges: Option<Vec<_>> =
+            metarange.children().iter().map(|child| child.range().cloned()).collect();
+        let ranges = ranges.ok_or_else(|| TreeError::corrupt(id, "a tree with labels cannot have pages"))?;
+        let (count, ranges) = (metarange.count(), ranges.into_iter());
         Ok(Self { store, pool, count, ranges, open: None })
     }
 
@@ -203,7 +210,7 @@ fn check_entity(id: MetarangeId, file: Bytes, expected: &str) -> Result<(), Tree
 pub fn identify_unlabelled(id: [u8; 32], file: Bytes) -> Option<FileId> {
     let table = Table::open(file).ok().filter(|table| !table.properties().contains_key(ENTITY))?;
     match std::str::from_utf8(table.properties().get("type")?).ok()? {
-        metarange::KIND => Some(MetarangeId::from_bytes(id).into()),
+        kind if kind == MetarangeKind::Flat.file_type() => Some(MetarangeId::from_bytes(id).into()),
         crate::range_file::KIND => Some(RangeId::from_bytes(id).into()),
         _ => None,
     }

@@ -1,204 +1,184 @@
-//! Metaranges: the ranges of a whole tree, in key order.
+//! Metarange files: the ranges of a small tree, or one page of the levels above the ranges of a large tree.
 
 use std::collections::BTreeMap;
 
 use braid_sstable::{RecordHasher, Table, Writer, WriterOptions};
-use braid_types::{MetarangeId, RangeId};
+use braid_types::{Code, Error, MetarangeId};
 use bytes::Bytes;
-use prost::Message;
 
+use crate::descriptor::{Child, Totals};
 use crate::range_file::{add_labels, hashed_properties, own_properties, user_properties};
-use crate::{TreeError, Value};
-
-pub(crate) const KIND: &str = "metaranges";
+use crate::{FileId, MetarangeKind, PageDescriptor, RangeDescriptor, TreeError};
 
 /// Size of a descriptor's stored value apart from its keys, which are slices of it: the id and the lengths.
 const VALUE_FRAME_BYTES: usize = 90;
 
-/// A metarange's description of one range.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct RangeDescriptor {
-    /// The first key.
-    pub min_key: Bytes,
-    /// The last key.
-    pub max_key: Bytes,
-    /// The range's name.
-    pub id: RangeId,
-    /// Uncompressed size of all its keys and values. Only an estimate if written by lakeFS.
-    pub size: u64,
-    /// Number of records. At least 1.
-    pub count: u64,
-    /// Total size of the objects that its entries refer to. `None` if written by lakeFS, or if a record is
-    /// not an entry.
-    pub data_bytes: Option<u64>,
-}
-
-/// A decoded metarange: descriptors of non-overlapping ranges, in key order. It is held entirely in memory,
-/// at about 45 KiB per million entries.
+/// A decoded metarange file: descriptors of non-overlapping ranges, or of pages, in key order. [`Ranges`](crate::Ranges) reads a
+/// tree's ranges in either case.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Metarange {
-    ranges: Vec<RangeDescriptor>,
-}
-
-/// lakeFS's protobuf `RangeData`. lakeFS ignores unknown fields, and ours have numbers that it is unlikely to
-/// use.
-#[derive(Clone, PartialEq, Message)]
-struct StoredDescriptor {
-    #[prost(bytes = "bytes", tag = "1")]
-    min_key: Bytes,
-    #[prost(bytes = "bytes", tag = "2")]
-    max_key: Bytes,
-    #[prost(uint64, tag = "3")]
-    estimated_size: u64,
-    #[prost(int64, tag = "4")]
-    count: i64,
-    #[prost(uint64, optional, tag = "1001")]
-    data_bytes: Option<u64>,
+    children: Vec<Child>,
+    totals: Totals,
 }
 
 impl Metarange {
-    /// Decodes a metarange's file and checks all of it: that its records hash to `id`, and that its ranges are in
-    /// order.
+    /// Takes descriptors of one level, in key order.
+    pub(crate) fn new(mut children: Vec<Child>) -> Result<Self, Error> {
+        let too_large =
+            || Error::new(Code::LimitExceeded, "tree", "the ranges together are larger than any tree");
+        children.shrink_to_fit();
+        Ok(Self { totals: Totals::of(&children).ok_or_else(too_large)?, children })
+    }
+
+    /// Decodes a file and checks all of it: that its records hash to `id`, and that they are in order.
     ///
     /// # Errors
     /// [`TreeError::Corrupt`].
     pub fn decode(id: &MetarangeId, file: Bytes) -> Result<Self, TreeError> {
-        let (ranges, found) = read(file).map_err(|what| TreeError::corrupt(*id, what))?;
+        let (children, found) =
+            read(MetarangeKind::of(id), file).map_err(|what| TreeError::corrupt(*id, what))?;
         if found != *id {
             return Err(TreeError::corrupt(*id, format!("its records hash to '{found}'")));
         }
-        Ok(Self { ranges })
+        Self::new(children).map_err(|error| TreeError::corrupt(*id, error.to_string()))
     }
 
-    /// Returns the ranges in key order.
-    pub fn ranges(&self) -> &[RangeDescriptor] {
-        &self.ranges
+    /// Returns the files that this one lists, each with its first key. They are ranges, or pages that list further files.
+    pub fn files(&self) -> impl Iterator<Item = (FileId, &Bytes)> {
+        self.children.iter().map(|child| (child.file(), child.min_key()))
     }
 
-    /// Returns the index of the first range that may hold `key` or a later key; the number of ranges if there
-    /// is none.
-    pub fn position(&self, key: &[u8]) -> usize {
-        self.ranges.partition_point(|range| range.max_key < key)
+    pub(crate) fn children(&self) -> &[Child] {
+        &self.children
     }
 
-    /// Returns the only range that may hold `key`.
-    pub fn covering(&self, key: &[u8]) -> Option<&RangeDescriptor> {
-        self.ranges.get(self.position(key)).filter(|range| range.min_key <= key)
+    /// Returns a descriptor of a file of level 0.
+    pub(crate) fn range(&self, index: usize) -> Option<&RangeDescriptor> {
+        self.children.get(index).map(|child| child.range().expect("the file has level 0"))
     }
 
-    /// Returns the number of records in the tree.
+    #[cfg(test)]
+    pub(crate) fn ranges(&self) -> Vec<RangeDescriptor> {
+        (0..).map_while(|index| self.range(index).cloned()).collect()
+    }
+
+    /// Returns whether it lists pages.
+    pub(crate) fn has_pages(&self) -> bool {
+        matches!(self.children.first(), Some(Child::Page(_)))
+    }
+
+    /// Returns the index of the first child that may hold `key` or a later key; the number of children if there is none.
+    pub(crate) fn position(&self, key: &[u8]) -> usize {
+        self.children.partition_point(|child| child.max_key() < key)
+    }
+
+    /// Returns the only child that may hold `key`.
+    pub(crate) fn covering(&self, key: &[u8]) -> Option<&Child> {
+        self.children.get(self.position(key)).filter(|child| child.min_key() <= key)
+    }
+
+    /// Returns its descriptor as the page `id`; `None` if it is empty.
+    pub(crate) fn describe(&self, id: MetarangeId) -> Option<PageDescriptor> {
+        let (min_key, max_key) =
+            (self.children.first()?.min_key().clone(), self.children.last()?.max_key().clone());
+        Some(PageDescriptor { min_key, max_key, id, totals: self.totals, children: self.children.len() })
+    }
+
+    /// Returns the number of ranges below it.
+    pub fn range_count(&self) -> usize {
+        self.totals.ranges
+    }
+
+    /// Returns the number of records in those ranges.
     pub fn count(&self) -> u64 {
-        self.ranges.iter().map(|range| range.count).sum()
+        self.totals.count
+    }
+
+    /// Returns the size of all their keys and values, in bytes.
+    pub fn size(&self) -> u64 {
+        self.totals.size
     }
 
     /// Returns the approximate size in memory, in bytes.
     pub fn memory_bytes(&self) -> usize {
-        let keys: usize = self.ranges.iter().map(|range| range.min_key.len() + range.max_key.len()).sum();
-        keys + self.ranges.len() * (size_of::<RangeDescriptor>() + VALUE_FRAME_BYTES)
-    }
-
-    /// Returns the size of all keys and values of the tree, in bytes.
-    pub fn size(&self) -> u64 {
-        self.ranges.iter().map(|range| range.size).sum()
+        let keys: usize =
+            self.children.iter().map(|child| child.min_key().len() + child.max_key().len()).sum();
+        keys + self.children.len() * (size_of::<Child>() + VALUE_FRAME_BYTES)
     }
 }
 
-/// Encodes the metarange of these ranges, which must be in key order. There must be at least one, since the
-/// empty tree has no metarange.
+/// Writes a metarange file from descriptors in key order.
+pub(crate) struct Encoder {
+    writer: Writer,
+    hasher: RecordHasher,
+    first_key: Option<Bytes>,
+    last_key: Option<Bytes>,
+}
+
+impl Encoder {
+    pub(crate) fn new(options: WriterOptions) -> Self {
+        Self { writer: Writer::new(options), hasher: RecordHasher::new(), first_key: None, last_key: None }
+    }
+
+    pub(crate) fn with(mut self, children: &[Child]) -> Self {
+        for child in children {
+            let value = child.encode();
+            self.hasher.add(child.max_key(), value.as_bytes());
+            self.writer
+                .add(child.max_key(), value.as_bytes())
+                .expect("keys of ranges ascend, and descriptors are within the limits of records");
+        }
+        self.first_key = self.first_key.or(children.first().map(Child::max_key).cloned());
+        self.last_key = children.last().map(Child::max_key).cloned().or(self.last_key);
+        self
+    }
+
+    /// Returns the id and the file. Labels are part of the id.
+    pub(crate) fn finish(
+        self,
+        kind: MetarangeKind,
+        labels: &BTreeMap<String, String>,
+    ) -> (MetarangeId, Bytes) {
+        let Self { writer, hasher, first_key, last_key } = self;
+        let (name, first, last) =
+            (kind.file_type(), first_key.unwrap_or_default(), last_key.unwrap_or_default());
+        let mut properties = user_properties(&name, &first, &last, writer.count(), writer.raw_bytes());
+        add_labels(&mut properties, labels);
+        let file = writer.finish(&properties).expect("properties are short");
+        (kind.id(hasher.finish(&own_properties(&name, labels))), file.into())
+    }
+}
+
+/// Encodes a flat metarange.
+#[cfg(test)]
 pub(crate) fn encode(ranges: &[RangeDescriptor], options: WriterOptions) -> (MetarangeId, Bytes) {
-    assert!(!ranges.is_empty(), "the empty tree has no metarange");
-    encode_labelled(ranges, &BTreeMap::new(), options)
+    let children: Vec<_> = ranges.iter().cloned().map(Child::Range).collect();
+    Encoder::new(options).with(&children).finish(MetarangeKind::Flat, &BTreeMap::new())
 }
 
-/// Encodes a metarange with labels, which are part of its id. Accepts any number of ranges.
-pub(crate) fn encode_labelled(
-    ranges: &[RangeDescriptor],
-    labels: &BTreeMap<String, String>,
-    options: WriterOptions,
-) -> (MetarangeId, Bytes) {
-    let mut writer = Writer::new(options);
-    let mut hasher = RecordHasher::new();
-    for range in ranges {
-        let value = stored_value(range);
-        hasher.add(&range.max_key, value.as_bytes());
-        writer
-            .add(&range.max_key, value.as_bytes())
-            .expect("keys of ranges ascend, and descriptors are within the limits of records");
-    }
-    let key = |range: Option<&RangeDescriptor>| range.map(|range| range.max_key.clone()).unwrap_or_default();
-    let (first, last) = (key(ranges.first()), key(ranges.last()));
-    let mut properties = user_properties(KIND, &first, &last, writer.count(), writer.raw_bytes());
-    add_labels(&mut properties, labels);
-    let file = writer.finish(&properties).expect("properties are short");
-    (MetarangeId::from_bytes(hasher.finish(&own_properties(KIND, labels))), file.into())
-}
-
-/// Returns the stored form of a range's descriptor.
-pub(crate) fn stored_value(range: &RangeDescriptor) -> Value {
-    let data = StoredDescriptor {
-        min_key: range.min_key.clone(),
-        max_key: range.max_key.clone(),
-        estimated_size: range.size,
-        count: i64::try_from(range.count).expect("a range in memory has fewer than 2^63 records"),
-        data_bytes: range.data_bytes,
-    };
-    Value::framed(range.id.to_hex().as_bytes(), &data.encode_to_vec())
-}
-
-fn read(file: Bytes) -> Result<(Vec<RangeDescriptor>, MetarangeId), String> {
+/// Returns the descriptors in a file of this kind, and the id that they give it.
+pub(crate) fn read(kind: MetarangeKind, file: Bytes) -> Result<(Vec<Child>, MetarangeId), String> {
     let table = Table::open(file).map_err(|corruption| corruption.to_string())?;
-    let properties = hashed_properties(table.properties(), KIND)?;
+    let properties = hashed_properties(table.properties(), &kind.file_type())?;
     let mut hasher = RecordHasher::new();
-    let mut ranges: Vec<RangeDescriptor> = Vec::new();
+    let mut children: Vec<Child> = Vec::new();
     let mut cursor = table.cursor();
     while let Some((key, value)) = cursor.next().map_err(|corruption| corruption.to_string())? {
         hasher.add(key, value);
-        let range = descriptor(key, Bytes::copy_from_slice(value))
+        let child = Child::decode(kind.level(), key, value)
             .map_err(|what| format!("range up to '{}': {what}", key.escape_ascii()))?;
-        if ranges.last().is_some_and(|previous| previous.max_key >= range.min_key) {
+        if children.last().is_some_and(|previous| previous.max_key() >= child.min_key()) {
             return Err(format!("range up to '{}' overlaps the one before it", key.escape_ascii()));
         }
-        ranges.push(range);
+        children.push(child);
     }
-    if !can_be_added_up(&ranges) {
-        return Err("its ranges together are larger than any tree".to_owned());
-    }
-    Ok((ranges, MetarangeId::from_bytes(hasher.finish(&properties))))
-}
-
-/// Returns whether the sums of the counts and of the sizes fit 64 bits, so that callers can add them without
-/// overflow checks. Data sizes are not covered: entries may state any size, so callers that add those must
-/// handle overflow.
-fn can_be_added_up(ranges: &[RangeDescriptor]) -> bool {
-    let add = |[count, size]: [u64; 2], range: &RangeDescriptor| {
-        Some([count.checked_add(range.count)?, size.checked_add(range.size)?])
-    };
-    ranges.iter().try_fold([0; 2], add).is_some()
-}
-
-/// Decodes a record of a metarange.
-pub(crate) fn descriptor(key: &[u8], value: Bytes) -> Result<RangeDescriptor, String> {
-    let value = Value::from_bytes(value).map_err(|error| error.to_string())?;
-    // Its keys are slices of the value, so that a descriptor is one allocation.
-    let data = value.as_bytes().slice_ref(value.data());
-    let stored = StoredDescriptor::decode(data).map_err(|error| error.to_string())?;
-    let id = std::str::from_utf8(value.identity()).ok().and_then(|hex| hex.parse().ok());
-    let range = RangeDescriptor {
-        id: id.ok_or("its identity is not a range id")?,
-        count: u64::try_from(stored.count).unwrap_or(0),
-        size: stored.estimated_size,
-        data_bytes: stored.data_bytes,
-        min_key: stored.min_key,
-        max_key: stored.max_key,
-    };
-    if range.count == 0 || range.min_key > range.max_key || range.max_key != key {
-        return Err("its count or its bounds are impossible".to_owned());
-    }
-    Ok(range)
+    Ok((children, kind.id(hasher.finish(&properties))))
 }
 
 #[cfg(test)]
 mod tests {
+    use braid_types::RangeId;
+
     use super::*;
 
     fn range(min_key: &'static str, max_key: &'static str, count: u64) -> RangeDescriptor {
@@ -222,7 +202,7 @@ mod tests {
             [("a", None), ("b", Some(0)), ("d", Some(0)), ("e", None), ("f", Some(1)), ("z", None)]
         {
             assert_eq!(
-                metarange.covering(key.as_bytes()),
+                metarange.covering(key.as_bytes()).and_then(Child::range),
                 covering.map(|index: usize| &ranges[index]),
                 "{key}"
             );
@@ -234,9 +214,9 @@ mod tests {
         let without = range("b", "d", 3);
         let with = RangeDescriptor { data_bytes: Some(300), ..without.clone() };
         let none = RangeDescriptor { data_bytes: Some(0), ..without.clone() };
-        let stored = stored_value(&without).data().to_vec();
+        let stored = Child::Range(without.clone()).encode().data().to_vec();
         assert_eq!(stored, b"\x0a\x01b\x12\x01d\x18\x0a\x20\x03");
-        assert_eq!(stored_value(&with).data(), [&stored[..], b"\xc8\x3e\xac\x02"].concat());
+        assert_eq!(Child::Range(with.clone()).encode().data(), [&stored[..], b"\xc8\x3e\xac\x02"].concat());
         for ranges in [[without], [with], [none]] {
             assert_eq!(decoded(&ranges).unwrap().ranges(), ranges);
         }

@@ -48,7 +48,7 @@ pub(crate) async fn fold_part_within(
     changes: impl Stream<Item = Result<Change, TreeError>> + Send + Unpin,
 ) -> Result<Part, TreeError> {
     let base = open_tree(&**store, base).await?;
-    let mut jobs = FoldJobs::new(store, pool, format, (&base, bounds), limits, changes);
+    let mut jobs = FoldJobs::new(store, pool, format, (&base, bounds), limits, changes).await?;
     let mut part = compute(limits, store, &mut jobs).await?;
     part.cost.ranges_read += jobs.opened();
     Ok(part)

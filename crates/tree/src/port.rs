@@ -9,7 +9,7 @@ use braid_types::{MetarangeId, RangeId};
 use bytes::Bytes;
 
 use crate::range_file::range_blocks;
-use crate::{FileId, Metarange, TreeError, Value};
+use crate::{FileId, Metarange, MetarangeKind, TreeError, Value};
 
 /// Identifies a tree by its metarange. `None` is the empty tree, which is never stored.
 pub type TreeId = Option<MetarangeId>;
@@ -47,7 +47,7 @@ pub trait RangeStore: Send + Sync {
         range_blocks(id, &self.range(id).await?, blocks)
     }
 
-    /// Opens a metarange.
+    /// Opens a flat metarange, a root or a page.
     async fn metarange(&self, id: &MetarangeId) -> Result<Arc<Metarange>, TreeError>;
 
     /// Loads a range for later reads, if the store has a cache.
@@ -67,8 +67,13 @@ pub trait RangeStore: Send + Sync {
     /// Writes a range.
     async fn put_range(&self, id: &RangeId, file: Bytes) -> Result<(), TreeError>;
 
-    /// Writes a metarange.
-    async fn put_metarange(&self, id: &MetarangeId, file: Bytes) -> Result<(), TreeError>;
+    /// Writes a metarange file, whose content is `decoded`.
+    async fn put_metarange(
+        &self,
+        id: &MetarangeId,
+        file: Bytes,
+        decoded: Arc<Metarange>,
+    ) -> Result<(), TreeError>;
 }
 
 /// The information available about a path in a tree.
@@ -80,10 +85,13 @@ pub enum Known {
     Value(Option<Value>),
 }
 
-/// Opens a tree's metarange. That of the empty tree has no ranges.
+/// Opens the top of a tree: its flat metarange or its root. That of the empty tree has no ranges.
 #[boxed]
 pub async fn open_tree(store: &dyn RangeStore, tree: TreeId) -> Result<Arc<Metarange>, TreeError> {
     match tree {
+        Some(id) if !MetarangeKind::of(&id).is_tree() => {
+            Err(TreeError::corrupt(id, "it is named as a tree, but is only a part of one"))
+        }
         Some(id) => store.metarange(&id).await,
         None => Ok(Arc::new(Metarange::default())),
     }

@@ -88,24 +88,25 @@ impl RangeBuilder {
         block: usize,
         mut each: impl FnMut(&[u8], &[u8]),
     ) -> Result<Option<bool>, Corruption> {
-        let (mut hasher, mut data_bytes) = (self.hasher.clone(), self.data_bytes);
+        let (before, mut data_bytes) = (self.hasher.snapshot(), self.data_bytes);
         let (mut size, mut ends) = (self.writer.raw_bytes(), false);
         let format = self.format;
         let is_added = self.writer.add_block(table, block, |key, value| {
             if ends {
                 return false;
             }
-            hasher.add(key, value);
+            self.hasher.add(key, value);
             data_bytes = data_bytes.and_then(|sum| sum.checked_add(entry_size(value)?));
             size += (key.len() + value.len()) as u64;
             ends = format.ends_after(size, key);
             each(key, value);
             true
-        })?;
-        if !is_added {
-            return Ok(None);
+        });
+        if !matches!(is_added, Ok(true)) {
+            self.hasher = before;
+            return is_added.map(|_| None);
         }
-        (self.hasher, self.data_bytes) = (hasher, data_bytes);
+        self.data_bytes = data_bytes;
         self.mark();
         Ok(Some(ends))
     }
@@ -113,7 +114,7 @@ impl RangeBuilder {
     /// Records a checkpoint: the last stored block ends exactly after the records hashed so far.
     fn mark(&mut self) {
         if let Some(table) = self.writer.checkpoint().cloned() {
-            let (hasher, data_bytes) = (self.hasher.clone(), self.data_bytes);
+            let (hasher, data_bytes) = (self.hasher.snapshot(), self.data_bytes);
             self.checkpoints.push(Arc::new(Checkpoint { table, hasher, data_bytes }));
         }
     }

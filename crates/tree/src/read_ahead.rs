@@ -85,7 +85,7 @@ pub(crate) fn records_a_block(index: &TableIndex) -> u64 {
 
 /// Returns the number of blocks that hold `records` records, if the first may be the last of its block.
 fn blocks_of(index: &TableIndex, records: u64) -> usize {
-    let blocks = records.div_ceil(records_a_block(index)) + 1;
+    let blocks = records.div_ceil(records_a_block(index)).saturating_add(1);
     usize::try_from(blocks).unwrap_or(usize::MAX)
 }
 

@@ -65,6 +65,17 @@ impl PrefixChanges {
         self.conflicts += u64::from(conflict);
     }
 
+    /// Takes back the count of one path.
+    pub fn discount_path(&mut self, kind: DifferenceKind, conflict: bool) {
+        let count = match kind {
+            DifferenceKind::Added => &mut self.added,
+            DifferenceKind::Removed => &mut self.removed,
+            DifferenceKind::Changed => &mut self.changed,
+        };
+        *count = count.saturating_sub(1);
+        self.conflicts = self.conflicts.saturating_sub(u64::from(conflict));
+    }
+
     /// Counts `paths` more differences of this kind.
     fn count(&mut self, kind: DifferenceKind, paths: u64) {
         match kind {
@@ -84,7 +95,7 @@ impl PrefixChanges {
 
 impl DirectoryQuery {
     /// Returns the common prefix that a key is counted under, unless the key is an item of its own.
-    pub(crate) fn common_prefix(&self, key: &Bytes) -> Option<Bytes> {
+    pub fn common_prefix(&self, key: &Bytes) -> Option<Bytes> {
         common_prefix(key, &self.listing())
     }
 
@@ -142,7 +153,7 @@ impl RollUp {
     }
 
     /// Adds the next item, which may be part of a common prefix.
-    pub(crate) fn merge(&mut self, item: Changed) -> [Option<Changed>; 2] {
+    pub fn merge(&mut self, item: Changed) -> [Option<Changed>; 2] {
         match (item, &mut self.open) {
             (Changed::Path(path), _) => [self.finish(), Some(Changed::Path(path))],
             (Changed::CommonPrefix(more), Some(open)) if open.prefix == more.prefix => {

@@ -239,7 +239,8 @@ impl Recorder {
 
     /// Returns a run's current record, whose key was copied before.
     pub(crate) fn record(&mut self, key: &Bytes, run: &Run) -> Result<Record, TreeError> {
-        let value = Value::from_bytes(self.0.copy(&run.value())).map_err(|error| run.corrupt(&error))?;
+        let stored = run.stored().expect("the run stands at a record");
+        let value = Value::from_bytes(self.0.copy(stored)).map_err(|error| run.corrupt(&error))?;
         Ok(Record { key: key.clone(), value })
     }
 }

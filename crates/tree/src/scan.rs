@@ -14,22 +14,21 @@ use crate::run::{Bounds, Opened, Run};
 use crate::window::Window;
 use crate::{Metarange, Pool, RangeStore, TreeError, TreeId, open_tree};
 
+/// After this many results of one interval, the next intervals are begun and polled, so that they are read while the caller works.
+const RESULTS_BETWEEN_POLLS: usize = 256;
+
 /// A search over the intervals of `K` trees.
 pub(crate) trait Look<const K: usize>: Clone + Send + 'static {
     /// One result.
     type Found: Send + 'static;
 
     /// Returns the results for an interval if they are known without reading it.
-    fn unread(&self, intervals: &ChangedIntervals<K>, interval: &Interval<K>) -> Option<Vec<Self::Found>>;
+    fn unread(&self, interval: &Interval<K>) -> Option<Vec<Self::Found>>;
 
-    /// Requests the results for an interval from another process, if applicable. That process may leave the
-    /// work to this one.
-    fn elsewhere(
-        &self,
-        intervals: &ChangedIntervals<K>,
-        interval: &Interval<K>,
-    ) -> Option<BoxFuture<'static, Option<Vec<Self::Found>>>> {
-        let _ = (intervals, interval);
+    /// Gets the results for an interval in another way, if applicable, such as from another process. If that yields
+    /// nothing, the interval is searched as usual.
+    fn elsewhere(&self, interval: &Interval<K>) -> Option<BoxFuture<'static, Option<Vec<Self::Found>>>> {
+        let _ = interval;
         None
     }
 
@@ -52,6 +51,8 @@ pub(crate) struct Scan<const K: usize, L: Look<K>> {
     ready: vec::IntoIter<L::Found>,
     /// The number of results that the caller has announced.
     wanted: Option<usize>,
+    /// The number of results taken since the work in progress was last polled.
+    taken: usize,
 }
 
 /// The results of an interval, or of its beginning.
@@ -92,6 +93,7 @@ impl<const K: usize, L: Look<K>> Scan<K, L> {
             ahead: None,
             ready: Vec::new().into_iter(),
             wanted: None,
+            taken: 0,
         }
     }
 
@@ -135,10 +137,16 @@ impl<const K: usize, L: Look<K>> Scan<K, L> {
 
     /// Returns the next result. Do not call again after an error.
     pub(crate) async fn next(&mut self) -> Result<Option<L::Found>, TreeError> {
+        if self.taken >= RESULTS_BETWEEN_POLLS && self.wanted.is_none() {
+            self.taken = 0;
+            self.go_ahead().await?.window.alongside(future::ready(())).await;
+        }
         loop {
             if let Some(found) = self.ready.next() {
+                self.taken += 1;
                 return Ok(Some(found));
             }
+            self.taken = 0;
             if let Some(ahead) = &mut self.ahead
                 && let Some((_, search)) = &mut ahead.rest
             {
@@ -184,11 +192,10 @@ impl<const K: usize, L: Look<K>> Scan<K, L> {
         while ahead.window.has_room()
             && ahead.rest.is_none()
             && self.wanted.is_none_or(|wanted| ahead.falls_short_of(wanted))
-            && let Some(start) = ahead.intervals.first_key()
+            && let Some(interval) = ahead.intervals.next(&*self.store).await?
         {
-            let interval = ahead.intervals.next().expect("there is an interval where there is a key");
             let first = self.wanted.filter(|_| ahead.searched == 0 && ahead.begun.is_empty());
-            ahead.begin((&self.look, &self.pool), start, interval, first);
+            ahead.begin((&self.look, &self.pool), interval, first);
         }
         Ok(ahead)
     }
@@ -205,19 +212,16 @@ impl<const K: usize, T: Send + 'static> Ahead<K, T> {
     fn begin(
         &mut self,
         (look, pool): (&impl Look<K, Found = T>, &Pool),
-        start: Bytes,
         interval: Interval<K>,
         first: Option<usize>,
     ) {
-        let ranges = (0..K).flat_map(|tree| self.intervals.ranges(&interval, tree));
-        let bytes = ranges.map(|range| range.size).sum();
-        let work = match look.unread(&self.intervals, &interval) {
+        let (start, bytes) = (interval.first_key(), interval.size());
+        let work = match look.unread(&interval) {
             Some(found) if found.is_empty() => return,
             Some(found) => future::ok(Searched { found, rest: None }).boxed(),
             None => {
-                let ranges = std::array::from_fn(|tree| self.intervals.ranges(&interval, tree));
-                let opening = self.opener.open::<K>(ranges);
-                let elsewhere = look.elsewhere(&self.intervals, &interval);
+                let opening = self.opener.open(interval.ranges.each_ref().map(Vec::as_slice));
+                let elsewhere = look.elsewhere(&interval);
                 let (look, pool, bounds) = (look.clone(), pool.clone(), interval.bounds);
                 async move {
                     if let Some(elsewhere) = elsewhere

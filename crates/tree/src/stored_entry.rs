@@ -76,9 +76,17 @@ pub(crate) fn checksums(data: &[u8]) -> Option<&[u8]> {
 /// invalid or the fields cannot be parsed. A valid entry always has a size.
 #[inline]
 pub(crate) fn size(data: &[u8]) -> Option<u64> {
-    let mut fields = Fields::new(data);
-    let mut size = 0;
-    while let Some((number, wire_type)) = fields.next_field().ok()? {
+    let (mut rest, mut size) = (data, 0);
+    loop {
+        // Most fields have a key and a length of one byte each.
+        while let [key @ 8..0x80, length @ 0..0x80, content @ ..] = rest
+            && key & 7 == LENGTH_DELIMITED
+            && u32::from(key >> 3) != SIZE
+        {
+            rest = content.get(usize::from(*length)..)?;
+        }
+        let mut fields = Fields::new(rest);
+        let Some((number, wire_type)) = fields.next_field().ok()? else { break };
         match number {
             SIZE => size = fields.number(wire_type).ok()?.cast_signed(),
             METADATA => {
@@ -86,6 +94,7 @@ pub(crate) fn size(data: &[u8]) -> Option<u64> {
             }
             _ => fields.skip(number, wire_type).ok()?,
         }
+        rest = fields.rest();
     }
     u64::try_from(size).ok()
 }

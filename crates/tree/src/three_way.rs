@@ -2,10 +2,10 @@
 
 use std::cmp::Ordering;
 
-use crate::intervals::{ChangedIntervals, Interval};
+use crate::intervals::Interval;
 use crate::merge_address::with_merged_address;
 use crate::merge_entries::merge_entries;
-use crate::run::{Run, skip_equal};
+use crate::run::{Run, skip_equal, skip_equal_records};
 use crate::{DifferenceKind, TreeError, Value};
 
 /// Index of the destination among the three trees. It is first, so that intervals end where its ranges start.
@@ -153,6 +153,7 @@ fn follow(dest: &mut Run, base: &Run, source: &Run) -> Result<(), TreeError> {
 /// action either.
 fn skip_unchanged(runs: &mut [Run; 3]) -> Result<(), TreeError> {
     let [_, base, source] = runs;
+    skip_equal_records(base, source)?;
     skip_equal(base, source)
 }
 
@@ -181,11 +182,11 @@ fn compare_ends(left: Option<&[u8]>, right: Option<&[u8]>) -> Ordering {
 
 /// Returns whether a merge keeps the destination in an interval: the source is unchanged, or equals the
 /// destination.
-pub(crate) fn keeps_dest(intervals: &ChangedIntervals<3>, interval: &Interval<3>) -> bool {
-    intervals.same(interval, SOURCE, BASE) || intervals.same(interval, SOURCE, DEST)
+pub(crate) fn keeps_dest(interval: &Interval<3>) -> bool {
+    interval.same(SOURCE, BASE) || interval.same(SOURCE, DEST)
 }
 
 /// Returns whether a merge takes the source unchanged in an interval: the destination changed nothing.
-pub(crate) fn takes_source(intervals: &ChangedIntervals<3>, interval: &Interval<3>) -> bool {
-    intervals.same(interval, DEST, BASE)
+pub(crate) fn takes_source(interval: &Interval<3>) -> bool {
+    interval.same(DEST, BASE)
 }

@@ -6,6 +6,8 @@ use braid_boxed::boxed;
 use braid_sstable::{DataBlock, TableIndex};
 use futures::stream::{self, StreamExt, TryStreamExt};
 
+use crate::descriptor::{Child, Totals};
+use crate::pages::{Walk, open_page};
 use crate::range_file::{index_described, read_blocks};
 use crate::value::entry_size;
 use crate::{RangeDescriptor, RangeStore, TreeError, TreeId, open_tree, prefix_end};
@@ -47,7 +49,7 @@ pub async fn usage(store: &dyn RangeStore, tree: TreeId, prefix: &[u8]) -> Resul
 
 /// Sums the paths of a tree from `from` (inclusive) to `until` (exclusive), if given.
 ///
-/// Inner ranges are counted from their descriptors. It reads only the blocks at both ends of the one or two
+/// Inner ranges and pages are counted from their descriptors. It reads only the blocks at both ends of the one or two
 /// edge ranges, and ranges whose descriptors have no data size, which are those written by lakeFS.
 ///
 /// # Errors
@@ -59,9 +61,8 @@ pub async fn usage_between(
     from: &[u8],
     until: Option<&[u8]>,
 ) -> Result<Usage, TreeError> {
-    let described = |range: &RangeDescriptor| {
-        range.data_bytes.map(|data_bytes| Usage { entries: range.count, data_bytes })
-    };
+    let described =
+        |totals: Totals| totals.data_bytes.map(|data_bytes| Usage { entries: totals.count, data_bytes });
     sum_up(store, tree, KeyInterval { from, until }, described).await
 }
 
@@ -77,7 +78,7 @@ pub async fn count_between(
     from: &[u8],
     until: Option<&[u8]>,
 ) -> Result<u64, TreeError> {
-    let described = |range: &RangeDescriptor| Some(Usage { entries: range.count, data_bytes: 0 });
+    let described = |totals: Totals| Some(Usage { entries: totals.count, data_bytes: 0 });
     Ok(sum_up(store, tree, KeyInterval { from, until }, described).await?.entries)
 }
 
@@ -86,21 +87,25 @@ async fn sum_up(
     store: &dyn RangeStore,
     tree: TreeId,
     stretch: KeyInterval<'_>,
-    described: fn(&RangeDescriptor) -> Option<Usage>,
+    described: fn(Totals) -> Option<Usage>,
 ) -> Result<Usage, TreeError> {
-    let metarange = open_tree(store, tree).await?;
-    let ranges = metarange.ranges()[metarange.position(stretch.from)..].iter();
-    let ranges = ranges.take_while(|range| !stretch.ends_before(&range.min_key));
-    let mut total = Usage::default();
-    let mut unknown = Vec::new();
-    for range in ranges {
-        match described(range) {
-            Some(usage) if stretch.holds(range) => total = total.plus(usage),
-            _ => unknown.push(range),
+    let mut walk = Walk::new(open_tree(store, tree).await?);
+    let (mut total, mut unknown) = (Usage::default(), Vec::new());
+    walk.pass_before(stretch.from);
+    while let Some(head) = walk.head().filter(|head| !stretch.ends_before(head.min_key())) {
+        match (described(head.totals()), head) {
+            (Some(usage), _) if stretch.holds(head) => total = total.plus(usage),
+            (_, Child::Range(range)) => unknown.push(range.clone()),
+            (_, Child::Page(page)) => {
+                walk.enter(open_page(store, page).await?);
+                walk.pass_before(stretch.from);
+                continue;
+            }
         }
+        walk.pass(1);
     }
     // Collected up front, because the future of a stream that creates them lazily is not `Send` for callers.
-    let reads: Vec<_> = unknown.into_iter().map(|range| usage_in(store, range, stretch)).collect();
+    let reads: Vec<_> = unknown.iter().map(|range| usage_in(store, range, stretch)).collect();
     let read = stream::iter(reads).buffer_unordered(RANGES_AT_ONCE);
     read.try_fold(total, async |sum, usage| Ok(sum.plus(usage))).await
 }
@@ -117,8 +122,8 @@ impl KeyInterval<'_> {
         self.until.is_some_and(|until| key >= until)
     }
 
-    fn holds(&self, range: &RangeDescriptor) -> bool {
-        &range.min_key[..] >= self.from && !self.ends_before(&range.max_key)
+    fn holds(&self, child: &Child) -> bool {
+        child.min_key() >= self.from && !self.ends_before(child.max_key())
     }
 }
 

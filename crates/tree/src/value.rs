@@ -11,6 +11,9 @@ use crate::{EntryView, stored_entry};
 /// Maximum size of an identity or of data, in bytes.
 pub const MAX_PART_BYTES: usize = 41_943_040;
 
+/// The stored bytes of a [tombstone](Value::tombstone): an empty identity and empty data.
+pub(crate) const TOMBSTONE: &[u8] = &[0, 0];
+
 /// Size of a usual entry in bytes, for the first allocation.
 const USUAL_ENTRY_BYTES: usize = 256;
 
@@ -62,6 +65,16 @@ impl Value {
         let mut bytes = Vec::with_capacity(identity.len() + data.len() + 10);
         frame(identity, data, &mut bytes);
         Self(bytes.into())
+    }
+
+    /// Returns the value that marks a deleted path in a tree of changes. No entry has it, since entries have an identity.
+    pub fn tombstone() -> Self {
+        Self(Bytes::from_static(TOMBSTONE))
+    }
+
+    /// Returns the value, unless it is a [tombstone](Self::tombstone).
+    pub fn unless_tombstone(self) -> Option<Self> {
+        (self.0 != TOMBSTONE).then_some(self)
     }
 
     /// Creates a value from stored bytes.

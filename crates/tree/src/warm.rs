@@ -27,13 +27,14 @@ pub async fn warm(
         return Ok(());
     }
     let trees = future::try_join(open_tree(store, tree), open_tree(store, beside)).await?;
-    let intervals =
+    let mut intervals =
         ChangedIntervals::new([trees.0, trees.1], Bounds::default(), Limits::of_fold(pool).ramp());
     let mut wanted: Vec<RangeDescriptor> = Vec::new();
-    for interval in intervals.clone().take(PLACES) {
-        let known = intervals.ranges(&interval, 1);
+    for _ in 0..PLACES {
+        let Some(interval) = intervals.next(store).await? else { break };
+        let [own, known] = interval.ranges;
         let is_known = |range: &RangeDescriptor| known.iter().any(|known| known.id == range.id);
-        wanted.extend(intervals.ranges(&interval, 0).iter().filter(|range| !is_known(range)).cloned());
+        wanted.extend(own.into_iter().filter(|range| !is_known(range)));
     }
     future::try_join_all(wanted.iter().map(|range| store.range(&range.id))).await.map(drop)
 }

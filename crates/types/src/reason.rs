@@ -40,6 +40,8 @@ reasons! {
     CertificateRefused = "certificate_refused";
     /// The token of an OIDC issuer is not accepted.
     TokenRefused = "token_refused";
+    /// The user is suspended.
+    UserSuspended = "user_suspended";
     /// Too many attempts to sign in have failed.
     TooManyAttempts = "too_many_attempts";
     /// The caller's rights changed while a response was streamed.
@@ -48,6 +50,8 @@ reasons! {
     HostNotAllowed = "host_not_allowed";
     /// The setting was changed after the revision that the request names.
     RevisionChanged = "revision_changed";
+    /// A ref or the uncommitted changes are not in the state that the request expects.
+    UnexpectedState = "unexpected_state";
     /// A required check or a hook has refused the change. The subject is the id of their run.
     CheckFailed = "check_failed";
     /// A webhook of that name exists.
@@ -74,6 +78,10 @@ reasons! {
     Replaced = "replaced";
     /// The position in the change feed is later than the backup from which the installation was restored.
     Restored = "restored";
+    /// The commit's tree is still being written. Repeating the request waits for the same work.
+    CommitRunning = "commit_running";
+    /// The commit was cancelled, and its changes are still uncommitted.
+    CommitCancelled = "commit_cancelled";
 }
 
 impl Reason {

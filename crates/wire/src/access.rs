@@ -1,6 +1,6 @@
 //! Groups, policies and grants.
 
-use braid_types::{Code, Error, Time};
+use braid_types::{Code, Error, RepositoryName, Time};
 
 use crate::field::{Field, record};
 use crate::page::batch;
@@ -125,7 +125,29 @@ record! {
         policies: Vec<Policy>,
         /// The grants.
         grants: Vec<Grant>,
-    } with new
+        /// Whether it is a suspended user.
+        suspended: bool,
+    }
+}
+
+impl Access {
+    /// Creates it for a group, or a user that is not suspended.
+    pub fn new(
+        unrestricted: impl Into<bool>,
+        origin: impl Into<String>,
+        groups: impl Into<Vec<Group>>,
+        policies: impl Into<Vec<Policy>>,
+        grants: impl Into<Vec<Grant>>,
+    ) -> Self {
+        Self {
+            unrestricted: unrestricted.into(),
+            origin: origin.into(),
+            groups: groups.into(),
+            policies: policies.into(),
+            grants: grants.into(),
+            suspended: false,
+        }
+    }
 }
 
 record! {
@@ -346,6 +368,14 @@ record! {
         action: String,
         /// `REPOSITORY/REF/PATH` or a beginning of that; the name of a user, a group or a policy; a URI; or empty.
         resource: String,
+    } with new
+}
+
+record! {
+    /// Returns the grants that name a repository, also by a pattern.
+    ListRepositoryGrants = ListRepositoryGrantsRequest {
+        /// The repository, which need not exist.
+        repository: RepositoryName,
     } with new
 }
 

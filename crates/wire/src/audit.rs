@@ -37,6 +37,8 @@ record! {
         request_id: String,
         /// What the other fields do not say, or the reason of a refusal.
         detail: String,
+        /// The id of the session or token that was used.
+        token_id: String,
     }
 }
 
@@ -46,9 +48,9 @@ record! {
     ReadAudit = ReadAuditRequest {
         /// The user.
         user: String,
-        /// An action, such as `fs:WriteObject` or `WriteObject`.
+        /// An action, such as `fs:WriteObject` or `WriteObject`, with those that are part of it.
         action: String,
-        /// The repository.
+        /// The repository. With it, the permission on that repository is enough.
         repository: String,
         /// A prefix of paths. A change of a directory around it counts, too.
         path: String,
@@ -56,7 +58,7 @@ record! {
         since: Option<Time> as optional,
         /// The time before which requests ended.
         until: Option<Time> as optional,
-        /// Only requests that lacked credentials or rights.
+        /// Only requests that lacked credentials or permissions, or that protection, a read-only repository or a check refused.
         only_refused: bool,
         /// Maximum number of records; without it, all.
         limit: Option<u32>,

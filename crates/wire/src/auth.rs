@@ -123,7 +123,7 @@ pub struct DeleteAccessKey {
     pub id: String,
 }
 
-message!(User = User { name, created_at: required });
+message!(User = User { name, created_at: required; unrestricted, suspended });
 message!(AccessKey = AccessKey { id, user, created_at: required; expires_at, last_used_at });
 message!(NewAccessKey = NewAccessKey { key: required, secret });
 message!(CreateUser = CreateUserRequest { name });

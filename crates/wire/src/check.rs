@@ -150,7 +150,7 @@ record! {
         commit_id: CommitId,
         /// When it was given.
         approved_at: Time as required,
-        /// Whether that is still the branch's head.
+        /// Whether that is still the branch's head and, in an open pull request, the approval counts.
         current: bool,
     } with new
 }

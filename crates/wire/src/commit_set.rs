@@ -64,15 +64,16 @@ impl Field for SetMember {
     }
 }
 
-/// Reads a member, which has no request id of its own.
-fn alone<T: Field>(wire: T::Wire) -> Result<T, Error>
+/// Reads a request within another. It has no request id of its own.
+pub(crate) fn alone<T: Field>(wire: T::Wire) -> Result<T, Error>
 where
     T::Wire: Mutation,
 {
     match wire.request_id()? {
         None => T::read(wire),
         Some(id) => {
-            let message = "request_id: it must be empty: the id of the set applies to all members";
+            let message =
+                "request_id: it must be empty: the id of the outer request applies to all within it";
             Err(Error::new(Code::InvalidArgument, id.as_str(), message))
         }
     }

@@ -6,7 +6,7 @@ use braid_types::{
 
 use crate::field::{Field, conversions, enumeration, in_field, message, unknown_value};
 use crate::object::Object;
-use crate::page::{batch, page};
+use crate::page::page;
 use crate::proto;
 
 /// Returns the differences between two refs.
@@ -112,7 +112,6 @@ message!(DiffBranch = DiffBranchRequest { repository, branch, prefix, delimiter,
 message!(DiffEntry = DiffEntry { path, kind, left: optional, right: optional, conflict });
 message!(PrefixChanges = PrefixChanges { prefix, added, removed, changed, conflicts });
 conversions!(DiffItem = DiffItem);
-batch!(DiffItem = DiffResponse.items);
 page!(DiffItem = ListDiffResponse.items);
 enumeration!(DiffKind = DiffKind { Added => Added, Removed => Removed, Changed => Changed });
 

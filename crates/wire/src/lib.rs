@@ -7,14 +7,17 @@ mod attributes;
 mod audit;
 mod auth;
 mod backup;
+mod bindings;
 mod check;
 mod cloud_event;
 mod cluster;
 mod commit;
+mod commit_job;
 mod commit_set;
 mod conflicts;
 mod data_cache;
 mod diff;
+mod diff_batch;
 mod feed;
 mod field;
 mod file_system;
@@ -39,6 +42,7 @@ mod object_view;
 mod page;
 pub mod proto;
 mod protobuf;
+mod publish;
 mod pull;
 mod reference;
 mod refs_dump;
@@ -53,8 +57,10 @@ mod server;
 mod settings;
 mod status;
 mod structure;
+mod tokens;
 mod transfer;
 mod usage;
+mod user_info;
 mod warm;
 mod warning;
 
@@ -64,8 +70,8 @@ mod tests;
 pub use access::{
     Access, AccessDecision, AccessMatch, AddGrant, AddGroupMember, AttachPolicy, CheckAccess, CreateGroup,
     CreatePolicy, CreateUserWithGrants, DeleteGroup, DeletePolicy, DetachPolicy, GetAccess, GetGroup,
-    GetPolicy, Grant, Group, Groups, ListGroupMembers, ListGroups, ListPolicies, Policies, Policy,
-    RemoveGrant, RemoveGroupMember, Subject, SubjectGrant, UpdatePolicy,
+    GetPolicy, Grant, Group, Groups, ListGroupMembers, ListGroups, ListPolicies, ListRepositoryGrants,
+    Policies, Policy, RemoveGrant, RemoveGroupMember, Subject, SubjectGrant, UpdatePolicy,
 };
 pub use apply::{Apply, ApplyOperation, ApplyResult, Copy, Operation, Precondition, Removal, Rule};
 pub use attributes::{
@@ -77,6 +83,9 @@ pub use auth::{
     ListAccessKeys, ListUsers, NewAccessKey, User, Users,
 };
 pub use backup::{Backup, Backups, DeleteBackup, TakeOverReport};
+pub use bindings::{
+    BindGroup, GroupBinding, GroupBindings, ListGroupBindings, RebindUser, UnbindGroup, UnbindUser,
+};
 pub use braid_types::{DiffMode, FsckProgress, PrefixChanges, RefKind, RefsProgress, ResetScope};
 pub use check::{
     Approval, ApprovePullRequest, CheckResult, CheckRun, Checks, CommitStatus, GetCheckRun, GetChecks,
@@ -88,6 +97,7 @@ pub use cluster::{
     RemoveCoordinator, SetWorkerDraining, TransferLeadership, WorkerFigures, WorkerState,
 };
 pub use commit::{CommitBranch, CommitInfo, CommitPaths, CommitTree, GetCommit, Log};
+pub use commit_job::{CancelCommitJob, CommitJob, GetCommitJob};
 pub use commit_set::{CommitSet, SetMember};
 pub use conflicts::{
     CherryPickWithOptions, ConflictChoice, ListConflicts, MergePullRequestWithChoices, MergeSide,
@@ -97,6 +107,7 @@ pub use data_cache::{
     CACHED_DOWNLOAD, CACHED_OPEN, PREFER_CACHE_HEADER, WarmData, WarmDataProgress, ZONE_HEADER,
 };
 pub use diff::{Diff, DiffBranch, DiffEntry, DiffItem, DiffKind, ListDiff};
+pub use diff_batch::{DiffBatch, DiffItemEncoder, EncodedDiffItem};
 pub use feed::{
     CreateWebhook, DeleteConsumer, DeleteWebhook, Event, GetWebhookSecret, ListConsumers, ListWebhooks,
     ReadDeadLetters, SetConsumer, Watch, WebhookSecret,
@@ -137,6 +148,10 @@ pub use object::{
 pub use object_summary::{ObjectSummary, StatObjects};
 pub use object_view::ObjectView;
 pub use page::{Page, page_items};
+pub use publish::{
+    ChangesDigest, CompareRefs, Comparison, ExpectedState, GetChangesDigest, HeadChange, Preview, Publish,
+    PublishSet,
+};
 pub use pull::{
     CreatePullRequest, GetPullRequest, ListPullRequests, MergePullRequest, PullRequest, PullRequestFilter,
     PullRequestStatus, UpdatePullRequest,
@@ -145,7 +160,9 @@ pub use reference::{
     Branch, CreateBranch, CreateTag, DeleteBranch, DeleteTag, FindMergeBase, GetBranch, GetTag,
     HardResetBranch, ListBranches, ListTags, MergeBase, ResetBranch, ResolveRef, ResolvedRef, Tag,
 };
-pub use refs_dump::{DumpEvent, DumpRefs, DumpedRefs, RefsManifest, RestoreEvent, RestoreRefs, RestoredRefs};
+pub use refs_dump::{
+    DumpEvent, DumpRefs, DumpedRefs, RefsManifest, RestoreEvent, RestoreRefs, RestoredRefs, WriteDump,
+};
 pub use repository::{
     CreateRepository, DeleteRepository, DeleteRepositoryData, GetRepository, ListRepositories,
     MeasureRepositoryData, Repository, RepositoryDataProgress,
@@ -158,14 +175,18 @@ pub use server::{Identity, Limits, ServerInfo};
 pub use settings::{
     BranchProtection, BranchRetention, DeleteRetention, GetBranchProtection, GetOptions,
     GetRepositoryMetadata, GetRetention, RepositoryMetadata, Retention, SetBranchProtection,
-    SetDefaultBranch, SetReadOnly, SetRetention, UpdateOptions, UpdateRepositoryMetadata,
+    SetDefaultBranch, SetReadOnly, SetRetention, UpdateOptions, UpdateRepositoryMetadata, UpgradeRepository,
 };
 pub use status::{Call, error_from_status, status_from_error};
 pub use structure::{DeletePrefix, MoveDirectory, MoveObject};
+pub use tokens::{ListTokens, RevokeAllTokens, RevokeToken, SignOut, TokenInfo, TokenInfos};
 pub use transfer::{
     CreateUpload, CreateUploads, DataOrigin, DirectUpload, Download, GetDownloadUrl, Link, LinkObject,
     LinkUpload, LinkUploads, StreamDownloads, Upload, UploadTarget,
 };
 pub use usage::{GetUsage, PrefixUsage, StreamUsage, Usage};
+pub use user_info::{
+    RequireRoles, ResumeUser, RoleChanges, SuspendUser, UnrestrictedUsers, UserInfo, UserInfos,
+};
 pub use warm::{Warm, Warmed};
 pub use warning::WARNING_HEADER;

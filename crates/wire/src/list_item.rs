@@ -1,7 +1,7 @@
 //! The items of a listing: decoded, encoded, and read in place.
 
 use braid_types::{Code, Error, PathPrefix};
-use bytes::BytesMut;
+use bytes::{Bytes, BytesMut};
 
 use crate::field::{Field, conversions, in_field};
 use crate::page::page;
@@ -81,12 +81,17 @@ impl ListItemEncoder {
     pub fn object(&mut self, object: &ObjectView<'_>) -> EncodedListItem {
         self.scratch.clear();
         object.encode(&mut self.scratch);
-        if self.chunk.capacity() < self.scratch.len() {
-            self.chunk = BytesMut::with_capacity(self.scratch.len().max(CHUNK_BYTES));
-        }
-        self.chunk.extend_from_slice(&self.scratch);
-        EncodedListItem(Item::Object(self.chunk.split().freeze()))
+        EncodedListItem(Item::Object(copy_to_chunk(&mut self.chunk, &self.scratch)))
     }
+}
+
+/// Copies bytes into a shared allocation, which is replaced when it is full.
+pub(crate) fn copy_to_chunk(chunk: &mut BytesMut, bytes: &[u8]) -> Bytes {
+    if chunk.capacity() < bytes.len() {
+        *chunk = BytesMut::with_capacity(bytes.len().max(CHUNK_BYTES));
+    }
+    chunk.extend_from_slice(bytes);
+    chunk.split().freeze()
 }
 
 page!(ListItem = ListObjectsResponse.items);

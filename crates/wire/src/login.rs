@@ -58,7 +58,29 @@ record! {
         session_token: Secret,
         /// The end of both.
         expires_at: Time as required,
-    } with new
+        /// The id by which both are listed and revoked; empty from a server that cannot do that.
+        id: String,
+    }
+}
+
+impl TemporaryCredentials {
+    /// Creates them without an id.
+    pub fn new(
+        token: impl Into<Secret>,
+        access_key_id: impl Into<String>,
+        secret_access_key: impl Into<Secret>,
+        session_token: impl Into<Secret>,
+        expires_at: impl Into<Time>,
+    ) -> Self {
+        Self {
+            token: token.into(),
+            access_key_id: access_key_id.into(),
+            secret_access_key: secret_access_key.into(),
+            session_token: session_token.into(),
+            expires_at: expires_at.into(),
+            id: String::new(),
+        }
+    }
 }
 
 record! {

@@ -25,6 +25,15 @@ pub struct DumpRefs {
     pub repository: RepositoryName,
 }
 
+/// [`DumpRefs`] with its options.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct WriteDump {
+    /// The repository.
+    pub repository: RepositoryName,
+    /// Whether all commits get flat copies of their paged trees, and not only those of branches and tags.
+    pub all_commits: bool,
+}
+
 /// The result of a dump.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DumpedRefs {
@@ -92,7 +101,8 @@ pub enum RestoreEvent {
 
 message!(RefsManifest = RefsManifest { commits_meta_range_id, branches_meta_range_id, tags_meta_range_id });
 message!(RefsProgress = RefsProgress { commits, commits_total, branches, tags, checked });
-message!(DumpRefs = DumpRefsRequest { repository });
+message!(WriteDump = DumpRefsRequest { repository, all_commits });
+message!(DumpRefs = DumpRefsRequest { repository; all_commits });
 message!(
     DumpedRefs = DumpedRefs {
         manifest: required,

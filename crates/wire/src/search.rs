@@ -49,7 +49,7 @@ pub struct SearchHit {
 }
 
 message!(
-    Search = SearchRequest { repository, reference, prefix, query, order, presign, page_size, page_token }
+    Search = SearchRequest { repository, reference, prefix, query, order, presign, page_size, page_token; omit_total }
 );
 message!(SearchResults = SearchResults { hits, total, next_page_token });
 message!(SearchHit = SearchHit { object: required, url, expires_at: optional });

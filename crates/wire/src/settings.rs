@@ -15,6 +15,13 @@ pub struct SetReadOnly {
     pub read_only: bool,
 }
 
+/// Gives a repository the latest format of trees.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct UpgradeRepository {
+    /// The repository.
+    pub repository: RepositoryName,
+}
+
 /// Makes another branch the default one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SetDefaultBranch {
@@ -118,6 +125,7 @@ pub struct DeleteRetention {
 }
 
 message!(SetReadOnly = SetReadOnlyRequest { repository, read_only } mutation);
+message!(UpgradeRepository = UpgradeRepositoryRequest { repository } mutation);
 message!(SetDefaultBranch = SetDefaultBranchRequest { repository, branch } mutation);
 message!(GetRepositoryMetadata = GetRepositoryMetadataRequest { repository });
 message!(RepositoryMetadata = RepositoryMetadata { metadata });

@@ -19,7 +19,7 @@ use crate::values::switch;
 /// Options of the servers that users call. Give all of them the same.
 #[derive(Debug, Args)]
 pub(crate) struct AccessOptions {
-    /// What a user gets who is created without a role by someone with full access
+    /// What a user gets who is created without a role by someone with full access; `braid user require-roles` overrides it
     #[arg(long, value_name = "ROLE", env = "BRAID_DEFAULT_ROLE", default_value = "admin")]
     default_role: DefaultRole,
 
@@ -39,7 +39,7 @@ pub(crate) struct AccessOptions {
     #[arg(long, value_name = "FILE", env = "BRAID_CLIENT_CRL", requires = "client_ca")]
     client_crl: Option<PathBuf>,
 
-    /// Addresses and networks of the proxies whose X-Forwarded-For is believed; none by default
+    /// Addresses and networks of the proxies whose X-Forwarded-For and X-Forwarded-Host are believed; none by default
     #[arg(long, value_name = "CIDR,…", env = "BRAID_TRUSTED_PROXIES", value_delimiter = ',')]
     trusted_proxies: Vec<String>,
 

@@ -46,7 +46,7 @@ pub struct ServerConfig {
     pub access: AccessConfig,
     /// Limits on requests, and schedules.
     pub operation: OperationConfig,
-    /// Base of the local store's presigned URLs; `None` uses the HTTP address.
+    /// URL of a proxy in front of the HTTP port, without a path. The local store's presigned URLs are signed for it.
     pub public_url: Option<String>,
     /// Storage for data and committed trees.
     pub storage: StorageConfig,

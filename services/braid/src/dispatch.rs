@@ -2,6 +2,7 @@
 
 mod body_memory;
 mod download_memory;
+mod front_door;
 
 use std::convert::Infallible;
 use std::sync::{Arc, OnceLock};
@@ -16,13 +17,14 @@ use braid_gateway::{Gateway, S3Gateway, presigned_by, serves_path, signer, unava
 use braid_memory_budget::{Exhausted, budget};
 use braid_metadata::LoadSettings;
 use braid_pages::Pages;
-use braid_s3_server::S3Endpoint;
+use braid_s3_server::{NeverReplace, S3Endpoint};
 use futures::future::BoxFuture;
 use tokio::sync::Semaphore;
 use tower::Service;
 use tracing::{Instrument, Span};
 
 use self::body_memory::BodyMemory;
+pub(crate) use self::front_door::FrontDoor;
 use crate::http::{HEALTH_PATH, READY_PATH};
 use crate::{http_span, metrics};
 
@@ -79,6 +81,7 @@ pub(crate) struct Dispatch {
     checks: Router,
     store: Option<Arc<ServedStore>>,
     gateway: Option<GatewaySlot>,
+    front_door: Arc<FrontDoor>,
     /// Whether it serves metrics and readiness.
     monitors: bool,
     /// A permit for each request to the gateway whose response has not begun.
@@ -92,10 +95,16 @@ impl Dispatch {
             checks,
             store: store.map(Arc::new),
             gateway,
+            front_door: Arc::default(),
             monitors: true,
             room: Arc::new(Semaphore::new(0)),
         }
         .limited(LoadSettings::default())
+    }
+
+    /// Sets the addresses at which the port is reached.
+    pub(crate) fn behind(self, front_door: FrontDoor) -> Self {
+        Self { front_door: Arc::new(front_door), ..self }
     }
 
     /// Bounds the requests to the gateway. Uploads spend most of their time outside of the service's own limit.
@@ -166,6 +175,11 @@ impl Dispatch {
             Destination::Store => match self.store {
                 Some(store) => {
                     forget_other_credentials(&mut request);
+                    // Only the gateway's own service presigns URLs for the store beside it, each for a new object.
+                    if self.gateway.is_some() && presigned_by(request.uri()).is_some() {
+                        self.front_door.restore_store_host(&mut request);
+                        request.extensions_mut().insert(NeverReplace);
+                    }
                     answered(store.endpoint.clone().call(request).await)
                 }
                 None => StatusCode::NOT_FOUND.into_response(),
@@ -173,7 +187,8 @@ impl Dispatch {
         }
     }
 
-    async fn api(self, request: Request<Body>) -> Response<Body> {
+    async fn api(self, mut request: Request<Body>) -> Response<Body> {
+        self.front_door.introduce(&mut request);
         let Some(slot) = self.gateway else { return StatusCode::NOT_FOUND.into_response() };
         match slot.0.get() {
             Some(protocols) => answered(protocols.routes.clone().call(request).await),
@@ -181,7 +196,8 @@ impl Dispatch {
         }
     }
 
-    async fn pages(self, request: Request<Body>) -> Response<Body> {
+    async fn pages(self, mut request: Request<Body>) -> Response<Body> {
+        self.front_door.introduce(&mut request);
         match self.gateway.and_then(|slot| slot.0.get().map(|protocols| protocols.pages.clone())) {
             Some(pages) => pages.answer(request).await,
             None => braid_pages::unavailable("the server is starting"),
@@ -191,7 +207,12 @@ impl Dispatch {
     async fn s3(self, mut request: Request<Body>) -> Response<Body> {
         forget_other_credentials(&mut request);
         match self.gateway.and_then(|slot| slot.0.get().map(|protocols| protocols.s3.clone())) {
-            Some(mut gateway) => answered(gateway.call(request).await),
+            Some(mut gateway) => {
+                if !gateway.has_host(request.headers()) {
+                    self.front_door.restore_public_host(&mut request);
+                }
+                answered(gateway.call(request).await)
+            }
             None => StatusCode::SERVICE_UNAVAILABLE.into_response(),
         }
     }

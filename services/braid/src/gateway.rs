@@ -92,6 +92,7 @@ impl GatewayNode {
             grpc: None,
             http: self.http,
             gateway: true,
+            public_url: self.gateway.public_url,
             s3_domain: self.gateway.s3_domain,
             ..node
         })

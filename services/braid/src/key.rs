@@ -46,7 +46,7 @@ struct Create {
     #[command(flatten)]
     store: Store,
 
-    /// User that the key is for; created with full access if it does not exist
+    /// User that the key is for; created if it does not exist, with full access or, if roles are required, the role admin
     #[arg(long, value_name = "NAME", default_value = "admin", allow_hyphen_values = true)]
     user: String,
 }
@@ -76,19 +76,23 @@ impl Key {
                 println!("  export BRAID_ACCESS_KEY_ID={}", key.id);
                 println!("  export BRAID_SECRET_ACCESS_KEY={}", key.secret.expose());
             }
-            Action::Reseal(store) => with_store(&store, ("key.reseal", Target::default()), reseal).await?,
+            Action::Reseal(store) => {
+                with_store(&store, ("key.reseal", |_: &()| Target::default()), reseal).await?;
+            }
         }
         Ok(())
     }
 }
 
 async fn create_key(create: &Create) -> anyhow::Result<NewKey> {
-    let (action, other) = ("auth:CreateCredentials".to_owned(), format!("user '{}'", create.user));
-    with_store(
-        &create.store,
-        ("key.create", Target { action, other, ..Target::default() }),
-        async |bootstrap, kv| Ok(bootstrap.keys(kv).await?.create(&create.user).await?),
-    )
+    let target = |key: &NewKey| Target {
+        action: "auth:CreateCredentials".to_owned(),
+        other: format!("user '{}', access key {}", create.user, key.id),
+        ..Target::default()
+    };
+    with_store(&create.store, ("key.create", target), async |bootstrap, kv| {
+        Ok(bootstrap.keys(kv).await?.create(&create.user).await?)
+    })
     .await
 }
 
@@ -116,7 +120,7 @@ async fn reseal(bootstrap: &Bootstrap, kv: &Arc<dyn Kv>) -> anyhow::Result<()> {
 /// Opens the store, runs `work`, records that in the audit log, and closes the store.
 async fn with_store<T>(
     store: &Store,
-    (operation, target): (&str, Target),
+    (operation, target): (&str, impl FnOnce(&T) -> Target),
     work: impl AsyncFnOnce(&Bootstrap, &Arc<dyn Kv>) -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
     let bootstrap = match &store.kv {
@@ -137,8 +141,8 @@ async fn with_store<T>(
     };
     let kv = bootstrap.open_kv().await?.kv;
     let done = work(&bootstrap, &kv).await;
-    if done.is_ok() {
-        bootstrap.audit(&kv, operation, target).await;
+    if let Ok(result) = &done {
+        bootstrap.audit(&kv, operation, target(result)).await;
     }
     kv.close().await;
     done

@@ -17,7 +17,7 @@ use clap::{ArgAction, Args, ValueEnum};
 use crate::metrics;
 use crate::storage::StorageConfig;
 use crate::tls_options::{ClusterTls, load};
-use crate::values::{domain, listed_host, switch, url};
+use crate::values::{domain, listed_host, switch, url, url_without_path};
 
 /// Variable that holds the master key itself, as an alternative to a file.
 const MASTER_KEY_ENV: &str = "BRAID_MASTER_KEY";
@@ -53,6 +53,11 @@ impl Listen {
 /// Options of the gateway.
 #[derive(Debug, Args)]
 pub(crate) struct GatewayOptions {
+    /// URL at which clients reach the HTTP port through a proxy or a forwarded port, without a path. Presigned URLs of the
+    /// data folder begin with it, and so do redirects and Iceberg's S3 endpoint for clients of that proxy
+    #[arg(long, value_name = "URL", env = "BRAID_PUBLIC_URL", value_parser = url_without_path)]
+    pub(crate) public_url: Option<String>,
+
     /// Domain of the S3 API, such as s3.lake.example, for clients that put the bucket into the host name
     /// (REPOSITORY.DOMAIN)
     #[arg(long, value_name = "DOMAIN", env = "BRAID_S3_DOMAIN", value_parser = domain)]

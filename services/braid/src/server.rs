@@ -20,7 +20,7 @@ use tokio_util::sync::CancellationToken;
 use crate::bootstrap::{Bootstrap, OpenKv, stop_on_restore};
 use crate::config::{AccessConfig, ServerConfig};
 use crate::data_folder::DataFolder;
-use crate::dispatch::{Dispatch, GatewaySlot};
+use crate::dispatch::{Dispatch, FrontDoor, GatewaySlot};
 use crate::http::{self, Addresses, Ports};
 use crate::local_cluster::LocalCluster;
 use crate::metrics;
@@ -103,7 +103,13 @@ impl Server {
         let readiness = Arc::new(Readiness::new(storage, stop.clone()));
         metrics::read_from(&readiness);
         let gateway = config.gateway.then(GatewaySlot::default);
-        let dispatch = dispatch(&readiness, local, gateway.clone()).limited(config.operation.load);
+        let front_door = FrontDoor::new(
+            config.public_url.as_deref(),
+            local.as_ref().map(|local| local.endpoint.as_str()),
+            config.access.trusted_proxies.clone(),
+        );
+        let dispatch =
+            dispatch(&readiness, local, gateway.clone()).limited(config.operation.load).behind(front_door);
         tokio::spawn(metrics::keep_up(http_stop.clone()));
         let http = spawn_http(http, dispatch, http_stop.clone(), stop.clone());
 
@@ -125,11 +131,15 @@ impl Server {
             watch(&parts);
             let settings = settings(&config);
             let metadata = Metadata::new(parts.clone(), settings.clone())?;
+            let service = metadata.service();
+            if let Err(error) = service.prepare_issuers().await {
+                tracing::warn!(%error, "cannot prepare the store for OIDC; the next sign-in tries again");
+            }
             if let Some(local) = &local_cluster {
                 local.jobs.compute_with(&metadata);
             }
             let pages = braid_pages::Pages::new(braid_pages::Parts {
-                service: metadata.service(),
+                service,
                 clock: Arc::clone(&parts.clock),
                 program: config.operation.hooks.program.clone(),
             });
@@ -286,7 +296,11 @@ pub(crate) fn watch(parts: &Parts) {
 }
 
 pub(crate) fn settings(config: &ServerConfig) -> Settings {
-    let defaults = braid_metadata::CatalogSettings::default();
+    let mut defaults = braid_metadata::CatalogSettings::default();
+    if std::env::var_os("BRAID_TEST_TINY_TREES").is_some_and(|value| value == "1") {
+        tracing::warn!("BRAID_TEST_TINY_TREES is set, which makes trees slow: use it only for tests");
+        defaults = defaults.with_tiny_trees();
+    }
     let AccessConfig { default_full_access, issuers, session_lifetime, trusted_proxies, audit } =
         config.access.clone();
     Settings {

@@ -18,7 +18,7 @@ use crate::options::{
 use crate::server::Server;
 use crate::storage::StorageConfig;
 use crate::tls_options::HttpOptions;
-use crate::values::{switch, url};
+use crate::values::switch;
 use crate::{logging, serve};
 
 /// Starts a complete server in one process: metadata service, key-value store and object store.
@@ -52,10 +52,6 @@ pub struct Up {
 
     #[command(flatten)]
     listen: Listen,
-
-    /// Base of presigned URLs, if clients reach the HTTP port at another address
-    #[arg(long, value_name = "URL", env = "BRAID_PUBLIC_URL", value_parser = url)]
-    public_url: Option<String>,
 
     /// Store data and committed trees here instead of in the data folder: s3://bucket/prefix. Credentials are found as
     /// AWS's tools find them: variables, profile, role
@@ -137,7 +133,7 @@ impl Up {
             grpc: Some(self.listen.grpc),
             http: self.listen.http,
             tls,
-            public_url: self.public_url,
+            public_url: self.gateway.public_url,
             storage,
             s3_domain: self.gateway.s3_domain,
             ..ServerConfig::in_folder(self.data)

@@ -67,6 +67,18 @@ pub(crate) fn url(text: &str) -> Result<String, &'static str> {
     check_server_url(text).map(|()| text.to_owned())
 }
 
+/// S3's clients and the web UI's links expect the server at the root of its host.
+pub(crate) fn url_without_path(text: &str) -> Result<String, &'static str> {
+    check_server_url(text)?;
+    let url = text.trim_end_matches('/');
+    match url.matches('/').count() {
+        2 => Ok(url.to_owned()),
+        _ => Err(
+            "it must have no path: Braid cannot be served below one, so give it a host name or a port of its own",
+        ),
+    }
+}
+
 pub(crate) fn domain(text: &str) -> Result<String, &'static str> {
     match parse_host(text) {
         Some((domain, None)) => Ok(domain.to_owned()),
@@ -115,6 +127,7 @@ mod tests {
             ("--mvcc-retention=90m", "hours"),
             ("--metric-aliases=maybe", "true or false"),
             ("--public-url=lake:8000", "http://host:port"),
+            ("--public-url=https://lake/braid/", "no path"),
             ("--s3-endpoint=minio:9000", "http://host:port"),
             ("--s3-public-url=http://", "host's name"),
             ("--s3-domain=s3.example:8000", "without scheme, port"),

@@ -22,8 +22,6 @@ use braid_types::{Code, Error, RefExpression, RepositoryName, Result};
 use braid_wire::{GetRepository, ResolveRef};
 use bytes::Bytes;
 use http::StatusCode;
-use http::header::HOST;
-use http::request::Parts;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
@@ -31,6 +29,7 @@ pub(crate) use self::error::render_error;
 use self::route::{Operation, ROUTES, Route};
 use crate::bound_service::BoundService;
 use crate::http::{App, BODY_BYTES, Front, Protocol};
+use crate::origin::Origin;
 
 pub(crate) const PROTOCOL: Protocol = Protocol { prefixes: &[ROOT], router };
 
@@ -45,8 +44,7 @@ struct Call {
     route: Route,
     query: HashMap<String, String>,
     body: Bytes,
-    /// The URL of this gateway, as the client reached it.
-    endpoint: String,
+    origin: Origin,
 }
 
 fn router(app: &App) -> Router<App> {
@@ -69,6 +67,7 @@ fn router(app: &App) -> Router<App> {
 }
 
 async fn answer(app: App, route: Result<Route>, request: Request, warnings: Warnings) -> Result<Response> {
+    let origin = Origin::of(&request);
     let (mut parts, body) = request.into_parts();
     let peer: Peer = parts.extensions.remove().unwrap_or_default();
     let read = async |limit| {
@@ -90,25 +89,11 @@ async fn answer(app: App, route: Result<Route>, request: Request, warnings: Warn
         app.service_for(app.parts.service.authenticate(&parts.headers, None, &peer).await?, &warnings);
     let query =
         form_urlencoded::parse(parts.uri.query().unwrap_or_default().as_bytes()).into_owned().collect();
-    let call = Call {
-        service,
-        route: route?,
-        query,
-        body: read(BODY_BYTES).await?,
-        endpoint: endpoint(&parts, &peer),
-    };
+    let call = Call { service, route: route?, query, body: read(BODY_BYTES).await?, origin };
     Ok(match call.run().await? {
         Value::Null => StatusCode::NO_CONTENT.into_response(),
         answer => Json(answer).into_response(),
     })
-}
-
-fn endpoint(parts: &Parts, peer: &Peer) -> String {
-    let is_secure =
-        peer.is_encrypted() || parts.headers.get("x-forwarded-proto").is_some_and(|scheme| scheme == "https");
-    let host = parts.headers.get(HOST).and_then(|host| host.to_str().ok());
-    let host = host.or(parts.uri.authority().map(http::uri::Authority::as_str)).unwrap_or_default();
-    format!("http{}://{host}", if is_secure { "s" } else { "" })
 }
 
 fn invalid(message: impl Into<String>) -> Error {

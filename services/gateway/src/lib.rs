@@ -5,9 +5,11 @@
 //! reached through the service.
 
 mod bound_service;
+mod directories;
 mod gateway;
 mod http;
 mod iceberg;
+mod origin;
 mod rest;
 mod s3;
 mod samples;
@@ -21,6 +23,7 @@ mod tests;
 
 pub use bound_service::BoundService;
 pub use gateway::{Gateway, serves_path, unavailable};
+pub use origin::{Entrance, FORWARDED_HOST, Origin};
 pub use s3::{S3Gateway, presigned_by, signer};
 pub use samples::add_samples;
 pub use shared::{Parts, Settings};

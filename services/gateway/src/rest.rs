@@ -14,6 +14,7 @@ mod diffs;
 mod dumps;
 mod error;
 mod events;
+mod expected;
 mod gc;
 mod groups;
 mod imports;
@@ -106,6 +107,7 @@ const CLOSED: &[fn() -> OpenApiRouter<App>] = &[
     commits::routes,
     imports::routes,
     diffs::routes,
+    expected::routes,
     merges::routes,
     pulls::routes,
     objects::routes,

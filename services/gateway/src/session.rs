@@ -5,6 +5,8 @@ use braid_wire::Login;
 use http::header::{COOKIE, HOST, ORIGIN};
 use http::{HeaderMap, Request};
 
+use crate::origin::Origin;
+
 /// The cookie's name, as in lakeFS.
 pub(crate) const SESSION_COOKIE: &str = "internal_auth_session";
 
@@ -21,7 +23,9 @@ pub fn is_forged<B>(request: &Request<B>) -> bool {
     let is_foreign = match (text("sec-fetch-site"), text(ORIGIN.as_str())) {
         (Some(site), _) => !matches!(site, "same-origin" | "none"),
         // Browsers send the first header only by HTTPS and to loopback.
-        (None, Some(origin)) => origin.split_once("://").is_none_or(|(_, origin)| Some(origin) != host),
+        (None, Some(page)) => page
+            .split_once("://")
+            .is_none_or(|(_, page)| Some(page) != host && page != Origin::of(request).authority()),
         (None, None) => false,
     };
     is_foreign && !request.method().is_safe()
@@ -52,6 +56,7 @@ pub(crate) fn cookie<'a>(headers: &'a HeaderMap, wanted: &str) -> Option<&'a str
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::origin::Entrance;
 
     #[test]
     fn a_change_from_another_origin_has_no_session() {
@@ -68,6 +73,19 @@ mod tests {
             let request = Request::builder().method(method).header(HOST, "lake:8000").header(header, value);
             let request = request.header(COOKIE, "a=b; internal_auth_session=t").body(()).unwrap();
             assert_eq!(token(&request), has_session.then_some("t"), "{method} {header}: {value}");
+        }
+    }
+
+    #[test]
+    fn a_page_at_the_public_url_is_not_of_another_origin() {
+        let entrance = Entrance { public_url: Some("http://lake:81".into()), ..Entrance::default() };
+        for (page, is_foreign) in [("http://lake:81", false), ("http://lake:82", true)] {
+            let request = Request::post("/").header(HOST, "lake").header(ORIGIN, page);
+            assert_eq!(
+                is_forged(&request.extension(entrance.clone()).body(()).unwrap()),
+                is_foreign,
+                "{page}"
+            );
         }
     }
 }

@@ -1,5 +1,7 @@
 //! The gateway over a service in memory.
 
+mod directories;
+mod expected;
 mod iceberg;
 mod new_protocol;
 mod permissions;

@@ -23,8 +23,7 @@ use braid_metadata::Warnings;
 use braid_meters::Operations;
 use braid_tls::Peer;
 use braid_types::{Code, Error};
-use http::header::{HOST, LOCATION};
-use http::request::Parts;
+use http::header::LOCATION;
 use http::{Method, StatusCode};
 use serde_json::json;
 
@@ -34,6 +33,7 @@ use self::location::Location;
 use self::query::Query;
 use crate::bound_service::BoundService;
 use crate::http::{App, Front, Protocol};
+use crate::origin::Origin;
 
 pub(crate) const PROTOCOL: Protocol = Protocol { prefixes: &[ROOT], router };
 
@@ -95,8 +95,7 @@ struct Call {
     service: BoundService,
     location: Location,
     query: Query,
-    parts: Parts,
-    is_secure: bool,
+    origin: Origin,
 }
 
 fn router(app: &App) -> Router<App> {
@@ -118,6 +117,7 @@ fn router(app: &App) -> Router<App> {
 }
 
 async fn answer(app: App, operation: &str, query: Query, request: Request, warnings: Warnings) -> Answer {
+    let origin = Origin::of(&request);
     let (mut parts, body) = request.into_parts();
     let peer: Peer = parts.extensions.remove().unwrap_or_default();
     let mut service =
@@ -126,9 +126,7 @@ async fn answer(app: App, operation: &str, query: Query, request: Request, warni
     service.caller.read_cache_headers(&parts.headers);
     check_method(operation, &parts.method)?;
     let location = Location::of_url(&parts.uri.path()[ROOT.len()..])?;
-    let is_secure =
-        peer.is_encrypted() || parts.headers.get("x-forwarded-proto").is_some_and(|scheme| scheme == "https");
-    let call = Call { app, service, location, query, parts, is_secure };
+    let call = Call { app, service, location, query, origin };
     match call.run(operation, body).await {
         Err(Exception::Service(error)) if error.code() == Code::BranchNotFound => {
             Err(call.explain_missing_branch(error).await)
@@ -207,11 +205,10 @@ impl Call {
         self.service.caller.zone.as_deref().or(self.app.settings.zone.as_deref())
     }
 
-    /// Returns the host and the port that the client has connected to.
-    fn authority(&self) -> Result<&str, Error> {
-        let host = self.parts.headers.get(HOST).and_then(|host| host.to_str().ok());
-        let host = host.or(self.parts.uri.authority().map(http::uri::Authority::as_str));
-        host.ok_or_else(|| Error::new(Code::InvalidArgument, "host", "the request names no host"))
+    /// Returns the address that the client has connected to, unless the request names none.
+    fn known_origin(&self) -> Result<&Origin, Error> {
+        let origin = Some(&self.origin).filter(|origin| !origin.authority().is_empty());
+        origin.ok_or_else(|| Error::new(Code::InvalidArgument, "host", "the request names no host"))
     }
 
     /// Returns whether this is the second step of an operation that has two.
@@ -221,8 +218,8 @@ impl Call {
 
     /// Returns the address of the second step: this one, with the caller's own token if it has one.
     fn second_step(&self, more: &[(&str, &str)]) -> Result<String, Error> {
-        let (scheme, path) = (if self.is_secure { "https" } else { "http" }, self.location.to_url());
-        Ok(format!("{scheme}://{}{ROOT}{path}?{}", self.authority()?, self.query.for_second_step(more)))
+        let (origin, path) = (self.known_origin()?, self.location.to_url());
+        Ok(format!("{origin}{ROOT}{path}?{}", self.query.for_second_step(more)))
     }
 
     fn redirect(&self, url: String) -> Answer {

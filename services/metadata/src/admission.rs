@@ -52,6 +52,8 @@ impl Default for LoadSettings {
 pub(crate) struct Tenant {
     user: u64,
     repository: Option<u64>,
+    /// Stands for the user in the rate of a sign-in.
+    applicant: Option<u64>,
 }
 
 impl Tenant {
@@ -61,7 +63,11 @@ impl Tenant {
             name.hash(&mut hasher);
             hasher.finish()
         };
-        Self { user: hash(user), repository: repository.map(hash) }
+        Self { user: hash(user), repository: repository.map(hash), applicant: None }
+    }
+
+    pub(crate) fn of_applicant(self, applicant: Option<u64>) -> Self {
+        Self { applicant, ..self }
     }
 }
 
@@ -120,8 +126,9 @@ impl Admission {
     }
 
     /// Waits for a slot, or refuses the request.
-    pub(crate) async fn admit(&self, tenant: Tenant, is_scan: bool) -> Result<Slot, Shed> {
-        if !self.user_rates.take(tenant.user) {
+    pub(crate) async fn admit(&self, mut tenant: Tenant, is_scan: bool) -> Result<Slot, Shed> {
+        // Applicants can be made up, so all of them have one share of the slots.
+        if !self.user_rates.take(tenant.applicant.take().unwrap_or(tenant.user)) {
             return Err(Shed::UserRate);
         }
         if tenant.repository.is_some_and(|repository| !self.repository_rates.take(repository)) {

@@ -11,7 +11,7 @@ use braid_auth::Principal;
 use braid_boxed::boxed;
 use braid_policy::Action;
 use braid_policy::{Impact, Permission, Resource};
-use braid_types::{Code, Error};
+use braid_types::{Code, Error, Reason};
 use braid_wire::Call as Effect;
 use tokio_util::sync::CancellationToken;
 
@@ -48,6 +48,8 @@ pub(crate) struct Entry {
     log: Arc<AuditLog>,
     record: Option<Record>,
     is_change: bool,
+    /// Whether it is recorded only if it is refused.
+    is_quiet: bool,
 }
 
 fn cut(text: &str) -> String {
@@ -72,6 +74,7 @@ pub(crate) fn record(principal: &Principal, operation: &str, needed: &[Permissio
     Record {
         user: principal.user.clone(),
         key_id: principal.key_id.clone(),
+        token_id: principal.token_id().to_owned(),
         address: principal.rights.address().map(|address| address.to_string()).unwrap_or_default(),
         operation: operation.trim_start_matches("grpc.").to_owned(),
         targets: if needed.is_empty() {
@@ -87,8 +90,13 @@ pub(crate) fn record(principal: &Principal, operation: &str, needed: &[Permissio
 pub(crate) fn ended(mut record: Record, error: Option<&Error>) -> Record {
     let code = error.map(|error| if error.may_have_happened() { Code::OutcomeUnknown } else { error.code() });
     code.map_or("ok", Code::name).clone_into(&mut record.result);
-    if let (Some(error), Some(Code::PermissionDenied | Code::Unauthenticated)) = (error, code) {
-        record.detail = cut(error.message());
+    record.has_failed_check = error.and_then(Error::reason) == Some(Reason::CheckFailed);
+    if let Some(error) = error.filter(|_| record.is_refused()) {
+        // The reasons of checks can quote data.
+        record.detail = match record.has_failed_check {
+            true => format!("the checks failed in the run {}", error.subject()),
+            false => cut(error.message()),
+        };
     }
     record
 }
@@ -102,13 +110,12 @@ impl Service {
         needed: &[Permission<'_>],
         details: impl FnOnce(&mut Record),
     ) -> Option<Entry> {
-        let impact = match needed.iter().map(|needed| needed.action.impact()).max()? {
-            // Such as a request for an upload URL.
-            Impact::Data if effect == Effect::Read => Impact::Read,
-            impact => impact,
-        };
-        let is_change = impact != Impact::Read;
-        if !is_change && !self.settings.audit.reads {
+        let impact = needed.iter().map(|needed| needed.action.impact()).max()?;
+        // Such as a request for an upload URL. It changes nothing yet, but it is where a protected branch refuses the upload.
+        let is_preparation = impact == Impact::Data && effect == Effect::Read;
+        let is_change = impact != Impact::Read && !is_preparation;
+        let is_quiet = !is_change && !self.settings.audit.reads;
+        if is_quiet && !is_preparation {
             return None;
         }
         let mut record = record(principal, operation, needed);
@@ -117,14 +124,18 @@ impl Service {
         if impact == Impact::Administration || (is_change && self.settings.audit.sync) {
             record.pair = u64::from_be_bytes(self.random.bytes()).max(1);
         }
-        Some(Entry { log: Arc::clone(&self.audit), record: Some(record), is_change })
+        Some(Entry { log: Arc::clone(&self.audit), record: Some(record), is_change, is_quiet })
     }
 
     /// Records that a caller has created the first user and its key.
-    pub fn audit_setup(&self, caller: &Caller, user: &str) {
+    pub fn audit_setup(&self, caller: &Caller, user: &str, key_id: &str) {
         let needed =
             [Action::CreateUser, Action::CreateCredentials].map(|action| action.on(Resource::User(user)));
-        self.audit.add(ended(record(&caller.principal, "auth.set_up", &needed), None), Priority::High);
+        let made = Record {
+            detail: format!("access key {key_id}"),
+            ..record(&caller.principal, "auth.set_up", &needed)
+        };
+        self.audit.add(ended(made, None), Priority::High);
     }
 
     /// Records a refused request.
@@ -184,8 +195,9 @@ impl Entry {
     }
 
     fn add(&mut self, error: Option<&Error>) {
-        if let Some(record) = self.record.take() {
-            self.log.add(ended(record, error), if self.is_change { Priority::High } else { Priority::Low });
+        let Some(record) = self.record.take().map(|record| ended(record, error)) else { return };
+        if !self.is_quiet || record.is_refused() {
+            self.log.add(record, if self.is_change { Priority::High } else { Priority::Low });
         }
     }
 }

@@ -1,7 +1,6 @@
 //! The background tasks of a node, whichever APIs it serves.
 
 pub(crate) mod backups;
-pub(crate) mod blocking;
 pub(crate) mod clean_up;
 pub(crate) mod durable_copies;
 pub(crate) mod flattening;

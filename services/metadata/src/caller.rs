@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use braid_auth::Principal;
-use braid_catalog::{HOOK_FILES_WARNING, noting_hook_files};
+use braid_catalog::{Expected, HOOK_FILES_WARNING, noting_hook_files};
 use braid_policy::{Action, Resource};
 use braid_types::BranchName;
 use braid_types::{PathPrefix, RefExpression, RepositoryName, RequestId};
@@ -20,6 +20,10 @@ use crate::permissions::withhold;
 
 /// Largest message that gRPC's libraries take unless they are told otherwise.
 pub(crate) const STOCK_MESSAGE_BYTES: usize = 4 << 20;
+
+/// Maximum number of warnings in a response, and maximum size of each.
+const WARNINGS: usize = 8;
+const WARNING_BYTES: usize = 600;
 
 /// An authenticated caller, and what it says about all its requests.
 #[derive(Debug, Clone)]
@@ -42,6 +46,8 @@ pub struct Caller {
     pub zone: Option<String>,
     /// The warnings about requests that succeeded.
     pub warnings: Warnings,
+    /// The state that each step of a change of heads expects.
+    pub(crate) expected: Vec<Expected>,
     /// `None` for a caller in this process.
     pub(crate) remote: Option<Remote>,
 }
@@ -69,12 +75,13 @@ pub(crate) enum MessageSize {
 /// The warnings for a caller. Clones share them.
 #[derive(Debug, Clone, Default)]
 pub struct Warnings {
-    pending: Arc<Mutex<Vec<&'static str>>>,
+    pending: Arc<Mutex<Vec<HeaderValue>>>,
 }
 
 impl Caller {
     /// Creates a caller in this process. The service limits the time of its requests, and retries them.
-    pub fn new(principal: Principal) -> Self {
+    pub fn new(mut principal: Principal) -> Self {
+        principal.rights = principal.rights.for_request();
         Self {
             principal,
             request_id: None,
@@ -85,6 +92,7 @@ impl Caller {
             prefers_cache: false,
             zone: None,
             warnings: Warnings::default(),
+            expected: Vec::new(),
             remote: None,
         }
     }
@@ -135,13 +143,24 @@ impl Warnings {
     /// Moves the warnings to the headers of a response, as `braid-warning`.
     pub fn pass_on(&self, headers: &mut HeaderMap) {
         for warning in self.pending.lock().drain(..) {
-            headers.append(WARNING_HEADER, HeaderValue::from_static(warning));
+            headers.append(WARNING_HEADER, warning);
         }
     }
 
-    pub(crate) fn add(&self, warning: &'static str) {
+    /// Adds a warning. What a header cannot hold is escaped, and all warnings together stay within the clients' limit on headers.
+    pub(crate) fn add(&self, warning: &str) {
+        let mut text = String::new();
+        for each in warning.chars() {
+            if each == ' ' || each.is_ascii_graphic() {
+                text.push(each);
+            } else {
+                text.extend(each.escape_default());
+            }
+        }
+        text.truncate(WARNING_BYTES);
+        let warning = HeaderValue::from_str(&text).expect("the text is printable");
         let mut pending = self.pending.lock();
-        if !pending.contains(&warning) {
+        if pending.len() < WARNINGS && !pending.contains(&warning) {
             pending.push(warning);
         }
     }

@@ -88,8 +88,11 @@ mod tests {
         let _guard = metrics::set_default_local_recorder(&counts);
         let Metadata { service, .. } = metadata(&Installation::new(), Settings::default()).await;
         let (lake, main) = (RepositoryName::new("lake").unwrap(), BranchName::new("main").unwrap());
-        let by =
-            |id: &str| RequestContext { principal: "ada".to_owned(), request: RequestId::new(id).unwrap() };
+        let by = |id: &str| RequestContext {
+            principal: "ada".to_owned(),
+            request: RequestId::new(id).unwrap(),
+            user_id: None,
+        };
         let create = CreateRepository {
             name: lake.clone(),
             storage_namespace: "s3://lake".to_owned(),

@@ -1,20 +1,29 @@
 //! Running the checks of a change on behalf of its user: the catalog's [`Checker`].
 
 mod actions;
+mod amounts;
+mod approvals;
+mod changed_files;
+mod delta;
+mod delta_rows;
 mod due;
 mod host;
+mod identity;
 mod parquet;
+mod preserving;
 mod required;
+mod reviews;
 mod run;
 mod violations;
+mod warnings;
 
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock, Weak};
 
 use braid_auth::{Author, Principal};
 use braid_boxed::boxed;
-use braid_catalog::{Catalog, Change, Checker, Phase, Verdict};
-use braid_checks::{Action, HookSettings, RequiredCheck, Rule, Runner, parse_required};
+use braid_catalog::{Catalog, Change, Checker, HookLimits, Phase, Standing, Verdict};
+use braid_checks::{Action, HookSettings, RequiredCheck, Rule, Runner, parse_stored_required};
 use braid_memory_budget::{CacheKind, budget};
 use braid_memory_cache::{Cache, CacheBuilder};
 use braid_policy::Rights;
@@ -22,14 +31,26 @@ use braid_types::{Code, Error, RepositoryName, Result};
 use bytes::Bytes;
 use parking_lot::Mutex;
 
+pub(crate) use self::approvals::Proposal;
+pub(crate) use self::changed_files::ChangedFiles;
 pub use self::host::RestApi;
+pub(crate) use self::host::reads_all_of;
 use self::run::Run;
+use crate::caller::{Caller, Warnings};
 use crate::outcome::stopping;
 use crate::service::Service;
 
 tokio::task_local! {
-    /// The number of hooks that have led to the present call.
-    static DEPTH: u32;
+    /// The hooks that have led to the present call.
+    static CHAIN: Chain;
+}
+
+/// Hooks of which each has triggered the next.
+#[derive(Debug, Clone, Default)]
+struct Chain {
+    /// Their number.
+    depth: u32,
+    limits: HookLimits,
 }
 
 /// What the checks of one process share.
@@ -51,7 +72,8 @@ pub(crate) struct CallerChecks {
     service: Weak<Service>,
     /// `None` in the background.
     principal: Option<Principal>,
-    depth: u32,
+    warnings: Warnings,
+    chain: Chain,
     pub(crate) is_trial: bool,
 }
 
@@ -74,20 +96,26 @@ impl Checks {
         }
     }
 
-    pub(crate) fn checker(&self, principal: Option<&Principal>) -> CallerChecks {
-        let depth = DEPTH.try_with(|depth| *depth).unwrap_or(0);
-        CallerChecks { service: self.service.clone(), principal: principal.cloned(), depth, is_trial: false }
+    pub(crate) fn checker(&self, caller: Option<&Caller>) -> CallerChecks {
+        CallerChecks {
+            service: self.service.clone(),
+            principal: caller.map(|caller| caller.principal.clone()),
+            warnings: caller.map(|caller| caller.warnings.clone()).unwrap_or_default(),
+            chain: CHAIN.try_with(Chain::clone).unwrap_or_default(),
+            is_trial: false,
+        }
     }
 
     /// Returns a catalog whose changes are checked on behalf of a caller.
-    pub(crate) fn catalog(&self, catalog: Catalog, principal: Option<&Principal>) -> Catalog {
-        if self.runner.is_some() { catalog.checked_by(Arc::new(self.checker(principal))) } else { catalog }
+    pub(crate) fn catalog(&self, catalog: Catalog, caller: Option<&Caller>) -> Catalog {
+        if self.runner.is_some() { catalog.checked_by(Arc::new(self.checker(caller))) } else { catalog }
     }
 
-    /// Parses a document of required checks.
+    /// Parses a stored document of required checks.
     pub(crate) fn required(&self, document: &str) -> Result<Arc<[RequiredCheck]>> {
-        let parsed =
-            self.documents.try_get_with(document, || parse_required(document.as_bytes()).map(Arc::from));
+        let parsed = self
+            .documents
+            .try_get_with(document, || parse_stored_required(document.as_bytes()).map(Arc::from));
         parsed.map_err(|error| {
             Error::new(Code::InvalidArgument, "document", format!("invalid required checks: {error}"))
         })
@@ -95,11 +123,11 @@ impl Checks {
 }
 
 impl CallerChecks {
-    /// Returns whose rights scripts have. In the background, those of a token's scope are not known, so its user has none.
+    /// Returns who has triggered the checks. In the background, a token's scope is not known, so its user has no permissions.
     async fn principal(&self, service: &Service, change: &Change) -> Result<Principal> {
         let user = &change.by.principal;
         let nobody = || Principal::in_process(user, Rights::new([]));
-        let Phase::After(braid_catalog::HookUser { id: Some(id), .. }) = change.phase else {
+        let Phase::After(braid_catalog::HookUser { id: Some(id), ref limits, .. }) = change.phase else {
             return Ok(self.principal.clone().unwrap_or_else(nobody));
         };
         match service
@@ -109,7 +137,7 @@ impl CallerChecks {
             .map_err(Error::from)
         {
             Err(deleted) if deleted.code() == Code::Unauthenticated => Ok(nobody()),
-            principal => principal,
+            principal => service.within_limits(principal?, limits).await,
         }
     }
 }
@@ -119,21 +147,32 @@ impl Checker for CallerChecks {
     async fn check(&self, change: &Change) -> Result<Verdict> {
         let service = self.service.upgrade().ok_or_else(stopping)?;
         let runner = service.checks.runner.as_ref().ok_or_else(stopping)?;
-        let depth = if let Phase::After(user) = &change.phase { user.depth } else { self.depth };
+        let chain = match &change.phase {
+            Phase::After(user) => Chain { depth: user.depth, limits: user.limits.clone() },
+            _ => self.chain.clone(),
+        };
         let principal = self.principal(&service, change).await?;
-        Run::new(&service, runner, change, principal, depth, self.is_trial).await?.verdict().await
+        Run::new(&service, runner, change, principal, chain, self.is_trial)
+            .await?
+            .verdict(&self.warnings)
+            .await
     }
 
-    async fn still_holds(&self, change: &Change) -> Result<bool> {
+    async fn still_holds(&self, change: &Change) -> Result<Standing> {
         let service = self.service.upgrade().ok_or_else(stopping)?;
         let all = service.checks.required(&change.settings.required.document)?;
         let is_review = |check: &&RequiredCheck| {
             matches!(check.rule, Rule::Approvals { .. } | Rule::Status { .. }) && check.guards(&change.name)
         };
         let reviews: Vec<_> = all.iter().filter(is_review).filter(|_| change.merged.is_some()).collect();
-        let (Some(runner), false) = (&service.checks.runner, reviews.is_empty()) else { return Ok(true) };
+        let (Some(runner), false) = (&service.checks.runner, reviews.is_empty()) else {
+            return Ok(Standing::Final);
+        };
         let principal = self.principal(&service, change).await?;
-        Run::new(&service, runner, change, principal, self.depth, false).await?.all_pass(&reviews).await
+        Run::new(&service, runner, change, principal, self.chain.clone(), false)
+            .await?
+            .standing(&reviews)
+            .await
     }
 
     fn wake(&self, repository: &RepositoryName) {

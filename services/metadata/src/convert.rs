@@ -10,7 +10,6 @@ use braid_catalog::{
 use braid_types::{Commit, CommitId, Error, PathPrefix, Time};
 use braid_wire as wire;
 
-use crate::storage::own_objects::TREES;
 use crate::uploads::whole_address;
 
 pub(crate) fn page_request(size: Option<u32>, token: Option<String>) -> PageRequest {
@@ -134,7 +133,7 @@ pub(crate) fn fsck_fault(fault: FsckFault, namespace: &str) -> wire::FsckFault {
 
 /// Returns the full URI of a tree's file. lakeFS uses the same location.
 fn tree_file(namespace: &str, file: FileId) -> String {
-    whole_address(namespace, &format!("{TREES}{}", file.to_hex()))
+    whole_address(namespace, &file.key())
 }
 
 pub(crate) fn usage(usage: Usage) -> wire::Usage {

@@ -4,6 +4,7 @@ mod admission;
 mod apply;
 mod audit;
 mod background;
+mod blocking;
 mod caller;
 mod change_metrics;
 mod checks;
@@ -45,7 +46,9 @@ pub use admission::LoadSettings;
 pub use audit::AuditSettings;
 pub use background::backups::Schedule;
 pub use braid_cache::{CacheHost, EXTENT_BYTES};
-pub use braid_catalog::{Comment, InstallationRole, Settings as CatalogSettings, StoreUsage, spread_layout};
+pub use braid_catalog::{
+    Comment, InstallationRole, Settings as CatalogSettings, StoreUsage, spread_layout, table_of_log_file,
+};
 pub use braid_checks::HookSettings;
 pub use caller::{Caller, Warnings};
 pub use checks::RestApi;
@@ -54,17 +57,18 @@ pub use data::{DataError, ObjectData, OpenMultipartUpload, PendingUpload, Stagin
 pub use grpc::{InProcess, ServeError};
 pub use metadata::{Metadata, Parts, Settings};
 pub use part_workers::PartComputer;
+pub use permissions::is_creator;
 pub use restore_check::{BackupFault, CheckScope, CheckTotals};
 pub use service::files::{EditFile, FileAddress, ReadVersion, Rewrite, WriteFile};
 pub use service::requests::{
     AddComment, BeginUpload, CopyData, DeleteComment, FinishBrowserLogin, GetOwnUser, GetServerInfo,
-    ListComments, ListCoordinators, ListDownloads, ListGrants, ListWorkers, LogIn, ReadTreeFile,
-    StartBrowserLogin, UploadedPart, UploadedParts, WhoAmI, WithChecksums,
+    ListComments, ListCoordinators, ListDownloads, ListGrants, ListUnrestrictedUsers, ListWorkers, LogIn,
+    ReadTreeFile, ResetPaths, StartBrowserLogin, UploadedPart, UploadedParts, WhoAmI, WithChecksums,
 };
 pub use service::{BrowserLogin, BrowserRedirect, ListedDownload, Reply, Service};
 pub use stream::{Batches, Messages};
 pub use tables::requests::{
-    CommitTables, CreateTable, DropNamespace, DropTable, GetNamespace, GetTable, ListTables, LoadedTable,
-    OpenTableFile, RenameTable, TableSource, Warehouse, WriteNamespace,
+    CommitTables, CreateTable, DropNamespace, DropTable, FileAccess, GetNamespace, GetTable, ListTables,
+    LoadedTable, OpenTableFile, RenameTable, TableSource, Warehouse, WriteNamespace,
 };
 pub use tables::{TABLE_KEY_PREFIX, TableGrant, TableKeys, TableObject, combined_tables};

@@ -15,6 +15,7 @@ use braid_tls::ServerTls;
 use braid_types::{Clock, Code, Error, Random};
 use braid_wire::RequestIds;
 use ipnet::IpNet;
+use tokio::sync::OnceCell;
 
 use crate::admission::{Admission, LoadSettings, probe_of};
 use crate::audit::AuditSettings;
@@ -100,7 +101,8 @@ pub struct Settings {
     pub drain: Duration,
     /// TLS of the gRPC port; without it, connections are not encrypted.
     pub tls: Option<ServerTls>,
-    /// Whether a user who is created without a role, by someone with full access, gets full access.
+    /// Whether a user who is created without a role, by someone with full access, gets full access, unless the
+    /// installation requires roles.
     pub default_full_access: bool,
     /// The OIDC issuers whose users may sign in.
     pub issuers: Vec<IssuerConfig>,
@@ -222,6 +224,7 @@ impl Metadata {
                 admission: Arc::new(admission),
                 audit: Arc::new(audit),
                 issuers,
+                issuers_prepared: OnceCell::new(),
                 imports: Imports::new(namespaces.clone()),
                 cluster: parts.cluster,
                 catalog,

@@ -1,17 +1,23 @@
 //! What requests need, and the one place where that is compared with a caller's rights.
 
+mod creators;
 mod of_access_requests;
 mod of_file_requests;
 mod of_requests;
 mod of_table_requests;
 mod paths;
+mod ref_facts;
 
 use braid_auth::Principal;
-use braid_policy::Permission;
-use braid_types::{Code, Error, Reason};
+use braid_checks::ACTIONS_DIRECTORY;
+use braid_policy::{Action, Permission, Resource};
+use braid_types::{Code, Error, Reason, RepositoryName};
 
-pub(crate) use of_requests::{Permissions, storage};
+pub use creators::is_creator;
+pub(crate) use creators::{user_hasher, user_id};
+pub(crate) use of_requests::{Permissions, everywhere, storage};
 pub(crate) use paths::{Sight, VisibleEvents, withhold};
+pub(crate) use ref_facts::{begin_transaction, to_look_up};
 
 /// Returns the first of the permissions that a caller lacks.
 pub(crate) fn missing<'a, 'b>(
@@ -27,14 +33,28 @@ pub(crate) fn authorize(principal: &Principal, needed: &[Permission<'_>]) -> Res
 }
 
 pub(crate) fn refusal(principal: &Principal, missing: &Permission<'_>) -> Error {
-    let denied = principal.rights.explain(missing).into_iter().find(|found| found.is_deny);
-    let cause = match denied {
-        Some(found) => format!(": {} denies it", found.source),
-        None if principal.rights.unscoped().allows(missing) && !principal.rights.allows(missing) => {
-            ": the token's scope does not include it".to_owned()
-        }
-        None => String::new(),
+    let rights = &principal.rights;
+    let denied = rights.explain(missing).into_iter().find(|found| found.is_deny);
+    let is_narrowed = rights.unscoped().allows(missing) && !rights.allows(missing);
+    let cause = match (rights.limit().filter(|_| is_narrowed), denied) {
+        (Some(limit), _) => format!(": {limit}"),
+        (None, Some(found)) => format!(": {} denies it", found.source),
+        (None, None) if is_narrowed => ": the token's scope does not include it".to_owned(),
+        (None, None) => String::new(),
     };
     let message = format!("user '{}' lacks the permission {missing}{cause}", principal.user);
     Error::new(Code::PermissionDenied, missing.action.name(), message).with_reason(Reason::MissingPermission)
+}
+
+/// Returns a refusal with the reason why its permission is needed.
+pub(crate) fn explained(reason: &str, refusal: &Error) -> Error {
+    Error::new(refusal.code(), refusal.subject(), format!("{reason}, and {refusal}"))
+        .with_reason(Reason::MissingPermission)
+}
+
+/// Returns the permission that a move of a directory needs if it goes among the hooks. Its files get no
+/// [author](braid_catalog::ScriptAuthor), so they would run with the permissions of whoever commits them.
+pub(crate) fn to_move_hooks<'a>(repository: &'a RepositoryName, destination: &str) -> Option<Permission<'a>> {
+    let needed = Action::SetBranchProtectionRules.on(Resource::Repository(repository.as_str()));
+    destination.starts_with(ACTIONS_DIRECTORY).then_some(needed)
 }

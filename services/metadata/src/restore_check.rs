@@ -4,23 +4,18 @@ use std::collections::HashSet;
 
 use braid_boxed::boxed;
 use braid_cache::{DataError, StoredData};
-use braid_catalog::{
-    EntryScan, FaultPlace, Folder, FsckEvent, FsckFault, FsckRequest, RepositoryRecord, TableFile,
-    TableFileKind, TableStore,
-};
+use braid_catalog::{EntryScan, FaultPlace, Folder, FsckEvent, FsckFault, FsckRequest, RepositoryRecord};
 use braid_objects::ObjectError;
 use braid_types::integrity::{Recorded, StorageHistory, is_etag_of};
 use braid_types::{Entry, Result, inline};
 use futures::{StreamExt, TryStreamExt, stream};
-use percent_encoding::percent_decode_str;
 
 use crate::convert::fsck_fault;
 use crate::data::recorded_in;
 use crate::metadata::Metadata;
 use crate::service::Service;
 use crate::storage::namespaces::Location;
-use crate::tables::kind_of;
-use crate::uploads::whole_address;
+use crate::tables::{LostFiles, kind_of, lost_from};
 
 /// Number of objects that are looked up concurrently.
 const LOOKUPS_AT_ONCE: usize = 64;
@@ -81,18 +76,18 @@ impl Metadata {
         }
         if scope.data {
             let history = self.service.storage_history(&repository.name).await?;
-            let (seen_data, seen_table_files) = Default::default();
+            let (seen_data, table_files) = Default::default();
             let mut check = DataCheck {
                 service: &self.service,
                 history,
                 namespace,
                 report,
                 seen_data,
-                seen_table_files,
+                table_files,
                 objects: 0,
             };
             Box::pin(check.run(fsck.into_entries().await?)).await?;
-            totals.objects = check.objects;
+            totals.objects = check.objects + check.table_files.checked;
         }
         Ok(totals)
     }
@@ -126,33 +121,8 @@ struct DataCheck<'a> {
     report: &'a mut (dyn FnMut(BackupFault) + Send),
     /// Addresses with their checksums.
     seen_data: HashSet<(String, String)>,
-    seen_table_files: SeenTableFiles,
+    table_files: LostFiles,
     objects: u64,
-}
-
-/// The keys of the table files that were checked last.
-#[derive(Default)]
-struct SeenTableFiles {
-    data: HashSet<String>,
-    /// Files that refer to others. They are forgotten only between tables, or a walk might never end.
-    followed: HashSet<String>,
-}
-
-impl SeenTableFiles {
-    fn begin_table(&mut self) {
-        if self.followed.len() >= REMEMBERED {
-            self.followed.clear();
-        }
-    }
-
-    /// Returns whether the file must be checked.
-    fn insert(&mut self, file: &TableFile) -> bool {
-        if self.data.len() >= REMEMBERED {
-            self.data.clear();
-        }
-        let keys = if file.kind == TableFileKind::Data { &mut self.data } else { &mut self.followed };
-        keys.insert(file.key.clone())
-    }
 }
 
 impl DataCheck<'_> {
@@ -176,8 +146,7 @@ impl DataCheck<'_> {
                         Recorded::of(&entry, namespace).address,
                         format!("the data of '{path}' {fault}"),
                     ),
-                    None if kind_of(&entry).is_some() => self.check_table(&path, entry.address).await?,
-                    None => {}
+                    None => self.check_table(&path, &entry).await?,
                 }
             }
         }
@@ -185,30 +154,11 @@ impl DataCheck<'_> {
     }
 
     /// Follows an Iceberg table from its metadata file to its data files.
-    async fn check_table(&mut self, path: &str, key: String) -> Result<()> {
-        let (service, namespace) = (self.service, self.namespace);
-        let (mut pending, mut lost) = (vec![TableFile { key, kind: TableFileKind::Metadata }], Vec::new());
-        self.seen_table_files.begin_table();
-        while let Some(file) = pending.pop() {
-            let Some(mut files) = service.tables.references(namespace, &file).await? else {
-                lost.push(file.key);
-                continue;
-            };
-            // A percent-encoded key is followed by its decoded form, and only one of the two exists.
-            files.dedup_by(|later, earlier| later.key == decoded(&earlier.key));
-            files.retain(|file| self.seen_table_files.insert(file));
-            self.objects += files.len() as u64;
-            pending.extend(files.extract_if(.., |file| file.kind != TableFileKind::Data));
-            let lookups: Vec<_> =
-                files.iter().map(|file| has_table_file(service, namespace, &file.key)).collect();
-            let found: Vec<_> = stream::iter(lookups).buffered(LOOKUPS_AT_ONCE).try_collect().await?;
-            lost.extend(files.into_iter().zip(found).filter(|(_, exists)| !exists).map(|(file, _)| file.key));
-        }
-        for key in lost {
-            self.lost(
-                whole_address(namespace, &key),
-                format!("this file of table '{path}' is missing or damaged"),
-            );
+    async fn check_table(&mut self, path: &str, entry: &Entry) -> Result<()> {
+        let Some((kind, _)) = kind_of(entry) else { return Ok(()) };
+        for uri in self.table_files.search(&self.service.tables, self.namespace, kind, &entry.address).await?
+        {
+            self.lost(uri, lost_from(path));
         }
         Ok(())
     }
@@ -250,40 +200,4 @@ async fn check_data(Location { store, key }: Location, recorded: &Recorded) -> R
         return Ok(());
     }
     StoredData::new(store, key, recorded.clone(), &recorded.address).check_before_copies().await
-}
-
-#[boxed]
-async fn has_table_file(service: &Service, namespace: &str, key: &str) -> Result<bool> {
-    let opened = service.namespaces.open(namespace)?;
-    for key in [key.to_owned(), decoded(key)] {
-        match opened.store.head(&key).await {
-            Ok(_) => return Ok(true),
-            Err(ObjectError::NotFound { .. }) => {}
-            Err(error) => return Err(error.about(&key)),
-        }
-    }
-    Ok(false)
-}
-
-fn decoded(key: &str) -> String {
-    percent_decode_str(key).decode_utf8_lossy().into_owned()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn table_files_are_forgotten_but_none_is_followed_twice_in_a_table() {
-        let file = |number: usize, kind| TableFile { key: number.to_string(), kind };
-        let mut seen = SeenTableFiles::default();
-        for number in 0..=REMEMBERED {
-            assert!(seen.insert(&file(number, TableFileKind::Data)));
-            assert!(seen.insert(&file(number, TableFileKind::Metadata)));
-        }
-        assert!(!seen.insert(&file(REMEMBERED, TableFileKind::Data)));
-        assert!(!seen.insert(&file(0, TableFileKind::Metadata)));
-        seen.begin_table();
-        assert_eq!((seen.data.len(), seen.followed.len()), (1, 0));
-    }
 }

@@ -9,10 +9,12 @@ mod audit;
 mod auth;
 mod authentication;
 mod backups;
+mod bindings;
 pub(crate) mod call;
 mod checks;
 mod cluster;
 mod comments;
+mod commit_jobs;
 mod commits;
 mod data;
 mod data_cache;
@@ -20,15 +22,18 @@ mod feed;
 mod file_data;
 pub(crate) mod files;
 mod gc;
+mod grants;
 mod history;
 mod imports;
 mod login;
 mod multipart;
 mod objects;
+mod publish;
 mod pulls;
 mod references;
 mod repositories;
 pub(crate) mod requests;
+mod required_roles;
 mod reviews;
 mod search;
 mod server;
@@ -37,6 +42,7 @@ mod table_commits;
 mod table_creation;
 mod table_namespaces;
 mod tables;
+mod tokens;
 
 use std::borrow::Borrow;
 use std::ops::Deref;
@@ -51,6 +57,7 @@ use braid_policy::PathFilter;
 use braid_types::{Clock, Error, Random, RefExpression, RepositoryName};
 use braid_wire::RequestIds;
 use futures::{Stream, TryStreamExt, stream};
+use tokio::sync::OnceCell;
 
 pub use self::call::Reply;
 use self::call::Shutdown;
@@ -99,6 +106,8 @@ pub struct State {
     pub(crate) admission: Arc<Admission>,
     pub(crate) checks: Checks,
     pub(crate) issuers: Issuers,
+    /// Set once the store is known to be prepared for them.
+    pub(crate) issuers_prepared: OnceCell<()>,
     pub(crate) namespaces: Arc<Namespaces>,
     pub(crate) tables: Arc<TableFiles>,
     pub(crate) imports: Imports,

@@ -1,13 +1,18 @@
-//! The items of a listing, converted from their stored form one at a time.
+//! The items of listings and diffs, converted from their stored form one at a time.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use braid_catalog::{ListingView, StoredListings};
-use braid_policy::PathFilter;
-use braid_types::Error;
-use braid_types::inline;
-use braid_wire::{EncodedListItem, ListItemEncoder, ListItemView, ListItems, ObjectView};
+use braid_catalog::{Differences, ListingView, StoredChange, StoredListings};
+use braid_policy::{PathFilter, PathScan};
+use braid_tree::EntryView;
+use braid_types::{Entry, Error, ObjectPath, inline};
+use braid_wire::{
+    DiffItemEncoder, EncodedDiffItem, EncodedListItem, ListItemEncoder, ListItemView, ListItems, ObjectView,
+};
+use futures::Stream;
+
+use crate::convert;
 
 #[derive(Debug)]
 pub(crate) struct StoredItems {
@@ -36,7 +41,7 @@ impl ListItems for StoredItems {
     }
 
     fn visit(&self, positions: Range<usize>, visit: &mut dyn FnMut(&ListItemView<'_>)) -> Result<(), Error> {
-        let (mut resolved, mut readable) = (String::new(), self.readable.scan());
+        let mut viewer = Viewer::new(&self.readable, self.omits_generations);
         for position in positions {
             let (path, entry, namespace) = match self.stored.view(position)? {
                 ListingView::Object { path, entry, namespace } => (path, entry, namespace),
@@ -45,27 +50,88 @@ impl ListItems for StoredItems {
                     continue;
                 }
             };
-            resolved.clear();
-            if entry.address.starts_with(inline::PREFIX) && !readable.test(path.as_bytes()).is_member {
-                resolved.push_str(inline::WITHHELD);
-            } else {
-                resolved.extend(entry.address_type.resolve(namespace, entry.address));
-            }
-            let mut object = ObjectView {
-                path,
-                physical_address: &resolved,
-                size: entry.size,
-                checksum: entry.checksum,
-                content_type: entry.content_type,
-                metadata: BTreeMap::new(),
-                mtime: entry.mtime,
-                generation: if self.omits_generations { 0 } else { entry.to_entry().generation() },
-            };
-            if !entry.metadata.is_empty() {
-                object.metadata.extend(entry.metadata.iter());
-            }
-            visit(&ListItemView::Object(object));
+            visit(&ListItemView::Object(viewer.object(path, &entry, namespace)));
         }
         Ok(())
+    }
+}
+
+/// Streams the items of a diff. Inline content is shown only for `readable` paths.
+pub(crate) fn encode_diff(
+    mut differences: Differences,
+    readable: &PathFilter,
+    omits_generations: bool,
+) -> impl Stream<Item = Result<EncodedDiffItem, Error>> + Send + use<> {
+    let mut viewers = [(); 2].map(|()| Viewer::new(readable, omits_generations));
+    let mut encoder = DiffItemEncoder::default();
+    async_stream::try_stream! {
+        while let Some(change) = differences.next_stored().await? {
+            yield encode_change(change, differences.namespace(), &mut viewers, &mut encoder)?;
+        }
+    }
+}
+
+fn encode_change(
+    change: StoredChange,
+    namespace: &str,
+    viewers: &mut [Viewer; 2],
+    encoder: &mut DiffItemEncoder,
+) -> Result<EncodedDiffItem, Error> {
+    let found = match change {
+        StoredChange::Path(found) => found,
+        StoredChange::CommonPrefix(changes) => return Ok(EncodedDiffItem::common_prefix(changes)),
+    };
+    let (path, mut sides) = (ObjectPath::text_of_key(&found.key)?, [None, None]);
+    for ((side, viewer), record) in sides.iter_mut().zip(viewers).zip([&found.left, &found.right]) {
+        if let Some(record) = record {
+            *side = Some(viewer.object(path, &record.entry_view()?, namespace));
+        }
+    }
+    Ok(encoder.entry(path, convert::diff_kind(found.kind), &sides, found.conflict))
+}
+
+/// Shows stored entries as objects, in the order of their paths. It reuses its buffers.
+struct Viewer {
+    readable: PathScan,
+    omits_generations: bool,
+    resolved: String,
+    /// The entry whose generation was computed last.
+    owned: Option<Entry>,
+}
+
+impl Viewer {
+    fn new(readable: &PathFilter, omits_generations: bool) -> Self {
+        Self { readable: readable.scan(), omits_generations, resolved: String::new(), owned: None }
+    }
+
+    #[inline]
+    fn object<'a>(&'a mut self, path: &'a str, entry: &EntryView<'a>, namespace: &str) -> ObjectView<'a> {
+        self.resolved.clear();
+        if entry.address.starts_with(inline::PREFIX) && !self.readable.test(path.as_bytes()).is_member {
+            self.resolved.push_str(inline::WITHHELD);
+        } else {
+            self.resolved.extend(entry.address_type.resolve(namespace, entry.address));
+        }
+        let generation = if self.omits_generations { 0 } else { self.generation(entry) };
+        let mut object = ObjectView {
+            path,
+            physical_address: &self.resolved,
+            size: entry.size,
+            checksum: entry.checksum,
+            content_type: entry.content_type,
+            metadata: BTreeMap::new(),
+            mtime: entry.mtime,
+            generation,
+        };
+        if !entry.metadata.is_empty() {
+            object.metadata.extend(entry.metadata.iter());
+        }
+        object
+    }
+
+    fn generation(&mut self, entry: &EntryView<'_>) -> u64 {
+        let owned = self.owned.get_or_insert_with(|| entry.to_entry());
+        entry.copy_to(owned);
+        owned.generation()
     }
 }

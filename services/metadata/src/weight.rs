@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use braid_types::{Consumer, DeadLetter, GcPlan, PackProgress, WebhookStatus};
 use braid_wire::{AuditRecord, Group, Policy, SubjectGrant};
 use braid_wire::{
-    BlameLine, CommitInfo, DiffItem, Download, DumpEvent, EncodedListItem, Event, FsckEvent, Import,
-    MergeConflict, MultipartUpload, Object, PrefixUsage, PullRequest, RepositoryDataProgress, RestoreEvent,
-    SearchHit,
+    BlameLine, CommitInfo, DiffItem, Download, DumpEvent, EncodedDiffItem, EncodedListItem, Event, FsckEvent,
+    Import, MergeConflict, MultipartUpload, Object, PrefixUsage, PullRequest, RepositoryDataProgress,
+    RestoreEvent, SearchHit,
 };
 
 /// Estimate of an item's size in a message, in bytes.
@@ -45,6 +45,12 @@ impl Weigh for braid_wire::FileStatus {
 }
 
 impl Weigh for EncodedListItem {
+    fn weight(&self) -> usize {
+        8 + self.bytes()
+    }
+}
+
+impl Weigh for EncodedDiffItem {
     fn weight(&self) -> usize {
         8 + self.bytes()
     }

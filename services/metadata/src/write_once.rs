@@ -2,7 +2,7 @@
 //!
 //! A presigned PUT is write-once only with the header `If-None-Match`, which lakeFS's clients do not send. So their URL can be that of
 //! the only part of a multipart upload. The link completes that upload, and the URL stops working. This costs two more requests to
-//! the store, so it is done only if the repository asks for it, or if readers could not detect a replacement by its ETag.
+//! the store, so a repository can turn it off, unless readers could not detect a replacement by its ETag.
 
 use std::time::Duration;
 

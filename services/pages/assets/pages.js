@@ -85,7 +85,7 @@ function enhance(part) {
 }
 
 /**
- * Sends a form, and shows a refusal in it, so that what was typed stays.
+ * Sends a form, and shows a refusal in it, so that what was typed stays. Warnings take the place of the page.
  * @param {HTMLFormElement} form
  * @param {HTMLElement | null} button
  */
@@ -98,6 +98,11 @@ async function send(form, button) {
   const response = await fetch(address, { method: 'POST', body }).catch(() => null);
   if (response?.redirected) return location.assign(response.url);
   const page = response && (await parse(response).catch(() => null));
+  const warned = page?.getElementById('warned')?.parentElement;
+  if (warned) {
+    document.querySelector('main')?.replaceWith(warned);
+    return scrollTo(0, 0);
+  }
   const alert = problem(page, `${UNREACHABLE} The change may have been made: look before you try again.`);
   form.append(alert);
   for (const each of buttons) each.disabled = false;

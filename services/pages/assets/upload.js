@@ -4,13 +4,15 @@ const AT_ONCE = 4;
 const PART_BYTES = 32 << 20;
 const MOST_PARTS = 10000;
 const ATTEMPTS = 3;
+const LOOPBACK = /^(localhost|127\.[\d.]+|\[::1\])$/;
+const TOO_LARGE = 'A proxy has refused the file because of its size. Its limit must be raised: in nginx, client_max_body_size.';
 
 /** @typedef {{ path: string, file: File, sent: number }} Job */
 /** @typedef {{ url: string, headers: Record<string, string>, intent?: string, upload?: string }} Step */
 
 /** @param {string} selector */
 const element = (selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
-const { folder = '', steps = '', gateway = '' } = element('#upload').dataset;
+const { folder = '', steps = '', gateway = '', store = '' } = element('#upload').dataset;
 const input = /** @type {HTMLInputElement} */ (element('[type="file"]'));
 const subfolder = /** @type {HTMLInputElement} */ (element('#subfolder'));
 
@@ -18,7 +20,8 @@ const subfolder = /** @type {HTMLInputElement} */ (element('#subfolder'));
 const waiting = [];
 const totals = { files: 0, done: 0, bytes: 0, sent: 0, running: 0 };
 let stopper = new AbortController();
-let isDirect = element('#upload').hasAttribute('data-direct');
+// A store on the server's loopback is out of reach of a browser on another machine.
+let isDirect = store !== '' && (LOOPBACK.test(location.hostname) || !LOOPBACK.test(new URL(store).hostname));
 
 /** The store has not answered, or the browser may not read its answer. */
 class Blocked extends Error {}
@@ -80,6 +83,7 @@ async function put(job, fields, start, end) {
     const etag = answer.getResponseHeader('ETag')?.replaceAll('"', '');
     if (answer.status === 200 && etag) return { etag, intent: target.intent ?? '' };
     if (answer.status === 200 || (answer.status === 0 && start === 0)) throw new Blocked();
+    if (answer.status === 413) throw new Error(TOO_LARGE);
     if (attempt === ATTEMPTS || (answer.status > 0 && answer.status < 500)) {
       throw new Error(answer.status ? `The store has answered ${answer.status}.` : 'The store does not answer.');
     }
@@ -105,6 +109,20 @@ async function toStore(job) {
   }
 }
 
+/**
+ * Returns why the gateway has refused an upload. An answer that is not its JSON comes from a proxy.
+ * @param {XMLHttpRequest} answer
+ */
+function refusal({ status, responseText }) {
+  try {
+    const { message } = JSON.parse(responseText);
+    if (typeof message === 'string') return message;
+  } catch {
+    // The status says what there is to say.
+  }
+  return status === 413 ? TOO_LARGE : `A proxy in front of Braid has answered ${status}.`;
+}
+
 /** @param {Job} job */
 async function throughGateway(job) {
   const url = `${gateway}?path=${encodeURIComponent(job.path)}`;
@@ -112,7 +130,7 @@ async function throughGateway(job) {
   const answer = await transfer(job, 'POST', { url, headers }, job.file, 0);
   stopper.signal.throwIfAborted();
   if (answer.status === 0) throw new Error('The server does not answer, or the file cannot be read.');
-  if (answer.status !== 201) throw new Error(JSON.parse(answer.responseText).message);
+  if (answer.status !== 201) throw new Error(refusal(answer));
 }
 
 /** @param {Job} job */

@@ -50,15 +50,12 @@ impl Question {
 
     /// Returns a page that sends the same form again.
     pub(crate) fn ask(&self, visit: &Visit) -> Answer {
-        visit.page(
-            &self.title,
-            &Page {
-                question: self,
-                action: visit.here_without(&[]),
-                fields: &visit.form.0,
-                confirmed: CONFIRMED,
-            },
-        )
+        self.ask_for(visit, visit.here_without(&[]))
+    }
+
+    /// Returns a page that sends the same form to `action`.
+    pub(crate) fn ask_for(&self, visit: &Visit, action: Link) -> Answer {
+        visit.page(&self.title, &Page { question: self, action, fields: &visit.form.0, confirmed: CONFIRMED })
     }
 }
 

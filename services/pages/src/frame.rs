@@ -1,17 +1,18 @@
-//! What is around every page: the header, the tabs, and the notice of what was just done.
+//! What is around every page: the header, the tabs, the notice of what was just done, and the server's warnings.
 
 use askama::Template;
 use axum::response::{Html, IntoResponse, Response};
 use braid_policy::{Action, Resource};
 use braid_types::{Code, Error};
-use http::StatusCode;
+use http::header::LOCATION;
+use http::{HeaderMap, StatusCode};
 
 use crate::assets::{self, Asset};
 use crate::link::Link;
 use crate::visit::Visit;
 
 /// An address names a notice by its key, so that no link can put other words on a page.
-pub(crate) const NOTICES: [(&str, &str); 12] = [
+pub(crate) const NOTICES: [(&str, &str); 13] = [
     ("created", "Created."),
     ("saved", "Saved."),
     ("removed", "Deleted."),
@@ -23,6 +24,7 @@ pub(crate) const NOTICES: [(&str, &str); 12] = [
     ("reverted", "Reverted by this new commit."),
     ("merged", "Merged."),
     ("conflicts", "Nothing was merged yet, because both sides changed the same paths."),
+    ("revoked", "Revoked."),
     ("signed-out", "You are signed out."),
 ];
 
@@ -38,6 +40,7 @@ pub(crate) struct Frame {
     repository: Option<(String, Link)>,
     tabs: Vec<Tab>,
     notice: Option<&'static str>,
+    warnings: Vec<String>,
 }
 
 #[derive(Template)]
@@ -49,6 +52,26 @@ struct Framed<'a> {
     style: &'a Asset,
     script: &'a Asset,
     icon: &'a Asset,
+}
+
+#[derive(Template)]
+#[template(path = "warned.html")]
+struct Warned {
+    next: Link,
+}
+
+/// Puts a page in the place of a redirect if the request has caused warnings, because the next page would not know them.
+pub(crate) fn with_warnings(visit: &Visit, response: Response) -> Response {
+    let next = response.headers().get(LOCATION).and_then(|next| Link::given(next.to_str().ok()?));
+    let Some(next) = next else { return response };
+    let frame = Frame::of(visit);
+    if frame.warnings.is_empty() { response } else { frame.around(StatusCode::OK, "Done", &Warned { next }) }
+}
+
+fn take_warnings(visit: &Visit) -> Vec<String> {
+    let mut headers = HeaderMap::new();
+    visit.service.caller.warnings.pass_on(&mut headers);
+    headers.values().map(|warning| String::from_utf8_lossy(warning.as_bytes()).into_owned()).collect()
 }
 
 impl Frame {
@@ -68,6 +91,7 @@ impl Frame {
             repository: visit.repository.as_ref().map(|name| (name.to_string(), Link::of(name, ""))),
             tabs: if visit.repository.is_some() { repository_tabs(visit) } else { top_tabs(visit) },
             notice,
+            warnings: take_warnings(visit),
         }
     }
 
@@ -122,6 +146,8 @@ fn repository_tabs(visit: &Visit) -> Vec<Tab> {
             none,
             may(Action::GetBranchProtectionRules) || may(Action::GetGarbageCollectionRules),
         ),
+        ("Access", "access", none, may(Action::ListGrants)),
+        ("Audit log", "audit", none, may(Action::ReadAudit)),
     ];
     let tab = |(label, page, reference, _)| Tab {
         label,

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use axum::body::{Body, to_bytes};
 use axum::response::Response;
-use braid_gateway::{BoundService, session};
+use braid_gateway::{BoundService, Origin, session};
 use braid_metadata::{Caller, Service};
 use braid_meters::Operations;
 use braid_tls::Peer;
@@ -18,7 +18,7 @@ use http::{HeaderMap, HeaderValue, Method, Request, Uri};
 
 use crate::browse::Decoders;
 use crate::fields::{Fields, invalid};
-use crate::frame::Frame;
+use crate::frame::{Frame, with_warnings};
 use crate::link::{Link, ROOT};
 use crate::routes::{self, Route, Scope};
 use crate::visit::{Answer, Visit, redirect};
@@ -101,9 +101,10 @@ impl Pages {
             Err(error) => return problem::page(Frame::bare(), &error, None),
         };
         let answer: Answer = (route.handler)(&visit).await;
-        answer.unwrap_or_else(|error| {
-            problem::page(Frame::for_error(&visit, &error), &error, visit.repository.as_ref())
-        })
+        match answer {
+            Ok(response) => with_warnings(&visit, response),
+            Err(error) => problem::page(Frame::for_error(&visit, &error), &error, visit.repository.as_ref()),
+        }
     }
 
     async fn admit(
@@ -114,7 +115,8 @@ impl Pages {
         body: Body,
     ) -> Result<Visit> {
         if session::is_forged(request) {
-            let message = "the form was sent by a page of another site, so nothing was changed";
+            let message = "the form was sent by a page of another site, so nothing was changed. If it was one of Braid's \
+                           pages, make the proxy in front of Braid pass the Host header unchanged, with its port";
             return Err(Error::new(Code::PermissionDenied, "origin", message));
         }
         let (service, headers, token) = (&self.0.service, request.headers(), session::token(request));
@@ -129,18 +131,19 @@ impl Pages {
         let form = to_bytes(body, most)
             .await
             .map_err(|_| invalid("the form is too large, or it did not arrive whole"))?;
-        let is_proxied_tls = headers.get("x-forwarded-proto").is_some_and(|scheme| scheme == "https");
+        let mut caller = Caller::new(principal);
+        // One page makes several calls, which together can exceed the user's rate.
+        caller.is_patient = route.scope != Scope::Open;
         Ok(Visit {
             app: Arc::clone(&self.0),
-            service: BoundService { service: Arc::clone(service), caller: Caller::new(principal) }
-                .for_listing(),
+            service: BoundService { service: Arc::clone(service), caller }.for_listing(),
             route,
             repository: repository.map(|name| name.parse()).transpose()?,
             query: Fields::parse(request.uri().query().unwrap_or_default().as_bytes()),
             form: Fields::parse(&form),
-            uri: request.uri().clone(),
             headers: headers.clone(),
-            is_secure: peer.is_encrypted() || is_proxied_tls,
+            origin: Origin::of(request),
+            session: token.map(str::to_owned),
         })
     }
 }

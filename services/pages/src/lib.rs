@@ -13,6 +13,7 @@ mod format;
 mod frame;
 mod front;
 mod link;
+mod listing;
 mod place;
 mod problem;
 mod review;

@@ -1,10 +1,10 @@
 //! The ref that a page looks at, and the bar that says where the user is.
 
 use braid_metadata::Service;
-use braid_policy::{Action, Resource};
+use braid_policy::{Action, RefFact, Relation, Resource};
 use braid_preview::one_line;
 use braid_types::{BranchName, CommitId, PathPrefix, RefExpression, RefKind, Result, View};
-use braid_wire::{CommitInfo, GetBranch, GetRepository, ListBranches, Repository, ResolveRef};
+use braid_wire::{CommitInfo, GetBranch, GetRepository, ListBranches, Repository, ResolveRef, ResolvedRef};
 
 use crate::format::{When, short, summary};
 use crate::link::Link;
@@ -65,8 +65,7 @@ impl Visit {
             Some(reference) => reference,
             None => self.first_branch(&repository).await?.as_str().parse::<RefExpression>()?,
         };
-        let asked = ResolveRef { repository: name.clone(), reference: reference.clone() };
-        let resolved = self.call(Service::resolve_ref, asked).await?;
+        let resolved = self.resolve(&reference).await?;
         let is_whole = reference.modifiers().is_empty() && reference.view() != View::Committed;
         let branch = (resolved.kind == RefKind::Branch && is_whole)
             .then(|| BranchName::new(reference.base()))
@@ -95,6 +94,36 @@ impl Visit {
         self.place_of("ref").await
     }
 
+    /// Returns the commit that a ref names now.
+    pub(crate) async fn head(&self, reference: &RefExpression) -> Result<CommitId> {
+        Ok(self.resolve(reference).await?.commit_id)
+    }
+
+    async fn resolve(&self, reference: &RefExpression) -> Result<ResolvedRef> {
+        let asked = ResolveRef { repository: self.repository().clone(), reference: reference.clone() };
+        let resolved = self.call(Service::resolve_ref, asked).await?;
+        self.read_like(resolved.commit_id, reference.base());
+        Ok(resolved)
+    }
+
+    /// Makes this request see by a commit's id what it would see by the ref `name`, so that pinning neither hides nor
+    /// reveals a path. The service must have given the commit for that ref: never pass one from an address.
+    pub(crate) fn read_like(&self, commit: CommitId, name: &str) {
+        if name.parse::<CommitId>().is_err() {
+            self.service.caller.principal.rights.learn(RefFact {
+                repository: self.repository().to_string(),
+                name: commit.to_hex(),
+                relation: Relation::InHistoryOf(name.to_owned()),
+            });
+        }
+    }
+
+    /// Returns whether the user may list and read every path of a ref.
+    pub(crate) fn sees_all(&self, name: &str) -> bool {
+        let all = Resource::Prefix(self.repository().as_str(), name, "");
+        self.may(Action::ListObjects, all) && self.may(Action::ReadObject, all)
+    }
+
     /// Returns the default branch, or the first one of a user who may only read others.
     async fn first_branch(&self, repository: &Repository) -> Result<BranchName> {
         let default = repository.default_branch.clone();
@@ -117,9 +146,10 @@ impl Visit {
         }
     }
 
-    /// Returns the page of a commit. A user whose rights name refs has none.
+    /// Returns the page of a commit. A user whose permissions name refs can open those in their history.
     pub(crate) fn commit_link(&self, id: &CommitId) -> Option<Link> {
-        self.may_on_ref(Action::ReadCommit, &id.to_hex()).then(|| self.link("commit").with("id", id))
+        let may = self.may(Action::ReadCommit, Resource::SomeRef(self.repository().as_str()));
+        may.then(|| self.link("commit").with("id", id))
     }
 
     pub(crate) fn commit_line(&self, CommitInfo { id, commit }: &CommitInfo) -> CommitLine {
@@ -180,7 +210,7 @@ impl Place<'_> {
             (None, true) => "tag",
             (None, false) => "commit",
         };
-        let back = self.visit.here_without(&[key, "after", "details"]);
+        let back = self.visit.here_without(&[key, "after", "details", "head", "state"]);
         Picker {
             icon,
             label: self.label(),
@@ -192,7 +222,7 @@ impl Place<'_> {
     /// Returns the bar for a path. The folders above it link to `page`.
     pub(crate) fn bar(&self, page: &str, path: &str) -> Bar {
         let id = self.commit.to_hex();
-        let can_pin = self.reference.text() != id && self.visit.may_on_ref(Action::ReadCommit, &id);
+        let can_pin = self.reference.text() != id;
         let lock = [(self.repository.read_only, "Read-only"), (self.is_protected, "Protected")];
         Bar {
             picker: self.picker("ref"),
@@ -200,6 +230,13 @@ impl Place<'_> {
             pinned: can_pin.then(|| self.visit.here_without(&["ref", "details", "token"]).with("ref", id)),
             lock: lock.into_iter().find_map(|(is_set, name)| is_set.then_some(name)),
         }
+    }
+}
+
+impl Bar {
+    /// Takes the pin away from a page that shows uncommitted changes, which the commit does not have.
+    pub(crate) fn unpinned_if(self, is_uncommitted: bool) -> Self {
+        Self { pinned: self.pinned.filter(|_| !is_uncommitted), ..self }
     }
 }
 
@@ -215,6 +252,11 @@ impl Crumbs {
         }
         Self { above, last }
     }
+}
+
+/// Returns the expression that names a commit.
+pub(crate) fn by_id(commit: CommitId) -> RefExpression {
+    commit.to_hex().parse().expect("a commit id is a ref expression")
 }
 
 /// Returns the folder that a path is in, with its slash.

@@ -4,10 +4,10 @@ use braid_types::{Code, Error};
 use futures::future::BoxFuture;
 use http::Method;
 
-use crate::admin::{access, audit, collection, feed, groups, settings, users, workers};
+use crate::admin::{access, audit, collection, feed, grants, groups, settings, users, workers};
 use crate::browse::{archive, blame, folder, object, picker, repositories, search};
 use crate::change::{import, refs, selection, uncommitted, upload};
-use crate::review::{checks, commit, compare, file_change, log, merge, pull, pulls};
+use crate::review::{checks, commit, compare, conflicts, file_change, log, merge, merge_result, pull, pulls};
 use crate::sign_in;
 use crate::visit::{Answer, Visit};
 
@@ -83,7 +83,10 @@ pub(crate) static ALL: &[Route] = routes! {
     Repository POST "revert" in "commits" => commit::revert;
     Repository GET "compare" in "compare" => compare::show;
     Repository GET "change" in "compare" => file_change::show;
-    Repository GET "conflicts" in "compare" => merge::conflicts;
+    Repository GET "conflicts" in "compare" => conflicts::show;
+    Repository POST "conflicts" in "compare" => conflicts::show;
+    Repository POST "merge-result" in "compare" => merge_result::prepare;
+    Repository GET "merge-result" in "compare" => merge_result::show;
     Repository POST "merge" in "compare" => merge::merge;
     Repository GET "pulls" in "pulls" => pulls::list;
     Repository POST "pulls" in "pulls" => pulls::create;
@@ -100,6 +103,9 @@ pub(crate) static ALL: &[Route] = routes! {
     Repository POST "required-checks" in "settings" => settings::set_checks;
     Repository GET "collection" in "settings" => collection::show;
     Repository POST "collection" in "settings" => collection::change;
+    Repository GET "access" in "access" => grants::list;
+    Repository POST "access" in "access" => grants::change;
+    Repository GET "audit" in "audit" => audit::show;
     Top GET "users" in "users" => users::list;
     Top POST "users" in "users" => users::create;
     Top GET "user" in "users" => users::show;

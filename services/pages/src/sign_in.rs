@@ -5,6 +5,7 @@ use axum::response::IntoResponse;
 use braid_gateway::session;
 use braid_metadata::{LogIn, Service};
 use braid_types::Error;
+use braid_wire::SignOut;
 use http::StatusCode;
 use http::header::SET_COOKIE;
 
@@ -54,14 +55,18 @@ pub(crate) async fn by_key(visit: &Visit) -> Answer {
     let key = LogIn { id: visit.form.text("id"), secret: visit.form.text("secret").into() };
     match visit.call(Service::log_in, key).await {
         Ok(login) => {
-            let cookie = session::begin(&login, visit.app.clock.now(), visit.is_secure);
+            let cookie = session::begin(&login, visit.app.clock.now(), visit.origin.is_secure());
             Ok(([(SET_COOKIE, cookie)], redirect(&next(visit))).into_response())
         }
         Err(error) => page(visit, Some(&error)),
     }
 }
 
+/// If the session cannot be ended, the cookie stays, so that the user can try again.
 pub(crate) async fn sign_out(visit: &Visit) -> Answer {
-    Ok(([(SET_COOKIE, session::end(visit.is_secure))], done(&Link::top("sign-in"), "signed-out")?)
-        .into_response())
+    if let Some(token) = &visit.session {
+        visit.call(Service::sign_out, SignOut::new(token.as_str())).await?;
+    }
+    let cookie = session::end(visit.origin.is_secure());
+    Ok(([(SET_COOKIE, cookie)], done(&Link::top("sign-in"), "signed-out")?).into_response())
 }

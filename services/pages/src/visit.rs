@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use askama::Template;
 use axum::response::{IntoResponse, Response};
-use braid_gateway::BoundService;
+use braid_gateway::{BoundService, Origin};
 use braid_metadata::{Batches, Caller, Reply, Service};
 use braid_policy::{Action, Coverage, Resource};
 use braid_types::{Code, Error, RepositoryName, Result, Time};
 use futures::{StreamExt, TryStreamExt};
-use http::header::{HOST, LOCATION};
-use http::{HeaderMap, StatusCode, Uri};
+use http::header::LOCATION;
+use http::{HeaderMap, StatusCode};
 
 use crate::fields::Fields;
 use crate::format::When;
@@ -35,10 +35,11 @@ pub(crate) struct Visit {
     pub(crate) repository: Option<RepositoryName>,
     pub(crate) query: Fields,
     pub(crate) form: Fields,
-    pub(crate) uri: Uri,
     pub(crate) headers: HeaderMap,
-    /// Whether the browser uses HTTPS.
-    pub(crate) is_secure: bool,
+    /// The scheme and the host by which the browser has reached this server.
+    pub(crate) origin: Origin,
+    /// The token in the browser's cookie.
+    pub(crate) session: Option<String>,
 }
 
 /// The links between the pages of a list.
@@ -129,13 +130,6 @@ impl Visit {
     /// Returns the address of this page with what takes long to find out; `None` if that is what was asked for.
     pub(crate) fn details(&self) -> Option<Link> {
         (!self.query.has("details")).then(|| self.here_without(&[]).with("details", 1))
-    }
-
-    /// Returns the scheme and the host by which the browser has reached this server.
-    pub(crate) fn origin(&self) -> String {
-        let host = self.headers.get(HOST).and_then(|host| host.to_str().ok());
-        let host = host.or(self.uri.authority().map(http::uri::Authority::as_str)).unwrap_or("localhost");
-        format!("http{}://{host}", if self.is_secure { "s" } else { "" })
     }
 
     pub(crate) fn when(&self, time: Time) -> When {

@@ -8,7 +8,7 @@ use braid_cache::{
     CacheOptions, CopyState, FileCache, FileCacheFigures, RangeCache, RangeMemory, TreeFile, Use, Worker,
     Workers,
 };
-use braid_memory_budget::budget;
+use braid_memory_budget::{CacheKind, budget};
 use braid_memory_cache::Cache;
 use braid_objects::{ByteRange, StorageUri, Stores};
 use braid_tree::{FileId, TreeError, Value, lookup};
@@ -22,7 +22,11 @@ const OPEN_NAMESPACES: u64 = 10_000;
 /// Returns the capacities for decoded metaranges and range indexes.
 fn decoded_capacities() -> CacheOptions {
     let bytes = budget().scale_cache(64 << 20);
-    CacheOptions { metarange_bytes: bytes, index_bytes: bytes, ..CacheOptions::none() }
+    CacheOptions {
+        metarange_bytes: budget().cache_bytes(CacheKind::Metaranges) / 2,
+        index_bytes: bytes,
+        ..CacheOptions::none()
+    }
 }
 
 /// Files by storage namespace.

@@ -7,7 +7,8 @@ use std::time::Duration;
 use braid_cache::{CacheOptions, FileCache, FileCacheOptions, RangeCache, RangeMemory};
 use braid_objects::{Counted, Counters, MemoryStore, SingleStore, StorageUri};
 use braid_tree::{
-    Cursor, Known, Pool, RangeStore, Record, TreeCursor, TreeError, TreeFormat, TreeId, Value, build, lookup,
+    Bounds, Cursor, Known, Pool, RangeStore, Record, TreeCursor, TreeError, TreeFormat, TreeId, Value, build,
+    lookup, ranges_within,
 };
 use braid_types::{ManualClock, Time};
 use futures::stream;
@@ -153,8 +154,7 @@ async fn what_is_asked_for_ahead_is_read_from_the_store_by_the_worker() {
     let tree = write(&installation.node(&[], KEY)).await;
     let worker = installation.worker().await;
     let node = installation.node(&[&worker], KEY);
-    let metarange = node.metarange(&tree.unwrap()).await.unwrap();
-    for range in metarange.ranges() {
+    for range in ranges_within(&node, tree, Bounds::default()).await.unwrap() {
         node.prefetch(&range.id).await.unwrap();
     }
     let before = installation.gets();

@@ -24,10 +24,10 @@ class Authority:
         self.file, self.list = self.issue("ca")[0], folder / "crl.pem"
         self.revoke()
 
-    def issue(self, name, end=NOW + DAY):
-        key = self.key if name == "ca" else ec.generate_private_key(ec.SECP256R1())
+    def issue(self, name, end=NOW + DAY, unit=None, curve=ec.SECP256R1):
+        key = self.key if name == "ca" else ec.generate_private_key(curve())
         self.serials[name] = x509.random_serial_number()
-        subject = x509.Name.from_rfc4514_string(f"CN={name}")
+        subject = x509.Name.from_rfc4514_string(f"CN={name},OU={unit}" if unit else f"CN={name}")
         builder = x509.CertificateBuilder(self.name, subject, key.public_key(), self.serials[name], NOW - 2 * DAY, end)
         builder = builder.add_extension(x509.BasicConstraints(name == "ca", None), True)
         builder = builder.add_extension(x509.SubjectAlternativeName([x509.IPAddress(ip_address("127.0.0.1"))]), False)
@@ -89,9 +89,9 @@ def test_a_certificate_is_an_identity_until_it_is_revoked(server, authority):
     assert get().ok and "lake" in user.run("repo list")
     assert get(Origin="https://elsewhere.invalid").status_code == 401
     authority.revoke("spark")
+    # Each port reloads the list on its own, once a second.
     eventually(lambda: "revoked" in get().text, 10)
-    with pytest.raises(Refused, match="revoked"):
-        user.run("repo list")
+    eventually(lambda: "revoked" in user.start("repo list").communicate()[1], 10)
 
 
 def test_an_expired_or_foreign_certificate_is_refused_by_its_fault(server, authority, tmp_path):
@@ -101,3 +101,30 @@ def test_an_expired_or_foreign_certificate_is_refused_by_its_fault(server, autho
         assert refused.status_code == 401 and fault in refused.text
         with pytest.raises(Refused, match=fault):
             User(server, BRAID_CLIENT_CERT=files[0], BRAID_CLIENT_KEY=files[1]).run("repo list")
+
+
+def holder(server: Server, files: tuple[str, str]) -> User:
+    return User(server, BRAID_CLIENT_CERT=files[0], BRAID_CLIENT_KEY=files[1])
+
+
+def test_a_name_stays_with_its_subject_until_the_user_is_unbound(server: Server, authority: Authority) -> None:
+    for _ in range(2):
+        assert "cert:spark" in holder(server, authority.issue("spark", unit="ml")).run("whoami")
+    assert "OU=ml" in server.admin.run("user show cert:spark")
+    other = holder(server, authority.issue("spark", unit="hr"))
+    with pytest.raises(Refused, match="braid user unbind"):
+        other.run("whoami")
+    server.admin.run("user unbind cert:spark")
+    assert "cert:spark" in other.run("whoami")
+
+
+def test_a_token_ends_with_the_certificate_that_makes_it(server: Server, authority: Authority) -> None:
+    spark = holder(server, authority.issue("spark", datetime.now(UTC) + timedelta(hours=2)))
+    spark.run("token reader --repo lake --lifetime 1h")
+    with pytest.raises(Refused, match="can last until"):
+        spark.run("token reader --repo lake --lifetime 3h")
+
+
+def test_a_key_that_cannot_be_used_is_named(server: Server, authority: Authority) -> None:
+    with pytest.raises(Refused, match="P-256"):
+        holder(server, authority.issue("spark", curve=ec.SECP521R1)).run("whoami")

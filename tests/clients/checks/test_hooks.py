@@ -104,6 +104,8 @@ def test_a_script_sees_the_prepared_tree_and_a_late_answer_blocks_no_other(lake,
 
 def test_a_script_has_the_rights_of_its_user(server, lake):
     other = Lake.on(server.admin)
+    lake.run("group create hooks:LAKE")
+    lake.run(f"grant reader --repo {other.name} --group hooks:LAKE")
     lake.install(action("pre-commit", lua(f"print((require('lakefs').list_objects('{other.name}', 'main')))")))
     user = server.create_user("writer")
     resource = f"arn:lakefs:fs:::repository/{lake.name}*"

@@ -101,6 +101,9 @@ def test_a_status_counts_for_its_commit_and_from_its_user(server, lake):
     assert "broken" in lake.try_merge(sides[0]).text
     for side in sides:
         ci.run(f"check report @{lake.head(side)} tests success")
+    lake.run("user suspend ci")
+    assert "'ci' was deleted or suspended" in lake.try_merge(sides[0]).text
+    lake.run("user resume ci")
     assert lake.try_merge(sides[0]).ok
     assert "lacks changes of 'main'" in lake.try_merge(sides[1]).text
 

@@ -5,6 +5,8 @@ import itertools
 import pytest
 from lakes import start
 
+pytest.register_assert_rewrite("table_model")
+
 NUMBERS = itertools.count()
 
 

@@ -4,7 +4,7 @@
 #   -k NAME                 chooses tests, such as `-k model`
 #   METHOD=NAME             runs only this one of Iceberg's tests
 #   SEEDS=2 FIRST_SEED=0    runs of the model for each format
-#   STEPS=40                steps of each run
+#   STEPS=60                steps of each run
 #   TIKV_TEST_SERVER=FILE   TiKV's protocol server, which is otherwise built
 #   KEEP=1                  keeps the logs. They are also kept after a failure.
 set -euo pipefail

@@ -2,9 +2,25 @@
 
 from dataclasses import replace
 
+import pyarrow
 import pytest
 from botocore.exceptions import ClientError
-from engines import PATH, SCHEMA, TABLE, catalog, create, data_files, load, place, read, rows, s3, stored, vended
+from engines import (
+    PATH,
+    SCHEMA,
+    TABLE,
+    append,
+    catalog,
+    create,
+    data_files,
+    load,
+    place,
+    read,
+    rows,
+    s3,
+    stored,
+    vended,
+)
 from harness import Key
 from lakes import Refused
 from pyiceberg.exceptions import ForbiddenError, OAuthError
@@ -131,6 +147,72 @@ def test_vended_keys_end_with_the_right(lake):
     assert client.head_object(**file)["ContentLength"] > 0
     lake.run("revoke", "reader", "--user", "former-reader", "--repo", lake.name)
     denied(client.head_object, **file)
+
+
+def test_a_reader_of_one_branch_follows_it_and_reaches_no_other(lake):
+    create(lake, 1)
+    lake.branch("dev")
+    table = load(lake.create_user("reader-of-main", "reader", "--ref", "main"))
+    client = vended(table)
+    append(lake, "dev", 2)
+    (hidden,) = data_files(load(lake, "dev")) - data_files(table)
+    denied(client.get_object, **place(hidden))
+    assert {file for file in stored(table) if file.endswith(".parquet")} == data_files(table)
+    append(lake, "main", 3)
+    lake.merge("dev")
+    assert client.head_object(**place(hidden))["ContentLength"] > 0
+    assert sorted(table.refresh().scan().to_arrow()["n"].to_pylist()) == [1, 2, 3]
+
+
+def test_a_writer_gets_no_file_of_another_branch_or_user(lake):
+    create(lake, 1)
+    lake.branch("dev")
+    table = load(lake.create_user("writer-of-dev", "writer", "--ref", "dev", "--path", PATH), "dev")
+    append(lake, "main", 2)
+    (task,) = load(lake).scan("n = 2").plan_files()
+    with (
+        pytest.raises(ForbiddenError, match="the commit names"),
+        table.transaction() as transaction,
+        transaction.update_snapshot().fast_append() as snapshot,
+    ):
+        snapshot.append_data_file(task.file)
+
+    client, copy = vended(table), place(f"{table.location()}/data/copy")
+    upload = client.create_multipart_upload(**copy)["UploadId"]
+    with pytest.raises(ClientError, match="NotImplemented"):
+        client.copy_object(**copy, CopySource=place(task.file.file_path))
+    with pytest.raises(ClientError, match="NotImplemented"):
+        client.upload_part_copy(**copy, UploadId=upload, PartNumber=1, CopySource=place(task.file.file_path))
+    vended(load(lake, "dev")).put_object(**copy, Body=b"uncommitted")
+    denied(client.get_object, **copy)
+
+
+def test_a_user_with_a_deleted_users_name_gets_none_of_its_uncommitted_files(lake):
+    create(lake, 1)
+    user = ["namesake", "writer", "--path", PATH]
+    table = load(lake.create_user(*user))
+    file = place(f"{table.location()}/data/pending")
+    vended(table).put_object(**file, Body=b"uncommitted")
+    assert vended(table).get_object(**file)["Body"].read() == b"uncommitted"
+    lake.run("user", "delete", "namesake", "--yes")
+    denied(vended(load(lake.create_user(*user))).get_object, **file)
+
+
+def test_engines_work_for_a_writer_of_one_namespace(lake, duck):
+    create(lake, name="db.first")
+    writer = lake.create_user("writer-of-db", "writer", "--path", "_tables/db/")
+    data = pyarrow.table({"n": [1, 2], "text": ["a b/c%20+", "\u00e9=?#"]})
+    with catalog(writer).create_table_transaction(TABLE, data.schema) as transaction:
+        transaction.append(data)
+    table = load(writer)
+    table.update_spec().add_identity("text").commit()
+    table.append(data)
+    table.delete("n = 1")
+    duck.attach(writer).sql("INSERT INTO lake.db.t VALUES (3, 'a b/c%20+'), (4, 'a b/c%20+')")
+    duck.sql("DELETE FROM lake.db.t WHERE n = 4")
+    duck.sql("CREATE TABLE lake.db.u AS SELECT n FROM lake.db.t")
+    reader = lake.create_user("reader-of-db", "reader", "--path", "_tables/db/")
+    assert read(reader) == duck.attach(reader).read() == read(reader, name="db.u") == [2, 2, 3]
 
 
 def test_a_protected_branch_takes_tables_only_by_merges(lake):

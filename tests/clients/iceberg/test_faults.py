@@ -107,13 +107,18 @@ def test_a_file_that_arrives_damaged_is_not_merged_and_not_kept(cluster, kind):
             load(lake, branch).append(rows(n))
         else:
             write_deltalake(uri(branch), rows(n), mode="append", **options)
-        lake.commit(branch)
 
     create(lake)
     write("main", 1)
+    lake.commit("main")
     lake.branch("dev")
     write("main", 2)
     write("dev", 3)
+    # A restart drops the manifests that were written through the server from its memory.
+    lake.node.stop()
+    lake = restart(lake)
+    lake.commit("main")
+    lake.commit("dev")
     cluster.set_s3(faults={"flipped-bit": 1})
     with pytest.raises(Refused, match="sends other bytes"):
         lake.merge("dev")

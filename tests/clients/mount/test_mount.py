@@ -229,3 +229,17 @@ def test_what_cannot_be_mounted_is_refused_by_its_cause(lake, tmp_path):
         (["umount", tmp_path], "mounted nothing"),
     ]:
         assert cause in lake.run(*words, succeeds=False)
+
+
+def test_a_reader_of_paths_finds_a_directory_beyond_the_first_page(lake, monkeypatch):
+    lake.run("branch", "create", "braid://lake/limited")
+    lake.commit("lake/limited", {"many/z/a": b"1"})
+    lake.run("user", "create", "limited", "--role", "none")
+    for path in ["many/0", "many/1", "many/z/"]:
+        lake.run("grant", "reader", "--user", "limited", "--repo", "lake", "--ref", "limited", "--path", path)
+    key = json.loads(lake.run("user", "key", "create", "limited", "-o", "json"))
+    for name in ["access_key_id", "secret_access_key"]:
+        monkeypatch.setitem(lake.variables, f"BRAID_{name.upper()}", key[name])
+    with lake.mount("lake/limited/") as folder:
+        assert (folder / "many/z/a").read_bytes() == b"1"
+        assert os.listdir(folder) == ["many"]

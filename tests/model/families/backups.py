@@ -98,14 +98,18 @@ def delete_backup(world):
 @on("finishing")
 def backups_outlive_all_retention(world):
     """Leaves data that only a backup needs, so that every seed puts the deletion guard to the test."""
-    for repository in world.repositories():
+    for repository in world.open_repositories():
         world.touch(repository, repository.branches["main"])
         write_file(world, repository, repository.branches["main"], PATHS[0], [write_by_grpc])
     back_up(world)
-    for repository in world.repositories():
+    for repository in world.open_repositories():
         write_file(world, repository, repository.branches["main"], PATHS[0])
         commit_branch(world, repository, repository.branches["main"])
     collect_all_garbage(world)
     world.check_everything()
-    for backup in world.backups:
-        check_backup(world, backup)
+    while world.backups:
+        remove_backup(world, world.backups[0])
+    # What the backups kept is now garbage, so every seed also tests that GC deletes nothing else.
+    collect_all_garbage(world)
+    world.check_everything()
+    back_up(world)

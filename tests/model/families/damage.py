@@ -80,9 +80,6 @@ def reuse_upload_url(world):
     record_file(world, repository, branch, path, data)
     with suppress(HttpError):
         world.bucket.connection.send("PUT", url, flipped(data), headers)
-    # lakeFS's clients send no conditional header, so their URLs can be reused. The change must then be detected.
-    if writer is write_by_presigned_rest:
-        use_damaged(world, repository, branch, path)
 
 
 def repair_objects(world):
@@ -117,7 +114,8 @@ def collect_with_damaged_metadata(world):
     match world.choose(["trees", "tables", "backups"]):
         case "trees":
             heads = [world.node().call("GetCommit", repository, reference=ref) for ref in repository.branches]
-            uris = [f"{repository.namespace}/_lakefs/{head.metarange_id}" for head in heads if head.metarange_id]
+            trees = tuple(f"/{head.metarange_id}" for head in heads if head.metarange_id)
+            uris = [uri for uri in world.bucket.uris(f"{repository.namespace}/_") if uri.endswith(trees)]
         case "tables":
             uris = [uri for uri in world.bucket.uris(f"{repository.namespace}/_braid/tables/") if "list" in uri]
         case "backups":

@@ -40,7 +40,7 @@ def link_data_of_other_repository(world):
     _, file = choose_file(
         world, source.tree, lambda file: file.address.startswith(origin.namespace) and file.address not in world.damaged
     )
-    repository, branch = world.branch(world.choose(one for one in world.repositories() if one is not origin))
+    repository, branch = world.branch(world.choose(one for one in world.open_repositories() if one is not origin))
     path, metadata = world.choose(PATHS), {"label": world.unique("link")}
     linked = {"physical_address": file.address, "checksum": file.checksum, "size": file.size, "metadata": metadata}
     world.node().call("LinkObject", repository, branch=branch.name, path=path, **linked)

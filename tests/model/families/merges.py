@@ -5,7 +5,9 @@ from dataclasses import replace
 from ..expectations import must_fail
 from ..registry import step
 from ..state import changed_paths
+from ..world import NotNow
 from .refs import make_clean, record_commit
+from .tables import depends_on_snapshots, with_merged_table
 
 
 def merge_bases(left, right):
@@ -27,6 +29,8 @@ def with_merged_label(base, ours, theirs):
 
 def apply_changes(world, repository, branch, base, source, method, request, *other_parents):
     """Makes a call that applies the changes from the tree `base` to the tree `source`."""
+    if depends_on_snapshots(base, branch.tree, source):
+        raise NotNow
     make_clean(world, repository, branch)
     changed = changed_paths(base, source)
     by_both = [path for path in changed if branch.tree.get(path) not in (base.get(path), source.get(path))]
@@ -41,7 +45,8 @@ def apply_changes(world, repository, branch, base, source, method, request, *oth
         changed = [path for path in changed if winner == "SOURCE" or path not in conflicts]
     merged = branch.tree | {path: joined.get(path) or source.get(path) for path in changed}
     tree = {path: entry for path, entry in merged.items() if entry}
-    record_commit(world, repository, branch, world.node().call(method, repository, **request), tree, *other_parents)
+    made = world.node().call(method, repository, **request)
+    record_commit(world, repository, branch, made, with_merged_table(world, repository, branch, tree), *other_parents)
 
 
 @step(6)

@@ -51,14 +51,14 @@ def put_and_commit(world):
 
 @step(4)
 def create_branch(world):
-    repository = world.repository()
+    repository = world.open_repository()
     name = world.choose(name for name in ("dev", "job") if name not in repository.branches)
     add_branch(world, repository, name, world.choose(repository.retained()[-5:]))
 
 
 @step(1)
 def delete_branch(world):
-    repository = world.repository()
+    repository = world.open_repository()
     remove_branch(world, repository, world.choose(name for name in repository.branches if name != "main"))
 
 
@@ -73,7 +73,7 @@ def hard_reset(world):
 
 @step(2)
 def create_or_delete_tag(world):
-    repository, name = world.repository(), world.choose(["v1", "v2"])
+    repository, name = world.open_repository(), world.choose(["v1", "v2"])
     if repository.tags.pop(name, None):
         world.node().call("DeleteTag", repository, tag=name)
     else:

@@ -16,7 +16,7 @@ def searches_and_listings_match(world, node, repository):
     expect_equal(f"a search in {where}", [hit.object.path for hit in hits], large)
 
     usage = node.call("GetUsage", repository, reference=branch.name)
-    size = sum(entry.size for entry in branch.tree.values())
+    size = sum(entry.usage for entry in branch.tree.values())
     expect_equal(f"the usage of {where}", (usage.objects, usage.bytes), (len(paths), size))
 
     keys = node.s3.send("GET", repository.name, prefix=f"{branch}/").elements("Key")

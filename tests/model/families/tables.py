@@ -20,6 +20,10 @@ class Namespace(Entry):
 class Table(Entry):
     rows: tuple = field(repr=False)
 
+    @property
+    def usage(self):
+        return self.size + sum(map(len, self.rows))
+
     def check(self, world, node, repository, ref, path):
         with damage_may_show(world, self.address):
             rows = LoadedTable(Catalog(node, repository, ref)).scan()
@@ -52,6 +56,28 @@ def write_row(world, repository, branch, overwrite=False):
     kept = () if overwrite else branch.tree[TABLE_PATH].rows
     branch.tree[TABLE_PATH] = Table.of(stat(world, repository, branch, TABLE_PATH), (*kept, row))
     return row
+
+
+def depends_on_snapshots(*trees):
+    """Tells whether the table's rows in the base, the destination and the source leave open if it conflicts.
+
+    One side may continue the other, or differ only in its history. The model in clients/iceberg covers that.
+    """
+    _, our_table, their_table = tables = [tree.get(TABLE_PATH) for tree in trees]
+    if not (our_table and their_table) or len(set(tables)) < 3:
+        return False
+    base, ours, theirs = (set(table.rows if table else ()) for table in tables)
+    return base in (ours, theirs) or ours <= theirs or theirs <= ours
+
+
+def with_merged_table(world, repository, branch, tree):
+    """Returns the tree after a merge, which may write the source's rows on top of the branch's own table."""
+    ours, theirs = branch.tree.get(TABLE_PATH), tree.get(TABLE_PATH)
+    if not (ours and theirs) or ours is theirs:
+        return tree
+    stored = Table.of(stat(world, repository, branch, TABLE_PATH), theirs.rows)
+    known = (one for one in (ours, theirs) if (one.summary, set(one.rows)) == (stored.summary, set(stored.rows)))
+    return tree | {TABLE_PATH: next(known, stored)}
 
 
 @step(4)

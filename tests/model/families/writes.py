@@ -22,7 +22,7 @@ def write_first_files(world, repository):
         write_file(world, repository, repository.branches["main"], path)
 
 
-@step(30)
+@step(20)
 def put(world):
     write_file(world, *world.branch(), world.choose(PATHS))
 
@@ -86,7 +86,7 @@ def copy_from_commit(world):
 
 def copy_elsewhere(world, origin, ref, source, file):
     """Copies a file's data to another repository by the S3 API."""
-    repository, branch = world.branch(world.choose(one for one in world.repositories() if one is not origin))
+    repository, branch = world.branch(world.choose(one for one in world.open_repositories() if one is not origin))
     path, headers = world.choose(PATHS), {"x-amz-copy-source": f"{origin}/{ref}/{source}"}
     with damage_may_show(world, file.address):
         if world.choose(["CopyObject", "UploadPartCopy"]) == "CopyObject":

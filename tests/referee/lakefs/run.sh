@@ -3,7 +3,8 @@
 #   1. lakeFS makes a repository and dumps it; Braid opens it where it is, goes on with it, and dumps it; lakeFS opens that, goes on
 #      with it, and Braid opens it once more;
 #   2. Braid makes a repository and dumps it; lakeFS opens it, and goes on with it;
-#   3. Braid opens what lakeFS kept in a folder, once its files are in a bucket.
+#   3. Braid opens what lakeFS kept in a folder, once its files are in a bucket;
+#   4. the second again with paged trees, which Braid then opens once more.
 # Each time both tell the same: ids, history, differences, every object. A damaged dump must be refused, and a repository that went on
 # must be told from one that did not, so that this run can fail.
 #
@@ -130,7 +131,7 @@ theirs_dumps() {
 
 # ours_dumps REPOSITORY
 ours_dumps() {
-    ours dump "$1" -o json
+    ours dump "$1" --all-commits -o json
     cp "$work/said" "$work/manifest"
 }
 
@@ -192,6 +193,19 @@ from_braid() {
     lakefs_goes_on theirs
 }
 
+paged_to_lakefs_and_back() {
+    from_braid
+    ours show braid://ours/main -o json
+    grep -qE '6272616964328[2-9]"' "$work/said" || fail "the tree has fewer than three levels: $(cat "$work/said")"
+    theirs_dumps theirs
+    ours repo delete ours --yes
+    braid_opens ours ours
+    agree 'paged, changed by lakeFS, opened by Braid once more' ours theirs
+    ours put "$work/other" braid://ours/main/again
+    ours commit braid://ours/main -m 'Paged again'
+    ours fsck ours --history
+}
+
 # With nothing but the first commit, and no tag.
 empty_ones() {
     theirs repo create lakefs://their-empty s3://braid.local/their-empty
@@ -245,6 +259,11 @@ case ${1:-} in
         damage_is_refused
         "$with_servers" lakefs $small_ranges -- "$here/run.sh" on-lakefs-in-a-folder
         ;;
+    with-pages)
+        work=$SERVERS_FOLDER FILES=200
+        make_files
+        paged_to_lakefs_and_back
+        ;;
     on-lakefs-in-a-folder) from_a_folder ;;
     *)
         require_tools curl
@@ -252,6 +271,7 @@ case ${1:-} in
         lakectl=$("$checkout/tests/clients/build.sh" lakectl)
         export LAKEFS lakectl
         "$with_servers" store + up + lakefs $small_ranges -- "$here/run.sh" on-servers
+        BRAID_TEST_TINY_TREES=1 "$with_servers" store + up + lakefs $small_ranges -- "$here/run.sh" with-pages
         echo "referee: lakeFS $("$lakectl" --version | grep -oE '[0-9.]+' | head -n 1) and Braid open each other's repositories"
         ;;
 esac

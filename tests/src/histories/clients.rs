@@ -124,6 +124,7 @@ impl Client {
         let by = RequestContext {
             principal: format!("client {}", self.number),
             request: RequestId::new(format!("{:032x}", self.rng.random::<u128>())).expect("it is short"),
+            user_id: None,
         };
         let mut lost = false;
         for _ in 0..ATTEMPTS {

@@ -20,7 +20,7 @@ const CLIENTS: usize = 8;
 const ROUNDS: usize = 12;
 
 async fn ask(node: &Node, ask: Ask, id: &str) -> Answer {
-    let by = RequestContext { principal: "ada".into(), request: RequestId::new(id).unwrap() };
+    let by = RequestContext { principal: "ada".into(), request: RequestId::new(id).unwrap(), user_id: None };
     Box::pin(carry_out(&node.catalog, &ask, &by)).await.unwrap()
 }
 
@@ -139,7 +139,11 @@ async fn a_merge_that_was_forwarded_to_a_dead_owner_is_refused_for_certain() {
         let again = async {
             tokio::time::sleep(Duration::from_millis(300)).await;
             nodes[dying].kill();
-            let by = RequestContext { principal: "ada".into(), request: RequestId::new("again").unwrap() };
+            let by = RequestContext {
+                principal: "ada".into(),
+                request: RequestId::new("again").unwrap(),
+                user_id: None,
+            };
             Box::pin(carry_out(&nodes[1 - dying].catalog, &merge(&name(1 - dying, 0)), &by))
                 .await
                 .unwrap_err()

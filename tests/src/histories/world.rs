@@ -143,7 +143,7 @@ impl World {
             tables: None,
             observer: None,
         };
-        let mut format = TreeFormat::version(1).expect("version 1 exists");
+        let mut format = TreeFormat::version(2).expect("version 2 exists");
         (format.min_bytes, format.max_bytes, format.break_one_in) = (400, 2_000, 3);
         let settings = Settings {
             tree_format: Some(format),
@@ -154,6 +154,12 @@ impl World {
             lock_wait: Duration::from_secs(1),
             small_directory: 1 + usize::from(seed.is_multiple_of(2)),
             fold_layers: 1,
+            // Without an allowance for flattening, folds make deltas.
+            flatten_entries: if self.flaw.is_none() && mixed % 3 == 1 {
+                0
+            } else {
+                Settings::default().flatten_entries
+            },
             part_entries: 1,
             part_bytes: 1,
             ..Settings::default()

@@ -96,7 +96,11 @@ impl Machine {
     }
 
     pub(super) fn by(&self) -> RequestContext {
-        RequestContext { principal: "tester".into(), request: RequestId::random(&*self.random) }
+        RequestContext {
+            principal: "tester".into(),
+            request: RequestId::random(&*self.random),
+            user_id: None,
+        }
     }
 
     /// Creates the repository with its branches `main` and `side`.

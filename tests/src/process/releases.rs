@@ -1,6 +1,7 @@
 //! Data folders and backups that released versions wrote, in `tests/releases`.
 
 mod features;
+mod teams;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -197,6 +198,15 @@ async fn a_folder_of_format_4_opens_whole() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_backup_of_format_4_restores_whole() {
     restores_whole("format-4").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_folder_and_a_backup_of_format_4_keep_their_teams() {
+    let unpacked = unpack("format-4");
+    teams::all_work(&Upgraded::open(unpacked.path()).await);
+    let (upgraded, _store) = restored(unpacked.path().join("backup"), true).await;
+    upgraded.run("backup take-over --yes").ok();
+    teams::all_work(&upgraded);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

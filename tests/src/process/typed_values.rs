@@ -15,7 +15,7 @@ async fn commands_take_dates_and_days_and_note_what_matches_nothing() {
     let run = |line: &str| key.run(&server, &line.split(' ').collect::<Vec<_>>());
 
     let rules = run("gc rules lake --days 1w --branch main=90d --branch mian=90");
-    assert_eq!(rules.stderr, "no branch of 'lake' matches 'mian' now\n");
+    assert_eq!(rules.stderr, "warning: no branch of 'lake' matches 'mian' now\n");
     assert!(rules.ok().contains("main: 90 days"));
     run("gc rules lake --days 7 --branch main=90 --branch main=1")
         .refused(1, &["two rules, of 90 and 1 days"]);
@@ -34,7 +34,7 @@ async fn commands_take_dates_and_days_and_note_what_matches_nothing() {
     run("repo protect lake .main").refused(1, &["can match no branch"]);
     assert_eq!(
         run("repo protect lake main m?i* relase-*").stderr,
-        "no branch of 'lake' matches 'relase-*' now\n"
+        "warning: no branch of 'lake' matches 'relase-*' now\n"
     );
 }
 

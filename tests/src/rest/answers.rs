@@ -132,3 +132,14 @@ async fn the_first_commit_has_no_author_and_an_uncommitted_deletion_no_bytes() {
     }
     served.server.stop().await.unwrap();
 }
+
+#[tokio::test]
+async fn the_warnings_of_the_service_are_in_a_header() {
+    let folder = tempfile::tempdir().unwrap();
+    let served = serve(folder.path()).await;
+    let user = served.send(Method::POST, "/auth/users", &serde_json::json!({ "id": "ada" }));
+    let answer = user.send().await.unwrap();
+    assert_eq!(answer.status(), StatusCode::CREATED);
+    assert!(answer.headers()["braid-warning"].to_str().unwrap().contains("full access"));
+    served.server.stop().await.unwrap();
+}

@@ -50,3 +50,31 @@ async fn a_request_with_the_address_of_another_upload_is_refused() {
     assert_eq!(abort.send().await.unwrap().status(), StatusCode::NO_CONTENT);
     served.server.stop().await.unwrap();
 }
+
+#[tokio::test]
+async fn a_plain_upload_url_of_the_local_store_can_be_repeated_but_replaces_nothing() {
+    let folder = tempfile::tempdir().unwrap();
+    let served = serve(folder.path()).await;
+    let plain = json!({ "metadata": { ".braid.upload.urls": "plain" } });
+    served
+        .send(Method::POST, "/repositories/lake/metadata", &plain)
+        .send()
+        .await
+        .unwrap()
+        .error_for_status()
+        .unwrap();
+    let backing = "/repositories/lake/branches/main/staging/backing?path=a";
+    let (_, place) = json(served.get(&format!("{backing}&presign=true"))).await;
+    let put = |data: &'static str| served.http.put(place["presigned_url"].as_str().unwrap()).body(data);
+    let first = put("101").send().await.unwrap();
+    let repeated = put("101").send().await.unwrap();
+    assert_eq!((repeated.status(), &repeated.headers()["etag"]), (StatusCode::OK, &first.headers()["etag"]));
+    let link =
+        json!({ "staging": place, "checksum": first.headers()["etag"].to_str().unwrap(), "size_bytes": 3 });
+    assert_eq!(json(served.send(Method::PUT, backing, &link)).await.0, StatusCode::OK);
+    for request in [put("999"), put("999").header("if-match", "*")] {
+        assert_eq!(request.send().await.unwrap().status(), StatusCode::PRECONDITION_FAILED);
+    }
+    assert_eq!(crate::lake::read(&served.client, "main", "a").await, "101");
+    served.server.stop().await.unwrap();
+}

@@ -62,7 +62,11 @@ impl Cluster {
     async fn stage(&self, name: &str, staged: usize) -> anyhow::Result<RepositoryName> {
         let (repository, main) = (RepositoryName::new(name)?, BranchName::new("main")?);
         let by = |id: String| {
-            anyhow::Ok(RequestContext { principal: name.to_owned(), request: RequestId::new(&id)? })
+            anyhow::Ok(RequestContext {
+                principal: name.to_owned(),
+                request: RequestId::new(&id)?,
+                user_id: None,
+            })
         };
         let create = CreateRepository {
             name: repository.clone(),

@@ -2,16 +2,18 @@
 
 use crate::child::Child;
 use crate::machine::process_time;
+use crate::service::express::local_client;
 use crate::service::processes::Process;
-use braid_auth::{Keys, MasterKey};
+use braid_auth::{Keys, MasterKey, Principal};
 use braid_cache::{CacheOptions, RangeMemory};
 use braid_client::{Client, ClientConfig, Credentials};
-use braid_dev_s3::{ACCESS_KEY_ID, DevS3, Options, SECRET_ACCESS_KEY, Settings};
+use braid_dev_s3::{ACCESS_KEY_ID, DevS3, Options, SECRET_ACCESS_KEY};
 use braid_kv::Kv;
 use braid_kv_tikv::{Tikv, TikvSettings};
 use braid_metadata::{Metadata, Parts};
-use braid_objects::{S3Buckets, StoreSet};
+use braid_objects::{S3Buckets, StoreSet, Stores};
 use braid_types::{Clock, Random, SystemClock, SystemRandom};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -22,13 +24,20 @@ pub(super) struct Cluster {
     client: ClientConfig,
     pub(super) environment: Vec<(&'static str, String)>,
     tikv: Child,
+    parts: Parts,
+    caller: Principal,
 }
 
 impl Cluster {
     pub(super) async fn start() -> anyhow::Result<Self> {
+        Self::start_in(None).await
+    }
+
+    /// Starts a cluster whose bucket is in a folder, or else in memory.
+    pub(super) async fn start_in(folder: Option<&Path>) -> anyhow::Result<Self> {
         let (tikv, pd) = Child::tikv_mock(&["--split-above", "100000"]).await?;
         let buckets = vec!["lake".parse()?];
-        let options = Options { buckets, settings: Settings::default(), ..Options::default() };
+        let options = Options { buckets, data: folder.map(Path::to_owned), ..Options::default() };
         let (clock, random): (Arc<dyn Clock>, Arc<dyn Random>) =
             (Arc::new(SystemClock), Arc::new(SystemRandom));
         let s3 = DevS3::start(options, Arc::clone(&clock), Arc::clone(&random)).await?;
@@ -52,6 +61,7 @@ impl Cluster {
         let master: MasterKey = digits.parse()?;
         let keys = Keys::open(Arc::clone(&kv), &master, Arc::clone(&clock), Arc::clone(&random)).await?;
         let key = keys.create("benchmark").await?;
+        let caller = keys.authenticate(&key.id, key.secret.expose(), None).await?;
         let credentials = Some(Credentials::new(&key.id, key.secret.expose())?);
         let buckets = S3Buckets::new(&s3.config(), Arc::clone(&clock), Arc::clone(&random));
         let parts = Parts {
@@ -65,14 +75,21 @@ impl Cluster {
             clock,
             random,
         };
-        let metadata = Metadata::new(parts, braid_metadata::Settings::default())?;
+        let metadata = Metadata::new(parts.clone(), braid_metadata::Settings::default())?;
         let client = ClientConfig { credentials, ..ClientConfig::new("") };
-        Ok(Self { s3, metadata, client, environment, tikv })
+        Ok(Self { s3, metadata, client, environment, tikv, parts, caller })
     }
 
     /// Returns the CPU time that the stores have used so far.
     pub(super) fn computed(&self) -> anyhow::Result<Duration> {
         Ok(process_time() + braid_bench::processor_time(self.tikv.id()?)?)
+    }
+
+    /// Returns a client of a new node in this process, over other stores. It caches metaranges, but no ranges.
+    pub(super) fn local_node(&self, stores: Arc<dyn Stores>) -> anyhow::Result<Client> {
+        let memory =
+            CacheOptions { metarange_bytes: CacheOptions::default().metarange_bytes, ..CacheOptions::none() };
+        local_client(Parts { stores, ..self.parts.clone() }, memory, &self.caller)
     }
 
     pub(super) fn client_of(&self, node: &Process) -> anyhow::Result<Client> {

@@ -98,12 +98,16 @@ impl Installation {
 
     /// Returns a client of a node with empty caches but open connections.
     pub(in crate::service) fn new_node(&self) -> anyhow::Result<Client> {
-        client(self.parts.clone(), self.node, &self.caller)
+        local_client(self.parts.clone(), self.node, &self.caller)
     }
 
     /// Returns a client of a node used for setup.
     pub(in crate::service) fn unmeasured_node(&self) -> anyhow::Result<Client> {
-        client(Parts { stores: Arc::clone(&self.unmeasured), ..self.parts.clone() }, self.node, &self.caller)
+        local_client(
+            Parts { stores: Arc::clone(&self.unmeasured), ..self.parts.clone() },
+            self.node,
+            &self.caller,
+        )
     }
 
     /// Lets the store client open connections and learn the store's latency.
@@ -148,8 +152,12 @@ impl Installation {
     }
 }
 
-/// Returns a client of a new node.
-fn client(parts: Parts, memory: CacheOptions, caller: &Principal) -> anyhow::Result<Client> {
+/// Returns a client of a new node in this process.
+pub(in crate::service) fn local_client(
+    parts: Parts,
+    memory: CacheOptions,
+    caller: &Principal,
+) -> anyhow::Result<Client> {
     let parts = Parts { range_memory: Arc::new(RangeMemory::new(memory)), ..parts };
     let (random, clock) = (Arc::clone(&parts.random), Arc::clone(&parts.clock));
     let node = Metadata::new(parts, braid_metadata::Settings::default())?;

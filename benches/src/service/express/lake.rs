@@ -113,7 +113,7 @@ impl Lake {
 
     /// Returns the number of ranges of `main`.
     pub(in crate::service) async fn ranges(&self) -> anyhow::Result<usize> {
-        Ok(open_tree(&*self.trees, self.base).await?.ranges().len())
+        Ok(open_tree(&*self.trees, self.base).await?.range_count())
     }
 
     /// Creates a branch from `main`.

@@ -14,6 +14,8 @@ use super::installation::Installation;
 use super::lake::{CHANGES, Lake, Side, Where};
 use crate::data;
 use crate::figures::Figures;
+use crate::machine::process_time;
+use crate::timing::middle;
 
 /// An operation and its number of rounds.
 pub(super) struct Operation {
@@ -47,6 +49,8 @@ pub(super) const OPERATIONS: [Operation; 8] = [
 pub(super) struct Cost {
     /// The time of each round.
     times: Vec<Duration>,
+    /// The CPU time of each round: that of the node, its client and the store together.
+    cpu_times: Vec<Duration>,
     requests: u64,
     bytes: u64,
     usd: f64,
@@ -67,6 +71,7 @@ impl Cost {
     pub(super) fn print(&self, figures: &mut Figures, name: &str) -> anyhow::Result<()> {
         let rounds = self.times.len() as f64;
         figures.time(&format!("{name}_ms"), self.median())?;
+        figures.time(&format!("{name}_cpu_ms"), middle(self.cpu_times.clone()))?;
         if self.times.len() >= 100 {
             figures.time(&format!("{name}_p99_ms"), self.at(0.99))?;
         }
@@ -85,9 +90,10 @@ impl Operation {
             let node = installation.new_node()?;
             installation.take_time(true)?;
             installation.take_counts();
-            let started = Instant::now();
+            let (started, computed) = (Instant::now(), process_time());
             prepared.run(&node, lake).await?;
             cost.times.push(started.elapsed());
+            cost.cpu_times.push(process_time() - computed);
             let counts = installation.take_counts();
             cost.requests += counts.operations.iter().map(|count| count.requests).sum::<u64>();
             cost.bytes += counts.operations.iter().map(|count| count.bytes_in + count.bytes_out).sum::<u64>();

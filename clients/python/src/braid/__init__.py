@@ -3,7 +3,8 @@
 from braid._branch import Branch
 from braid._client import Client
 from braid._folders import Progress
-from braid._records import Change, Commit, Directory, Event, Object, Url
+from braid._publish import MergePreview
+from braid._records import Change, Commit, CommitJob, Directory, Event, Object, Url
 from braid._ref import Ref
 from braid._repository import Repository
 from braid._samples import Sample
@@ -23,6 +24,7 @@ from braid.errors import (
     PreconditionFailedError,
     UnauthenticatedError,
     UnavailableError,
+    UnexpectedStateError,
     UnsupportedError,
 )
 
@@ -34,6 +36,7 @@ __all__ = [
     "Change",
     "Client",
     "Commit",
+    "CommitJob",
     "ConflictError",
     "CorruptError",
     "Dataset",
@@ -42,6 +45,7 @@ __all__ = [
     "ExpiredError",
     "InvalidArgumentError",
     "MergeConflictError",
+    "MergePreview",
     "NotFoundError",
     "NothingToDoError",
     "Object",
@@ -53,6 +57,7 @@ __all__ = [
     "Sample",
     "UnauthenticatedError",
     "UnavailableError",
+    "UnexpectedStateError",
     "UnsupportedError",
     "Url",
 ]

@@ -9,15 +9,16 @@ from dataclasses import replace
 from pathlib import Path
 from typing import IO, Any, Literal, overload
 
-from braid import _files, _folders
+from braid import _files, _folders, _publish
 from braid._connection import Place
 from braid._folders import OnProgress, Progress
-from braid._records import Change, Commit, commit_of
+from braid._publish import MergePreview
+from braid._records import Change, Commit, CommitJob, job_of
 from braid._ref import Ref, RefLike, check_text_options, listed, name_of, stream_changes
 from braid._transaction import Transaction
 from braid._upload import Body, Target
 from braid.errors import AlreadyExistsError, InvalidArgumentError, NotFoundError
-from braid.v1 import commit_pb2, object_pb2, ref_pb2
+from braid.v1 import commit_pb2, object_pb2, publish_pb2, ref_pb2
 
 _STRATEGIES = {
     None: commit_pb2.MERGE_STRATEGY_UNSPECIFIED,
@@ -188,6 +189,15 @@ class Branch(Ref):
         request = commit_pb2.DiffBranchRequest(repository=self._place.repository, branch=self.name, prefix=prefix)
         return stream_changes(request, replace(self._place, reference=f"{self.name}@"), self._place)
 
+    def changes_digest(self, paths: Sequence[str] | None = None) -> str:
+        """Returns a digest of the uncommitted changes, for a commit of the same paths. Take it before a review."""
+        if paths is not None and not listed(paths):
+            raise InvalidArgumentError("paths is empty: name at least one, or pass None for all changes")
+        request = publish_pb2.GetChangesDigestRequest(
+            repository=self._place.repository, branch=self.name, paths=listed(paths or ())
+        )
+        return self._place.connection.rpc.call(request, publish_pb2.ChangesDigest).digest
+
     def reset(self, path: str | None = None) -> None:
         """Drops uncommitted changes: all, those of an object, or those of a directory with its slash."""
         self._refuse_in_transaction("a reset")
@@ -207,14 +217,31 @@ class Branch(Ref):
         metadata: Mapping[str, str] | None = None,
         paths: Sequence[str] | None = None,
         allow_empty: bool = False,
+        expect_head: Commit | str | None = None,
+        expect_changes: str | None = None,
     ) -> Commit:
-        """Commits the uncommitted changes, or those of some objects and directories."""
+        """Commits the uncommitted changes, or those of some objects and directories.
+
+        Raises `UnexpectedStateError` unless the branch is at `expect_head`, and `changes_digest` is `expect_changes`.
+        """
         self._refuse_in_transaction("a commit")
         request = commit_pb2.CommitRequest() if paths is None else commit_pb2.CommitPathsRequest(paths=listed(paths))
         request.repository, request.branch = self._place.repository, self.name
         request.message, request.allow_empty = message, allow_empty
         request.metadata.update(metadata or {})
-        return commit_of(self._place.connection.rpc.call(request, commit_pb2.Commit))
+        return _publish.publish(self._place, request, head=expect_head, changes=expect_changes)
+
+    def commit_job(self) -> CommitJob | None:
+        """Returns the progress of the branch's long commit, if one is running."""
+        request = commit_pb2.GetCommitJobRequest(repository=self._place.repository, branch=self.name)
+        found = self._place.connection.rpc.call(request, commit_pb2.GetCommitJobResponse)
+        return job_of(found.job) if found.HasField("job") else None
+
+    def cancel_commit(self) -> bool:
+        """Cancels the branch's long commit, and returns whether one was running. Its changes stay uncommitted."""
+        self._refuse_in_transaction("cancelling a commit")
+        request = commit_pb2.CancelCommitJobRequest(repository=self._place.repository, branch=self.name)
+        return self._place.connection.rpc.call(request, commit_pb2.CancelCommitJobResponse).cancelled
 
     def merge(
         self,
@@ -224,21 +251,40 @@ class Branch(Ref):
         prefer: Literal["source", "destination"] | None = None,
         squash: bool = False,
         metadata: Mapping[str, str] | None = None,
+        expect_head: Commit | str | None = None,
+        expect_source: Commit | str | None = None,
     ) -> Commit:
-        """Merges a ref into this branch. `prefer` names the side that wins a conflict."""
+        """Merges a ref into this branch. `prefer` names the side that wins a conflict.
+
+        Raises `UnexpectedStateError` unless the branch is at `expect_head`, and the source at `expect_source`.
+        """
         self._refuse_in_transaction("a merge")
+        request = self._merge_request(source, prefer, metadata)
+        request.message, request.squash = message, squash
+        return _publish.publish(self._place, request, head=expect_head, source=expect_source)
+
+    def preview_merge(
+        self,
+        source: RefLike,
+        *,
+        prefer: Literal["source", "destination"] | None = None,
+        metadata: Mapping[str, str] | None = None,
+    ) -> MergePreview:
+        """Returns what `merge` would do, or raises its error. No branch changes, and no check runs."""
+        return _publish.preview(self._place, self._merge_request(source, prefer, metadata))
+
+    def _merge_request(
+        self, source: RefLike, prefer: str | None, metadata: Mapping[str, str] | None
+    ) -> commit_pb2.MergeRequest:
         if prefer not in _STRATEGIES:
             raise InvalidArgumentError(f"prefer must be 'source' or 'destination', but is '{prefer}'")
-        request = commit_pb2.MergeRequest(
+        return commit_pb2.MergeRequest(
             repository=self._place.repository,
             source=name_of(source, self._place.repository),
             destination=self.name,
             strategy=_STRATEGIES[prefer],
-            message=message,
             metadata=metadata,
-            squash=squash,
         )
-        return commit_of(self._place.connection.rpc.call(request, commit_pb2.Commit))
 
     def _current(self) -> Transaction | None:
         """Another thread's change could be meant for the transaction or not, and a guess could lose it."""

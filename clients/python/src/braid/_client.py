@@ -52,7 +52,8 @@ class Client:
         self._connection = Connection(settings, attempts, cached, zone)
 
     def __repr__(self) -> str:
-        return f"Client('{','.join(self._connection.settings.endpoints)}')"
+        # fsspec reuses a file system whose arguments print alike, so clients with other credentials must not.
+        return f"Client('{','.join(self._connection.settings.endpoints)}', id={self._connection.fingerprint()})"
 
     def __enter__(self) -> "Client":
         return self

@@ -29,6 +29,10 @@ class Connection:
             return ()
         return (("braid-prefer-cache", "1"), *([("braid-zone", self.zone)] if self.zone else []))
 
+    def fingerprint(self) -> str:
+        """Returns a text that is equal for connections of one process that have equal credentials and options."""
+        return f"{hash((self.settings, self.attempts, self.cached, self.zone)) % 2**64:016x}"
+
     def __reduce__(self) -> tuple[Any, ...]:
         return Connection, (self.settings, self.attempts, self.cached, self.zone)
 

@@ -14,7 +14,7 @@ from braid._download import WHOLE_BYTES, Download, stream_urls
 from braid._parallel import in_order
 from braid._transaction import Transaction, stage
 from braid._upload import Body, Target
-from braid.errors import ConflictError, InvalidArgumentError, NotFoundError
+from braid.errors import ConflictError, InvalidArgumentError, NotFoundError, PermissionDeniedError
 from braid.v1 import object_pb2
 
 _BATCH = 256
@@ -78,6 +78,10 @@ def _object_at(place: Place, path: str) -> Download | None:
         return None if path == _listing.directory(path) else Download.of(place, path)
     except NotFoundError as error:
         if error.code != "object_not_found":
+            raise
+        return None
+    except PermissionDeniedError:
+        if not _listing.is_visible_directory(place, path):
             raise
         return None
 

@@ -1,5 +1,6 @@
 """Decides whether a response has the data that an entry records, by the same rule as the servers."""
 
+import base64
 import hashlib
 import math
 import re
@@ -69,9 +70,10 @@ class Origin(NamedTuple):
             copied_at = Timestamp()
             copied_at.FromJsonString(settings.metadata.get(_COPIED_AT_KEY, ""))
             times.append(copied_at.seconds)
-        # An entry that is older than its repository came from a dump.
-        if entry.mtime.seconds < repository.created_at.seconds:
-            times.append(repository.created_at.seconds + _ARRIVAL_SECONDS)
+        # An entry that is older than its repository came from a dump. A copy of it is newer, but has its address.
+        created = repository.created_at.seconds
+        if entry.mtime.seconds < created or _was_made_before(entry.physical_address, created):
+            times.append(created + _ARRIVAL_SECONDS)
         return Origin(is_own, max(times) if times and is_own else -math.inf)
 
 
@@ -102,6 +104,14 @@ def _is_upload_of_braid(address: str) -> bool:
     """Braid records the ETag. lakeFS has the same layout, but both parts of its addresses are xids of one process."""
     parts = _UPLOAD.fullmatch(address)
     return parts is not None and parts[1][_XID_PROCESS] != parts[2][_XID_PROCESS]
+
+
+def _was_made_before(address: str, seconds: int) -> bool:
+    """Returns whether Braid made an address before this second. Its name begins with the time, in the same order."""
+    if not _is_upload_of_braid(address) or not 0 <= seconds < 1 << 32:
+        return False
+    first = base64.b32hexencode(seconds.to_bytes(4, "big") + bytes(8)).decode().rstrip("=").lower()
+    return address.rpartition("/")[2] < first
 
 
 def _etag_of_one_part(checksum: str) -> str | None:

@@ -4,7 +4,13 @@ from collections.abc import Iterator
 
 from braid._connection import Place
 from braid._rpc import Headers
-from braid.v1 import object_pb2, search_pb2
+from braid.errors import PermissionDeniedError
+from braid.v1 import object_pb2, ref_pb2, search_pb2
+
+
+def resolve(place: Place) -> ref_pb2.ResolvedRef:
+    request = ref_pb2.ResolveRefRequest(repository=place.repository, reference=place.reference)
+    return place.connection.rpc.call(request, ref_pb2.ResolvedRef)
 
 
 def stat(place: Place, path: str) -> object_pb2.Object:
@@ -19,6 +25,14 @@ def first_path(place: Place, prefix: str, after: str = "") -> str | None:
     )
     pages = place.connection.rpc.pages(request, object_pb2.ListObjectsResponse)
     return next((item.object.path for page in pages for item in page.items), None)
+
+
+def is_visible_directory(place: Place, path: str) -> bool:
+    """Returns whether the caller may list an object below a path. That needs no permission for the path itself."""
+    try:
+        return first_path(place, directory(path)) is not None
+    except PermissionDeniedError:
+        return False
 
 
 def items(place: Place, prefix: str, delimiter: str = "", headers: Headers = ()) -> Iterator[object_pb2.ListItem]:
@@ -43,6 +57,7 @@ def hits(
         query=query,
         order=f"SEARCH_ORDER_{order.upper()}",
         presign=presign,
+        omit_total=True,
     )
     for page in place.connection.rpc.pages(request, search_pb2.SearchResults, headers):
         yield from page.hits

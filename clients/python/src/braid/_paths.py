@@ -39,7 +39,9 @@ class Location(NamedTuple):
             if self.path and not self.has_slash and (entry := self._entry(self.path)):
                 return file_info(self.place, entry)
         except PermissionDeniedError as denied:
-            # Rights that begin at a directory do not cover a file of its name. Then the name means the directory.
+            # Permissions that begin at a directory or below it do not cover a file of its name.
+            if _listing.is_visible_directory(self.place, self.path):
+                return directory_info(self.name)
             try:
                 self._entry(self.prefix)
             except PermissionDeniedError:

@@ -69,6 +69,17 @@ class Commit:
 
 
 @dataclass(frozen=True)
+class CommitJob:
+    """The progress of a long commit: the files of its tree that the node wrote, and the parts that workers computed."""
+
+    user: str
+    started_at: datetime
+    restarts: int
+    files_written: int
+    worker_parts: int
+
+
+@dataclass(frozen=True)
 class Change:
     """A path that differs. `conflict` is set if a merge would conflict on it."""
 
@@ -118,6 +129,10 @@ def url_of(place: Place, found: object_pb2.Download) -> Url:
 def commit_of(commit: commit_pb2.Commit) -> Commit:
     created_at, parents = time_of(commit.created_at), tuple(commit.parents)
     return Commit(commit.id, commit.message, commit.committer, created_at, parents, dict(commit.metadata))
+
+
+def job_of(job: commit_pb2.CommitJob) -> CommitJob:
+    return CommitJob(job.user, time_of(job.started_at), job.restarts, job.files_written, job.worker_parts)
 
 
 def change_of(left: Place, right: Place, entry: commit_pb2.DiffEntry) -> Change:

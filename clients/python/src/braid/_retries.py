@@ -25,6 +25,10 @@ class Retries:
 
     def wait_after(self, error: BraidError) -> None:
         """Waits until the next attempt is due, or raises the error if there is none."""
+        if error.reason == "commit_running":
+            # The server has waited for minutes, and the work goes on.
+            self._made = 0
+            return
         self._made += 1
         self._is_unsure |= error.may_have_happened
         if not error.retryable:

@@ -31,7 +31,17 @@ Headers = tuple[tuple[str, str], ...]
 _CALL_SECONDS = 60
 # For calls whose work grows with the branch.
 _LONG_CALL_SECONDS = 15 * 60
-_LONG_CALLS = {"CommitRequest", "CommitPathsRequest", "MergeRequest", "SearchRequest", "GetUsageRequest"}
+_LONG_CALLS = {
+    "CommitRequest",
+    "CommitPathsRequest",
+    "MergeRequest",
+    "SearchRequest",
+    "GetUsageRequest",
+    "PublishRequest",
+    "PreviewRequest",
+    "CompareRefsRequest",
+    "GetChangesDigestRequest",
+}
 
 _OPTIONS = [
     ("grpc.max_receive_message_length", 64 << 20),

@@ -8,6 +8,7 @@ from typing import NamedTuple
 from braid import _listing
 from braid._connection import INLINE, Place
 from braid._download import Download, request_url, stream_urls
+from braid._listing import resolve
 from braid._order import Run, Slot, runs_of
 from braid._parallel import in_order
 from braid.errors import ConflictError, PermissionDeniedError
@@ -41,7 +42,7 @@ class Selection:
 
     @staticmethod
     def of(place: Place, prefix: str, query: str | None, cached: bool) -> "Selection":
-        """Selects from the commit that a ref names now. Rights that are limited to the ref need its name."""
+        """Selects from the commit that a ref names now. On older servers, a role for one ref needs its name."""
         resolved = resolve(place)
         pinned = replace(place, reference=resolved.commit_id)
         try:
@@ -100,11 +101,6 @@ class Selection:
         if self.place.reference != self.commit and resolve(self.place).commit_id != self.commit:
             message = f"'{self.place.address()}' has moved, and you may not read its old commit: use a tag"
             raise ConflictError(message, subject=self.place.reference)
-
-
-def resolve(place: Place) -> ref_pb2.ResolvedRef:
-    request = ref_pb2.ResolveRefRequest(repository=place.repository, reference=place.reference)
-    return place.connection.rpc.call(request, ref_pb2.ResolvedRef)
 
 
 def branch_of(place: Place, resolved: ref_pb2.ResolvedRef) -> str | None:

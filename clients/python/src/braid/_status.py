@@ -33,6 +33,8 @@ _BY_CODE: dict[str, type[errors.BraidError]] = {
     "data_not_found": errors.CorruptError,
 }
 
+_BY_REASON: dict[str, type[errors.BraidError]] = {"unexpected_state": errors.UnexpectedStateError}
+
 # The number of `details` in `google.rpc.Status`.
 _DETAILS_FIELD = 3
 
@@ -43,7 +45,7 @@ def error_of(failure: grpc.RpcError, endpoint: str, is_write: bool) -> errors.Br
     detail = _detail(failure)
     if detail is None:
         return _error_on_the_way(kind, failure, endpoint, is_write)
-    return _BY_CODE.get(detail.code, kind)(
+    return _BY_REASON.get(detail.reason, _BY_CODE.get(detail.code, kind))(
         detail.message,
         code=detail.code,
         subject=detail.subject,
@@ -63,6 +65,8 @@ def _error_on_the_way(
     is_broken = kind is errors.BraidError or issubclass(kind, errors.UnavailableError)
     never_arrived = said.startswith(("failed to connect", "DNS resolution failed", "errors resolving"))
     way_out = "; check that it runs, and BRAID_ENDPOINT" if never_arrived else ""
+    if kind is errors.UnsupportedError:
+        way_out = "; it does not know this call, and may need an upgrade"
     return kind(
         f"the call to the server at {endpoint} failed: {said} (gRPC status {failure.code().name}){way_out}",
         subject=endpoint,

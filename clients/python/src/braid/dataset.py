@@ -10,9 +10,10 @@ from collections.abc import Callable, Iterator, Mapping
 from multiprocessing.context import get_spawning_popen
 from typing import Any, get_args
 
+from braid._listing import resolve
 from braid._order import Order, Pass, Remainder
 from braid._ref import Ref
-from braid._samples import Sample, Selection, branch_of, resolve
+from braid._samples import Sample, Selection, branch_of
 from braid.errors import InvalidArgumentError, NotFoundError
 from braid.v1 import commit_pb2
 

@@ -70,6 +70,10 @@ class NothingToDoError(PreconditionFailedError):
     code = "nothing_to_commit"
 
 
+class UnexpectedStateError(PreconditionFailedError):
+    """A ref or the uncommitted changes are not as a commit or a merge expects. Nothing was changed."""
+
+
 class ConflictError(BraidError):
     """Something else changed the same thing meanwhile."""
 

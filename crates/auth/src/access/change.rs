@@ -7,6 +7,7 @@ use braid_types::{Code, Error, Reason};
 use bytes::Bytes;
 
 use super::{Edit, Subject, load};
+use crate::bindings::delete_bindings;
 use crate::installation::shut_out_older_versions;
 use crate::loader::{Named, find, live, load_user};
 use crate::record::{self, Link, StoredGrant, StoredGroup, StoredPolicy, StoredRights, StoredUser};
@@ -16,7 +17,7 @@ use crate::{AuthError, Keys};
 /// Maximum number of groups, of policies and of grants of one user or group.
 pub(crate) const MOST_LINKS: usize = 1000;
 
-const NAME_BYTES: usize = 255;
+pub(crate) const NAME_BYTES: usize = 255;
 const DESCRIPTION_BYTES: usize = 4096;
 
 /// Number of rows of members that go with their group. Any others are never read again.
@@ -45,6 +46,8 @@ pub enum AccessChange {
     Detach(Subject, String),
     /// Adds a grant.
     Grant(Subject, Grant),
+    /// Adds a grant for the admin of a repository, who cannot end a user's implicit full access.
+    DelegatedGrant(Subject, Grant),
     /// Removes a grant.
     Revoke(Subject, Grant),
 }
@@ -62,6 +65,8 @@ impl Keys {
 
 #[boxed]
 impl Edit for AccessChange {
+    type Outcome = ();
+
     async fn write(&self, keys: &Keys, txn: &mut dyn Transaction) -> Result<(), AuthError> {
         let created_seconds = keys.clock.now().seconds;
         match self {
@@ -81,7 +86,7 @@ impl Edit for AccessChange {
                     txn.delete(key);
                 }
                 txn.delete(record::group(name));
-                Ok(())
+                delete_bindings(txn, name).await
             }
             Self::AddMember(group, user) => set_member(txn, group, user, true).await,
             Self::RemoveMember(group, user) => set_member(txn, group, user, false).await,
@@ -105,8 +110,13 @@ impl Edit for AccessChange {
                 edit_rights(txn, subject, |rights| set(&mut rights.policies, link, is_given, subject, &what))
                     .await
             }
-            Self::Grant(subject, grant) | Self::Revoke(subject, grant) => {
-                let (is_given, what) = (matches!(self, Self::Grant(..)), format!("role {grant}"));
+            Self::Grant(subject, grant)
+            | Self::DelegatedGrant(subject, grant)
+            | Self::Revoke(subject, grant) => {
+                if let Self::DelegatedGrant(Subject::User(name), _) = self {
+                    check_restricted(txn, name).await?;
+                }
+                let (is_given, what) = (!matches!(self, Self::Revoke(..)), format!("role {grant}"));
                 let grant = StoredGrant::new(grant);
                 edit_rights(txn, subject, |rights| set(&mut rights.grants, grant, is_given, subject, &what))
                     .await
@@ -145,6 +155,18 @@ async fn changeable<T: Named>(txn: &dyn Transaction, name: &str) -> Result<T, Au
         return Err(Error::new(Code::InvalidArgument, name, message).into());
     }
     load(txn, name).await
+}
+
+/// Refuses a user with implicit full access.
+async fn check_restricted(txn: &dyn Transaction, name: &str) -> Result<(), AuthError> {
+    if load_user(txn, name).await?.rights.is_some() {
+        return Ok(());
+    }
+    let message = format!(
+        "user '{name}' has full access without a role, and would lose it everywhere: an administrator of the \
+         installation must give it its first role"
+    );
+    Err(Error::new(Code::PreconditionFailed, name, message).into())
 }
 
 /// Adds an item to a list, or removes it.
@@ -214,7 +236,13 @@ async fn set_member(
     let before = load_user(txn, name).await?;
     let mut user = before.clone();
     user.groups = live::<StoredGroup>(txn, &before.groups).await?;
-    user.groups.iter_mut().filter(|known| known.name == group).for_each(|known| known.is_claimed = false);
+    // An administrator's decision also settles an unconfirmed membership.
+    let is_it = |known: &Link| known.name == group && known.id == link.id;
+    if user.unconfirmed_groups.iter().any(is_it) && !user.groups.iter().any(is_it) {
+        user.groups.push(link.clone());
+    }
+    user.unconfirmed_groups.retain(|known| !is_it(known));
+    user.groups.iter_mut().filter(|known| known.name == group).for_each(|known| *known = link.clone());
     set(&mut user.groups, link, is_member, &Subject::User(name.to_owned()), &format!("group '{group}'"))?;
     save_user(txn, name, &before, user).await
 }
@@ -228,18 +256,24 @@ pub(crate) async fn save_user(
 ) -> Result<(), AuthError> {
     if before.rights.is_none() {
         shut_out_older_versions(txn).await?;
-        for (id, mut key) in keys_of(txn, name).await? {
-            key.is_restricted = true;
-            txn.put(record::key(&id), key.encode_value());
-        }
+        restrict_keys(txn, name).await?;
     }
     for link in before.groups.iter().filter(|link| !user.groups.contains(link)) {
         txn.delete(record::member(link, name));
     }
     for link in user.groups.iter().filter(|link| !before.groups.contains(link)) {
-        txn.put(record::member(link, name), Bytes::from_static(&[1]));
+        txn.put(record::member(link, name), Bytes::from_static(record::NOTHING));
     }
     user.rights.get_or_insert_default();
     txn.put(record::user(name), user.encode_value());
+    Ok(())
+}
+
+/// Makes a running process of a version without access control refuse a user's keys.
+pub(crate) async fn restrict_keys(txn: &mut dyn Transaction, name: &str) -> Result<(), AuthError> {
+    for (id, mut key) in keys_of(txn, name).await? {
+        key.is_restricted = true;
+        txn.put(record::key(&id), key.encode_value());
+    }
     Ok(())
 }

@@ -5,12 +5,14 @@ use std::time::Duration;
 use braid_boxed::boxed;
 use braid_kv::{Mode, Transaction};
 use bytes::Bytes;
+use parking_lot::Mutex;
 
 use crate::change::{Change, carry_out};
+use crate::identities::index_users;
 use crate::record::{self, StoredRevision};
 use crate::{AuthError, Keys};
 
-const LOCK_WAIT: Duration = Duration::from_secs(20);
+pub(crate) const LOCK_WAIT: Duration = Duration::from_secs(20);
 
 /// Number of changes whose ids are kept.
 const REMEMBERED: usize = 256;
@@ -18,27 +20,40 @@ const REMEMBERED: usize = 256;
 /// A change of who may do what.
 #[boxed]
 pub(crate) trait Edit: Sync {
+    /// What it tells its caller.
+    type Outcome: Send + 'static;
+
+    /// Whether it relies on the index of identities, which is then completed first.
+    const NEEDS_INDEX: bool = false;
+
     /// Whether it is refused if it removes the last administrator.
     const KEEPS_ADMINISTRATOR: bool = true;
 
     /// Writes the change.
-    async fn write(&self, keys: &Keys, txn: &mut dyn Transaction) -> Result<(), AuthError>;
+    async fn write(&self, keys: &Keys, txn: &mut dyn Transaction) -> Result<Self::Outcome, AuthError>;
 }
 
 impl Keys {
     /// Applies an edit once. It holds in this process at once. `record` names it in errors.
-    pub(crate) async fn revise(&self, record: &str, edit: &impl Edit) -> Result<(), AuthError> {
-        let (now, id) = (self.clock.now(), self.new_id());
-        let revision = carry_out(&self.kv, record, &Revise { keys: self, edit, id }).await?;
-        self.cache.note_revision(revision, now);
-        Ok(())
+    pub(crate) async fn revise<E: Edit>(&self, record: &str, edit: &E) -> Result<E::Outcome, AuthError> {
+        loop {
+            let (now, id) = (self.clock.now(), self.new_id());
+            let revise = Revise { keys: self, edit, id, outcome: Mutex::new(None) };
+            let revision = carry_out(&self.kv, record, &revise).await?;
+            self.cache.note_revision(revision, now);
+            if let Some(outcome) = revise.outcome.into_inner() {
+                return Ok(outcome);
+            }
+        }
     }
 }
 
-struct Revise<'a, E> {
+struct Revise<'a, E: Edit> {
     keys: &'a Keys,
     edit: &'a E,
     id: u64,
+    /// That of the last attempt that wrote; `None` if it only indexed a part of the users.
+    outcome: Mutex<Option<E::Outcome>>,
 }
 
 #[boxed]
@@ -53,7 +68,14 @@ impl<E: Edit> Change for Revise<'_, E> {
         if again && revision.changes.contains(&self.id) {
             return Ok(revision.number);
         }
-        self.edit.write(self.keys, txn).await?;
+        if E::NEEDS_INDEX && !revision.is_indexed {
+            revision.is_indexed = index_users(txn).await?;
+        }
+        let outcome = match E::NEEDS_INDEX && !revision.is_indexed {
+            true => None,
+            false => Some(self.edit.write(self.keys, txn).await?),
+        };
+        *self.outcome.lock() = outcome;
         if E::KEEPS_ADMINISTRATOR {
             revision.administrator = self.keys.keep_administrator(txn, &revision.administrator).await?;
         }

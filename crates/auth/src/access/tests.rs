@@ -1,12 +1,12 @@
 use std::time::Duration;
 
-use braid_policy::{Action, Document, Resource};
+use braid_policy::Document;
 use braid_types::Clock;
 
 use super::AccessChange::*;
 use super::*;
-use crate::tests::{Installation, on_lake, owner, reason};
-use crate::{ExternalUser, Freshness, Principal, installation};
+use crate::tests::{Installation, on_lake, owner, reads, reason, sign_in, token};
+use crate::{Freshness, installation};
 
 fn user(name: &str) -> Subject {
     Subject::User(name.to_owned())
@@ -23,10 +23,6 @@ async fn apply<const N: usize>(keys: &Keys, changes: [AccessChange; N]) {
     for change in changes {
         keys.change_access(&change).await.unwrap();
     }
-}
-
-fn reads(principal: &Principal) -> bool {
-    principal.rights.allows(&Action::ReadObject.on(Resource::Object("lake", "main", "a")))
 }
 
 #[tokio::test]
@@ -139,36 +135,6 @@ async fn two_administrators_cannot_remove_each_other() {
     assert!(first.is_ok() != second.is_ok(), "{first:?}, {second:?}");
 }
 
-fn external(name: &str, origin: &str, groups: &[&str]) -> ExternalUser {
-    let groups = Some(groups.iter().map(ToString::to_string).collect());
-    ExternalUser {
-        name: name.into(),
-        origin: origin.into(),
-        groups,
-        expires: Time::from_seconds(9_000),
-        proof: None,
-    }
-}
-
-#[tokio::test]
-async fn an_external_user_begins_with_nothing_and_has_the_groups_of_its_last_sign_in() {
-    let (_, keys, _) = Installation::with_users().await;
-    assert!(!reads(&keys.sign_in(external("id:bo", "one", &["unknown"])).await.unwrap()));
-    let bo = keys.sign_in(external("id:bo", "one", &["Viewers"])).await.unwrap();
-    assert!(reads(&bo));
-    keys.sign_in(external("id:bo", "one", &[])).await.unwrap();
-    assert!(!reads(&keys.refresh(&bo, Freshness::Cached).await.unwrap()));
-
-    keys.create_user("id:cy", None).await.unwrap();
-    assert!(
-        !reads(&keys.sign_in(external("id:cy", "one", &[])).await.unwrap()),
-        "also if it was created with full access"
-    );
-    for taken in ["id:bo", "ada"] {
-        assert_eq!(reason(keys.sign_in(external(taken, "another", &[])).await), Some(Reason::TokenRefused));
-    }
-}
-
 #[tokio::test]
 async fn the_first_restriction_changes_the_formats_that_older_versions_check() {
     for way in 0..4 {
@@ -181,7 +147,9 @@ async fn the_first_restriction_changes_the_formats_that_older_versions_check() {
             0 => keys.change_access(&Attach(user("ada"), "p".into())).await.map(|()| key),
             1 => keys.create_key_of("ada", Some(Time::from_seconds(9_000))).await,
             2 => keys.create_user("bo", Some(&[])).await.and(keys.create_key_of("bo", None).await),
-            _ => keys.sign_in(external("bo", "one", &[])).await.and(keys.create_key_of("bo", None).await),
+            _ => sign_in(&keys, token("bo", "https://one", "1", &[]))
+                .await
+                .and(keys.create_key_of("bo", None).await),
         };
         assert_eq!(formats(&restricted.unwrap().id).await, (3, 2), "{way}");
     }
@@ -223,4 +191,24 @@ async fn a_key_ends_at_its_date_and_other_nodes_learn_its_last_use() {
     {
         assert_eq!(reason(refused), Some(Reason::CredentialsExpired));
     }
+}
+
+#[tokio::test]
+async fn the_grants_on_a_repository_are_read_again_only_after_a_change_or_a_while() {
+    let (installation, keys, _) = Installation::with_users().await;
+    let (other, role) = (installation.open().await.unwrap(), on_lake("reader", "", ""));
+    let count = async |name: &str| other.grants_on(&name.parse().unwrap()).await.unwrap().len();
+    assert_eq!(count("lake").await, 0);
+    apply(&keys, [Grant(user("ada"), role.clone())]).await;
+    assert_eq!((count("lake").await, count("pond").await), (1, 0));
+    keys.create_user("bo", Some(&[role])).await.unwrap();
+    assert_eq!(count("lake").await, 2);
+
+    // This is how an older release creates a user.
+    let mut txn = keys.reads().await.unwrap();
+    txn.put(record::user("cy"), installation.get(&record::user("bo")).await);
+    assert!(matches!(txn.commit().await, braid_kv::Outcome::Committed(_)));
+    assert_eq!(count("lake").await, 2);
+    installation.clock.advance(crate::cache::GRANTS_TIME_TO_LIVE);
+    assert_eq!(count("lake").await, 3);
 }

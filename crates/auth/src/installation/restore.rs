@@ -21,7 +21,7 @@ pub enum StoreContents {
     Nothing,
     /// An installation with no more than the user and the access key that a first start creates.
     FirstStart,
-    /// An installation with more users, access keys, groups or policies.
+    /// An installation with more users, access keys, groups, bindings or policies.
     Users,
     /// Rows of another program, or of a newer version.
     Unknown,
@@ -40,9 +40,13 @@ impl StoreContents {
         if found.home.starts_with(UNFINISHED_RESTORE) {
             return Ok(Self::Nothing);
         }
-        for (prefix, most) in
-            [(record::user(""), 1), (record::key(""), 1), (record::group(""), 0), (record::policy(""), 0)]
-        {
+        for (prefix, most) in [
+            (record::user(""), 1),
+            (record::key(""), 1),
+            (record::group(""), 0),
+            (record::policy(""), 0),
+            (record::bindings(""), 0),
+        ] {
             if snapshot.scan(&KeyRange::prefix(&prefix), ScanOptions::first(2)).await?.len() > most {
                 return Ok(Self::Users);
             }

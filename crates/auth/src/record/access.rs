@@ -1,6 +1,6 @@
 //! The stored form of groups, policies and grants.
 
-use braid_policy::{BUILT_IN_GROUPS, Grant, built_in_policy};
+use braid_policy::{BUILT_IN_GROUPS, Grant, Role, built_in_policy};
 use braid_types::Error;
 use prost::Message;
 
@@ -15,11 +15,14 @@ pub(crate) struct Link {
     /// Whether a membership lasts only while the user's issuer claims it.
     #[prost(bool, tag = "3")]
     pub(crate) is_claimed: bool,
+    /// The claims that gave it, sorted. Older versions store none: there it was the group's name.
+    #[prost(string, repeated, tag = "4")]
+    pub(crate) claims: Vec<String>,
 }
 
 impl Link {
     pub(crate) fn new(name: &str, id: u64) -> Self {
-        Self { name: name.to_owned(), id, is_claimed: false }
+        Self { name: name.to_owned(), id, is_claimed: false, claims: Vec::new() }
     }
 }
 
@@ -30,6 +33,14 @@ pub(crate) struct StoredRights {
     pub(crate) policies: Vec<Link>,
     #[prost(message, repeated, tag = "2")]
     pub(crate) grants: Vec<StoredGrant>,
+}
+
+impl StoredRights {
+    /// Returns the role admin of the installation.
+    pub(crate) fn of_administrator() -> Self {
+        let admin = StoredGrant { role: Role::Admin.name().to_owned(), ..StoredGrant::default() };
+        Self { policies: Vec::new(), grants: vec![admin] }
+    }
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -101,6 +112,9 @@ pub(crate) struct StoredRevision {
     /// A user who was an administrator at this revision.
     #[prost(string, tag = "3")]
     pub(crate) administrator: String,
+    /// Whether all identities are indexed. An older version indexes none, and drops this field with each change.
+    #[prost(bool, tag = "4")]
+    pub(crate) is_indexed: bool,
 }
 
 impl StoredRevision {

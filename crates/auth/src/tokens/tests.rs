@@ -1,8 +1,22 @@
 use braid_policy::{Action, Resource};
 
 use super::*;
-use crate::tests::{Installation, on_lake, owner};
-use crate::{AccessChange, Subject};
+use crate::cache::TIME_TO_LIVE;
+use crate::tests::{Installation, on_lake, owner, reason, sign_in, token};
+use crate::{AccessChange, Span, Subject, installation};
+
+const ALL: Span<'static> = Span { prefix: "", after: "", limit: 100 };
+
+/// Returns a listed token of a reader, and its holder.
+async fn issue(keys: &Keys, maker: &Principal) -> (TemporaryCredentials, Principal) {
+    let made = keys.issue_token(maker, &keys.new_token_id(), on_lake("reader", "", ""), None).await.unwrap();
+    let holder = keys.bearer(&made.bearer.token).await.unwrap();
+    (made, holder)
+}
+
+async fn listed(keys: &Keys, user: &str) -> Vec<String> {
+    keys.tokens_of(user, ALL).await.unwrap().items.into_iter().map(|token| token.id).collect()
+}
 
 #[tokio::test]
 async fn a_session_lasts_a_week_and_no_longer_than_its_key() {
@@ -98,5 +112,135 @@ async fn no_chain_of_tokens_is_wider_or_longer_than_its_maker() {
             assert!(keys.temporary_credentials(&bearer, on_lake("reader", "", ""), longer).is_err());
             maker = bearer;
         }
+    }
+}
+
+#[tokio::test]
+async fn a_revoked_token_takes_along_all_that_was_made_from_it_on_every_node() {
+    let (fixture, keys, key) = Installation::with_users().await;
+    let (other, ada) = (fixture.open().await.unwrap(), owner(&keys, &key).await.unwrap());
+    let (session, signed_in) = keys.issue_session(&ada).await.unwrap();
+    let (child, of_child) = issue(&keys, &signed_in).await;
+    let (grandchild, _) = issue(&keys, &of_child).await;
+    let of_table = keys.temporary_credentials(&of_child, on_lake("writer", "", ""), None).unwrap();
+    let renewed = keys.begin_session(&of_child);
+    let watching = other.bearer(&grandchild.bearer.token).await.unwrap();
+    assert_eq!(listed(&keys, "ada").await.len(), 3);
+
+    keys.revoke_token("ada", of_child.token_id()).await.unwrap();
+    fixture.clock.advance(TIME_TO_LIVE);
+    for node in [&keys, &other] {
+        for made in [&child, &grandchild, &of_table] {
+            assert_eq!(reason(node.bearer(&made.bearer.token).await), Some(Reason::TokenRefused));
+            node.signer(&made.key.id, Some(&made.session_token)).await.unwrap_err();
+        }
+        node.bearer(&renewed.token).await.unwrap_err();
+        node.refresh(&watching, Freshness::Cached).await.unwrap_err();
+        node.bearer(&session.token).await.unwrap();
+    }
+    assert_eq!(listed(&keys, "ada").await, [signed_in.token_id()]);
+    keys.revoke_token("root", signed_in.token_id()).await.unwrap_err();
+}
+
+#[tokio::test]
+async fn a_token_that_is_known_to_be_valid_needs_no_store() {
+    let (fixture, keys, key) = Installation::with_users().await;
+    let ada = owner(&keys, &key).await.unwrap();
+    let ((job, _), (ended, _)) = (issue(&keys, &ada).await, keys.issue_session(&ada).await.unwrap());
+    keys.sign_out(&ended.token).await.unwrap().unwrap();
+    keys.bearer(&job.bearer.token).await.unwrap();
+    fixture.kv.close().await;
+    keys.bearer(&job.bearer.token).await.unwrap();
+}
+
+#[tokio::test]
+async fn tokens_without_an_id_sign_out_alone_and_end_with_all_others() {
+    let (fixture, keys, key) = Installation::with_users().await;
+    installation::claim(&*fixture.kv, "here").await.unwrap();
+    let ada = owner(&keys, &key).await.unwrap();
+    let first = keys.begin_session(&ada);
+    fixture.clock.advance(Duration::from_secs(1));
+    let second = keys.begin_session(&ada);
+    let claims = keys.tokens.verify(&second.token, &[LOGIN]).unwrap();
+    assert!(claims.ids.is_empty() && claims.epoch.is_none(), "it is what c70d8e5 issues");
+    let (child, _) = issue(&keys, &keys.bearer(&first.token).await.unwrap()).await;
+
+    assert_eq!(keys.sign_out(&first.token).await.unwrap().unwrap().user, "ada");
+    for invalid in [first.token.as_str(), child.bearer.token.as_str(), "forged"] {
+        assert!(keys.sign_out(invalid).await.unwrap().is_none());
+    }
+    keys.bearer(&second.token).await.unwrap();
+    assert_eq!(fixture.get(b"v").await[4], 1, "signing out leaves older versions running");
+
+    keys.revoke_all_tokens("ada").await.unwrap();
+    keys.bearer(&second.token).await.unwrap_err();
+    assert_eq!(fixture.get(b"v").await[4], 4);
+}
+
+#[tokio::test]
+async fn a_session_that_begins_after_all_were_revoked_works_on_nodes_that_do_not_know_that_yet() {
+    let (fixture, keys, key) = Installation::with_users().await;
+    let (issuing, serving) = (fixture.open().await.unwrap(), fixture.open().await.unwrap());
+    let (ada, _) = (owner(&issuing, &key).await.unwrap(), owner(&serving, &key).await.unwrap());
+    issuing.issue_session(&ada).await.unwrap();
+    keys.revoke_all_tokens("ada").await.unwrap();
+    let (session, holder) = issuing.issue_session(&ada).await.unwrap();
+    serving.bearer(&session.token).await.unwrap();
+    assert_eq!(listed(&keys, "ada").await, [holder.token_id()]);
+}
+
+#[tokio::test]
+async fn tokens_are_listed_oldest_first_while_they_and_their_keys_last() {
+    let (fixture, keys, key) = Installation::with_users().await;
+    let (ada, mut ids) = (owner(&keys, &key).await.unwrap(), Vec::new());
+    for _ in 0..3 {
+        ids.push(issue(&keys, &ada).await.1.token_id().to_owned());
+        fixture.clock.advance(Duration::from_secs(60));
+    }
+    let page = keys.tokens_of("ada", Span { after: &ids[0], limit: 1, ..ALL }).await.unwrap();
+    assert_eq!((&page.items[0].id, &page.items[0].key_id, page.more), (&ids[1], &key.id, true));
+    fixture.clock.advance(DEFAULT_LIFETIME - Duration::from_secs(180));
+    assert_eq!(listed(&keys, "ada").await, ids[1..]);
+    keys.delete_key("ada", &key.id).await.unwrap();
+    assert!(listed(&keys, "ada").await.is_empty());
+}
+
+#[tokio::test]
+async fn the_rows_of_a_token_go_an_hour_after_its_end() {
+    let (fixture, keys, key) = Installation::with_users().await;
+    let (_, holder) = issue(&keys, &owner(&keys, &key).await.unwrap()).await;
+    for is_kept in [true, false] {
+        fixture.clock.advance(DEFAULT_LIFETIME + Duration::from_secs(1));
+        assert_eq!(keys.has_expired_tokens().await.unwrap(), !is_kept);
+        keys.forget_expired_tokens(keys.clock.now()).await.unwrap();
+        let snapshot = fixture.kv.snapshot().await.unwrap();
+        assert_eq!(snapshot.get(&record::token("ada", holder.token_id())).await.unwrap().is_some(), is_kept);
+    }
+    assert!(!keys.has_expired_tokens().await.unwrap());
+}
+
+#[tokio::test]
+async fn what_a_former_identity_had_ends_when_its_user_is_unbound_or_rebound() {
+    for is_rebound in [false, true] {
+        let (_, keys, _) = Installation::with_users().await;
+        let former = sign_in(&keys, token("bo", "https://one", "1", &[])).await.unwrap();
+        sign_in(&keys, token("new", "https://one", "2", &[])).await.unwrap();
+        let (session, _) = keys.issue_session(&former).await.unwrap();
+        let changed =
+            if is_rebound { keys.rebind_user("bo", "new").await } else { keys.unbind_user("bo").await };
+        changed.unwrap();
+        keys.bearer(&session.token).await.unwrap_err();
+        keys.refresh(&former, Freshness::Cached).await.unwrap_err();
+    }
+}
+
+#[tokio::test]
+async fn a_user_without_permissions_controls_its_own_tokens_but_not_through_one() {
+    let (_, keys, _) = Installation::with_users().await;
+    let bo = sign_in(&keys, token("bo", "https://one", "1", &[])).await.unwrap();
+    let (_, job) = issue(&keys, &bo).await;
+    for action in [Action::ListTokens, Action::RevokeToken] {
+        let may = |who: &Principal, user| who.rights.allows(&action.on(Resource::User(user)));
+        assert_eq!([may(&bo, "bo"), may(&bo, "ada"), may(&job, "bo")], [true, false, false]);
     }
 }

@@ -38,6 +38,7 @@ async fn what_is_written_can_be_read_by_another_cache_and_is_read_once() {
 async fn a_range_is_kept_decoded_from_its_second_read_on() {
     let (room, memory) = (Room::new().await, memory());
     let (cache, id) = (room.cache_over(&memory), room.ranges().await[0]);
+    cache.prefetch(&id).await.unwrap();
     let mut states = Vec::new();
     for _ in 0..3 {
         verify_range(&id, &cache.range(&id).await.unwrap()).unwrap();
@@ -46,6 +47,23 @@ async fn a_range_is_kept_decoded_from_its_second_read_on() {
         states.push((decoded.bytes_held > 0, decoded.misses, decoded.hits));
     }
     assert_eq!(states, [(false, 0, 0), (true, 1, 0), (true, 1, 1)]);
+}
+
+#[tokio::test]
+async fn a_new_metarange_displaces_those_that_were_used_more_often() {
+    let room = Room::new().await;
+    let bytes = room.cache().metarange(&room.metarange_id()).await.unwrap().memory_bytes() as u64;
+    let memory =
+        Arc::new(RangeMemory::new(CacheOptions { metarange_bytes: 3 * bytes, ..CacheOptions::default() }));
+    let (cache, before) = (room.cache_over(&memory), room.gets());
+    for removed in 0..8 {
+        let head = write(&cache, &small_format(), records().split_off(removed)).await.unwrap();
+        for _ in 0..20 {
+            memory.metaranges.settle();
+            cache.metarange(&head).await.unwrap();
+        }
+    }
+    assert_eq!(room.gets(), before);
 }
 
 #[tokio::test]

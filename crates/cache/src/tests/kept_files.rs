@@ -2,11 +2,15 @@
 
 use std::fs;
 use std::path::Path;
+use std::sync::mpsc;
+use std::time::Duration;
 
 use braid_objects::ByteRange;
 use braid_tree::{FileId, Record, TreeError, TreeFormat, Value};
 use braid_types::{Random, RangeId, SeededRandom};
 use bytes::Bytes;
+use futures::executor::block_on;
+use tokio::runtime::Runtime;
 
 use super::support::*;
 use crate::{FileCache, FileCacheOptions, Use};
@@ -47,6 +51,26 @@ async fn files_are_there_again_after_a_restart() {
     assert!((1..=MEMORY as u64).contains(&figures.memory_bytes), "{figures:?}");
     assert!((1..=DISK as u64 + 4096).contains(&figures.disk_bytes), "{figures:?}");
     assert_eq!((figures.memory_limit, figures.disk_limit), (MEMORY as u64, DISK as u64));
+}
+
+#[test]
+fn a_runtime_that_shuts_down_causes_no_deadlock() {
+    let folder = tempfile::tempdir().unwrap();
+    for disk in [None, Some((folder.path().to_owned(), DISK))] {
+        let runtime = Runtime::new().unwrap();
+        let room = runtime.block_on(Room::new());
+        let (file, trees) = (runtime.block_on(room.ranges())[0].into(), room.cache());
+        let cache =
+            runtime.block_on(FileCache::open(FileCacheOptions { memory_bytes: MEMORY, disk })).unwrap();
+        let (stopped, (done, wait)) = (runtime.handle().clone(), mpsc::channel());
+        drop(runtime);
+        std::thread::spawn(move || {
+            let _entered = stopped.enter();
+            done.send(block_on(cache.read(&trees, file, Use::Lookup))).unwrap();
+        });
+        let read = wait.recv_timeout(Duration::from_secs(60)).expect("the read ends");
+        assert!(read.unwrap_err().to_string().contains("interrupted"));
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

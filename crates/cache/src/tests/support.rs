@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use braid_objects::{Counted, Counters, Counts, Faulty, MemoryStore, ObjectStore, PutOptions};
 use braid_tree::{
-    Cursor, FileId, Metarange, Pool, RangeStore, Record, TreeCursor, TreeError, TreeFormat, TreeId, Value,
-    build,
+    Bounds, Cursor, FileId, Pool, RangeStore, Record, TreeCursor, TreeError, TreeFormat, TreeId, Value,
+    build, ranges_within,
 };
 use braid_types::{ManualClock, MetarangeId, RangeId, Time};
 use bytes::Bytes;
@@ -48,12 +48,9 @@ impl Room {
         self.tree.unwrap()
     }
 
-    pub(super) async fn metarange(&self) -> Arc<Metarange> {
-        self.cache().metarange(&self.metarange_id()).await.unwrap()
-    }
-
     pub(super) async fn ranges(&self) -> Vec<RangeId> {
-        self.metarange().await.ranges().iter().map(|range| range.id).collect()
+        let ranges = ranges_within(&self.cache(), Some(self.metarange_id()), Bounds::default()).await;
+        ranges.unwrap().iter().map(|range| range.id).collect()
     }
 
     pub(super) fn gets(&self) -> u64 {

@@ -13,10 +13,24 @@ use crate::operation::heads::commit_paths::CommitPaths;
 use crate::operation::heads::commit_set::SetMember;
 use crate::operation::heads::commit_tree::CommitTree;
 use crate::operation::heads::hard_reset::HardReset;
+use crate::operation::heads::head_update::HeadUpdate;
 use crate::operation::heads::merge::MergeRequest;
 use crate::operation::heads::pick::{Pick, PickRequest};
 use crate::operation::refs::pulls::MergePull;
 use crate::request_context::RequestContext;
+
+/// A change whose result is to be shown.
+#[derive(Debug, Clone)]
+pub enum Preview {
+    /// A merge.
+    Merge(MergeRequest),
+    /// The merge of a pull request.
+    MergePull(MergePull),
+    /// A revert.
+    Revert(PickRequest),
+    /// A cherry-pick.
+    CherryPick(PickRequest),
+}
 
 impl Catalog {
     /// Commits what is staged on a branch.
@@ -146,6 +160,26 @@ impl Catalog {
     #[boxed]
     pub async fn commit_set(&self, members: &[SetMember], by: &RequestContext) -> Result<Vec<CommitId>> {
         self.heads.commit_set(self, members, by).await
+    }
+
+    /// Prepares the commit that a change would make, and changes no ref. It can be read by its id for two hours.
+    ///
+    /// # Errors
+    /// Those of the change, except that its checks do not run.
+    #[boxed]
+    pub async fn preview(
+        &self,
+        repository: &RepositoryName,
+        change: Preview,
+        by: &RequestContext,
+    ) -> Result<CommitId> {
+        let update: Box<dyn HeadUpdate> = match change {
+            Preview::Merge(merge) => Box::new(merge),
+            Preview::MergePull(merge) => Box::new(self.pull_step(repository, &merge).await?),
+            Preview::Revert(pick) => Box::new(Pick::revert(pick)),
+            Preview::CherryPick(pick) => Box::new(Pick::cherry_pick(pick)),
+        };
+        Box::pin(self.heads.preview(self, repository, update, by)).await
     }
 
     /// Prepares a commit for a trial of checks, and changes no ref. Returns `None` if the branch has no checks.

@@ -2,6 +2,6 @@
 
 mod comments;
 mod due_hooks;
-mod reviews;
+pub(crate) mod reviews;
 pub(crate) mod runs;
 pub(crate) mod trees;

@@ -1,7 +1,7 @@
 //! Ref updates: commits, merges, resets and tags, all through one queue.
 
-pub(crate) mod combining;
 pub(crate) mod commit;
+pub(crate) mod commit_job;
 pub(crate) mod commit_paths;
 pub(crate) mod commit_set;
 pub(crate) mod commit_tree;
@@ -10,13 +10,14 @@ pub(crate) mod hard_reset;
 pub(crate) mod head_update;
 mod limits;
 pub(crate) mod merge;
+mod own_layers;
 pub(crate) mod pick;
 pub(crate) mod plan;
 mod prepared;
 pub(crate) mod publish;
 pub(crate) mod queue;
 mod relocations;
-mod tables;
+pub(crate) mod tables;
 pub(crate) mod tags;
 mod take_paths;
 pub(crate) mod tree_files;

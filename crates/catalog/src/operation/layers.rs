@@ -1,5 +1,6 @@
 //! Sealing a branch's layers and folding them into its tree.
 
+mod compact;
 pub(crate) mod deferred_seal;
 pub(crate) mod flatten;
 pub(crate) mod fold;

@@ -1,6 +1,6 @@
 //! Distributed computation of trees and diffs: workers compute parts, and this process combines them.
 //!
-//! Every part is computed from the ranges and the key-value store at one timestamp, so any process can
+//! Every part is computed from ranges and sealed layers, which never change, so any process can
 //! compute it, any number of times. This process computes the parts that no worker does.
 
 mod cuts;
@@ -12,18 +12,19 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use braid_kv::Snapshot;
 use braid_tree::{
-    Bounds, Change, Folded, Merge, MergeResult, Part, PartJob, RangeStore, TreeError, TreeFormat, TreeId,
+    Bounds, Folded, Merge, MergeResult, Part, PartJob, Pool, RangeStore, TreeError, TreeFormat, TreeId,
     diff_part, encode_items,
 };
 use braid_types::{Code, Error, Result, limits};
 use bytes::Bytes;
-use futures::{FutureExt, StreamExt, future};
+use futures::{FutureExt, StreamExt};
 
 use crate::choices::Choices;
 use crate::context::Context;
 use crate::part_workers::PartWorkers;
 use crate::record::{BranchRecord, RepositoryRecord};
-use crate::view::{Changes, Stack, View};
+use crate::sealed_rows::Renewal;
+use crate::view::{Changes, FoldPlan, View};
 pub(crate) use diff::DiffTrees;
 use task::{PartTask, TreeWork, Work};
 
@@ -49,18 +50,18 @@ impl Context {
     /// Folds a branch's sealed layers on workers; `None` if the fold is too small for that.
     pub(crate) async fn fold_in_parts(
         &self,
-        ranges: &Arc<dyn RangeStore>,
         repository: &RepositoryRecord,
+        key: Bytes,
         branch: &BranchRecord,
-        snapshot: &Arc<dyn Snapshot>,
+        fold: &LayerFold,
     ) -> Result<Option<Folded>> {
         let Some(workers) = self.able_workers() else { return Ok(None) };
-        let Some(cuts) = self.fold_cuts(branch, snapshot, workers.parts()).await? else { return Ok(None) };
+        let (view, rows, base) = (&fold.plan.view, &fold.rows, fold.base);
+        let Some(cuts) = self.fold_cuts(branch, view, rows, workers.parts()).await? else { return Ok(None) };
         // Workers read at this snapshot too.
-        snapshot.pin();
-        let work = TreeWork::Fold { branch: branch.encode(), timestamp: snapshot.timestamp() };
-        let base = Stack::sealed(branch).base;
-        match self.in_parts(workers, ranges, repository, (base, work), cuts).await? {
+        rows.pin();
+        let work = TreeWork::Fold { key, branch: branch.encode(), timestamp: rows.timestamp(), base };
+        match self.in_parts(workers, &view.ranges, repository, (base, work), cuts).await? {
             MergeResult::Merged(folded) => Ok(Some(folded)),
             MergeResult::Conflicts(_) => unreachable!("changes of one tree do not conflict"),
         }
@@ -134,12 +135,19 @@ impl Context {
         bounds: Bounds,
     ) -> Result<Part, TreeError> {
         match work {
-            TreeWork::Fold { branch, timestamp } => {
+            TreeWork::Fold { key, branch, timestamp, base } => {
                 let branch = BranchRecord::decode(&branch)?;
-                let snapshot = self.parts.kv.snapshot_at(timestamp).await.map_err(Error::from)?;
-                let view = View::sealed(&branch, Arc::clone(ranges));
-                let changes = layer_changes(&view, &snapshot, &bounds);
-                let base = view.stack.base;
+                let rows = Renewal::new(&self.parts.kv, key, &branch)
+                    .rows_at(timestamp)
+                    .await
+                    .map_err(Error::from)?;
+                let plan = FoldPlan::new(View::sealed(&branch, Arc::clone(ranges))).await?;
+                // The splice is repeated, because its files may still be on their way from the node to the store.
+                if plan.splice(self.pool(), format).await? != base {
+                    let message = "a part's task was planned by another version of Braid";
+                    return Err(Error::new(Code::UnsupportedFormat, "task", message).into());
+                }
+                let changes = LayerFold { plan, base, rows }.changes(self.pool(), &bounds);
                 Box::pin(braid_tree::fold_part(ranges, self.pool(), format, (base, bounds), changes)).await
             }
             TreeWork::Merge { base, dest, source, strategy, choices } => {
@@ -156,21 +164,26 @@ pub(crate) fn is_diff(task: &Bytes) -> bool {
     PartTask::decode(task.clone()).is_ok_and(|task| matches!(task.work, Work::Diff { .. }))
 }
 
-/// Returns the changes of a view's layers within bounds.
-pub(crate) fn layer_changes(view: &View, snapshot: &Arc<dyn Snapshot>, bounds: &Bounds) -> Changes {
-    let until = bounds.until.clone();
-    let changes = view.changes(snapshot, bounds.from.as_deref().unwrap_or_default());
-    let is_within = move |change: &Result<Change, TreeError>| {
-        let is_behind = |change: &Change| until.as_ref().is_some_and(|until| change.key >= until);
-        future::ready(!change.as_ref().is_ok_and(is_behind))
-    };
-    let checked = changes.take_while(is_within).map(|change| {
-        let change = change?;
-        // A move checks only a few of its paths.
-        check_moved_path(&change.key)?;
-        Ok(change)
-    });
-    checked.boxed()
+/// A fold of layers whose splice is done.
+pub(crate) struct LayerFold {
+    pub(crate) plan: FoldPlan,
+    /// The spliced tree.
+    pub(crate) base: TreeId,
+    /// The rows of the staged layers.
+    pub(crate) rows: Arc<dyn Snapshot>,
+}
+
+impl LayerFold {
+    /// Returns the changes to its base within bounds.
+    pub(crate) fn changes(&self, pool: &Pool, bounds: &Bounds) -> Changes {
+        let checked = self.plan.changes(&self.rows, pool, bounds).map(|change| {
+            let change = change?;
+            // A move checks only a few of its paths.
+            check_moved_path(&change.key)?;
+            Ok(change)
+        });
+        checked.boxed()
+    }
 }
 
 /// Rejects a path that exceeds the length limit for moved paths.

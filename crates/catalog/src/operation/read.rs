@@ -2,6 +2,7 @@
 
 pub(crate) mod diff;
 pub(crate) mod differences;
+mod digest;
 pub(crate) mod du;
 pub(crate) mod files;
 pub(crate) mod list_objects;

@@ -1,19 +1,22 @@
 //! Branches: `b | repository id | name` → the branch.
 
 use braid_kv::{Fence, KeyRange};
-use braid_types::{BranchName, CommitId, Incarnation, MetarangeId, RepositoryId, Result, StagingToken};
+use braid_types::{
+    BranchName, CommitId, Incarnation, MetarangeId, RepositoryId, Result, StagingToken, limits,
+};
 use bytes::Bytes;
 use prost::Message;
 
 use super::key::{self, Table};
-use super::layer::{SealedLayer, StoredLayer};
+use super::layer::{Layer, SealedLayer, StoredLayer};
 use super::{staged, value};
+use crate::creator::Creator;
 
 const WHAT: &str = "branch record";
-/// Record formats: one for branches with only staged layers, one for the rest. They are separate so that a
-/// version that knows only staged layers rejects the second as unsupported.
+/// Record formats, by the kinds of layers that a branch has. A version that lacks a kind rejects its format as unsupported.
 const STAGED_ONLY: u8 = 1;
 const STRUCTURAL: u8 = 2;
+const WITH_DELTAS: u8 = 3;
 
 /// A branch: its head, and the layers of uncommitted change above it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -33,6 +36,29 @@ pub struct BranchRecord {
     pub open: OpenLayer,
     /// Whether it is listed only on request.
     pub hidden: bool,
+    /// Recorded only for callers whose permissions depend on it.
+    pub origin: Option<BranchOrigin>,
+}
+
+/// How a branch was created.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub struct BranchOrigin {
+    /// The user who created it.
+    #[prost(string, tag = "1")]
+    pub user: String,
+    /// The branch that it was created from; empty for a tag or a commit.
+    #[prost(string, tag = "2")]
+    pub branch: String,
+    /// What tells that user from others that have had the name.
+    #[prost(fixed64, optional, tag = "3")]
+    pub user_id: Option<u64>,
+}
+
+impl BranchOrigin {
+    /// Returns who created the branch.
+    pub fn creator(&self) -> Creator<'_> {
+        Creator { name: &self.user, id: self.user_id, time: None }
+    }
 }
 
 /// The layer that takes writes.
@@ -69,6 +95,8 @@ struct StoredBranch {
     last_layer: u64,
     #[prost(bool, tag = "16")]
     hidden: bool,
+    #[prost(message, optional, tag = "17")]
+    origin: Option<BranchOrigin>,
 }
 
 impl BranchRecord {
@@ -77,14 +105,28 @@ impl BranchRecord {
         std::iter::once(self.open.token).chain(sealed_tokens(&self.sealed)).collect()
     }
 
-    /// Returns the trees of its grafts.
-    pub(crate) fn grafts(&self) -> impl Iterator<Item = MetarangeId> {
+    /// Returns the trees of its grafts and deltas.
+    pub(crate) fn layer_trees(&self) -> impl Iterator<Item = MetarangeId> {
         self.sealed.iter().filter_map(|sealed| sealed.layer.tree())
     }
 
+    /// Returns whether it has more than `most` sealed layers apart from deltas, or half as many layers as it may have.
+    pub(crate) fn has_many_layers(&self, most: usize) -> bool {
+        self.sealed.len() > most.max(limits::LAYERS / 2)
+            || self.sealed.iter().filter(|sealed| !sealed.layer.is_delta()).count() > most
+    }
+
+    pub(crate) fn has_deltas(&self) -> bool {
+        self.sealed.iter().any(|sealed| sealed.layer.is_delta())
+    }
+
     pub(crate) fn encode(&self) -> Bytes {
-        let is_structural = self.sealed.iter().any(|sealed| sealed.layer.is_structural());
-        let format = if is_structural { STRUCTURAL } else { STAGED_ONLY };
+        let format_of = |sealed: &SealedLayer| match sealed.layer {
+            Layer::Staged(_) => STAGED_ONLY,
+            Layer::Moved { .. } | Layer::Erased(_) | Layer::Grafted { .. } => STRUCTURAL,
+            Layer::Delta { .. } => WITH_DELTAS,
+        };
+        let format = self.sealed.iter().map(format_of).max().unwrap_or(STAGED_ONLY);
         let stored = StoredBranch {
             incarnation: self.incarnation.as_bytes().to_vec(),
             head: self.head.as_bytes().to_vec(),
@@ -94,12 +136,13 @@ impl BranchRecord {
             open_lanes: u32::from(self.open.lanes),
             last_layer: self.last_layer,
             hidden: self.hidden,
+            origin: self.origin.clone(),
         };
         value::encode_as(format, &stored)
     }
 
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self> {
-        let stored: StoredBranch = value::decode_up_to(STRUCTURAL, bytes, WHAT)?;
+        let stored: StoredBranch = value::decode_up_to(WITH_DELTAS, bytes, WHAT)?;
         let lanes = u16::try_from(stored.open_lanes).ok().filter(|&lanes| lanes > 0);
         let incarnation = Incarnation::from_slice(&stored.incarnation);
         Ok(Self {
@@ -114,6 +157,7 @@ impl BranchRecord {
             },
             last_layer: stored.last_layer,
             hidden: stored.hidden,
+            origin: stored.origin,
         })
     }
 }

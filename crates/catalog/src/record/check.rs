@@ -7,6 +7,7 @@ use prost::Message;
 
 use super::key::{self, Table};
 use super::value::Row;
+use crate::creator::Creator;
 
 /// A kind of record, with the fields of its key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -32,6 +33,8 @@ pub(crate) enum CheckKey {
     Status = b's',
     /// `branch` → [`CheckTurns`].
     Turns = b't',
+    /// `SHA-256 of an address | time | user` → [`ScriptAuthor`].
+    ScriptAuthor = b'w',
 }
 
 impl CheckKey {
@@ -155,6 +158,16 @@ pub struct CheckRun {
     /// Whether it let a commit land. Such a run does not expire.
     #[prost(bool, tag = "10")]
     pub has_landed: bool,
+    /// Tells the user from others that had the name.
+    #[prost(fixed64, optional, tag = "11")]
+    pub user_id: Option<u64>,
+}
+
+impl CheckRun {
+    /// Returns who asked for the change.
+    pub fn creator(&self) -> Creator<'_> {
+        Creator { name: &self.user, id: self.user_id, time: Some(self.started / 1000) }
+    }
 }
 
 /// The result of one required check or hook.
@@ -184,6 +197,12 @@ pub struct CheckResult {
     /// Its output. It is stored apart from the run.
     #[prost(string, tag = "8")]
     pub log: String,
+    /// Whether it has read what the run's user may not, so that its failure and log are not for that user.
+    #[prost(bool, tag = "9")]
+    pub is_withheld: bool,
+    /// The other refs that a required script has read, as `REPOSITORY/REF`. Its failure and log are only for their readers.
+    #[prost(string, repeated, tag = "10")]
+    pub other_refs: Vec<String>,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -204,6 +223,31 @@ pub struct HookUser {
     /// The run before the change.
     #[prost(string, tag = "3")]
     pub pre_run: String,
+    /// What limited the hooks that caused the change.
+    #[prost(message, required, tag = "4")]
+    pub limits: HookLimits,
+}
+
+/// Whose permissions limit a hook and all that it triggers, beside those of the user who triggered it.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub struct HookLimits {
+    /// The authors of its files.
+    #[prost(message, repeated, tag = "1")]
+    pub authors: Vec<HookAuthor>,
+    /// The groups by which it has reached other repositories.
+    #[prost(string, repeated, tag = "2")]
+    pub groups: Vec<String>,
+}
+
+/// A user whose permissions limit a hook.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub struct HookAuthor {
+    /// The user.
+    #[prost(string, tag = "1")]
+    pub user: String,
+    /// Tells the user from others that had the name.
+    #[prost(fixed64, tag = "2")]
+    pub id: u64,
 }
 
 /// What the hooks after a change need besides its event. It is deleted when they have run.
@@ -229,6 +273,32 @@ pub struct Approval {
     /// In Unix seconds.
     #[prost(int64, tag = "3")]
     pub time: i64,
+    /// Tells the user from others that had the name. Release `c70d8e5` recorded neither this nor what follows.
+    #[prost(fixed64, optional, tag = "4")]
+    pub user_id: Option<u64>,
+    /// Whether the credentials that approved could see all of the change.
+    #[prost(bool, tag = "5")]
+    pub saw_all: bool,
+    /// If not, the required checks in whose paths they could.
+    #[prost(string, repeated, tag = "6")]
+    pub saw_checks: Vec<String>,
+    /// The IP address of the request, on which permissions can depend.
+    #[prost(string, tag = "7")]
+    pub address: String,
+}
+
+/// A user who has written the file of a hook.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub struct ScriptAuthor {
+    /// The user.
+    #[prost(string, tag = "1")]
+    pub user: String,
+    /// `None` if the credentials had only a part of the user's permissions.
+    #[prost(fixed64, optional, tag = "2")]
+    pub user_id: Option<u64>,
+    /// Whether the user has copied, moved, imported or edited an object that existed, and not uploaded the data.
+    #[prost(bool, tag = "3")]
+    pub has_copied: bool,
 }
 
 /// A user's comment on a pull request.
@@ -246,6 +316,16 @@ pub struct Comment {
     /// In Unix seconds.
     #[prost(int64, tag = "4")]
     pub time: i64,
+    /// Tells the user from others that had the name.
+    #[prost(fixed64, optional, tag = "5")]
+    pub user_id: Option<u64>,
+}
+
+impl Comment {
+    /// Returns who wrote it.
+    pub fn creator(&self) -> Creator<'_> {
+        Creator { name: &self.user, id: self.user_id, time: Some(self.time) }
+    }
 }
 
 /// What a user, such as a CI system, reports about a commit.
@@ -266,6 +346,16 @@ pub struct CommitStatus {
     /// In Unix seconds.
     #[prost(int64, tag = "5")]
     pub time: i64,
+    /// Tells the user from others that had the name.
+    #[prost(fixed64, optional, tag = "6")]
+    pub user_id: Option<u64>,
+}
+
+impl CommitStatus {
+    /// Returns who reported it.
+    pub fn creator(&self) -> Creator<'_> {
+        Creator { name: &self.user, id: self.user_id, time: Some(self.time) }
+    }
 }
 
 /// The processes that have changes of one branch to check. It is the turn of the first.
@@ -300,6 +390,7 @@ rows! {
     RunLogs: "logs of checks",
     DueHooks: "record of due hooks",
     Approval: "approval",
+    ScriptAuthor: "author of a script",
     Comment: "comment",
     CommitStatus: "status of a commit",
     CheckTurns: "record of turns for checks",

@@ -10,6 +10,7 @@ use prost::Message;
 use super::key::{self, Table};
 use super::ref_change::CommittedPaths;
 use super::value::Row;
+use crate::creator::Creator;
 
 /// A kind of row. Kinds without a name use an empty one; kinds without a number use 0.
 #[derive(Debug, Clone, Copy)]
@@ -118,6 +119,19 @@ pub(crate) struct ConsumerRecord {
     pub(crate) name: String,
     #[prost(string, tag = "2")]
     pub(crate) position: String,
+    /// The user who created it; empty if release `c70d8e5` or an earlier one wrote the row.
+    #[prost(string, tag = "3")]
+    pub(crate) owner: String,
+    /// Tells the user from others that had the name.
+    #[prost(fixed64, optional, tag = "4")]
+    pub(crate) owner_id: Option<u64>,
+}
+
+impl ConsumerRecord {
+    /// Returns who created it.
+    pub(crate) fn creator(&self) -> Creator<'_> {
+        Creator { name: &self.owner, id: self.owner_id, time: None }
+    }
 }
 
 #[derive(Clone, PartialEq, Message)]

@@ -26,8 +26,12 @@ pub(crate) enum GcKey {
     Predecessor = b'o',
     /// Partition with uploads → [`Deadline`] after which it receives no more.
     Partition = b'p',
+    /// Name of a table's folder → [`Deadline`] with the last time at which garbage in it was registered again.
+    RevivedTable = b'r',
     /// [`GcRecord`].
     State = b's',
+    /// Key of a table's file in the storage namespace → [`TableClaim`].
+    TableClaim = b't',
     /// Key of a pack or a feed segment in the storage namespace → [`UsePeriod`].
     UsePeriod = b'u',
 }
@@ -103,6 +107,20 @@ pub(crate) struct UsePeriod {
     /// `None` while the file is in use.
     #[prost(int64, optional, tag = "2")]
     pub(crate) until: Option<i64>,
+}
+
+/// Records that the name of a table's file is taken.
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct TableClaim {
+    #[prost(int64, tag = "1")]
+    pub(crate) time: i64,
+    /// Empty if the writer is unknown.
+    #[prost(bytes = "vec", tag = "2")]
+    pub(crate) writer: Vec<u8>,
+}
+
+impl Row for TableClaim {
+    const WHAT: &str = "claim on a table's file";
 }
 
 impl Row for UsePeriod {

@@ -15,6 +15,7 @@ use super::key::{self, Table};
 use super::lease::LeaseRecord;
 use super::value;
 use crate::commit_text::CommitText;
+use crate::creator::Creator;
 use crate::request_context::RequestContext;
 
 const WHAT: &str = "import record";
@@ -90,6 +91,11 @@ pub struct ImportRecord {
 }
 
 impl ImportRecord {
+    /// Returns who started it.
+    pub fn creator(&self) -> Creator<'_> {
+        Creator { name: &self.by.principal, id: self.by.user_number(), time: Some(self.started.seconds) }
+    }
+
     /// Returns the address prefixes of the sources that may hold a repository's uploads.
     pub(crate) fn collectable_sources(&self) -> Vec<&str> {
         let sources = self.sources.iter().filter_map(|source| match source {
@@ -166,7 +172,11 @@ mod tests {
                 ],
                 commit: (objects % 2 == 0).then_some(commit),
                 allow_empty: objects % 3 == 0,
-                by: RequestContext { principal: text.clone(), request: RequestId::new("r").unwrap() },
+                by: RequestContext {
+                    principal: text.clone(),
+                    request: RequestId::new("r").unwrap(),
+                    user_id: Some(crate::UserId { number: seed, created: 6, is_scoped: true }),
+                },
                 started: Time::from_seconds(7),
                 updated: Time::from_seconds(8),
                 objects,

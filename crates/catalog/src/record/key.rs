@@ -9,6 +9,7 @@ pub(super) enum Table {
     Backup = b'B',
     Visit = b'E',
     CheckedRepository = b'H',
+    CommitJob = b'J',
     Check = b'K',
     UploadNote = b'M',
     Ownership = b'O',

@@ -12,6 +12,13 @@ use super::value;
 pub enum Layer {
     /// Puts and deletes: an entry or a tombstone for each path that this token has.
     Staged(StagingToken),
+    /// Puts and deletes of consecutive staged layers, in a tree of their own. No staged layer is below it.
+    Delta {
+        /// The tree, with an entry or a tombstone for each path.
+        tree: MetarangeId,
+        /// The id of the oldest staged layer that it replaces. Its own id is that of the newest.
+        oldest: LayerId,
+    },
     /// Paths under `from` are seen under `to`. Nothing is left under `from`, and what was under `to` is hidden.
     Moved {
         /// The directory that was renamed.
@@ -36,20 +43,20 @@ impl Layer {
     pub(crate) fn token(&self) -> Option<StagingToken> {
         match self {
             Self::Staged(token) => Some(*token),
-            Self::Moved { .. } | Self::Erased(_) | Self::Grafted { .. } => None,
+            Self::Delta { .. } | Self::Moved { .. } | Self::Erased(_) | Self::Grafted { .. } => None,
         }
     }
 
-    /// Returns its tree, if it is a graft.
+    /// Returns its tree, if it is a graft or a delta.
     pub(crate) fn tree(&self) -> Option<MetarangeId> {
         match self {
-            Self::Grafted { tree, .. } => Some(*tree),
+            Self::Grafted { tree, .. } | Self::Delta { tree, .. } => Some(*tree),
             Self::Staged(_) | Self::Moved { .. } | Self::Erased(_) => None,
         }
     }
 
-    pub(crate) fn is_structural(&self) -> bool {
-        self.token().is_none()
+    pub(crate) fn is_delta(&self) -> bool {
+        matches!(self, Self::Delta { .. })
     }
 }
 
@@ -60,6 +67,16 @@ pub struct SealedLayer {
     pub id: LayerId,
     /// The layer.
     pub layer: Layer,
+}
+
+impl SealedLayer {
+    /// Returns the id of the oldest layer that is part of it.
+    pub(crate) fn oldest(&self) -> LayerId {
+        match self.layer {
+            Layer::Delta { oldest, .. } => oldest,
+            _ => self.id,
+        }
+    }
 }
 
 /// Exactly one of the layer kinds is set.
@@ -75,6 +92,16 @@ pub(super) struct StoredLayer {
     erased: Option<String>,
     #[prost(message, optional, tag = "5")]
     grafted: Option<StoredGraft>,
+    #[prost(message, optional, tag = "6")]
+    delta: Option<StoredDelta>,
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct StoredDelta {
+    #[prost(bytes = "vec", tag = "1")]
+    tree: Vec<u8>,
+    #[prost(bytes = "vec", tag = "2")]
+    oldest: Vec<u8>,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -98,6 +125,10 @@ impl From<&Layer> for StoredLayer {
         let mut stored = Self::default();
         match layer {
             Layer::Staged(token) => stored.staged_token = token.as_bytes().to_vec(),
+            Layer::Delta { tree, oldest } => {
+                let (tree, oldest) = (tree.as_bytes().to_vec(), oldest.as_bytes().to_vec());
+                stored.delta = Some(StoredDelta { tree, oldest });
+            }
             Layer::Moved { from, to } => {
                 stored.moved = Some(StoredMove { from: from.to_string(), to: to.to_string() });
             }
@@ -119,9 +150,7 @@ impl From<&SealedLayer> for StoredLayer {
 
 impl StoredLayer {
     pub(super) fn sealed(&self, what: &str) -> Result<SealedLayer> {
-        let id = LayerId::from_slice(&self.id);
-        let id = id.ok_or_else(|| value::corrupt(what, "a layer id must be 16 bytes"))?;
-        Ok(SealedLayer { id, layer: self.layer(what)? })
+        Ok(SealedLayer { id: layer_id(&self.id, what)?, layer: self.layer(what)? })
     }
 
     pub(super) fn layer(&self, what: &str) -> Result<Layer> {
@@ -134,10 +163,19 @@ impl StoredLayer {
             return Ok(Layer::Erased(prefix(erased)?));
         }
         if let Some(StoredGraft { prefix: at, tree }) = &self.grafted {
-            let tree = MetarangeId::from_slice(tree);
-            let tree = tree.ok_or_else(|| value::corrupt(what, "a metarange id must be 32 bytes"))?;
-            return Ok(Layer::Grafted { prefix: prefix(at)?, tree });
+            return Ok(Layer::Grafted { prefix: prefix(at)?, tree: tree_id(tree, what)? });
+        }
+        if let Some(StoredDelta { tree, oldest }) = &self.delta {
+            return Ok(Layer::Delta { tree: tree_id(tree, what)?, oldest: layer_id(oldest, what)? });
         }
         value::token(&self.staged_token, what).map(Layer::Staged)
     }
+}
+
+fn layer_id(bytes: &[u8], what: &str) -> Result<LayerId> {
+    LayerId::from_slice(bytes).ok_or_else(|| value::corrupt(what, "a layer id must be 16 bytes"))
+}
+
+pub(super) fn tree_id(bytes: &[u8], what: &str) -> Result<MetarangeId> {
+    MetarangeId::from_slice(bytes).ok_or_else(|| value::corrupt(what, "a metarange id must be 32 bytes"))
 }

@@ -6,17 +6,20 @@
 
 use braid_kv::{KeyRange, Timestamp};
 use braid_tree::{TreeId, Value};
-use braid_types::{Result, StagingToken, Time};
+use braid_types::{MetarangeId, Result, StagingToken, Time};
 use bytes::Bytes;
 use prost::Message;
 
 use super::key::{self, Table};
 use super::value::{self, StoredTime};
-use super::{staged, who};
+use super::{layer, staged, who};
 use crate::request_context::RequestContext;
 
 const WHAT: &str = "change record";
 const CHANGE: u8 = 2;
+/// Record formats. A version that lacks deltas rejects a change that names them, since it would find a wrong old entry.
+const WITHOUT_DELTAS: u8 = 1;
+const WITH_DELTAS: u8 = 2;
 
 /// The state of a path according to the staged layers.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -28,6 +31,15 @@ pub(crate) enum PathState {
     /// No staged layer mentions the path, so its value is in this tree.
     Committed {
         /// The tree.
+        tree: TreeId,
+        /// The path in that tree, if a move renamed it.
+        at: Option<Bytes>,
+    },
+    /// No staged layer mentions the path, but a delta may. Deltas are named instead of read, so that a put reads no tree.
+    InDeltas {
+        /// Their trees, the newest first, each with the path in it if a move renamed it.
+        deltas: Vec<(MetarangeId, Option<Bytes>)>,
+        /// The tree below them.
         tree: TreeId,
         /// The path in that tree, if a move renamed it.
         at: Option<Bytes>,
@@ -68,7 +80,7 @@ struct StoredChange {
     pending: Option<u64>,
 }
 
-/// Either a staged entry as [`staged`] encodes it, or the tree.
+/// Either a staged entry as [`staged`] encodes it, or the tree with the deltas above it.
 #[derive(Clone, PartialEq, Message)]
 struct StoredState {
     #[prost(bytes = "bytes", tag = "1")]
@@ -76,6 +88,16 @@ struct StoredState {
     #[prost(bytes = "vec", tag = "2")]
     tree: Vec<u8>,
     #[prost(bytes = "bytes", optional, tag = "3")]
+    at: Option<Bytes>,
+    #[prost(message, repeated, tag = "4")]
+    deltas: Vec<StoredPlace>,
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct StoredPlace {
+    #[prost(bytes = "vec", tag = "1")]
+    tree: Vec<u8>,
+    #[prost(bytes = "bytes", optional, tag = "2")]
     at: Option<Bytes>,
 }
 
@@ -85,31 +107,27 @@ impl PathState {
         value.map_or(Self::Deleted, Self::Put)
     }
 
-    /// Returns a path's state below all staged layers, from its trace.
-    pub(crate) fn below(path: &[u8], bottom: Option<(TreeId, Bytes)>) -> Self {
-        match bottom {
-            None => Self::Deleted,
-            Some((tree, there)) => Self::Committed { tree, at: Some(there).filter(|there| there != path) },
-        }
-    }
-
     /// Encodes the state as a staged entry, if it is one.
     pub(crate) fn encode_staged(&self) -> Option<Bytes> {
         match self {
             Self::Put(value) => Some(staged::encode_put(value)),
             Self::Deleted => Some(staged::encode_tombstone()),
-            Self::Committed { .. } => None,
+            Self::Committed { .. } | Self::InDeltas { .. } => None,
         }
     }
 }
 
 impl From<&PathState> for StoredState {
     fn from(state: &PathState) -> Self {
-        let (tree, at) = match state {
-            PathState::Committed { tree, at } => (value::tree_bytes(*tree), at.clone()),
-            PathState::Put(_) | PathState::Deleted => (Vec::new(), None),
+        let (deltas, tree, at) = match state {
+            PathState::Committed { tree, at } => (&[][..], *tree, at.clone()),
+            PathState::InDeltas { deltas, tree, at } => (&deltas[..], *tree, at.clone()),
+            PathState::Put(_) | PathState::Deleted => (&[][..], None, None),
         };
-        Self { staged: state.encode_staged().unwrap_or_default(), tree, at }
+        let deltas =
+            deltas.iter().map(|(tree, at)| StoredPlace { tree: tree.as_bytes().to_vec(), at: at.clone() });
+        let staged = state.encode_staged().unwrap_or_default();
+        Self { staged, tree: value::tree_bytes(tree), at, deltas: deltas.collect() }
     }
 }
 
@@ -117,28 +135,40 @@ impl TryFrom<StoredState> for PathState {
     type Error = braid_types::Error;
 
     fn try_from(stored: StoredState) -> Result<Self> {
-        match stored.staged.is_empty() {
-            true => value::tree(&stored.tree, WHAT).map(|tree| Self::Committed { tree, at: stored.at }),
-            false => staged::decode(&stored.staged).map(Self::staged),
+        if !stored.staged.is_empty() {
+            return staged::decode(&stored.staged).map(Self::staged);
         }
+        let (tree, at) = (value::tree(&stored.tree, WHAT)?, stored.at);
+        if stored.deltas.is_empty() {
+            return Ok(Self::Committed { tree, at });
+        }
+        let deltas =
+            stored.deltas.into_iter().map(|place| Ok((layer::tree_id(&place.tree, WHAT)?, place.at)));
+        Ok(Self::InDeltas { deltas: deltas.collect::<Result<_>>()?, tree, at })
     }
 }
 
 impl PathChange {
     pub(crate) fn encode(&self) -> Bytes {
-        value::encode(&StoredChange {
-            stamp: self.stamp.into(),
-            time: Some(self.time.into()),
-            by: Some((&self.by).into()),
-            path: self.path.clone(),
-            old: Some((&self.old).into()),
-            new: Some((&self.new).into()),
-            pending: self.pending,
-        })
+        let has_deltas =
+            [&self.old, &self.new].iter().any(|state| matches!(state, PathState::InDeltas { .. }));
+        let format = if has_deltas { WITH_DELTAS } else { WITHOUT_DELTAS };
+        value::encode_as(
+            format,
+            &StoredChange {
+                stamp: self.stamp.into(),
+                time: Some(self.time.into()),
+                by: Some((&self.by).into()),
+                path: self.path.clone(),
+                old: Some((&self.old).into()),
+                new: Some((&self.new).into()),
+                pending: self.pending,
+            },
+        )
     }
 
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self> {
-        let stored: StoredChange = value::decode(bytes, WHAT)?;
+        let stored: StoredChange = value::decode_up_to(WITH_DELTAS, bytes, WHAT)?;
         Ok(Self {
             stamp: stored.stamp.into(),
             time: value::time(stored.time),
@@ -157,7 +187,7 @@ pub(crate) fn key(token: &StagingToken, lane: u16, number: u64) -> Bytes {
 
 /// Decodes the path of a stored change.
 pub(crate) fn path(bytes: &[u8]) -> Result<Bytes> {
-    let stored: StoredChange = value::decode(bytes, WHAT)?;
+    let stored: StoredChange = value::decode_up_to(WITH_DELTAS, bytes, WHAT)?;
     Ok(stored.path)
 }
 

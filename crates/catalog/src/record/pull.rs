@@ -8,6 +8,7 @@ use prost::Message;
 
 use super::key::{self, Table};
 use super::value::{self, StoredTime};
+use crate::creator::Creator;
 
 const WHAT: &str = "pull request record";
 
@@ -41,6 +42,8 @@ pub struct PullRecord {
     pub description: String,
     /// Its author.
     pub author: String,
+    /// Tells the author from others that had the name.
+    pub author_id: Option<u64>,
     /// The branch to merge. It may have been deleted.
     pub source: BranchName,
     /// The branch to merge into. It may have been deleted.
@@ -71,9 +74,16 @@ struct StoredPull {
     /// The merge commit, if it was merged.
     #[prost(bytes = "vec", tag = "8")]
     merged: Vec<u8>,
+    #[prost(fixed64, optional, tag = "9")]
+    author_id: Option<u64>,
 }
 
 impl PullRecord {
+    /// Returns who opened it.
+    pub fn creator(&self) -> Creator<'_> {
+        Creator { name: &self.author, id: self.author_id, time: Some(self.created.seconds) }
+    }
+
     pub(crate) fn encode(&self) -> Bytes {
         let (closed, merged) = match &self.state {
             PullState::Open => (None, Vec::new()),
@@ -84,6 +94,7 @@ impl PullRecord {
             title: self.title.clone(),
             description: self.description.clone(),
             author: self.author.clone(),
+            author_id: self.author_id,
             source: self.source.to_string(),
             destination: self.destination.to_string(),
             created: Some(self.created.into()),
@@ -106,6 +117,7 @@ impl PullRecord {
             title: stored.title,
             description: stored.description,
             author: stored.author,
+            author_id: stored.author_id,
             source: BranchName::new(stored.source)?,
             destination: BranchName::new(stored.destination)?,
             created: value::time(stored.created),
@@ -153,6 +165,7 @@ mod tests {
                 title,
                 description,
                 author,
+                author_id: Some(7),
                 source: BranchName::new("side").unwrap(),
                 destination: BranchName::new("main").unwrap(),
                 created: at,

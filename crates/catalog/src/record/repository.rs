@@ -21,6 +21,8 @@ const WHAT: &str = "repository record";
 const EXTENDED: u8 = 2;
 /// Format for repositories with checks, which earlier versions would leave out.
 const CHECKED: u8 = 3;
+/// Format for repositories that have had a paged tree, which earlier versions cannot read.
+const PAGED: u8 = 4;
 
 /// The record of a repository.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -39,6 +41,8 @@ pub struct RepositoryRecord {
     pub state: RepositoryState,
     /// The format version of its trees; see [`braid_tree::TreeFormat::version`].
     pub format_version: u32,
+    /// Whether it has had a paged tree. Until then, releases that know only version 1 can use it.
+    pub has_pages: bool,
     /// Lanes of the fence of its state.
     pub fence_lanes: u16,
     /// Its branch protection rules.
@@ -121,6 +125,9 @@ struct StoredRepository {
     hooks: i32,
     #[prost(bool, tag = "16")]
     has_dump: bool,
+    /// Version 2 is stored as version 1 with this flag, as long as no tree differs between them.
+    #[prost(bool, tag = "17")]
+    allows_pages: bool,
 }
 
 impl RepositoryRecord {
@@ -130,6 +137,7 @@ impl RepositoryRecord {
     }
 
     pub(crate) fn encode(&self) -> Bytes {
+        let allows_pages = self.format_version == 2 && !self.has_pages;
         let stored = StoredRepository {
             id: self.id.as_bytes().to_vec(),
             storage_namespace: self.storage_namespace.to_string(),
@@ -137,7 +145,8 @@ impl RepositoryRecord {
             created: Some(self.created.into()),
             // This also keeps versions that predate deletions from writing to it.
             read_only: self.state != RepositoryState::Active,
-            format_version: self.format_version,
+            format_version: if allows_pages { 1 } else { self.format_version },
+            allows_pages,
             fence_lanes: u32::from(self.fence_lanes),
             protected: self.protection.patterns().to_vec(),
             deleting: self.state == RepositoryState::Deleting,
@@ -149,7 +158,9 @@ impl RepositoryRecord {
             checks_revision: self.checks.revision,
             hooks: self.checks.hooks.into(),
         };
-        if self.checks.revision > 0 {
+        if self.has_pages {
+            value::encode_as(PAGED, &stored)
+        } else if self.checks.revision > 0 {
             value::encode_as(CHECKED, &stored)
         } else if self.gc_epoch > 0 || self.options != RepositoryOptions::default() {
             value::encode_as(EXTENDED, &stored)
@@ -159,7 +170,7 @@ impl RepositoryRecord {
     }
 
     pub(crate) fn decode(name: RepositoryName, bytes: &[u8]) -> Result<Self> {
-        let stored: StoredRepository = value::decode_up_to(CHECKED, bytes, WHAT)?;
+        let stored: StoredRepository = value::decode_up_to(PAGED, bytes, WHAT)?;
         let fence_lanes = u16::try_from(stored.fence_lanes).ok().filter(|&lanes| lanes > 0);
         Ok(Self {
             checks: CheckState { revision: stored.checks_revision, hooks: stored.hooks() },
@@ -174,7 +185,8 @@ impl RepositoryRecord {
                 (false, true) => RepositoryState::ReadOnly,
                 (false, false) => RepositoryState::Active,
             },
-            format_version: stored.format_version,
+            format_version: if stored.allows_pages { 2 } else { stored.format_version },
+            has_pages: bytes.first() == Some(&PAGED),
             fence_lanes: fence_lanes.ok_or_else(|| value::corrupt(WHAT, "its fence has no lanes"))?,
             protection: Protection::stored(stored.protected),
             gc_epoch: stored.gc_epoch,

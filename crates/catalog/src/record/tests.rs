@@ -26,6 +26,10 @@ fn layer() -> impl Strategy<Value = SealedLayer> {
         id16().prop_map(|token| Layer::Staged(StagingToken::from_bytes(token))),
         (prefix(), prefix()).prop_map(|(from, to)| Layer::Moved { from, to }),
         prefix().prop_map(Layer::Erased),
+        (any::<[u8; 32]>(), id16()).prop_map(|(tree, oldest)| Layer::Delta {
+            tree: MetarangeId::from_bytes(tree),
+            oldest: LayerId::from_bytes(oldest)
+        }),
         (prefix(), any::<[u8; 32]>())
             .prop_map(|(prefix, tree)| Layer::Grafted { prefix, tree: MetarangeId::from_bytes(tree) }),
     ];
@@ -43,6 +47,11 @@ fn branch() -> impl Strategy<Value = BranchRecord> {
             base,
             sealed,
             open: OpenLayer { token: StagingToken::from_bytes(token), lanes },
+            origin: (lanes % 3 == 0).then(|| BranchOrigin {
+                user: "ada".into(),
+                branch: "main".into(),
+                user_id: Some(7),
+            }),
             hidden: lanes % 2 == 0,
         },
     )
@@ -66,7 +75,8 @@ proptest! {
             default_branch: BranchName::new("main").unwrap(),
             created,
             state: if read_only { RepositoryState::ReadOnly } else { RepositoryState::Active },
-            format_version: version,
+            format_version: version % 4,
+            has_pages: lanes % 7 < 3,
             fence_lanes: lanes,
             gc_epoch: u64::from(lanes % 3),
             is_deleting_files: lanes % 3 == 2,
@@ -129,7 +139,11 @@ proptest! {
 }
 
 fn by() -> crate::RequestContext {
-    crate::RequestContext { principal: "somebody".into(), request: RequestId::new("r").unwrap() }
+    crate::RequestContext {
+        principal: "somebody".into(),
+        request: RequestId::new("r").unwrap(),
+        user_id: None,
+    }
 }
 
 #[test]
@@ -275,17 +289,21 @@ fn branches_with_staged_layers_alone_are_stored_as_they_always_were() {
         sealed: vec![SealedLayer { id: LayerId::from_bytes([4; 16]), layer }],
         open: OpenLayer { token: StagingToken::from_bytes([6; 16]), lanes: 4 },
         hidden: false,
+        origin: None,
     };
     assert_eq!(BranchRecord::decode(&stored.unwrap()).unwrap(), record);
     assert_eq!(record.encode()[0], 1);
     let erased = Layer::Erased(PathPrefix::default());
     record.sealed.push(SealedLayer { id: LayerId::from_bytes([7; 16]), layer: erased });
     assert_eq!(record.encode()[0], 2, "a version that knows staged layers alone refuses it by name");
+    record.sealed[0].layer =
+        Layer::Delta { tree: MetarangeId::from_bytes([8; 32]), oldest: record.sealed[0].id };
+    assert_eq!(record.encode()[0], 3, "so does one that lacks deltas");
 }
 
 #[test]
 fn values_of_a_newer_format_are_refused_by_name() {
-    let error = BranchRecord::decode(&[3, 0]).unwrap_err();
+    let error = BranchRecord::decode(&[4, 0]).unwrap_err();
     assert_eq!(error.code(), Code::UnsupportedFormat);
     assert_eq!(BranchRecord::decode(&[]).unwrap_err().code(), Code::Corrupt);
     assert_eq!(staged::decode(&Bytes::from_static(&[9])).unwrap_err().code(), Code::UnsupportedFormat);

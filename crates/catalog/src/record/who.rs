@@ -21,5 +21,9 @@ impl From<&RequestContext> for StoredWho {
 /// Decodes the field. `what` names the record in errors.
 pub(super) fn read(stored: Option<StoredWho>, what: &str) -> braid_types::Result<RequestContext> {
     let stored = stored.ok_or_else(|| super::value::corrupt(what, "its principal is missing"))?;
-    Ok(RequestContext { principal: stored.principal, request: braid_types::RequestId::new(stored.request)? })
+    Ok(RequestContext {
+        principal: stored.principal,
+        request: braid_types::RequestId::new(stored.request)?,
+        user_id: None,
+    })
 }

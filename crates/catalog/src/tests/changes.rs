@@ -56,6 +56,7 @@ pub(super) fn told(change: &PathChange) -> String {
     let state = |state: &PathState| match state {
         PathState::Put(value) => value.entry().unwrap().checksum,
         PathState::Deleted => "deleted".to_owned(),
+        PathState::InDeltas { deltas, .. } => format!("in {} deltas", deltas.len()),
         PathState::Committed { tree: None, .. } => "nothing".to_owned(),
         PathState::Committed { at: None, .. } => "committed".to_owned(),
         PathState::Committed { at: Some(at), .. } => format!("committed at {}", at.escape_ascii()),
@@ -195,4 +196,20 @@ async fn operations_on_refs_leave_a_row_each() {
     ];
     assert_eq!(told, expected);
     assert_eq!(changes[6].by, by);
+}
+
+#[tokio::test]
+async fn a_reset_of_several_paths_leaves_the_others_and_can_leave_the_branch_clean() {
+    let lake = Lake::new().await;
+    lake.stage("main", &[put("a", "1"), put("b", "1")]).await.unwrap();
+    lake.commit("main").await;
+    lake.branch("side", "main").await;
+    lake.put("side", "s", "1").await;
+    lake.commit("side").await;
+    lake.stage("main", &[put("a", "2"), delete("b"), put("c", "2"), put("d", "2")]).await.unwrap();
+    let paths = ["b", "a", "c", "a", "missing"].map(path);
+    lake.catalog.reset_paths(&repo(), &branch("main"), &paths, &lake.by()).await.unwrap();
+    assert_eq!(lake.uncommitted("main").await, ["+d"]);
+    lake.catalog.reset_paths(&repo(), &branch("main"), &[path("d")], &lake.by()).await.unwrap();
+    lake.merge("side", "main").await;
 }

@@ -3,6 +3,7 @@
 mod history;
 mod hooks;
 mod judge;
+mod reviews;
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
@@ -236,4 +237,23 @@ async fn a_commit_does_not_land_after_it_was_forbidden_during_its_checks() {
         assert_eq!(join(lake.try_commit("main"), forbid).await.0.unwrap_err().code(), code);
         assert_eq!(lake.uncommitted("main").await, ["+slow"]);
     }
+}
+
+#[tokio::test]
+async fn a_long_commit_is_checked_after_its_job() {
+    let (lake, judge) = Lake::guarded().await;
+    lake.stage("main", &[put("a", "1"), put("c", "1")]).await.unwrap();
+    lake.commit("main").await;
+    lake.put("main", "bad", "1").await;
+    let lake = Lake { catalog: lake.with_jobs(600).catalog.checked_by(judge), ..lake };
+    let held = lake.hold_ranges();
+    let release = async {
+        lake.until_job(true).await;
+        drop(held);
+    };
+    assert_eq!(
+        join(lake.try_commit("main"), release).await.0.unwrap_err().reason(),
+        Some(Reason::CheckFailed)
+    );
+    assert_eq!(lake.uncommitted("main").await, ["+bad"]);
 }

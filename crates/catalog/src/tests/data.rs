@@ -131,12 +131,19 @@ async fn data_that_another_repository_uses_stays() {
         lake.put("main", "a", "1").await;
     };
     refused().await;
+    // The link moves from its row into a delta.
+    let (catalog, main) = (&lake.catalog, branch("main"));
+    let repository = catalog.repository(&other()).await.unwrap();
+    catalog.seal(&repository, &main).await.unwrap();
+    let snapshot = catalog.snapshot().await.unwrap();
+    let record = load::load_branch(&snapshot, &repository, &main).await.unwrap();
+    assert!(catalog.compact(&repository, &main, record, &snapshot).await.unwrap());
+    refused().await;
     let commit = lake.commit_request("main", "linked");
     lake.catalog.commit(&other(), &commit, &lake.by()).await.unwrap();
     refused().await;
     // A use in history counts too.
     let delete = StagedOperation::Delete { path: path("linked"), condition: Condition::Always };
-    let repository = lake.catalog.repository(&other()).await.unwrap();
     lake.catalog.stage_in(&repository, &branch("main"), &[delete], &lake.by()).await.unwrap();
     lake.catalog.commit(&other(), &commit, &lake.by()).await.unwrap();
     refused().await;

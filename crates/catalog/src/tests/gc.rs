@@ -4,6 +4,7 @@ mod backups;
 mod beside;
 mod bucket;
 mod doubts;
+mod pages;
 mod prepared;
 mod races;
 mod restores;
@@ -136,7 +137,8 @@ async fn data_stays_while_another_repository_links_or_imports_it() {
 #[tokio::test]
 async fn after_random_histories_exactly_what_is_reachable_is_left() {
     for seed in 0..Backend::cases(10) {
-        let (bucket, random): (_, &dyn Random) = (Bucket::new().await, &SeededRandom::new(seed.into()));
+        let bucket = if seed % 2 == 0 { Bucket::with_tiny_trees().await } else { Bucket::new().await };
+        let random: &dyn Random = &SeededRandom::new(seed.into());
         let (lake, mut commits, mut deleted) = (&bucket.lake, Vec::new(), 0);
         lake.branch("side", "main").await;
         for _ in 0..3 {
@@ -147,6 +149,15 @@ async fn after_random_histories_exactly_what_is_reachable_is_left() {
                         error.code().http() < 500 && error.code() != Code::DataNotFound,
                         "{seed}: {error}"
                     ),
+                }
+            }
+            // An entry that a newer layer hides is kept as long as its own layer.
+            for on in ["main", "side"] {
+                if lake.record_of(on).await.has_deltas() {
+                    lake.compact(on).await;
+                }
+                if lake.record_of(on).await.sealed.len() > 1 {
+                    lake.flatten(on).await;
                 }
             }
             lake.world.clock.advance(2 * DAY);
@@ -167,6 +178,9 @@ async fn after_random_histories_exactly_what_is_reachable_is_left() {
 async fn random_step(bucket: &Bucket, [kind, side, first, second]: [u8; 4]) -> Result<Option<CommitId>> {
     let (lake, [at, to]) = (&bucket.lake, [first, second].map(|number| format!("d/{}", number % 6)));
     let (on, other) = if side < 128 { ("main", "side") } else { ("side", "main") };
+    if side.is_multiple_of(3) {
+        lake.compact(other).await;
+    }
     match kind % 12 {
         0..4 => bucket.put(on, &at).await,
         4 => lake.delete(on, &at).await,

@@ -126,7 +126,11 @@ impl Lake {
     }
 
     pub(super) fn by(&self) -> RequestContext {
-        RequestContext { principal: "tester".into(), request: RequestId::random(self.catalog.random()) }
+        RequestContext {
+            principal: "tester".into(),
+            request: RequestId::random(self.catalog.random()),
+            user_id: None,
+        }
     }
 
     pub(super) async fn stage(&self, on: &str, operations: &[StagedOperation]) -> Result<Vec<Applied>> {
@@ -278,6 +282,14 @@ impl Lake {
     pub(super) async fn flatten(&self, on: &str) -> bool {
         let repository = self.catalog.repository(&repo()).await.unwrap();
         self.catalog.flatten(&repository, &branch(on)).await.unwrap()
+    }
+
+    /// Turns all staged entries into deltas.
+    pub(super) async fn compact(&self, on: &str) -> bool {
+        self.seal(on).await;
+        let repository = self.catalog.repository(&repo()).await.unwrap();
+        let (record, snapshot) = (self.record_of(on).await, self.catalog.snapshot().await.unwrap());
+        self.catalog.compact(&repository, &branch(on), record, &snapshot).await.unwrap()
     }
 
     pub(super) async fn branch_head(&self, name: &str) -> CommitId {

@@ -27,6 +27,7 @@ enum Step {
     MoveObject(usize, u8, u8, bool),
     Erase(usize, usize),
     Flatten(usize),
+    Compact(usize),
     Merge(usize, usize, Merging),
     Revert(usize),
 }
@@ -49,6 +50,7 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
             .prop_map(|(on, from, to, overwrite)| Step::MoveObject(on, from, to, overwrite)),
         2 => (branch(), prefix()).prop_map(|(on, at)| Step::Erase(on, at)),
         1 => branch().prop_map(Step::Flatten),
+        5 => branch().prop_map(Step::Compact),
         4 => (branch(), branch(), merging).prop_map(|(from, to, merging)| Step::Merge(from, to, merging)),
         1 => branch().prop_map(Step::Revert),
     ];
@@ -187,6 +189,9 @@ async fn apply(lake: &Lake, model: &mut Model, step: &Step) {
             let existed = lake.erase(BRANCHES[on], PREFIXES[at]).await;
             assert_eq!(model.erase(on, PREFIXES[at]), existed);
             model.dirty[on] |= existed;
+        }
+        Step::Compact(on) => {
+            lake.compact(BRANCHES[on]).await;
         }
         Step::Flatten(on) => {
             lake.flatten(BRANCHES[on]).await;

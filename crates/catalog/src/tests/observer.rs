@@ -13,12 +13,12 @@ use super::tables::{DELTA, diverged};
 use crate::*;
 
 #[derive(Default)]
-struct Recorder {
+pub(super) struct Recorder {
     calls: Mutex<Vec<String>>,
 }
 
 impl Recorder {
-    fn take(&self) -> Vec<String> {
+    pub(super) fn take(&self) -> Vec<String> {
         std::mem::take(&mut *self.calls.lock())
     }
 }
@@ -41,12 +41,17 @@ impl Observer for Recorder {
 
 #[boxed]
 impl TableStore for Recorder {
-    async fn combine_logs(&self, _: &TableMerge<'_>, directory: &str) -> Result<Combination> {
+    async fn merge_delta(&self, _: &TableMerge<'_>, directory: &str) -> Result<Option<TableOutcome>> {
         self.calls.lock().push(format!("combine {directory}"));
-        Ok(Combination::Kept)
+        Ok(Some(TableOutcome::one_sided(Vec::new())))
     }
 
-    async fn combine_entries(&self, _: &TableMerge<'_>, _: [Option<Entry>; 3]) -> Result<Combination> {
+    async fn merge_entries(
+        &self,
+        _: &TableMerge<'_>,
+        _: &str,
+        _: [Option<Entry>; 3],
+    ) -> Result<TableOutcome> {
         unreachable!("there is no Iceberg table")
     }
 

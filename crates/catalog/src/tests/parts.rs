@@ -2,11 +2,14 @@
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_tree::Strategy;
-use braid_types::{Code, CommitId, DiffMode, Error, PathPattern, Result};
+use braid_types::{Code, CommitId, DiffMode, Error, ManualClock, PathPattern, Result};
 use bytes::Bytes;
+use futures::future::LocalBoxFuture;
+use parking_lot::Mutex;
 
 use super::lake::*;
 use super::world::World;
@@ -21,6 +24,8 @@ pub(super) struct Helpers {
     tasks: AtomicU64,
     /// Number of diff tasks.
     diffs: AtomicU64,
+    /// The time that passes on a clock before the next task begins.
+    late_by: Mutex<Option<(Arc<ManualClock>, Duration)>>,
 }
 
 impl Helpers {
@@ -44,7 +49,10 @@ impl PartWorkers for Helpers {
         if self.tasks.fetch_add(1, Ordering::Relaxed) % self.one_fails_in == self.one_fails_in - 1 {
             return Err(Error::new(Code::Unavailable, "worker", "it is gone"));
         }
-        self.catalog.compute_part(task).await
+        if let Some((clock, delay)) = self.late_by.lock().take() {
+            clock.advance(delay);
+        }
+        Ok(self.catalog.compute_part(task).await.expect("a worker that is there computes its part"))
     }
 
     fn have_task(&self, _: &str) -> bool {
@@ -67,6 +75,7 @@ impl Lake {
             one_fails_in,
             tasks: AtomicU64::new(0),
             diffs: AtomicU64::new(0),
+            late_by: Mutex::default(),
         };
         let helpers = Arc::new(helpers);
         let catalog = lake.catalog_with(|parts| parts.part_workers = Some(helpers.clone()));
@@ -144,4 +153,32 @@ async fn a_worker_gets_one_part_but_no_less() {
         lake.commit("main").await;
         assert_eq!(helpers.tasks(), tasks);
     }
+}
+
+#[tokio::test]
+async fn moved_directories_and_scattered_changes_are_split_by_their_ranges() {
+    let (lake, helpers) = Lake::with_parts_of(40, u64::MAX).await;
+    let alone = Lake::with_layers().await;
+    let tasks_of = async |change: &dyn for<'a> Fn(&'a Lake) -> LocalBoxFuture<'a, ()>| {
+        let before = helpers.tasks();
+        change(&lake).await;
+        change(&alone).await;
+        assert_eq!(lake.commit("main").await, alone.commit("main").await);
+        helpers.tasks() - before
+    };
+    tasks_of(&|lake| Box::pin(lake.fill("main", "a/", 200))).await;
+    assert_eq!(tasks_of(&|lake| Box::pin(lake.rename("main", "a/", "b/"))).await, 4);
+    tasks_of(&|lake| Box::pin(lake.put_numbered("main", 0..600, "old"))).await;
+    assert_eq!(tasks_of(&|lake| Box::pin(lake.put_numbered("main", 0..25, "near"))).await, 0);
+    assert!(tasks_of(&|lake| Box::pin(lake.put_numbered("main", (0..600).step_by(24), "far"))).await > 0);
+}
+
+#[tokio::test]
+async fn a_part_is_computed_after_the_snapshot_of_its_task_has_expired() {
+    let (lake, helpers) = Lake::with_part_workers(u64::MAX).await;
+    lake.fill("main", "a/", 50).await;
+    lake.seal("main").await;
+    *helpers.late_by.lock() = Some((lake.world.clock.clone(), 2 * lake.world.kv.max_snapshot_age()));
+    assert!(lake.flatten("main").await);
+    assert_eq!((helpers.tasks(), lake.content("main").await.len()), (4, 50));
 }

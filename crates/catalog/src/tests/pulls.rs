@@ -338,3 +338,14 @@ async fn none_is_made_in_a_repository_that_is_deleted_meanwhile() {
     let error = create(&lake, "side", "main").await.unwrap_err();
     assert_eq!(error.code(), Code::RepositoryNotFound);
 }
+
+#[tokio::test]
+async fn a_comment_is_not_deleted_by_another_user_with_its_authors_name() {
+    let (lake, pull) = proposed().await;
+    let by = |number| RequestContext { user_id: Some(UserId { number, ..UserId::default() }), ..lake.by() };
+    lake.catalog.add_comment(&repo(), pull.id, "fine", &by(1)).await.unwrap();
+    let id = lake.catalog.comments(&repo(), pull.id).await.unwrap().remove(0).id;
+    let refusal = lake.catalog.delete_comment(&repo(), pull.id, &id, &by(2)).await.unwrap_err();
+    assert_eq!(refusal.code(), Code::InvalidArgument);
+    lake.catalog.delete_comment(&repo(), pull.id, &id, &by(1)).await.unwrap();
+}

@@ -165,7 +165,10 @@ async fn branches_and_tags_do_not_take_each_others_names() {
     assert_eq!(create("x", "nothing").await, Code::RefNotFound);
     assert_eq!(create("x", "main$").await, Code::InvalidArgument);
     let head = lake.catalog.branch(&repo(), &branch("main")).await.unwrap().head;
-    assert_eq!(create(&head.to_hex(), "main").await, Code::RefNameTaken);
+    for length in [64, 13, 12] {
+        assert_eq!(create(&head.to_hex()[..length], "main").await, Code::RefNameTaken);
+    }
+    lake.branch(&head.to_hex()[..11], "main").await;
     let create = async |name: &str, target: &str| {
         lake.catalog.create_tag(&repo(), &tag(name), &expr(target), &lake.by()).await.unwrap_err().code()
     };

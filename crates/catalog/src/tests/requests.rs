@@ -13,7 +13,7 @@ use crate::*;
 const SECOND: Duration = Duration::from_secs(1);
 
 fn by(id: &str) -> RequestContext {
-    RequestContext { principal: "tester".into(), request: RequestId::new(id).unwrap() }
+    RequestContext { principal: "tester".into(), request: RequestId::new(id).unwrap(), user_id: None }
 }
 
 #[tokio::test]

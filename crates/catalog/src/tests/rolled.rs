@@ -45,6 +45,9 @@ impl States {
         let head = now.clone();
         stage(&lake, "main", &mut now, &sealed).await;
         lake.seal("main").await;
+        if sealed.len().is_multiple_of(2) {
+            lake.compact("main").await;
+        }
         stage(&lake, "main", &mut now, &open).await;
         Self { lake, base, left, head, working: now }
     }
@@ -208,6 +211,37 @@ async fn in_pages(catalog: &Catalog, request: &DiffRequest, size: usize) -> Vec<
             return found;
         }
         token = page.next_token;
+    }
+}
+
+#[tokio::test]
+async fn sums_and_differences_of_large_moved_deleted_and_grafted_directories_agree_with_plain_maps() {
+    let lake = Lake::with_layers().await;
+    for (directory, count) in [("a/b/", 150), ("b/a/", 3), ("c/c/", 20), ("d/", 20)] {
+        lake.fill("main", directory, count).await;
+    }
+    lake.put("main", "b/a/b/70", "1").await;
+    lake.commit("main").await;
+    let base = lake.content("main").await;
+    lake.branch("left", "main").await;
+    let changes =
+        [put("a/b/07", "22"), put("b/a/b/60", "22"), delete("b/a/b/70"), delete("c/c/03"), put("d/04", "22")];
+    lake.stage("left", &changes).await.unwrap();
+    lake.commit("left").await;
+    lake.stage("main", &[put("a/b/40", "333"), delete("a/b/41"), delete("d/01")]).await.unwrap();
+    lake.compact("main").await;
+    lake.erase("main", "b/a/").await;
+    lake.rename("main", "a/", "b/a/").await;
+    lake.erase("main", "c/c/0").await;
+    lake.reset("main", crate::ResetScope::Prefix(prefix("d/"))).await;
+    let changes =
+        [put("a/b/07", "1"), put("a/b/08", "333"), put("a/c", "1"), delete("b/a/b/50"), put("d/04", "333")];
+    lake.stage("main", &changes).await.unwrap();
+    let (left, working) = (lake.content("left").await, lake.content("main").await);
+    let states = States { lake, head: base.clone(), base, left, working };
+    usages_agree(&states).await;
+    for after in ["", "b/a/b/55"] {
+        diffs_agree(&states, after, 100).await;
     }
 }
 

@@ -12,7 +12,8 @@ use crate::storage::Folder;
 impl Lake {
     /// The paths of all pages.
     pub(super) async fn find(&self, at: &str, query: &str, order: SearchOrder) -> Vec<String> {
-        let request = SearchRequest { prefix: prefix(""), query: query.parse().unwrap(), order };
+        let request =
+            SearchRequest { prefix: prefix(""), query: query.parse().unwrap(), order, with_total: true };
         let (mut page, mut paths) =
             (PageRequest { token: String::new(), size: 3, unpinned: false }, Vec::new());
         loop {
@@ -20,7 +21,7 @@ impl Lake {
             paths.extend(found.items.into_iter().map(|object| String::from(object.path)));
             page.token = found.next_token;
             if page.token.is_empty() {
-                assert_eq!(total, paths.len() as u64, "{query}");
+                assert_eq!(total, Some(paths.len() as u64), "{query}");
                 return paths;
             }
         }
@@ -56,8 +57,12 @@ async fn pages_show_one_state_and_belong_to_one_query() {
     let lake = Lake::new().await;
     lake.fill("main", "d/", 2).await;
     let search = async |query: &str, token: &str| {
-        let request =
-            SearchRequest { prefix: prefix("d/"), query: query.parse().unwrap(), order: SearchOrder::Newest };
+        let request = SearchRequest {
+            prefix: prefix("d/"),
+            query: query.parse().unwrap(),
+            order: SearchOrder::Newest,
+            with_total: true,
+        };
         lake.catalog
             .search(
                 &repo(),
@@ -100,4 +105,29 @@ async fn moved_deleted_and_grafted_directories_are_searched_by_their_indexes() {
         lake.find("main", "", SearchOrder::Path).await,
         Vec::from_iter(lake.content("main").await.into_keys())
     );
+}
+
+#[tokio::test]
+async fn without_a_total_only_the_ranges_of_the_page_are_indexed() {
+    let lake = Lake::new().await;
+    lake.fill("main", "d/", 100).await;
+    lake.commit("main").await;
+    let search = async |with_total, token| {
+        let request = SearchRequest {
+            prefix: prefix(""),
+            query: "d".parse().unwrap(),
+            order: SearchOrder::Path,
+            with_total,
+        };
+        let page = PageRequest { token, size: 1, unpinned: false };
+        let (found, total) = lake.catalog.search(&repo(), &expr("main"), &request, &page).await.unwrap();
+        (found.items[0].path.clone(), total, found.next_token)
+    };
+    let (first, total, token) = search(false, String::new()).await;
+    assert_eq!((first, total), (path("d/00"), None));
+    assert_eq!(lake.world.ranges.folder(Folder::Search).files.lock().len(), 1);
+    let (second, total, token) = search(false, token).await;
+    assert_eq!((second, total), (path("d/01"), None));
+    let (third, total, _) = search(true, token).await;
+    assert_eq!((third, total), (path("d/02"), Some(100)));
 }

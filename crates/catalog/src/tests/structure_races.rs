@@ -126,13 +126,14 @@ async fn a_commit_does_not_take_a_later_deletion_for_the_one_that_it_folded() {
     let repository = lake.catalog.repository(&repo()).await.unwrap();
     let (from, snapshot) = (lake.record_of("main").await, lake.catalog.snapshot().await.unwrap());
     let ranges = lake.catalog.ranges(&repository).await.unwrap();
-    let tree = lake.catalog.fold_layers(&ranges, &repository, &from, &snapshot).await.unwrap().tree;
+    let tree =
+        lake.catalog.fold_layers(&ranges, &repository, &branch("main"), &from, &snapshot).await.unwrap().tree;
     let published = committed_after(&lake, "main", async |lake| {
         lake.reset("main", ResetScope::All).await;
         assert!(lake.erase("main", "a/").await);
     });
     assert!(matches!(published.await, PublishOutcome::Outdated(_)));
-    let flat = lake.catalog.publish_flat(&repository, &branch("main"), &from, tree).await;
+    let flat = lake.catalog.publish_flat(&repository, &branch("main"), &from, tree, None).await;
     assert!(!flat.unwrap());
     lake.commit("main").await;
     assert_eq!(lake.content("main@").await.len(), 50);
@@ -172,11 +173,12 @@ async fn a_commit_goes_on_when_its_older_layers_are_flattened() {
     let repository = lake.catalog.repository(&repo()).await.unwrap();
     let (from, snapshot) = (lake.record_of("main").await, lake.catalog.snapshot().await.unwrap());
     let ranges = lake.catalog.ranges(&repository).await.unwrap();
-    let tree = lake.catalog.fold_layers(&ranges, &repository, &from, &snapshot).await.unwrap().tree;
+    let tree =
+        lake.catalog.fold_layers(&ranges, &repository, &branch("main"), &from, &snapshot).await.unwrap().tree;
     assert!(lake.erase("main", "b/").await);
     let committed = lake.content("main").await;
     let published = committed_after(&lake, "main", async |lake| {
-        assert!(lake.catalog.publish_flat(&repository, &branch("main"), &from, tree).await.unwrap());
+        assert!(lake.catalog.publish_flat(&repository, &branch("main"), &from, tree, None).await.unwrap());
         lake.rename("main", "c/", "d/").await;
     });
     assert!(matches!(Box::pin(published).await, PublishOutcome::Published));

@@ -48,6 +48,8 @@ pub(super) struct World {
     /// The size of the parts that workers compute.
     pub(super) part_entries: u64,
     pub(super) part_bytes: u64,
+    /// Whether a few objects make a tree of several levels.
+    pub(super) has_tiny_trees: bool,
     /// The interval at which catalogs store import progress.
     pub(super) import_beat: Duration,
     /// Number of commits that catalogs read before they look for packs.
@@ -137,6 +139,7 @@ impl World {
         let fuse = Arc::new(Fuse { left: AtomicI64::new(i64::MAX / 2) });
         let counters = Arc::new(Counters::default());
         let ranges = TestRanges {
+            gate: Mutex::default(),
             marker: ranges::Marker::default(),
             files: Mutex::default(),
             manifest: Mutex::default(),
@@ -162,6 +165,7 @@ impl World {
             small_directory: Settings::default().small_directory,
             part_entries: Settings::default().part_entries,
             part_bytes: Settings::default().part_bytes,
+            has_tiny_trees: false,
             import_beat: Duration::from_secs(3600),
             short_walk: Settings::default().short_walk,
             is_optimistic: true,
@@ -235,7 +239,7 @@ impl World {
             tables: None,
             observer: None,
         };
-        let mut format = TreeFormat::version(1).expect("version 1 exists");
+        let mut format = TreeFormat::version(2).expect("version 2 exists");
         (format.min_bytes, format.max_bytes, format.break_one_in) = (400, 2_000, 3);
         let settings = Settings {
             tree_format: Some(format),
@@ -256,7 +260,7 @@ impl World {
             is_optimistic: self.is_optimistic,
             ..Settings::default()
         };
-        Catalog::new(parts, settings)
+        Catalog::new(parts, if self.has_tiny_trees { settings.with_tiny_trees() } else { settings })
     }
 }
 

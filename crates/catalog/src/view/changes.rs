@@ -1,8 +1,4 @@
-//! The changes that layers make to the tree below them, as a stream in path order.
-//!
-//! In an interval whose staged layers lie directly on that tree, the staged entries are the changes, whatever
-//! the tree holds. Where paths were moved, erased or grafted, the visible entries are compared with the
-//! tree's.
+//! The changes that layers make in one interval, as streams in path order.
 
 use std::cmp::Ordering;
 use std::pin::Pin;
@@ -10,8 +6,7 @@ use std::sync::Arc;
 
 use async_stream::try_stream;
 use braid_kv::Snapshot;
-use braid_tree::{Change, Cursor, Record, TreeCursor, TreeError};
-use bytes::Bytes;
+use braid_tree::{Change, Cursor, RangeStore, Record, TreeCursor, TreeError};
 use futures::Stream;
 
 use super::composed::Composed;
@@ -22,31 +17,28 @@ use super::{Layers, View};
 /// Changes in order of paths.
 pub(crate) type Changes = Pin<Box<dyn Stream<Item = Result<Change, TreeError>> + Send>>;
 
-impl View {
-    /// Returns the layers' combined changes to the tree below them, starting at the path `from`. Some may be
-    /// no-ops.
-    pub(crate) fn changes(&self, snapshot: &Arc<dyn Snapshot>, from: &[u8]) -> Changes {
-        let (view, snapshot, from) = (self.clone(), Arc::clone(snapshot), Bytes::copy_from_slice(from));
-        Box::pin(try_stream! {
-            for piece in view.stack.pieces() {
-                if piece.end().is_some_and(|end| end <= from) {
-                    continue;
-                }
-                if piece.lies_on(view.stack.base) {
-                    let mut layers = Layers::new(&snapshot, &piece);
-                    layers.seek(&from);
-                    while let Some((key, value)) = layers.next().await? {
-                        yield Change { key, value };
-                    }
-                    continue;
-                }
-                let mut compared = Compared::new(&view, &snapshot, piece, &from).await?;
-                while let Some(change) = compared.next().await? {
-                    yield change;
-                }
-            }
-        })
-    }
+/// Returns the entries of an interval's staged layers and deltas. Some may be no-ops.
+pub(crate) fn staged_changes(
+    snapshot: &Arc<dyn Snapshot>,
+    ranges: &Arc<dyn RangeStore>,
+    piece: &PathInterval,
+) -> Changes {
+    let mut layers = Layers::new(snapshot, ranges, piece);
+    Box::pin(try_stream! {
+        while let Some((key, value)) = layers.next().await? {
+            yield Change { key, value };
+        }
+    })
+}
+
+/// Returns the changes from the tree below all layers to the visible entries of an interval. Both are read.
+pub(super) fn compared_changes(view: View, snapshot: Arc<dyn Snapshot>, piece: PathInterval) -> Changes {
+    Box::pin(try_stream! {
+        let mut compared = Compared::new(&view, &snapshot, piece).await?;
+        while let Some(change) = compared.next().await? {
+            yield change;
+        }
+    })
 }
 
 /// Compares an interval with the same paths in the tree below all layers.
@@ -58,13 +50,8 @@ struct Compared {
 }
 
 impl Compared {
-    async fn new(
-        view: &View,
-        snapshot: &Arc<dyn Snapshot>,
-        piece: PathInterval,
-        from: &Bytes,
-    ) -> Result<Self, TreeError> {
-        let start = piece.start().max(from.clone());
+    async fn new(view: &View, snapshot: &Arc<dyn Snapshot>, piece: PathInterval) -> Result<Self, TreeError> {
+        let start = piece.start();
         let tree = TreeCursor::new(Arc::clone(&view.ranges), view.stack.base);
         let mut base = TreePiece::new(view.stack.base, tree, piece.as_on_top());
         base.expect(&braid_tree::Wanted::default());

@@ -63,7 +63,7 @@ impl Sources {
         wanted: &Wanted,
     ) -> Result<Overlay, TreeError> {
         let tree = piece.tree().map(|(tree, shift)| TreePiece::new(tree, self.cursor(tree), shift));
-        let mut overlay = Overlay::new(Layers::new(&self.snapshot, piece), tree);
+        let mut overlay = Overlay::new(Layers::new(&self.snapshot, &self.ranges, piece), tree);
         overlay.expect(wanted);
         overlay.seek(from).await?;
         Ok(overlay)

@@ -2,8 +2,8 @@
 //! the same translations.
 
 use braid_search::Scope;
-use braid_tree::{TreeId, prefix_end};
-use braid_types::StagingToken;
+use braid_tree::{Bounds, TreeId, prefix_end};
+use braid_types::{MetarangeId, StagingToken};
 use bytes::{BufMut, Bytes, BytesMut};
 
 use crate::record::Layer;
@@ -17,6 +17,8 @@ pub(crate) struct PathInterval {
     hi: Option<Bytes>,
     /// Staged layers, newest first, each with the prefix that replaces `at` there.
     staged: Vec<(StagingToken, Bytes)>,
+    /// The same for deltas, which are below all staged layers.
+    deltas: Vec<(MetarangeId, Bytes)>,
     /// The tree below them, if any, with the prefix that replaces `at` there.
     bottom: Option<(TreeId, Bytes)>,
 }
@@ -51,7 +53,38 @@ impl PathInterval {
         self.staged.iter().map(|(token, there)| (*token, self.shift(there)))
     }
 
-    /// Returns the tree below the staged layers.
+    /// Returns the deltas, newest first.
+    pub(crate) fn deltas(&self) -> impl Iterator<Item = (MetarangeId, LayerInterval)> {
+        self.deltas.iter().map(|(tree, there)| (*tree, self.shift(there)))
+    }
+
+    /// Returns its part within `bounds`; `None` if that is empty.
+    pub(crate) fn within(&self, bounds: &Bounds) -> Option<Self> {
+        let from = self.start().max(bounds.from.clone().unwrap_or_default());
+        let until = self.end().into_iter().chain(bounds.until.clone()).min();
+        if until.as_ref().is_some_and(|until| *until <= from) {
+            return None;
+        }
+        let hi = until.filter(|until| until.starts_with(&self.at)).map(|until| until.slice(self.at.len()..));
+        Some(Self { lo: from.slice(self.at.len()..), hi, ..self.clone() })
+    }
+
+    /// Returns its bounds as readers see them.
+    pub(crate) fn bounds(&self) -> Bounds {
+        self.as_on_top().bounds()
+    }
+
+    /// Returns the tree below its layers if that has its paths under another prefix.
+    pub(crate) fn moved_tree(&self) -> Option<(TreeId, LayerInterval)> {
+        self.tree().filter(|(tree, shift)| tree.is_some() && shift.is_moved)
+    }
+
+    /// Returns the tree below its layers if that has its paths as readers see them, and otherwise the empty tree.
+    pub(crate) fn unmoved_tree(&self) -> TreeId {
+        self.bottom.as_ref().filter(|(_, there)| *there == self.at).and_then(|(tree, _)| *tree)
+    }
+
+    /// Returns the tree below the staged layers and the deltas.
     pub(crate) fn tree(&self) -> Option<(TreeId, LayerInterval)> {
         self.bottom.as_ref().map(|(tree, there)| (*tree, self.shift(there)))
     }
@@ -81,6 +114,16 @@ impl LayerInterval {
     /// Returns the exclusive upper bound in the layer.
     pub(crate) fn until(&self) -> Option<&Bytes> {
         self.until.as_ref()
+    }
+
+    /// Returns its bounds in the layer.
+    pub(crate) fn bounds(&self) -> Bounds {
+        Bounds { from: Some(self.from.clone()), until: self.until.clone() }
+    }
+
+    /// Returns the prefix of its paths in the layer, and the one that readers see.
+    pub(crate) fn prefixes(&self) -> [Bytes; 2] {
+        [self.there.clone(), self.top.clone()]
     }
 
     /// Returns the interval as the scope of a search, with these paths hidden.
@@ -136,6 +179,9 @@ pub(super) fn cut(layers: &[Layer], base: TreeId) -> Vec<PathInterval> {
     for layer in layers {
         match layer {
             Layer::Staged(token) => live.iter_mut().for_each(|live| live.pass(*token)),
+            Layer::Delta { tree, .. } => {
+                live.iter_mut().for_each(|live| live.deltas.push((*tree, live.here.clone())));
+            }
             Layer::Moved { from, to } => {
                 let mut moved = extract(&mut live, to.as_bytes());
                 let hidden = extract(&mut live, from.as_bytes());
@@ -165,6 +211,7 @@ struct Live {
     lo: Bytes,
     hi: Option<Bytes>,
     staged: Vec<(StagingToken, Bytes)>,
+    deltas: Vec<(MetarangeId, Bytes)>,
     /// The prefix that replaces `at` in that layer.
     here: Bytes,
 }
@@ -172,7 +219,7 @@ struct Live {
 impl Live {
     fn everything() -> Self {
         let (at, lo, here) = (Bytes::new(), Bytes::new(), Bytes::new());
-        Self { at, lo, hi: None, staged: Vec::new(), here }
+        Self { at, lo, hi: None, staged: Vec::new(), deltas: Vec::new(), here }
     }
 
     fn pass(&mut self, token: StagingToken) {
@@ -186,8 +233,8 @@ impl Live {
     }
 
     fn end(self, tree: Option<TreeId>) -> PathInterval {
-        let Self { at, lo, hi, staged, here } = self;
-        PathInterval { at, lo, hi, staged, bottom: tree.map(|tree| (tree, here)) }
+        let Self { at, lo, hi, staged, deltas, here } = self;
+        PathInterval { at, lo, hi, staged, deltas, bottom: tree.map(|tree| (tree, here)) }
     }
 
     /// Splits it into the part under `prefix` in this layer, and the parts before and after that.
@@ -224,6 +271,7 @@ impl Live {
             lo: within(&self.lo).expect("it begins under `inner`"),
             hi: self.hi.as_ref().and_then(within),
             staged: self.staged.into_iter().map(|(token, there)| (token, joined(&there, inner))).collect(),
+            deltas: self.deltas.into_iter().map(|(tree, there)| (tree, joined(&there, inner))).collect(),
             here: joined(&self.here, inner),
         }
     }

@@ -12,10 +12,11 @@
 use std::sync::Arc;
 
 use braid_tree::TreeId;
-use braid_types::StagingToken;
+use braid_types::{MetarangeId, StagingToken};
 use bytes::Bytes;
 
 use super::path_interval::{self, PathInterval, joined};
+use crate::record::path_change::PathState;
 use crate::record::{BranchRecord, Layer};
 
 /// Layers, the newest first, over a tree. Cheap to clone.
@@ -31,8 +32,24 @@ pub(crate) struct Stack {
 pub(crate) struct Trace {
     /// Staged layers that may mention it, the newest first, and the path's name there.
     pub(crate) staged: Vec<(StagingToken, Bytes)>,
+    /// The same for deltas, which are below all staged layers.
+    deltas: Vec<(MetarangeId, Bytes)>,
     /// The tree to use if none of them does, and the path's name there; `None` if the path is then absent.
-    pub(crate) bottom: Option<(TreeId, Bytes)>,
+    bottom: Option<(TreeId, Bytes)>,
+}
+
+impl Trace {
+    /// Returns the state of the traced path if no staged layer mentions it.
+    pub(crate) fn below_staged(self, path: &[u8]) -> PathState {
+        let renamed = |there: Bytes| (there != path).then_some(there);
+        let bottom = self.bottom.map(|(tree, there)| (tree, renamed(there)));
+        if self.deltas.is_empty() {
+            return bottom.map_or(PathState::Deleted, |(tree, at)| PathState::Committed { tree, at });
+        }
+        let deltas = self.deltas.into_iter().map(|(tree, there)| (tree, renamed(there))).collect();
+        let (tree, at) = bottom.unwrap_or_default();
+        PathState::InDeltas { deltas, tree, at }
+    }
 }
 
 impl Stack {
@@ -54,7 +71,7 @@ impl Stack {
 
     /// Creates a stack from layers, newest first, over a tree. The newest layer that hides everything below
     /// it becomes the base.
-    pub(super) fn of(layers: impl IntoIterator<Item = Layer>, base: TreeId) -> Self {
+    pub(crate) fn of(layers: impl IntoIterator<Item = Layer>, base: TreeId) -> Self {
         let mut above = Vec::new();
         for layer in layers {
             match layer {
@@ -77,27 +94,28 @@ impl Stack {
 
     /// Returns the places in which `path` is looked up.
     pub(crate) fn trace(&self, path: &[u8]) -> Trace {
-        let (mut staged, mut path) = (Vec::new(), Bytes::copy_from_slice(path));
+        let (mut staged, mut deltas, mut path) = (Vec::new(), Vec::new(), Bytes::copy_from_slice(path));
         for layer in &*self.layers {
             match layer {
                 Layer::Staged(token) => staged.push((*token, path.clone())),
+                Layer::Delta { tree, .. } => deltas.push((*tree, path.clone())),
                 Layer::Moved { from, to } => {
                     if let Some(rest) = path.strip_prefix(to.as_bytes()) {
                         path = joined(from.as_bytes(), rest);
                     } else if path.starts_with(from.as_bytes()) {
-                        return Trace { staged, bottom: None };
+                        return Trace { staged, deltas, bottom: None };
                     }
                 }
                 Layer::Erased(prefix) if path.starts_with(prefix.as_bytes()) => {
-                    return Trace { staged, bottom: None };
+                    return Trace { staged, deltas, bottom: None };
                 }
                 Layer::Grafted { prefix, tree } if path.starts_with(prefix.as_bytes()) => {
-                    return Trace { staged, bottom: Some((Some(*tree), path)) };
+                    return Trace { staged, deltas, bottom: Some((Some(*tree), path)) };
                 }
                 Layer::Erased(_) | Layer::Grafted { .. } => {}
             }
         }
-        Trace { staged, bottom: Some((self.base, path)) }
+        Trace { staged, deltas, bottom: Some((self.base, path)) }
     }
 
     /// Partitions all paths into ordered intervals.

@@ -6,9 +6,10 @@ use std::sync::Arc;
 use braid_kv::{Kv, Memory, MemorySettings, Mode, Outcome, Snapshot};
 use braid_tree::testing::MemoryRangeStore;
 use braid_tree::{
-    ListQuery, Listed, Pool, RangeStore, Record, TreeFormat, TreeId, Usage, Value, build, fold, list_page,
+    Bounds, ListQuery, Listed, Pool, RangeStore, Record, TreeFormat, TreeId, Usage, Value, build, fold,
+    list_page,
 };
-use braid_types::{AddressType, Entry, PathPrefix, StagingToken, SystemClock, Time};
+use braid_types::{AddressType, Entry, LayerId, PathPrefix, StagingToken, SystemClock, Time};
 use bytes::Bytes;
 use futures::{StreamExt, stream};
 use proptest::prelude::*;
@@ -125,7 +126,9 @@ struct World {
 impl World {
     async fn new(base: Content, steps: &[Step]) -> Self {
         let mut format = TreeFormat::version(1).unwrap();
-        (format.min_bytes, format.max_bytes, format.break_one_in) = (200, 1_000, 3);
+        (format.min_bytes, format.max_bytes, format.break_one_in) =
+ // With the smaller ranges, directories are large enough to be spliced.
+ if base.len().is_multiple_of(2) { (200, 1_000, 3) } else { (10, 100, 2) };
         let (ranges, pool): (Arc<dyn RangeStore>, _) = (Arc::new(MemoryRangeStore::new()), Pool::new(1));
         let kv = Memory::new(MemorySettings::default(), Arc::new(SystemClock));
         let (mut expected, mut layers) = (base.clone(), Vec::new());
@@ -135,6 +138,20 @@ impl World {
             let token = StagingToken::from_bytes([u8::try_from(index).unwrap(); 16]);
             let prefix = |prefix: &str| PathPrefix::new(prefix).unwrap();
             layers.push(match step {
+                // Deltas are below all staged layers.
+                Step::Staged(changes) if index < steps.len() / 2 => {
+                    let record = |(path, number): &(String, Option<u64>)| {
+                        Ok(Record {
+                            key: path.clone().into(),
+                            value: number.map_or_else(Value::tombstone, value),
+                        })
+                    };
+                    let records = stream::iter(changes.iter().map(record).collect::<Vec<_>>());
+                    let Some(tree) = build(&ranges, &pool, &format, records).await.unwrap().tree else {
+                        continue;
+                    };
+                    Layer::Delta { tree, oldest: LayerId::from_bytes([0; 16]) }
+                }
                 Step::Staged(changes) => {
                     stage(&kv, &token, changes).await;
                     Layer::Staged(token)
@@ -229,17 +246,27 @@ async fn check(base: Content, steps: Vec<Step>, from: String) {
             }
         }
     }
+    let mut cursor = world.view.cursor(&world.snapshot);
+    cursor.next().await.unwrap();
+    for key in ["", "c", &from] {
+        cursor.seek(key.as_bytes()).await.unwrap();
+    }
+    let first = world.expected.keys().find(|path| **path >= from).cloned().map(Bytes::from);
+    assert_eq!(cursor.next().await.unwrap().map(|record| record.key), first, "after a seek backwards");
     check_changes(&world, &from).await;
 }
 
 /// Checks that folding the changes yields the same tree as building it from the visible entries.
 async fn check_changes(world: &World, from: &str) {
     let World { view, snapshot, format, pool, .. } = world;
-    let changes = view.changes(snapshot, b"");
-    let folded = fold(&view.ranges, pool, format, view.stack.base, changes).await.unwrap().tree;
+    let plan = FoldPlan::new(view.clone()).await.unwrap();
+    let (base, changes) =
+        (plan.splice(pool, format).await.unwrap(), plan.changes(snapshot, pool, &Bounds::default()));
+    let folded = fold(&view.ranges, pool, format, base, changes).await.unwrap().tree;
     assert_eq!(folded, write(&view.ranges, pool, format, &world.expected).await);
     let keys = async |from: &str| {
-        let changes = view.changes(snapshot, from.as_bytes());
+        let changes =
+            plan.changes(snapshot, pool, &Bounds { from: Some(from.to_owned().into()), until: None });
         changes.map(|change| change.unwrap().key).collect::<Vec<Bytes>>().await
     };
     let mut all = keys("").await;

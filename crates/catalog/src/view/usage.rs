@@ -2,26 +2,18 @@
 
 use std::sync::Arc;
 
-use async_stream::try_stream;
 use braid_kv::Snapshot;
 use braid_policy::{Coverage, PathFilter};
 use braid_tree::Wanted;
-use braid_tree::{Change, Pending, TreeError, Usage, count_between, prefix_end, usage_between};
+use braid_tree::{Bounds, Change, Pending, Usage, count_between, prefix_end, usage_between};
 use braid_types::PathPrefix;
 use braid_types::Result;
 use bytes::Bytes;
-use futures::Stream;
+use futures::{StreamExt, TryStreamExt};
 
-use super::path_interval::{LayerInterval, PathInterval};
-use super::{Layers, View};
+use super::path_interval::PathInterval;
+use super::{View, staged_changes};
 use crate::restriction::visible_only;
-
-/// The part of an interval that is summed.
-struct Part<'a> {
-    piece: &'a PathInterval,
-    from: Bytes,
-    until: Option<Bytes>,
-}
 
 /// The quantity to compute for the paths under a prefix.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -69,12 +61,17 @@ impl View {
         Ok(self.sum_up(snapshot, prefix, Measure::Count).await?.entries)
     }
 
+    /// Counts the visible paths of an interval.
+    pub(crate) async fn count_in(&self, snapshot: &Arc<dyn Snapshot>, piece: &PathInterval) -> Result<u64> {
+        Ok(self.usage_of(snapshot, piece, Measure::Count).await?.entries)
+    }
+
     async fn sum_up(&self, snapshot: &Arc<dyn Snapshot>, prefix: &[u8], measure: Measure) -> Result<Usage> {
-        let (from, until) = (Bytes::copy_from_slice(prefix), prefix_end(prefix));
+        let bounds = Bounds { from: Some(Bytes::copy_from_slice(prefix)), until: prefix_end(prefix) };
         let mut sum = Usage::default();
         for piece in self.stack.pieces() {
-            if let Some(part) = Part::of(&piece, &from, until.as_ref()) {
-                sum = sum.plus(self.usage_of(snapshot, part, measure).await?);
+            if let Some(part) = piece.within(&bounds) {
+                sum = sum.plus(self.usage_of(snapshot, &part, measure).await?);
             }
         }
         Ok(sum)
@@ -83,19 +80,21 @@ impl View {
     async fn usage_of(
         &self,
         snapshot: &Arc<dyn Snapshot>,
-        part: Part<'_>,
+        piece: &PathInterval,
         measure: Measure,
     ) -> Result<Usage> {
-        let (tree, shift) = part.piece.tree().unwrap_or_else(|| (None, part.piece.as_on_top()));
-        let until = part.until.as_ref().map(|until| shift.down(until)).or_else(|| shift.until().cloned());
-        let (ranges, from, until) = (&*self.ranges, shift.down(&part.from), until.as_deref());
+        let (tree, shift) = piece.tree().unwrap_or_else(|| (None, piece.as_on_top()));
+        let Bounds { from, until } = shift.bounds();
+        let (ranges, from, until) = (&*self.ranges, from.unwrap_or_default(), until.as_deref());
         let below = match measure {
             Measure::Usage => usage_between(ranges, tree, &from, until).await?,
             Measure::Count => {
                 Usage { entries: count_between(ranges, tree, &from, until).await?, data_bytes: 0 }
             }
         };
-        let staged = Box::pin(part.staged(snapshot, shift));
+        let staged = staged_changes(snapshot, &self.ranges, piece)
+            .map_ok(move |change| Change { key: shift.down(&change.key), ..change })
+            .boxed();
         let mut pending = Pending::new(Arc::clone(&self.ranges), tree, staged);
         let (mut gained, mut lost) = (Usage::default(), Usage::default());
         while let Some(change) = pending.next().await? {
@@ -110,37 +109,5 @@ impl View {
             entries: all.entries.saturating_sub(lost.entries),
             data_bytes: all.data_bytes.saturating_sub(lost.data_bytes),
         })
-    }
-}
-
-impl<'a> Part<'a> {
-    /// Returns the part of an interval within `from..until`.
-    fn of(piece: &'a PathInterval, from: &Bytes, until: Option<&Bytes>) -> Option<Self> {
-        let from = piece.start().max(from.clone());
-        let until = match (piece.end(), until) {
-            (Some(end), Some(until)) => Some(end.min(until.clone())),
-            (end, until) => end.or_else(|| until.cloned()),
-        };
-        let is_empty = until.as_ref().is_some_and(|until| *until <= from);
-        (!is_empty).then_some(Self { piece, from, until })
-    }
-
-    /// Returns its staged changes, under their paths in the tree below.
-    fn staged(
-        &self,
-        snapshot: &Arc<dyn Snapshot>,
-        shift: LayerInterval,
-    ) -> impl Stream<Item = Result<Change, TreeError>> + Send + use<> {
-        let mut layers = Layers::new(snapshot, self.piece);
-        layers.seek(&self.from);
-        let until = self.until.clone();
-        try_stream! {
-            while let Some((key, value)) = layers.next().await? {
-                if until.as_ref().is_some_and(|until| key >= *until) {
-                    break;
-                }
-                yield Change { key: shift.down(&key), value };
-            }
-        }
     }
 }

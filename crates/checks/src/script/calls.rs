@@ -152,7 +152,8 @@ async fn http(
         let all = headers.entry(words.join("-")).or_insert(Value::Null);
         *all = match all.take() {
             Value::Null => value.into(),
-            earlier => crate::yaml::list(earlier).into_iter().chain([value.into()]).collect(),
+            Value::Array(earlier) => earlier.into_iter().chain([value.into()]).collect(),
+            earlier => Value::Array(vec![earlier, value.into()]),
         };
     }
     let status = format!("{} {}", response.status, response.reason);

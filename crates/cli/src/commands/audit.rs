@@ -13,6 +13,7 @@ use crate::view::AuditLine;
 /// Arguments of `audit`.
 #[derive(Debug, Args)]
 #[command(after_help = "The newest record comes first. Reads are recorded if the servers have --audit-reads.
+The admin of a repository reads its records with --repo.
 
 Examples:
   braid audit --user ada --since 2h
@@ -22,7 +23,7 @@ pub struct Audit {
     /// Only requests of this user
     #[arg(long, value_name = "NAME")]
     user: Option<String>,
-    /// Only this action, such as WriteObject or auth:AttachPolicy
+    /// Only this action, such as WriteObject or auth:AttachPolicy, and those that are part of it
     #[arg(long)]
     action: Option<String>,
     /// Only this repository
@@ -37,7 +38,7 @@ pub struct Audit {
     /// Only before this date or time, or until so long ago
     #[arg(long, value_name = "TIME")]
     until: Option<Moment>,
-    /// Only requests that lacked credentials or permissions
+    /// Only requests that lacked credentials or permissions, or that protection, a read-only repository or a check refused
     #[arg(long)]
     refused: bool,
     /// Show at most this many records

@@ -5,6 +5,7 @@ use braid_types::{ObjectPath, PathPrefix, RefExpression};
 use clap::{Args, Subcommand};
 use futures::StreamExt;
 
+use super::commit::job;
 use crate::address::{BranchAddress, BranchTreeAddress, RepositoryAddress};
 use crate::arguments::reference;
 use crate::confirm::confirm;
@@ -50,9 +51,25 @@ enum Action {
         /// braid://repository/branch
         branch: BranchAddress,
     },
+    /// Show the progress of a branch's long commit
+    #[command(after_help = "Example:
+  braid branch progress braid://lake/main")]
+    Progress {
+        /// braid://repository/branch
+        branch: BranchAddress,
+    },
+    /// Cancel a branch's long commit; its changes stay uncommitted
+    #[command(after_help = "Example:
+  braid branch cancel-commit braid://lake/main")]
+    CancelCommit {
+        /// braid://repository/branch
+        branch: BranchAddress,
+    },
     /// Delete a branch and its uncommitted changes; its commits are kept
     #[command(after_help = "Example:
-  braid branch delete braid://lake/experiment --yes")]
+  braid branch delete braid://lake/experiment --yes
+
+A protected branch can be deleted only by a user who may change the protection, such as a maintainer.")]
     Delete {
         /// braid://repository/branch
         branch: BranchAddress,
@@ -87,6 +104,8 @@ impl Branch {
             Action::Create { branch, from } => create(branch, from, session).await,
             Action::List { repository, prefix } => list(&repository, &prefix, session).await,
             Action::Show { branch } => show(&branch, session).await,
+            Action::Progress { branch } => job::show(branch, session).await,
+            Action::CancelCommit { branch } => job::cancel(branch, session).await,
             Action::Delete { branch, yes } => delete(&branch, yes, session).await,
             Action::Reset { address, hard: None, yes } => reset(&address, yes, session).await,
             Action::Reset { address, hard: Some(to), yes } => hard_reset(&address, &to, yes, session).await,

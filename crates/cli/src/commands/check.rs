@@ -1,16 +1,13 @@
 //! `check`: required checks and hooks, their runs, and the statuses of commits.
 
-use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use braid_checks::parse_required;
 use braid_client::{GetCheckRun, GetChecks, ListCheckRuns, ListStatuses, ReportStatus, SetChecks, TryChecks};
 use braid_types::{BranchName, Code, Error, PullId, Reason, RefExpression, parse_switch};
 use clap::{Args, Subcommand};
 use futures::{StreamExt, TryStreamExt};
 
 use super::check_files::validate;
-use super::unmatched::note_missing_branches;
 use crate::address::{BranchAddress, RefAddress, RepositoryAddress};
 use crate::arguments::{Pair, map, pair, reference};
 use crate::console::Console;
@@ -101,7 +98,8 @@ status, webhook, airflow and lua. docs/guides/checks.md has their keys.")]
     #[command(after_help = "Example:
   braid check validate _lakefs_actions/ checks.yaml
 
-In a folder, each file must be an action, as in _lakefs_actions/. The exit code is 1 if a file is invalid.")]
+In a folder, each file must be an action, as in _lakefs_actions/. The exit code is 1 if a file is invalid.
+What is valid but probably a mistake gets a warning.")]
     Validate {
         /// Files or folders
         #[arg(required = true)]
@@ -177,21 +175,12 @@ impl Check {
     pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
         match self.action {
             Action::Set { repository, file, if_revision, .. } => {
-                let mut request = SetChecks::new(repository.0.clone());
+                let mut request = SetChecks::new(repository.0);
                 (request.replace_document, request.expected_revision) = (true, if_revision);
                 if let Some(file) = file {
                     request.document = read_document(&mut session, &file).await?;
                 }
-                let checks = parse_required(request.document.as_bytes()).unwrap_or_default();
                 session.console.report(&ChecksView::from(session.client.set_checks(request).await?)).await?;
-                let patterns: BTreeSet<_> =
-                    checks.iter().flat_map(|check| &check.branches).map(ToString::to_string).collect();
-                note_missing_branches(
-                    &repository.0,
-                    &Vec::from_iter(patterns.iter().map(String::as_str)),
-                    &mut session,
-                )
-                .await;
             }
             Action::Get { repository } => {
                 session

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use braid_checks::{
-    ACTION_BYTES, Action, Hook, Rule, Source, check_syntax, is_required_document, parse_required,
-    refuse_repeated_names,
+    ACTION_BYTES, Action, Hook, RequiredCheck, Rule, Source, check_syntax, is_required_document,
+    parse_required, refuse_repeated_names,
 };
 
 use crate::console::Console;
@@ -22,6 +22,7 @@ pub(super) async fn validate(paths: &[PathBuf], console: &mut Console) -> Result
         let (is_folder, mut names) = (path.is_dir(), Vec::<String>::new());
         for file in if is_folder { files_in(path).map_err(unreadable(path))? } else { vec![path.clone()] } {
             let content = read(&file).map_err(unreadable(&file))?;
+            let mut warnings = Vec::new();
             let verdict = match content {
                 _ if content.len() as u64 > ACTION_BYTES => {
                     Err(format!("it has more than {ACTION_BYTES} bytes"))
@@ -31,11 +32,11 @@ pub(super) async fn validate(paths: &[PathBuf], console: &mut Console) -> Result
                 {
                     check_syntax(&content).map(|()| "a script".to_owned())
                 }
-                _ if !is_folder && is_required_document(&content) => required(&content),
-                _ => action(&content, &mut names),
+                _ if !is_folder && is_required_document(&content) => required(&content, &mut warnings),
+                _ => action(&content, &mut names, &mut warnings),
             };
             invalid += u64::from(verdict.is_err());
-            console.show(&FileVerdict::new(&file, verdict)).await?;
+            console.show(&FileVerdict::new(&file, verdict, warnings)).await?;
         }
     }
     if invalid == 0 {
@@ -59,17 +60,19 @@ fn read(file: &Path) -> io::Result<Vec<u8>> {
 }
 
 /// `names` are those of the actions beside it.
-fn action(content: &[u8], names: &mut Vec<String>) -> Result<String, String> {
+fn action(content: &[u8], names: &mut Vec<String>, warnings: &mut Vec<String>) -> Result<String, String> {
     let action = Action::parse(content)?;
     refuse_repeated_names("actions", names.iter().chain([&action.name]).map(String::as_str))?;
     names.push(action.name.clone());
+    warnings.extend(action.warnings);
     let count = Count(action.hooks.len() as u64, "hook");
     action.hooks.into_iter().try_for_each(|step| script(&step.id, step.hook))?;
     Ok(format!("the action '{}' with {count}", action.name))
 }
 
-fn required(content: &[u8]) -> Result<String, String> {
+fn required(content: &[u8], warnings: &mut Vec<String>) -> Result<String, String> {
     let checks = parse_required(content)?;
+    warnings.extend(checks.iter().flat_map(RequiredCheck::warnings));
     for check in &checks {
         if let Rule::Hook(hook) = &check.rule {
             script(&check.name, hook.clone())?;

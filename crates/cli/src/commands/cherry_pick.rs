@@ -3,14 +3,12 @@
 use braid_client::{CherryPick as CherryPickRequest, CherryPickWithOptions, ListConflicts, PickOptions};
 use clap::Args;
 
-use super::combining::note_combined;
-use super::conflicts::{ConflictOptions, conflict_help, failed};
-use super::unmatched::note_unused_choices;
+use super::conflicts::{ConflictOptions, conflict_help};
+use super::merge::landing::Landing;
 use crate::arguments::{Pair, Picked, pair};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
-use crate::view::CommitLine;
 
 /// Arguments of `cherry-pick`.
 #[derive(Debug, Args)]
@@ -32,6 +30,9 @@ pub struct CherryPick {
     #[command(flatten)]
     conflicts: ConflictOptions,
 
+    #[command(flatten)]
+    landing: Landing,
+
     /// Commit message [default: that of the picked commit]
     #[arg(long, short, allow_hyphen_values = true)]
     message: Option<String>,
@@ -46,7 +47,7 @@ pub struct CherryPick {
 }
 
 impl CherryPick {
-    pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
+    pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
         let metadata = self.conflicts.metadata(self.metadata);
         let (strategy, choices) = self.conflicts.into_parts();
         let pick = CherryPickRequest {
@@ -59,14 +60,6 @@ impl CherryPick {
         };
         let options = PickOptions { strategy, choices, allow_empty: self.allow_empty };
         let request = CherryPickWithOptions { pick, options };
-        note_unused_choices(ListConflicts::CherryPick(request.clone()), &mut session).await;
-        match session.client.cherry_pick_with_options(request.clone()).await {
-            Ok(commit) => {
-                note_combined(&commit, &mut session);
-                session.console.report(&CommitLine::from(commit)).await?;
-                Ok(Exit::Done)
-            }
-            Err(error) => Err(failed(error, ListConflicts::CherryPick(request), session).await),
-        }
+        Box::pin(self.landing.run(ListConflicts::CherryPick(request), session)).await
     }
 }

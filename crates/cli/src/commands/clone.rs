@@ -83,7 +83,8 @@ impl Clone {
         if prefix != path {
             let object = ObjectPath::existing(path.as_str())?;
             match session.client.stat_object(&repository, &reference, &object).await {
-                Err(error) if error.code() == Code::ObjectNotFound => {}
+                // Permissions that begin at a directory do not cover an object of its name.
+                Err(error) if matches!(error.code(), Code::ObjectNotFound | Code::PermissionDenied) => {}
                 Err(error) => return Err(error.into()),
                 Ok(_) => {
                     let source = &self.source;

@@ -1,21 +1,28 @@
 //! `commit`: committing the changes of a branch or a working copy.
 
+pub(super) mod expected;
 mod folder;
+pub(super) mod job;
 
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::str::FromStr;
 
-use braid_client::{CommitBranch, CommitPaths, CommitTree, DiffBranch, DiffItem};
+use braid_client::{
+    Client, CommitBranch, CommitInfo, CommitPaths, CommitTree, DiffBranch, DiffItem, GetChangesDigest,
+    HeadChange, Publish,
+};
 use braid_types::{Code, Error, MetarangeId, PathPrefix, Time};
 use clap::Args;
 use clap::builder::NonEmptyStringValueParser;
 use futures::TryStreamExt;
 
+use self::expected::{CommitName, Digest, Expectation};
 use crate::address::{AddressError, BranchAddress};
 use crate::arguments::{Pair, map, pair, time};
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::options::OutputFormat;
 use crate::session::Session;
 use crate::view::{ChangeView, CommitLine};
 
@@ -27,9 +34,15 @@ use crate::view::{ChangeView, CommitLine};
   braid commit -m 'January'                     in a working copy: what `braid status` shows
   braid commit -m 'January' -- a.csv images/    only the changes at these paths
   braid commit braid://lake/main -m 'January' --dry-run -- 2026/01/
+  braid commit braid://lake/main -m 'January' --expect-head 3f2a91c0
 
 Each path after `--` stands for a file or a directory; changes elsewhere stay uncommitted. On a branch, paths start at the top of the
 repository. In a working copy they start at FOLDER, or at the current folder.
+
+A commit of a branch takes what anyone has staged there. With --expect-changes it fails unless that is what you have seen: --dry-run
+prints the digest with the changes, and `braid diff BRANCH --digest` prints it alone.
+
+A long commit of a branch shows its progress. Ctrl-C cancels it, and the changes stay uncommitted.
 
 With --tree the commit contains the given metarange, which must be in the repository's storage. The branch must then have no
 uncommitted changes.
@@ -65,6 +78,14 @@ pub struct Commit {
     /// Commit time, such as 2026-01-31T12:00:00Z [default: now]
     #[arg(long, value_name = "TIME", value_parser = time)]
     date: Option<Time>,
+
+    /// Fail unless the branch is at this commit
+    #[arg(long, value_name = "COMMIT", conflicts_with_all = ["tree", "dry_run"])]
+    expect_head: Option<CommitName>,
+
+    /// Fail unless the changes to commit have this digest
+    #[arg(long, value_name = "DIGEST", conflicts_with_all = ["tree", "dry_run"])]
+    expect_changes: Option<Digest>,
 
     /// Show what would be committed, and change nothing
     #[arg(long, conflicts_with = "tree")]
@@ -110,10 +131,12 @@ impl Commit {
         }
     }
 
-    async fn commit_branch(self, branch: BranchAddress, session: Session<'_>) -> Result<Exit, Failure> {
-        let paths = self.paths.iter().map(PathPrefix::new).collect::<Result<Vec<_>, _>>()?;
-        let Self { message, allow_empty, date, tree, .. } = self;
-        let (repository, branch, metadata) = (branch.repository, branch.reference, map(self.metadata));
+    async fn commit_branch(self, address: BranchAddress, session: Session<'_>) -> Result<Exit, Failure> {
+        let paths = self.prefixes()?;
+        let Self { message, allow_empty, date, tree, expect_head, expect_changes, .. } = self;
+        let expectation = Expectation { head: expect_head, source: None, changes: expect_changes };
+        let (repository, branch, metadata) =
+            (address.repository.clone(), address.reference.clone(), map(self.metadata));
         let commit = match tree {
             Some(metarange_id) => {
                 let request = CommitTree { repository, branch, metarange_id, message, metadata, date };
@@ -121,18 +144,41 @@ impl Commit {
             }
             None => {
                 let commit = CommitBranch { repository, branch, message, metadata, allow_empty, date };
-                match paths.is_empty() {
-                    true => session.client.commit(commit).await?,
-                    false => session.client.commit_paths(CommitPaths::new(commit, paths)).await?,
-                }
+                let commit = Box::pin(commit_changes(commit, paths, &expectation, &session.client));
+                job::with_progress(
+                    commit,
+                    &address,
+                    (&session.client, &session.on_interrupt),
+                    session.console,
+                )
+                .await?
             }
         };
         session.console.report(&CommitLine::from(commit)).await?;
         Ok(Exit::Done)
     }
 
+    fn prefixes(&self) -> Result<Vec<PathPrefix>, Error> {
+        self.paths.iter().map(PathPrefix::new).collect()
+    }
+
+    /// Returns the digest for the note of a dry run; `None` if notes are omitted, or the server is too old.
+    async fn digest(&self, address: &BranchAddress, session: &Session<'_>) -> Result<Option<String>, Error> {
+        if session.console.quiet || session.console.format != OutputFormat::Text {
+            return Ok(None);
+        }
+        let mut request = GetChangesDigest::new(address.repository.clone(), address.reference.clone());
+        request.paths = self.prefixes()?;
+        match session.client.get_changes_digest(request).await {
+            Err(error) if error.code() == Code::Unimplemented => Ok(None),
+            found => Ok(found?.digest),
+        }
+    }
+
     /// Shows the uncommitted changes that a commit of the branch would take.
     async fn show_branch(self, address: BranchAddress, session: Session<'_>) -> Result<Exit, Failure> {
+        // Asked first: if the changes become others before the listing, a commit that expects it is refused.
+        let digest = Box::pin(self.digest(&address, &session)).await?;
         let (repository, branch) = (address.repository, address.reference);
         let prefix = PathPrefix::default();
         let request = DiffBranch { repository, branch: branch.clone(), prefix, delimiter: None, after: None };
@@ -148,8 +194,34 @@ impl Commit {
             let message = format!("nothing to commit on branch '{branch}'");
             return Err(Error::new(Code::NothingToCommit, branch.as_str(), message).into());
         }
+        if let Some(digest) = digest {
+            session.console.note(format_args!(
+                "to commit exactly this, replace --dry-run with --expect-changes {digest}"
+            ));
+        }
         Ok(Exit::Done)
     }
+}
+
+/// Commits the uncommitted changes at `paths`, or all if there are no paths.
+async fn commit_changes(
+    commit: CommitBranch,
+    paths: Vec<PathPrefix>,
+    expectation: &Expectation,
+    client: &Client,
+) -> Result<CommitInfo, Error> {
+    if expectation.is_empty() {
+        return match paths.is_empty() {
+            true => client.commit(commit).await,
+            false => client.commit_paths(CommitPaths::new(commit, paths)).await,
+        };
+    }
+    let expected = expectation.resolve(client, &commit.repository).await?;
+    let change = match paths.is_empty() {
+        true => HeadChange::Commit(commit),
+        false => HeadChange::CommitPaths(CommitPaths::new(commit, paths)),
+    };
+    client.publish(Publish::new(change, expected)).await
 }
 
 /// Returns whether `named` is the object at `path`, or a directory above it.

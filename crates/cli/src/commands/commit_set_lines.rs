@@ -1,14 +1,16 @@
 //! Input of `commit-set`: one JSON object per line.
 
 use std::collections::BTreeMap;
+use std::str::FromStr;
 
 use braid_client::{
     CommitBranch, CreateTag, HardResetBranch, Merge, MergeStrategy, MergeWithChoices, SetMember,
 };
 use braid_types::limits::SET_MEMBERS;
 use braid_types::{BranchName, RefExpression};
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer, de};
 
+use super::commit::expected::{CommitName, Digest, Expectation};
 use super::conflicts::choice;
 use crate::address::{BranchAddress, RefAddress, TagAddress};
 use crate::arguments::reference;
@@ -26,6 +28,10 @@ enum Written {
         metadata: BTreeMap<String, String>,
         #[serde(default)]
         allow_empty: bool,
+        #[serde(default, deserialize_with = "given")]
+        expect_head: Option<CommitName>,
+        #[serde(default, deserialize_with = "given")]
+        expect_changes: Option<Digest>,
     },
     Merge {
         source: String,
@@ -40,6 +46,10 @@ enum Written {
         squash: bool,
         #[serde(default)]
         allow_empty: bool,
+        #[serde(default, deserialize_with = "given")]
+        expect_head: Option<CommitName>,
+        #[serde(default, deserialize_with = "given")]
+        expect_source: Option<CommitName>,
     },
     Tag {
         tag: String,
@@ -49,7 +59,34 @@ enum Written {
     Reset {
         branch: String,
         to: String,
+        #[serde(default, deserialize_with = "given")]
+        expect_head: Option<CommitName>,
+        #[serde(default, deserialize_with = "given")]
+        expect_source: Option<CommitName>,
     },
+}
+
+/// Reads a part of an expectation. It refuses `null`, which a script writes for a value that it has failed to find.
+fn given<'de, D: Deserializer<'de>, T: FromStr<Err = &'static str>>(
+    deserializer: D,
+) -> Result<Option<T>, D::Error> {
+    let text = String::deserialize(deserializer)?;
+    text.parse::<T>().map(Some).map_err(|reason| de::Error::custom(format!("'{text}': {reason}")))
+}
+
+impl Written {
+    fn expectation(&self) -> Expectation {
+        match self {
+            Self::Commit { expect_head, expect_changes, .. } => {
+                Expectation { head: expect_head.clone(), source: None, changes: expect_changes.clone() }
+            }
+            Self::Merge { expect_head, expect_source, .. }
+            | Self::Reset { expect_head, expect_source, .. } => {
+                Expectation { head: expect_head.clone(), source: expect_source.clone(), changes: None }
+            }
+            Self::Tag { .. } => Expectation::default(),
+        }
+    }
 }
 
 #[derive(Deserialize)]
@@ -68,12 +105,15 @@ impl From<Strategy> for MergeStrategy {
     }
 }
 
-/// Parses the JSON objects in `text` into members.
+/// Parses the JSON objects in `text` into members, each with what it expects.
 ///
 /// # Errors
 /// Names the first invalid line by its number.
-pub(super) fn parse(text: &str) -> Result<Vec<SetMember>, Failure> {
-    let members = parse_objects(text, read)?;
+pub(super) fn parse(text: &str) -> Result<Vec<(SetMember, Expectation)>, Failure> {
+    let members = parse_objects(text, |line: Written| {
+        let expectation = line.expectation();
+        read(line).map(|member| (member, expectation))
+    })?;
     if members.is_empty() || members.len() > SET_MEMBERS {
         let message = format!("expected 1 to {SET_MEMBERS} lines, found {}", members.len());
         return Err(Failure::Usage(message));
@@ -83,12 +123,12 @@ pub(super) fn parse(text: &str) -> Result<Vec<SetMember>, Failure> {
 
 fn read(line: Written) -> Result<SetMember, String> {
     match line {
-        Written::Commit { branch, message, metadata, allow_empty } => {
+        Written::Commit { branch, message, metadata, allow_empty, .. } => {
             let BranchAddress { repository, reference: branch, .. } = branch_address(&branch)?;
             let date = None;
             Ok(SetMember::Commit(CommitBranch { repository, branch, message, metadata, allow_empty, date }))
         }
-        Written::Merge { source, into, strategy, take, message, metadata, squash, allow_empty } => {
+        Written::Merge { source, into, strategy, take, message, metadata, squash, allow_empty, .. } => {
             let RefAddress { repository, reference: source, .. } =
                 source.parse().map_err(|error| format!("'{source}': {error}"))?;
             let destination = BranchName::new(into).map_err(|error| error.to_string())?;
@@ -107,7 +147,7 @@ fn read(line: Written) -> Result<SetMember, String> {
                 tag.parse().map_err(|error| format!("'{tag}': {error}"))?;
             Ok(SetMember::Tag(CreateTag { repository, name, reference: named(&reference)? }))
         }
-        Written::Reset { branch, to } => {
+        Written::Reset { branch, to, .. } => {
             let BranchAddress { repository, reference: branch, .. } = branch_address(&branch)?;
             Ok(SetMember::HardReset(HardResetBranch { repository, branch, reference: named(&to)? }))
         }
@@ -180,7 +220,7 @@ mod tests {
                 reference: named("main@"),
             }),
         ];
-        assert_eq!(parse(text).unwrap(), expected);
+        assert_eq!(parse(text).unwrap(), expected.map(|member| (member, Expectation::default())));
     }
 
     #[test]
@@ -197,6 +237,18 @@ mod tests {
             (
                 r#"{"op": "merge", "source": "braid://lake/dev", "into": "main", "strategy": "mine"}"#,
                 "unknown variant `mine`",
+            ),
+            (
+                r#"{"op": "reset", "branch": "braid://lake/a", "to": "b", "expect_head": "a"}"#,
+                "must be a commit id",
+            ),
+            (
+                r#"{"op": "reset", "branch": "braid://lake/a", "to": "b", "expect_head": null}"#,
+                "expected a string",
+            ),
+            (
+                r#"{"op": "tag", "tag": "braid://lake/a", "ref": "b", "expect_head": "1234567"}"#,
+                "unknown field",
             ),
         ] {
             let said = refusal(&format!("{good}\n{bad}"));

@@ -2,14 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use braid_client::{ConflictChoice, ListConflicts, MergeSide, MergeStrategy};
-use braid_types::{Code, Error, PathPattern};
+use braid_client::{CompareRefs, ConflictChoice, ListConflicts, MergeSide, MergeStrategy};
+use braid_types::{BranchName, Code, Error, PathPattern, RefExpression, RepositoryName};
 use clap::{Args, ValueEnum};
 use futures::StreamExt;
 
 use super::combining::{Tables, with_tables};
 use crate::arguments::{Pair, map};
 use crate::failure::Failure;
+use crate::hint::is_hidden_conflict;
 use crate::session::Session;
 use crate::text::Count;
 use crate::view::ConflictView;
@@ -20,8 +21,8 @@ macro_rules! conflict_help {
         "Paths that both sides changed are conflicts. Without --strategy or --take they are listed,
 nothing is changed, and the exit code is 1. --take affects only conflicts. It takes precedence
 over --strategy, and the last pattern that matches a path counts. A table of Delta Lake, Iceberg
-or Hudi that both sides changed is taken whole from one side, unless --tables combine keeps
-the appends of both.
+or Hudi that both sides changed is taken whole from one side, which drops the other side's new rows.
+--tables combine keeps the rows of both where that is safe.
 
 In a pattern, `*` matches any characters except `/`, `**` any characters, and `?` one character
 except `/`. `models/` matches everything in that directory."
@@ -32,7 +33,7 @@ pub(super) use conflict_help;
 /// Options that resolve conflicts.
 #[derive(Debug, Args)]
 pub(crate) struct ConflictOptions {
-    /// Resolve conflicts by taking one side
+    /// Resolve conflicts by taking one side; a table loses the other side's new rows
     #[arg(long, value_enum)]
     strategy: Option<Strategy>,
 
@@ -89,9 +90,24 @@ pub(super) fn choice(text: &str) -> Result<ConflictChoice, String> {
     Ok(ConflictChoice { pattern, side })
 }
 
+/// Returns the repository of a request, its incoming ref and the branch that it changes.
+pub(super) fn refs_of(request: &ListConflicts) -> (&RepositoryName, &RefExpression, &BranchName) {
+    match request {
+        ListConflicts::Merge(asked) => {
+            (&asked.merge.repository, &asked.merge.source, &asked.merge.destination)
+        }
+        ListConflicts::CherryPick(asked) => {
+            (&asked.pick.repository, &asked.pick.reference, &asked.pick.branch)
+        }
+        ListConflicts::Revert(asked) => {
+            (&asked.revert.repository, &asked.revert.reference, &asked.revert.branch)
+        }
+    }
+}
+
 /// Converts a request's error into a failure. For a conflict, lists all conflicts first.
 pub(super) async fn failed(error: Error, request: ListConflicts, mut session: Session<'_>) -> Failure {
-    if error.code() != Code::MergeConflict {
+    if error.code() != Code::MergeConflict || is_hidden_conflict(&error) {
         return error.into();
     }
     match show_conflicts(request, &mut session).await {
@@ -111,6 +127,8 @@ async fn show_conflicts(request: ListConflicts, session: &mut Session<'_>) -> Re
         ListConflicts::CherryPick(_) => "in the commit",
         ListConflicts::Revert(_) => "by the revert",
     };
+    // Asked first: if a ref moves before the listing, the options are refused.
+    let options = Box::pin(expecting_options(&request, session)).await;
     let mut conflicts = session.client.list_conflicts(request);
     let mut count = 0;
     while let Some(conflict) = conflicts.next().await {
@@ -118,7 +136,21 @@ async fn show_conflicts(request: ListConflicts, session: &mut Session<'_>) -> Re
         count += 1;
     }
     session.console.note(Count(count, "conflict"));
+    if let Some(options) = options {
+        session.console.note(format_args!("to choose sides for this state only, add {options}"));
+    }
     Ok(())
+}
+
+/// Returns the options that expect a request's refs as they are now, unless the server cannot tell.
+async fn expecting_options(request: &ListConflicts, session: &Session<'_>) -> Option<String> {
+    let (repository, source, branch) = refs_of(request);
+    let destination = RefExpression::parse(branch.as_str()).ok()?;
+    let mut refs = CompareRefs::new(repository.clone(), source.clone(), destination);
+    refs.two_dot = true;
+    let found = session.client.compare_refs(refs).await.ok()?;
+    let (head, source) = (found.destination_commit_id.to_hex(), found.source_commit_id.to_hex());
+    Some(format!("--expect-head {head:.12} --expect-source {source:.12}"))
 }
 
 #[cfg(test)]

@@ -1,17 +1,30 @@
 //! `diff`: the changes of a merge, the differences between two refs, or uncommitted changes.
 
-use braid_client::{Diff as DiffRequest, DiffBranch, DiffEntry, DiffItem, DiffMode, Entries};
-use braid_tables::{TableChange, TableName};
-use braid_types::{BranchName, Code, PathPrefix, RefExpression};
+mod tables;
+
+use std::fmt;
+
+use braid_client::{
+    CompareRefs, Comparison, Diff as DiffRequest, DiffBranch, DiffItem, DiffMode, Entries, GetChangesDigest,
+};
+use braid_types::{BranchName, Code, PathPrefix, RefExpression, View};
 use clap::Args;
 use futures::StreamExt;
+use serde::Serialize;
 
+use self::tables::TableFacts;
+use super::combining::Tables;
 use crate::address::RefAddress;
 use crate::arguments::reference;
+use crate::console::Console;
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::options::OutputFormat;
 use crate::session::Session;
 use crate::view::{ChangeView, SummaryView};
+
+/// The arguments that have no meaning for a digest.
+const OF_LISTINGS: [&str; 5] = ["right", "two_dot", "prefix", "summary", "directories"];
 
 /// Arguments of `diff`.
 #[derive(Debug, Args)]
@@ -21,11 +34,13 @@ use crate::view::{ChangeView, SummaryView};
   braid diff braid://lake/main v1.0 --two-dot   main compared directly with v1.0
   braid diff braid://lake/main --prefix data/ --summary
   braid diff braid://lake/main v1.0 --prefix data/ --directories
+  braid diff braid://lake/main --digest         for the option --expect-changes of a commit
 
 `+` means added, `-` removed and `~` changed, seen from left to right. `!` means that a merge
 would conflict. With --directories, changes are counted per directory. The exit code is 0
 whether or not there are differences. A table of the Iceberg catalog is one path, with the change
-in its rows, files and columns.")]
+in its rows, files and columns. For a Delta table, that stands beside the first version that
+differs. A table that the merge would combine has no `!`.")]
 pub struct Diff {
     /// Left side: braid://repository/ref; without a right side, a branch whose uncommitted changes are shown
     left: RefAddress,
@@ -38,6 +53,26 @@ pub struct Diff {
     #[arg(long, requires = "right")]
     two_dot: bool,
 
+    /// Mark the conflicts of a merge with this option [default: the repository's option]
+    #[arg(long, value_enum, requires = "right", conflicts_with_all = ["two_dot", "digest"])]
+    tables: Option<Tables>,
+
+    #[command(flatten)]
+    listing: Listing,
+
+    /// Show only a digest of the uncommitted changes, which a commit can expect
+    #[arg(long, conflicts_with_all = OF_LISTINGS)]
+    digest: bool,
+
+    /// With --digest: only the changes at or below this path, as for a commit of paths (repeatable)
+    #[arg(long = "path", value_name = "PATH", value_parser = prefix, allow_hyphen_values = true)]
+    #[arg(requires = "digest", conflicts_with_all = OF_LISTINGS)]
+    paths: Vec<PathPrefix>,
+}
+
+/// Options for how changes are listed.
+#[derive(Debug, Args)]
+pub(crate) struct Listing {
     /// Only paths that begin with this
     #[arg(long, default_value = "", hide_default_value = true, value_parser = prefix, allow_hyphen_values = true)]
     prefix: PathPrefix,
@@ -56,50 +91,107 @@ fn prefix(text: &str) -> Result<PathPrefix, braid_types::Error> {
 }
 
 impl Diff {
-    pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
-        let mut changes = self.changes(&session)?;
-        if self.summary {
-            return show_summary(changes, session).await;
+    /// Returns the command that shows what a merge of `right` into `left` would change.
+    pub(super) fn of_merge(left: RefAddress, right: RefExpression, listing: Listing) -> Self {
+        Self {
+            left,
+            right: Some(right),
+            two_dot: false,
+            tables: None,
+            listing,
+            digest: false,
+            paths: Vec::new(),
         }
-        while let Some(change) = changes.next().await.transpose()? {
-            let table = match &change {
-                DiffItem::Entry(entry)
-                    if entry.conflict && TableName::of_path(entry.path.as_str()).is_some() =>
-                {
-                    Some(self.since_merge_base(entry, &session).await)
-                }
-                _ => None,
-            };
-            let mut view = ChangeView::from(change);
-            if let Some(table) = table {
-                view.set_table(table);
-            }
-            session.console.show(&view).await?;
+    }
+
+    pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
+        if self.digest {
+            return Box::pin(self.show_digest(session)).await;
+        }
+        if self.tables.is_some() && self.merged_ref().is_none() {
+            return Err(Failure::Usage(
+                "--tables is about a merge, which takes no uncommitted changes".to_owned(),
+            ));
+        }
+        // Asked first: if the right side moves before the listing, what expects this commit is refused.
+        let comparison = Box::pin(self.compare(&session)).await?;
+        if let (Some(right), Some(found)) = (&self.right, &comparison)
+            && right.text() != found.source_commit_id.to_hex()
+        {
+            session.console.note(format_args!("'{right}' is at commit {}", found.source_commit_id));
+        }
+        let changes = self.changes(&session)?;
+        match self.listing.summary {
+            true => Box::pin(self.show_summary(changes, comparison.as_ref(), &mut session)).await?,
+            false => Box::pin(self.show_changes(changes, &mut session)).await?,
+        }
+        if comparison.is_some_and(|found| found.has_hidden_changes) {
+            warn_of_hidden_changes(session.console);
         }
         Ok(Exit::Done)
     }
 
-    /// Returns what the right side did to a table that both sides changed; `None` if the merge base cannot be read.
-    async fn since_merge_base(&self, entry: &DiffEntry, session: &Session<'_>) -> Option<TableChange> {
-        let (client, repository) = (&session.client, &self.left.repository);
-        let found =
-            client.find_merge_base(repository, &self.left.reference, self.right.as_ref()?).await.ok()?;
-        let base = RefExpression::parse(&found.base_commit_id.to_hex()).ok()?;
-        let old = match client.stat_object(repository, &base, &entry.path).await {
-            Err(error) if error.code() == Code::ObjectNotFound => None,
-            old => Some(old.ok()?.entry),
-        };
-        TableChange::between(
-            entry.path.as_str(),
-            old.as_ref(),
-            entry.right.as_ref().map(|object| &object.entry),
-        )
+    /// Returns the right side, if the diff shows a merge of it.
+    fn merged_ref(&self) -> Option<&RefExpression> {
+        self.right.as_ref().filter(|right| !self.two_dot && right.view() != View::Staged)
+    }
+
+    /// Compares the refs of a merge. Returns `None` for other diffs, for output that has no place for it, and from older servers.
+    async fn compare(&self, session: &Session<'_>) -> Result<Option<Comparison>, Failure> {
+        let is_shown = self.listing.summary || session.console.format == OutputFormat::Text;
+        let Some(right) = self.merged_ref().filter(|_| is_shown) else { return Ok(None) };
+        let refs = CompareRefs::new(self.left.repository.clone(), right.clone(), self.left.reference.clone());
+        match session.client.compare_refs(refs).await {
+            Err(error) if error.code() == Code::Unimplemented => Ok(None),
+            found => Ok(Some(found?)),
+        }
+    }
+
+    async fn show_digest(self, session: Session<'_>) -> Result<Exit, Failure> {
+        let left = &self.left.reference;
+        let branch = BranchName::new(left.text())
+            .map_err(|_| Failure::Usage(format!("--digest needs a branch, and '{left}' is none")))?;
+        let mut request = GetChangesDigest::new(self.left.repository, branch);
+        request.paths = self.paths;
+        let found = session.client.get_changes_digest(request).await?;
+        session
+            .console
+            .show(&DigestView { digest: found.digest.unwrap_or_default(), count: found.count })
+            .await?;
+        Ok(Exit::Done)
+    }
+
+    async fn show_changes(
+        &self,
+        mut changes: Entries<DiffItem>,
+        session: &mut Session<'_>,
+    ) -> Result<(), Failure> {
+        let mut tables = TableFacts::new(self);
+        while let Some(change) = changes.next().await.transpose()? {
+            let view = tables.describe(change, session).await?;
+            session.console.show(&view).await?;
+        }
+        Ok(())
+    }
+
+    async fn show_summary(
+        &self,
+        mut changes: Entries<DiffItem>,
+        comparison: Option<&Comparison>,
+        session: &mut Session<'_>,
+    ) -> Result<(), Failure> {
+        let (mut tables, mut summary) = (TableFacts::new(self), SummaryView::of(comparison));
+        while let Some(mut change) = changes.next().await.transpose()? {
+            tables.settle_conflicts(&mut change, &session.client).await?;
+            summary.count(&change);
+        }
+        session.console.show(&summary).await
     }
 
     fn changes(&self, session: &Session<'_>) -> Result<Entries<DiffItem>, Failure> {
         let (repository, left, prefix) =
-            (self.left.repository.clone(), self.left.reference.clone(), self.prefix.clone());
-        let (delimiter, after) = (self.directories.then(|| "/".to_owned()), None);
+            (self.left.repository.clone(), self.left.reference.clone(), self.listing.prefix.clone());
+        let (delimiter, after) = (self.listing.directories.then(|| "/".to_owned()), None);
         let Some(right) = self.right.clone() else {
             let branch = BranchName::new(left.text()).map_err(|_| no_branch(&left))?;
             return Ok(session.client.diff_branch(DiffBranch {
@@ -127,13 +219,22 @@ pub(crate) async fn show_all(mut changes: Entries<DiffItem>, session: Session<'_
     Ok(Exit::Done)
 }
 
-async fn show_summary(mut changes: Entries<DiffItem>, session: Session<'_>) -> Result<Exit, Failure> {
-    let mut summary = SummaryView::default();
-    while let Some(change) = changes.next().await {
-        if let DiffItem::Entry(entry) = change? {
-            summary.count(&entry);
-        }
+/// Tells a human reader that a list of changes is incomplete, also in quiet mode.
+pub(super) fn warn_of_hidden_changes(console: &mut Console) {
+    if console.format == OutputFormat::Text {
+        console.say(&"warning: this also changes paths that you may not read");
     }
-    session.console.show(&summary).await?;
-    Ok(Exit::Done)
+}
+
+/// The digest of a branch's uncommitted changes.
+#[derive(Serialize)]
+struct DigestView {
+    digest: String,
+    count: u64,
+}
+
+impl fmt::Display for DigestView {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.digest)
+    }
 }

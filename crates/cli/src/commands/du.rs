@@ -18,7 +18,8 @@ use crate::view::UsageLine;
   braid du braid://lake/main@ --bytes -o json
 
 Shows total size and number of the objects whose paths begin with the given prefix; end it in a slash for a directory. Data
-that several paths share is counted for each of them. `main` includes uncommitted changes; `main@` is the branch's last commit.")]
+that several paths share is counted for each of them. `main` includes uncommitted changes; `main@` is the branch's last commit.
+An Iceberg table is one object, whose size includes the data and delete files of its current snapshot.")]
 pub struct Du {
     /// braid://repository/ref/prefix
     tree: TreeAddress,

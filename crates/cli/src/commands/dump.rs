@@ -26,11 +26,18 @@ manifest and a few more fields. An interrupted dump leaves the previous manifest
 pub struct Dump {
     /// braid://repository, or just its name
     repository: RepositoryAddress,
+    /// Let lakeFS read all commits of more than about 14 million objects, and not only those of branches and tags; each takes
+    /// 16 MB for a billion objects
+    #[arg(long)]
+    all_commits: bool,
 }
 
 impl Dump {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
-        let mut events = session.client.dump_refs(&self.repository.0);
+        let mut events = match self.all_commits {
+            true => session.client.dump_all_commits(&self.repository.0),
+            false => session.client.dump_refs(&self.repository.0),
+        };
         let spinner = Spinner::start(session.console);
         while let Some(event) = events.next().await {
             match event? {

@@ -3,8 +3,8 @@
 use std::fmt;
 use std::num::NonZeroU32;
 
-use braid_client::{ListItem, Search, SearchHit};
-use braid_types::SearchOrder;
+use braid_client::{Client, ListItem, Page, Search, SearchHit};
+use braid_types::{Error, SearchOrder};
 use clap::Args;
 
 use serde::Serialize;
@@ -41,6 +41,9 @@ pub struct Find {
     /// Print only the number of objects
     #[arg(long, conflicts_with_all = ["limit", "presign"])]
     count: bool,
+    /// Stop at the limit, without counting the other matches
+    #[arg(long, conflicts_with = "count")]
+    no_total: bool,
     /// Add a presigned URL to each object
     #[arg(long)]
     presign: bool,
@@ -75,17 +78,19 @@ impl Find {
             page_size,
             page_token: None,
         };
+        if self.count {
+            session.console.show(&session.client.search(request).await?.total).await?;
+            return Ok(Exit::Done);
+        }
+        // Only the closing note has the total, and without a limit that is the number of objects shown.
+        let with_total = self.limit.is_some() && !self.no_total && session.console.shows_notes();
         let mut shown = 0;
         loop {
-            let page = session.client.search(request.clone()).await?;
-            if self.count {
-                session.console.show(&page.total).await?;
-                return Ok(Exit::Done);
-            }
-            shown += page.hits.len();
-            request.page_size = request.page_size.map(|left| left.saturating_sub(page.hits.len() as u32));
+            let (page, total) = search(&session.client, request.clone(), with_total).await?;
+            shown += page.items.len();
+            request.page_size = request.page_size.map(|left| left.saturating_sub(page.items.len() as u32));
             request.page_token = page.next_page_token;
-            for SearchHit { object, url, .. } in page.hits {
+            for SearchHit { object, url, .. } in page.items {
                 session
                     .console
                     .show(&Hit { line: ListLine::new(ListItem::Object(object), false), url })
@@ -93,9 +98,28 @@ impl Find {
             }
             if request.page_token.is_none() || request.page_size == Some(0) {
                 session.console.flush().await?;
-                session.console.note(format_args!("{shown} of {}", Count(page.total, "match")));
+                match total.or(request.page_token.is_none().then_some(shown as u64)) {
+                    Some(total) => session.console.note(format_args!("{shown} of {}", Count(total, "match"))),
+                    None => {
+                        session
+                            .console
+                            .note(format_args!("{}; there are more", Count(shown as u64, "match")));
+                    }
+                }
                 return Ok(Exit::Done);
             }
         }
     }
+}
+
+async fn search(
+    client: &Client,
+    request: Search,
+    with_total: bool,
+) -> Result<(Page<SearchHit>, Option<u64>), Error> {
+    if !with_total {
+        return Ok((client.search_without_total(request).await?, None));
+    }
+    let found = client.search(request).await?;
+    Ok((Page { items: found.hits, next_page_token: found.next_page_token }, Some(found.total)))
 }

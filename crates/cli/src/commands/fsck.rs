@@ -22,8 +22,9 @@ use crate::view::{FaultView, FsckSummary};
   braid fsck lake --history -o json
 
 Reads the commits and their stored trees, verifies all checksums, hashes and entries, and reports each fault with its file and
-offset. Nothing is changed. Uncommitted changes and the data of objects are not checked. The exit code is 0 if no fault was found,
-4 if there are faults, and 1 if the check could not be completed.")]
+offset. Then it looks for the files that Iceberg tables name, and for the versions and files that Delta tables need. Nothing is
+changed. Uncommitted changes and the data of objects are not checked. The exit code is 0 if no fault was found, 4 if there are
+faults, and 1 if the check could not be completed.")]
 pub struct Fsck {
     /// braid://repository, or just its name
     repository: RepositoryAddress,

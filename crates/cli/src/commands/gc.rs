@@ -165,7 +165,9 @@ impl Rules {
                 rules => Some(rules?),
             },
         };
-        let branches = rules.iter().flat_map(|rules| &rules.branches).map(|rule| rule.branch.as_str());
+        // The server warns of rules that are being set.
+        let stored = rules.iter().filter(|_| self.days.is_none());
+        let branches = stored.flat_map(|rules| &rules.branches).map(|rule| rule.branch.as_str());
         note_missing_branches(repository, &branches.collect::<Vec<_>>(), &mut session).await;
         session.console.show(&RulesView::from(rules)).await
     }

@@ -1,6 +1,9 @@
 //! `grant`, `revoke` and `grants`: roles.
 
-use braid_client::{self as client, AddGrant, GetAccess, RemoveGrant, Subject, SubjectGrant};
+use braid_client::{
+    self as client, AddGrant, GetAccess, ListRepositoryGrants, RemoveGrant, Subject, SubjectGrant,
+};
+use braid_types::RepositoryName;
 use clap::Args;
 use futures::TryStreamExt;
 
@@ -82,8 +85,8 @@ pub(super) async fn full_access_note(session: &Session<'_>, subject: &Subject) -
 #[derive(Debug, Args)]
 #[command(
     after_help = "A reader reads. A writer also changes objects and branches; it reads its paths on every ref, since \
-a new branch can start anywhere. A maintainer also changes settings and collects garbage. An admin does everything, \
-and without --repo manages users, too.
+a new branch can start anywhere. A maintainer also changes settings and collects garbage. An admin does everything: \
+with --repo it also gives roles on that repository and reads its audit log, and without --repo it manages users, too.
 
 Examples:
   braid grant writer --group ml --repo lake --ref 'dev-*' --path images/
@@ -112,6 +115,8 @@ impl Grant {
 
 /// Arguments of `revoke`.
 #[derive(Debug, Args)]
+// Another client may have given a path that `grant` refuses.
+#[command(mut_arg("path", |path| path.value_parser(not_empty)))]
 #[command(after_help = "Example:
   braid revoke writer --group ml --repo lake --ref 'dev-*' --path images/")]
 pub struct Revoke {
@@ -138,13 +143,21 @@ impl Revoke {
 #[derive(Debug, Args)]
 #[command(after_help = "`braid user show` and `braid group show` also tell policies and groups.
 
-Example:
-  braid grants -o json")]
-pub struct Grants {}
+Examples:
+  braid grants -o json
+  braid grants --repo lake")]
+pub struct Grants {
+    /// Only grants that name this repository, also by a pattern; its admin may list these
+    #[arg(long, value_name = "NAME")]
+    repo: Option<RepositoryName>,
+}
 
 impl Grants {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
-        let mut grants = session.client.list_grants();
+        let mut grants = match self.repo {
+            Some(repository) => session.client.list_repository_grants(ListRepositoryGrants::new(repository)),
+            None => session.client.list_grants(),
+        };
         while let Some(grant) = grants.try_next().await? {
             session.console.show(&GrantLine::from(grant)).await?;
         }

@@ -1,9 +1,10 @@
-//! `group`: groups and their members.
+//! `group`: groups, their members, and the claims that lead into them.
 
 use braid_client::{
-    AddGroupMember, CreateGroup, DeleteGroup, GetAccess, ListGroupMembers, ListGroups, RemoveGroupMember,
-    Subject,
+    AddGroupMember, BindGroup, CreateGroup, DeleteGroup, GetAccess, GroupBinding, ListGroupBindings,
+    ListGroupMembers, ListGroups, RemoveGroupMember, Subject, UnbindGroup,
 };
+use braid_types::Code;
 use clap::{Args, Subcommand};
 
 use super::grant::full_access_note;
@@ -11,7 +12,7 @@ use crate::confirm::confirm;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
-use crate::view::{AccessView, DeletedView, GroupLine, MemberView, UserLine};
+use crate::view::{AccessView, BoundView, DeletedView, GroupLine, MemberView, UserLine};
 
 /// Arguments of `group`.
 #[derive(Debug, Args)]
@@ -36,7 +37,7 @@ enum Action {
     #[command(after_help = "Example:
   braid group list")]
     List,
-    /// Show a group's roles and policies
+    /// Show a group's roles, policies and bindings
     #[command(after_help = "Example:
   braid group show ml")]
     Show {
@@ -78,6 +79,30 @@ enum Action {
         /// Name of the group
         group: String,
     },
+    /// Make those who have a claim of an OIDC issuer members, from their next sign-in
+    #[command(
+        after_help = "An ordinary group begins with one binding: its own name, from the installation's first issuer.
+
+Example:
+  braid group bind ml --issuer corp --claim /teams/ml"
+    )]
+    Bind(Claim),
+    /// End a binding, and at once the memberships that only it gave
+    #[command(after_help = "Example:
+  braid group unbind ml --issuer corp --claim /teams/ml")]
+    Unbind(Claim),
+}
+
+#[derive(Debug, Args)]
+struct Claim {
+    /// Name of the group
+    group: String,
+    /// Name of the issuer, as in the server's --oidc-issuers, or its URL
+    #[arg(long, value_name = "NAME")]
+    issuer: String,
+    /// A value in the issuer's groups-claim, spelled as in its tokens
+    #[arg(long, value_name = "VALUE", allow_hyphen_values = true)]
+    claim: String,
 }
 
 impl Group {
@@ -91,11 +116,7 @@ impl Group {
                 session.console.report(&GroupLine::from(made)).await?;
             }
             Action::List => return list(session).await,
-            Action::Show { group } => {
-                let access =
-                    session.client.get_access(GetAccess::new(Subject::Group(group.clone()), false)).await?;
-                session.console.show(&AccessView::new(group, access)).await?;
-            }
+            Action::Show { group } => return show(group, session).await,
             Action::Delete { group, yes } => {
                 confirm(&mut session, yes, format_args!("delete group '{group}'")).await?;
                 session.client.delete_group(DeleteGroup::new(&group)).await?;
@@ -112,9 +133,31 @@ impl Group {
                 session.console.report(&MemberView { group, user, member: false }).await?;
             }
             Action::Members { group } => return members(group, session).await,
+            Action::Bind(Claim { group, issuer, claim }) => {
+                session.client.bind_group(BindGroup::new(&group, GroupBinding::new(&issuer, &claim))).await?;
+                session.console.report(&BoundView { group, issuer, claim, bound: true }).await?;
+            }
+            Action::Unbind(Claim { group, issuer, claim }) => {
+                session
+                    .client
+                    .unbind_group(UnbindGroup::new(&group, GroupBinding::new(&issuer, &claim)))
+                    .await?;
+                session.console.report(&BoundView { group, issuer, claim, bound: false }).await?;
+            }
         }
         Ok(Exit::Done)
     }
+}
+
+async fn show(group: String, session: Session<'_>) -> Result<Exit, Failure> {
+    let access = session.client.get_access(GetAccess::new(Subject::Group(group.clone()), false)).await?;
+    let view = match session.client.list_group_bindings(ListGroupBindings::new(&group)).await {
+        Ok(listed) => AccessView::new(group, access).with_bindings(listed.bindings),
+        Err(error) if error.code() == Code::Unimplemented => AccessView::new(group, access),
+        Err(error) => return Err(error.into()),
+    };
+    session.console.show(&view).await?;
+    Ok(Exit::Done)
 }
 
 async fn list(session: Session<'_>) -> Result<Exit, Failure> {

@@ -4,7 +4,7 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use braid_client::{self as client, ExchangeToken, PollDeviceLogin, StartDeviceLogin};
+use braid_client::{self as client, ExchangeToken, PollDeviceLogin, SignOut, StartDeviceLogin};
 use clap::Args;
 
 use crate::exit::Exit;
@@ -98,7 +98,8 @@ fn save(file: &Path, token: &str) -> io::Result<()> {
 /// Arguments of `logout`.
 #[derive(Debug, Args)]
 #[command(
-    after_help = "A copy of the session's token stays valid until it expires, or until its user is deleted.
+    after_help = "It also ends on the server, with all tokens that were made from it. If the server cannot be told, the session is only \
+forgotten, with a warning.
 
 Example:
   braid logout"
@@ -108,6 +109,16 @@ pub struct Logout {}
 impl Logout {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
         let (file, _) = place(&session)?;
+        let token = std::fs::read_to_string(&file).unwrap_or_default();
+        if !token.is_empty()
+            && let Err(error) = session.client.sign_out(SignOut::new(token.trim())).await
+        {
+            let warning = format!(
+                "warning: the session may stay valid until it expires or `braid token revoke` ends it, because the \
+                 server has not confirmed its end: {error}"
+            );
+            session.console.say(&Plain(&warning));
+        }
         match std::fs::remove_file(&file) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
                 session.console.note("there is no session for this endpoint");

@@ -1,18 +1,20 @@
 //! `merge`: merging a ref into a branch.
 
+pub(super) mod landing;
+pub(super) mod uncommitted;
+
 use braid_client::{ListConflicts, Merge as MergeRequest, MergeWithChoices};
 use braid_types::BranchName;
 use clap::Args;
 
-use super::combining::note_combined;
-use super::conflicts::{ConflictOptions, conflict_help, failed};
-use super::unmatched::note_unused_choices;
+use self::landing::Landing;
+use self::uncommitted::note_uncommitted_tables;
+use super::conflicts::{ConflictOptions, conflict_help};
 use crate::address::RefAddress;
 use crate::arguments::{Pair, pair};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
-use crate::view::CommitLine;
 
 /// Arguments of `merge`.
 #[derive(Debug, Args)]
@@ -21,8 +23,10 @@ use crate::view::CommitLine;
   braid merge braid://lake/experiment main
   braid merge braid://lake/experiment main --strategy source-wins -m 'Take all of it'
   braid merge braid://lake/experiment main --take theirs:models/ --take 'ours:**/*.csv'
+  braid merge braid://lake/experiment main --strategy source-wins --dry-run
+  braid merge braid://lake/experiment main --expect-source 3f2a91c0
 
-`braid diff braid://lake/main experiment` shows what the merge would change.
+--dry-run lists what the merge would add, change and remove, and prints the options that make it fail if either ref moves meanwhile.
 
 ",
     conflict_help!()
@@ -36,6 +40,9 @@ pub struct Merge {
 
     #[command(flatten)]
     conflicts: ConflictOptions,
+
+    #[command(flatten)]
+    landing: Landing,
 
     /// Commit message [default: written by the server]
     #[arg(long, short, allow_hyphen_values = true)]
@@ -56,6 +63,12 @@ pub struct Merge {
 
 impl Merge {
     pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
+        Box::pin(note_uncommitted_tables(
+            &self.source.repository,
+            self.source.reference.text(),
+            &mut session,
+        ))
+        .await;
         let metadata = self.conflicts.metadata(self.metadata);
         let (strategy, choices) = self.conflicts.into_parts();
         let merge = MergeRequest {
@@ -69,14 +82,6 @@ impl Merge {
             allow_empty: self.allow_empty,
         };
         let request = MergeWithChoices { merge, choices };
-        note_unused_choices(ListConflicts::Merge(request.clone()), &mut session).await;
-        match session.client.merge_with_choices(request.clone()).await {
-            Ok(commit) => {
-                note_combined(&commit, &mut session);
-                session.console.report(&CommitLine::from(commit)).await?;
-                Ok(Exit::Done)
-            }
-            Err(error) => Err(failed(error, ListConflicts::Merge(request), session).await),
-        }
+        Box::pin(self.landing.run(ListConflicts::Merge(request), session)).await
     }
 }

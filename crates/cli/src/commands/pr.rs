@@ -1,18 +1,23 @@
 //! `pr`: pull requests.
 
 use braid_client::{
-    ApprovePullRequest, CreatePullRequest, ListApprovals, ListConflicts, Merge, MergePullRequest,
-    MergePullRequestWithChoices, MergeWithChoices, PullRequest, PullRequestFilter, PullRequestStatus,
-    UpdatePullRequest,
+    ApprovePullRequest, Client, CommitInfo, CompareRefs, CreatePullRequest, HeadChange, ListApprovals,
+    ListConflicts, Merge, MergePullRequest, MergePullRequestWithChoices, MergeWithChoices, Publish,
+    PullRequest, PullRequestFilter, PullRequestStatus, UpdatePullRequest,
 };
-use braid_types::{BranchName, Code, RefExpression};
+use braid_types::{BranchName, Code, CommitId, Error, RefExpression, RepositoryName};
 use clap::{Args, Subcommand, ValueEnum};
 use futures::StreamExt;
 
 use super::combining::note_combined;
+use super::commit::expected::{CommitName, Expectation};
 use super::conflicts::{ConflictOptions, failed};
+use super::diff::{Diff, Listing};
+use super::merge::landing::Landing;
+use super::merge::uncommitted::note_uncommitted_tables;
+use super::show::expression;
 use super::unmatched::{can_miss_unnoticed, note_unused_choices};
-use crate::address::{BranchAddress, PullAddress, RepositoryAddress};
+use crate::address::{BranchAddress, NoPath, PullAddress, RefAddress, RepositoryAddress};
 use crate::arguments::{Pair, pair, reference};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -60,6 +65,18 @@ enum Action {
         /// braid://repository/id
         pull_request: PullAddress,
     },
+    /// Show what a pull request changes
+    #[command(after_help = "Example:
+  braid pr diff braid://lake/55nrd5vrpb7k5sac9p0g
+
+It names the commit whose changes it lists. To approve or merge only that commit, give it to --commit or --expect-source. For a
+merged pull request, it shows the changes of the merge commit.")]
+    Diff {
+        /// braid://repository/id
+        pull_request: PullAddress,
+        #[command(flatten)]
+        listing: Listing,
+    },
     /// Change the title or description of a pull request
     #[command(after_help = "Example:
   braid pr edit braid://lake/55nrd5vrpb7k5sac9p0g --title 'Best numbers'")]
@@ -89,8 +106,9 @@ enum Action {
         pull_request: PullAddress,
     },
     /// Approve a pull request as it is now; a new commit voids that
-    #[command(after_help = "Example:
-  braid pr approve braid://lake/55nrd5vrpb7k5sac9p0g")]
+    #[command(after_help = "Examples:
+  braid pr approve braid://lake/55nrd5vrpb7k5sac9p0g
+  braid pr approve braid://lake/55nrd5vrpb7k5sac9p0g --commit 3f2a91c0")]
     Approve {
         /// braid://repository/id
         pull_request: PullAddress,
@@ -102,8 +120,10 @@ enum Action {
         withdraw: bool,
     },
     /// Merge a pull request
-    #[command(after_help = "Example:
+    #[command(after_help = "Examples:
   braid pr merge braid://lake/55nrd5vrpb7k5sac9p0g -m 'Better numbers'
+  braid pr merge braid://lake/55nrd5vrpb7k5sac9p0g --strategy source-wins --dry-run
+  braid pr merge braid://lake/55nrd5vrpb7k5sac9p0g --expect-source 3f2a91c0
 
 Paths that both branches changed are conflicts. Without --strategy they are listed, nothing is merged, the pull request stays open,
 and the exit code is 1.")]
@@ -128,6 +148,9 @@ struct Merging {
     #[command(flatten)]
     conflicts: ConflictOptions,
 
+    #[command(flatten)]
+    landing: Landing,
+
     /// Commit message [default: written by the server]
     #[arg(long, short, allow_hyphen_values = true)]
     message: Option<String>,
@@ -151,6 +174,7 @@ impl Pr {
             }
             Action::List { repository, status } => list(&repository, status.into(), session).await,
             Action::Show { pull_request } => show(&pull_request, session).await,
+            Action::Diff { pull_request, listing } => Box::pin(diff(pull_request, listing, session)).await,
             Action::Edit { pull_request, title, description } => {
                 update(UpdatePullRequest { title, description, ..nothing(pull_request) }, session).await
             }
@@ -165,7 +189,7 @@ impl Pr {
             Action::Approve { pull_request, commit, withdraw } => {
                 approve(pull_request, commit, withdraw, session).await
             }
-            Action::Merge(merging) => merging.run(session).await,
+            Action::Merge(merging) => Box::pin(merging.run(session)).await,
         }
     }
 }
@@ -199,8 +223,53 @@ async fn show(at: &PullAddress, session: Session<'_>) -> Result<Exit, Failure> {
             Err(error) if error.code() == Code::Unimplemented => Vec::new(),
             approvals => approvals?,
         };
-    session.console.show(&PullView::from(found).with_approvals(approvals)).await?;
+    let proposal = Box::pin(proposal(&at.repository, &found, &session.client)).await?;
+    let mut view = PullView::from(found).with_approvals(approvals);
+    if let Some((head, has_hidden_changes)) = proposal {
+        view = view.with_proposal(head, has_hidden_changes);
+    }
+    session.console.show(&view).await?;
     Ok(Exit::Done)
+}
+
+/// Returns the head of an open pull request's source, and whether it has changes that the user may not read. Returns `None` if
+/// the branches cannot be compared, or the server is too old.
+async fn proposal(
+    repository: &RepositoryName,
+    pull: &PullRequest,
+    client: &Client,
+) -> Result<Option<(Option<CommitId>, bool)>, Error> {
+    if pull.status != PullRequestStatus::Open {
+        return Ok(None);
+    }
+    let source = RefExpression::parse(pull.source.as_str())?;
+    let destination = RefExpression::parse(pull.destination.as_str())?;
+    match client.compare_refs(CompareRefs::new(repository.clone(), source, destination)).await {
+        Ok(found) => Ok(Some((Some(found.source_commit_id), found.has_hidden_changes))),
+        Err(error) if error.code() == Code::PermissionDenied => Ok(Some((None, true))),
+        Err(error) if error.is_retryable() => Err(error),
+        Err(_) => Ok(None),
+    }
+}
+
+/// Compares by commit ids, so that the changes are those of the commit that it names.
+async fn diff(at: PullAddress, listing: Listing, session: Session<'_>) -> Result<Exit, Failure> {
+    let (client, repository) = (&session.client, at.repository);
+    let pull = client.get_pull_request(&repository, at.reference).await?;
+    let (reference, changed) = match pull.merged_commit_id {
+        Some(merged) => {
+            session.console.note(format_args!("it was merged in commit {merged}"));
+            (RefExpression::parse(&format!("{merged}~1"))?, merged)
+        }
+        None => {
+            let head = client.get_branch(&repository, &pull.source).await?.commit_id;
+            let onto = client.get_branch(&repository, &pull.destination).await?.commit_id;
+            session.console.note(format_args!("'{}' is at commit {head}", pull.source));
+            (expression(&onto)?, head)
+        }
+    };
+    let left = RefAddress { repository, reference, path: NoPath };
+    Box::pin(Diff::of_merge(left, expression(&changed)?, listing).run(session)).await
 }
 
 async fn approve(
@@ -212,7 +281,11 @@ async fn approve(
     let mut request = ApprovePullRequest::new(at.repository, at.reference);
     request.withdraw = withdraw;
     if let Some(commit) = commit {
-        request.commit_id = Some(session.client.get_commit(&request.repository, &commit).await?.id);
+        let id = match commit.text().parse::<CommitName>() {
+            Ok(name) => name.resolve(&session.client, &request.repository).await?,
+            Err(_) => session.client.get_commit(&request.repository, &commit).await?.id,
+        };
+        request.commit_id = Some(id);
     }
     for approval in session.client.approve_pull_request(request).await? {
         session.console.report(&ApprovalLine::from(approval)).await?;
@@ -252,23 +325,63 @@ impl Merging {
         if can_miss_unnoticed(strategy, &request.choices) {
             note_unused_choices(conflicts_of(&request, &session).await?, &mut session).await;
         }
-        match session.client.merge_pull_request_with_choices(request.clone()).await {
-            Ok(merged) => {
-                // The merge is made, so a failure to read it is not one of the command.
-                if let Some(Ok(id)) = merged.merged_commit_id.map(|id| RefExpression::parse(&id.to_hex()))
-                    && let Ok(commit) = session.client.get_commit(&request.merge.repository, &id).await
-                {
+        if self.landing.dry_run {
+            let conflicts = conflicts_of(&request, &session).await?;
+            return Box::pin(self.landing.preview(HeadChange::MergePullRequest(request), conflicts, session))
+                .await;
+        }
+        let expectation = self.landing.expectation();
+        let merged = match expectation.is_empty() {
+            true => Box::pin(merge_any_state(request.clone(), &session.client)).await,
+            false => Box::pin(merge_expected(request.clone(), &expectation, &session.client)).await,
+        };
+        match merged {
+            Ok((merged, commit)) => {
+                if let Some(commit) = commit {
                     note_combined(&commit, &mut session);
                 }
+                Box::pin(note_uncommitted_tables(
+                    &request.merge.repository,
+                    merged.source.as_str(),
+                    &mut session,
+                ))
+                .await;
                 report(merged, session).await
             }
             Err(error) if error.code() == Code::MergeConflict => {
                 let conflicts = conflicts_of(&request, &session).await?;
-                Err(failed(error, conflicts, session).await)
+                Err(Box::pin(failed(error, conflicts, session)).await)
             }
             Err(error) => Err(error.into()),
         }
     }
+}
+
+/// A merged pull request, and its commit if that could be read. The merge is made, so a failure to read is not one of the command.
+type Merged = (PullRequest, Option<CommitInfo>);
+
+async fn merge_any_state(request: MergePullRequestWithChoices, client: &Client) -> Result<Merged, Error> {
+    let repository = request.merge.repository.clone();
+    let merged = client.merge_pull_request_with_choices(request).await?;
+    let commit = match merged.merged_commit_id.map(|id| expression(&id)) {
+        Some(Ok(id)) => client.get_commit(&repository, &id).await.ok(),
+        _ => None,
+    };
+    Ok((merged, commit))
+}
+
+async fn merge_expected(
+    request: MergePullRequestWithChoices,
+    expectation: &Expectation,
+    client: &Client,
+) -> Result<Merged, Error> {
+    let (repository, id) = (request.merge.repository.clone(), request.merge.id);
+    let expected = expectation.resolve(client, &repository).await?;
+    let before = client.get_pull_request(&repository, id).await?;
+    let commit = client.publish(Publish::new(HeadChange::MergePullRequest(request), expected)).await?;
+    let known =
+        PullRequest { status: PullRequestStatus::Merged, merged_commit_id: Some(commit.id), ..before };
+    Ok((client.get_pull_request(&repository, id).await.unwrap_or(known), Some(commit)))
 }
 
 /// Returns the request that lists the conflicts of a pull request's merge.

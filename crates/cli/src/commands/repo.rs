@@ -6,7 +6,6 @@ use clap::{Args, Subcommand};
 use futures::StreamExt;
 
 use super::repo_delete::{delete, delete_with_data};
-use super::unmatched::note_missing_branches;
 use crate::address::RepositoryAddress;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -108,6 +107,16 @@ repository cannot be used. Without --data, `braid restore` can bring a dumped re
         #[arg(long)]
         off: bool,
     },
+    /// Let a repository of an earlier release store large trees in pages, which keeps commits fast at any size
+    #[command(after_help = "Example:
+  braid repo upgrade lake
+
+Upgrade all servers and workers first. The next commit on a branch with more than about 14 million objects pages its tree. From then on,
+earlier releases refuse the repository. New repositories need no upgrade.")]
+    Upgrade {
+        /// braid://name, or just its name
+        repository: RepositoryAddress,
+    },
     /// Show or set options: inline objects, retention of events
     #[command(after_help = "Examples:
   braid repo options lake
@@ -131,6 +140,7 @@ impl Repo {
                 set_default_branch(&repository, &branch, session).await
             }
             Action::Protect { repository, patterns } => protect(repository, patterns, session).await,
+            Action::Upgrade { repository } => upgrade(&repository, session).await,
             Action::Options(options) => options.run(session).await,
             Action::Protection { repository } => protection(&repository, session).await,
             Action::ReadOnly { repository, off } => read_only(&repository, !off, session).await,
@@ -168,15 +178,20 @@ async fn set_default_branch(
     Ok(Exit::Done)
 }
 
+async fn upgrade(repository: &RepositoryAddress, session: Session<'_>) -> Result<Exit, Failure> {
+    let repository = session.client.upgrade_repository(&repository.0).await?;
+    session.console.note(format_args!("commits in '{}' store large trees in pages", repository.name));
+    session.console.report(&RepositoryView::from(repository)).await?;
+    Ok(Exit::Done)
+}
+
 async fn protect(
     repository: RepositoryAddress,
     patterns: Vec<String>,
-    mut session: Session<'_>,
+    session: Session<'_>,
 ) -> Result<Exit, Failure> {
     let request = SetBranchProtection { repository: repository.0.clone(), patterns, if_revision: None };
     let protection = session.client.set_branch_protection(request).await?;
-    let patterns: Vec<&str> = protection.patterns.iter().map(String::as_str).collect();
-    note_missing_branches(&repository.0, &patterns, &mut session).await;
     session.console.report(&ProtectionView::from(protection)).await?;
     Ok(Exit::Done)
 }

@@ -31,7 +31,7 @@ pub(super) struct Options {
     /// What merges do if both sides appended to an Iceberg or Delta table
     #[arg(long, value_enum)]
     tables: Option<Tables>,
-    /// Whether the presigned upload URLs of lakeFS's API stop working once their upload is linked. With plain, the default, they
+    /// Whether the presigned upload URLs of lakeFS's API stop working once their upload is linked, which is the default. With plain, they
     /// work until they expire, and readers refuse data that was replaced
     #[arg(long, value_name = "KIND", allow_hyphen_values = true, value_parser = [upload_urls::PLAIN, upload_urls::WRITE_ONCE])]
     upload_urls: Option<String>,

@@ -3,14 +3,12 @@
 use braid_client::{ListConflicts, PickOptions, Revert as RevertRequest, RevertWithOptions};
 use clap::Args;
 
-use super::combining::note_combined;
-use super::conflicts::{ConflictOptions, conflict_help, failed};
-use super::unmatched::note_unused_choices;
+use super::conflicts::{ConflictOptions, conflict_help};
+use super::merge::landing::Landing;
 use crate::arguments::{Pair, Picked, pair};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
-use crate::view::CommitLine;
 
 /// Arguments of `revert`.
 #[derive(Debug, Args)]
@@ -32,6 +30,9 @@ pub struct Revert {
     #[command(flatten)]
     conflicts: ConflictOptions,
 
+    #[command(flatten)]
+    landing: Landing,
+
     /// Commit message [default: written by the server]
     #[arg(long, short, allow_hyphen_values = true)]
     message: Option<String>,
@@ -46,7 +47,7 @@ pub struct Revert {
 }
 
 impl Revert {
-    pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
+    pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
         let metadata = self.conflicts.metadata(self.metadata);
         let (strategy, choices) = self.conflicts.into_parts();
         let allow_empty = self.allow_empty;
@@ -60,14 +61,6 @@ impl Revert {
             metadata,
         };
         let request = RevertWithOptions { revert, options: PickOptions { strategy, choices, allow_empty } };
-        note_unused_choices(ListConflicts::Revert(request.clone()), &mut session).await;
-        match session.client.revert_with_options(request.clone()).await {
-            Ok(commit) => {
-                note_combined(&commit, &mut session);
-                session.console.report(&CommitLine::from(commit)).await?;
-                Ok(Exit::Done)
-            }
-            Err(error) => Err(failed(error, ListConflicts::Revert(request), session).await),
-        }
+        Box::pin(self.landing.run(ListConflicts::Revert(request), session)).await
     }
 }

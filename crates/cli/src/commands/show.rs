@@ -64,7 +64,7 @@ async fn checks(
 }
 
 /// Returns the changes of `commit` against its first parent. A root commit adds all its objects.
-fn changes(
+pub(super) fn changes(
     repository: &RepositoryName,
     commit: &CommitInfo,
     session: &Session<'_>,
@@ -81,7 +81,8 @@ fn changes(
     Ok(session.client.diff(DiffRequest { repository, left, right, mode, prefix, delimiter, after }))
 }
 
-fn expression(id: &CommitId) -> Result<RefExpression, Failure> {
+/// Returns a commit as a ref.
+pub(super) fn expression(id: &CommitId) -> Result<RefExpression, Failure> {
     Ok(RefExpression::parse(&id.to_hex())?)
 }
 

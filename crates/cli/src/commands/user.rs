@@ -1,7 +1,10 @@
 //! `user`: users and their access keys.
 
 use braid_client::{CreateExpiringAccessKey, CreateUserWithGrants, GetAccess, Subject};
-use braid_client::{ListAccessKeys, ListUsers};
+use braid_client::{
+    ListAccessKeys, ListUsers, RebindUser, RequireRoles, ResumeUser, SuspendUser, UnbindUser,
+};
+use braid_types::Code;
 use clap::builder::PossibleValuesParser;
 use clap::{Args, Subcommand};
 
@@ -11,7 +14,10 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::moment::Moment;
 use crate::session::Session;
-use crate::view::{AccessView, DeletedView, KeyLine, NewKeyView, UserLine};
+use crate::view::{
+    AccessView, DeletedView, KeyLine, NewKeyView, ReboundView, RoleChangesView, SuspendedView, UserInfoLine,
+    UserLine,
+};
 
 /// Arguments of `user`.
 #[derive(Debug, Args)]
@@ -28,7 +34,7 @@ enum Action {
     Create {
         /// Name of the user
         user: String,
-        /// Its first role [default: full access if you have that, unless the server has --default-role none; else none]
+        /// Its first role [default: full access if you have that, unless roles are required or the server has --default-role none; else none]
         #[arg(long, value_parser = PossibleValuesParser::new(ROLES.into_iter().chain(["none"])))]
         role: Option<String>,
         #[command(flatten)]
@@ -41,7 +47,7 @@ enum Action {
         /// Name of the user
         user: String,
     },
-    /// List users
+    /// List users, and mark those who are suspended or have full access without a role
     #[command(after_help = "Example:
   braid user list --prefix team-")]
     List {
@@ -55,6 +61,71 @@ enum Action {
     Delete {
         /// Name of the user
         user: String,
+        /// Skip the confirmation prompt
+        #[arg(long, short)]
+        yes: bool,
+    },
+    /// Refuse all credentials of a user; other nodes may accept them for a few more seconds
+    #[command(
+        after_help = "Its sessions and tokens end for good. Its keys, certificates, webhooks and permissions are kept for \
+`braid user resume`.
+
+Example:
+  braid user suspend ada"
+    )]
+    Suspend {
+        /// Name of the user
+        user: String,
+    },
+    /// End the suspension of a user
+    #[command(after_help = "Example:
+  braid user resume ada")]
+    Resume {
+        /// Name of the user
+        user: String,
+    },
+    /// End the full access of users without a role, for the whole installation
+    #[command(
+        after_help = "Of the users who have it now, you and those named by --keep get the role admin. The others have no \
+permissions until they are given some, and neither have new users without a role.
+
+Examples:
+  braid user require-roles
+  braid user require-roles --keep deploy --keep backup --yes"
+    )]
+    RequireRoles {
+        /// Give this user the role admin in place of its full access; can be repeated
+        #[arg(long, value_name = "USER", allow_hyphen_values = true)]
+        keep: Vec<String>,
+        /// Let new users have full access without a role again; no present user changes
+        #[arg(long, conflicts_with = "keep")]
+        off: bool,
+        /// Skip the confirmation prompt, which comes only if a user would lose its permissions
+        #[arg(long, short)]
+        yes: bool,
+    },
+    /// Release a user from its issuer and 'sub', or its CA and subject, and end its sessions and tokens
+    #[command(
+        after_help = "The next identity that signs in under the user's name becomes this user, so stop using the old one first.
+
+Example:
+  braid user unbind cert:spark"
+    )]
+    Unbind {
+        /// Name of the user
+        user: String,
+    },
+    /// Give a user the identity of another, delete that one, and end the sessions and tokens of both
+    #[command(after_help = "Use it when somebody has signed in with a new identity, and got a new user.
+
+Example:
+  braid user rebind corp:ada@old.example --from corp:ada@new.example --yes")]
+    Rebind {
+        /// Name of the user that stays, with its permissions
+        user: String,
+        /// Name of the user that is deleted, with its keys and permissions
+        #[arg(long, value_name = "USER", allow_hyphen_values = true)]
+        from: String,
         /// Skip the confirmation prompt
         #[arg(long, short)]
         yes: bool,
@@ -106,6 +177,13 @@ impl User {
             Action::Show { user } => show(user, session).await,
             Action::List { prefix } => list(prefix, session).await,
             Action::Delete { user, yes } => delete(&user, yes, session).await,
+            Action::Suspend { user } => set_suspended(user, true, session).await,
+            Action::Resume { user } => set_suspended(user, false, session).await,
+            Action::RequireRoles { keep, off, yes } => {
+                require_roles(RequireRoles::new(keep, off), yes, session).await
+            }
+            Action::Unbind { user } => unbind(user, session).await,
+            Action::Rebind { user, from, yes } => rebind(user, from, yes, session).await,
             Action::Key(Key { action: KeyAction::Create { user, expires } }) => {
                 create_key(&user, expires, session).await
             }
@@ -144,22 +222,73 @@ async fn create(
 }
 
 async fn list(prefix: String, session: Session<'_>) -> Result<Exit, Failure> {
-    let mut request = ListUsers { prefix, ..ListUsers::default() };
+    let are_roles_in_use = match session.client.list_unrestricted_users().await {
+        Err(error) if error.code() == Code::Unimplemented => false,
+        found => found?.roles_in_use,
+    };
+    let (mut request, mut has_marks) = (ListUsers { prefix, ..ListUsers::default() }, false);
     loop {
-        let page = session.client.list_users(request.clone()).await?;
+        let page = session.client.list_user_infos(request.clone()).await?;
         let last = page.users.last().map(|user| user.name.clone()).filter(|_| page.more);
         for user in page.users {
-            session.console.show(&UserLine::from(user)).await?;
+            let line = UserInfoLine::new(user, are_roles_in_use);
+            has_marks |= line.is_marked();
+            session.console.show(&line).await?;
         }
-        let Some(last) = last else { return Ok(Exit::Done) };
+        let Some(last) = last else { break };
         request.after = last;
     }
+    if has_marks {
+        session.console.flush().await?;
+        session.console.note(
+            "warning: some users have full access without a role: `braid user require-roles` ends that",
+        );
+    }
+    Ok(Exit::Done)
+}
+
+async fn set_suspended(user: String, suspended: bool, session: Session<'_>) -> Result<Exit, Failure> {
+    match suspended {
+        true => session.client.suspend_user(SuspendUser::new(&user)).await?,
+        false => session.client.resume_user(ResumeUser::new(&user)).await?,
+    }
+    session.console.report(&SuspendedView { user, suspended }).await?;
+    Ok(Exit::Done)
+}
+
+async fn require_roles(request: RequireRoles, yes: bool, mut session: Session<'_>) -> Result<Exit, Failure> {
+    let is_required = !request.off;
+    if is_required && !yes {
+        let caller = session.client.who_am_i().await?.user;
+        let mut losing = session.client.list_unrestricted_users().await?;
+        losing.users.retain(|user| *user != caller && !request.keep.contains(user));
+        let (names, more) = (losing.users.join("', '"), if losing.more { " and others" } else { "" });
+        let is_harmless = losing.users.is_empty() && !losing.more;
+        confirm(&mut session, is_harmless, format_args!("take all permissions from '{names}'{more}")).await?;
+    }
+    let changes = session.client.require_roles(request).await?;
+    session.console.report(&RoleChangesView::new(is_required, changes)).await?;
+    Ok(Exit::Done)
 }
 
 async fn delete(user: &str, yes: bool, mut session: Session<'_>) -> Result<Exit, Failure> {
     confirm(&mut session, yes, format_args!("delete user '{user}' with all their keys")).await?;
     session.client.delete_user(user).await?;
     session.console.report(&DeletedView { deleted: format!("user {user}") }).await?;
+    Ok(Exit::Done)
+}
+
+async fn unbind(user: String, session: Session<'_>) -> Result<Exit, Failure> {
+    session.client.unbind_user(UnbindUser::new(&user)).await?;
+    session.console.report(&ReboundView { user, source: None }).await?;
+    Ok(Exit::Done)
+}
+
+async fn rebind(user: String, from: String, yes: bool, mut session: Session<'_>) -> Result<Exit, Failure> {
+    confirm(&mut session, yes, format_args!("delete user '{from}', and give its identity to '{user}'"))
+        .await?;
+    session.client.rebind_user(RebindUser::new(&user, &from)).await?;
+    session.console.report(&ReboundView { user, source: Some(from) }).await?;
     Ok(Exit::Done)
 }
 

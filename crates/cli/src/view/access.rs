@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use braid_client::{Access, AccessDecision, Grant, Group, Policy, Subject, SubjectGrant};
+use braid_client::{Access, AccessDecision, Grant, Group, GroupBinding, Policy, Subject, SubjectGrant};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -35,7 +35,7 @@ impl fmt::Display for SubjectView {
 
 /// A grant, shown as the arguments that give it.
 #[derive(Serialize)]
-struct GrantView {
+pub(super) struct GrantView {
     role: String,
     repository: String,
     reference: String,
@@ -115,6 +115,47 @@ impl fmt::Display for MemberView {
     }
 }
 
+#[derive(Serialize)]
+struct BindingView {
+    issuer: String,
+    claim: String,
+}
+
+/// A change of a group's bindings.
+#[derive(Serialize)]
+pub(crate) struct BoundView {
+    pub(crate) group: String,
+    pub(crate) issuer: String,
+    pub(crate) claim: String,
+    pub(crate) bound: bool,
+}
+
+impl fmt::Display for BoundView {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let state = if self.bound { "bound" } else { "no longer bound" };
+        let (group, claim, issuer) = (Plain(&self.group), Plain(&self.claim), Plain(&self.issuer));
+        write!(f, "group {group} is {state} to the claim '{claim}' of {issuer}")
+    }
+}
+
+/// A change of a user's identity.
+#[derive(Serialize)]
+pub(crate) struct ReboundView {
+    pub(crate) user: String,
+    /// The user whose identity it got; `None` if it has none now.
+    pub(crate) source: Option<String>,
+}
+
+impl fmt::Display for ReboundView {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let user = Plain(&self.user);
+        match &self.source {
+            Some(source) => write!(f, "user {user} has the identity of {}, which is deleted", Plain(source)),
+            None => write!(f, "user {user} belongs to whoever signs in next under that name"),
+        }
+    }
+}
+
 /// A policy, on one line.
 #[derive(Serialize)]
 pub(crate) struct PolicyLine {
@@ -173,10 +214,14 @@ impl fmt::Display for AttachedView {
 pub(crate) struct AccessView {
     name: String,
     unrestricted: bool,
+    suspended: bool,
     origin: String,
     groups: Vec<String>,
     policies: Vec<String>,
     grants: Vec<GrantView>,
+    /// Only of a group.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    bindings: Option<Vec<BindingView>>,
 }
 
 impl AccessView {
@@ -184,21 +229,34 @@ impl AccessView {
         Self {
             name,
             unrestricted: access.unrestricted,
+            suspended: access.suspended,
             origin: access.origin,
             groups: access.groups.into_iter().map(|group| group.name).collect(),
             policies: access.policies.into_iter().map(|policy| policy.name).collect(),
             grants: access.grants.into_iter().map(GrantView::from).collect(),
+            bindings: None,
         }
+    }
+
+    pub(crate) fn with_bindings(self, bindings: Vec<GroupBinding>) -> Self {
+        let view = |binding: GroupBinding| BindingView { issuer: binding.issuer, claim: binding.claim };
+        Self { bindings: Some(bindings.into_iter().map(view).collect()), ..self }
     }
 }
 
 impl fmt::Display for AccessView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "name    {}", Plain(&self.name))?;
+        if self.suspended {
+            f.write_str("\nstate   suspended")?;
+        }
         if !self.origin.is_empty() {
             write!(f, "\norigin  {}", Plain(&self.origin))?;
         }
         self.groups.iter().try_for_each(|name| write!(f, "\ngroup   {}", Plain(name)))?;
+        for BindingView { issuer, claim } in self.bindings.iter().flatten() {
+            write!(f, "\nclaim   '{}' of {}", Plain(claim), Plain(issuer))?;
+        }
         self.grants.iter().try_for_each(|grant| write!(f, "\nrole    {grant}"))?;
         self.policies.iter().try_for_each(|name| write!(f, "\npolicy  {}", Plain(name)))?;
         match self.unrestricted {

@@ -13,6 +13,7 @@ pub(crate) struct AuditLine {
     time: String,
     user: String,
     access_key_id: String,
+    token_id: String,
     address: String,
     operation: String,
     action: String,
@@ -32,6 +33,7 @@ impl From<AuditRecord> for AuditLine {
             time: record.time.to_string(),
             user: record.user,
             access_key_id: record.access_key_id,
+            token_id: record.token_id,
             address: record.address,
             operation: record.operation,
             action: record.action,
@@ -59,8 +61,10 @@ impl fmt::Display for AuditLine {
             "*"
         };
         let user = if self.user.is_empty() { "-" } else { &self.user };
+        let token =
+            if self.token_id.is_empty() { String::new() } else { format!("with token {}", self.token_id) };
         let fields =
-            [user, &self.result, &self.operation, &self.action, &place, &self.resource, &self.detail];
+            [user, &self.result, &self.operation, &self.action, &place, &self.resource, &self.detail, &token];
         f.write_str(&self.time)?;
         fields
             .into_iter()

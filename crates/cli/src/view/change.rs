@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use braid_client::{DiffEntry, DiffItem, DiffKind};
+use braid_client::{Comparison, DiffEntry, DiffItem, DiffKind};
 use braid_tables::TableChange;
 use serde::Serialize;
 
@@ -114,11 +114,25 @@ pub(crate) struct SummaryView {
     conflicts: u64,
     bytes_added: u64,
     bytes_removed: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    source_commit_id: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    has_hidden_changes: Option<bool>,
 }
 
 impl SummaryView {
-    /// Adds `entry` to the totals. A changed object's old bytes count as removed, its new ones as added.
-    pub(crate) fn count(&mut self, entry: &DiffEntry) {
+    /// Returns empty totals that name what is compared, if that is known.
+    pub(crate) fn of(comparison: Option<&Comparison>) -> Self {
+        Self {
+            source_commit_id: comparison.map(|found| found.source_commit_id.to_hex()),
+            has_hidden_changes: comparison.map(|found| found.has_hidden_changes),
+            ..Self::default()
+        }
+    }
+
+    /// Adds a path to the totals. A changed object's old bytes count as removed, its new ones as added.
+    pub(crate) fn count(&mut self, item: &DiffItem) {
+        let DiffItem::Entry(entry) = item else { return };
         match entry.kind {
             DiffKind::Added => self.added += 1,
             DiffKind::Removed => self.removed += 1,

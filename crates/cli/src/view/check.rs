@@ -185,7 +185,7 @@ impl From<Approval> for ApprovalLine {
 
 impl fmt::Display for ApprovalLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let void = if self.current { "" } else { ", which is no longer the head" };
+        let void = if self.current { "" } else { ", which is outdated or counts for no check" };
         write!(f, "{} approved {}{void}", Plain(&self.user), &self.commit_id[..12])
     }
 }
@@ -230,12 +230,14 @@ pub(crate) struct FileVerdict {
     file: String,
     valid: bool,
     message: String,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<String>,
 }
 
 impl FileVerdict {
-    pub(crate) fn new(file: &Path, verdict: Result<String, String>) -> Self {
+    pub(crate) fn new(file: &Path, verdict: Result<String, String>, warnings: Vec<String>) -> Self {
         let (valid, Ok(message) | Err(message)) = (verdict.is_ok(), verdict);
-        Self { file: file.display().to_string(), valid, message }
+        Self { file: file.display().to_string(), valid, message, warnings }
     }
 }
 
@@ -247,6 +249,7 @@ impl fmt::Display for FileVerdict {
             if self.valid { "valid" } else { "invalid" },
             Plain(&self.file),
             Plain(&self.message)
-        )
+        )?;
+        self.warnings.iter().try_for_each(|warning| write!(f, "\nwarning: {}", Plain(warning)))
     }
 }

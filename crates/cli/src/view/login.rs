@@ -2,9 +2,10 @@
 
 use std::fmt;
 
-use braid_client::{Login, TemporaryCredentials};
+use braid_client::{Login, TemporaryCredentials, TokenInfo};
 use serde::Serialize;
 
+use super::access::GrantView;
 use crate::text::Plain;
 
 /// Writes a line for a shell.
@@ -45,6 +46,7 @@ pub(crate) struct TokenView {
     secret_access_key: String,
     session_token: String,
     expires_at: String,
+    id: String,
 }
 
 impl From<TemporaryCredentials> for TokenView {
@@ -57,6 +59,7 @@ impl From<TemporaryCredentials> for TokenView {
             secret_access_key,
             session_token,
             expires_at: made.expires_at.to_string(),
+            id: made.id,
         }
     }
 }
@@ -72,6 +75,9 @@ impl fmt::Display for TokenView {
         variables
             .into_iter()
             .try_for_each(|(variable, value)| export(f, variable, value).and_then(|()| writeln!(f)))?;
+        if !self.id.is_empty() {
+            writeln!(f, "# id {}", Plain(&self.id))?;
+        }
         write!(f, "# valid until {}", self.expires_at)
     }
 }
@@ -81,10 +87,78 @@ impl fmt::Display for TokenView {
 pub(crate) struct HadoopTokenView {
     pub(crate) token: String,
     pub(crate) expires_at: String,
+    pub(crate) id: String,
 }
 
 impl fmt::Display for HadoopTokenView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.token)
+    }
+}
+
+/// A session or a token, on one line.
+#[derive(Serialize)]
+pub(crate) struct TokenLine {
+    id: String,
+    user: String,
+    created_at: String,
+    expires_at: String,
+    access_key_id: String,
+    parent_id: String,
+    scopes: Vec<GrantView>,
+    address: String,
+    current: bool,
+}
+
+impl From<TokenInfo> for TokenLine {
+    fn from(token: TokenInfo) -> Self {
+        Self {
+            id: token.id,
+            user: token.user,
+            created_at: token.created_at.to_string(),
+            expires_at: token.expires_at.to_string(),
+            access_key_id: token.access_key_id,
+            parent_id: token.parent_id,
+            scopes: token.scopes.into_iter().map(GrantView::from).collect(),
+            address: token.address,
+            current: token.current,
+        }
+    }
+}
+
+impl fmt::Display for TokenLine {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}  {}  expires {}", self.created_at, Plain(&self.id), self.expires_at)?;
+        match self.scopes.last() {
+            Some(scope) => write!(f, "  {scope}")?,
+            None => f.write_str("  session")?,
+        }
+        let maker = if self.parent_id.is_empty() { &self.access_key_id } else { &self.parent_id };
+        for (label, value) in [("made from", maker), ("at", &self.address)] {
+            if !value.is_empty() {
+                write!(f, "  {label} {}", Plain(value))?;
+            }
+        }
+        f.write_str(if self.current { "  (this one)" } else { "" })
+    }
+}
+
+/// The end of sessions or tokens.
+#[derive(Serialize)]
+pub(crate) struct RevokedView {
+    /// An id, or [`Self::ALL`].
+    pub(crate) revoked: String,
+}
+
+impl RevokedView {
+    pub(crate) const ALL: &'static str = "all";
+}
+
+impl fmt::Display for RevokedView {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.revoked.as_str() {
+            Self::ALL => f.write_str("revoked all sessions and tokens"),
+            id => write!(f, "revoked {}", Plain(id)),
+        }
     }
 }

@@ -26,7 +26,8 @@ mod user;
 mod working_copy;
 
 pub(crate) use access::{
-    AccessView, AttachedView, DecisionView, GrantLine, GroupLine, MemberView, PolicyLine, PolicyView,
+    AccessView, AttachedView, BoundView, DecisionView, GrantLine, GroupLine, MemberView, PolicyLine,
+    PolicyView, ReboundView,
 };
 pub(crate) use audit::AuditLine;
 pub use backup::BackupLine;
@@ -39,7 +40,7 @@ pub(crate) use data::{DataView, DeletedDataView};
 pub(crate) use fsck::{FaultView, FsckSummary};
 pub(crate) use gc::{GcPlanView, GcStatusView, RulesView, UndoView};
 pub(crate) use import::ImportView;
-pub(crate) use login::{HadoopTokenView, LoginView, TokenView};
+pub(crate) use login::{HadoopTokenView, LoginView, RevokedView, TokenLine, TokenView};
 pub(crate) use object::{ListLine, ObjectJson, ObjectView};
 pub(crate) use protection::ProtectionView;
 pub(crate) use pull::{PullLine, PullView};
@@ -49,5 +50,5 @@ pub(crate) use repository::{RepositoryLine, RepositoryView};
 pub(crate) use server::{IdentityView, ServerView};
 pub(crate) use table::{SnapshotLine, TableLine, TableView};
 pub(crate) use usage::UsageLine;
-pub(crate) use user::{KeyLine, NewKeyView, UserLine};
+pub(crate) use user::{KeyLine, NewKeyView, RoleChangesView, SuspendedView, UserInfoLine, UserLine};
 pub(crate) use working_copy::{BroughtView, FileChangeView, StatusView};

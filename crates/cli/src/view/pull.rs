@@ -3,6 +3,7 @@
 use std::fmt;
 
 use braid_client::{Approval, PullRequest, PullRequestStatus};
+use braid_types::CommitId;
 use serde::Serialize;
 
 use super::ApprovalLine;
@@ -23,11 +24,24 @@ pub(crate) struct PullView {
     closed_at: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     merged_commit_id: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    source_commit_id: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    has_hidden_changes: Option<bool>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     approvals: Vec<ApprovalLine>,
 }
 
 impl PullView {
+    /// Adds the head of the source, if the user may know it, and whether it changes paths that the user may not read.
+    pub(crate) fn with_proposal(self, head: Option<CommitId>, has_hidden_changes: bool) -> Self {
+        Self {
+            source_commit_id: head.map(|id| id.to_hex()),
+            has_hidden_changes: Some(has_hidden_changes),
+            ..self
+        }
+    }
+
     pub(crate) fn with_approvals(self, approvals: Vec<Approval>) -> Self {
         Self { approvals: approvals.into_iter().map(ApprovalLine::from).collect(), ..self }
     }
@@ -50,6 +64,8 @@ impl From<PullRequest> for PullView {
             created_at: pull.created_at.to_string(),
             closed_at: pull.closed_at.map(|time| time.to_string()),
             merged_commit_id: pull.merged_commit_id.map(|id| id.to_hex()),
+            source_commit_id: None,
+            has_hidden_changes: None,
             approvals: Vec::new(),
         }
     }
@@ -68,6 +84,12 @@ impl fmt::Display for PullView {
         }
         if let Some(commit) = &self.merged_commit_id {
             write!(f, "\ncommit:  {commit}")?;
+        }
+        if let Some(head) = &self.source_commit_id {
+            write!(f, "\nsource:  {head}")?;
+        }
+        if self.has_hidden_changes == Some(true) {
+            write!(f, "\nhidden:  you may not read all that it changes")?;
         }
         for approval in &self.approvals {
             write!(f, "\nreview:  {approval}")?;

@@ -1,12 +1,13 @@
-//! Output about the tables of the Iceberg catalog.
+//! Output about tables.
 
 use std::collections::BTreeMap;
 use std::fmt;
 
+use braid_tables::delta::{Definition, VersionSummary};
 use braid_tables::iceberg::{Metadata, Snapshot};
-use braid_tables::{Kind, TableSummary};
+use braid_tables::{Format, Kind, TableSummary};
 use braid_types::Time;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::text::{Count, Plain, Size};
 
@@ -42,10 +43,11 @@ pub(crate) struct TableView<'a> {
     #[serde(flatten)]
     summary: TableSummary,
     uuid: &'a str,
+    /// For a Delta table, the version of the protocol that readers need.
     format_version: u8,
     location: &'a str,
     partitioning: Vec<String>,
-    properties: &'a BTreeMap<String, String>,
+    properties: BTreeMap<String, String>,
     /// The queries of a view, by dialect.
     sql: BTreeMap<&'a str, &'a str>,
 }
@@ -56,21 +58,42 @@ impl<'a> TableView<'a> {
             Metadata::Table(table) => (table.format_version, table.partitioning(), BTreeMap::new()),
             Metadata::View(view) => (1, Vec::new(), view.queries()),
         };
-        let (uuid, location, properties) = (metadata.uuid(), metadata.location(), metadata.properties());
+        let (uuid, location, properties) =
+            (metadata.uuid(), metadata.location(), metadata.properties().clone());
         let summary = TableSummary { columns: Some(metadata.columns()), ..summary };
         Self { summary, uuid, format_version, location, partitioning, properties, sql }
+    }
+
+    pub(crate) fn of_delta(summary: TableSummary, definition: &'a Definition, location: &'a str) -> Self {
+        let Definition { protocol, metadata } = definition;
+        let properties = metadata["configuration"].as_object().into_iter().flatten();
+        Self {
+            summary,
+            uuid: metadata["id"].as_str().unwrap_or_default(),
+            format_version: u8::deserialize(&protocol["minReaderVersion"]).unwrap_or_default(),
+            location,
+            partitioning: Vec::deserialize(&metadata["partitionColumns"]).unwrap_or_default(),
+            properties: properties
+                .filter_map(|(key, value)| Some((key.clone(), value.as_str()?.to_owned())))
+                .collect(),
+            sql: BTreeMap::new(),
+        }
     }
 }
 
 impl fmt::Display for TableView<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let summary = &self.summary;
-        write!(f, "{} {} (Iceberg, format {})", summary.kind, Plain(&summary.name), self.format_version)?;
+        let (format, current) = match summary.format {
+            Format::Iceberg => ("Iceberg, format", "snapshot:"),
+            Format::Delta => ("Delta, reader version", "version:"),
+        };
+        write!(f, "{} {} ({format} {})", summary.kind, Plain(&summary.name), self.format_version)?;
         let mut lines = Vec::new();
         if summary.kind == Kind::Table {
             lines.extend([("size:", Totals(summary).to_string()), ("location:", self.location.to_owned())]);
         }
-        lines.extend(summary.snapshot.clone().map(|snapshot| ("snapshot:", snapshot)));
+        lines.extend(summary.snapshot.clone().map(|snapshot| (current, snapshot)));
         lines.extend(
             summary
                 .columns
@@ -85,18 +108,21 @@ impl fmt::Display for TableView<'_> {
     }
 }
 
-/// A snapshot of a table.
+/// A snapshot or a version of a table.
 #[derive(Serialize)]
 pub(crate) struct SnapshotLine<'a> {
     snapshot: String,
     time: String,
     operation: &'a str,
-    added_rows: u64,
-    removed_rows: u64,
+    added_rows: Option<u64>,
+    removed_rows: Option<u64>,
     added_files: u64,
     removed_files: u64,
     rows: Option<u64>,
     combined: bool,
+    /// The width of the first column.
+    #[serde(skip)]
+    width: usize,
 }
 
 impl<'a> From<&'a Snapshot> for SnapshotLine<'a> {
@@ -108,24 +134,44 @@ impl<'a> From<&'a Snapshot> for SnapshotLine<'a> {
             snapshot: snapshot.snapshot_id.to_string(),
             time: Time::from_seconds(snapshot.timestamp_ms / 1000).to_string(),
             operation: snapshot.operation(),
-            added_rows,
-            removed_rows,
+            added_rows: Some(added_rows),
+            removed_rows: Some(removed_rows),
             added_files,
             removed_files,
             rows: snapshot.count("total-records"),
             combined: snapshot.is_combined(),
+            width: 19,
+        }
+    }
+}
+
+impl<'a> From<&'a VersionSummary> for SnapshotLine<'a> {
+    fn from(version: &'a VersionSummary) -> Self {
+        let ([added_rows, removed_rows], [added_files, removed_files]) = (version.rows, version.files);
+        Self {
+            snapshot: version.version.to_string(),
+            time: Time::from_seconds(version.seconds).to_string(),
+            operation: &version.operation,
+            added_rows,
+            removed_rows,
+            added_files,
+            removed_files,
+            rows: None,
+            combined: version.is_combined,
+            width: 6,
         }
     }
 }
 
 impl fmt::Display for SnapshotLine<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:<19}  {}  {}", self.snapshot, self.time, Plain(self.operation))?;
+        write!(f, "{:<3$}  {}  {}", self.snapshot, self.time, Plain(self.operation), self.width)?;
         for (sign, rows, files) in
             [('+', self.added_rows, self.added_files), ('-', self.removed_rows, self.removed_files)]
         {
             if files > 0 {
-                write!(f, "  {sign}{} in {}", Count(rows, "row"), Count(files, "file"))?;
+                let rows = rows.map(|rows| format!("{} in ", Count(rows, "row"))).unwrap_or_default();
+                write!(f, "  {sign}{rows}{}", Count(files, "file"))?;
             }
         }
         f.write_str(if self.combined { "  (combined)" } else { "" })

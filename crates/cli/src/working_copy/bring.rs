@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use braid_types::CommitId;
+use braid_types::{Code, CommitId};
 
 use crate::console::Console;
 use crate::failure::Failure;
@@ -95,7 +95,8 @@ impl WorkingCopy {
         let source = &self.link.source;
         if self.index.is_complete && self.index.toward.is_none() {
             match remote::changes(&self.client, source, &self.link.commit, commit).await {
-                Err(error) if is_gone(&error) => {}
+                // A user who is limited to a ref is refused a commit that has left the ref's history.
+                Err(error) if is_gone(&error) || error.code() == Code::PermissionDenied => {}
                 changes => {
                     let mut files = self.index.files();
                     for (path, target) in changes? {

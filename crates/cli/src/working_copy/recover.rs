@@ -13,7 +13,7 @@ use crate::working_copy::compare::{Likeness, Pair};
 use crate::working_copy::disk::Entry;
 use crate::working_copy::index::Index;
 use crate::working_copy::names::leave_out;
-use crate::working_copy::remote::{self, Files, Targets, is_gone, named};
+use crate::working_copy::remote::{self, Files, Targets, is_out_of_reach, named};
 
 impl WorkingCopy {
     /// Replaces the empty index with one that describes the folder. `found` is the index in the cache.
@@ -59,14 +59,16 @@ impl WorkingCopy {
 
     /// Returns the files of a commit and whether none is left out, or `None` if it can no longer be read.
     async fn files_of(&self, commit: &CommitId) -> Result<Option<(Files, bool)>, Failure> {
-        match remote::files(&self.client, &self.link.source, commit).await {
-            Err(error) if is_gone(&error) => Ok(None),
-            files => {
-                let mut files = files?;
-                let is_complete = leave_out(&mut files, self.ignores_case).is_empty();
-                Ok(Some((files, is_complete)))
+        let (client, source) = (&self.client, &self.link.source);
+        let mut files = match remote::files(client, source, commit).await {
+            Ok(files) => files,
+            Err(error) => {
+                let is_lost = Box::pin(is_out_of_reach(client, source, &error)).await;
+                return if is_lost { Ok(None) } else { Err(error.into()) };
             }
-        }
+        };
+        let is_complete = leave_out(&mut files, self.ignores_case).is_empty();
+        Ok(Some((files, is_complete)))
     }
 
     /// Takes every step of the unfinished update for pending, as it is not known which were planned.

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use braid_client::{Client, Diff, DiffItem, DiffMode, ListItem, Object, StreamObjects, resumed};
+use braid_client::{Client, Diff, DiffItem, DiffMode, ListItem, ListObjects, Object, StreamObjects, resumed};
 use braid_types::{Code, CommitId, Entry, Error, ObjectPath, RefExpression};
 use futures::{StreamExt, TryStreamExt, stream};
 
@@ -32,10 +32,33 @@ pub(crate) fn is_gone(error: &Error) -> bool {
     )
 }
 
-/// Returns whether the repository has a commit in its history. An expired commit stays there.
+/// Returns whether `error`, from reading a commit of the source, says that it can no longer be read. A user who is limited to a
+/// ref is refused a commit that has left the ref's history, but not the ref's newest commit.
+pub(crate) async fn is_out_of_reach(client: &Client, source: &Source, error: &Error) -> bool {
+    if error.code() != Code::PermissionDenied {
+        return is_gone(error);
+    }
+    let Ok(reference) = source.newest(client).await.and_then(|newest| named(&newest)) else { return false };
+    let request = ListObjects {
+        repository: source.repository.clone(),
+        reference,
+        prefix: source.prefix.clone(),
+        delimiter: None,
+        after: None,
+        page_size: Some(1),
+        page_token: None,
+    };
+    client.list_objects(request).await.is_ok()
+}
+
+/// Returns whether the repository has a commit in its history, as far as the user may know. An expired commit stays there.
 pub(crate) async fn is_known(client: &Client, source: &Source, commit: &CommitId) -> Result<bool, Error> {
     match client.get_commit(&source.repository, &named(commit)?).await {
-        Err(error) if matches!(error.code(), Code::CommitNotFound | Code::RefNotFound) => Ok(false),
+        Err(error)
+            if matches!(error.code(), Code::CommitNotFound | Code::RefNotFound | Code::PermissionDenied) =>
+        {
+            Ok(false)
+        }
         found => found.map(|_| true),
     }
 }

@@ -7,6 +7,7 @@ mod applying;
 mod arguments;
 mod continuing;
 mod deleting;
+mod expecting;
 mod fetching;
 mod importing;
 mod lake;

@@ -2,14 +2,15 @@
 
 use braid_types::{Code, Error};
 use braid_wire::proto;
+use clap::Parser;
 
 use super::lake::{Lake, Reply};
 use super::running::{braid, ran};
-use braid_cli::Exit;
+use braid_cli::{Cli, Exit};
 
 fn user(name: &str) -> proto::User {
     let created_at = Some(prost_types::Timestamp { seconds: 0, nanos: 0 });
-    proto::User { name: name.to_owned(), created_at }
+    proto::User { name: name.to_owned(), created_at, ..Default::default() }
 }
 
 fn key(id: &str) -> proto::AccessKey {
@@ -30,6 +31,42 @@ async fn users_are_listed_page_by_page() {
     assert_eq!(listed.iter().map(|user| &user["name"]).collect::<Vec<_>>(), ["ada", "bob", "carl"]);
     let asked: Vec<proto::ListUsersRequest> = lake.asked("AuthService/ListUsers");
     assert_eq!(asked.iter().map(|asked| asked.after.as_str()).collect::<Vec<_>>(), ["", "bob"]);
+}
+
+#[tokio::test]
+async fn implicit_full_access_is_marked_only_once_roles_are_in_use() {
+    for roles_in_use in [false, true] {
+        let lake = Lake::start().await;
+        let found = proto::ListUnrestrictedUsersResponse { roles_in_use, ..Default::default() };
+        lake.on("AuthService/ListUnrestrictedUsers", Reply::ok(&found));
+        let users = vec![
+            proto::User { unrestricted: true, ..user("ada") },
+            proto::User { suspended: true, ..user("bob") },
+        ];
+        lake.on("AuthService/ListUsers", Reply::ok(&proto::ListUsersResponse { users, more: false }));
+        let listed = ran(&lake, &["user", "list"]).await;
+        assert_eq!(listed.stdout.contains("ada  (full access without a role)\n"), roles_in_use);
+        assert_eq!(listed.stderr.contains("braid user require-roles"), roles_in_use);
+        assert!(listed.stdout.ends_with("bob  (suspended)\n"), "{}", listed.stdout);
+    }
+}
+
+#[tokio::test]
+async fn no_token_is_revoked_by_a_line_that_does_not_say_which() {
+    for line in ["token", "token revoke", "token revoke ID --all", "token revoke --all --user="] {
+        assert!(Cli::try_parse_from(["braid"].into_iter().chain(line.split(' '))).is_err(), "{line}");
+    }
+    let lake = Lake::start().await;
+    let refused = ran(&lake, &["token", "--repo", "lake", "revoke", "--all"]).await;
+    assert_eq!((refused.exit, lake.calls()), (Exit::Usage, 0));
+}
+
+#[test]
+fn a_path_that_cannot_be_granted_can_be_revoked() {
+    for (command, is_taken) in [("grant", false), ("revoke", true)] {
+        let line = ["braid", command, "reader", "--user", "ada", "--repo", "lake", "--path", "ml/*"];
+        assert_eq!(Cli::try_parse_from(line).is_ok(), is_taken, "{command}");
+    }
 }
 
 #[tokio::test]
@@ -57,4 +94,20 @@ async fn users_and_keys_are_deleted_by_name() {
     lake.on("AuthService/ListAccessKeys", Reply::error(refusal));
     let refused = ran(&lake, &["user", "key", "list", "eve"]).await;
     assert_eq!((refused.exit, refused.stderr.as_str()), (Exit::Refused, "error: there is no user 'eve'\n"));
+}
+
+#[tokio::test]
+async fn a_group_is_shown_with_its_bindings_and_without_them_by_an_older_server() {
+    let binding = proto::GroupBinding { issuer: "corp".to_owned(), claim: "/teams/ml".to_owned() };
+    let listed = proto::ListGroupBindingsResponse { bindings: vec![binding] };
+    for (reply, line) in [
+        (Reply::ok(&listed), "claim   '/teams/ml' of corp\n"),
+        (Reply::error(Error::new(Code::Unimplemented, "server", "no such call")), ""),
+    ] {
+        let lake = Lake::start().await;
+        lake.on("AccessService/GetAccess", Reply::ok(&proto::Access::default()));
+        lake.on("AccessService/ListGroupBindings", reply);
+        let shown = ran(&lake, &["group", "show", "ml"]).await;
+        assert_eq!((shown.exit, shown.stdout), (Exit::Done, format!("name    ml\n{line}rights  none\n")));
+    }
 }

@@ -1,7 +1,7 @@
 use std::collections::HashSet;
 use std::time::Duration;
 
-use braid_types::{BranchName, Code, Error, ObjectPath, RefExpression, RepositoryName};
+use braid_types::{BranchName, Code, Error, ObjectPath, Reason, RefExpression, RepositoryName};
 use braid_wire::{proto, status_from_error};
 use futures::TryStreamExt;
 use tokio::net::TcpListener;
@@ -9,7 +9,7 @@ use tonic::Status;
 
 use super::fake::{Asked, Fake, Reply};
 use super::routes;
-use crate::{ClientConfig, CreateRepository, RetryPolicy, Timeouts};
+use crate::{ClientConfig, CommitBranch, CreateRepository, RetryPolicy, Timeouts};
 
 const CREATE: &str = "RepositoryService/CreateRepository";
 const GET: &str = "RepositoryService/GetRepository";
@@ -248,4 +248,21 @@ async fn a_delete_says_what_was_there_or_that_the_answer_makes_no_sense() {
     assert_eq!(client.delete_objects(&name("abc"), &on, paths.clone()).await.unwrap(), [false, true]);
     let short = client.delete_objects(&name("abc"), &on, paths).await.unwrap_err();
     assert_eq!((short.code(), short.may_have_happened()), (Code::Internal, true));
+}
+
+#[tokio::test]
+async fn a_running_commit_is_waited_for_beyond_the_number_of_attempts() {
+    let (fake, method) = (Fake::start().await, "CommitService/Commit");
+    for _ in 0..20 {
+        fake.on(
+            method,
+            Reply::error(&Error::new(Code::Busy, "main", "wait").with_reason(Reason::CommitRunning)),
+        );
+    }
+    fake.on(method, Reply::error(&Error::new(Code::NothingToCommit, "main", "the answer")));
+    let commit = CommitBranch::new(name("abc"), BranchName::new("main").unwrap(), "m");
+    assert_eq!(fake.client().commit(commit).await.unwrap_err().code(), Code::NothingToCommit);
+    let ids: HashSet<_> =
+        fake.asked_of(method).iter().map(|asked| asked.decode::<proto::CommitRequest>().request_id).collect();
+    assert_eq!(ids.len(), 1);
 }

@@ -109,6 +109,7 @@ async fn repositories_refs_and_the_server() {
         "RepositoryService/MeasureRepositoryData" <- first(client.measure_repository_data(&repository()));
         "RepositoryService/DeleteRepositoryData" <- first(client.delete_repository_data(&repository()));
         "SettingsService/SetReadOnly" <- client.set_read_only(&repository(), true);
+        "SettingsService/UpgradeRepository" <- client.upgrade_repository(&repository());
         "SettingsService/SetDefaultBranch" <- client.set_default_branch(&repository(), &branch());
         "SettingsService/GetRepositoryMetadata" <- client.get_repository_metadata(&repository());
         "SettingsService/UpdateRepositoryMetadata" <- client.update_repository_metadata(
@@ -272,6 +273,8 @@ async fn commits() {
             repository: repository(), branch: branch(), metarange_id: MetarangeId::from_bytes([1; 32]),
             message: "m".into(), metadata: metadata.clone(), date: None,
         });
+        "CommitService/GetCommitJob" <- client.get_commit_job(&repository(), &branch());
+        "CommitService/CancelCommitJob" <- client.cancel_commit_job(crate::CancelCommitJob::new(repository(), branch()));
         "CommitService/GetCommit" <- client.get_commit(&repository(), &reference());
         "CommitService/GetDurability" <- client.is_durable(&repository(), &reference());
         "CommitService/Log" <- first(client.log(log()));

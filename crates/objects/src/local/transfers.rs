@@ -19,10 +19,7 @@ use crate::{
 impl LocalBucket {
     /// Writes a source's content to the disk. Leaves nothing behind on failure or cancellation.
     async fn receive(&self, upload: Upload, key: &str, source: Source) -> Result<Written, ObjectError> {
-        let broken =
-            |error: std::io::Error| ObjectError::BrokenOff { key: key.to_owned(), reason: error.to_string() };
-        let chunks = source.into_checked().map(|chunk| chunk.map_err(broken));
-        self.written(upload, chunks).await
+        self.written(upload, source.into_chunks_for(key)).await
     }
 
     async fn written(

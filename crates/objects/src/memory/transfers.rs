@@ -70,10 +70,7 @@ impl MemoryStore {
 }
 
 async fn collect(key: &str, source: Source) -> Result<Bytes, ObjectError> {
-    let chunks = source.into_checked().try_collect::<Vec<_>>().await;
-    let broken =
-        |error: std::io::Error| ObjectError::BrokenOff { key: key.to_owned(), reason: error.to_string() };
-    Ok(chunks.map_err(broken)?.concat().into())
+    Ok(source.into_chunks_for(key).try_collect::<Vec<_>>().await?.concat().into())
 }
 
 #[boxed]

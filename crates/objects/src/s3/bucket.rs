@@ -8,7 +8,7 @@ use aws_sdk_s3::config::Region;
 use aws_sdk_s3::operation::get_object::GetObjectOutput;
 use aws_sdk_s3::operation::list_objects_v2::builders::ListObjectsV2FluentBuilder;
 use aws_sdk_s3::operation::put_object::builders::PutObjectFluentBuilder;
-use aws_sdk_s3::primitives::ByteStream as SdkStream;
+use aws_sdk_s3::primitives::{ByteStream as SdkStream, ByteStreamError};
 use aws_sdk_s3::types::{ChecksumMode, ServerSideEncryption};
 use braid_boxed::boxed;
 use braid_types::{Clock, Random};
@@ -26,6 +26,9 @@ use crate::{
     Buckets, ByteRange, MAX_PAGE, ObjectError, ObjectMeta, ObjectStore, Page, PresignGetOptions,
     PresignPutOptions, Presigned, PutOptions, PutResult, Transport, check_key, is_directory_bucket,
 };
+
+/// The most memory that is allocated for a response before its content arrives, in bytes.
+const RESERVED_BYTES: usize = 64 << 20;
 
 /// The buckets of one S3 account, which share one connection pool.
 #[derive(Debug)]
@@ -165,13 +168,12 @@ impl S3Bucket {
     }
 
     async fn body(&self, key: &str, answer: GetObjectOutput) -> Result<Bytes, ObjectError> {
-        let body = tokio::time::timeout(self.timeouts.request, answer.body.collect()).await;
+        let body = tokio::time::timeout(self.timeouts.request, read_body(answer)).await;
         let body = body.map_err(|_| ObjectError::Timeout { key: key.to_owned() })?;
-        let body = body.map_err(|error| ObjectError::Unavailable {
+        body.map_err(|error| ObjectError::Unavailable {
             key: key.to_owned(),
             reason: format!("the object's transfer was interrupted: {error}"),
-        })?;
-        Ok(body.into_bytes())
+        })
     }
 
     /// Writes a new object twice; the second write must be rejected.
@@ -191,6 +193,18 @@ impl S3Bucket {
             Err(error) => Err(error),
         }
     }
+}
+
+/// Copies each chunk of a response as it arrives, so that the connection reuses its buffer.
+async fn read_body(mut answer: GetObjectOutput) -> Result<Bytes, ByteStreamError> {
+    let announced = answer.content_length.and_then(|length| usize::try_from(length).ok());
+    let mut content = Vec::with_capacity(announced.unwrap_or(0).min(RESERVED_BYTES));
+    while let Some(chunk) = answer.body.try_next().await? {
+        content.extend_from_slice(&chunk);
+    }
+    // Caches count content by its length.
+    content.shrink_to_fit();
+    Ok(content.into())
 }
 
 #[boxed]

@@ -27,8 +27,7 @@ pub(super) async fn write(
     let part_bytes = usize::try_from(part_bytes(source.length())).unwrap_or(usize::MAX);
     let capacity = source.length().map_or(part_bytes, |length| length.min(part_bytes as u64) as usize);
     let mut parts = Parts {
-        key,
-        body: source.into_checked(),
+        body: source.into_chunks_for(key),
         rest: Bytes::new(),
         part_bytes,
         buffer: PartBuffer::new(key, capacity),
@@ -47,30 +46,25 @@ pub(super) async fn write(
 }
 
 /// Content split into parts of equal size, which some stores require.
-struct Parts<'k> {
-    key: &'k str,
-    body: ByteStream<std::io::Error>,
+struct Parts {
+    body: ByteStream<ObjectError>,
     rest: Bytes,
     part_bytes: usize,
     buffer: PartBuffer,
 }
 
-impl Parts<'_> {
+impl Parts {
     /// Returns the next part. Only the last one is shorter, and it may be empty.
     async fn next(&mut self) -> Result<Bytes, ObjectError> {
         while self.buffer.len() < self.part_bytes {
             if self.rest.is_empty() {
                 let Some(chunk) = self.body.next().await else { break };
-                self.rest = chunk.map_err(|error| self.broken_off(&error))?;
+                self.rest = chunk?;
             }
             let taken = self.rest.len().min(self.part_bytes - self.buffer.len());
             self.buffer.push(&self.rest.split_to(taken)).await?;
         }
         self.buffer.take().await
-    }
-
-    fn broken_off(&self, error: &std::io::Error) -> ObjectError {
-        ObjectError::BrokenOff { key: self.key.to_owned(), reason: error.to_string() }
     }
 }
 
@@ -83,7 +77,7 @@ mod tests {
         let chunks = [70, 70, 0, 70, 40].map(|length| Ok(Bytes::from(vec![1; length])));
         let body = ByteStream::new(futures::stream::iter(chunks));
         let mut parts =
-            Parts { key: "k", body, rest: Bytes::new(), part_bytes: 100, buffer: PartBuffer::new("k", 100) };
+            Parts { body, rest: Bytes::new(), part_bytes: 100, buffer: PartBuffer::new("k", 100) };
         for length in [100, 100, 50, 0] {
             assert_eq!(parts.next().await.unwrap().len(), length);
         }

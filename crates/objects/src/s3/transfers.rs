@@ -151,11 +151,7 @@ impl Transfers for S3Bucket {
         let length = source.length().ok_or_else(unknown)?;
         if length == 0 {
             // The SDK would not read an empty body, and a source runs its checks when it is read to its end.
-            let read = source.into_checked().try_collect::<Vec<_>>().await;
-            read.map_err(|error| ObjectError::BrokenOff {
-                key: part.key.to_owned(),
-                reason: error.to_string(),
-            })?;
+            source.into_chunks_for(part.key).try_collect::<Vec<_>>().await?;
             return self.put_part_bytes(part, Bytes::new()).await;
         }
         let (content, broken) = streamed(part.key, source, length);

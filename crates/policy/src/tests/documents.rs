@@ -151,3 +151,78 @@ fn a_deny_that_can_match_no_object_is_refused() {
         deny(arn).unwrap();
     }
 }
+
+fn warnings(statements: &[serde_json::Value]) -> Vec<String> {
+    Document::parse(&json!({"statement": statements}).to_string()).unwrap().warnings()
+}
+
+fn deny_in_lake(action: &str, rest: &str) -> serde_json::Value {
+    statement("deny", action, &format!("fs:::repository/lake{rest}"))
+}
+
+fn on_ref(mut statement: serde_json::Value, name: &str) -> serde_json::Value {
+    statement["condition"] = json!({"StringLike": {"braid:Ref": [name]}});
+    statement
+}
+
+#[test]
+fn a_deny_that_leaves_data_readable_is_warned_of_with_a_spelling_that_does_not() {
+    for (rest, path, meant) in [
+        ("", "hr/a", "/*"),
+        ("/object/hr/", "hr/a", "/object/hr/*"),
+        ("/object/hr", "hr/a", "/object/hr/*"),
+        ("/object//hr/*", "hr/a", "/object/hr/*"),
+        ("/object/./hr/", "hr/a", "/object/hr/*"),
+        ("/object/main/hr/*", "hr/a", "/object/hr/*"),
+        ("/branch/main", "hr/a", "/object/*"),
+        ("/branch/main/*", "hr/a", "/object/*"),
+        ("/branch/main/hr/*", "hr/a", "/object/hr/*"),
+        ("/object/_tables/hr.pay", "_tables/hr/pay", "/object/_tables/hr/pay"),
+        ("/object/_tables/hr/pay/*", "_tables/hr/pay", "/object/_tables/hr/pay"),
+    ] {
+        let policy = |rest: &str| [statement("allow", "*", "*"), deny_in_lake("fs:*", rest)];
+        let read = Action::ReadObject.on(Resource::Object("lake", "main", path));
+        assert_eq!([rest, meant].map(|rest| rights_of("ada", &policy(rest)).allows(&read)), [true, false]);
+        let (said, spelling) = (warnings(&policy(rest)), format!("'arn:lakefs:fs:::repository/lake{meant}'"));
+        assert!(
+            matches!(&said[..], [one] if one.starts_with("statement 2: ") && one.contains(&spelling)),
+            "{said:?}"
+        );
+        assert_eq!(warnings(&policy(meant)), Vec::<String>::new());
+    }
+}
+
+#[test]
+fn a_deny_that_is_never_asked_about_is_warned_of() {
+    for (wrong, hint) in [
+        (statement("deny", "catalog:*", "*"), "_tables/NAMESPACE/TABLE"),
+        (statement("deny", "fs:*", "fs:::repository/*-prod"), "'arn:lakefs:fs:::repository/*-prod/*'"),
+        (deny_in_lake("fs:DeleteBranch", ""), "'arn:lakefs:fs:::repository/lake/branch/*'"),
+        (deny_in_lake("fs:DeleteRepository", "/*"), "'arn:lakefs:fs:::repository/lake'"),
+        (deny_in_lake("auth:CreateUser", ""), "'arn:lakefs:auth:::user/*'"),
+        (deny_in_lake("braid:ManageCluster", ""), "needs '*'"),
+        (deny_in_lake("fs:*", "/object/hr/*, ml/*"), "JSON array"),
+        (on_ref(deny_in_lake("fs:DeleteRepository", ""), "main"), "without a condition on a ref"),
+        (on_ref(deny_in_lake("fs:*", "/*"), "refs/heads/main"), "no branch can match"),
+    ] {
+        let said = warnings(&[wrong]);
+        assert!(matches!(&said[..], [one] if one.contains(hint)), "{hint}: {said:?}");
+    }
+}
+
+#[test]
+fn a_policy_that_does_what_it_says_has_no_warning() {
+    for statements in [
+        vec![statement("deny", "*", "*")],
+        vec![deny_in_lake("fs:*", ""), deny_in_lake("fs:*", "/*")],
+        vec![deny_in_lake("fs:*", "*")],
+        vec![deny_in_lake("fs:*", "/object/hr/"), deny_in_lake("fs:*", "/object/hr/*")],
+        vec![deny_in_lake("fs:DeleteBranch", ""), deny_in_lake("fs:DeleteBranch", "/branch/main")],
+        vec![deny_in_lake("fs:ListObjects", ""), deny_in_lake("fs:ReadObject", "/object/pay.csv")],
+        vec![on_ref(deny_in_lake("fs:WriteObject", "/object/home/${user}/*"), "release-*")],
+        vec![statement("deny", "auth:*Credentials", "auth:::user/${user}")],
+        vec![statement("allow", "fs:*", "fs:::repository/lake"), statement("allow", "catalog:*", "*")],
+    ] {
+        assert_eq!(warnings(&statements), Vec::<String>::new(), "{statements:?}");
+    }
+}

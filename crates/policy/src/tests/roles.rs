@@ -59,6 +59,46 @@ fn only_the_admin_of_the_installation_manages_users() {
 }
 
 #[test]
+fn the_admin_of_a_repository_grants_and_audits_only_there() {
+    let admin = rights("admin", "lake", "", "");
+    for action in [ListGrants, GrantRole, RevokeRole, ReadAudit] {
+        let elsewhere = [(action, Repository("lake2"), false), (action, Installation, false)];
+        check(&admin, &[(action, Repository("lake"), true)]);
+        check(&admin, &elsewhere);
+        check(&rights("maintainer", "lake", "", ""), &[(action, Repository("lake"), false)]);
+        assert_eq!(action.resource("lake"), Ok(Repository("lake")));
+    }
+    check(&admin, &[(AttachPolicy, Resource::User("bo"), false), (SuspendUser, Resource::User("bo"), false)]);
+}
+
+#[test]
+fn a_grant_tells_what_its_giver_must_have() {
+    let can_give = |giver: &Rights, role, path| {
+        let grant = Grant::new(role, "lake", "", path).unwrap();
+        grant.permissions().iter().all(|permission| giver.allows(permission))
+    };
+    let (admin, reader) = (rights("admin", "lake", "", ""), rights("reader", "lake", "", "a/"));
+    for role in ["reader", "writer", "maintainer", "admin"] {
+        assert!(can_give(&admin, role, "") && !can_give(&reader, role, ""), "{role}");
+    }
+    assert!(can_give(&reader, "reader", "a/b/") && !can_give(&reader, "writer", "a/b/"));
+}
+
+#[test]
+fn a_limit_that_would_mislead_is_refused_only_when_it_is_given() {
+    for (reference, path, is_refused) in [
+        ("", "ml/*", true),
+        ("", "/ml/", true),
+        ("main..", "", true),
+        ("dev-*", "ml/", false),
+        ("v1.?", "what?/", false),
+    ] {
+        let grant = Grant::new("reader", "lake", reference, path).unwrap();
+        assert_eq!(grant.check_limits().is_err(), is_refused, "{grant}");
+    }
+}
+
+#[test]
 fn no_wildcard_reaches_from_a_repository_into_paths_and_a_path_has_none() {
     check(
         &rights("reader", "ml-*", "", "images/"),

@@ -24,15 +24,17 @@ pub(super) fn checksums(found: &Checksum) -> BTreeMap<String, String> {
     checksum_headers(found).map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
 }
 
-/// Returns whether a read asks for checksums. A presigned URL does so in its query.
-pub(super) fn asks_for_checksums(mode: Option<&ChecksumMode>, query: Option<&str>) -> bool {
-    mode.is_some() || query.is_some_and(|query| query.contains("x-amz-checksum-mode=ENABLED"))
-}
-
 /// Returns the response headers of a read, other than those that the protocol library handles. The library
-/// applies the overrides in `query`.
-pub(super) fn kept_headers(attributes: &Attributes, query: Option<&str>, with_checksums: bool) -> HeaderMap {
-    let replaced = |name: &str| query.unwrap_or_default().contains(&format!("response-{name}="));
+/// applies the overrides in `query`. Checksums go to a whole read that asks for them, which a presigned URL does in its query.
+pub(super) fn kept_headers(
+    attributes: &Attributes,
+    query: Option<&str>,
+    mode: Option<&ChecksumMode>,
+    is_whole: bool,
+) -> HeaderMap {
+    let query = query.unwrap_or_default();
+    let with_checksums = is_whole && (mode.is_some() || query.contains("x-amz-checksum-mode=ENABLED"));
+    let replaced = |name: &str| query.contains(&format!("response-{name}="));
     let parse = |(name, value): (&String, &String)| {
         if replaced(name) {
             return None;

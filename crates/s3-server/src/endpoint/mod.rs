@@ -25,6 +25,7 @@ use s3s::service::S3ServiceBuilder;
 
 pub use front::S3Endpoint;
 pub use rules::BucketRules;
+pub use write::NeverReplace;
 
 use rules::LocalRules;
 

@@ -9,7 +9,7 @@ use s3s::dto::{
 use s3s::{S3Request, S3Response, S3Result};
 
 use super::LocalS3;
-use super::attributes::{asks_for_checksums, kept_headers, metadata};
+use super::attributes::{kept_headers, metadata};
 use super::error::s3_error;
 use crate::protocol::{ReadConditions, asked_range, content_range, etag, overridden, timestamp};
 
@@ -26,8 +26,12 @@ impl LocalS3 {
         let range = content.resolve(asked).map_err(s3_error)?;
         let object = content.object().clone();
         let length = range.end - range.start;
-        let query = request.uri.query();
-        let with_checksums = asked.is_none() && asks_for_checksums(input.checksum_mode.as_ref(), query);
+        let headers = kept_headers(
+            &object.attributes,
+            request.uri.query(),
+            input.checksum_mode.as_ref(),
+            asked.is_none(),
+        );
         let output = GetObjectOutput {
             accept_ranges: Some("bytes".to_owned()),
             content_length: Some(signed(length)),
@@ -39,7 +43,7 @@ impl LocalS3 {
             body: Some(StreamingBlob::wrap(content.stream(range))),
             ..GetObjectOutput::default()
         };
-        Ok(S3Response::with_headers(output, kept_headers(&object.attributes, query, with_checksums)))
+        Ok(S3Response::with_headers(output, headers))
     }
 
     pub(super) async fn head(
@@ -53,8 +57,12 @@ impl LocalS3 {
         let asked = asked_range(input.range, input.part_number, object.size)?;
         let range = range_of(&object, &input.key, asked)?;
         let length = range.as_ref().map_or(object.size, |range| range.end - range.start);
-        let query = request.uri.query();
-        let with_checksums = asked.is_none() && asks_for_checksums(input.checksum_mode.as_ref(), query);
+        let headers = kept_headers(
+            &object.attributes,
+            request.uri.query(),
+            input.checksum_mode.as_ref(),
+            asked.is_none(),
+        );
         let output = HeadObjectOutput {
             accept_ranges: Some("bytes".to_owned()),
             content_length: Some(signed(length)),
@@ -65,10 +73,7 @@ impl LocalS3 {
             metadata: metadata(&object.attributes),
             ..HeadObjectOutput::default()
         };
-        Ok(S3Response::with_headers(
-            overridden(output, input)?,
-            kept_headers(&object.attributes, query, with_checksums),
-        ))
+        Ok(S3Response::with_headers(overridden(output, input)?, headers))
     }
 }
 

@@ -1,6 +1,7 @@
 //! Writing and removing objects.
 
-use braid_objects::local::{Attributes, Condition, Content, Upload, Written};
+use braid_objects::ObjectError;
+use braid_objects::local::{Attributes, Condition, Content, LocalError, Upload, Written};
 use futures::StreamExt;
 use http::HeaderMap;
 use s3s::dto::{
@@ -17,6 +18,11 @@ use crate::protocol::{
     Expected, ReadConditions, copied_output, header_condition, put_output, write_condition,
 };
 
+/// In the extensions of a PUT: it must not replace an object, whatever its headers say. If it has no condition, it may be
+/// repeated with the same content, as clients do that have missed the response.
+#[derive(Debug, Clone, Copy)]
+pub struct NeverReplace;
+
 /// An incoming body and its declared properties.
 pub(super) struct Incoming {
     pub(super) body: Option<StreamingBlob>,
@@ -30,15 +36,24 @@ impl LocalS3 {
         &self,
         request: S3Request<PutObjectInput>,
     ) -> S3Result<S3Response<PutObjectOutput>> {
+        let never_replaces = request.extensions.get::<NeverReplace>().is_some();
         let S3Request { input, headers, trailing_headers: trailers, .. } = request;
-        let condition = write_condition(input.if_match, input.if_none_match)?;
+        let asked = write_condition(input.if_match, input.if_none_match)?;
+        let may_repeat = never_replaces && asked == Condition::None;
+        let condition = if never_replaces { Condition::Absent } else { asked };
         let mut attributes = attributes(&headers, input.content_type, input.metadata);
         let incoming = Incoming { body: input.body, length: input.content_length, headers, trailers };
         let upload = self.store.upload(&input.key).map_err(s3_error)?;
         let (written, checksum) = self.receive(&input.bucket, upload, incoming).await?;
         attributes.checksums = checksums(&checksum);
-        let put = self.store.put(&input.bucket, &input.key, written, attributes, condition);
-        let tag = put.await.map_err(s3_error)?;
+        let md5 = written.md5;
+        let tag = match self.store.put(&input.bucket, &input.key, written, attributes, condition).await {
+            Err(exists @ LocalError::Object(ObjectError::AlreadyExists { .. })) if may_repeat => {
+                let stored = self.store.object(&input.bucket, &input.key).map_err(s3_error)?;
+                Some(stored.etag).filter(|tag| *tag == hex::encode(md5)).ok_or_else(|| s3_error(exists))?
+            }
+            put => put.map_err(s3_error)?,
+        };
         Ok(S3Response::new(put_output(&tag, checksum)))
     }
 

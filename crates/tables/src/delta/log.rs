@@ -1,151 +1,206 @@
-//! How the log of one side differs from the base's.
+//! The files of a log. They are found by seeks, so the work does not grow with the log's length.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::ops::RangeInclusive;
 
+use braid_boxed::boxed;
 use braid_types::{Entry, Result};
-use futures::future::try_join_all;
-use serde_json::Value;
+use bytes::Bytes;
 
-use super::version::Version;
-use super::{Side, Trees};
-use crate::error::conflict;
+use super::LOG;
+use crate::error::{invalid, too_large};
 
-/// Maximum number of files in which two logs differ, and the size of the versions among them.
-const CHANGED_FILES: usize = 100_000;
-const CHANGED_BYTES: u64 = 128 << 20;
+/// Maximum number of files of a log that are listed at once.
+pub(super) const LISTED_FILES: usize = 300_000;
 
 /// Number of versions that are read concurrently.
 pub(super) const READ_AT_ONCE: usize = 16;
 
-#[derive(Debug)]
-pub(super) struct Divergence {
-    /// The last version of the base, and of the side.
-    pub(super) base_version: u64,
-    pub(super) version: u64,
-    /// The files that only one of them has: whether that is the side, and an action on the file.
-    pub(super) files: BTreeMap<String, (bool, Value)>,
-    /// What applications wrote to the side, by their ids.
-    pub(super) transactions: BTreeMap<String, Batches>,
+/// The objects of a commit or a branch.
+#[boxed]
+pub trait Tree: Send + Sync {
+    /// Returns the entry of a path.
+    async fn entry(&self, path: &str) -> Result<Option<Entry>>;
+
+    /// Returns, in order, up to `limit` objects whose paths are at least `from` and less than `until`.
+    async fn list(&self, from: &str, until: &str, limit: usize) -> Result<Vec<(String, Entry)>>;
+
+    /// Returns the data of an object. Fails for more than [`FILE_BYTES`](crate::FILE_BYTES).
+    async fn read(&self, path: &str, entry: &Entry) -> Result<Bytes>;
 }
 
-/// The versions in which one application recorded its progress.
+/// The log of a table.
+#[derive(Clone)]
+pub struct Log<'a> {
+    pub(super) tree: &'a dyn Tree,
+    /// Its directory.
+    pub(super) prefix: String,
+    /// The oldest version of which it has a file.
+    pub first: u64,
+    /// The current version.
+    pub last: u64,
+}
+
+/// A path with its entry.
+pub(super) type Object = (String, Entry);
+
+/// The files that a reader needs for a version.
 #[derive(Debug, Default)]
-pub(super) struct Batches {
-    /// Its last `txn` action.
-    pub(super) last: Value,
-    /// The paths in each of these versions.
-    pub(super) files: Vec<Arc<[String]>>,
-}
-
-/// What consecutive versions do together.
-#[derive(Default)]
-struct Effect {
-    /// Whether each file is in the table before and after them, and an action on it.
-    files: BTreeMap<String, (bool, bool, Value)>,
-    transactions: BTreeMap<String, Batches>,
+pub(super) struct Segment {
+    /// The version of the last complete checkpoint, and its parts.
+    pub(super) checkpoint: Option<(u64, Vec<Object>)>,
+    /// The versions after it.
+    pub(super) versions: Vec<(u64, Object)>,
 }
 
 pub(super) fn file_name(version: u64) -> String {
     format!("{version:020}.json")
 }
 
-fn version_of(name: &str) -> Option<u64> {
-    let version: u64 = name.strip_suffix(".json")?.parse().ok()?;
-    (version < i64::MAX.cast_unsigned() && file_name(version) == name).then_some(version)
+pub(super) fn version_of(name: &str) -> Option<u64> {
+    split_name(name).filter(|(_, rest)| *rest == "json").map(|(version, _)| version)
 }
 
-impl Divergence {
-    /// Returns that of a side with the versions of the base.
-    pub(super) fn none(version: u64) -> Self {
-        Self { base_version: version, version, files: BTreeMap::new(), transactions: BTreeMap::new() }
-    }
+fn split_name(name: &str) -> Option<(u64, &str)> {
+    let (digits, rest) = name.split_once('.')?;
+    let is_number = digits.len() == 20 && digits.bytes().all(|byte| byte.is_ascii_digit());
+    Some((digits.parse().ok().filter(|version| is_number && *version < 1 << 62)?, rest))
+}
 
-    /// Compares a side with the base; `None` if it has the same last version.
-    pub(super) async fn read(trees: &dyn Trees, side: Side, log: &str) -> Result<Option<Self>> {
-        let name = if side == Side::Source { "the source" } else { "the destination" };
-        let changes = trees.changes(side, log, CHANGED_FILES + 1).await?;
-        if changes.len() > CHANGED_FILES {
-            return Err(conflict(format_args!("{name} changed more than {CHANGED_FILES} files of its log")));
-        }
-        let changes: Vec<_> = changes
-            .into_iter()
-            .filter_map(|(path, entries)| Some((version_of(&path[log.len()..])?, entries)))
-            .collect();
-        let Some(last) = changes.chunk_by(|left, right| left.0 + 1 == right.0).next_back() else {
-            return Ok(None);
-        };
-        let has = async |version| {
-            Ok::<_, braid_types::Error>(
-                trees.entry(side, &format!("{log}{}", file_name(version))).await?.is_some(),
-            )
-        };
-        // Old versions are cleaned away. The last changes are that too if a later version is unchanged.
-        let is_followed = has(last[last.len() - 1].0 + 1).await?;
-        let (cleaned, last) = changes.split_at(changes.len() - if is_followed { 0 } else { last.len() });
-        let unrelated = || conflict(format_args!("{name} created, dropped or replaced its log"));
-        if cleaned.iter().any(|(_, [_, new])| new.is_some()) {
-            return Err(unrelated());
-        }
-        let Some((first, _)) = last.first() else { return Ok(None) };
-        if *first == 0 || !has(first - 1).await? {
-            return Err(unrelated());
-        }
-        let [old, new] = [0, 1].map(|index| {
-            last.iter()
-                .filter_map(|(version, entries)| Some((*version, entries[index].as_ref()?)))
-                .collect::<Vec<_>>()
-        });
-        if [&old, &new].iter().any(|versions| {
-            versions.last().is_some_and(|(last, _)| last - first + 1 != versions.len() as u64)
-        }) {
-            return Err(unrelated());
-        }
-        let versions = (first - 1 + old.len() as u64, first - 1 + new.len() as u64);
-        let (new, old) =
-            (Effect::read(trees, name, &new).await?, Effect::read(trees, "the base", &old).await?);
-        Ok(Some(Self::between(old, new, versions)))
-    }
+/// Returns the last version that a file depends on: a version, a checkpoint, a compacted log, or a checksum of any of them.
+pub(super) fn belongs_to(name: &str) -> Option<u64> {
+    let (version, rest) = split_name(name.strip_prefix('.').unwrap_or(name))?;
+    Some(split_name(rest).map_or(version, |(last, _)| last))
+}
 
-    fn between(mut old: Effect, mut new: Effect, (base_version, version): (u64, u64)) -> Self {
-        let mut files = BTreeMap::new();
-        for (path, (before, after, action)) in new.files {
-            if old.files.remove(&path).map_or(before, |(_, in_base, _)| in_base) != after {
-                files.insert(path, (after, action));
-            }
-        }
-        let undone = old.files.into_iter().filter(|(_, (before, after, _))| before != after);
-        files.extend(undone.map(|(path, (before, _, action))| (path, (before, action))));
-        new.transactions.retain(|application, new| {
-            old.transactions.get(application).is_none_or(|old| old.last != new.last)
-        });
-        Self { base_version, version, files, transactions: new.transactions }
+/// Returns the version of a checkpoint file, and the number of its parts.
+pub(super) fn checkpoint_of(name: &str) -> Option<(u64, usize)> {
+    let (version, rest) = split_name(name)?;
+    match rest.split('.').collect::<Vec<_>>()[..] {
+        ["checkpoint", "parquet"] | ["checkpoint", _, "parquet" | "json"] => Some((version, 1)),
+        ["checkpoint", _, parts, "parquet"] => Some((version, parts.parse().ok()?)),
+        _ => None,
     }
 }
 
-impl Effect {
-    async fn read(trees: &dyn Trees, side: &str, versions: &[(u64, &Entry)]) -> Result<Self> {
-        if versions.iter().fold(0, |sum, (_, entry)| entry.size.saturating_add(sum)) > CHANGED_BYTES {
-            return Err(conflict(format_args!("{side} has more than {CHANGED_BYTES} bytes of new versions")));
-        }
-        let mut effect = Self::default();
-        for versions in versions.chunks(READ_AT_ONCE) {
-            let reads: Vec<_> = versions.iter().map(|(_, entry)| trees.read(entry)).collect();
-            for (file, (number, _)) in try_join_all(reads).await?.into_iter().zip(versions) {
-                let version = Version::parse(&file)
-                    .map_err(|error| conflict(format_args!("version {number} of {side} {error}")))?;
-                let paths: Arc<[_]> = version.files.iter().map(|(path, ..)| path.clone()).collect();
-                for (application, action) in version.transactions {
-                    let batches = effect.transactions.entry(application).or_default();
-                    batches.last = action;
-                    batches.files.push(Arc::clone(&paths));
-                }
-                for (path, is_added, action) in version.files {
-                    let before = effect.files.get(&path).map_or(!is_added, |(before, ..)| *before);
-                    effect.files.insert(path, (before, is_added, action));
-                }
+/// Returns whether two entries have the same bytes.
+pub(super) fn is_same(left: &Entry, right: &Entry) -> bool {
+    (&left.checksum, left.size) == (&right.checksum, right.size)
+}
+
+impl<'a> Log<'a> {
+    /// Finds the log of the table in `directory`, which is empty or ends in `/`. Returns `None` if it has no version.
+    pub async fn open(tree: &'a dyn Tree, directory: &str) -> Result<Option<Self>> {
+        let mut log = Self { tree, prefix: format!("{directory}{LOG}"), first: 0, last: 0 };
+        let Some(bounds) = log.bounds().await? else { return Ok(None) };
+        (log.first, log.last) = bounds;
+        Ok(Some(log))
+    }
+
+    #[boxed]
+    async fn bounds(&self) -> Result<Option<(u64, u64)>> {
+        let Some((first, mut last)) = self.page_from(0).await? else { return Ok(None) };
+        // No version is at or after `end`.
+        let (mut stride, mut end) = (1, u64::MAX);
+        while last + 1 < end {
+            let probe = last + stride.min((end - last) / 2);
+            match self.page_from(probe).await? {
+                Some((_, found)) => (last, stride) = (found, stride.saturating_mul(32)),
+                None => end = probe,
             }
         }
-        Ok(effect)
+        Ok(Some((first, last)))
+    }
+
+    /// Returns the first and the last version among the next few files from a version on.
+    async fn page_from(&self, version: u64) -> Result<Option<(u64, u64)>> {
+        let (mut from, until) = (self.start_of(version), self.start_of(u64::MAX));
+        loop {
+            let page = self.tree.list(&from, &until, 32).await?;
+            let names = page.iter().map(|(path, _)| self.name(path));
+            let mut versions =
+                names.filter_map(|name| version_of(name).or_else(|| Some(checkpoint_of(name)?.0)));
+            match (versions.next(), page.last()) {
+                (Some(first), _) => return Ok(Some((first, versions.next_back().unwrap_or(first)))),
+                (None, Some((last, _))) => from = format!("{last}\0"),
+                (None, None) => return Ok(None),
+            }
+        }
+    }
+
+    /// Returns the directory of the table.
+    pub fn directory(&self) -> &str {
+        &self.prefix[..self.prefix.len() - LOG.len()]
+    }
+
+    /// Returns the path of a version.
+    pub fn path(&self, version: u64) -> String {
+        format!("{}{}", self.prefix, file_name(version))
+    }
+
+    pub(super) fn name<'p>(&self, path: &'p str) -> &'p str {
+        &path[self.prefix.len()..]
+    }
+
+    fn start_of(&self, version: u64) -> String {
+        format!("{}{version:020}", self.prefix)
+    }
+
+    /// Returns the files whose names begin with one of these versions.
+    pub(super) async fn files(&self, versions: RangeInclusive<u64>) -> Result<Vec<Object>> {
+        if versions.is_empty() {
+            return Ok(Vec::new());
+        }
+        let (from, until) =
+            (self.start_of(*versions.start()), self.start_of(versions.end().saturating_add(1)));
+        let files = self.tree.list(&from, &until, LISTED_FILES + 1).await?;
+        if files.len() > LISTED_FILES {
+            return Err(too_large(format_args!("more than {LISTED_FILES} files of its log are needed")));
+        }
+        Ok(files)
+    }
+
+    /// Returns those of these versions that it has.
+    pub(super) async fn versions(&self, versions: RangeInclusive<u64>) -> Result<Vec<(u64, Object)>> {
+        Ok(self.versions_among(self.files(versions).await?))
+    }
+
+    fn versions_among(&self, files: Vec<Object>) -> Vec<(u64, Object)> {
+        files.into_iter().filter_map(|file| Some((version_of(self.name(&file.0))?, file))).collect()
+    }
+
+    /// Returns the last complete checkpoint up to a version, and those later versions that exist.
+    pub(super) async fn segment_at(&self, version: u64) -> Result<Segment> {
+        let mut window = 16_u64;
+        loop {
+            let from = version.saturating_sub(window);
+            let files = self.files(from..=version).await?;
+            let mut checkpoints = BTreeMap::<_, Vec<_>>::new();
+            for file in files.iter().filter(|(_, entry)| entry.size > 0) {
+                if let Some(checkpoint) = checkpoint_of(self.name(&file.0)) {
+                    checkpoints.entry(checkpoint).or_default().push(file.clone());
+                }
+            }
+            let complete =
+                checkpoints.into_iter().rfind(|((_, parts), found)| (1..=found.len()).contains(parts));
+            let checkpoint = complete.map(|((version, parts), found)| (version, found[..parts].to_vec()));
+            if checkpoint.is_some() || from <= self.first {
+                let mut versions = self.versions_among(files);
+                versions.retain(|(version, _)| checkpoint.as_ref().is_none_or(|(last, _)| version > last));
+                return Ok(Segment { checkpoint, versions });
+            }
+            window = window.saturating_mul(8);
+        }
+    }
+
+    /// Returns the files of the current version, or an error that names one that is missing.
+    pub(super) async fn segment(&self) -> Result<Segment> {
+        let segment = self.segment_at(self.last).await?;
+        let mut found = segment.versions.iter().map(|(version, _)| *version);
+        let start = segment.checkpoint.as_ref().map_or(0, |(version, _)| version + 1);
+        match (start..=self.last).find(|version| found.next() != Some(*version)) {
+            Some(version) => Err(invalid(format_args!("its log lacks '{}'", self.path(version)))),
+            None => Ok(segment),
+        }
     }
 }

@@ -1,259 +1,260 @@
 //! Tables whose trees are in memory.
 
+mod definitions;
+mod logs;
+mod merging;
+
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
-use braid_types::{AddressType, Code, SeededRandom, Time};
+use braid_boxed::boxed;
+use braid_types::{AddressType, Entry, Result, SeededRandom, Time};
+use bytes::Bytes;
 use futures::FutureExt;
+use serde_json::{Value, json};
 
-use super::*;
+use super::log::{belongs_to, file_name, version_of};
+use super::{Log, PathChange, Side, State, Tree, Trees, write_checkpoint};
+use crate::{MergeOptions, Stamp, is_in_files};
 
 const LOG: &str = "t/_delta_log/";
-/// The content of a file whose entry has 1 GiB.
-const HUGE: &str = "huge";
 
-/// The content of each path.
-#[derive(Debug, Clone, Default, PartialEq)]
-struct Tree(BTreeMap<String, String>);
+const COMBINE: MergeOptions = MergeOptions { may_combine: true, is_undoing: false };
+const PLAIN: MergeOptions = MergeOptions { may_combine: false, is_undoing: false };
+const REVERT: MergeOptions = MergeOptions { may_combine: true, is_undoing: true };
 
-struct Merge<'a>([&'a Tree; 3]);
+/// A commit with the table `t/`. The first letter of a data file's name is its partition.
+#[derive(Debug, Clone, Default)]
+struct Commit {
+    objects: BTreeMap<String, Entry>,
+    parent: Option<Arc<Commit>>,
+    /// The data of all commits by address, and how often any was read.
+    data: Arc<std::sync::Mutex<Vec<Bytes>>>,
+    reads: Arc<AtomicU64>,
+}
+
+struct Merge<'a>([&'a Commit; 3]);
+
+#[boxed]
+impl Tree for Commit {
+    async fn entry(&self, path: &str) -> Result<Option<Entry>> {
+        Ok(self.objects.get(path).cloned())
+    }
+
+    async fn list(&self, from: &str, until: &str, limit: usize) -> Result<Vec<(String, Entry)>> {
+        let found = self.objects.range(from.to_owned()..until.to_owned()).take(limit);
+        Ok(found.map(|(path, entry)| (path.clone(), entry.clone())).collect())
+    }
+
+    async fn read(&self, _: &str, entry: &Entry) -> Result<Bytes> {
+        self.reads.fetch_add(1, Ordering::Relaxed);
+        if entry.size > crate::FILE_BYTES {
+            return Err(crate::error::too_large("a file is too large"));
+        }
+        Ok(self.data.lock().unwrap()[entry.checksum.parse::<usize>().unwrap()].clone())
+    }
+}
 
 #[boxed]
 impl Trees for Merge<'_> {
-    async fn entry(&self, side: Side, path: &str) -> Result<Option<Entry>> {
-        Ok(self.0[side as usize].0.get(path).map(|content| Entry {
+    fn tree(&self, side: Side, commits_ago: usize) -> Box<dyn Tree + '_> {
+        let mut commits =
+            std::iter::successors(Some(self.0[side as usize]), |commit| commit.parent.as_deref());
+        Box::new(commits.nth(commits_ago).cloned().unwrap_or_default())
+    }
+
+    async fn changes(&self, side: Side, prefix: &str, _: usize) -> Result<Vec<PathChange>> {
+        let trees = [&self.0[0].objects, &self.0[side as usize].objects];
+        let paths: BTreeSet<_> =
+            trees.into_iter().flat_map(BTreeMap::keys).filter(|path| path.starts_with(prefix)).collect();
+        let all = paths.into_iter().map(|path| (path.clone(), trees.map(|tree| tree.get(path).cloned())));
+        Ok(all.filter(|(_, [old, new])| old != new).collect())
+    }
+
+    async fn losses(&self, prefix: &str, limit: usize) -> Result<Vec<PathChange>> {
+        Ok(self
+            .changes(Side::Source, prefix, limit)
+            .await?
+            .into_iter()
+            .filter(|(_, [old, _])| old.is_some())
+            .collect())
+    }
+}
+
+fn now<T>(future: impl Future<Output = Result<T>>) -> Result<T> {
+    future.now_or_never().unwrap()
+}
+
+fn file(kind: &str, name: &str, changes_data: bool) -> Value {
+    json!({kind: {
+        "path": format!("{name}.parquet"),
+        "size": 4,
+        "partitionValues": {"day": name[..1]},
+        "dataChange": changes_data,
+        if kind == "add" { "modificationTime" } else { "deletionTimestamp" }: 1,
+        "stats": r#"{"numRecords": 10}"#,
+    }})
+}
+
+fn column(name: &str) -> Value {
+    json!({"name": name, "type": "string", "nullable": true, "metadata": {}})
+}
+
+fn metadata(columns: &[Value], properties: &Value) -> Value {
+    let schema = json!({"type": "struct", "fields": ([&[column("day")], columns].concat())}).to_string();
+    let format = json!({"provider": "parquet", "options": {}});
+    json!({"metaData": {"id": "t", "format": format, "schemaString": schema, "partitionColumns": ["day"], "configuration": properties}})
+}
+
+fn protocol(features: &[&str]) -> Value {
+    json!({"protocol": {"minReaderVersion": 1, "minWriterVersion": 7, "writerFeatures": features}})
+}
+
+impl Commit {
+    /// Returns a table that has the file `a0` since version 1.
+    fn table() -> Self {
+        Self::default().commit(&[protocol(&[]), metadata(&[], &json!({}))]).append("a0")
+    }
+
+    fn put(mut self, path: &str, content: impl Into<Bytes>) -> Self {
+        let (content, data) = (content.into(), Arc::clone(&self.data));
+        let mut data = data.lock().unwrap();
+        let entry = Entry {
             address: String::new(),
             address_type: AddressType::Relative,
-            size: if content == HUGE { 1 << 30 } else { content.len() as u64 },
-            checksum: content.clone(),
+            size: content.len() as u64,
+            checksum: data.len().to_string(),
             content_type: String::new(),
             metadata: BTreeMap::new(),
             mtime: Time::default(),
-        }))
+        };
+        data.push(content);
+        self.objects.insert(path.to_owned(), entry);
+        self
     }
 
-    async fn changes(&self, side: Side, prefix: &str, _: usize) -> Result<Vec<(String, [Option<Entry>; 2])>> {
-        let (mut changes, paths) =
-            (Vec::new(), self.0.iter().flat_map(|tree| tree.0.keys()).collect::<BTreeSet<_>>());
-        for path in paths {
-            let entries = [self.entry(Side::Base, path).await?, self.entry(side, path).await?];
-            if path.starts_with(prefix) && entries[0] != entries[1] {
-                changes.push((path.clone(), entries));
-            }
-        }
-        Ok(changes)
+    /// Returns the next commit, without some paths.
+    fn without(&self, is_deleted: impl Fn(&str) -> bool) -> Self {
+        let mut next = Self { parent: Some(Arc::new(self.clone())), ..self.clone() };
+        next.objects.retain(|path, _| !is_deleted(path));
+        next
     }
 
-    async fn read(&self, entry: &Entry) -> Result<Bytes> {
-        Ok(entry.checksum.clone().into())
-    }
-}
-
-fn add(name: &str) -> Value {
-    json!({"add": {"path": name, "size": 1, "partitionValues": {}, "dataChange": true, "baseRowId": null}})
-}
-
-impl Tree {
-    fn with_features(features: &[&str]) -> Self {
-        Self::default().commit(&[
-            json!({"protocol": {"minReaderVersion": 1, "minWriterVersion": 7, "writerFeatures": features}}),
-        ])
+    fn log(&self) -> Option<Log<'_>> {
+        now(Log::open(self, "t/")).unwrap()
     }
 
-    fn versions(&self) -> impl Iterator<Item = (u64, &String)> {
-        self.0.iter().filter_map(|(path, content)| {
-            Some((path.strip_prefix(LOG)?.strip_suffix(".json")?.parse().ok()?, content))
-        })
+    fn version(&self) -> u64 {
+        self.log().unwrap().last
     }
 
-    fn with(&self, path: &str, content: Option<&str>) -> Self {
-        let mut tree = self.clone();
-        tree.0.remove(path);
-        tree.0.extend(content.map(|content| (path.to_owned(), content.to_owned())));
-        tree
+    fn state(&self) -> State {
+        now(self.log().unwrap().state()).unwrap()
+    }
+
+    /// Returns the names of the table's files, which must exist.
+    fn files(&self) -> BTreeSet<String> {
+        let files =
+            self.state().files.into_keys().inspect(|file| assert!(self.has(file), "{file} is missing"));
+        files.map(|file| file.replace(".parquet", "")).collect()
+    }
+
+    fn names(&self) -> String {
+        Vec::from_iter(self.files()).join(" ")
+    }
+
+    fn has(&self, name: &str) -> bool {
+        self.objects.contains_key(&format!("t/{name}"))
+    }
+
+    /// Returns the names in the log, without their zeros.
+    fn log_names(&self) -> String {
+        let names = self.objects.keys().filter_map(|path| path.strip_prefix(LOG));
+        Vec::from_iter(names.map(|name| name.replace(&"0".repeat(19), "").replace(&"0".repeat(18), "")))
+            .join(" ")
+    }
+
+    fn actions(&self, name: &str) -> Vec<Value> {
+        let file = now(self.read("", &self.objects[&format!("{LOG}{name}")])).unwrap();
+        super::version::lines(&file).map(|line| serde_json::from_slice(line).unwrap()).collect()
     }
 
     fn commit(&self, actions: &[Value]) -> Self {
-        let version = self.versions().last().map_or(0, |(version, _)| version + 1);
-        self.with_version(version, &actions.iter().map(|action| format!("{action}\n")).collect::<String>())
+        let name = file_name(self.log().map_or(0, |log| log.last + 1));
+        let lines: String = actions.iter().map(|action| format!("{action}\n")).collect();
+        let added = actions.iter().filter_map(|action| action["add"]["path"].as_str());
+        added.fold(self.without(|_| false).put(&format!("{LOG}{name}"), lines), |next, name| {
+            next.put(&format!("t/{name}"), "rows")
+        })
     }
 
-    fn append(&self, name: &str) -> Self {
-        self.commit(&[add(name)]).with(&format!("t/{name}"), Some("rows"))
+    fn rewrite(&self, removed: &str, added: &str, changes_data: bool) -> Self {
+        let removed = removed.split_whitespace().map(|name| file("remove", name, changes_data));
+        self.commit(&Vec::from_iter(
+            removed.chain(added.split_whitespace().map(|name| file("add", name, changes_data))),
+        ))
     }
 
-    fn with_version(&self, version: u64, content: &str) -> Self {
-        self.with(&format!("{LOG}{}", file_name(version)), Some(content))
+    fn append(&self, names: &str) -> Self {
+        self.rewrite("", names, true)
     }
 
-    fn without_version(&self, version: u64) -> Self {
-        self.with(&format!("{LOG}{}", file_name(version)), None)
+    fn checkpoint(&self) -> Self {
+        let (state, version) = (self.state(), self.version());
+        let definition = [("protocol", state.definition.protocol), ("metaData", state.definition.metadata)];
+        let mut actions =
+            definition.into_iter().chain(state.files.values().map(|file| ("add", file.fields())));
+        self.without(|_| false)
+            .put(&format!("{LOG}{version:020}.checkpoint.parquet"), write_checkpoint(&mut actions).unwrap())
+            .put(&format!("{LOG}_last_checkpoint"), json!({"version": version}).to_string())
     }
 
-    /// Replays the log, which must add no file that the table has, and remove none that it lacks.
-    fn files(&self) -> BTreeSet<String> {
-        let mut files = BTreeSet::new();
-        for line in self.versions().flat_map(|(_, content)| content.lines()) {
-            let action: Value = serde_json::from_str(line).unwrap();
-            assert!(action["add"]["path"].as_str().is_none_or(|path| files.insert(path.to_owned())));
-            assert!(action["remove"]["path"].as_str().is_none_or(|path| files.remove(path)));
-        }
-        files
+    fn clean(&self) -> Self {
+        let last = self.version();
+        self.checkpoint()
+            .without(|path| path.strip_prefix(LOG).and_then(belongs_to).is_some_and(|version| version < last))
     }
-}
 
-/// Combines the logs, and merges the data files by path.
-fn merge(base: &Tree, ours: &Tree, theirs: &Tree, seed: u64) -> Result<Tree> {
-    let (stamp, mut merged) = (Stamp::new(Time::from_seconds(1), &SeededRandom::new(seed)), ours.clone());
-    let version = combine(&Merge([base, ours, theirs]), "t/", &stamp).now_or_never().unwrap()?;
-    for path in base
-        .0
-        .keys()
-        .chain(theirs.0.keys())
-        .filter(|path| !path.starts_with(LOG) && base.0.get(*path) != theirs.0.get(*path))
-    {
-        merged = merged.with(path, theirs.0.get(path).map(String::as_str));
-    }
-    merged.0.extend(version.map(|(name, file)| (format!("{LOG}{name}"), String::from_utf8(file).unwrap())));
-    Ok(merged)
-}
-
-#[test]
-fn what_is_not_safe_is_a_conflict_with_its_reason() {
-    let base = Tree::with_features(&["appendOnly"]).append("a");
-    let (appended, did) = (base.append("b"), |action| base.commit(&[action]));
-    let info = |info| did(json!({"commitInfo": info}));
-    let transaction = |version| did(json!({"txn": {"appId": "job", "version": version}}));
-    for (ours, theirs, reason) in [
-        (&appended, &did(json!({"remove": {"path": "a"}})), "version 2 of the source deletes"),
-        (&did(json!({"remove": {"path": "a"}})), &appended, "version 2 of the destination deletes"),
-        (&appended, &did(json!({"add": {"path": "a", "dataChange": false}})), "rewrites"),
-        (&appended, &did(json!({"add": {"path": "a", "dataChange": true, "baseRowId": 1}})), "'baseRowId'"),
-        (&appended, &did(json!({"metaData": {}})), "schema"),
-        (&appended, &did(json!({"protocol": {}})), "protocol"),
-        (&appended, &did(json!({"domainMetadata": {}})), "'domainMetadata'"),
-        (&appended, &did(json!(1)), "no action"),
-        (&appended, &info(json!({"operation": "MERGE"})), "MERGE"),
-        (
-            &appended,
-            &info(json!({"operation": "WRITE", "operationParameters": {"mode": "Overwrite"}})),
-            "no plain append",
-        ),
-        (&appended, &info(json!({"operation": "WRITE", "isBlindAppend": false})), "no plain append"),
-        (&appended, &info(json!({"inCommitTimestamp": 1})), "timestamp"),
-        (&transaction(1), &transaction(2), "'job' wrote to both"),
-        (&appended, &did(add("s3://elsewhere/c")), "not in the table's directory"),
-        (&appended.with("t/c", Some("other rows")), &base.append("c"), "changed or deleted 'c'"),
-        (&appended, &Tree::default(), "dropped"),
-        (&appended, &base.append("c").append("d").without_version(2), "replaced"),
-        (&appended, &base.append("c").without_version(0).without_version(1), "replaced"),
-        (&appended, &base.append("c").with_version(0, "{}"), "replaced"),
-        (&appended.without_version(0), &base.append("c"), "features are not known"),
-        (&appended, &base.with_version(2, HUGE), "bytes of new versions"),
-        (&appended, &base.commit(&vec![json!({"txn": {"appId": "job"}}); 101]), "too many transactions"),
-    ] {
-        let error = merge(&base, ours, theirs, 0).unwrap_err();
-        assert!(
-            error.code() == Code::MergeConflict && error.message().contains(reason),
-            "{error} lacks {reason}"
-        );
+    fn vacuum(&self) -> Self {
+        let live = self.state().files;
+        self.without(|path| !path.starts_with(LOG) && !live.contains_key(&path[2..]))
     }
 }
 
-#[test]
-fn versions_that_are_too_large_together_are_a_conflict() {
-    let (base, stats) = (Tree::with_features(&[]), "1".repeat(crate::FILE_BYTES as usize / 32));
-    let theirs = (0..32).fold(base.clone(), |tree, number: u32| {
-        let mut action = add(&number.to_string());
-        action["add"]["stats"] = stats.as_str().into();
-        tree.commit(&[action]).with(&format!("t/{number}"), Some("rows"))
-    });
-    let error = merge(&base, &base.append("a"), &theirs, 0).unwrap_err();
-    assert!(error.code() == Code::MergeConflict && error.message().contains("for one version"), "{error}");
-}
-
-#[test]
-fn an_unknown_protocol_or_feature_is_a_conflict() {
-    let protocol = |reader, writer| {
-        Tree::default()
-            .commit(&[json!({"protocol": {"minReaderVersion": reader, "minWriterVersion": writer}})])
-    };
-    for (base, reason) in [
-        (Tree::with_features(&["rowTracking"]), "rowTracking"),
-        (protocol(4, 7), "its protocol has a version"),
-        (protocol(3, 8), "its protocol has a version"),
-    ] {
-        let error = merge(&base, &base.append("a"), &base.append("b"), 0).unwrap_err();
-        assert!(error.message().contains(reason), "{error} lacks {reason}");
+/// Merges by path, and applies the corrections.
+fn merge_paths(sides @ [base, ours, _]: [&Commit; 3], options: MergeOptions) -> Result<Commit> {
+    let seed = ours.data.lock().unwrap().len() as u64;
+    let (stamp, mut next) =
+        (Stamp::new(Time::from_seconds(1), &SeededRandom::new(seed)), ours.without(|_| false));
+    let merged = now(super::merge(&Merge(sides), "t/", options, &stamp))?.unwrap();
+    let mut changes = now(Merge(sides).changes(Side::Source, "", 0))?;
+    changes.retain(|(path, _)| base.objects.get(path) == ours.objects.get(path));
+    for (path, entry) in changes.into_iter().map(|(path, [_, new])| (path, new)).chain(merged.entries) {
+        next.objects.remove(&path);
+        next.objects.extend(entry.map(|entry| (path, entry)));
     }
+    Ok(merged.files.into_iter().fold(next, |next, (path, file)| next.put(&path, file)))
 }
 
-#[test]
-fn a_log_with_a_gap_is_a_conflict() {
-    let base = Tree::with_features(&[]).append("a");
-    let error = merge(&base, &base.append("b"), &base.append("c").without_version(1), 0).unwrap_err();
-    assert!(error.message().contains("replaced its log"), "{error}");
-}
-
-#[test]
-fn a_log_with_too_many_changes_is_a_conflict() {
-    let base = Tree::with_features(&[]);
-    let mut theirs = base.append("b");
-    theirs.0.extend((0..100_000).map(|number| (format!("{LOG}{number}"), String::new())));
-    let error = merge(&base, &base.append("a"), &theirs, 0).unwrap_err();
-    assert!(error.message().contains("more than 100000 files"), "{error}");
-}
-
-#[test]
-fn a_log_may_be_cleaned_once_a_merge_or_a_checksum_file_has_its_protocol() {
-    let start = Tree::with_features(&[]);
-    let merged = merge(&start, &start.append("a"), &start.append("b"), 0).unwrap();
-    let checksum = r#"{"protocol": {"minReaderVersion": 1, "minWriterVersion": 2}}"#;
-    for base in [merged, start.append("a").append("b").with(&format!("{LOG}{:020}.crc", 2), Some(checksum))] {
-        let next =
-            merge(&base, &base.append("c").without_version(0), &base.append("d").without_version(0), 1)
-                .unwrap();
-        assert_eq!(Vec::from_iter(next.files()), ["a", "b", "c", "d"]);
+/// Merges, and checks that the destination's log has only moved forward.
+fn merge(sides @ [_, ours, _]: [&Commit; 3], options: MergeOptions) -> Result<Commit> {
+    let next = merge_paths(sides, options)?;
+    let mut versions =
+        ours.objects.iter().filter(|(path, _)| path.strip_prefix(LOG).and_then(version_of).is_some());
+    assert!(
+        versions.all(|(path, old)| next.objects.get(path).is_none_or(|new| new == old))
+            && next.version() >= ours.version()
+    );
+    if next.has("_delta_log/_last_checkpoint") {
+        let version = next.actions("_last_checkpoint")[0]["version"].as_u64().unwrap();
+        assert!(next.has(&format!("_delta_log/{version:020}.checkpoint.parquet")));
     }
+    Ok(next)
 }
 
-#[test]
-fn the_transactions_of_the_source_come_along_once() {
-    let base = Tree::with_features(&[]);
-    let theirs = base.commit(&[json!({"txn": {"appId": "job", "version": 3}})]).append("b");
-    let merged = merge(&base, &base.append("a"), &theirs, 0).unwrap();
-    assert!(merged.versions().last().unwrap().1.contains(r#"{"txn":{"appId":"job","version":3}}"#));
-    assert_eq!(merge(&base, &merged, &theirs, 1).unwrap(), merged);
-}
-
-#[test]
-fn two_runs_of_one_batch_are_not_both_kept() {
-    let base = Tree::with_features(&[]);
-    let run = |name: &str| {
-        base.commit(&[json!({"txn": {"appId": "job", "version": 1}}), add(name)])
-            .with(&format!("t/{name}"), Some("rows"))
-    };
-    let merged = merge(&base, &base.append("a"), &run("first"), 0).unwrap();
-    assert_eq!(merge(&base, &merged, &run("first"), 1).unwrap(), merged);
-    assert!(merge(&base, &merged, &run("second"), 1).unwrap_err().message().contains("'job' wrote to both"));
-}
-
-proptest::proptest! {
-    /// Any three versions stand for every merge, revert and cherry-pick.
-    #[test]
-    fn logs_merge_as_sets_of_files(steps: [(bool, [u8; 3]); 16]) {
-        let mut trees = vec![Tree::with_features(&[])];
-        for (index, (is_append, picks)) in (0..).zip(steps) {
-            let [base, ours, theirs] = picks.map(|pick| &trees[usize::from(pick) % trees.len()]);
-            if is_append {
-                trees.push(ours.append(&index.to_string()));
-                continue;
-            }
-            let merged = merge(base, ours, theirs, index).unwrap();
-            let expected = &(&ours.files() | &(&theirs.files() - &base.files())) - &(&base.files() - &theirs.files());
-            assert_eq!(merged.files(), expected);
-            assert!(expected.iter().all(|name| merged.0.contains_key(&format!("t/{name}"))));
-            assert!(merged.versions().map(|(version, _)| version).eq(0..merged.versions().count() as u64));
-            trees.push(merged);
-        }
-    }
+#[track_caller]
+fn assert_refused(sides: [&Commit; 3], options: MergeOptions, reason: &str) {
+    let error = merge_paths(sides, options).map(|merged| merged.log_names()).expect_err(reason);
+    assert!(is_in_files(&error) && error.message().contains(reason), "{error} lacks {reason}");
 }

@@ -3,43 +3,56 @@
 use braid_types::Result;
 use serde_json::{Map, Value};
 
-use crate::error::conflict;
+use super::file_action::FileAction;
+use crate::error::invalid;
+use crate::plan::{FileId, Operation, OperationKind};
 
-/// The key in the `commitInfo` of a version that a merge wrote, and the version of what is under it.
+/// The key in the `commitInfo` of a version that a merge wrote.
 pub(super) const MARK: &str = "braidMerge";
-pub(super) const FORMAT: u64 = 1;
+
+/// The formats of what is under that key. The first says that the version appends files, or takes appended ones back.
+pub(super) const APPEND_FORMAT: u64 = 1;
+pub(super) const REWRITE_FORMAT: u64 = 2;
 
 /// Maximum size of an action.
 const LINE_BYTES: usize = 4 << 20;
 
-/// Maximum number of applications that record their progress in one version.
-const TRANSACTIONS: usize = 100;
-
-/// The fields of an added file that do not depend on the version that adds it.
-const PLAIN_FIELDS: [&str; 8] = [
-    "path",
-    "partitionValues",
-    "size",
-    "modificationTime",
-    "dataChange",
-    "stats",
-    "tags",
-    "clusteringProvider",
+/// The keys of a `commitInfo` that describe one commit, and so are not carried over to another.
+const COMMIT_KEYS: [&str; 13] = [
+    "clientVersion",
+    "engineInfo",
+    "inCommitTimestamp",
+    "isBlindAppend",
+    "isolationLevel",
+    "operation",
+    "operationMetrics",
+    "operationParameters",
+    "readVersion",
+    "timestamp",
+    "txnId",
+    "version",
+    MARK,
 ];
 
-/// What a version does, if it only appends or is marked.
+/// What a version does.
 #[derive(Debug, Default)]
 pub(super) struct Version {
-    /// The paths of files, whether each is added, and the action.
-    pub(super) files: Vec<(String, bool, Value)>,
+    pub(super) operation: Operation,
+    /// The actions of the files that it adds, and of those that it removes.
+    pub(super) files: [Vec<(FileId, FileAction)>; 2],
     /// The ids of applications, with their `txn` actions.
     pub(super) transactions: Vec<(String, Value)>,
+    /// Whether it changes the protocol or the metadata.
+    pub(super) redefines: bool,
+    /// Whether only a comparison of whole states tells what it changes.
+    pub(super) needs_state: bool,
+    /// Whether a merge wrote it.
+    pub(super) is_merged: bool,
+    pub(super) unknown_action: Option<String>,
+    pub(super) in_commit_timestamp: Option<i64>,
 }
 
-/// Checks that a version of a log only appends.
-///
-/// # Errors
-/// [`Code::MergeConflict`](braid_types::Code::MergeConflict) says what else it does.
+/// Checks that a version of a log can be read.
 pub fn check_version(file: &[u8]) -> Result<()> {
     Version::parse(file).map(drop)
 }
@@ -50,69 +63,69 @@ pub(super) fn lines(file: &[u8]) -> impl Iterator<Item = &[u8]> {
 
 pub(super) fn parse_line(line: &[u8]) -> Result<Map<String, Value>> {
     let parsed = (line.len() <= LINE_BYTES).then(|| serde_json::from_slice(line).ok()).flatten();
-    parsed.ok_or_else(|| conflict("has a line that is too long or no action"))
+    parsed.ok_or_else(|| invalid("has a line that is too long or no action"))
+}
+
+/// Calls `each` with the name and the fields of each action. An error's message continues a sentence about the file.
+pub(super) fn for_each_action(file: &[u8], each: &mut dyn FnMut(&str, Value) -> Result<()>) -> Result<()> {
+    for line in lines(file) {
+        for (name, action) in parse_line(line)?.into_iter().filter(|(_, action)| action.is_object()) {
+            each(&name, action)?;
+        }
+    }
+    Ok(())
 }
 
 impl Version {
-    /// An error's message continues a sentence about the version.
     pub(super) fn parse(file: &[u8]) -> Result<Self> {
-        let (mut version, mut is_marked) = (Self::default(), false);
-        for line in lines(file) {
-            for (name, action) in parse_line(line)?.into_iter().filter(|(_, action)| !action.is_null()) {
-                let text = |key: &str| {
-                    action[key]
-                        .as_str()
-                        .map(str::to_owned)
-                        .ok_or_else(|| conflict(format_args!("has '{name}' without '{key}'")))
-                };
-                match name.as_str() {
-                    "commitInfo" if action[MARK]["format"] == FORMAT => is_marked = true,
-                    "commitInfo" => check_operation(&action)?,
-                    "add" => {
-                        check_added(&action)?;
-                        version.files.push((text("path")?, true, action));
-                    }
-                    "remove" if is_marked => version.files.push((text("path")?, false, action)),
-                    "txn" if version.transactions.len() == TRANSACTIONS => {
-                        return Err(conflict("has too many transactions"));
-                    }
-                    "txn" => version.transactions.push((text("appId")?, action)),
-                    "remove" | "cdc" => return Err(conflict("deletes or rewrites rows")),
-                    "metaData" => return Err(conflict("changes the schema or the properties")),
-                    "protocol" => return Err(conflict("changes the protocol")),
-                    _ => return Err(conflict(format_args!("has the action '{name:.64}'"))),
+        let (mut version, mut info, mut changes_rows) = (Self::default(), Value::Null, false);
+        for_each_action(file, &mut |name, action| {
+            match name {
+                "commitInfo" => info = action,
+                "add" | "remove" => {
+                    changes_rows |= action["dataChange"] != false;
+                    version.needs_state |= name == "remove" && action["partitionValues"].is_null();
+                    version.files[usize::from(name == "remove")].push(FileAction::new(&action)?);
                 }
+                "txn" => {
+                    let application =
+                        action["appId"].as_str().ok_or_else(|| invalid("has 'txn' without 'appId'"))?;
+                    version.transactions.push((application.to_owned(), action));
+                }
+                "metaData" | "protocol" => version.redefines = true,
+                "domainMetadata" => version.needs_state = true,
+                "cdc" => {}
+                _ => version.unknown_action = Some(format!("{name:.64}")),
             }
-        }
+            Ok(())
+        })?;
+        let [added, removed] =
+            version.files.each_ref().map(|files| Vec::from_iter(files.iter().map(|(id, _)| id.clone())));
+        // Files that are there already are added again, for example with new statistics.
+        version.needs_state |= !changes_rows && removed.is_empty() && !added.is_empty();
+        let kind = match info[MARK]["format"].as_u64() {
+            _ if !changes_rows => OperationKind::Compaction,
+            Some(APPEND_FORMAT) => OperationKind::Append,
+            None if removed.is_empty() && is_append(&info) => OperationKind::Append,
+            _ => OperationKind::Overwrite,
+        };
+        let applications = serde_json::from_value(info[MARK]["applications"].clone()).unwrap_or_else(|_| {
+            version.transactions.iter().map(|(application, _)| application.clone()).collect()
+        });
+        let mut properties = info.as_object().cloned().unwrap_or_default();
+        properties.retain(|key, _| !COMMIT_KEYS.contains(&key.as_str()));
+        version.operation = Operation { kind, added, removed, properties, applications };
+        version.is_merged = info[MARK].is_object();
+        version.in_commit_timestamp = info["inCommitTimestamp"].as_i64();
         Ok(version)
     }
 }
 
 /// An overwrite of an empty partition, or a merge that only inserts, removes no file, but depends on the rows that it saw.
-fn check_operation(info: &Value) -> Result<()> {
-    if !info["inCommitTimestamp"].is_null() {
-        return Err(conflict("has an in-commit timestamp"));
-    }
+fn is_append(info: &Value) -> bool {
     let parameters = &info["operationParameters"];
     let mode = parameters["mode"].as_str().or(parameters["outputMode"].as_str()).unwrap_or("append");
-    match info["operation"].as_str().unwrap_or("WRITE") {
-        "VACUUM START" | "VACUUM END" => Ok(()),
-        "WRITE" | "STREAMING UPDATE"
-            if mode.eq_ignore_ascii_case("append") && info["isBlindAppend"] != false =>
-        {
-            Ok(())
-        }
-        operation => Err(conflict(format_args!("is no plain append ({operation:.64})"))),
-    }
-}
-
-fn check_added(file: &Value) -> Result<()> {
-    if file["dataChange"] != true {
-        return Err(conflict("deletes or rewrites rows"));
-    }
-    let mut fields = file.as_object().into_iter().flatten();
-    match fields.find(|(key, value)| !value.is_null() && !PLAIN_FIELDS.contains(&key.as_str())) {
-        Some((key, _)) => Err(conflict(format_args!("adds a file with '{key:.64}'"))),
-        None => Ok(()),
-    }
+    matches!(info["operation"].as_str().unwrap_or("WRITE"), "WRITE" | "STREAMING UPDATE")
+        && mode.eq_ignore_ascii_case("append")
+        && info["isBlindAppend"] != false
 }

@@ -142,15 +142,9 @@ impl Metadata {
             .checked()?;
         table.layout.check(table.format_version)?;
         let origin = std::mem::replace(&mut table.location, location);
-        table.braid = Notes::default();
-        table.braid.origin = Some(origin.trim_end_matches('/').to_owned());
-        let elsewhere = PATH_PROPERTIES.into_iter().find(|key| table.properties.contains_key(*key));
-        if let Some(what) = elsewhere.or_else(|| table.manifest_lists().find(|list| !table.owns(list))) {
-            return Err(invalid(format_args!(
-                "all files of the table must be in its location '{origin}', but it has '{what}'"
-            )));
-        }
-        table.finish(Some(uri), stamp);
+        let paths = PATH_PROPERTIES.into_iter().filter_map(|key| table.properties.remove(key));
+        table.braid = Notes::registered(&origin, paths);
+        table.finish_without_expiry(Some(uri), stamp);
         Ok(Self::Table(Box::new(table)))
     }
 }

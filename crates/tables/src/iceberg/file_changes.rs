@@ -1,4 +1,4 @@
-//! The data files in which two versions of a table differ. Only manifests that one of them lacks are read.
+//! Reading the manifests of a table within a limit.
 
 use std::collections::{HashMap, HashSet};
 
@@ -20,13 +20,6 @@ const READ_AT_ONCE: usize = 16;
 pub trait Files: Sync {
     /// Returns the file at a URI. Fails for one that is larger than [`FILE_BYTES`](crate::FILE_BYTES).
     async fn read(&self, uri: &str) -> Result<Bytes>;
-}
-
-/// The paths of the data files that a version has and the base lacks, and the reverse.
-#[derive(Debug, Default)]
-pub(crate) struct FileChanges {
-    pub(crate) added: HashSet<String>,
-    pub(crate) removed: HashSet<String>,
 }
 
 /// The manifests that were read for one table.
@@ -59,54 +52,43 @@ impl<'a> Manifests<'a> {
 
     /// Returns the manifests of a version's current snapshot.
     pub(crate) async fn list(&self, version: &TableMetadata) -> Result<Vec<Listed>> {
-        match version.current_snapshot() {
-            Some(snapshot) => read_list(&self.file(&snapshot.manifest_list).await?),
+        self.list_at(version.current_manifest_list()).await
+    }
+
+    pub(crate) async fn list_at(&self, uri: Option<&str>) -> Result<Vec<Listed>> {
+        match uri {
+            Some(uri) => read_list(&self.file(uri).await?),
             None => Ok(Vec::new()),
         }
     }
 
     pub(crate) async fn load(&mut self, manifests: &[&Listed]) -> Result<()> {
-        if manifests.iter().any(|listed| listed.content != 0) {
-            return Err(conflict("the sides have different delete files"));
-        }
         let new: Vec<_> = manifests.iter().filter(|listed| !self.read.contains_key(&listed.path)).collect();
         for new in new.chunks(READ_AT_ONCE) {
             let reads: Vec<_> = new.iter().map(|listed| self.file(&listed.path)).collect();
             for (file, listed) in try_join_all(reads).await?.into_iter().zip(new) {
-                let manifest = Manifest::read(&file)?;
-                self.bytes += manifest.size() + file.len();
-                if self.bytes > self.most_bytes {
-                    return Err(conflict(format_args!(
-                        "the sides differ in more than {} bytes of manifests",
-                        self.most_bytes
-                    )));
-                }
-                self.read.insert(listed.path.clone(), manifest);
+                self.add(listed, &file)?;
             }
         }
+        Ok(())
+    }
+
+    /// Keeps a manifest that was read or written.
+    pub(crate) fn add(&mut self, listed: &Listed, file: &[u8]) -> Result<()> {
+        let manifest = Manifest::read(file)?;
+        self.bytes += manifest.size() + file.len();
+        if self.bytes > self.most_bytes {
+            return Err(conflict(format_args!(
+                "it needs more than {} bytes of manifests to be read",
+                self.most_bytes
+            )));
+        }
+        self.read.insert(listed.path.clone(), manifest);
         Ok(())
     }
 
     /// Returns a manifest that was loaded.
     pub(crate) fn get(&self, listed: &Listed) -> &Manifest {
         &self.read[&listed.path]
-    }
-
-    pub(crate) async fn changes(&mut self, base: &[Listed], version: &[Listed]) -> Result<FileChanges> {
-        let (old, new) =
-            (self.paths(&unshared(base, version)).await?, self.paths(&unshared(version, base)).await?);
-        Ok(FileChanges { added: &new - &old, removed: &old - &new })
-    }
-
-    async fn paths(&mut self, manifests: &[&Listed]) -> Result<HashSet<String>> {
-        self.load(manifests).await?;
-        let mut paths = HashSet::new();
-        for file in manifests.iter().flat_map(|listed| self.get(listed).files()) {
-            let file = file?;
-            if !file.is_data || !paths.insert(file.path.to_owned()) {
-                return Err(conflict(format_args!("'{}' was appended twice, or is no data file", file.path)));
-            }
-        }
-        Ok(paths)
     }
 }

@@ -1,11 +1,14 @@
-//! The schemas, partition specs and sort orders of a table. They refer to each other by ids, so a merge treats them as one.
+//! The schemas, partition specs and sort orders of a table. Files refer to them by ids, so a merge keeps all of them.
+
+use std::collections::BTreeSet;
 
 use braid_types::Result;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
-use super::schema::{Schema, add_schema, next_id};
+use super::schema::{Schema, add_schema, clashing_field, next_id};
 use crate::error::{conflict, invalid};
+use crate::plan::three_way;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -142,29 +145,108 @@ impl Layout {
         spec.fields.iter().filter_map(describe).collect()
     }
 
-    /// Returns the layout with which the files of both sides of a merge can be read.
-    pub(crate) fn merged<'a>(base: &Self, ours: &'a Self, theirs: &'a Self) -> Result<&'a Self> {
-        let changed = match (ours == base, theirs == base) {
-            _ if ours == theirs => return Ok(ours),
-            (true, _) => theirs,
-            (_, true) => ours,
-            _ => return Err(conflict("both sides changed its schema, partitioning or sort order")),
+    /// Returns the ids of the specs under which equal partition values have equal bytes.
+    pub(crate) fn exact_specs(&self) -> impl Iterator<Item = i64> {
+        let inexact: BTreeSet<_> = self.schemas.iter().flat_map(Schema::inexact_ids).collect();
+        let is_exact =
+            move |term: &Term| term.transform.starts_with("bucket") || !inexact.contains(&term.source_id);
+        self.partition_specs
+            .iter()
+            .filter(move |spec| spec.fields.iter().all(&is_exact))
+            .map(|spec| spec.spec_id.into())
+    }
+
+    /// Returns the current schema without its id, the current spec and the current order.
+    fn current(&self) -> (Option<Schema>, Option<&PartitionSpec>, Option<&SortOrder>) {
+        let mut schema = self.schema().ok().cloned();
+        schema.iter_mut().for_each(|schema| schema.schema_id = 0);
+        (
+            schema,
+            self.spec().ok(),
+            self.sort_orders.iter().find(|order| order.order_id == self.default_sort_order_id),
+        )
+    }
+
+    pub(crate) fn is_like(&self, other: &Self) -> bool {
+        self.current() == other.current()
+    }
+
+    /// Merges the layouts of the base, the destination and the source. `brings_files` says which of the last two has files that
+    /// the other lacks.
+    pub(crate) fn merged(sides @ [base, ours, theirs]: [&Self; 3], brings_files: [bool; 2]) -> Result<Self> {
+        let mut merged = ours.clone();
+        if ours == theirs || theirs.is_like(base) && !brings_files[1] {
+            return Ok(merged);
+        }
+        let current = sides.map(Self::current);
+        let disputed = |what| conflict(format_args!("both sides changed its {what}"));
+        let schema = three_way(current.each_ref().map(|side| side.0.as_ref()))
+            .flatten()
+            .ok_or_else(|| disputed("schema"))?;
+        let spec = three_way(current.each_ref().map(|side| side.1))
+            .flatten()
+            .ok_or_else(|| disputed("partitioning"))?;
+        let order = three_way(current.each_ref().map(|side| side.2))
+            .flatten()
+            .ok_or_else(|| disputed("sort order"))?;
+        merged.include(theirs)?;
+        merged.current_schema_id = merged.add_schema(schema);
+        (merged.default_spec_id, merged.default_sort_order_id) = (spec.spec_id, order.order_id);
+        for (side, _) in [ours, theirs].into_iter().zip(brings_files).filter(|(_, brings)| *brings) {
+            let written = side.schema()?;
+            if let Some(name) = schema.needs_more_than(written) {
+                return Err(conflict(format_args!(
+                    "one side made '{name}' required, and the other's rows may lack it"
+                )));
+            }
+            if let Some(name) = schema.narrower_than(written) {
+                return Err(conflict(format_args!(
+                    "the type of '{name}' would not hold the new rows of one side"
+                )));
+            }
+            if written.ids().difference(&schema.ids()).any(|id| *id > ours.last_column_id) {
+                return Err(conflict("the destination lacks a schema that the source wrote with"));
+            }
+        }
+        Ok(merged)
+    }
+
+    /// Adds the schemas, specs and orders of another layout. An id that files refer to must mean the same in both.
+    pub(crate) fn include(&mut self, other: &Self) -> Result<()> {
+        let clash = |what: String| {
+            conflict(format_args!(
+                "each side uses the id of {what} for another one; to replace the table, drop it in the destination first"
+            ))
         };
-        if !changed.extends(base) {
-            return Err(conflict(
-                "one side lacks a schema, a partitioning or a sort order that the other wrote with",
-            ));
+        if let Some((id, name)) = clashing_field(&self.schemas, &other.schemas) {
+            return Err(clash(format!("column {id} ('{name}')")));
         }
-        match changed.schema()?.needs_more_than(base.schema()?) {
-            Some(name) => Err(conflict(format_args!(
-                "one side made '{name}' required, and the other's rows may lack it"
-            ))),
-            None => Ok(changed),
+        for schema in &other.schemas {
+            self.add_schema(schema);
         }
+        for spec in &other.partition_specs {
+            match self.partition_specs.iter().find(|known| known.spec_id == spec.spec_id) {
+                Some(known) if known != spec => {
+                    return Err(clash(format!("partition spec {}", spec.spec_id)));
+                }
+                Some(_) => {}
+                None => self.partition_specs.push(spec.clone()),
+            }
+        }
+        for order in &other.sort_orders {
+            match self.sort_orders.iter().find(|known| known.order_id == order.order_id) {
+                Some(known) if known != order => return Err(clash(format!("sort order {}", order.order_id))),
+                Some(_) => {}
+                None => self.sort_orders.push(order.clone()),
+            }
+        }
+        self.last_column_id = self.last_column_id.max(other.last_column_id);
+        self.last_partition_id = self.last_partition_id.max(other.last_partition_id);
+        Ok(())
     }
 
     /// Returns whether every id of `older` still means the same.
-    fn extends(&self, older: &Self) -> bool {
+    pub(crate) fn extends(&self, older: &Self) -> bool {
         self.schemas.starts_with(&older.schemas)
             && self.partition_specs.starts_with(&older.partition_specs)
             && self.sort_orders.starts_with(&older.sort_orders)

@@ -1,12 +1,11 @@
 //! Manifests: lists of data files, and copies with some of them.
 
-use std::collections::HashSet;
-
 use braid_types::Result;
 
 use super::manifest_list::Listed;
 use crate::avro::{Container, Value};
 use crate::error::{conflict, invalid};
+use crate::plan::FileId;
 use crate::stamp::Stamp;
 
 /// The ids of an entry's fields.
@@ -15,13 +14,17 @@ const SNAPSHOT_ID: &[i64] = &[1];
 const SEQUENCE_NUMBER: &[i64] = &[3];
 const FILE_SEQUENCE_NUMBER: &[i64] = &[4];
 const PATH: &[i64] = &[2, 100];
+const PARTITION: &[i64] = &[2, 102];
 const ROWS: &[i64] = &[2, 103];
 const BYTES: &[i64] = &[2, 104];
 const CONTENT: &[i64] = &[2, 134];
 const FIRST_ROW_ID: &[i64] = &[2, 142];
+const VECTOR_OFFSET: &[i64] = &[2, 144];
+const VECTOR_BYTES: &[i64] = &[2, 145];
 
-const ADDED: usize = 1;
-const DELETED: usize = 2;
+const EQUALITY_DELETES: i64 = 2;
+
+const DELETED: usize = Status::Deleted as usize;
 
 /// Maximum number of entries in a manifest.
 const ENTRIES: usize = 2_000_000;
@@ -29,13 +32,35 @@ const ENTRIES: usize = 2_000_000;
 #[derive(Debug)]
 pub(crate) struct Manifest(Container);
 
+/// What the snapshot of a manifest did to a file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Status {
+    Existing,
+    Added,
+    Deleted,
+}
+
+/// The fields of an entry that it can inherit from the manifest list.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Numbers {
+    pub(crate) snapshot: i64,
+    pub(crate) sequence: i64,
+    pub(crate) file_sequence: i64,
+    pub(crate) first_row_id: Option<i64>,
+}
+
+/// Gives the file with an id its status and its numbers in a copy, or leaves it out.
+pub(crate) type Edit<'a> = dyn Fn(&str, Numbers) -> Option<(Status, Numbers)> + 'a;
+
 /// A file of a manifest that is not marked as deleted.
 pub(crate) struct DataFile<'a> {
     pub(crate) path: &'a str,
     pub(crate) rows: i64,
+    /// Deletion vectors share a file, so each has the size of its part.
     pub(crate) bytes: i64,
     /// Whether it has rows, rather than deletes.
     pub(crate) is_data: bool,
+    pub(crate) deletes_by_equality: bool,
     status: usize,
     record: Value<'a>,
 }
@@ -70,72 +95,106 @@ impl Manifest {
         Some(DataFile {
             path: get(PATH).text()?,
             rows: get(ROWS).long().filter(|rows| *rows >= 0)?,
-            bytes: get(BYTES).long()?,
+            bytes: get(VECTOR_BYTES).long().or(get(BYTES).long())?,
             is_data: get(CONTENT).long().unwrap_or(0) == 0,
+            deletes_by_equality: get(CONTENT).long() == Some(EQUALITY_DELETES),
             status: usize::try_from(get(STATUS).long()?).ok().filter(|status| *status <= DELETED)?,
             record,
         })
     }
 
-    /// Returns a copy with only the `wanted` files, as added by the snapshot that `listed` names. They inherit their sequence
-    /// numbers and row ids from the list.
-    pub(crate) fn with_added(
-        &self,
-        wanted: &HashSet<String>,
-        listed: &mut Listed,
-        stamp: &Stamp,
-    ) -> Result<Vec<u8>> {
-        let (schema, snapshot) = (&self.0.header.schema, listed.added_snapshot_id);
-        self.copy(listed, stamp, |file| {
-            file.status = ADDED;
-            schema.set(&mut file.record, STATUS, Value::Long(ADDED as i64));
-            schema.set(&mut file.record, SNAPSHOT_ID, Value::Long(snapshot));
-            for inherited in [SEQUENCE_NUMBER, FILE_SEQUENCE_NUMBER, FIRST_ROW_ID] {
-                schema.set(&mut file.record, inherited, Value::Null);
-            }
-            Ok(wanted.contains(file.path))
+    /// Decodes the files with their numbers, given the manifest's place in a list.
+    pub(crate) fn numbered(&self, listed: &Listed) -> impl Iterator<Item = Result<(DataFile<'_>, Numbers)>> {
+        let mut next_row = listed.first_row_id;
+        self.files().map(move |file| {
+            let file = file?;
+            let get = |ids| self.0.header.schema.get(&file.record, ids).long();
+            let first_row_id =
+                get(FIRST_ROW_ID).or_else(|| next_row.replace(next_row?.saturating_add(file.rows)));
+            let sequence = get(SEQUENCE_NUMBER).unwrap_or(listed.sequence_number);
+            let is_added = file.status == Status::Added as usize;
+            let file_sequence =
+                get(FILE_SEQUENCE_NUMBER).unwrap_or(if is_added { listed.sequence_number } else { sequence });
+            let snapshot = get(SNAPSHOT_ID).unwrap_or(listed.added_snapshot_id);
+            Ok((file, Numbers { snapshot, sequence, file_sequence, first_row_id }))
         })
     }
 
-    /// Returns a copy without the `unwanted` files. The others keep their snapshots, sequence numbers and row ids.
-    pub(crate) fn without(
-        &self,
-        unwanted: &HashSet<String>,
-        listed: &mut Listed,
-        stamp: &Stamp,
-    ) -> Result<Vec<u8>> {
-        let (schema, mut next_row) = (&self.0.header.schema, listed.first_row_id);
-        self.copy(listed, stamp, |file| {
-            let is_kept = !unwanted.contains(file.path);
-            // An inherited row id depends on the files before it.
-            if let (Some(first), None) = (next_row, schema.get(&file.record, FIRST_ROW_ID).long()) {
-                next_row = Some(first.saturating_add(file.rows));
-                if is_kept && !schema.set(&mut file.record, FIRST_ROW_ID, Value::Long(first)) {
-                    return Err(conflict("the rows in a manifest of an older format would get other ids"));
-                }
-            }
-            Ok(is_kept)
-        })
+    /// Deletion vectors share a file, so their ids have their offsets too.
+    pub(crate) fn id(&self, file: &DataFile<'_>) -> FileId {
+        match self.0.header.schema.get(&file.record, VECTOR_OFFSET).long() {
+            Some(offset) => format!("{}#{offset}", file.path).into(),
+            None => file.path.into(),
+        }
     }
 
-    /// Writes the files for which `edit` returns true, and counts them in `listed`.
-    fn copy(
+    /// Returns a text that is equal for equal partition values.
+    pub(crate) fn partition(&self, file: &DataFile<'_>) -> String {
+        let Value::Record(values) = self.0.header.schema.get(&file.record, PARTITION) else {
+            return String::new();
+        };
+        let text = |value: &Value<'_>| match value {
+            Value::Long(number) => format!("{number},"),
+            value => format!("x{},", hex::encode(value.bytes().unwrap_or_default())),
+        };
+        values.iter().map(text).collect()
+    }
+
+    /// Writes the files to which `edit` gives a status and numbers, and counts them in `copy`.
+    pub(crate) fn copy(
         &self,
-        listed: &mut Listed,
+        listed: &Listed,
+        copy: &mut Listed,
         stamp: &Stamp,
-        mut edit: impl FnMut(&mut DataFile<'_>) -> Result<bool>,
+        edit: &Edit<'_>,
     ) -> Result<Vec<u8>> {
-        (listed.files, listed.rows) = Default::default();
-        let records = self.files().filter_map(|file| {
-            let kept = file.and_then(|mut file| Ok(edit(&mut file)?.then_some(file))).transpose()?;
-            Some(kept.map(|file| {
-                listed.files[file.status] += 1;
-                listed.rows[file.status] = listed.rows[file.status].saturating_add(file.rows);
-                file.record
-            }))
+        (copy.files, copy.rows, copy.min_sequence_number) = ([0; 3], [0; 3], copy.sequence_number);
+        let records = self.numbered(listed).map(|found| {
+            let (mut file, old) = found?;
+            let Some((status, numbers)) = edit(&self.id(&file), old) else { return Ok(None) };
+            let status = self.renumber(&mut file.record, status, numbers, copy)? as usize;
+            copy.files[status] += 1;
+            copy.rows[status] = copy.rows[status].saturating_add(file.rows);
+            copy.min_sequence_number = copy.min_sequence_number.min(numbers.sequence);
+            Ok(Some(file.record))
         });
-        let file = self.0.header.write(records, stamp.id)?;
-        listed.length = file.len() as i64;
+        let file = self.0.header.write(records.filter_map(Result::transpose), stamp.id)?;
+        copy.length = file.len() as i64;
         Ok(file)
+    }
+
+    /// Sets the status and the numbers of the next entry of `copy`. Returns the status that it got.
+    fn renumber(
+        &self,
+        record: &mut Value<'_>,
+        mut status: Status,
+        numbers: Numbers,
+        copy: &mut Listed,
+    ) -> Result<Status> {
+        let mut set = |ids, number: Option<i64>| {
+            self.0.header.schema.set(record, ids, number.map_or(Value::Null, Value::Long))
+        };
+        if !set(FIRST_ROW_ID, numbers.first_row_id)
+            && numbers.first_row_id.is_some()
+            && status == Status::Existing
+        {
+            return Err(conflict("the rows in a manifest of an older format would get other ids"));
+        }
+        // A manifest of format 1 has one sequence number for all files. Unless that is 0, only added files inherit it.
+        if !set(SEQUENCE_NUMBER, Some(numbers.sequence)) {
+            if copy.files != [0; 3] && copy.sequence_number != numbers.sequence {
+                return Err(conflict(
+                    "the files in a manifest of format 1 would need different sequence numbers",
+                ));
+            }
+            copy.sequence_number = numbers.sequence;
+            if numbers.sequence != 0 && status == Status::Existing {
+                status = Status::Added;
+            }
+        }
+        set(FILE_SEQUENCE_NUMBER, Some(numbers.file_sequence));
+        set(SNAPSHOT_ID, Some(numbers.snapshot));
+        set(STATUS, Some(status as i64));
+        Ok(status)
     }
 }

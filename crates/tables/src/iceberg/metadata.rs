@@ -127,11 +127,6 @@ impl Metadata {
         }
     }
 
-    /// Returns the location from which a table was registered, where its older files are.
-    pub fn origin(&self) -> Option<&str> {
-        self.table()?.braid.origin.as_deref()
-    }
-
     /// Returns its properties.
     pub fn properties(&self) -> &BTreeMap<String, String> {
         match self {

@@ -152,6 +152,28 @@ impl Schema {
             .map(|member| member.name)
     }
 
+    /// Returns the name of a field whose values, as they were written with `older`, its type cannot hold.
+    pub(crate) fn narrower_than(&self, older: &Self) -> Option<&str> {
+        let older: BTreeMap<_, _> = older.members().iter().map(|member| (member.id, member.kind)).collect();
+        let is_narrower =
+            |member: &Member<'_>| older.get(&member.id).is_some_and(|old| !member.kind.holds(old));
+        self.members().into_iter().find(is_narrower).map(|member| member.name)
+    }
+
+    pub(crate) fn has_identifier(&self) -> bool {
+        !self.identifier_field_ids.is_empty()
+    }
+
+    /// Returns the fields whose equal values can have different bytes.
+    pub(crate) fn inexact_ids(&self) -> impl Iterator<Item = i32> {
+        let is_inexact =
+            |name: &str| ["float", "double", "decimal", "uuid"].iter().any(|start| name.starts_with(start));
+        let members = self.members().into_iter();
+        members
+            .filter(move |member| matches!(member.kind, Type::Primitive(name) if is_inexact(name)))
+            .map(|member| member.id)
+    }
+
     /// Numbers the fields from 1, those of a struct before what is in them. Returns the new ids by the old ones.
     pub(crate) fn renumber(&mut self) -> BTreeMap<i32, i32> {
         let mut ids = BTreeMap::new();
@@ -190,6 +212,24 @@ fn renumber(mut members: Vec<(&mut i32, &mut Type)>, ids: &mut BTreeMap<i32, i32
     }
 }
 
+/// Returns the id and the name of a field of `theirs` that is another field in `ours`. Fields can be renamed and widened, so it
+/// is enough that any two schemas agree on one.
+pub(crate) fn clashing_field<'a>(ours: &[Schema], theirs: &'a [Schema]) -> Option<(i32, &'a str)> {
+    let known: BTreeMap<_, _> = ours
+        .iter()
+        .flat_map(Schema::members)
+        .map(|member| ((member.id, member.parent, member.name), member.kind))
+        .collect();
+    let mut unmatched: BTreeSet<_> = known.keys().map(|(id, ..)| *id).collect();
+    for Member { id, parent, name, kind, .. } in theirs.iter().flat_map(Schema::members) {
+        if known.get(&(id, parent, name)).is_some_and(|other| other.holds(kind) || kind.holds(other)) {
+            unmatched.remove(&id);
+        }
+    }
+    let mut members = theirs.iter().flat_map(Schema::members);
+    members.find(|member| unmatched.contains(&member.id)).map(|member| (member.id, member.name))
+}
+
 /// Adds a schema to a list, unless one there has its fields. Returns its id.
 pub(crate) fn add_schema(schemas: &mut Vec<Schema>, schema: &Schema) -> i32 {
     if let Some(same) = schemas.iter().find(|known| known.has_fields_of(schema)) {
@@ -203,6 +243,33 @@ pub(crate) fn add_schema(schemas: &mut Vec<Schema>, schema: &Schema) -> i32 {
 /// Returns the id after the highest, and at least `first`.
 pub(crate) fn next_id(ids: impl Iterator<Item = i32>, first: i32) -> i32 {
     ids.map(|id| id.saturating_add(1)).fold(first, i32::max)
+}
+
+impl Type {
+    /// Returns whether it is `other`, or a promotion of it. The members of nested types are compared by themselves.
+    fn holds(&self, other: &Self) -> bool {
+        let decimal = |name: &str| {
+            let (precision, scale) = name.strip_prefix("decimal(")?.strip_suffix(')')?.split_once(',')?;
+            Some((precision.trim().parse::<u8>().ok()?, scale.trim().parse::<u8>().ok()?))
+        };
+        match (self, other) {
+            (Self::Nested(new), Self::Nested(old)) => {
+                std::mem::discriminant(&**new) == std::mem::discriminant(&**old)
+            }
+            (_, Self::Primitive(old)) if old == "unknown" => true,
+            (Self::Primitive(new), Self::Primitive(old)) => {
+                new == old
+                    || matches!(
+                        (&**old, &**new),
+                        ("int", "long") | ("float", "double") | ("date", "timestamp" | "timestamp_ns")
+                    )
+                    || decimal(new)
+                        .zip(decimal(old))
+                        .is_some_and(|(new, old)| new.0 >= old.0 && new.1 == old.1)
+            }
+            _ => false,
+        }
+    }
 }
 
 impl fmt::Display for Type {

@@ -52,10 +52,20 @@ impl TableMetadata {
         self.current_snapshot_id.take_if(|_| name == MAIN);
     }
 
+    /// Refuses a commit that removes the snapshot of a branch or a tag. Its writer did not know of that ref.
+    pub(crate) fn check_refs(&self) -> Result<()> {
+        match self.refs.iter().find(|(_, target)| self.snapshot(target.snapshot_id).is_err()) {
+            Some((name, SnapshotRef { snapshot_id, .. })) => Err(outdated(format_args!(
+                "snapshot {snapshot_id} cannot expire, because '{name}' points to it"
+            ))),
+            None => Ok(()),
+        }
+    }
+
     pub(crate) fn remove_snapshots(&mut self, ids: &BTreeSet<i64>) {
-        self.snapshots.retain(|snapshot| !ids.contains(&snapshot.snapshot_id));
-        self.refs.retain(|_, target| !ids.contains(&target.snapshot_id));
-        self.current_snapshot_id.take_if(|id| ids.contains(id));
+        let removed = self.snapshots.extract_if(.., |snapshot| ids.contains(&snapshot.snapshot_id));
+        self.braid.expired_ms =
+            self.braid.expired_ms.max(removed.map(|snapshot| snapshot.timestamp_ms).max());
         for files in [&mut self.statistics, &mut self.partition_statistics] {
             files.retain(|file| !ids.contains(&file.snapshot_id));
         }
@@ -72,16 +82,12 @@ impl TableMetadata {
             .extend(self.current_snapshot_id.map(|snapshot_id| LoggedSnapshot { snapshot_id, timestamp_ms }));
     }
 
-    /// Returns whether only appends lead from a snapshot, or from the empty table, to the current one.
-    pub(crate) fn only_appended_since(&self, older: Option<i64>) -> bool {
-        let history = self.history();
-        let mut appends = history.iter().take_while(|snapshot| snapshot.operation() == "append");
-        self.current_snapshot_id == older || appends.any(|snapshot| snapshot.parent_snapshot_id == older)
-    }
-
     /// Removes the snapshots that are older than the table's properties allow, if they state an age.
     pub(crate) fn expire_snapshots(&mut self, stamp: &Stamp) {
         let Some(age) = self.number("history.expire.max-snapshot-age-ms") else { return };
+        if self.properties.get("gc.enabled").is_some_and(|value| value.eq_ignore_ascii_case("false")) {
+            return;
+        }
         let least = self.number("history.expire.min-snapshots-to-keep").unwrap_or(1);
         let is_older =
             |snapshot: &Snapshot, age: i64| snapshot.timestamp_ms < stamp.millis.saturating_sub(age);

@@ -6,7 +6,9 @@ use braid_types::{Code, Error, Result};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
+use super::journal::Rewrite;
 use super::layout::Layout;
+use super::uri::canonical_uri;
 use crate::error::invalid;
 use crate::stamp::Stamp;
 
@@ -18,6 +20,8 @@ pub(crate) const COMBINED: &str = "braid.combined";
 
 /// The version of [`Notes`].
 const NOTES_FORMAT: u32 = 1;
+/// The version of those with outer paths, which an older release would drop.
+const OUTER_PATHS_FORMAT: u32 = 2;
 
 /// Properties that send a writer's files elsewhere.
 pub(crate) const PATH_PROPERTIES: [&str; 4] =
@@ -69,9 +73,18 @@ pub(crate) struct Notes {
     /// Names the last change of the rows that was no append. Versions with the same lineage differ only in appended files.
     #[serde(default)]
     pub(crate) lineage: String,
+    /// The latest of those changes, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) journal: Vec<Rewrite>,
+    /// The time of the newest snapshot that was expired.
+    #[serde(default, rename = "expired-ms", skip_serializing_if = "Option::is_none")]
+    pub(crate) expired_ms: Option<i64>,
     /// The location from which the table was registered, where its older files are.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) origin: Option<String>,
+    /// The data and metadata paths that it had outside of that location. Other tables may share them.
+    #[serde(default, rename = "outer-paths", skip_serializing_if = "Vec::is_empty")]
+    outer_paths: Vec<String>,
 }
 
 /// The files of a table at one time.
@@ -140,11 +153,34 @@ pub(crate) struct Statistics {
 
 impl Default for Notes {
     fn default() -> Self {
-        Self { format: NOTES_FORMAT, lineage: String::new(), origin: None }
+        Self {
+            format: NOTES_FORMAT,
+            lineage: String::new(),
+            journal: Vec::new(),
+            expired_ms: None,
+            origin: None,
+            outer_paths: Vec::new(),
+        }
+    }
+}
+
+impl Notes {
+    /// Returns the notes of a table that is registered from `origin`, and wrote its files to `paths`.
+    pub(crate) fn registered(origin: &str, paths: impl Iterator<Item = String>) -> Self {
+        let mut notes = Self { origin: Some(origin.trim_end_matches('/').to_owned()), ..Self::default() };
+        for path in paths.filter(|path| !is_within(&format!("{path}/"), origin)) {
+            notes.outer_paths.push(path.trim_end_matches('/').to_owned());
+            notes.format = OUTER_PATHS_FORMAT;
+        }
+        notes
     }
 }
 
 impl SnapshotRef {
+    pub(crate) fn at(self, snapshot_id: i64) -> Self {
+        Self { snapshot_id, ..self }
+    }
+
     pub(crate) fn branch(snapshot_id: i64) -> Self {
         let (min_snapshots_to_keep, max_snapshot_age_ms, max_ref_age_ms) = Default::default();
         Self {
@@ -176,6 +212,7 @@ impl Snapshot {
 
 /// Returns whether a URI is below a location, in every store.
 pub(crate) fn is_within(uri: &str, location: &str) -> bool {
+    let (uri, location) = (canonical_uri(uri), canonical_uri(location));
     let rest = uri.strip_prefix(location.trim_end_matches('/')).and_then(|rest| rest.strip_prefix('/'));
     rest.is_some_and(|rest| !rest.split(['/', '\\']).any(|part| part == ".."))
 }
@@ -183,9 +220,9 @@ pub(crate) fn is_within(uri: &str, location: &str) -> bool {
 impl TableMetadata {
     /// Completes metadata that was parsed.
     pub(crate) fn checked(mut self) -> Result<Self> {
-        if self.braid.format > NOTES_FORMAT {
+        if self.braid.format > OUTER_PATHS_FORMAT {
             let message = format!(
-                "the table has format {}; this version of Braid knows up to {NOTES_FORMAT}",
+                "the table has format {}; this version of Braid knows up to {OUTER_PATHS_FORMAT}",
                 self.braid.format
             );
             return Err(Error::new(Code::UnsupportedFormat, "table", message));
@@ -243,8 +280,23 @@ impl TableMetadata {
     }
 
     /// Returns whether a URI is among the places of its files.
-    pub(crate) fn owns(&self, uri: &str) -> bool {
-        self.braid.origin.iter().chain([&self.location]).any(|place| is_within(uri, place))
+    pub fn owns(&self, uri: &str) -> bool {
+        is_within(uri, &self.location) || self.origins().any(|place| is_within(uri, place))
+    }
+
+    /// Returns where a registered table has its older files: its old location, and then its paths outside of that.
+    pub fn origins(&self) -> impl Iterator<Item = &str> {
+        self.braid.origin.iter().chain(&self.braid.outer_paths).map(String::as_str)
+    }
+
+    /// Returns whether it has files in a place that other tables may share.
+    pub fn has_outer_paths(&self) -> bool {
+        !self.braid.outer_paths.is_empty()
+    }
+
+    /// Returns the URIs of its earlier metadata files, the newest first.
+    pub fn previous_metadata_files(&self) -> impl Iterator<Item = &str> {
+        self.metadata_log.iter().rev().filter_map(|logged| logged["metadata-file"].as_str())
     }
 
     pub(crate) fn number(&self, property: &str) -> Option<i64> {
@@ -253,6 +305,11 @@ impl TableMetadata {
 
     /// Makes it the version after the one in the file `previous`.
     pub(crate) fn finish(&mut self, previous: Option<&str>, stamp: &Stamp) {
+        self.finish_without_expiry(previous, stamp);
+        self.expire_snapshots(stamp);
+    }
+
+    pub(crate) fn finish_without_expiry(&mut self, previous: Option<&str>, stamp: &Stamp) {
         if let Some(file) = previous {
             self.metadata_log.push(json!({"metadata-file": file, "timestamp-ms": self.last_updated_ms}));
             let kept = self.number("write.metadata.previous-versions-max").unwrap_or(100).max(1) as usize;
@@ -260,7 +317,6 @@ impl TableMetadata {
         }
         let logged = self.snapshot_log.last().map_or(0, |logged| logged.timestamp_ms);
         self.last_updated_ms = self.last_updated_ms.max(stamp.millis).max(logged);
-        self.expire_snapshots(stamp);
         // Format 1 has the current schema and spec a second time.
         self.other.retain(|key, _| key != "schema" && key != "partition-spec");
         if let (1, Ok(schema), Ok(spec)) = (self.format_version, self.layout.schema(), self.layout.spec()) {

@@ -2,9 +2,13 @@
 
 mod combining;
 mod commits;
+mod contents;
 mod damage;
+mod upkeep;
+mod writer;
 
 use std::collections::BTreeMap;
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -14,11 +18,15 @@ use bytes::Bytes;
 use futures::FutureExt;
 use serde_json::{Value, json};
 
-use super::{Files, Metadata, NewTable, combine, data_files, manifests};
+use super::{Files, MergedVersion, Metadata, NewTable, data_files, manifests, merge};
 use crate::testing::{new_table, write};
-use crate::{Kind, Stamp};
+use crate::{MergeOptions, Stamp};
 
 const LOCATION: &str = "s3://b/t";
+
+const COMBINE: MergeOptions = MergeOptions { may_combine: true, is_undoing: false };
+const PLAIN: MergeOptions = MergeOptions { may_combine: false, is_undoing: false };
+const REVERT: MergeOptions = MergeOptions { may_combine: true, is_undoing: true };
 
 struct Lake {
     files: Mutex<BTreeMap<String, Vec<u8>>>,
@@ -37,6 +45,11 @@ impl Files for Lake {
 /// Returns a version as it is read from its file.
 fn stored(metadata: &Metadata) -> Metadata {
     Metadata::parse(metadata.kind(), &metadata.to_file().unwrap()).unwrap()
+}
+
+/// Returns the URI of a version's file.
+fn uri(metadata: &Metadata) -> String {
+    format!("{LOCATION}/{}", BuildHasherDefault::<DefaultHasher>::new().hash_one(metadata.to_file().unwrap()))
 }
 
 impl Lake {
@@ -68,7 +81,7 @@ impl Lake {
     }
 
     fn commit(&self, table: &Metadata, commit: Value) -> Result<Metadata> {
-        let next = table.commit("s3://b/t/m", &serde_json::from_value(commit).unwrap(), &self.stamp())?;
+        let next = table.commit(&uri(table), &serde_json::from_value(commit).unwrap(), &self.stamp())?;
         Ok(stored(next.as_ref().unwrap_or(table)))
     }
 
@@ -94,15 +107,21 @@ impl Lake {
     }
 
     fn merge(&self, base: &Metadata, ours: &Metadata, theirs: &Metadata) -> Result<Metadata> {
-        let stamp = self.stamp();
-        let Some(combined) =
-            combine(self, [base, ours, theirs], "s3://b/t/m", &stamp).now_or_never().unwrap()?
-        else {
-            return Ok(ours.clone());
-        };
-        self.files.lock().unwrap().extend(combined.files);
-        assert_eq!(combined.metadata.kind(), Kind::Table);
-        Ok(stored(&combined.metadata))
+        self.merge_as([base, ours, theirs], COMBINE)
+    }
+
+    fn merge_as(&self, sides: [&Metadata; 3], options: MergeOptions) -> Result<Metadata> {
+        Ok(
+            match merge(self, sides, &uri(sides[1]), options, &self.stamp()).now_or_never().unwrap()?.version
+            {
+                MergedVersion::Destination => sides[1].clone(),
+                MergedVersion::Source => sides[2].clone(),
+                MergedVersion::New(metadata, files) => {
+                    self.files.lock().unwrap().extend(files);
+                    stored(&metadata)
+                }
+            },
+        )
     }
 
     /// Returns the names of a version's data files, in order.

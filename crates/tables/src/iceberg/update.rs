@@ -132,15 +132,16 @@ impl TableMetadata {
         for update in updates {
             table.apply(update.clone(), &mut added)?;
         }
+        if updates.iter().any(|update| matches!(update, Update::RemoveSnapshots { .. })) {
+            table.check_refs()?;
+        }
         if table.layout != self.layout || self.layout.schemas.is_empty() {
             table.layout.check(table.format_version)?;
         }
         if table.current_snapshot_id != self.current_snapshot_id {
             let new = table.current_snapshot().filter(|current| self.snapshot(current.snapshot_id).is_err());
             table.log_current_snapshot(new.map_or(stamp.millis, |new| new.timestamp_ms));
-            if !table.only_appended_since(self.current_snapshot_id) {
-                table.braid.lineage = stamp.uuid();
-            }
+            table.record_commit(self.current_snapshot(), stamp);
         }
         Ok(table)
     }

@@ -6,9 +6,12 @@ use braid_types::Result;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
+use super::merge::MergedVersion;
+use super::metadata::Metadata;
 use super::schema::{Schema, add_schema, next_id};
 use super::update::{Update, assign_uuid, or_added};
-use crate::error::invalid;
+use crate::error::{conflict, invalid};
+use crate::plan::three_way;
 use crate::stamp::Stamp;
 
 /// One state of a view, with its recent versions.
@@ -113,6 +116,42 @@ impl ViewMetadata {
         }
         view.expire_versions();
         Ok(view)
+    }
+
+    /// Returns its version after a merge. The source's query gets a new id, unless the source has all versions of this view.
+    pub(crate) fn merged(&self, base: &Self, theirs: &Self, stamp: &Stamp) -> Result<MergedVersion> {
+        let sides = [base.definition()?, self.definition()?, theirs.definition()?];
+        let merged = three_way(sides.each_ref()).ok_or_else(|| conflict("both sides changed a view"))?;
+        if *merged == sides[2]
+            && theirs.versions.starts_with(&self.versions)
+            && theirs.schemas.starts_with(&self.schemas)
+            && self == base
+        {
+            return Ok(MergedVersion::Source);
+        }
+        if *merged == sides[1] {
+            return Ok(MergedVersion::Destination);
+        }
+        let (version, schema, properties) = merged.clone();
+        let updates = [
+            Update::AddSchema { schema, last_column_id: None },
+            Update::AddViewVersion { view_version: ViewVersion { timestamp_ms: stamp.millis, ..version } },
+            Update::SetCurrentViewVersion { view_version_id: -1 },
+        ];
+        let view = Self { properties, location: theirs.location.clone(), ..self.clone() }
+            .updated(&updates, stamp)?;
+        Ok(MergedVersion::New(Metadata::View(Box::new(view)), Vec::new()))
+    }
+
+    /// Returns the current version and its schema without their ids, and the properties.
+    fn definition(&self) -> Result<(ViewVersion, Schema, BTreeMap<String, String>)> {
+        let (version, mut schema) = (self.version(self.current_version_id)?.clone(), self.schema()?.clone());
+        schema.schema_id = 0;
+        Ok((
+            ViewVersion { version_id: 0, timestamp_ms: 0, schema_id: -1, ..version },
+            schema,
+            self.properties.clone(),
+        ))
     }
 
     /// Adds a version, unless the view has it. Returns its id.

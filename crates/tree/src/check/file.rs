@@ -7,9 +7,13 @@ use braid_types::MetarangeId;
 use bytes::Bytes;
 
 use super::Fault;
+use crate::descriptor::Child;
+use crate::pages::check_page;
 use crate::range_file::{self, hashed_properties};
 use crate::value::{data, entry_size};
-use crate::{EntryView, FileId, RangeDescriptor, ValueError, metarange};
+use crate::{
+    EntryView, FileId, Metarange, MetarangeKind, PageDescriptor, RangeDescriptor, TreeError, ValueError,
+};
 
 /// The result of checking a file.
 pub(super) struct Report {
@@ -19,13 +23,13 @@ pub(super) struct Report {
     pub(super) bytes: u64,
     /// Records of a range.
     pub(super) records: u64,
-    /// The ranges that a metarange lists.
-    pub(super) ranges: Vec<RangeDescriptor>,
+    /// The ranges or pages that a metarange lists.
+    pub(super) listed: Vec<Child>,
 }
 
 impl Report {
     fn new(file: FileId, bytes: usize) -> Self {
-        Self { file, faults: Vec::new(), bytes: bytes as u64, records: 0, ranges: Vec::new() }
+        Self { file, faults: Vec::new(), bytes: bytes as u64, records: 0, listed: Vec::new() }
     }
 
     /// Returns the report of an unreadable file, with the `offset` of the cause if known.
@@ -57,13 +61,14 @@ impl Report {
 }
 
 /// Checks a range against its descriptor in the metarange.
-pub(super) fn check_range(range: &RangeDescriptor, file: Bytes) -> Report {
+pub(super) fn check_range(range: &RangeDescriptor, file: Bytes, visit: &dyn Fn(&[u8])) -> Report {
     let mut report = Report::new(range.id.into(), file.len());
     let Some(table) = open(file, &mut report) else {
         return report;
     };
     let mut undecoded = Vec::new();
     let Some(content) = read(&table, range_file::KIND, &mut report, |at, key, value| {
+        visit(key);
         if let Err(what) = check_entry(value) {
             undecoded.push((at, format!("entry of '{}': {what}", key.escape_ascii())));
         }
@@ -84,11 +89,11 @@ pub(super) fn check_metarange(id: MetarangeId, file: Bytes) -> Report {
     let Some(table) = open(file, &mut report) else {
         return report;
     };
-    let (mut wrong, mut ranges) = (Vec::new(), Vec::<RangeDescriptor>::new());
-    let content = read(&table, metarange::KIND, &mut report, |at, key, value| {
-        match metarange::descriptor(key, Bytes::copy_from_slice(value)) {
+    let (kind, mut wrong, mut ranges) = (MetarangeKind::of(&id), Vec::new(), Vec::<Child>::new());
+    let content = read(&table, &kind.file_type(), &mut report, |at, key, value| {
+        match Child::decode(kind.level(), key, value) {
             Ok(range) => {
-                if ranges.last().is_some_and(|previous| previous.max_key >= range.min_key) {
+                if ranges.last().is_some_and(|previous| previous.max_key() >= range.min_key()) {
                     wrong.push((
                         at,
                         format!("range up to '{}' overlaps the one before it", key.escape_ascii()),
@@ -102,11 +107,23 @@ pub(super) fn check_metarange(id: MetarangeId, file: Bytes) -> Report {
     wrong.into_iter().for_each(|(at, what)| report.fault(Some(at), what));
     report.records = 0;
     if let Some(content) = content.filter(|content| content.is_whole) {
-        let is_own = ranges.iter().any(|range| range.data_bytes.is_some());
+        let is_own = ranges.iter().any(|range| range.totals().data_bytes.is_some());
         content.check_properties(&table, is_own, &mut report);
     }
-    report.ranges = ranges;
+    report.listed = ranges;
     report.in_order()
+}
+
+/// Checks a page, also against its descriptor in the page above it.
+pub(super) fn check_described_page(page: &PageDescriptor, file: Bytes) -> Report {
+    let mut report = check_metarange(page.id, file);
+    let content = Metarange::new(report.listed.clone()).unwrap_or_default();
+    if report.faults.is_empty()
+        && let Err(TreeError::Corrupt { what, .. }) = check_page(page, content.into())
+    {
+        report.fault(None, what);
+    }
+    report
 }
 
 fn open(file: Bytes, report: &mut Report) -> Option<Table> {
@@ -177,7 +194,8 @@ impl Content {
     }
 
     fn check_id(&self, properties: &BTreeMap<String, String>, report: &mut Report) {
-        let found = hex(&self.hasher.clone().finish(properties));
+        let kind = report.file.kind().unwrap_or(MetarangeKind::Flat);
+        let found = kind.id(self.hasher.clone().finish(properties)).to_hex();
         if found != report.file.to_hex() {
             report.fault(None, format!("its records hash to '{found}'"));
         }
@@ -216,8 +234,4 @@ impl Content {
 
 fn quoted(key: &&[u8]) -> String {
     format!("'{}'", key.escape_ascii())
-}
-
-fn hex(id: &[u8; 32]) -> String {
-    MetarangeId::from_bytes(*id).to_hex()
 }

@@ -6,7 +6,7 @@ use braid_boxed::boxed;
 use futures::future::BoxFuture;
 
 use super::DirectoryDiff;
-use crate::intervals::{ChangedIntervals, Interval};
+use crate::intervals::Interval;
 use crate::run::Bounds;
 use crate::{Changed, DirectoryQuery, Pool, RangeStore, TreeError, TreeId, key_after};
 
@@ -47,11 +47,10 @@ pub async fn diff_part(
 /// Requests the items of an interval from another process, if the interval is large.
 pub(super) fn ask<const K: usize>(
     parts: &dyn DiffParts,
-    intervals: &ChangedIntervals<K>,
     interval: &Interval<K>,
 ) -> Option<BoxFuture<'static, Option<Vec<Changed>>>> {
-    let ranges = || (0..K).flat_map(|tree| intervals.ranges(interval, tree));
-    if ranges().map(|range| range.size).sum::<u64>() < parts.least_bytes() {
+    let ranges = || interval.ranges.iter().flatten();
+    if interval.size() < parts.least_bytes() {
         return None;
     }
     let first = ranges().map(|range| &range.min_key).min();

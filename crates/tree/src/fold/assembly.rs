@@ -10,27 +10,22 @@ use futures::stream::{FuturesUnordered, Stream, StreamExt};
 use super::part::{Part, PartJob, Segment};
 use super::piece::{Piece, Reused, Written};
 use super::stitch::Stitcher;
-use crate::intervals::same_ranges;
+use crate::descriptor::Child;
 use crate::limits::Limits;
+use crate::pages::{PageWriter, Walk};
 use crate::window::Window;
-use crate::{
-    Conflict, Folded, Metarange, Pool, RangeStore, Summary, TreeError, TreeFormat, TreeId, metarange,
-};
+use crate::{Conflict, Folded, Metarange, Pool, RangeStore, Summary, TreeError, TreeFormat, TreeId};
 
 /// Maximum number of concurrent uploads of finished ranges.
 const UPLOADS: usize = 8;
-/// Approximate size of one range's descriptor in a metarange.
-const DESCRIPTOR_BYTES: u64 = 250;
 
 /// A new tree, built from a base and from parts in key order.
 pub(crate) struct Assembly {
     store: Arc<dyn RangeStore>,
-    pool: Pool,
-    format: TreeFormat,
     tree: TreeId,
-    base: Arc<Metarange>,
-    /// Number of base ranges reused or replaced so far.
-    behind: usize,
+    /// The position after the base's ranges that were reused or replaced so far.
+    base: Walk,
+    pages: PageWriter,
     jobs: Window<Result<Part, TreeError>>,
     stitcher: Stitcher,
     finished: VecDeque<Written>,
@@ -56,11 +51,9 @@ impl Assembly {
     ) -> Self {
         Self {
             store: Arc::clone(store),
-            pool: pool.clone(),
-            format: *format,
             tree,
-            base,
-            behind: 0,
+            base: Walk::new(base),
+            pages: PageWriter::new(store, pool, format, tree),
             jobs: Window::new(limits.units),
             stitcher: Stitcher::new(Arc::clone(store), pool.clone(), *format),
             finished: VecDeque::new(),
@@ -92,7 +85,7 @@ impl Assembly {
         if !self.conflicts.is_empty() {
             return Ok(Err(self.conflicts));
         }
-        self.reuse_up_to(self.base.ranges().len()).await?;
+        self.reuse_up_to(None).await?;
         self.stitcher.end().await?;
         self.finished.extend(self.stitcher.take_finished());
         while let Some(uploaded) = poll_fn(|context| self.poll_uploads(context)).await {
@@ -102,18 +95,15 @@ impl Assembly {
         let mut summary = self.summary;
         summary.ranges_read += read + stitched.read;
         (summary.ranges_reused, summary.ranges_taken) = (stitched.reused, stitched.taken);
-        if same_ranges(&ranges, self.base.ranges()) {
+        let base = self.base.top();
+        let count: usize = ranges.iter().map(|child| child.totals().ranges).sum();
+        let is_all_reused = count == base.range_count() && count as u64 == stitched.reused;
+        if is_all_reused || ranges.iter().map(Child::file).eq(base.children().iter().map(Child::file)) {
             return Ok(Ok(Folded { tree: self.tree, summary }));
         }
-        if ranges.is_empty() {
-            return Ok(Ok(Folded { tree: None, summary }));
-        }
-        let table = self.format.table;
-        let bytes = DESCRIPTOR_BYTES * ranges.len() as u64;
-        let (id, file) = self.pool.run_over(bytes, true, move || metarange::encode(&ranges, table)).await;
-        summary.bytes_written += file.len() as u64;
-        self.store.put_metarange(&id, file).await?;
-        Ok(Ok(Folded { tree: Some(id), summary }))
+        let tree = self.pages.write(ranges).await?;
+        summary.bytes_written += self.pages.bytes_written;
+        Ok(Ok(Folded { tree, summary }))
     }
 
     fn poll_event(
@@ -169,8 +159,8 @@ impl Assembly {
             self.uploads.clear();
             return Ok(());
         }
-        self.reuse_up_to(segment.base.start).await?;
-        self.behind = self.behind.max(segment.base.end);
+        self.reuse_up_to(Some(segment.base.start)).await?;
+        self.drop_up_to(segment.base.end).await?;
         for piece in segment.pieces {
             self.jobs.alongside(self.stitcher.push(piece)).await?;
         }
@@ -181,15 +171,41 @@ impl Assembly {
         Ok(())
     }
 
-    /// Reuses the base's ranges up to index `end`.
-    async fn reuse_up_to(&mut self, end: usize) -> Result<(), TreeError> {
-        let base = Arc::clone(&self.base);
-        while self.behind < end {
-            let range = base.ranges()[self.behind].clone();
-            self.behind += 1;
-            let is_last = self.behind == base.ranges().len();
-            if let Some(passed) = self.stitcher.try_reuse(Reused::whole(range, is_last)) {
-                self.jobs.alongside(self.stitcher.push(Piece::Reused(passed))).await?;
+    /// Reuses the base's ranges up to index `end`, or with `None` as the end of the new tree.
+    async fn reuse_up_to(&mut self, end: Option<usize>) -> Result<(), TreeError> {
+        while end.is_none_or(|end| self.base.passed() < end)
+            && let Some(head) = self.base.head()
+        {
+            let after = self.base.passed() + head.totals().ranges;
+            let is_last = after == self.base.top().range_count();
+            match head {
+                Child::Range(range) => {
+                    if let Some(passed) = self.stitcher.try_reuse(Reused::whole(range.clone(), is_last)) {
+                        self.jobs.alongside(self.stitcher.push(Piece::Reused(passed))).await?;
+                    }
+                }
+                Child::Page(page) => {
+                    // What follows the base's last page may belong in it.
+                    let is_unchanged = end.is_none_or(|end| after <= end && !is_last);
+                    if !(is_unchanged && self.stitcher.try_reuse_page(page)) {
+                        self.base.enter(self.jobs.alongside(self.pages.open(page)).await?);
+                        continue;
+                    }
+                }
+            }
+            self.base.pass(1);
+        }
+        Ok(())
+    }
+
+    /// Leaves out the base's ranges up to index `end`.
+    async fn drop_up_to(&mut self, end: usize) -> Result<(), TreeError> {
+        while self.base.passed() < end
+            && let Some(head) = self.base.head()
+        {
+            match head.page().filter(|page| self.base.passed() + page.totals.ranges > end) {
+                Some(page) => self.base.enter(self.jobs.alongside(self.pages.open(page)).await?),
+                None => self.base.pass(1),
             }
         }
         Ok(())

@@ -6,13 +6,13 @@
 
 use std::mem;
 use std::ops::Range;
-use std::sync::Arc;
 
 use bytes::Bytes;
 
 use crate::intervals::Ramp;
+use crate::pages::Leaves;
 use crate::run::Bounds;
-use crate::{Change, Metarange, RangeDescriptor, TreeFormat, key_after};
+use crate::{Change, RangeDescriptor, TreeFormat, key_after};
 
 /// Factor by which a unit's changes may exceed the target size if there is no good place to end the unit.
 const MAX_OVERSHOOT: u64 = 4;
@@ -36,7 +36,8 @@ impl Cut {
 
 /// Takes changes in key order and returns units.
 pub(crate) struct Cutter {
-    base: Arc<Metarange>,
+    /// It must have the leaves of the bounds, and of each change that is pushed.
+    pub(super) base: Leaves,
     format: TreeFormat,
     /// The exclusive upper bound of the folded keys, if any.
     until: Option<Bytes>,
@@ -55,7 +56,7 @@ pub(crate) struct Cutter {
 impl Cutter {
     /// Creates a cutter for changes to `base` within `bounds`, with unit sizes from `ramp`. A range that a
     /// bound cuts is always part of a unit, even if unchanged, because its keys beyond the bound may change.
-    pub(crate) fn new(base: Arc<Metarange>, format: TreeFormat, ramp: Ramp, bounds: Bounds) -> Self {
+    pub(crate) fn new(base: Leaves, format: TreeFormat, ramp: Ramp, bounds: Bounds) -> Self {
         let Bounds { from, until } = bounds;
         let first = from.as_ref().map_or(0, |from| base.position(from));
         let mut cutter = Self {
@@ -69,7 +70,7 @@ impl Cutter {
             since_boundary: Some(0),
             is_behind: false,
         };
-        if let Some(range) = cutter.base.ranges().get(first).cloned()
+        if let Some(range) = cutter.base.get(first).cloned()
             && from.as_ref().is_some_and(|from| range.min_key < from)
         {
             cutter.unit.bounds.from = from;
@@ -81,7 +82,7 @@ impl Cutter {
     /// Takes the next change. Returns a unit if one ends before that change.
     pub(crate) fn push(&mut self, change: Change) -> Option<Cut> {
         let at = self.position(&change);
-        let is_inside = self.base.ranges().get(at).is_some_and(|range| range.min_key <= change.key);
+        let is_inside = self.base.get(at).is_some_and(|range| range.min_key <= change.key);
         if !is_inside && change.value.is_none() {
             return None;
         }
@@ -91,13 +92,13 @@ impl Cutter {
     }
 
     /// Returns the remaining unit, and the range that the bounds cut if it is not part of that unit.
-    pub(crate) fn finish(mut self) -> Vec<Cut> {
+    pub(crate) fn finish(&mut self) -> Vec<Cut> {
         self.go_on_to_next_range();
         let mut rest: Vec<Cut> =
             (!self.unit.is_empty()).then(|| mem::take(&mut self.unit)).into_iter().collect();
-        if let Some(until) = self.until
+        if let Some(until) = self.until.take()
             && let at = self.base.position(&until)
-            && self.base.ranges().get(at).is_some_and(|range| range.min_key < until)
+            && self.base.get(at).is_some_and(|range| range.min_key < until)
         {
             match rest.last_mut().filter(|unit| unit.ranges.end > at) {
                 Some(unit) => unit.bounds.until = Some(until),
@@ -113,11 +114,10 @@ impl Cutter {
     /// Returns the index of the first range that does not lie before the change.
     fn position(&self, change: &Change) -> usize {
         let nearest = self.unit.ranges.end.saturating_sub(1);
-        let ranges = &self.base.ranges()[nearest..];
         // Usually this is the range of the previous change.
-        match ranges.first() {
+        match self.base.get(nearest) {
             Some(range) if change.key <= range.max_key => nearest,
-            _ => nearest + ranges.partition_point(|range| range.max_key < change.key),
+            _ => self.base.position(&change.key),
         }
     }
 
@@ -139,7 +139,7 @@ impl Cutter {
         let at_boundary = match self.is_behind {
             true => self.since_boundary == Some(0),
             // Usually the base range still ends at a boundary, unless it ended only because the tree did.
-            false => at < self.base.ranges().len(),
+            false => at < self.base.len(),
         };
         ((is_full && at_boundary) || is_long).then(|| self.end(at))
     }
@@ -150,9 +150,9 @@ impl Cutter {
         self.unit.ranges = at..at;
         self.since_boundary = Some(0);
         // Keys after the tree's last range belong in that range if it ended only because the tree did.
-        if let Some(last) = self.base.ranges().last()
-            && at == self.base.ranges().len()
+        if at == self.base.len()
             && first < at
+            && let last = &self.base[at - 1]
             && !self.format.is_closed(last)
         {
             self.unit.ranges = at - 1..at;
@@ -179,7 +179,7 @@ impl Cutter {
         let mut done = self.end(at);
         done.bounds.until.clone_from(&behind);
         self.unit.bounds.from = behind;
-        let range = self.base.ranges()[at].clone();
+        let range = self.base[at].clone();
         self.include(at, &range);
         done
     }
@@ -189,7 +189,7 @@ impl Cutter {
         self.change_bytes += (record + size_of::<Change>()) as u64;
         self.is_behind = !is_inside && at == self.unit.ranges.end;
         if is_inside && at == self.unit.ranges.end {
-            let range = self.base.ranges()[at].clone();
+            let range = self.base[at].clone();
             self.include(at, &range);
         }
         if let Some(size) = &mut self.since_boundary {
@@ -211,7 +211,7 @@ impl Cutter {
     fn go_on_to_next_range(&mut self) {
         if self.is_behind
             && self.since_boundary != Some(0)
-            && let Some(next) = self.base.ranges().get(self.unit.ranges.end)
+            && let Some(next) = self.base.get(self.unit.ranges.end)
             && self.until.as_ref().is_none_or(|until| next.min_key < until)
         {
             self.unit.ranges.end += 1;

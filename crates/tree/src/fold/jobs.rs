@@ -1,11 +1,13 @@
 //! The jobs of a fold, one per unit.
 
+use std::collections::VecDeque;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use bytes::Bytes;
-use futures::future::FutureExt;
+use futures::future::{BoxFuture, FutureExt};
+use futures::stream::Fuse;
 use futures::{Stream, StreamExt, ready};
 
 use super::cut::{Cut, Cutter};
@@ -14,45 +16,58 @@ use super::unit::{Unit, fold_unit};
 use crate::changes::check_order;
 use crate::limits::Limits;
 use crate::opener::Opener;
+use crate::pages::{Leaf, Leaves};
 use crate::run::Bounds;
 use crate::{Change, Metarange, Pool, RangeStore, TreeError, TreeFormat};
 
+/// Maximum number of changes that are taken early, so that their pages can be read concurrently.
+const CHANGES_AHEAD: usize = 2048;
+
 /// Splits a stream of changes into jobs.
 pub(crate) struct FoldJobs<S> {
-    changes: S,
+    changes: Fuse<S>,
+    /// Changes that were taken from the stream, and are not split yet.
+    waiting: VecDeque<Change>,
+    /// The read of the leaves that the first of them need.
+    opening: Option<BoxFuture<'static, Result<Vec<Leaf>, TreeError>>>,
     last_key: Option<Bytes>,
-    /// `None` once all changes are split.
-    cutter: Option<Cutter>,
+    cutter: Cutter,
+    is_all_cut: bool,
     /// Units not yet returned, in reverse order.
     cut: Vec<Cut>,
     opener: Opener,
-    base: Arc<Metarange>,
+    store: Arc<dyn RangeStore>,
     pool: Pool,
     format: TreeFormat,
     has_begun: bool,
 }
 
-impl<S> FoldJobs<S> {
+impl<S: Stream<Item = Result<Change, TreeError>> + Unpin> FoldJobs<S> {
     /// Creates the jobs that fold changes within `bounds` into the tree whose metarange is `base`.
-    pub(crate) fn new(
+    pub(crate) async fn new(
         store: &Arc<dyn RangeStore>,
         pool: &Pool,
         format: &TreeFormat,
         (base, bounds): (&Arc<Metarange>, Bounds),
         limits: Limits,
         changes: S,
-    ) -> Self {
-        Self {
-            changes,
+    ) -> Result<Self, TreeError> {
+        let ends: Vec<_> = bounds.from.iter().chain(&bounds.until).cloned().collect();
+        let leaves = Leaves::open(&**store, base, &ends).await?;
+        Ok(Self {
+            changes: changes.fuse(),
+            waiting: VecDeque::new(),
+            opening: None,
             last_key: None,
-            cutter: Some(Cutter::new(Arc::clone(base), *format, limits.ramp(), bounds)),
+            cutter: Cutter::new(leaves, *format, limits.ramp(), bounds),
+            is_all_cut: false,
             cut: Vec::new(),
             opener: Opener::new(Arc::clone(store)),
-            base: Arc::clone(base),
+            store: Arc::clone(store),
             pool: pool.clone(),
             format: *format,
             has_begun: false,
-        }
+        })
     }
 
     /// Returns the number of ranges requested from the store.
@@ -60,12 +75,38 @@ impl<S> FoldJobs<S> {
         self.opener.opened()
     }
 
+    /// Polls the stream, and checks the order of its changes.
+    fn poll_change(&mut self, context: &mut Context<'_>) -> Poll<Result<Option<Change>, TreeError>> {
+        let change = ready!(self.changes.poll_next_unpin(context)).transpose()?;
+        if let Some(change) = &change
+            && let Some(last) = self.last_key.replace(change.key.clone())
+        {
+            check_order(&last, &change.key)?;
+        }
+        Poll::Ready(Ok(change))
+    }
+
+    /// Starts to read the leaves of a change, and of those after it that are ready.
+    fn open_leaves(&mut self, change: Change, context: &mut Context<'_>) -> Result<(), TreeError> {
+        self.waiting.push_front(change);
+        while self.waiting.len() < CHANGES_AHEAD
+            && let Poll::Ready(Some(change)) = self.poll_change(context)?
+        {
+            self.waiting.push_back(change);
+        }
+        let keys: Vec<_> = self.waiting.iter().map(|change| change.key.clone()).collect();
+        let (store, top) = (Arc::clone(&self.store), Arc::clone(&self.cutter.base.top));
+        self.opening = Some(async move { Leaf::open(&*store, top, &keys).await }.boxed());
+        Ok(())
+    }
+
     fn job(&mut self, cut: Cut) -> PartJob {
         let Cut { bounds, ranges, changes } = cut;
-        let opening = self.opener.open([&self.base.ranges()[ranges.clone()]]);
-        let has_last = ranges.end == self.base.ranges().len();
+        let described: Vec<_> = ranges.clone().map(|index| self.cutter.base[index].clone()).collect();
+        let opening = self.opener.open([&described]);
+        let has_last = ranges.end == self.cutter.base.len();
         // A job that runs inline holds up the cutting of later ones.
-        let is_only = !std::mem::replace(&mut self.has_begun, true) && self.cutter.is_none();
+        let is_only = !std::mem::replace(&mut self.has_begun, true) && self.is_all_cut;
         let (pool, format, checkpoints) =
             (self.pool.clone(), self.format, Arc::clone(self.pool.checkpoints()));
         async move {
@@ -92,18 +133,26 @@ where
             if let Some(cut) = jobs.cut.pop() {
                 return Poll::Ready(Some(Ok(jobs.job(cut))));
             }
-            let Some(cutter) = &mut jobs.cutter else {
+            if jobs.is_all_cut {
                 return Poll::Ready(None);
+            }
+            if let Some(opening) = &mut jobs.opening {
+                let leaves = ready!(opening.poll_unpin(context));
+                jobs.opening = None;
+                jobs.cutter.base.add(leaves?);
+            }
+            let change = match jobs.waiting.pop_front() {
+                None => ready!(jobs.poll_change(context))?,
+                waiting => waiting,
             };
-            match ready!(jobs.changes.poll_next_unpin(context)).transpose()? {
-                Some(change) => {
-                    let last_key = jobs.last_key.replace(change.key.clone());
-                    last_key.map_or(Ok(()), |last| check_order(&last, &change.key))?;
-                    jobs.cut.extend(cutter.push(change));
+            match change {
+                Some(change) if jobs.cutter.base.has(&change.key) => {
+                    jobs.cut.extend(jobs.cutter.push(change));
                 }
+                Some(change) => jobs.open_leaves(change, context)?,
                 None => {
-                    let rest = jobs.cutter.take().map(Cutter::finish).unwrap_or_default();
-                    jobs.cut.extend(rest.into_iter().rev());
+                    jobs.is_all_cut = true;
+                    jobs.cut.extend(jobs.cutter.finish().into_iter().rev());
                 }
             }
         }

@@ -9,18 +9,19 @@ use std::sync::Arc;
 
 use super::piece::{Piece, Reused, Written};
 use super::unit::{Passed, pass_over};
+use crate::descriptor::Child;
 use crate::range_builder::RangeBuilder;
 use crate::range_file::open_described;
 use crate::run::Bounds;
-use crate::{Pool, RangeDescriptor, RangeStore, TreeError, TreeFormat, open_range};
+use crate::{PageDescriptor, Pool, RangeStore, TreeError, TreeFormat, open_range};
 
 /// Joins pieces in key order.
 pub(crate) struct Stitcher {
     store: Arc<dyn RangeStore>,
     pool: Pool,
     format: TreeFormat,
-    /// The new tree's ranges so far.
-    ranges: Vec<RangeDescriptor>,
+    /// The new tree's ranges so far, some of them in pages of the base.
+    ranges: Vec<Child>,
     /// The range after them, which may continue.
     last: Last,
     /// Finished ranges that are not yet in the store.
@@ -64,6 +65,16 @@ impl Stitcher {
             }
             _ => Some(reused),
         }
+    }
+
+    /// Adds a whole page of the base, unless an open range continues into it. Returns whether it did.
+    pub(crate) fn try_reuse_page(&mut self, page: &PageDescriptor) -> bool {
+        let is_at_boundary = matches!(self.last, Last::None);
+        if is_at_boundary {
+            self.stitched.reused += page.totals.ranges as u64;
+            self.ranges.push(Child::Page(page.clone()));
+        }
+        is_at_boundary
     }
 
     /// Adds a piece.
@@ -120,7 +131,7 @@ impl Stitcher {
     }
 
     /// Returns the tree's ranges, and the counts for other trees' ranges.
-    pub(crate) fn into_ranges(self) -> (Vec<RangeDescriptor>, Stitched) {
+    pub(crate) fn into_ranges(self) -> (Vec<Child>, Stitched) {
         (self.ranges, self.stitched)
     }
 
@@ -132,7 +143,7 @@ impl Stitcher {
                 self.reuse_if_complete();
             }
             Piece::Written(written) => self.write(written),
-            Piece::Stored(range) => self.ranges.push(range),
+            Piece::Stored(range) => self.ranges.push(Child::Range(range)),
             Piece::Open(open) => self.last = Last::Open(open),
             Piece::End => {}
         }
@@ -151,11 +162,11 @@ impl Stitcher {
             true => self.stitched.taken += 1,
             false => self.stitched.reused += 1,
         }
-        self.ranges.push(reused.range);
+        self.ranges.push(Child::Range(reused.range));
     }
 
     fn write(&mut self, written: Written) {
-        self.ranges.push(written.range.clone());
+        self.ranges.push(Child::Range(written.range.clone()));
         self.finished.push(written);
     }
 

@@ -333,12 +333,12 @@ impl Finder<'_> {
 
     /// Moves to the first record at or after `key`.
     fn go_to(&mut self, key: &[u8]) -> Result<(), TreeError> {
-        for _ in 0..STEPS_BEFORE_SEEK {
-            if self.is_behind && self.cursor.key().is_none_or(|here| here >= key) {
+        let steps = if std::mem::replace(&mut self.is_behind, true) { STEPS_BEFORE_SEEK } else { 0 };
+        for _ in 0..steps {
+            if self.cursor.key().is_none_or(|here| here >= key) {
                 return Ok(());
             }
             step(&mut self.cursor, self.range)?;
-            self.is_behind = true;
         }
         self.cursor.seek(key).map_err(|corruption| TreeError::corruption(self.range.id, &corruption))?;
         step(&mut self.cursor, self.range)?;

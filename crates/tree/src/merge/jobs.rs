@@ -5,8 +5,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll};
 
-use futures::Stream;
 use futures::future::{self, FutureExt};
+use futures::stream::{self, BoxStream};
+use futures::{Stream, StreamExt, ready};
 
 use super::{Merge, Side, Strategy};
 use crate::checkpoints::Checkpoints;
@@ -20,8 +21,7 @@ use crate::{Change, Conflict, Metarange, Pool, RangeStore, TreeError, TreeFormat
 
 /// Yields the jobs of a merge in key order.
 pub(crate) struct MergeJobs {
-    intervals: ChangedIntervals<3>,
-    trees: [Arc<Metarange>; 3],
+    intervals: BoxStream<'static, Result<Interval<3>, TreeError>>,
     opener: Opener,
     pool: Pool,
     task: Arc<Task>,
@@ -53,9 +53,12 @@ impl MergeJobs {
             merge: merge.clone(),
             has_conflicts: AtomicBool::new(false),
         };
+        let start = (ChangedIntervals::new(trees, bounds, limits.ramp()), Arc::clone(store));
+        let intervals = stream::try_unfold(start, |(mut intervals, store)| async move {
+            Ok(intervals.next(&*store).await?.map(|interval| (interval, (intervals, store))))
+        });
         Self {
-            intervals: ChangedIntervals::new(trees.clone(), bounds, limits.ramp()),
-            trees,
+            intervals: intervals.boxed(),
             opener: Opener::new(Arc::clone(store)),
             pool: pool.clone(),
             task: Arc::new(task),
@@ -69,9 +72,8 @@ impl MergeJobs {
     }
 
     fn job(&mut self, interval: Interval<3>) -> PartJob {
-        let opening =
-            self.opener.open::<3>(std::array::from_fn(|tree| self.intervals.ranges(&interval, tree)));
-        let has_last = interval.ranges[DEST].end == self.trees[DEST].ranges().len();
+        let opening = self.opener.open(interval.ranges.each_ref().map(Vec::as_slice));
+        let has_last = interval.has_last[DEST];
         let (pool, task) = (self.pool.clone(), Arc::clone(&self.task));
         let is_first = !std::mem::replace(&mut self.has_begun, true);
         async move {
@@ -79,44 +81,36 @@ impl MergeJobs {
             let bytes = opened[DEST].iter().map(|opened| opened.range.size).sum();
             let mut segment =
                 pool.run_over(bytes, is_first, move || task.merge(opened, interval.bounds, has_last)).await?;
-            segment.base = interval.ranges[DEST].clone();
+            segment.base = interval.indices[DEST].clone();
             Ok(segment.into())
         }
         .boxed()
     }
+}
 
-    /// Returns a segment that replaces the destination's ranges with the source's.
-    fn taken(&self, interval: &Interval<3>) -> Segment {
-        let last = self.trees[SOURCE].ranges().len();
-        let numbers = interval.ranges[SOURCE].clone();
-        let ranges = numbers.clone().zip(self.intervals.ranges(interval, SOURCE));
-        let pieces = ranges.map(|(number, range)| {
-            Piece::Reused(Reused { is_taken: true, ..Reused::whole(range.clone(), number + 1 == last) })
-        });
-        Segment { base: interval.ranges[DEST].clone(), pieces: pieces.collect(), ..Segment::default() }
-    }
+/// Returns a segment that replaces the destination's ranges with the source's.
+fn taken(interval: &Interval<3>) -> Segment {
+    let ranges = &interval.ranges[SOURCE];
+    let pieces = ranges.iter().enumerate().map(|(index, range)| {
+        let is_last = interval.has_last[SOURCE] && index + 1 == ranges.len();
+        Piece::Reused(Reused { is_taken: true, ..Reused::whole(range.clone(), is_last) })
+    });
+    Segment { base: interval.indices[DEST].clone(), pieces: pieces.collect(), ..Segment::default() }
 }
 
 impl Stream for MergeJobs {
     type Item = Result<PartJob, TreeError>;
 
-    fn poll_next(mut self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<Option<Self::Item>> {
-        Poll::Ready(self.next_job().map(Ok))
-    }
-}
-
-impl MergeJobs {
-    fn next_job(&mut self) -> Option<PartJob> {
-        loop {
-            let interval = self.intervals.next()?;
-            match interval.is_whole() {
-                true if keeps_dest(&self.intervals, &interval) => {}
-                true if takes_source(&self.intervals, &interval) => {
-                    return Some(future::ok(self.taken(&interval).into()).boxed());
-                }
-                _ => return Some(self.job(interval)),
-            }
+    fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
+        while let Some(interval) = ready!(self.intervals.poll_next_unpin(context)).transpose()? {
+            let job = match interval.is_whole() {
+                true if keeps_dest(&interval) => continue,
+                true if takes_source(&interval) => future::ok(taken(&interval).into()).boxed(),
+                _ => self.job(interval),
+            };
+            return Poll::Ready(Some(Ok(job)));
         }
+        Poll::Ready(None)
     }
 }
 

@@ -31,13 +31,9 @@ pub async fn merge_cuts(
     let mut intervals = ChangedIntervals::new(trees, Bounds::default(), Limits::of_fold(pool).ramp());
     // The start of each interval to compare, and its size in bytes of records.
     let mut work: Vec<(Bytes, u64)> = Vec::new();
-    while let Some(first) = intervals.first_key()
-        && let Some(interval) = intervals.next()
-    {
-        let is_decided = keeps_dest(&intervals, &interval) || takes_source(&intervals, &interval);
-        if !(interval.is_whole() && is_decided) {
-            let ranges = (0..3).flat_map(|tree| intervals.ranges(&interval, tree));
-            work.push((first, ranges.map(|range| range.size).sum()));
+    while let Some(interval) = intervals.next(&**store).await? {
+        if !(interval.is_whole() && (keeps_dest(&interval) || takes_source(&interval))) {
+            work.push((interval.first_key(), interval.size()));
         }
     }
     Ok(cut(&work, parts, least_bytes))

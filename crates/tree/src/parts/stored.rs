@@ -4,8 +4,8 @@ use braid_types::{Code, Error};
 use bytes::Bytes;
 use prost::Message;
 
+use crate::descriptor::Child;
 use crate::fold::{Cost, Effect, Part, Piece, Reused, Segment};
-use crate::metarange::{descriptor, stored_value};
 use crate::range_builder::RangeBuilder;
 use crate::run::Bounds;
 use crate::{Conflict, RangeDescriptor, Record, TreeError, TreeFormat, open_range};
@@ -208,12 +208,13 @@ fn reopen(range: &RangeDescriptor, file: Bytes, format: &TreeFormat) -> Result<P
 }
 
 fn encode_range(range: &RangeDescriptor) -> StoredRange {
-    StoredRange { key: range.max_key.clone(), value: stored_value(range).as_bytes().clone() }
+    StoredRange { key: range.max_key.clone(), value: Child::Range(range.clone()).encode().as_bytes().clone() }
 }
 
 fn decode_range(stored: Option<StoredRange>) -> Result<RangeDescriptor, TreeError> {
     let StoredRange { key, value } = stored.ok_or_else(|| damaged("it lacks a range"))?;
-    descriptor(&key, value).map_err(|what| damaged(&what))
+    let child = Child::decode(0, &key, &value).map_err(|what| damaged(&what))?;
+    Ok(child.range().expect("level 0 has ranges").clone())
 }
 
 fn encode_conflict(conflict: Conflict) -> StoredConflict {

@@ -7,8 +7,9 @@ use braid_sstable::{RecordHasher, Writer, WriterOptions};
 use braid_types::MetarangeId;
 use bytes::Bytes;
 
+use crate::metarange::Encoder;
 use crate::range_file::own_properties;
-use crate::{Metarange, Value, metarange};
+use crate::{Metarange, MetarangeKind, Value};
 
 /// Parses bytes as a record's value. Either the value or its entry is rejected, or the entry can be stored.
 pub fn any_value(bytes: &[u8]) {
@@ -20,37 +21,34 @@ pub fn any_value(bytes: &[u8]) {
     assert_eq!(stored.entry().as_ref(), Ok(&entry), "an entry that was read can be stored and read again");
 }
 
-/// Parses bytes as the records of a metarange with a valid file and id. Either it is rejected, or its ranges
-/// are in order and can be written again. Each record is two lengths, a key and data; an odd data length
+/// Parses bytes as the records of a flat metarange, of pages and of a root, each with a valid file and id. Either it is
+/// rejected, or its descriptors are in order and can be written again. Each record is two lengths, a key and data; an odd data length
 /// leaves the value unframed.
 pub fn any_metarange(bytes: &[u8]) {
-    let (id, file) = file(&records(bytes));
-    let Ok(read) = Metarange::decode(&id, file) else { return };
-    let ranges = read.ranges();
-    assert!(ranges.iter().all(|range| range.min_key <= range.max_key && range.count > 0));
-    assert!(ranges.windows(2).all(|pair| pair[0].max_key < pair[1].min_key), "ranges do not overlap");
-    for range in ranges {
-        assert_eq!(read.covering(&range.min_key), Some(range));
-    }
-    assert!(read.count() >= ranges.len() as u64 || ranges.is_empty());
-    let _bytes = read.size();
-    if !ranges.is_empty() {
-        let (id, file) = metarange::encode(ranges, WriterOptions::default());
-        assert_eq!(
-            Metarange::decode(&id, file).as_ref(),
-            Ok(&read),
-            "a metarange that was read can be written"
-        );
+    for kind in [MetarangeKind::Flat, MetarangeKind::Page(0), MetarangeKind::Page(1), MetarangeKind::Root(2)]
+    {
+        let below = kind.level().checked_sub(1).map_or(MetarangeKind::Flat, MetarangeKind::Page);
+        let (id, file) = file(kind, &records(bytes, &below.id([10; 32]).to_hex()));
+        let Ok(read) = Metarange::decode(&id, file) else { continue };
+        let children = read.children();
+        assert!(children.windows(2).all(|pair| pair[0].max_key() < pair[1].min_key()), "they do not overlap");
+        for child in children {
+            assert!(child.min_key() <= child.max_key() && child.level() == kind.level());
+            assert_eq!(read.covering(child.min_key()), Some(child));
+        }
+        assert!(children.len() <= read.range_count() && read.range_count() as u64 <= read.count());
+        let (id, file) = Encoder::new(WriterOptions::default()).with(children).finish(kind, &BTreeMap::new());
+        assert_eq!(Metarange::decode(&id, file).as_ref(), Ok(&read), "what was read can be written");
     }
 }
 
-fn records(mut bytes: &[u8]) -> BTreeMap<Vec<u8>, Vec<u8>> {
+fn records(mut bytes: &[u8], id: &str) -> BTreeMap<Vec<u8>, Vec<u8>> {
     let mut records = BTreeMap::new();
     while let Some((&[key_len, data_len], rest)) = bytes.split_first_chunk() {
         let (key, rest) = rest.split_at(rest.len().min(usize::from(key_len)));
         let (data, rest) = rest.split_at(rest.len().min(usize::from(data_len)));
         let value = match data_len % 2 {
-            0 => Value::framed("0a".repeat(32).as_bytes(), data).as_bytes().to_vec(),
+            0 => Value::framed(id.as_bytes(), data).as_bytes().to_vec(),
             _ => data.to_vec(),
         };
         records.insert(key.to_vec(), value);
@@ -59,16 +57,16 @@ fn records(mut bytes: &[u8]) -> BTreeMap<Vec<u8>, Vec<u8>> {
     records
 }
 
-fn file(records: &BTreeMap<Vec<u8>, Vec<u8>>) -> (MetarangeId, Bytes) {
+fn file(kind: MetarangeKind, records: &BTreeMap<Vec<u8>, Vec<u8>>) -> (MetarangeId, Bytes) {
     let mut writer = Writer::new(WriterOptions::default());
     let mut hasher = RecordHasher::new();
     for (key, value) in records {
         writer.add(key, value).expect("keys ascend and are short");
         hasher.add(key, value);
     }
-    let kind = BTreeMap::from([("type".to_owned(), metarange::KIND.as_bytes().to_vec())]);
-    let file = writer.finish(&kind).expect("the property is short");
-    (MetarangeId::from_bytes(hasher.finish(&own_properties(metarange::KIND, &BTreeMap::new()))), file.into())
+    let properties = BTreeMap::from([("type".to_owned(), kind.file_type().into_bytes())]);
+    let file = writer.finish(&properties).expect("the property is short");
+    (kind.id(hasher.finish(&own_properties(&kind.file_type(), &BTreeMap::new()))), file.into())
 }
 
 #[cfg(test)]

@@ -93,8 +93,13 @@ impl RangeStore for CountingRangeStore {
         self.inner.put_range(id, file).await
     }
 
-    async fn put_metarange(&self, id: &MetarangeId, file: Bytes) -> Result<(), TreeError> {
+    async fn put_metarange(
+        &self,
+        id: &MetarangeId,
+        file: Bytes,
+        decoded: Arc<Metarange>,
+    ) -> Result<(), TreeError> {
         self.counts.lock().metaranges_written += 1;
-        self.inner.put_metarange(id, file).await
+        self.inner.put_metarange(id, file, decoded).await
     }
 }

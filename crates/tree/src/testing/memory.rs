@@ -62,7 +62,7 @@ impl RangeStore for MemoryRangeStore {
         Ok(())
     }
 
-    async fn put_metarange(&self, id: &MetarangeId, file: Bytes) -> Result<(), TreeError> {
+    async fn put_metarange(&self, id: &MetarangeId, file: Bytes, _: Arc<Metarange>) -> Result<(), TreeError> {
         self.set_file(*id, file);
         Ok(())
     }

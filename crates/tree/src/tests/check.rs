@@ -286,8 +286,13 @@ impl RangeStore for Flaky {
         self.inner.put_range(id, file).await
     }
 
-    async fn put_metarange(&self, id: &braid_types::MetarangeId, file: Bytes) -> Result<(), TreeError> {
-        self.inner.put_metarange(id, file).await
+    async fn put_metarange(
+        &self,
+        id: &braid_types::MetarangeId,
+        file: Bytes,
+        decoded: Arc<crate::Metarange>,
+    ) -> Result<(), TreeError> {
+        self.inner.put_metarange(id, file, decoded).await
     }
 }
 

@@ -128,6 +128,21 @@ fn a_page_of_a_diff_reads_no_further_ahead_than_it_needs() {
     assert_eq!(read(Some(10), 2000), read(None, 2000), "a wrong hint loses nothing");
 }
 
+#[test]
+fn a_diff_reads_on_while_its_caller_takes_the_results_of_a_range() {
+    let format = crate::TreeFormat { min_bytes: 80_000, max_bytes: 80_000, ..small_format() };
+    let stored = Stored::new();
+    let tree = stored.build(&format, &numbered(3000));
+    let limits = Limits { units: 4, first_bytes: 1, most_bytes: 1 };
+    let mut diff = Diff::new(Arc::clone(&stored.store), &Pool::inline(), None, tree).within(limits);
+    stored.counting.take();
+    let read = [100, 200].map(|taken| {
+        assert!((0..taken).all(|_| block_on(diff.next()).unwrap().is_some()));
+        stored.counting.take().ranges_read
+    });
+    assert_eq!(read, [1, 2]);
+}
+
 /// A store whose puts take several polls, and that tracks how many were in flight at once.
 #[derive(Default)]
 struct SlowStore {
@@ -166,11 +181,16 @@ impl RangeStore for SlowStore {
         self.inner.put_range(id, file).await
     }
 
-    async fn put_metarange(&self, id: &MetarangeId, file: Bytes) -> Result<(), TreeError> {
+    async fn put_metarange(
+        &self,
+        id: &MetarangeId,
+        file: Bytes,
+        decoded: Arc<Metarange>,
+    ) -> Result<(), TreeError> {
         let metarange = Metarange::decode(id, file.clone())?;
         let written = self.ranges.load(Ordering::SeqCst);
         assert_eq!(written, metarange.ranges().len() as u64, "ranges are durable before the metarange");
-        self.inner.put_metarange(id, file).await
+        self.inner.put_metarange(id, file, decoded).await
     }
 }
 

@@ -1,5 +1,3 @@
-use std::sync::Arc;
-
 use braid_sstable::BlockEnds;
 use bytes::Bytes;
 use futures::executor::block_on;
@@ -10,21 +8,12 @@ use proptest::prelude::*;
 use super::support::*;
 use crate::limits::Limits;
 use crate::range_builder::RangeBuilder;
-use crate::{
-    Change, Folded, Metarange, Pool, RangeStore, Summary, TreeError, TreeFormat, TreeId, fold, verify_range,
-};
-
-fn metarange(stored: &Stored, tree: TreeId) -> Arc<Metarange> {
-    match tree {
-        Some(id) => block_on(stored.memory.metarange(&id)).unwrap(),
-        None => Arc::default(),
-    }
-}
+use crate::{Change, Folded, Pool, RangeStore, Summary, TreeError, TreeFormat, TreeId, fold, verify_range};
 
 /// Checks that descriptors, files and records agree, and that range boundaries follow the format.
 fn check_tree(stored: &Stored, format: &TreeFormat, tree: TreeId, model: &Model) {
     assert_eq!(stored.scan(tree), records(model));
-    let metarange = metarange(stored, tree);
+    let metarange = stored.flat(tree);
     assert_eq!(metarange.count(), model.len() as u64);
     for (index, range) in metarange.ranges().iter().enumerate() {
         let table = block_on(stored.memory.range(&range.id)).unwrap();
@@ -80,7 +69,7 @@ proptest! {
         let counts = stored.counting.take();
         prop_assert_eq!(summary.ranges_read, counts.ranges_read);
         prop_assert_eq!(summary.ranges_written, counts.ranges_written);
-        let ranges = metarange(&stored, folded).ranges().len() as u64;
+        let ranges = stored.flat(folded).ranges().len() as u64;
         prop_assert_eq!(summary.ranges_written + summary.ranges_reused, ranges);
     }
 
@@ -106,11 +95,17 @@ proptest! {
         theirs in formats(), ours in formats(), base in models(), edits in edits(), pool in pools(), limits in limits(),
     ) {
         let stored = Stored::new();
-        let tree = stored.build(&theirs, &base);
+        let tree = stored.build(&TreeFormat { pages: None, ..theirs }, &base);
         let folded = stored.fold(&ours, tree, &edits).tree;
         prop_assert_eq!(stored.scan(folded), records(&applied(&base, &edits)));
         let cut_otherwise = stored.fold_within(limits, &pool, &ours, tree, &edits).tree;
-        prop_assert_eq!(cut_otherwise, folded, "the parts it is cut into do not show");
+        prop_assert_eq!(stored.scan(cut_otherwise), stored.scan(folded));
+        // A foreign range that follows new keys is kept or rewritten depending on the split.
+        let old = stored.flat(tree);
+        let is_before_a_range = |key: &Bytes| old.range(old.position(key)).is_some_and(|next| *key < next.min_key);
+        if !edits.iter().any(|(key, item)| item.is_some() && is_before_a_range(key)) {
+            prop_assert_eq!(cut_otherwise, folded, "the parts it is cut into do not show");
+        }
         let refolded = stored.fold(&ours, folded, &Edits::new());
         prop_assert_eq!(refolded.tree, folded);
     }
@@ -124,7 +119,7 @@ fn one_change_in_a_foreign_tree_does_not_rewrite_the_rest_of_it() {
     for (theirs, ours) in [(ours, never), (never, ours), (rarely, ours)] {
         let stored = Stored::new();
         let tree = stored.build(&theirs, &numbered(1000));
-        for range in metarange(&stored, tree).ranges() {
+        for range in stored.flat(tree).ranges() {
             let edits = Edits::from([(range.min_key.clone(), Some(Item { content: 9, place: 0 }))]);
             assert_eq!(stored.fold(&ours, tree, &edits).summary.ranges_read, 1, "{range:?}");
         }
@@ -145,7 +140,7 @@ fn a_thousand_folds_of_one_key_leave_what_one_build_leaves() {
         tree = stored.fold(&format, tree, &Edits::from([(key.clone(), Some(*item))])).tree;
     }
     assert_eq!(tree, stored.build(&format, &model));
-    assert!(metarange(&stored, tree).ranges().len() > 20);
+    assert!(stored.flat(tree).ranges().len() > 20);
 }
 
 #[test]
@@ -229,7 +224,7 @@ fn check_changes(
 fn folds_of_a_range_that_was_just_written_go_on_with_it() {
     let pool = Pool::inline();
     let made = one_long_range(&pool);
-    let range = metarange(&made.0, made.3).ranges()[0].clone();
+    let range = made.0.flat(made.3).ranges()[0].clone();
     let known = pool.checkpoints().of(&range.id, made.1).unwrap();
     let blocks = block_on(made.0.memory.range(&range.id)).unwrap().index().blocks();
     assert_eq!(known.len() + 1, blocks, "where each block but the last ended is known");
@@ -241,7 +236,7 @@ fn folds_of_a_range_that_was_just_written_go_on_with_it() {
 fn a_range_that_is_laid_out_otherwise_than_it_was_written_is_folded_all_the_same() {
     let pool = Pool::inline();
     let made = one_long_range(&pool);
-    let range = metarange(&made.0, made.3).ranges()[0].clone();
+    let range = made.0.flat(made.3).ranges()[0].clone();
     let mut other = made.1;
     other.table.blocks = BlockEnds::Content { min: 300, max: 700, one_in: 3 };
     let mut builder = RangeBuilder::new(other, &range.min_key);

@@ -16,6 +16,8 @@ use crate::{Metarange, RangeDescriptor, open_tree};
 struct Trees<const K: usize> {
     models: [Model; K],
     metaranges: [Arc<Metarange>; K],
+    stored: Stored,
+    tops: [Arc<Metarange>; K],
 }
 
 /// The keys in an interval, each with its tree.
@@ -24,11 +26,20 @@ type Keys = BTreeSet<(Bytes, usize)>;
 impl<const K: usize> Trees<K> {
     fn new(formats: &[crate::TreeFormat], models: [Model; K]) -> Self {
         let stored = Stored::new();
-        let metaranges = std::array::from_fn(|k| {
-            let tree = stored.build(&formats[k % formats.len()], &models[k]);
-            block_on(open_tree(&*stored.store, tree)).unwrap()
-        });
-        Self { models, metaranges }
+        let trees = std::array::from_fn(|k| stored.build(&formats[k % formats.len()], &models[k]));
+        let tops = trees.map(|tree| block_on(open_tree(&*stored.store, tree)).unwrap());
+        Self { models, metaranges: trees.map(|tree| stored.flat(tree)), stored, tops }
+    }
+
+    fn intervals(&self, bounds: &Bounds, most: u64) -> Vec<Interval<K>> {
+        let mut intervals = ChangedIntervals::new(self.tops.clone(), bounds.clone(), Ramp::new(1, most));
+        std::iter::from_fn(|| block_on(intervals.next(&*self.stored.store)).unwrap()).collect()
+    }
+
+    /// Keeps the keys at which the last two trees differ.
+    fn changed(&self, mut keys: Keys) -> Keys {
+        keys.retain(|(key, _)| self.models[K - 2].get(key) != self.models[K - 1].get(key));
+        keys
     }
 
     fn keys_in(&self, tree: usize, bounds: &Bounds, range: &RangeDescriptor) -> Vec<Bytes> {
@@ -43,7 +54,8 @@ impl<const K: usize> Trees<K> {
     fn keys(&self, interval: &Interval<K>) -> Keys {
         let mut keys = Keys::new();
         for (tree, ranges) in interval.ranges.iter().enumerate() {
-            for range in &self.metaranges[tree].ranges()[ranges.clone()] {
+            assert_eq!(ranges[..], self.metaranges[tree].ranges()[interval.indices[tree].clone()]);
+            for range in ranges {
                 let found = self.keys_in(tree, &interval.bounds, range);
                 keys.extend(found.into_iter().map(|key| (key, tree)));
             }
@@ -68,7 +80,7 @@ impl<const K: usize> Trees<K> {
     fn surplus(&self, interval: &Interval<K>) -> u64 {
         let from = interval.bounds.from.clone().unwrap_or_default();
         let mut sizes: Vec<_> = (0..K)
-            .flat_map(|k| &self.metaranges[k].ranges()[interval.ranges[k].clone()])
+            .flat_map(|k| &interval.ranges[k])
             .filter(|range| range.min_key > from)
             .map(|range| (range.min_key.clone(), range.size))
             .collect();
@@ -78,11 +90,12 @@ impl<const K: usize> Trees<K> {
     }
 
     fn check(&self, bounds: &Bounds, most: u64) {
-        let intervals: Vec<_> =
-            ChangedIntervals::new(self.metaranges.clone(), bounds.clone(), Ramp::new(1, most)).collect();
+        let intervals = self.intervals(bounds, most);
         let keys: Vec<_> = intervals.iter().map(|interval| self.keys(interval)).collect();
         let all: Keys = keys.iter().flatten().cloned().collect();
-        assert_eq!(all, self.unshared(bounds));
+        let unshared = self.unshared(bounds);
+        assert!(if K == 2 { all == unshared } else { all.is_subset(&unshared) }, "{all:?} {unshared:?}");
+        assert_eq!(self.changed(all), self.changed(unshared));
         for pair in keys.iter().filter(|keys| !keys.is_empty()).collect::<Vec<_>>().windows(2) {
             assert!(pair[0].last().unwrap().0 < pair[1].first().unwrap().0, "{keys:?}");
         }
@@ -91,16 +104,15 @@ impl<const K: usize> Trees<K> {
         }
     }
 
-    /// Checks that a whole interval has all keys in its span.
+    /// Checks that a whole interval has all changed keys in its span.
     fn check_whole(&self) {
-        let intervals = ChangedIntervals::new(self.metaranges.clone(), Bounds::default(), Ramp::new(1, 2000));
-        for interval in intervals.filter(Interval::is_whole) {
+        for interval in self.intervals(&Bounds::default(), 2000).into_iter().filter(Interval::is_whole) {
             let keys = self.keys(&interval);
             let (first, last) = (keys.first().unwrap().0.clone(), keys.last().unwrap().0.clone());
             let in_span = (0..K).flat_map(|tree| {
                 self.models[tree].range(first.clone()..=last.clone()).map(move |(key, _)| (key.clone(), tree))
             });
-            assert_eq!(keys, in_span.collect());
+            assert_eq!(self.changed(keys), self.changed(in_span.collect()));
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Tests of listings of directories that fill whole ranges.
 
+use std::collections::HashSet;
 use std::pin::pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
@@ -10,31 +11,45 @@ use braid_types::{MetarangeId, RangeId};
 use bytes::Bytes;
 use futures::executor::block_on;
 use futures::future;
+use parking_lot::Mutex;
 use proptest::prelude::*;
 
 use super::support::*;
-use crate::{FileId, ListQuery, Metarange, RangeStore, TreeCursor, TreeError, TreeId, list_page};
+use crate::{
+    FileId, ListQuery, Metarange, PageFormat, Pool, RangeStore, TreeCursor, TreeError, TreeFormat, TreeId,
+    list_page, write_tree,
+};
 
 /// A store in which each read of a range takes one round of polling.
 struct RemoteStore {
     inner: Arc<dyn RangeStore>,
     missing: Option<RangeId>,
+    /// If set, a metarange file takes a round too, and no file takes one twice.
+    cached: Option<Mutex<HashSet<FileId>>>,
 }
 
-#[boxed]
-impl RangeStore for RemoteStore {
-    async fn range(&self, id: &RangeId) -> Result<Table, TreeError> {
-        let mut is_sent = false;
+impl RemoteStore {
+    async fn wait_for(&self, file: FileId) {
+        let mut is_sent =
+            self.cached.as_ref().map_or(file.kind().is_some(), |cached| !cached.lock().insert(file));
         future::poll_fn(|context| {
             context.waker().wake_by_ref();
             if std::mem::replace(&mut is_sent, true) { Poll::Ready(()) } else { Poll::Pending }
         })
         .await;
+    }
+}
+
+#[boxed]
+impl RangeStore for RemoteStore {
+    async fn range(&self, id: &RangeId) -> Result<Table, TreeError> {
+        self.wait_for((*id).into()).await;
         let absent = RangeId::from_bytes([0; 32]);
         self.inner.range(if self.missing == Some(*id) { &absent } else { id }).await
     }
 
     async fn metarange(&self, id: &MetarangeId) -> Result<Arc<Metarange>, TreeError> {
+        self.wait_for((*id).into()).await;
         self.inner.metarange(id).await
     }
 
@@ -46,8 +61,13 @@ impl RangeStore for RemoteStore {
         self.inner.put_range(id, file).await
     }
 
-    async fn put_metarange(&self, id: &MetarangeId, file: Bytes) -> Result<(), TreeError> {
-        self.inner.put_metarange(id, file).await
+    async fn put_metarange(
+        &self,
+        id: &MetarangeId,
+        file: Bytes,
+        decoded: Arc<Metarange>,
+    ) -> Result<(), TreeError> {
+        self.inner.put_metarange(id, file, decoded).await
     }
 }
 
@@ -82,9 +102,25 @@ fn list(store: RemoteStore, tree: TreeId, limit: usize) -> (Result<usize, TreeEr
 fn ten_large_directories_are_listed_in_a_few_rounds() {
     let stored = Stored::new();
     let tree = directories(&stored, &[300; 10]);
-    let (items, rounds) = list(RemoteStore { inner: Arc::clone(&stored.store), missing: None }, tree, 1000);
+    let (items, rounds) =
+        list(RemoteStore { inner: Arc::clone(&stored.store), missing: None, cached: None }, tree, 1000);
     assert_eq!(items.unwrap(), 10);
     assert!(rounds <= 4, "{rounds} rounds");
+}
+
+#[test]
+fn directories_that_fill_whole_pages_are_listed_in_fewer_rounds_than_there_are_directories() {
+    let stored = Stored::new();
+    let ranges = stored.flat(directories(&stored, &[100; 60])).ranges();
+    let format =
+        TreeFormat { pages: Some(PageFormat { max_in_top: 300, ..PageFormat::TINY }), ..small_format() };
+    let tree = block_on(write_tree(&stored.store, &Pool::inline(), &format, ranges)).unwrap();
+    assert!(block_on(stored.memory.metarange(&tree.unwrap())).unwrap().has_pages());
+    let store =
+        RemoteStore { inner: Arc::clone(&stored.store), missing: None, cached: Some(Mutex::default()) };
+    let (items, rounds) = list(store, tree, 1000);
+    assert_eq!(items.unwrap(), 60);
+    assert!(rounds <= 30, "{rounds} rounds");
 }
 
 #[test]
@@ -92,7 +128,8 @@ fn directories_of_about_one_range_are_listed_in_fewer_rounds_than_there_are_rang
     let stored = Stored::new();
     let tree = directories(&stored, &[15; 40]);
     let ranges = block_on(stored.memory.metarange(&tree.unwrap())).unwrap().ranges().len();
-    let (items, rounds) = list(RemoteStore { inner: Arc::clone(&stored.store), missing: None }, tree, 1000);
+    let (items, rounds) =
+        list(RemoteStore { inner: Arc::clone(&stored.store), missing: None, cached: None }, tree, 1000);
     assert_eq!(items.unwrap(), 40);
     assert!(rounds < ranges, "{rounds} rounds for {ranges} ranges");
 }
@@ -113,7 +150,8 @@ fn a_missing_range_fails_only_the_pages_that_need_it() {
     let metarange = block_on(stored.memory.metarange(&tree.unwrap())).unwrap();
     assert!(metarange.ranges()[0].max_key.starts_with(b"d/03/"), "the listing jumps from the first range");
     let missing = Some(metarange.ranges()[metarange.position(b"d/04/")].id);
-    let items = |limit| list(RemoteStore { inner: Arc::clone(&stored.store), missing }, tree, limit).0;
+    let items =
+        |limit| list(RemoteStore { inner: Arc::clone(&stored.store), missing, cached: None }, tree, limit).0;
     assert_eq!(items(2).unwrap(), 2);
     assert!(matches!(items(5), Err(TreeError::Missing { .. })));
 }

@@ -90,7 +90,7 @@ fn descriptors_say_no_more_than_those_of_lakefs() {
 #[test]
 fn an_unlabelled_tree_is_none_of_these() {
     let store = Arc::new(MemoryRangeStore::new());
-    let (id, file) = crate::metarange::encode_labelled(&[], &[].into(), small_format().table);
+    let (id, file) = crate::metarange::encode(&[], small_format().table);
     store.set_file(id, file);
     let error = block_on(read(&store, id)).unwrap_err();
     assert!(error.to_string().contains("does not say that its records are 'tag'"), "{error}");

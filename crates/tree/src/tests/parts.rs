@@ -70,11 +70,12 @@ proptest! {
         limits in limits(),
     ) {
         let stored = Stored::new();
+        let theirs = TreeFormat { pages: ours.pages, ..theirs };
         let tree = stored.build(if is_foreign { &theirs } else { &ours }, &base);
         let whole = stored.fold(&ours, tree, &edits);
         let folded = stored.fold_in_parts(limits, (&pool, &ours), tree, &edits, cuts);
         prop_assert_eq!(stored.scan(folded.tree), stored.scan(whole.tree));
-        let old = block_on(crate::open_tree(&*stored.store, tree)).unwrap();
+        let old = stored.flat(tree);
         let is_before_a_range = |key: &Bytes| old.ranges().get(old.position(key)).is_some_and(|next| *key < next.min_key);
         if !is_foreign || !edits.iter().any(|(key, item)| item.is_some() && is_before_a_range(key)) {
             prop_assert_eq!(folded.tree, whole.tree);

@@ -205,7 +205,7 @@ fn pending_changes_between_ranges_read_none_of_them() {
     let stored = Stored::new();
     let tree = stored.build(&small_format(), &numbered(300));
     let metarange = metarange(&stored, tree);
-    let between = metarange.ranges().iter().map(|range| (key_after(&range.max_key), None));
+    let between = metarange.ranges().into_iter().map(|range| (key_after(&range.max_key), None));
     let edits: Edits = between.collect();
     stored.counting.take();
     let pending =

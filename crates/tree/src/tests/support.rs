@@ -12,14 +12,15 @@ use futures::stream;
 use proptest::collection::{btree_map, vec};
 use proptest::prelude::*;
 
+use crate::descriptor::Child;
 use crate::fold::fold_within;
 use crate::limits::Limits;
-use crate::metarange;
+use crate::metarange::Encoder;
 use crate::range_builder::RangeBuilder;
 use crate::testing::{CountingRangeStore, MemoryRangeStore};
 use crate::{
-    Change, Conflicts, Cursor, Folded, Pool, RangeStore, Record, TreeCursor, TreeError, TreeFormat, TreeId,
-    build, fold,
+    Bounds, Change, Conflicts, Cursor, Folded, Metarange, MetarangeKind, PageFormat, Pool, RangeStore,
+    Record, TreeCursor, TreeError, TreeFormat, TreeId, build, fold, ranges_within,
 };
 
 /// The value of a path: content, and a location that is not part of its identity.
@@ -122,6 +123,12 @@ impl Stored {
         self.try_fold(format, base, edits).unwrap()
     }
 
+    /// Returns all ranges of a tree as one metarange.
+    pub(crate) fn flat(&self, tree: TreeId) -> Arc<Metarange> {
+        let ranges = block_on(ranges_within(&*self.memory, tree, Bounds::default())).unwrap();
+        Arc::new(Metarange::new(ranges.into_iter().map(Child::Range).collect()).unwrap())
+    }
+
     pub(crate) fn cursor(&self, tree: TreeId) -> TreeCursor {
         TreeCursor::new(Arc::clone(&self.store), tree)
     }
@@ -153,7 +160,7 @@ macro_rules! drain {
 }
 pub(crate) use drain;
 
-/// Builds the tree of these records directly from the definition of range boundaries.
+/// Builds the tree of these records directly from the definition of range and page boundaries.
 pub(crate) fn defined_tree(format: &TreeFormat, records: &[Record]) -> TreeId {
     let (mut ranges, mut open) = (Vec::new(), None::<RangeBuilder>);
     for record in records {
@@ -163,8 +170,25 @@ pub(crate) fn defined_tree(format: &TreeFormat, records: &[Record]) -> TreeId {
         }
     }
     ranges.extend(open);
-    let ranges: Vec<_> = ranges.into_iter().map(|range| range.finish().unwrap().0).collect();
-    (!ranges.is_empty()).then(|| metarange::encode(&ranges, format.table).0)
+    let mut children: Vec<_> =
+        ranges.into_iter().map(|range| Child::Range(range.finish().unwrap().0)).collect();
+    let id =
+        |kind, children: &[Child]| Encoder::new(format.table).with(children).finish(kind, &BTreeMap::new()).0;
+    let mut level = 0;
+    while let Some(pages) = format.pages.filter(|pages| children.len() > pages.max_in_top) {
+        let mut size = 0;
+        let cut = children.split_inclusive(|child| {
+            size = if pages.ends_after(level, size + 1, child.max_key()) { 0 } else { size + 1 };
+            size == 0
+        });
+        let describe = |page: &[Child]| {
+            Metarange::new(page.to_vec()).unwrap().describe(id(MetarangeKind::Page(level), page))
+        };
+        children = cut.filter_map(describe).map(Child::Page).collect();
+        level += 1;
+    }
+    let kind = if level == 0 { MetarangeKind::Flat } else { MetarangeKind::Root(level) };
+    (!children.is_empty()).then(|| id(kind, &children))
 }
 
 /// Generates pools of up to eight threads, and the inline pool.
@@ -191,6 +215,7 @@ pub(crate) fn small_format() -> TreeFormat {
         max_bytes: 3000,
         break_one_in: 8,
         table: WriterOptions { blocks: BlockEnds::Size(200), ..WriterOptions::default() },
+        pages: None,
     }
 }
 
@@ -204,9 +229,22 @@ pub(crate) fn formats() -> impl Strategy<Value = TreeFormat> {
         compression,
         ..WriterOptions::default()
     });
-    (1_u64..1500, 0_u64..4000, 1_u64..64, table).prop_map(|(min_bytes, more, break_one_in, table)| {
-        TreeFormat { version: 1, min_bytes, max_bytes: min_bytes + more, break_one_in, table }
-    })
+    // The second kind of range has a record or two, which gives trees of many levels.
+    let ranges = prop_oneof![(1_u64..1500, 0_u64..4000, 1_u64..64), (1_u64..150, 0_u64..200, 1_u64..4)];
+    let pages =
+        (1_usize..9, 2_usize..4, 0_usize..5, 1_u64..4).prop_map(|(max_in_top, min, more, break_one_in)| {
+            PageFormat { max_in_top, min, max: min + more, break_one_in }
+        });
+    (ranges, table, prop::option::weighted(0.7, pages)).prop_map(
+        |((min_bytes, more, break_one_in), table, pages)| TreeFormat {
+            version: 2,
+            min_bytes,
+            max_bytes: min_bytes + more,
+            break_one_in,
+            table,
+            pages,
+        },
+    )
 }
 
 /// Generates keys that are often equal or prefixes of each other.

@@ -16,7 +16,7 @@ fn expected(model: &Model, prefix: &[u8]) -> Usage {
 }
 
 fn descriptors(stored: &Stored, tree: TreeId) -> Vec<RangeDescriptor> {
-    block_on(stored.store.metarange(&tree.unwrap())).unwrap().ranges().to_vec()
+    stored.flat(tree).ranges()
 }
 
 /// Returns the tree with descriptors as lakeFS would write them.

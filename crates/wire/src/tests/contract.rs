@@ -45,6 +45,8 @@ const MUTATIONS: &[&str] = &[
     "MoveDirectory",
     "MoveObject",
     "PauseGc",
+    "Publish",
+    "PublishSet",
     "RenamePath",
     "ReportStatus",
     "ResetBranch",
@@ -62,6 +64,7 @@ const MUTATIONS: &[&str] = &[
     "UpdateOptions",
     "UpdatePullRequest",
     "UpdateRepositoryMetadata",
+    "UpgradeRepository",
 ];
 
 #[test]

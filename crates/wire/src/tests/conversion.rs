@@ -76,7 +76,6 @@ proptest! {
         let [added, removed, changed, conflicts] = counts;
         let rolled = PrefixChanges { prefix, added, removed, changed, conflicts };
         let items = vec![DiffItem::Entry(entry), DiffItem::CommonPrefix(rolled)];
-        round_trips!(items.clone(), proto::DiffResponse, Vec<DiffItem>);
         let next_page_token = Some(token).filter(|token| !token.is_empty());
         round_trips!(Page { items, next_page_token }, proto::ListDiffResponse, Page<DiffItem>);
     }
@@ -477,7 +476,7 @@ fn a_member_of_a_set_says_one_thing_and_has_no_id_of_its_own() {
     let named = said(Some(Member::Commit(commit("r"))));
     assert_eq!(
         named,
-        "members: item 0: commit: request_id: it must be empty: the id of the set applies to all members"
+        "members: item 0: commit: request_id: it must be empty: the id of the outer request applies to all within it"
     );
     let nameless = proto::CreateTagRequest { repository: "lake".into(), ..Default::default() };
     assert!(said(Some(Member::Tag(nameless))).starts_with("members: item 0: tag: name: "));

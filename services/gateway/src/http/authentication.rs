@@ -20,7 +20,7 @@ pub(crate) async fn authenticate(
     mut request: Request,
     warnings: &Warnings,
 ) -> Result<Request, Error> {
-    let peer: Peer = request.extensions_mut().remove().unwrap_or_default();
+    let peer = request.extensions().get::<Peer>().cloned().unwrap_or_default();
     let principal = match request.extensions_mut().remove() {
         Some(ScriptUser(principal)) => principal,
         None => {
@@ -37,19 +37,15 @@ pub(crate) async fn authenticate(
 /// A caller of an open route.
 pub(crate) struct Anonymous {
     pub(crate) service: BoundService,
-    /// Whether its connection uses TLS.
-    pub(crate) is_encrypted: bool,
 }
 
 impl FromRequestParts<App> for Anonymous {
     type Rejection = Infallible;
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Infallible> {
-        let (peer, service): (Peer, _) = (parts.extensions.remove().unwrap_or_default(), &app.parts.service);
+        let (peer, service) =
+            (parts.extensions.get::<Peer>().cloned().unwrap_or_default(), &app.parts.service);
         let principal = service.anonymous(service.client_address(&parts.headers, &peer));
-        Ok(Self {
-            service: app.service_for(principal, &Warnings::default()),
-            is_encrypted: peer.is_encrypted(),
-        })
+        Ok(Self { service: app.service_for(principal, &Warnings::default()) })
     }
 }

@@ -3,7 +3,7 @@
 use braid_metadata::{
     CommitTables, CreateTable, DropTable, GetTable, LoadedTable, RenameTable, Service, TableSource,
 };
-use braid_tables::iceberg::{Commit, NewTable, NewView};
+use braid_tables::iceberg::{Commit, NewTable, NewView, canonical_uri};
 use braid_tables::{Kind, Namespace, TableName};
 use braid_types::{Code, Error, Result};
 use serde::Deserialize;
@@ -67,7 +67,7 @@ impl Call {
                 "s3.secret-access-key": keys.secret.expose(),
                 "s3.session-token": keys.session_token.expose(),
                 "s3.session-token-expires-at-ms": (keys.expires.seconds * 1000).to_string(),
-                "s3.endpoint": self.endpoint,
+                "s3.endpoint": self.origin.to_string(),
                 "s3.path-style-access": "true",
                 "s3.region": REGION,
                 "client.region": REGION,
@@ -114,7 +114,7 @@ impl Call {
                 "registering does not overwrite: drop the table first",
             ));
         }
-        self.add(name, TableSource::File(kind, metadata_location)).await
+        self.add(name, TableSource::File(kind, canonical_uri(&metadata_location).into_owned())).await
     }
 
     pub(super) async fn load(&self, kind: Kind) -> Result<Value> {

@@ -153,6 +153,7 @@ async fn hard_reset(
     Names((repository, branch)): Names<(RepositoryName, BranchName)>,
     query: Query,
 ) -> Result<StatusCode, ApiError> {
+    super::expected::refuse_any(&query, "a reset expects a state only in a commit set")?;
     let to = RefExpression::parse(query.required("ref")?)?;
     service.call(Service::hard_reset_branch, HardResetBranch { repository, branch, reference: to }).await?;
     Ok(StatusCode::NO_CONTENT)

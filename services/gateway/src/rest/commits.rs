@@ -6,7 +6,7 @@ use axum::Json;
 use axum::extract::Extension;
 use braid_metadata::Service;
 use braid_types::{CommitId, ObjectPath, PathPrefix, RefExpression, RepositoryName, Time};
-use braid_wire::{CommitBranch, CommitTree, GetCommit, Log};
+use braid_wire::{CommitBranch, CommitTree, GetCommit, HeadChange, Log, Publish};
 use futures::{StreamExt, TryStreamExt};
 use http::StatusCode;
 use serde::Deserialize;
@@ -17,6 +17,7 @@ use utoipa_axum::routes;
 use super::App;
 use super::body::JsonBody;
 use super::error::ApiError;
+use super::expected::{CommitQuery, refuse_any};
 use super::names::{branch_on, ref_at};
 use super::openapi::{Reading, Writing};
 use super::query::Query;
@@ -41,8 +42,8 @@ struct CommitCreation {
 /// Commit a branch's changes.
 #[utoipa::path(
     post, path = "/repositories/{repository}/branches/{branch}/commits", operation_id = "commit",
-    params(("source_metarange" = Option<String>, Query)), request_body = CommitCreation,
-    responses((status = 201, body = CommitView), Writing, (status = 409)),
+    params(("source_metarange" = Option<String>, Query), CommitQuery), request_body = CommitCreation,
+    responses((status = 201, body = CommitView), Writing, (status = 409), (status = 412)),
 )]
 async fn commit(
     Extension(service): Extension<BoundService>,
@@ -55,12 +56,14 @@ async fn commit(
     let (metadata, allow_empty) = (asked.metadata.unwrap_or_default(), asked.allow_empty);
     let made = match query.parsed("source_metarange")? {
         Some(metarange_id) => {
+            refuse_any(&query, "a commit of 'source_metarange' cannot expect a state")?;
             let request = CommitTree { repository, branch, metarange_id, message, metadata, date };
             service.call(Service::commit_tree, request).await?
         }
         None => {
             let request = CommitBranch { repository, branch, message, metadata, allow_empty, date };
-            service.call(Service::commit, request).await?
+            let request = Publish::new(HeadChange::Commit(request), CommitQuery::state(&query)?);
+            service.call(Service::publish, request).await?
         }
     };
     Ok((StatusCode::CREATED, Json(made.into())))

@@ -18,6 +18,7 @@ use super::query::Query;
 use super::route::Names;
 use super::tasks::{Task, TaskResult};
 use crate::bound_service::BoundService;
+use crate::origin::Origin;
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new()
@@ -54,7 +55,11 @@ struct Uncommitted {
     gc_uncommitted_location: String,
 }
 
-async fn export_commits(service: &BoundService, repository: RepositoryName) -> Result<Commits, ApiError> {
+async fn export_commits(
+    service: &BoundService,
+    origin: &Origin,
+    repository: RepositoryName,
+) -> Result<Commits, ApiError> {
     let GcExport { run_id, location, url } =
         service.call(Service::export_gc_roots, ExportGcRoots { repository, uncommitted: false }).await?;
     let (folder, _) = location.rsplit_once("commits/").unwrap_or_default();
@@ -62,7 +67,7 @@ async fn export_commits(service: &BoundService, repository: RepositoryName) -> R
         run_id,
         gc_addresses_location: format!("{folder}addresses/"),
         gc_commits_location: location,
-        gc_commits_presigned_url: url,
+        gc_commits_presigned_url: origin.presigned(url),
     })
 }
 
@@ -73,9 +78,10 @@ async fn export_commits(service: &BoundService, repository: RepositoryName) -> R
 )]
 async fn commits(
     Extension(service): Extension<BoundService>,
+    origin: Origin,
     Names(repository): Names<RepositoryName>,
 ) -> Result<(StatusCode, Json<Commits>), ApiError> {
-    Ok((StatusCode::CREATED, Json(export_commits(&service, repository).await?)))
+    Ok((StatusCode::CREATED, Json(export_commits(&service, &origin, repository).await?)))
 }
 
 /// Write a list of the retained commits; responds when done.
@@ -86,9 +92,10 @@ async fn commits(
 async fn commits_task(
     State(app): State<App>,
     Extension(service): Extension<BoundService>,
+    origin: Origin,
     Names(repository): Names<RepositoryName>,
 ) -> Result<(StatusCode, Json<Task>), ApiError> {
-    let result = export_commits(&service, repository).await?;
+    let result = export_commits(&service, &origin, repository).await?;
     let done = Status {
         task_id: String::new(),
         completed: true,

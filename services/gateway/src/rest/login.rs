@@ -18,6 +18,7 @@ use super::error::ApiError;
 use super::query::Query;
 use super::setup::Key;
 use crate::http::Anonymous;
+use crate::origin::Origin;
 use crate::session::{self, cookie, set_cookie};
 
 /// Holds the secrets of a code flow.
@@ -66,11 +67,12 @@ fn redirect(location: String, cookies: impl IntoIterator<Item = String>) -> Resp
 async fn by_key(
     State(app): State<App>,
     caller: Anonymous,
+    origin: Origin,
     JsonBody(key): JsonBody<Key>,
 ) -> Result<Response, ApiError> {
     let request = LogIn { id: key.access_key_id, secret: key.secret_access_key.into() };
     let login = caller.service.call(Service::log_in, request).await?;
-    Ok(([(SET_COOKIE, session_cookie(&app, &login, caller.is_encrypted))], Json(Token::from(&login)))
+    Ok(([(SET_COOKIE, session_cookie(&app, &login, origin.is_secure()))], Json(Token::from(&login)))
         .into_response())
 }
 
@@ -115,16 +117,14 @@ async fn finish(
     query: Query,
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
-    if let Some(error) = query.text("error")? {
-        return Err(ApiError::new(
-            StatusCode::UNAUTHORIZED,
-            format!("the issuer refused the sign-in: {error}"),
-        ));
-    }
+    let answer = match query.text("error")? {
+        Some(error) => Err((error.to_owned(), query.text("error_description")?.map(str::to_owned))),
+        None => Ok(query.required("code")?.into()),
+    };
     let request = FinishBrowserLogin {
         kept: cookie(&headers, FLOW_COOKIE).unwrap_or_default().into(),
         state: query.required("state")?.to_owned(),
-        code: query.required("code")?.into(),
+        answer,
     };
     let done = caller.service.call(Service::finish_browser_login, request).await?;
     Ok(redirect(

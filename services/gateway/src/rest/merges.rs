@@ -9,8 +9,8 @@ use axum::response::{IntoResponse, Response};
 use braid_metadata::Service;
 use braid_types::{BranchName, Code, Error, RefExpression, RepositoryName};
 use braid_wire::{
-    CherryPick, CherryPickWithOptions, FindMergeBase, Merge, MergeStrategy, MergeWithChoices, PickOptions,
-    Revert, RevertWithOptions,
+    CherryPick, CherryPickWithOptions, FindMergeBase, HeadChange, Merge, MergeStrategy, MergeWithChoices,
+    PickOptions, Publish, Revert, RevertWithOptions,
 };
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
@@ -22,8 +22,10 @@ use utoipa_axum::routes;
 use super::App;
 use super::body::{self, JsonBody};
 use super::error::ApiError;
+use super::expected::MergeQuery;
 use super::names::branch_on;
 use super::openapi::{Reading, Writing};
+use super::query::Query;
 use super::route::Segments;
 use super::view::{CommitView, MergeResult};
 use crate::bound_service::BoundService;
@@ -49,15 +51,16 @@ struct Merging {
 #[utoipa::path(
     post, path = "/repositories/{repository}/refs/{source}/merge/{destination}",
     operation_id = "mergeIntoBranch",
-    request_body = Option<Merging>,
+    params(MergeQuery), request_body = Option<Merging>,
     responses(
         (status = 200, body = MergeResult), Writing,
-        (status = 409, description = "Paths conflict", body = MergeResult),
+        (status = 409, description = "Paths conflict", body = MergeResult), (status = 412),
     ),
 )]
 async fn merge(
     Extension(service): Extension<BoundService>,
     Segments((repository, source, destination)): Segments<(String, String, String)>,
+    query: Query,
     body: Bytes,
 ) -> Result<Response, ApiError> {
     let asked: Merging = body::optional(&body)?;
@@ -71,7 +74,8 @@ async fn merge(
         squash: asked.squash_merge,
         allow_empty: asked.allow_empty,
     };
-    match service.call(Service::merge, MergeWithChoices { merge: request, choices: Vec::new() }).await {
+    let change = HeadChange::Merge(MergeWithChoices { merge: request, choices: Vec::new() });
+    match service.call(Service::publish, Publish::new(change, MergeQuery::state(&query)?)).await {
         Ok(commit) => Ok(Json(MergeResult { reference: commit.id.to_hex() }).into_response()),
         Err(error) => refused(error),
     }
@@ -167,11 +171,13 @@ impl CherryPickCreation {
 /// Revert a commit.
 #[utoipa::path(
     post, path = "/repositories/{repository}/branches/{branch}/revert", operation_id = "revertBranch",
-    request_body = RevertCreation, responses((status = 204), Writing, (status = 409)),
+    params(MergeQuery), request_body = RevertCreation,
+    responses((status = 204), Writing, (status = 409), (status = 412)),
 )]
 async fn revert(
     Extension(service): Extension<BoundService>,
     Segments(segments): Segments<(String, String)>,
+    query: Query,
     JsonBody(RevertCreation { picked: asked, allow_empty }): JsonBody<RevertCreation>,
 ) -> Result<StatusCode, ApiError> {
     let (repository, branch) = branch_on(segments)?;
@@ -186,27 +192,22 @@ async fn revert(
         message: overrides.message.filter(|message| !message.is_empty()),
         metadata: overrides.metadata.unwrap_or_default(),
     };
-    service
-        .call(
-            Service::revert,
-            RevertWithOptions {
-                revert: request,
-                options: PickOptions { allow_empty, ..PickOptions::default() },
-            },
-        )
-        .await?;
+    let options = PickOptions { allow_empty, ..PickOptions::default() };
+    let change = HeadChange::Revert(RevertWithOptions { revert: request, options });
+    service.call(Service::publish, Publish::new(change, MergeQuery::state(&query)?)).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 /// Cherry-pick a commit.
 #[utoipa::path(
     post, path = "/repositories/{repository}/branches/{branch}/cherry-pick", operation_id = "cherryPick",
-    request_body = CherryPickCreation,
-    responses((status = 201, body = CommitView), Writing, (status = 409)),
+    params(MergeQuery), request_body = CherryPickCreation,
+    responses((status = 201, body = CommitView), Writing, (status = 409), (status = 412)),
 )]
 async fn cherry_pick(
     Extension(service): Extension<BoundService>,
     Segments(segments): Segments<(String, String)>,
+    query: Query,
     JsonBody(asked): JsonBody<CherryPickCreation>,
 ) -> Result<(StatusCode, Json<CommitView>), ApiError> {
     let (repository, branch) = branch_on(segments)?;
@@ -220,8 +221,10 @@ async fn cherry_pick(
         message: overrides.message.filter(|message| !message.is_empty()),
         metadata: overrides.metadata.unwrap_or_default(),
     };
+    let change =
+        HeadChange::CherryPick(CherryPickWithOptions { pick: request, options: PickOptions::default() });
     let picked = service
-        .call(Service::cherry_pick, CherryPickWithOptions { pick: request, options: PickOptions::default() })
+        .call(Service::publish, Publish::new(change, MergeQuery::state(&query)?))
         .await
         .map_err(|error| match error.code() {
             Code::ParentRequired => ApiError::bad_request(error.message()),

@@ -5,8 +5,9 @@ use axum::extract::Extension;
 use braid_metadata::Service;
 use braid_types::{BranchName, PullId, RepositoryName};
 use braid_wire::{
-    CreatePullRequest, GetPullRequest, ListPullRequests, MergePullRequest, MergePullRequestWithChoices,
-    MergeStrategy, PullRequestFilter, PullRequestStatus, UpdatePullRequest,
+    CreatePullRequest, GetPullRequest, HeadChange, ListPullRequests, MergePullRequest,
+    MergePullRequestWithChoices, MergeStrategy, Publish, PullRequestFilter, PullRequestStatus,
+    UpdatePullRequest,
 };
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
@@ -17,6 +18,7 @@ use utoipa_axum::routes;
 use super::App;
 use super::body::JsonBody;
 use super::error::ApiError;
+use super::expected::MergeQuery;
 use super::openapi::{Reading, Writing};
 use super::query::{PageQuery, Query};
 use super::route::Names;
@@ -162,11 +164,12 @@ async fn update(
 /// A conflict is returned as an error, unlike in a merge of refs.
 #[utoipa::path(
     put, path = "/repositories/{repository}/pulls/{pull_request}/merge", operation_id = "mergePullRequest",
-    responses((status = 200, body = MergeResult), Writing, (status = 409)),
+    params(MergeQuery), responses((status = 200, body = MergeResult), Writing, (status = 409), (status = 412)),
 )]
 async fn merge(
     Extension(service): Extension<BoundService>,
     Names((repository, id)): Names<(RepositoryName, PullId)>,
+    query: Query,
 ) -> Result<Json<MergeResult>, ApiError> {
     let request = MergePullRequest {
         repository,
@@ -176,12 +179,8 @@ async fn merge(
         metadata: [].into(),
         squash: false,
     };
-    let merged = service
-        .call(
-            Service::merge_pull_request,
-            MergePullRequestWithChoices { merge: request, choices: Vec::new() },
-        )
-        .await?;
-    let reference = merged.merged_commit_id.map(|id| id.to_hex()).unwrap_or_default();
-    Ok(Json(MergeResult { reference }))
+    let change =
+        HeadChange::MergePullRequest(MergePullRequestWithChoices { merge: request, choices: Vec::new() });
+    let made = service.call(Service::publish, Publish::new(change, MergeQuery::state(&query)?)).await?;
+    Ok(Json(MergeResult { reference: made.id.to_hex() }))
 }

@@ -51,6 +51,11 @@ impl Query {
         Ok(Some(value.as_str()).filter(|value| !value.is_empty()))
     }
 
+    /// Returns the names of all parameters.
+    pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
+        self.0.iter().map(|(name, _)| name.as_str())
+    }
+
     /// Returns a required parameter.
     pub(crate) fn required(&self, name: &str) -> Result<&str, ApiError> {
         let missing = || ApiError::bad_request(format!("query parameter '{name}' is required"));

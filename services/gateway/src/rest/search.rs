@@ -16,6 +16,7 @@ use super::query::Query;
 use super::route::Segments;
 use super::view::{ObjectStats, Shown};
 use crate::bound_service::BoundService;
+use crate::origin::Origin;
 use crate::rest::openapi::Reading;
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
@@ -48,6 +49,7 @@ struct SearchResults {
 )]
 async fn search(
     Extension(service): Extension<BoundService>,
+    origin: Origin,
     Segments(segments): Segments<(String, String)>,
     query: Query,
 ) -> Result<Json<SearchResults>, ApiError> {
@@ -62,18 +64,18 @@ async fn search(
         page_size: Some(amount),
         page_token: query.parsed("page_token")?,
     };
-    let page = service.call(Service::search, request).await?;
+    let page = service.call(Service::search, (request, true)).await?;
     Ok(Json(SearchResults {
-        results: page.hits.into_iter().map(stats).collect(),
+        results: page.hits.into_iter().map(|hit| stats(hit, &origin)).collect(),
         total: page.total,
         next_page_token: page.next_page_token.unwrap_or_default(),
     }))
 }
 
-fn stats(hit: SearchHit) -> ObjectStats {
+fn stats(hit: SearchHit, origin: &Origin) -> ObjectStats {
     let stats = ObjectStats::of(hit.object, Shown { metadata: true });
     match hit.url.zip(hit.expires_at) {
-        Some((url, expires)) => stats.presigned(url, expires),
+        Some((url, expires)) => stats.presigned(origin.presigned(url), expires),
         None => stats,
     }
 }

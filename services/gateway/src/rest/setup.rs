@@ -95,7 +95,7 @@ async fn set_up(
         AuthError::AlreadySetUp => ApiError::new(StatusCode::CONFLICT, "lakeFS already initialized"),
         other => Error::from(other).into(),
     })?;
-    service.service.audit_setup(&service.caller, &asked.username);
+    service.service.audit_setup(&service.caller, &asked.username, &made.id);
     Ok(Json(NewKeyView {
         access_key_id: made.id,
         secret_access_key: made.secret.expose().to_owned(),

@@ -19,6 +19,7 @@ use super::openapi::{Data, Reading, again};
 use super::query::Query;
 use super::route::Segments;
 use crate::bound_service::BoundService;
+use crate::origin::Origin;
 
 pub(crate) fn routes() -> OpenApiRouter<App> {
     OpenApiRouter::new().routes(routes!(file)).routes(routes!(location)).routes(again(
@@ -58,6 +59,7 @@ async fn location(
 )]
 async fn file(
     Extension(service): Extension<BoundService>,
+    origin: Origin,
     Segments((repository, kind, id)): Segments<(String, String, String)>,
     query: Query,
 ) -> Result<Response, ApiError> {
@@ -68,7 +70,7 @@ async fn file(
     }
     let file = tree_file(&service, repository, &id).await?;
     if query.flag("presign")? {
-        return Ok((StatusCode::FOUND, [(LOCATION, file.presign().await?)]).into_response());
+        return Ok((StatusCode::FOUND, [(LOCATION, origin.presigned(file.presign().await?))]).into_response());
     }
     let reading = file.read().await.map_err(|error| missing(&id, &error))?;
     let headers = [

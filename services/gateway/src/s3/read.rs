@@ -12,10 +12,10 @@ use s3s::dto::{
     Checksum, GetObjectInput, GetObjectOutput, HeadObjectInput, HeadObjectOutput, Range, StreamingBlob,
     Timestamp, TimestampFormat,
 };
-use s3s::{S3Request, S3Response, S3Result, s3_error as refuse};
+use s3s::{S3Error, S3ErrorCode, S3Request, S3Response, S3Result, s3_error as refuse};
 
 use super::LakeS3;
-use super::address::read_address;
+use super::address::{ReadAddress, read_address};
 use super::checksums::{Kept, set_checksums};
 use super::error::{data_error, s3_error, store_error};
 use super::metadata;
@@ -101,7 +101,12 @@ impl LakeS3 {
     ) -> S3Result<S3Response<HeadObjectOutput>> {
         let service = self.service(&request);
         let input = request.input;
-        let found = find(&service, &input.bucket, &input.key).await?;
+        let found = match find(&service, &input.bucket, &input.key).await {
+            Err(refusal) if *refusal.code() == S3ErrorCode::AccessDenied => {
+                return Err(Box::pin(unless_directory(&service, &input.bucket, &input.key, refusal)).await);
+            }
+            found => found?,
+        };
         found.check(&ReadConditions::from(&input))?;
         let selected = found.select(input.range, input.part_number, input.checksum_mode.is_some())?;
         let mut response =
@@ -125,6 +130,16 @@ pub(super) async fn find(service: &BoundService, bucket: &str, key: &str) -> S3R
         .await
         .map_err(|error| s3_error(&error))?;
     Ok(Found { data, key: key.to_owned(), repository, reference })
+}
+
+/// Returns the error of a HEAD that was refused. Clients list a directory only after hearing that no object has its name.
+async fn unless_directory(service: &BoundService, bucket: &str, key: &str, refusal: S3Error) -> S3Error {
+    let Ok(ReadAddress { repository, reference, path }) = read_address(bucket, key) else { return refusal };
+    match service.may_be_directory(&StatObject { repository, reference, path }).await {
+        Ok(true) => refuse!(NoSuchKey, "there is no object at \"{key}\" that the user may read"),
+        Ok(false) => refusal,
+        Err(error) => s3_error(&error),
+    }
 }
 
 impl Found {

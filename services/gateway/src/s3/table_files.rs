@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use braid_metadata::{OpenTableFile, Service, TableGrant, TableObject};
+use braid_metadata::{DataError, FileAccess, OpenTableFile, Service, TableGrant, TableObject};
 use braid_objects::{MAX_PAGE, ObjectError, Source};
 use braid_s3_server::protocol::{
     Encryption, Front, ListEntry, ListingPage, Names, ReadConditions, WriteCondition, asked_parts,
@@ -16,8 +16,9 @@ use s3s::dto::*;
 use s3s::service::S3ServiceBuilder;
 use s3s::{S3Error, S3Request, S3Response, S3Result, s3_error as refuse};
 
+use super::LakeS3;
 use super::auth::{refused_signer, signed_with};
-use super::error::{s3_error, store_error};
+use super::error::{data_error, s3_error};
 use super::incoming::{Incoming, Outcome};
 use crate::shared::Shared;
 
@@ -67,11 +68,27 @@ impl S3Access for TableS3 {
     }
 }
 
-fn failed(error: &ObjectError, key: &str) -> S3Error {
-    match error {
-        ObjectError::AlreadyExists { .. } => refuse!(AccessDenied, "a file of a table cannot be overwritten"),
-        error => store_error(error, key),
+fn failed(error: impl Into<DataError>, key: &str) -> S3Error {
+    match error.into() {
+        DataError::Store(ObjectError::AlreadyExists { .. }) => {
+            refuse!(AccessDenied, "a file of a table cannot be overwritten")
+        }
+        error => data_error(&error, key),
     }
+}
+
+/// Converts the error of a read. A file that its table needs is lost, which is not the same as no such key.
+async fn unread(file: &TableObject, error: ObjectError, key: &str) -> S3Error {
+    if matches!(error, ObjectError::NotFound { .. })
+        && let Err(error) = file.check_absent().await
+    {
+        return s3_error(&error);
+    }
+    failed(error, key)
+}
+
+fn grant_of<T>(request: &S3Request<T>) -> &TableGrant {
+    request.extensions.get().expect("requests that nobody signed are refused")
 }
 
 fn source(incoming: Incoming) -> S3Result<(Source, Outcome)> {
@@ -94,11 +111,10 @@ impl TableS3 {
         &self,
         request: &S3Request<T>,
         (bucket, key): (&str, &str),
-        is_write: bool,
+        access: FileAccess,
     ) -> S3Result<TableObject> {
-        let grant =
-            request.extensions.get::<TableGrant>().expect("requests that nobody signed are refused").clone();
-        let open = OpenTableFile { grant, uri: format!("s3://{bucket}/{key}"), is_write };
+        let open =
+            OpenTableFile { grant: grant_of(request).clone(), uri: format!("s3://{bucket}/{key}"), access };
         super::service_of(&self.shared, request)
             .call(Service::open_table_file, open)
             .await
@@ -107,28 +123,26 @@ impl TableS3 {
 
     /// Opens a file that the request creates.
     async fn create<T>(&self, request: &S3Request<T>, name: (&str, &str)) -> S3Result<TableObject> {
-        let file = self.open(request, name, true).await?;
-        self.shared.parts.service.check_new_table_file(&file).await.map_err(|error| s3_error(&error))?;
+        let file = self.open(request, name, FileAccess::Write).await?;
+        file.check_new().await.map_err(|error| s3_error(&error))?;
         Ok(file)
     }
 
-    /// Converts the error of a read. A file that its table needs is lost, which is not the same as no such key.
-    async fn unread(&self, file: &TableObject, error: ObjectError, key: &str) -> S3Error {
-        if matches!(error, ObjectError::NotFound { .. })
-            && let Err(error) = self.shared.parts.service.check_absent_table_file(file).await
-        {
-            return s3_error(&error);
-        }
-        failed(&error, key)
+    /// Returns the S3 API of repositories, which checks the user's permission for each object.
+    fn repositories(&self) -> LakeS3 {
+        LakeS3 { shared: Arc::clone(&self.shared) }
     }
 
     async fn get(&self, request: S3Request<GetObjectInput>) -> S3Result<S3Response<GetObjectOutput>> {
         let input = &request.input;
-        let file = self.open(&request, (&input.bucket, &input.key), false).await?;
+        if grant_of(&request).is_addable(&input.bucket, &input.key) {
+            return Box::pin(self.repositories().get(request)).await;
+        }
+        let file = self.open(&request, (&input.bucket, &input.key), FileAccess::Read).await?;
         let asked = asked_range(input.range, input.part_number, u64::MAX)?;
         let (found, body) = match file.read(asked).await {
             Ok(read) => read,
-            Err(error) => return Err(self.unread(&file, error, &input.key).await),
+            Err(error) => return Err(unread(&file, error, &input.key).await),
         };
         ReadConditions::from(input).check(&found.etag, found.last_modified)?;
         let range = asked.and_then(|range| range.within(found.size));
@@ -147,10 +161,13 @@ impl TableS3 {
 
     async fn head(&self, request: S3Request<HeadObjectInput>) -> S3Result<S3Response<HeadObjectOutput>> {
         let input = &request.input;
-        let file = self.open(&request, (&input.bucket, &input.key), false).await?;
+        if grant_of(&request).is_addable(&input.bucket, &input.key) {
+            return Box::pin(self.repositories().head(request)).await;
+        }
+        let file = self.open(&request, (&input.bucket, &input.key), FileAccess::Read).await?;
         let found = match file.head().await {
             Ok(found) => found,
-            Err(error) => return Err(self.unread(&file, error, &input.key).await),
+            Err(error) => return Err(unread(&file, error, &input.key).await),
         };
         ReadConditions::from(input).check(&found.etag, found.last_modified)?;
         let range = asked_range(input.range, input.part_number, found.size)?;
@@ -176,7 +193,7 @@ impl TableS3 {
         let (input, mut page) = (&request.input, ListingPage::default());
         let (prefix, names) =
             (input.prefix.as_deref().unwrap_or_default(), Names::asked(input.encoding_type.as_ref())?);
-        let files = self.open(&request, (&input.bucket, prefix), false).await?;
+        let files = self.open(&request, (&input.bucket, prefix), FileAccess::List).await?;
         let after = input
             .continuation_token
             .as_deref()
@@ -191,7 +208,7 @@ impl TableS3 {
         let found = files
             .list(after.as_ref().map(|after| &after[prefix.len()..]), limit)
             .await
-            .map_err(|error| failed(&error, prefix))?;
+            .map_err(|error| failed(error, prefix))?;
         let (delimiter, mut last_directory) =
             (input.delimiter.as_deref().filter(|delimiter| !delimiter.is_empty()), None);
         for file in found.items {
@@ -221,7 +238,7 @@ impl TableS3 {
         check_condition(&write_condition(input.if_match, input.if_none_match)?)?;
         let (source, outcome) =
             source(Incoming::new(input.body, input.content_length, headers, trailing_headers))?;
-        let tag = file.write(source).await.map_err(|error| outcome.or(failed(&error, &input.key)))?;
+        let tag = file.write(source).await.map_err(|error| outcome.or(failed(error, &input.key)))?;
         Ok(S3Response::new(put_output(&tag, outcome.received()?.checksum)))
     }
 
@@ -229,19 +246,21 @@ impl TableS3 {
         &self,
         request: S3Request<CreateMultipartUploadInput>,
     ) -> S3Result<S3Response<CreateMultipartUploadOutput>> {
-        let file = self.open(&request, (&request.input.bucket, &request.input.key), true).await?;
-        let upload_id = Some(file.start_upload().await.map_err(|error| failed(&error, &request.input.key))?);
+        let file =
+            self.open(&request, (&request.input.bucket, &request.input.key), FileAccess::Write).await?;
+        let upload_id = Some(file.start_upload().await.map_err(|error| failed(error, &request.input.key))?);
         let (bucket, key) = (Some(request.input.bucket), Some(request.input.key));
         Ok(S3Response::new(CreateMultipartUploadOutput { bucket, key, upload_id, ..Default::default() }))
     }
 
     async fn put_part(&self, request: S3Request<UploadPartInput>) -> S3Result<S3Response<UploadPartOutput>> {
-        let file = self.open(&request, (&request.input.bucket, &request.input.key), true).await?;
+        let file =
+            self.open(&request, (&request.input.bucket, &request.input.key), FileAccess::Write).await?;
         let S3Request { input, headers, trailing_headers, .. } = request;
         let (source, outcome) =
             source(Incoming::new(input.body, input.content_length, headers, trailing_headers))?;
         let written = file.put_part(&input.upload_id, part_number(input.part_number)?, source).await;
-        let tag = written.map_err(|error| outcome.or(failed(&error, &input.key)))?;
+        let tag = written.map_err(|error| outcome.or(failed(error, &input.key)))?;
         Ok(S3Response::new(part_output(&tag, outcome.received()?.checksum)))
     }
 
@@ -253,7 +272,7 @@ impl TableS3 {
         let input = request.input;
         check_condition(&write_condition(input.if_match, input.if_none_match)?)?;
         let completed = file.complete_upload(&input.upload_id, &asked_parts(input.multipart_upload)?).await;
-        let e_tag = Some(etag(&completed.map_err(|error| failed(&error, &input.key))?));
+        let e_tag = Some(etag(&completed.map_err(|error| failed(error, &input.key))?));
         Ok(S3Response::new(CompleteMultipartUploadOutput {
             bucket: Some(input.bucket),
             key: Some(input.key),
@@ -267,8 +286,8 @@ impl TableS3 {
         request: S3Request<AbortMultipartUploadInput>,
     ) -> S3Result<S3Response<AbortMultipartUploadOutput>> {
         let input = &request.input;
-        let file = self.open(&request, (&input.bucket, &input.key), true).await?;
-        file.abort_upload(&input.upload_id).await.map_err(|error| failed(&error, &input.key))?;
+        let file = self.open(&request, (&input.bucket, &input.key), FileAccess::Write).await?;
+        file.abort_upload(&input.upload_id).await.map_err(|error| failed(error, &input.key))?;
         Ok(S3Response::new(AbortMultipartUploadOutput::default()))
     }
 
@@ -278,7 +297,7 @@ impl TableS3 {
         &self,
         request: S3Request<DeleteObjectInput>,
     ) -> S3Result<S3Response<DeleteObjectOutput>> {
-        self.open(&request, (&request.input.bucket, &request.input.key), true).await?;
+        self.open(&request, (&request.input.bucket, &request.input.key), FileAccess::Write).await?;
         Ok(S3Response::new(DeleteObjectOutput::default()))
     }
 
@@ -291,7 +310,7 @@ impl TableS3 {
             return Err(refuse!(MalformedXML, "a request can delete at most {MAX_PAGE} files"));
         }
         for object in &input.delete.objects {
-            self.open(&request, (&input.bucket, &object.key), true).await?;
+            self.open(&request, (&input.bucket, &object.key), FileAccess::Write).await?;
             deleted.push(DeletedObject { key: Some(object.key.clone()), ..DeletedObject::default() });
         }
         let deleted = (input.delete.quiet != Some(true)).then_some(deleted);

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use braid_metadata::{BeginUpload, PendingUpload, Service, Staging};
+use braid_metadata::{BeginUpload, FileAddress, PendingUpload, Service, Staging};
 use braid_s3_server::protocol::{WriteCondition, etag, header_condition, put_output, write_condition};
-use braid_types::{BranchName, Code, Error, RefExpression};
+use braid_types::{BranchName, Code, Error, FilePath, RefExpression};
 use braid_wire::{GetBranch, StatObject, UploadTarget};
 use http::HeaderMap;
 use s3s::dto::{PutObjectInput, PutObjectOutput};
@@ -45,6 +45,9 @@ impl LakeS3 {
             metadata: metadata::kept(input.metadata, &headers)?,
             condition: write_condition(input.if_match, input.if_none_match)?,
         };
+        if input.content_length == Some(0) && Box::pin(is_needless_marker(&service, &at, &described)).await? {
+            return Ok(empty_object());
+        }
         check_condition(&service, &at, &described.condition).await?;
 
         let incoming = Incoming::new(input.body, input.content_length, headers, trailers);
@@ -86,11 +89,35 @@ async fn put_root(
 ) -> S3Result<S3Response<PutObjectOutput>> {
     let no_branch = || refuse!(NoSuchBucket, "\"{branch}\" is not a branch of \"{bucket}\"");
     let name = BranchName::new(branch).map_err(|_| no_branch())?;
-    service
-        .call(Service::get_branch, GetBranch { repository: repository(bucket)?, branch: name })
-        .await
-        .map_err(|error| write_error(&error))?;
-    Ok(S3Response::new(PutObjectOutput { e_tag: Some(etag(EMPTY_MD5)), ..PutObjectOutput::default() }))
+    let root = FileAddress { repository: repository(bucket)?, branch: name, path: FilePath::default() };
+    let asked = GetBranch { repository: root.repository.clone(), branch: root.branch.clone() };
+    let found = match service.call(Service::get_branch, asked).await {
+        // A policy can allow writes to a branch whose head may not be read.
+        Err(error) if error.code() == Code::PermissionDenied => {
+            service.call(Service::check_file_access, root).await
+        }
+        found => found.map(drop),
+    };
+    found.map(|()| empty_object()).map_err(|error| write_error(&error))
+}
+
+/// Returns whether an empty object is the marker of a directory on the way to the caller's paths, which is not stored. One
+/// with metadata or a condition asks for more than the directory.
+async fn is_needless_marker(
+    service: &BoundService,
+    at: &WriteAddress,
+    described: &Described,
+) -> S3Result<bool> {
+    let is_plain = described.metadata.is_empty() && described.condition == WriteCondition::None;
+    let directory =
+        FilePath::new(at.path.as_str()).ok().filter(|path| is_plain && path.prefix() == at.path.as_str());
+    let Some(path) = directory else { return Ok(false) };
+    let directory = FileAddress { repository: at.repository.clone(), branch: at.branch.clone(), path };
+    service.leads_to_own_paths(&directory).await.map_err(|error| write_error(&error))
+}
+
+fn empty_object() -> S3Response<PutObjectOutput> {
+    S3Response::new(PutObjectOutput { e_tag: Some(etag(EMPTY_MD5)), ..PutObjectOutput::default() })
 }
 
 /// Stages an upload whose data is written, and returns its entity tag.

@@ -3,6 +3,8 @@
 mod access;
 mod collections;
 mod merges;
+mod moving_in;
+mod reach;
 mod refs;
 
 use std::sync::Arc;

@@ -23,9 +23,9 @@ impl Call {
         if !matches!(self.location.place()?, Place::InRef(_)) && self.status().await.is_ok() {
             return Ok(boolean(true));
         }
-        let FileAddress { repository, branch, path } = self.location.to_make()?;
-        let mut request = MakeDirectory::new(repository, branch, path);
-        request.attributes = self.new_attributes(DIRECTORY_MODE)?;
+        let (at, attributes) = (self.location.to_make()?, self.new_attributes(DIRECTORY_MODE)?);
+        let mut request = MakeDirectory::new(at.repository, at.branch, at.path);
+        request.attributes = attributes;
         self.service.call(Service::make_directory, request).await?;
         Ok(boolean(true))
     }

@@ -65,7 +65,7 @@ impl Call {
             let data = self.service.call(Service::read_object, asked.clone()).await?;
             check_offset(&data, offset, offset > 0)?;
             let cached = data.cached_url(offset, self.zone(), UrlForm::WebHdfs { length });
-            if let Some(url) = cached.filter(|url| url.starts_with("https:") == self.is_secure) {
+            if let Some(url) = cached.filter(|url| url.starts_with("https:") == self.origin.is_secure()) {
                 return self.redirect(url);
             }
             return self.redirect(

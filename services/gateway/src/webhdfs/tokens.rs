@@ -69,8 +69,8 @@ impl Call {
             bearer: made.token.expose(),
             issued,
             expires: made.expires_at,
-            is_secure: self.is_secure,
-            service: self.authority()?,
+            is_secure: self.origin.is_secure(),
+            service: self.known_origin()?.authority(),
         };
         Ok(json_response(&json!({"Token": {"urlString": token.encode()}})))
     }

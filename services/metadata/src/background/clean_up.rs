@@ -7,8 +7,8 @@ use std::time::Duration;
 use braid_types::Error;
 use tokio_util::sync::CancellationToken;
 
-use crate::background::blocking::may_block;
 use crate::background::imports;
+use crate::blocking::may_block;
 use crate::service::Service;
 
 /// Timeout for releasing leases at shutdown.
@@ -20,6 +20,7 @@ enum Task {
     CleanUp,
     OldVersions,
     Imports,
+    CommitJobs,
     Packs,
     Events,
     Webhooks,
@@ -30,7 +31,7 @@ impl Task {
         match self {
             Self::CleanUp => service.settings.clean_up_interval,
             Self::OldVersions => service.settings.garbage_interval,
-            Self::Imports => service.settings.import_interval,
+            Self::Imports | Self::CommitJobs => service.settings.import_interval,
             Self::Packs => service.settings.pack_interval,
             Self::Events => service.settings.event_interval,
             Self::Webhooks => service.settings.webhook_interval,
@@ -42,6 +43,11 @@ impl Task {
             Self::CleanUp => clean_up(service).await,
             Self::OldVersions => collect_garbage(service).await,
             Self::Imports => imports::take_over(service).await,
+            Self::CommitJobs => {
+                if let Err(error) = service.catalog.resume_commit_job().await {
+                    tracing::warn!(%error, "cannot look for abandoned commit jobs; the next run tries again");
+                }
+            }
             Self::Packs => pack_history(service).await,
             Self::Events => seal_feeds(service).await,
             Self::Webhooks => {
@@ -59,10 +65,19 @@ impl Task {
 /// Runs due tasks periodically until `stop`, then leaves them to the other nodes.
 pub(crate) async fn run(service: Arc<Service>, stop: CancellationToken) {
     let first_report = stop.run_until_cancelled(service.report_backups());
-    let each = [Task::CleanUp, Task::OldVersions, Task::Imports, Task::Packs, Task::Events, Task::Webhooks];
+    let each = [
+        Task::CleanUp,
+        Task::OldVersions,
+        Task::Imports,
+        Task::CommitJobs,
+        Task::Packs,
+        Task::Events,
+        Task::Webhooks,
+    ];
     let copies = stop.run_until_cancelled(Box::pin(crate::background::durable_copies::run(&service)));
     tokio::join!(
         first_report,
+        stop.run_until_cancelled(service.report_unrestricted_users()),
         futures::future::join_all(each.map(|task| every(&service, task, &stop))),
         copies
     );
@@ -81,7 +96,7 @@ async fn every(service: &Service, task: Task, stop: &CancellationToken) {
         let pause = jittered(task.interval(service), u16::from_be_bytes(service.random.bytes()));
         let tick = async {
             tokio::time::sleep(pause).await;
-            if !matches!(task, Task::Imports | Task::Webhooks) {
+            if !matches!(task, Task::Imports | Task::CommitJobs | Task::Webhooks) {
                 service.admission.yield_to_requests().await;
             }
             may_block(Box::pin(task.run(service))).await;
@@ -110,6 +125,9 @@ async fn clean_up(service: &Service) {
     }
     if let Err(error) = service.keys.save_last_uses().await {
         tracing::warn!(%error, "cannot write when access keys were used; the next run tries again");
+    }
+    if let Err(error) = service.expire_tokens().await {
+        tracing::warn!(%error, "cannot delete expired sessions and tokens; the next run tries again");
     }
     if let Err(error) = service.expire_audit().await {
         tracing::warn!(%error, "cannot delete old records of the audit log; the next run tries again");
@@ -188,8 +206,11 @@ mod tests {
             storage_namespace: "s3://lake".to_owned(),
             default_branch: BranchName::new("main").unwrap(),
         };
-        let by =
-            |id: &str| RequestContext { principal: "ada".to_owned(), request: RequestId::new(id).unwrap() };
+        let by = |id: &str| RequestContext {
+            principal: "ada".to_owned(),
+            request: RequestId::new(id).unwrap(),
+            user_id: None,
+        };
         service.catalog.create_repository(create, &by("r1")).await.unwrap();
         service.catalog.delete_repository(&name, &by("r2")).await.unwrap();
         assert_eq!(commits(&*installation.kv).await, 1);

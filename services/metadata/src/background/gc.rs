@@ -6,8 +6,8 @@ use braid_objects::PresignGetOptions;
 use braid_types::{Code, Error, GcState, RepositoryName};
 use braid_wire::{ExportGcRoots, GcExport};
 
-use crate::background::blocking::may_block;
 use crate::background::clean_up::count;
+use crate::blocking::may_block;
 use crate::service::Service;
 use crate::storage::store_error::store_error;
 use crate::uploads::whole_address;

@@ -4,15 +4,16 @@
 
 use std::sync::Arc;
 
-use braid_catalog::{ChangeKind, CheckResult, HookMode, ListRequest, Listing, Object, Phase};
+use braid_catalog::{ChangeKind, CheckResult, HookMode, ListRequest, Listing, Object, Phase, script_data_id};
 use braid_checks::{ACTION_BYTES, ACTIONS_DIRECTORY, Action, Hook, Outcome, Source, refuse_repeated_names};
 use braid_policy::{Action as Right, Resource};
 use braid_types::{Code, CommitId, Error, ObjectPath, PathPrefix, RefExpression, Result};
 use bytes::Bytes;
 use futures::future::{join_all, try_join_all};
 
+use super::identity::ScriptFile;
 use super::run::{Run, event_name, failed};
-use crate::permissions::authorize;
+use crate::caller::Warnings;
 
 /// Maximum number of files in the directory, and of the hooks of one event.
 const FILES: usize = 256;
@@ -21,6 +22,7 @@ const HOOKS: usize = 1_000;
 /// A file of the directory.
 struct File {
     path: String,
+    data_id: String,
     content: Bytes,
     action: Arc<Result<Action, String>>,
 }
@@ -30,28 +32,39 @@ struct Selected {
     content: Bytes,
     action: Action,
     hooks: Vec<Result<Hook, String>>,
+    /// The files of each hook.
+    files: Vec<Vec<ScriptFile>>,
 }
 
 impl Run<'_> {
-    /// Returns the results of each action.
-    pub(super) async fn run_actions(&self) -> Result<Vec<Vec<CheckResult>>> {
+    /// Returns the results of each action. A commit also gets warnings about the actions that it adds or changes.
+    pub(super) async fn run_actions(&self, warnings: &Warnings) -> Result<Vec<Vec<CheckResult>>> {
         if self.change.settings.hooks != HookMode::On {
             return Ok(Vec::new());
         }
         let (mut selected, mut faults) = (Vec::<Selected>::new(), Vec::new());
-        let (guard, own) = self.sources();
+        let ((guard, own), mut earlier) = (self.sources(), Vec::new());
+        let is_commit = self.change.kind == ChangeKind::Commit && self.change.phase == Phase::Before;
         for (at, is_own) in guard.iter().map(|at| (at, false)).chain([(&own, true)]) {
             let files = self.files(at).await?;
             // A file of the old head that cannot be read guards nothing, and a change must be able to mend it.
             faults.extend(faults_of(&files).into_iter().filter(|_| is_own));
-            for File { content, action, .. } in files {
+            if is_commit && is_own {
+                let changed = changed_actions(&files, &earlier);
+                if !changed.is_empty() {
+                    Box::pin(self.warn_of_actions(changed, warnings)).await;
+                }
+            } else if is_commit {
+                earlier.extend(files.iter().map(|file| file.content.clone()));
+            }
+            for File { path, data_id, content, action } in files {
                 let Ok(action) = &*action else { continue };
                 if action.matches(&self.event.name, &self.event.branch) {
-                    let hooks =
-                        try_join_all(action.hooks.iter().map(|hook| self.with_script(at, hook.hook.clone())))
-                            .await?;
+                    let file = ScriptFile { at: at.clone(), path, data_id };
+                    let each = action.hooks.iter().map(|hook| self.with_script(&file, hook.hook.clone()));
+                    let (hooks, files): (Vec<_>, _) = try_join_all(each).await?.into_iter().unzip();
                     if !selected.iter().any(|other| other.content == content && other.hooks == hooks) {
-                        selected.push(Selected { content, action: action.clone(), hooks });
+                        selected.push(Selected { content, action: action.clone(), hooks, files });
                     }
                 }
             }
@@ -114,6 +127,7 @@ impl Run<'_> {
         };
         let fault = |path: &str, fault: String| File {
             path: path.to_owned(),
+            data_id: String::new(),
             content: Bytes::new(),
             action: Arc::new(Err(fault)),
         };
@@ -144,7 +158,7 @@ impl Run<'_> {
                 content => content?,
             };
             let action = self.service.checks.actions.get_with(&content, || Arc::new(Action::parse(&content)));
-            Ok::<_, Error>(File { path, content, action })
+            Ok::<_, Error>(File { path, data_id: script_data_id(&object.entry), content, action })
         };
         try_join_all(objects.map(load).collect::<Vec<_>>()).await
     }
@@ -164,47 +178,63 @@ impl Run<'_> {
         Ok(content)
     }
 
-    /// Reads a hook's script from where its action is. Outside the directory of actions, the user must be allowed to.
-    async fn with_script(&self, at: &str, mut hook: Hook) -> Result<Result<Hook, String>> {
-        let Some(source) = hook.source() else { return Ok(Ok(hook)) };
-        let Source::Path(path) = source.clone() else { return Ok(Ok(hook)) };
-        let repository = &self.change.repository.name;
-        let read = async {
-            if !path.starts_with(ACTIONS_DIRECTORY) {
-                authorize(
-                    &self.principal,
-                    &[Right::ReadObject.on(Resource::Object(repository.as_str(), &self.change.name, &path))],
-                )?;
+    /// Reads a hook's script from where its action is, and returns the hook with its files.
+    async fn with_script(
+        &self,
+        action: &ScriptFile,
+        mut hook: Hook,
+    ) -> Result<(Result<Hook, String>, Vec<ScriptFile>)> {
+        let mut files = vec![action.clone()];
+        let Some(source) = hook.source() else { return Ok((Ok(hook), files)) };
+        let Source::Path(path) = source.clone() else { return Ok((Ok(hook), files)) };
+        let hook = match Box::pin(self.script(action, &path)).await {
+            Ok((script, data_id)) => {
+                *source = Source::Text(script.to_vec());
+                files.push(ScriptFile { at: action.at.clone(), path, data_id });
+                Ok(hook)
             }
-            let object = self
-                .service
-                .catalog
-                .stat(repository, &RefExpression::parse(at)?, &ObjectPath::existing(&path)?)
-                .await?;
-            self.content(&object).await
-        };
-        match read.await {
-            Ok(script) => *source = Source::Text(script.to_vec()),
             Err(error) if error.is_retryable() => return Err(error),
-            Err(error) if error.code() == Code::ObjectNotFound => {
-                return Ok(Err(format!("there is no script '{path}'")));
-            }
-            Err(error) => return Ok(Err(format!("cannot read the script '{path}': {error}"))),
-        }
-        Ok(Ok(hook))
+            Err(error) if error.code() == Code::ObjectNotFound => Err(format!("there is no script '{path}'")),
+            Err(error) => Err(format!("cannot read the script '{path}': {error}")),
+        };
+        Ok((hook, files))
     }
 
-    async fn run_action(&self, Selected { action, hooks, .. }: &Selected) -> Vec<CheckResult> {
+    /// Returns a script and its data id. Errors quote it, so outside the directory of actions the action's author must be allowed
+    /// to read it.
+    async fn script(&self, action: &ScriptFile, path: &str) -> Result<(Bytes, String)> {
+        let repository = &self.change.repository.name;
+        if !path.starts_with(ACTIONS_DIRECTORY) {
+            let needed = Right::ReadObject.on(Resource::Object(repository.as_str(), &self.change.name, path));
+            let (authors, limit) = self.authors_of(action).await?;
+            if !authors.iter().all(|author| author.rights.allows(&needed)) {
+                return Err(Error::new(
+                    Code::PermissionDenied,
+                    path,
+                    format!("that needs {needed}, and {limit}"),
+                ));
+            }
+        }
+        let object = self
+            .service
+            .catalog
+            .stat(repository, &RefExpression::parse(&action.at)?, &ObjectPath::existing(path)?)
+            .await?;
+        Ok((self.content(&object).await?, script_data_id(&object.entry)))
+    }
+
+    async fn run_action(&self, Selected { action, hooks, files, .. }: &Selected) -> Vec<CheckResult> {
         let mut results = Vec::<CheckResult>::new();
-        for (step, hook) in action.hooks.iter().zip(hooks) {
+        for ((step, hook), files) in action.hooks.iter().zip(hooks).zip(files) {
             let (names, started) = ([action.name.as_str(), &step.id], self.now());
             let is_skipped = !step.runs(results.iter().any(|earlier| earlier.failure.is_some()));
-            let outcome = match hook {
-                _ if is_skipped => Outcome::default(),
-                Ok(hook) => self.run_hook(hook, names).await,
-                Err(fault) => failed(fault.clone()),
-            };
-            results.push(CheckResult { is_skipped, ..self.result(names, started, outcome) });
+            results.push(match hook {
+                _ if is_skipped => {
+                    CheckResult { is_skipped, ..self.result(names, started, Outcome::default()) }
+                }
+                Ok(hook) => self.run_hook(hook, names, Some(files)).await,
+                Err(fault) => self.result(names, started, failed(fault.clone())),
+            });
         }
         results
     }
@@ -212,6 +242,12 @@ impl Run<'_> {
 
 fn named(commit: Option<CommitId>) -> String {
     commit.map(|id| id.to_hex()).unwrap_or_default()
+}
+
+/// Returns the valid actions whose content is not among the `earlier` ones, each with its path.
+fn changed_actions<'a>(files: &'a [File], earlier: &[Bytes]) -> Vec<(&'a str, &'a Action)> {
+    let changed = files.iter().filter(|file| !earlier.contains(&file.content));
+    changed.filter_map(|file| Some((file.path.as_str(), (*file.action).as_ref().ok()?))).collect()
 }
 
 /// Returns what is wrong with the files, each with its path.

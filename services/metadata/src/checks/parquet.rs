@@ -7,7 +7,7 @@ use braid_checks::{AddedColumns, FOOTER_END_BYTES, Outcome, Paths, Schema, foote
 use braid_types::Result;
 use futures::future::try_join_all;
 
-use super::required::Trees;
+use super::changed_files::ChangedFiles;
 use super::run::Run;
 use super::violations::Violations;
 
@@ -25,7 +25,7 @@ const TABLES: usize = 256;
 type References = HashMap<String, ((String, Schema), AddedColumns)>;
 
 impl Run<'_> {
-    pub(super) async fn parquet_schemas(&self, trees: &Trees, paths: &Paths) -> Result<Outcome> {
+    pub(super) async fn parquet_schemas(&self, trees: &ChangedFiles, paths: &Paths) -> Result<Outcome> {
         let (mut violations, mut references) = (self.violations(), References::new());
         for prefix in paths.prefixes() {
             let (mut diff, mut written, mut has_ended) =
@@ -53,7 +53,7 @@ impl Run<'_> {
 
     async fn compare(
         &self,
-        trees: &Trees,
+        trees: &ChangedFiles,
         paths: &Paths,
         written: &[(Option<Object>, Object)],
         references: &mut References,

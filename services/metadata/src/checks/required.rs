@@ -1,22 +1,17 @@
 //! Required checks. Each reads the diff under its paths, and never the rest of the tree.
 
-use braid_catalog::{ChangeKind, CheckResult, CommitFiles, Object, Phase};
+use braid_catalog::{ChangeKind, CheckResult, Object, Phase};
 use braid_checks::{Outcome, Paths, RequiredCheck, Rule};
 use braid_types::{Attribute, CommitId, RefExpression, RefKind, Result, upload_branch};
 use futures::future::try_join_all;
 
+use super::changed_files::ChangedFiles;
 use super::run::{Run, failed};
 use super::violations::Violations;
 use crate::permissions::Sight;
 
 /// The action that hooks among the required checks are told.
 const ACTION: &str = "required checks";
-
-/// A branch before and after a change.
-pub(super) struct Trees {
-    pub(super) before: CommitFiles,
-    pub(super) after: CommitFiles,
-}
 
 /// Says what is wrong with a path's object before and after.
 type Judge<'a> = dyn Fn(Option<&Object>, Option<&Object>) -> Option<String> + Send + Sync + 'a;
@@ -48,12 +43,6 @@ impl Run<'_> {
             .await
     }
 
-    /// Runs checks again whose result others can change.
-    pub(super) async fn all_pass(&self, checks: &[&RequiredCheck]) -> Result<bool> {
-        let runs = Vec::from_iter(checks.iter().map(|check| self.run_check(check, self.change.before)));
-        Ok(try_join_all(runs).await?.iter().all(|result| result.failure.is_none()))
-    }
-
     /// Returns the branch that a new one is made from, if it is made from the head of one.
     async fn source_branch(&self) -> Result<Option<&str>> {
         let (name, catalog, source) =
@@ -75,26 +64,21 @@ impl Run<'_> {
 
     async fn run_check(&self, check: &RequiredCheck, before: Option<CommitId>) -> Result<CheckResult> {
         let started = self.now();
-        let files = |commit| self.service.catalog.commit_files(&self.change.repository, commit);
-        let trees = &Trees { before: files(before).await?, after: files(self.change.after).await? };
+        if let Rule::Hook(hook) = &check.rule {
+            return Ok(CheckResult {
+                action: String::new(),
+                ..self.run_hook(hook, [ACTION, &check.name], None).await
+            });
+        }
+        let commits = [before, self.change.after];
+        let trees = &ChangedFiles::between(&self.service.catalog, &self.change.repository, commits).await?;
         Ok(self.result(["", &check.name], started, Box::pin(self.judge(check, trees)).await?))
     }
 
-    async fn judge(&self, check: &RequiredCheck, trees: &Trees) -> Result<Outcome> {
+    async fn judge(&self, check: &RequiredCheck, trees: &ChangedFiles) -> Result<Outcome> {
         match &check.rule {
-            Rule::Approvals { .. } | Rule::Status { .. } if self.change.after.is_none() => {
-                Ok(failed(format!("'{}' cannot be deleted while this check guards it", self.change.name)))
-            }
-            Rule::Frozen(paths) => {
-                self.each_path(trees, paths, "these paths may not change", &|old, new| Some(verb(old, new)))
-                    .await
-            }
-            Rule::AppendOnly(paths) => {
-                self.each_path(trees, paths, "these paths may only be added to", &|old, new| {
-                    old.map(|_| verb(old, new))
-                })
-                .await
-            }
+            Rule::Frozen(paths) => Box::pin(self.preserved(trees, paths, false)).await,
+            Rule::AppendOnly(paths) => Box::pin(self.preserved(trees, paths, true)).await,
             Rule::FileEndings(paths, endings) => {
                 let is_wrong = |path: &str| {
                     !path.ends_with('/') && !endings.iter().any(|end| path.to_lowercase().ends_with(end))
@@ -129,9 +113,10 @@ impl Run<'_> {
             Rule::MaxDeleted { prefix, percent } => self.max_deleted(trees, prefix, *percent).await,
             Rule::Quota { prefix, objects, bytes } => self.quota(trees, prefix, [*objects, *bytes]).await,
             Rule::ParquetSchema(paths) => self.parquet_schemas(trees, paths).await,
-            Rule::Approvals { count, users, up_to_date } => self.approvals(*count, users, *up_to_date).await,
-            Rule::Status { name, users, up_to_date } => self.status(name, users, *up_to_date).await,
-            Rule::Hook(hook) => Ok(self.run_hook(hook, [ACTION, &check.name]).await),
+            Rule::Approvals { .. } | Rule::Status { .. } => {
+                self.judge_reviews(check, trees, &self.reviews_for(&[check]).await?).await
+            }
+            Rule::Hook(_) => unreachable!("a hook reads the trees itself"),
         }
     }
 
@@ -146,7 +131,7 @@ impl Run<'_> {
 
     async fn each_path(
         &self,
-        trees: &Trees,
+        trees: &ChangedFiles,
         paths: &Paths,
         rule: &str,
         judge: &Judge<'_>,
@@ -166,137 +151,13 @@ impl Run<'_> {
         }
         Ok(violations.outcome(rule))
     }
-
-    async fn max_deleted(&self, trees: &Trees, prefix: &str, percent: f64) -> Result<Outcome> {
-        let (mut violations, mut deleted, mut diff) =
-            (self.violations(), 0_u64, trees.before.diff(&trees.after, prefix));
-        while let Some(sides) = diff.next().await? {
-            if let [Some(old), None] = sides {
-                deleted += 1;
-                if !violations.is_full() {
-                    violations.add(old.path.as_str(), "was deleted");
-                }
-            }
-        }
-        let all = if deleted > 0 { trees.before.usage(prefix).await?.entries } else { 0 };
-        Ok(match deleted as f64 * 100.0 > percent * all as f64 {
-            true => violations.outcome(&format!(
-                "{deleted} of {all} objects{} are deleted, more than {percent} %",
-                under(prefix)
-            )),
-            false => Outcome::default(),
-        })
-    }
-
-    /// What is above its quota may still shrink.
-    async fn quota(&self, trees: &Trees, prefix: &str, limits: [Option<u64>; 2]) -> Result<Outcome> {
-        let (before, after) = (trees.before.usage(prefix).await?, trees.after.usage(prefix).await?);
-        let totals =
-            [("objects", before.entries, after.entries), ("bytes", before.data_bytes, after.data_bytes)];
-        let exceeded = totals.into_iter().zip(limits).find_map(|((unit, before, after), limit)| {
-            let limit = limit.filter(|limit| after > *limit && after > before)?;
-            Some(format!("there would be {after} {unit}{}, above the quota of {limit}", under(prefix)))
-        });
-        let Some(rule) = exceeded else { return Ok(Outcome::default()) };
-        let (mut violations, mut diff) = (self.violations(), trees.before.diff(&trees.after, prefix));
-        while !violations.is_full()
-            && let Some([old, new]) = diff.next().await?
-        {
-            if let Some(grown) =
-                new.as_ref().filter(|new| old.as_ref().is_none_or(|old| old.entry.size < new.entry.size))
-            {
-                violations.add(grown.path.as_str(), &verb(old.as_ref(), new.as_ref()));
-            }
-        }
-        let outcome = violations.outcome(&rule);
-        Ok(if outcome.failure.is_some() { outcome } else { failed(rule) })
-    }
-
-    /// Neither the author of the pull request counts, nor the committer of its head.
-    async fn approvals(&self, count: usize, users: &[String], up_to_date: bool) -> Result<Outcome> {
-        let (name, catalog) = (&self.change.repository.name, &self.service.catalog);
-        let (Some(pull), Some(head)) = (self.change.pull, self.change.merged) else {
-            return Ok(failed(format!(
-                "'{}' changes only by pull requests: `braid pr create` opens one",
-                self.change.name
-            )));
-        };
-        let committer = &catalog.created_commit(name, head).await?.committer;
-        let mut approvals = catalog.approvals(name, pull).await?;
-        approvals.retain(|one| one.user != *committer && (users.is_empty() || users.contains(&one.user)));
-        let (current, void): (Vec<_>, Vec<_>) =
-            approvals.into_iter().partition(|one| one.commit == head.to_hex());
-        if current.len() < count {
-            let by = if users.is_empty() { "others".to_owned() } else { users.join(", ") };
-            let void = if void.is_empty() {
-                String::new()
-            } else {
-                format!("; a new commit has voided {}", void.len())
-            };
-            return Ok(failed(format!(
-                "pull request {pull} has {} of {count} approvals by {by}{void}",
-                current.len()
-            )));
-        }
-        let users: Vec<_> = current.into_iter().map(|one| one.user).collect();
-        self.passed_if_current(
-            head,
-            up_to_date,
-            format!("commit {head} is approved by {}\n", users.join(", ")),
-        )
-        .await
-    }
-
-    /// The newest report of one of the users counts, and of two in one second the worse.
-    async fn status(&self, status: &str, users: &[String], up_to_date: bool) -> Result<Outcome> {
-        let Some(head) = self.change.merged else {
-            return Ok(failed(format!(
-                "'{}' changes only by merges of commits that have the status '{status}'",
-                self.change.name
-            )));
-        };
-        let all = self.service.catalog.statuses(&self.change.repository.name, head).await?;
-        let reports = all.into_iter().filter(|one| one.name == status && users.contains(&one.user));
-        match reports.max_by_key(|one| (one.time, one.state != "success")) {
-            None => Ok(failed(format!("commit {head} has no status '{status}' from {}", users.join(" or ")))),
-            Some(report) => {
-                let said = format!(
-                    "'{}' reports {} of '{status}' for commit {head} {}",
-                    report.user, report.state, report.description
-                );
-                let said = said.trim_end();
-                if report.state == "success" {
-                    self.passed_if_current(head, up_to_date, format!("{said}\n")).await
-                } else {
-                    Ok(failed(said.to_owned()))
-                }
-            }
-        }
-    }
-
-    async fn passed_if_current(&self, source: CommitId, up_to_date: bool, log: String) -> Result<Outcome> {
-        if up_to_date {
-            let files = |commit| self.service.catalog.commit_files(&self.change.repository, commit);
-            if files(Some(source)).await?.diff(&files(self.change.after).await?, "").next().await?.is_some() {
-                return Ok(failed(format!(
-                    "the source lacks changes of '{}': merge that into it first",
-                    self.change.name
-                )));
-            }
-        }
-        Ok(Outcome { failure: None, log })
-    }
 }
 
-fn verb(old: Option<&Object>, new: Option<&Object>) -> String {
+pub(super) fn verb(old: Option<&Object>, new: Option<&Object>) -> String {
     match (old, new) {
         (None, _) => "was added",
         (_, None) => "was deleted",
         _ => "was changed",
     }
     .to_owned()
-}
-
-fn under(prefix: &str) -> String {
-    if prefix.is_empty() { String::new() } else { format!(" under '{prefix}'") }
 }

@@ -12,6 +12,10 @@ use braid_types::{COMMIT_VERSION, Commit, CommitId, Result, Time};
 use bytes::Bytes;
 use futures::try_join;
 
+use super::Chain;
+use super::host::HookHost;
+use super::identity::ScriptFile;
+use crate::caller::Warnings;
 use crate::convert;
 use crate::data::ObjectData;
 use crate::service::Service;
@@ -26,7 +30,7 @@ pub(super) struct Run<'a> {
     runner: &'a Runner,
     pub(super) change: &'a Change,
     pub(super) principal: Principal,
-    pub(super) depth: u32,
+    pub(super) chain: Chain,
     pub(super) event: Event,
 }
 
@@ -36,7 +40,7 @@ impl<'a> Run<'a> {
         runner: &'a Runner,
         change: &'a Change,
         principal: Principal,
-        depth: u32,
+        chain: Chain,
         is_trial: bool,
     ) -> Result<Self> {
         let commit = match (&change.phase, change.after) {
@@ -61,13 +65,13 @@ impl<'a> Run<'a> {
             is_trial,
             ..event(change)
         };
-        Ok(Self { service, runner, change, principal, depth, event })
+        Ok(Self { service, runner, change, principal, chain, event })
     }
 
-    pub(super) async fn verdict(self) -> Result<Verdict> {
+    pub(super) async fn verdict(self, warnings: &Warnings) -> Result<Verdict> {
         let started = self.now();
         let (actions, required, has_due_hooks) = try_join!(
-            Box::pin(self.run_actions()),
+            Box::pin(self.run_actions(warnings)),
             Box::pin(self.run_required()),
             Box::pin(self.has_due_hooks())
         )?;
@@ -89,8 +93,20 @@ impl<'a> Run<'a> {
             .or(self.change.before)
             .filter(|_| !matches!(self.change.phase, Phase::Prepare(_)));
         let (commit, ended) = (commit.map(|id| id.to_hex()).unwrap_or_default(), self.now());
-        let run =
-            CheckRun { id, event, branch, tag, commit, user, started, ended, results, has_landed: false };
+        let user_id = self.change.by.user_number().or(self.principal.id());
+        let run = CheckRun {
+            id,
+            event,
+            branch,
+            tag,
+            commit,
+            user,
+            user_id,
+            started,
+            ended,
+            results,
+            has_landed: false,
+        };
         let run = Some(run).filter(|run| !run.results.is_empty());
         if let Some(run) = run.as_ref().filter(|_| !self.event.is_trial) {
             let result =
@@ -100,7 +116,8 @@ impl<'a> Run<'a> {
         }
         let due_hooks = has_due_hooks.then(|| HookUser {
             id: self.principal.author().filter(|_| !self.principal.is_scoped()).map(|author| author.id),
-            depth: self.depth,
+            depth: self.chain.depth,
+            limits: self.chain.limits.clone(),
             pre_run: run.as_ref().map(|run| run.id.clone()).unwrap_or_default(),
         });
         Ok(Verdict { run, due_hooks })
@@ -120,19 +137,34 @@ impl<'a> Run<'a> {
             name,
             failure,
             is_skipped: false,
+            is_withheld: false,
+            other_refs: Vec::new(),
             started,
             ended: self.now(),
             log,
         }
     }
 
-    pub(super) async fn run_hook(&self, hook: &Hook, names: [&str; 2]) -> Outcome {
-        if self.depth >= DEPTH {
-            return failed(format!("{DEPTH} hooks have led to each other by the changes that they make"));
+    /// Runs a hook that comes from these files, or else a required check.
+    pub(super) async fn run_hook(
+        &self,
+        hook: &Hook,
+        names: [&str; 2],
+        files: Option<&[ScriptFile]>,
+    ) -> CheckResult {
+        let (started, host) = (self.now(), HookHost::new(self, files));
+        let outcome = match self.chain.depth {
+            DEPTH.. => failed(format!("{DEPTH} hooks have led to each other by the changes that they make")),
+            depth => {
+                let is_nested = depth > 0 && self.change.phase == Phase::Before;
+                Box::pin(self.runner.run(hook, names, &self.event, &host, is_nested)).await
+            }
+        };
+        CheckResult {
+            is_withheld: host.has_read_hidden_data(),
+            other_refs: host.other_refs(),
+            ..self.result(names, started, outcome)
         }
-        self.runner
-            .run(hook, names, &self.event, self, self.depth > 0 && self.change.phase == Phase::Before)
-            .await
     }
 
     /// Reads a part of an object's data, whatever the user's rights are.

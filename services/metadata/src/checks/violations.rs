@@ -1,7 +1,9 @@
 //! The paths that break a required check, as far as the user may see them.
 
 use braid_checks::{Log, Outcome};
+use braid_types::Result;
 
+use super::run::failed;
 use crate::permissions::Sight;
 
 /// Number of paths that a refusal names, and number after which a check stops.
@@ -20,6 +22,9 @@ impl Violations {
 
     /// Adds a path with what has happened to it.
     pub(super) fn add(&mut self, path: &str, what: &str) {
+        if self.is_full() {
+            return;
+        }
         self.lines.push(match self.sight.visible.contains(path) {
             true => format!("'{path}' {what}"),
             false => "a path that the user may not list".to_owned(),
@@ -42,8 +47,30 @@ impl Violations {
         }
     }
 
+    /// Returns what was found out about a table, or adds the table because that is not possible. An outage stays an error.
+    pub(super) fn unless_unjudged<T>(&mut self, path: &str, found: Result<T>) -> Result<Option<T>> {
+        match found {
+            Ok(found) => return Ok(Some(found)),
+            Err(error) if error.is_retryable() => return Err(error),
+            Err(error) if self.sight.readable.contains(path) => {
+                self.add(path, &format!("cannot be judged: {error}"));
+            }
+            Err(_) => self.add(path, "cannot be judged"),
+        }
+        Ok(None)
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.lines.is_empty()
+    }
+
     pub(super) fn is_full(&self) -> bool {
         self.lines.len() >= LOGGED
+    }
+
+    /// Like [`Self::outcome`], but fails even without a path.
+    pub(super) fn failure(self, rule: &str) -> Outcome {
+        if self.is_empty() { failed(rule.to_owned()) } else { self.outcome(rule) }
     }
 
     /// `rule` says in words what was broken.

@@ -4,7 +4,7 @@
 use braid_wire::{proto, rpc};
 use tonic::Response;
 
-use super::parse::{download, link_each, parse, write};
+use super::parse::{download, link_each, parse, search, write};
 use super::render::{batches, batches_with_warning, empty, fitted, message, messages};
 use super::router::{Method, streaming, unary};
 use crate::service::Service;
@@ -25,6 +25,7 @@ pub(super) fn methods() -> impl Iterator<Item = Method> {
         gc_service(),
         import_service(),
         pull_request_service(),
+        publish_service(),
         server_service(),
         settings_service(),
         check_service(),
@@ -126,6 +127,12 @@ fn commit_service() -> Vec<Method> {
         unary(COMMIT, write, Service::commit, message),
         unary(COMMIT_PATHS, write, Service::commit_paths, message),
         unary(COMMIT_TREE, write, Service::commit_tree, message),
+        unary(GET_COMMIT_JOB, parse, Service::get_commit_job, |_, job| {
+            Ok(Response::new(proto::GetCommitJobResponse { job: job.map(Into::into) }))
+        }),
+        unary(CANCEL_COMMIT_JOB, parse, Service::cancel_commit_job, |_, cancelled| {
+            Ok(Response::new(proto::CancelCommitJobResponse { cancelled }))
+        }),
         unary(GET_COMMIT, parse, Service::get_commit, message),
         unary(GET_DURABILITY, parse, Service::get_durability, |_, durable| {
             Ok(Response::new(proto::Durability { durable }))
@@ -154,7 +161,7 @@ fn history_service() -> Vec<Method> {
 
 fn search_service() -> Vec<Method> {
     use rpc::search_service::*;
-    vec![unary(SEARCH, parse, Service::search, message)]
+    vec![unary(SEARCH, search, Service::search, message)]
 }
 
 fn file_system_service() -> Vec<Method> {
@@ -240,6 +247,7 @@ fn server_service() -> Vec<Method> {
 fn settings_service() -> Vec<Method> {
     use rpc::settings_service::*;
     vec![
+        unary(UPGRADE_REPOSITORY, write, Service::upgrade_repository, message),
         unary(SET_READ_ONLY, write, Service::set_read_only, message),
         unary(SET_DEFAULT_BRANCH, write, Service::set_default_branch, message),
         unary(GET_REPOSITORY_METADATA, parse, Service::get_repository_metadata, message),
@@ -259,7 +267,11 @@ fn auth_service() -> Vec<Method> {
     vec![
         unary(CREATE_USER, parse, Service::create_user, message),
         unary(GET_USER, parse, Service::get_user, message),
-        unary(LIST_USERS, parse, Service::list_users, message),
+        unary(LIST_USERS, parse, Service::list_user_infos, message),
+        unary(SUSPEND_USER, parse, Service::suspend_user, empty),
+        unary(RESUME_USER, parse, Service::resume_user, empty),
+        unary(LIST_UNRESTRICTED_USERS, parse, Service::list_unrestricted_users, message),
+        unary(REQUIRE_ROLES, parse, Service::require_roles, message),
         unary(DELETE_USER, parse, Service::delete_user, empty),
         unary(CREATE_ACCESS_KEY, parse, Service::create_access_key, message),
         unary(CREATE_EXPIRING_ACCESS_KEY, parse, Service::create_expiring_access_key, message),
@@ -280,6 +292,11 @@ fn access_service() -> Vec<Method> {
         unary(ADD_GROUP_MEMBER, parse, Service::add_group_member, empty),
         unary(REMOVE_GROUP_MEMBER, parse, Service::remove_group_member, empty),
         unary(LIST_GROUP_MEMBERS, parse, Service::list_group_members, message),
+        unary(BIND_GROUP, parse, Service::bind_group, empty),
+        unary(UNBIND_GROUP, parse, Service::unbind_group, empty),
+        unary(LIST_GROUP_BINDINGS, parse, Service::list_group_bindings, message),
+        unary(UNBIND_USER, parse, Service::unbind_user, empty),
+        unary(REBIND_USER, parse, Service::rebind_user, empty),
         unary(CREATE_POLICY, parse, Service::create_policy, message),
         unary(UPDATE_POLICY, parse, Service::update_policy, message),
         unary(GET_POLICY, parse, Service::get_policy, message),
@@ -290,6 +307,7 @@ fn access_service() -> Vec<Method> {
         unary(ADD_GRANT, parse, Service::add_grant, empty),
         unary(REMOVE_GRANT, parse, Service::remove_grant, empty),
         streaming(LIST_GRANTS, parse, Service::list_grants, batches),
+        streaming(LIST_REPOSITORY_GRANTS, parse, Service::list_repository_grants, batches),
         unary(GET_ACCESS, parse, Service::get_access, message),
         unary(CHECK_ACCESS, parse, Service::check_access, message),
         streaming(rpc::audit_service::READ_AUDIT, parse, Service::read_audit, batches),
@@ -297,6 +315,17 @@ fn access_service() -> Vec<Method> {
         unary(rpc::backup_service::LIST_BACKUPS, parse, Service::list_backups, message),
         unary(rpc::backup_service::DELETE_BACKUP, parse, Service::delete_backup, empty),
         unary(rpc::backup_service::TAKE_OVER, parse, Service::take_over, message),
+    ]
+}
+
+fn publish_service() -> Vec<Method> {
+    use rpc::publish_service::*;
+    vec![
+        unary(PUBLISH, write, Service::publish, message),
+        unary(PUBLISH_SET, write, Service::publish_set, message),
+        unary(PREVIEW, parse, Service::preview, message),
+        unary(COMPARE_REFS, parse, Service::compare_refs, message),
+        unary(GET_CHANGES_DIGEST, parse, Service::get_changes_digest, message),
     ]
 }
 
@@ -321,7 +350,13 @@ fn login_services() -> Vec<Method> {
         unary(EXCHANGE_TOKEN, parse, Service::exchange_token, message),
         unary(START_DEVICE_LOGIN, parse, Service::start_device_login, message),
         unary(POLL_DEVICE_LOGIN, parse, Service::poll_device_login, message),
+        unary(SIGN_OUT, parse, Service::sign_out, |_, ended| {
+            Ok(Response::new(proto::SignOutResponse { ended }))
+        }),
         unary(rpc::token_service::CREATE_TOKEN, parse, Service::create_token, message),
+        unary(rpc::token_service::LIST_TOKENS, parse, Service::list_tokens, message),
+        unary(rpc::token_service::REVOKE_TOKEN, parse, Service::revoke_token, empty),
+        unary(rpc::token_service::REVOKE_ALL_TOKENS, parse, Service::revoke_all_tokens, empty),
     ]
 }
 

@@ -2,7 +2,7 @@
 
 use braid_auth::Principal;
 use braid_types::Error;
-use braid_wire::{GetDownloadUrl, Mutation, proto};
+use braid_wire::{GetDownloadUrl, Mutation, Search, proto};
 use http::HeaderMap;
 use http::header::USER_AGENT;
 use tonic::Request;
@@ -10,7 +10,7 @@ use tonic::Request;
 use crate::caller::{Caller, MessageSize, Remote};
 use crate::deadline::Deadline;
 use crate::service::requests::{GetServerInfo, LinkEach, ListCoordinators, ListGrants, ListWorkers, WhoAmI};
-use crate::service::requests::{ListBackups, StartBackup, TakeOver};
+use crate::service::requests::{ListBackups, ListUnrestrictedUsers, StartBackup, TakeOver};
 
 /// The header of a caller that takes messages of [`proto::MAX_MESSAGE_BYTES`].
 const ACCEPT_LARGE: &str = "braid-accept-large";
@@ -40,6 +40,13 @@ pub(super) fn download(
     let (caller, message) = split(request);
     let with_origin = message.with_origin;
     Ok((caller, (message.try_into()?, with_origin)))
+}
+
+/// Parses a search, and whether it asks for the total.
+pub(super) fn search(request: Request<proto::SearchRequest>) -> Result<(Caller, (Search, bool)), Error> {
+    let (caller, message) = split(request);
+    let with_total = !message.omit_total;
+    Ok((caller, (message.try_into()?, with_total)))
 }
 
 /// Parses independent links. One that is invalid fails alone.
@@ -94,6 +101,7 @@ without_fields!(
     GetServerInfo = GetServerInfoRequest,
     WhoAmI = WhoAmIRequest,
     ListGrants = ListGrantsRequest,
+    ListUnrestrictedUsers = ListUnrestrictedUsersRequest,
     ListWorkers = ListWorkersRequest,
     ListCoordinators = ListCoordinatorsRequest,
     StartBackup = StartBackupRequest,

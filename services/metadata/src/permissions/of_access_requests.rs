@@ -17,7 +17,18 @@ fixed! {
     wire::GetAccessKey => [ReadCredentials: User(user)];
     wire::DeleteAccessKey => [DeleteCredentials: User(user)];
     wire::CreateExpiringAccessKey => [CreateCredentials: User(user)];
+    // These let another sign in as the user. `CreateCredentials` is not enough, because all have it for themselves.
+    wire::UnbindUser => [CreateCredentials: User(user), DeleteUser: User(user)];
+    wire::RebindUser => [CreateCredentials: User(user), DeleteUser: User(user), DeleteUser: User(source)];
+    wire::SuspendUser => [SuspendUser: User(user)];
+    wire::ResumeUser => [SuspendUser: User(user)];
+    local::ListUnrestrictedUsers => [ListUsers: Installation];
+    wire::RequireRoles => [AttachPolicy: Installation, DetachPolicy: Installation];
+
     wire::CreateToken => [CreateToken: Installation];
+    wire::ListTokens => [ListTokens: User(user)];
+    wire::RevokeToken => [RevokeToken: User(user)];
+    wire::RevokeAllTokens => [RevokeToken: User(user)];
 
     wire::ListGroups => [ListGroups: Installation];
     wire::CreateGroup => [CreateGroup: Group(name)];
@@ -26,6 +37,9 @@ fixed! {
     wire::ListGroupMembers => [ReadGroup: Group(group)];
     wire::AddGroupMember => [AddGroupMember: Group(group)];
     wire::RemoveGroupMember => [RemoveGroupMember: Group(group)];
+    wire::BindGroup => [AddGroupMember: Group(group)];
+    wire::UnbindGroup => [RemoveGroupMember: Group(group)];
+    wire::ListGroupBindings => [ReadGroup: Group(group)];
 
     wire::ListPolicies => [ListPolicies: Installation];
     wire::CreatePolicy => [CreatePolicy: Policy(name)];
@@ -34,7 +48,34 @@ fixed! {
     wire::DeletePolicy => [DeletePolicy: Policy(name)];
 
     local::ListGrants => [ListUsers: Installation, ListGroups: Installation, ListPolicies: Installation];
-    wire::ReadAudit => [ReadAudit: Installation];
+    wire::ListRepositoryGrants => [ListGrants: Repository(repository)];
+}
+
+impl Permissions for wire::ReadAudit {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        if self.repository.is_empty() {
+            needs!(self; ReadAudit: Installation)
+        } else {
+            needs!(self; ReadAudit: Repository(repository))
+        }
+    }
+}
+
+impl Permissions for local::ChangeGrant {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        let action = match (self.is_delegated, self.is_given) {
+            (false, true) => Action::AttachPolicy,
+            (false, false) => Action::DetachPolicy,
+            (true, true) => Action::GrantRole,
+            (true, false) => Action::RevokeRole,
+        };
+        let resource = match &self.subject {
+            _ if self.is_delegated => Resource::Repository(&self.grant.repository),
+            Subject::Group(name) => Resource::Group(name),
+            user => Resource::User(user.name()),
+        };
+        vec![action.on(resource)]
+    }
 }
 
 /// Implements [`Permissions`] for requests about a user or a group, with the action for each.
@@ -53,9 +94,7 @@ macro_rules! on_subject {
 
 on_subject! {
     wire::AttachPolicy => AttachPolicy, AttachPolicy;
-    wire::AddGrant => AttachPolicy, AttachPolicy;
     wire::DetachPolicy => DetachPolicy, DetachPolicy;
-    wire::RemoveGrant => DetachPolicy, DetachPolicy;
     wire::GetAccess => ReadUser, ReadGroup;
 }
 
@@ -78,7 +117,7 @@ impl Permissions for wire::CheckAccess {
     }
 }
 
-/// These come before the sign-in.
+/// These carry their own credentials.
 macro_rules! open {
     ($($type:ty),*) => {$(
         impl Permissions for $type {
@@ -89,5 +128,5 @@ macro_rules! open {
     )*};
 }
 
-open!(wire::ExchangeToken, wire::StartDeviceLogin, wire::PollDeviceLogin);
+open!(wire::ExchangeToken, wire::StartDeviceLogin, wire::PollDeviceLogin, wire::SignOut);
 open!(local::LogIn, local::StartBrowserLogin, local::FinishBrowserLogin);

@@ -2,8 +2,11 @@
 
 use braid_policy::{Action, EVERY_REF, Permission, Resource};
 use braid_types::{BranchName, ObjectPath, PathPrefix, RefExpression, RepositoryName, ResetScope, TagName};
-use braid_wire::{self as wire, ApplyStep, ImportSourceKind, ListConflicts, Operation, SetMember};
+use braid_wire::{
+    self as wire, ApplyStep, HeadChange, ImportSourceKind, ListConflicts, Operation, SetMember,
+};
 
+use super::to_move_hooks;
 use crate::service::requests as local;
 
 /// A request that states what it needs. There is no default, and the service handles no other request.
@@ -90,9 +93,10 @@ fixed! {
     wire::Warm => [MaintainRepository: Repository(repository)];
     wire::WarmData => [MaintainRepository: Repository(repository)];
     local::ReadTreeFile => [ReadTreeFiles: Repository(repository)];
-    wire::DumpRefs => [DumpRefs: Repository(repository)];
+    wire::WriteDump => [DumpRefs: Repository(repository)];
 
     wire::SetReadOnly => [UpdateRepository: Repository(repository)];
+    wire::UpgradeRepository => [UpdateRepository: Repository(repository)];
     wire::SetDefaultBranch => [UpdateRepository: Repository(repository)];
     wire::GetRepositoryMetadata => [ReadRepository: Repository(repository)];
     wire::UpdateRepositoryMetadata => [UpdateRepository: Repository(repository)];
@@ -154,6 +158,8 @@ fixed! {
 
     wire::CommitBranch => [CommitBranch: Ref(repository, branch)];
     wire::CommitTree => [CommitBranch: Ref(repository, branch), ReadTreeFiles: Repository(repository)];
+    wire::GetCommitJob => [CommitBranch: Ref(repository, branch)];
+    wire::CancelCommitJob => [CommitBranch: Ref(repository, branch)];
     wire::GetCommit => [ReadCommit: Ref(repository, reference)];
     wire::Log => [ReadBranch: Ref(repository, reference)];
     wire::Blame => [ListObjects: Within(repository, reference, prefix), ReadBranch: Ref(repository, reference)];
@@ -173,7 +179,7 @@ fixed! {
     wire::SetChecks => [SetBranchProtectionRules: Repository(repository)];
     wire::ListCheckRuns => [ReadAction: Repository(repository)];
     wire::GetCheckRun => [ReadAction: Repository(repository)];
-    wire::ApprovePullRequest => [WritePullRequest: Repository(repository)];
+    wire::ApprovePullRequest => [ReviewPullRequest: Repository(repository)];
     wire::ListApprovals => [ReadPullRequest: Repository(repository)];
     wire::ReportStatus => [WriteRefAttributes: Ref(repository, reference)];
     wire::ListStatuses => [ReadCommit: Ref(repository, reference)];
@@ -181,8 +187,8 @@ fixed! {
     wire::ListPullRequests => [ListPullRequests: Repository(repository)];
     wire::GetPullRequest => [ReadPullRequest: Repository(repository)];
     wire::CreatePullRequest => [WritePullRequest: Repository(repository)];
-    local::AddComment => [WritePullRequest: Repository(repository)];
-    local::DeleteComment => [WritePullRequest: Repository(repository)];
+    local::AddComment => [ReviewPullRequest: Repository(repository)];
+    local::DeleteComment => [ReviewPullRequest: Repository(repository)];
     local::ListComments => [ReadPullRequest: Repository(repository)];
     wire::UpdatePullRequest => [WritePullRequest: Repository(repository)];
     // It is checked again once the destination is known.
@@ -191,14 +197,15 @@ fixed! {
     wire::Watch => [WatchEvents: SomeRef(repository)];
     wire::ListConsumers => [WatchEvents: SomeRef(repository)];
     wire::ListWebhooks => [ManageWebhooks: Repository(repository)];
-    wire::SetConsumer => [WriteConsumer: Repository(repository)];
-    wire::DeleteConsumer => [WriteConsumer: Repository(repository)];
+    wire::SetConsumer => [WriteOwnConsumer: Repository(repository)];
+    wire::DeleteConsumer => [WriteOwnConsumer: Repository(repository)];
     wire::CreateWebhook => [ManageWebhooks: Repository(repository), WatchEvents: SomeRef(repository)];
     wire::GetWebhookSecret => [ManageWebhooks: Repository(repository)];
     wire::DeleteWebhook => [ManageWebhooks: Repository(repository)];
 }
 
 forwarded! {
+    wire::Preview => change;
     wire::CommitPaths => commit;
     wire::MergeWithChoices => merge;
     wire::MergePullRequestWithChoices => merge;
@@ -238,7 +245,7 @@ fn all<'a, R: Permissions + 'a>(requests: impl IntoIterator<Item = &'a R>) -> Ve
 }
 
 /// Returns the permission for an action on all paths of all refs.
-pub(super) fn everywhere(action: Action, repository: &RepositoryName) -> Permission<'_> {
+pub(crate) fn everywhere(action: Action, repository: &RepositoryName) -> Permission<'_> {
     action.on(Resource::Prefix(repository.name(), EVERY_REF, ""))
 }
 
@@ -297,6 +304,16 @@ impl Permissions for wire::ResetBranch {
             ResetScope::All | ResetScope::Prefix(_) => return needed,
         };
         needed.extend([Action::WriteObject.on(paths), Action::DeleteObject.on(paths)]);
+        needed
+    }
+}
+
+impl Permissions for local::ResetPaths {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        let mut needed = needs!(self; RevertBranch: Ref(repository, branch));
+        for action in [Action::WriteObject, Action::DeleteObject] {
+            needed.extend(on_each(action, &self.repository, &self.branch, &self.paths));
+        }
         needed
     }
 }
@@ -405,6 +422,7 @@ impl Permissions for wire::MoveDirectory {
             DeleteObject: Prefix(repository, branch, source),
             WriteObject: Prefix(repository, branch, destination)
         );
+        needed.extend(to_move_hooks(&self.repository, self.destination.as_str()));
         if self.overwrite {
             needed.extend(needs!(self; DeleteObject: Prefix(repository, branch, destination)));
         }
@@ -462,6 +480,34 @@ impl Permissions for SetMember {
             Self::HardReset(reset) => reset.permissions(),
             Self::Tag(tag) => tag.permissions(),
         }
+    }
+}
+
+impl Permissions for HeadChange {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        match self {
+            Self::Commit(commit) => commit.permissions(),
+            Self::CommitPaths(commit) => commit.permissions(),
+            Self::Revert(revert) => revert.permissions(),
+            Self::CherryPick(pick) => pick.permissions(),
+            Self::MergePullRequest(merge) => merge.permissions(),
+            Self::Merge(merge) => merge.permissions(),
+            // The service refuses a kind that it does not know.
+            _ => Vec::new(),
+        }
+    }
+}
+
+impl Permissions for wire::CompareRefs {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        let on = |side| Action::ListObjects.on(Resource::Within(self.repository.name(), side, ""));
+        vec![on(self.source.name()), on(self.destination.name())]
+    }
+}
+
+impl Permissions for wire::GetChangesDigest {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        vec![Action::ListObjects.on(Resource::Within(self.repository.name(), self.branch.name(), ""))]
     }
 }
 

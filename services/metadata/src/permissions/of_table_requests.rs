@@ -5,8 +5,8 @@ use braid_tables::{Namespace, TableName};
 
 use super::of_requests::{Name, Permissions, everywhere, fixed, needs, storage};
 use crate::tables::requests::{
-    CommitTables, CreateTable, DropNamespace, DropTable, GetNamespace, GetTable, ListTables, OpenTableFile,
-    RenameTable, TableSource, Warehouse, WriteNamespace,
+    CommitTables, CreateTable, DropNamespace, DropTable, FileAccess, GetNamespace, GetTable, ListTables,
+    OpenTableFile, RenameTable, TableSource, Warehouse, WriteNamespace,
 };
 
 impl Name for Namespace {
@@ -76,6 +76,6 @@ impl Permissions for CommitTables {
 
 impl Permissions for OpenTableFile {
     fn permissions(&self) -> Vec<Permission<'_>> {
-        vec![self.grant.permission(self.is_write)]
+        vec![self.grant.permission(self.access == FileAccess::Write)]
     }
 }

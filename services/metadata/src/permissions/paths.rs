@@ -8,7 +8,7 @@ use braid_policy::{Action, Coverage, EVERY_REF, PathFilter, Resource, Rights};
 use braid_types::{BranchName, Code, Error, EventKind, Reason, RepositoryName, inline};
 use braid_wire::{Event, Object};
 
-use super::refusal;
+use super::{authorize, explained, refusal};
 use crate::caller::Caller;
 use crate::service::Service;
 
@@ -29,6 +29,11 @@ impl Sight {
             each.fold(PathFilter::ALL, |all, one| all.and(&one))
         };
         Self { visible: paths(Action::ListObjects), readable: paths(Action::ReadObject) }
+    }
+
+    /// Returns whether all paths may be listed and read.
+    pub(crate) fn is_all(&self) -> bool {
+        self.visible.is_all() && self.readable.is_all()
     }
 
     /// Returns an object without its content, unless that may be read.
@@ -52,7 +57,7 @@ impl Service {
             true => self.catalog.clone(),
             false => self.catalog.guarded(Arc::new(Changer(caller.principal.clone()))),
         };
-        self.checks.catalog(catalog, Some(&caller.principal))
+        self.checks.catalog(catalog.expecting(caller.expected.clone()), Some(caller))
     }
 }
 
@@ -60,6 +65,10 @@ impl Service {
 struct Changer(Principal);
 
 impl ChangeGuard for Changer {
+    fn user_id(&self) -> Option<u64> {
+        self.0.id()
+    }
+
     fn limits(&self, repository: &RepositoryName, branch: &BranchName) -> PathLimits {
         let paths = |action| self.0.rights.paths(action, repository.as_str(), branch.as_str(), "");
         let [visible, writable, removable] =
@@ -87,6 +96,34 @@ impl ChangeGuard for Changer {
              user may not list"
         );
         Error::new(Code::PermissionDenied, action, message).with_reason(Reason::MissingPermission)
+    }
+
+    fn check_unprotect(&self, repository: &RepositoryName, branch: &BranchName) -> Result<(), Error> {
+        let needed = Action::SetBranchProtectionRules.on(Resource::Repository(repository.as_str()));
+        authorize(&self.0, &[needed])
+            .map_err(|refusal| explained(&format!("branch '{branch}' is protected"), &refusal))
+    }
+
+    fn check_source(&self, repository: &RepositoryName, source: &str, target: &str) -> Result<(), Error> {
+        let paths = |action, name| self.0.rights.paths(action, repository.as_str(), name, "");
+        let reveals = |action: &Action| !paths(*action, target).is_within(&paths(*action, source));
+        let Some(action) = [Action::ReadObject, Action::ListObjects].into_iter().find(reveals) else {
+            return Ok(());
+        };
+        let refusal = refusal(&self.0, &action.on(Resource::Prefix(repository.as_str(), source, "")));
+        Err(explained(
+            &format!("'{target}' would show more of '{source}' than the user may see there"),
+            &refusal,
+        ))
+    }
+
+    fn ref_prefixes(&self) -> Vec<String> {
+        let mut prefixes = [Action::ReadObject, Action::ListObjects]
+            .map(|action| self.0.rights.ref_prefixes(action))
+            .concat();
+        prefixes.sort_unstable();
+        prefixes.dedup();
+        prefixes
     }
 }
 

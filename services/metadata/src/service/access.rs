@@ -1,35 +1,18 @@
-//! Groups, policies and grants.
+//! Groups and policies, and what a user or a group was given.
 
 use braid_auth::{AccessChange, Group, Policy, Principal, Subject};
-use braid_policy::{Action, Coverage, Document, Grant};
+use braid_policy::{Action, Coverage, Document};
 use braid_types::{Code, Error};
 use braid_wire as wire;
-use futures::stream;
 
 use super::Service;
 use super::auth::{span, user};
 use super::call::{Reply, call};
-use super::requests::ListGrants;
+use super::grants::shown_grant;
 use crate::caller::Caller;
-use crate::stream::{Batches, fitting};
+use crate::stream::fitting;
 
 impl Service {
-    /// Creates a user with these grants and no other right.
-    pub fn create_user_with_grants<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::CreateUserWithGrants,
-    ) -> Reply<'a, wire::User> {
-        let call = call!("grpc.access.create_user_with_grants")
-            .once()
-            .about(request.grants.iter().map(role).collect::<Vec<_>>().join("; "));
-        let handle = move |request: wire::CreateUserWithGrants, _| async move {
-            let grants = request.grants.iter().map(grant).collect::<Result<Vec<_>, _>>()?;
-            Ok(user(self.keys.create_user(&request.name, Some(&grants)).await?))
-        };
-        self.manage(caller, call, request, handle)
-    }
-
     /// Creates a group.
     pub fn create_group<'a>(
         &'a self,
@@ -129,7 +112,9 @@ impl Service {
         let call = call!("grpc.access.create_policy").once().about(statements(&request.document));
         let handle = move |request: wire::CreatePolicy, _| async move {
             let document = Document::parse(&request.document)?;
+            let warnings = document.warnings();
             self.change_access(AccessChange::CreatePolicy(request.name.clone(), document)).await?;
+            warnings.iter().for_each(|warning| caller.warnings.add(warning));
             self.keys.policy(&request.name).await.map(policy).map_err(after_change)
         };
         self.manage(caller, call, request, handle)
@@ -144,7 +129,9 @@ impl Service {
         let call = call!("grpc.access.update_policy").once().about(statements(&request.document));
         let handle = move |request: wire::UpdatePolicy, _| async move {
             let document = Document::parse(&request.document)?;
+            let warnings = document.warnings();
             self.change_access(AccessChange::UpdatePolicy(request.name.clone(), document)).await?;
+            warnings.iter().for_each(|warning| caller.warnings.add(warning));
             self.keys.policy(&request.name).await.map(policy).map_err(after_change)
         };
         self.manage(caller, call, request, handle)
@@ -202,47 +189,6 @@ impl Service {
         self.manage(caller, call, request, handle)
     }
 
-    /// Gives a user or a group a role.
-    pub fn add_grant<'a>(&'a self, caller: &'a Caller, request: wire::AddGrant) -> Reply<'a, ()> {
-        let call = call!("grpc.access.add_grant").once().about(role(&request.grant));
-        let handle = move |request: wire::AddGrant, _| async move {
-            self.change_access(AccessChange::Grant(subject(request.subject), grant(&request.grant)?)).await
-        };
-        self.manage(caller, call, request, handle)
-    }
-
-    /// Takes a role away.
-    pub fn remove_grant<'a>(&'a self, caller: &'a Caller, request: wire::RemoveGrant) -> Reply<'a, ()> {
-        let call = call!("grpc.access.remove_grant").once().about(role(&request.grant));
-        let handle = move |request: wire::RemoveGrant, _| async move {
-            self.change_access(AccessChange::Revoke(subject(request.subject), grant(&request.grant)?)).await
-        };
-        self.manage(caller, call, request, handle)
-    }
-
-    /// Streams the grants of all groups, then of all users.
-    pub fn list_grants<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: ListGrants,
-    ) -> Reply<'a, Batches<wire::SubjectGrant>> {
-        let open = move |_| async move {
-            let shown = |(subject, grant)| match subject {
-                Subject::User(name) => {
-                    Ok(wire::SubjectGrant::new(wire::Subject::User(name), shown_grant(grant)))
-                }
-                Subject::Group(name) => {
-                    Ok(wire::SubjectGrant::new(wire::Subject::Group(name), shown_grant(grant)))
-                }
-            };
-            Ok(stream::iter(self.keys.grants().await?.into_iter().map(shown)))
-        };
-        Box::pin(async move {
-            let call = call!("grpc.access.list_grants");
-            self.stream(&self.refreshed(caller, call.name).await?, call, request, open).await
-        })
-    }
-
     /// Returns what a user or a group was given.
     pub fn get_access<'a>(&'a self, caller: &'a Caller, request: wire::GetAccess) -> Reply<'a, wire::Access> {
         let call = call!("grpc.access.get_access");
@@ -251,7 +197,10 @@ impl Service {
             let groups: Vec<_> = access.groups.into_iter().map(group).collect();
             let policies: Vec<_> = access.policies.into_iter().map(policy).collect();
             let grants: Vec<_> = access.grants.into_iter().map(shown_grant).collect();
-            Ok(wire::Access::new(access.is_unrestricted, access.origin, groups, policies, grants))
+            let mut shown =
+                wire::Access::new(access.is_unrestricted, access.origin, groups, policies, grants);
+            shown.suspended = access.is_suspended;
+            Ok(shown)
         };
         self.manage(caller, call, request, handle)
     }
@@ -288,7 +237,7 @@ impl Service {
         self.manage(caller, call, request, handle)
     }
 
-    fn change_access(&self, change: AccessChange) -> Reply<'_, ()> {
+    pub(super) fn change_access(&self, change: AccessChange) -> Reply<'_, ()> {
         Box::pin(async move { Ok(self.keys.change_access(&change).await?) })
     }
 }
@@ -302,23 +251,11 @@ pub(super) fn action(name: &str) -> Result<Action, Error> {
     })
 }
 
-pub(super) fn grant(grant: &wire::Grant) -> Result<Grant, Error> {
-    Grant::new(&grant.role, &grant.repository, &grant.reference, &grant.path)
-}
-
-fn role(given: &wire::Grant) -> String {
-    grant(given).map(|grant| format!("role {grant}")).unwrap_or_default()
-}
-
 fn statements(json: &str) -> String {
     Document::parse(json).map(|document| document.to_json()).unwrap_or_default()
 }
 
-fn shown_grant(grant: Grant) -> wire::Grant {
-    wire::Grant::new(grant.role.name(), grant.repository, grant.reference, grant.path)
-}
-
-fn subject(subject: wire::Subject) -> Subject {
+pub(super) fn subject(subject: wire::Subject) -> Subject {
     match subject {
         wire::Subject::Group(name) => Subject::Group(name),
         user => Subject::User(user.name().to_owned()),

@@ -1,8 +1,10 @@
 //! Users and their access keys.
 
-use braid_auth::{KeyInfo, Principal, Span, User};
+use braid_auth::{KeyInfo, NewKey, Principal, Span, User};
 use braid_types::{Code, Error, Time};
 use braid_wire as wire;
+use futures::FutureExt;
+use futures::future::ready;
 
 use super::Service;
 use super::access::after_change;
@@ -20,7 +22,7 @@ impl Service {
         let handle = move |request: wire::CreateUser, maker: Principal| async move {
             let is_full = self.settings.default_full_access && maker.rights.is_full();
             let made = self.keys.create_user(&request.name, (!is_full).then_some(&[])).await?;
-            if is_full {
+            if made.is_unrestricted {
                 caller.warnings.add(FULL_ACCESS_WARNING);
             }
             Ok(user(made))
@@ -52,6 +54,38 @@ impl Service {
         self.manage(caller, call, request, handle)
     }
 
+    /// Lists a page of users, and tells which are suspended or have implicit full access.
+    pub fn list_user_infos<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::ListUsers,
+    ) -> Reply<'a, wire::UserInfos> {
+        let call = call!("grpc.auth.list_users");
+        let handle = move |request: wire::ListUsers, _| async move {
+            let part = self.keys.users(span(&request.prefix, &request.after, request.page_size)).await?;
+            Ok(wire::UserInfos::new(part.items.into_iter().map(user_info).collect::<Vec<_>>(), part.more))
+        };
+        self.manage(caller, call, request, handle)
+    }
+
+    /// Refuses all credentials of a user, and ends its sessions and tokens for good.
+    pub fn suspend_user<'a>(&'a self, caller: &'a Caller, request: wire::SuspendUser) -> Reply<'a, ()> {
+        let call = call!("grpc.auth.suspend_user").once();
+        let handle = move |request: wire::SuspendUser, _| async move {
+            Ok(self.keys.set_suspended(&request.user, true).await?)
+        };
+        self.manage(caller, call, request, handle)
+    }
+
+    /// Ends a suspension.
+    pub fn resume_user<'a>(&'a self, caller: &'a Caller, request: wire::ResumeUser) -> Reply<'a, ()> {
+        let call = call!("grpc.auth.resume_user").once();
+        let handle = move |request: wire::ResumeUser, _| async move {
+            Ok(self.keys.set_suspended(&request.user, false).await?)
+        };
+        self.manage(caller, call, request, handle)
+    }
+
     /// Deletes a user with all access keys and rights.
     pub fn delete_user<'a>(&'a self, caller: &'a Caller, request: wire::DeleteUser) -> Reply<'a, ()> {
         let call = call!("grpc.auth.delete_user").once();
@@ -67,9 +101,11 @@ impl Service {
         caller: &'a Caller,
         request: wire::CreateAccessKey,
     ) -> Reply<'a, wire::IssuedAccessKey> {
-        let call = call!("grpc.auth.create_access_key").once();
-        let handle = move |request: wire::CreateAccessKey, maker: Principal| async move {
-            self.new_key(&request.user, maker.key_limit(&request.user)).await
+        let made = self.keys.new_key();
+        let call = call!("grpc.auth.create_access_key").once().about(format!("access key {}", made.id));
+        let handle = move |request: wire::CreateAccessKey, maker: Principal| {
+            let expires = maker.key_limit(&request.user);
+            self.add_key(request.user, made.clone(), expires)
         };
         self.manage(caller, call, request, handle)
     }
@@ -80,19 +116,20 @@ impl Service {
         caller: &'a Caller,
         request: wire::CreateExpiringAccessKey,
     ) -> Reply<'a, wire::IssuedAccessKey> {
+        let made = self.keys.new_key();
         let call = call!("grpc.auth.create_expiring_access_key")
             .once()
-            .about(format!("until {}", request.expires_at));
-        let handle = move |request: wire::CreateExpiringAccessKey, maker: Principal| async move {
+            .about(format!("access key {}, until {}", made.id, request.expires_at));
+        let handle = move |request: wire::CreateExpiringAccessKey, maker: Principal| {
             let expires = request.expires_at.whole_seconds();
             let message = match maker.key_limit(&request.user) {
                 _ if expires <= self.clock.now() => format!("the key would have expired at {expires}"),
                 Some(limit) if expires > limit => {
                     format!("the key can last until {limit}, when the credentials end that make it")
                 }
-                _ => return self.new_key(&request.user, Some(expires)).await,
+                _ => return self.add_key(request.user, made.clone(), Some(expires)),
             };
-            Err(Error::new(Code::InvalidArgument, "expires_at", message))
+            ready(Err(Error::new(Code::InvalidArgument, "expires_at", message))).boxed()
         };
         self.manage(caller, call, request, handle)
     }
@@ -142,10 +179,10 @@ impl Service {
         self.manage(caller, call, request, handle)
     }
 
-    fn new_key<'a>(&'a self, user: &'a str, expires: Option<Time>) -> Reply<'a, wire::IssuedAccessKey> {
+    fn add_key(&self, user: String, made: NewKey, expires: Option<Time>) -> Reply<'_, wire::IssuedAccessKey> {
         Box::pin(async move {
-            let made = self.keys.create_key_of(user, expires).await?;
-            let info = self.keys.key_of(user, &made.id).await.map_err(after_change)?;
+            self.keys.add_key(&user, &made, expires).await?;
+            let info = self.keys.key_of(&user, &made.id).await.map_err(after_change)?;
             Ok(wire::IssuedAccessKey::new(key(info), made.secret.expose()))
         })
     }
@@ -157,6 +194,10 @@ pub(super) fn span<'a>(prefix: &'a str, after: &'a str, page_size: Option<u32>) 
 
 pub(super) fn user(user: User) -> wire::User {
     wire::User { name: user.name, created_at: user.created }
+}
+
+fn user_info(user: User) -> wire::UserInfo {
+    wire::UserInfo::new(user.name, user.created, user.is_unrestricted, user.is_suspended)
 }
 
 fn key(key: KeyInfo) -> wire::AccessKeyInfo {

@@ -3,9 +3,12 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use braid_auth::{ExternalUser, Principal, Proof, basic_credentials};
+use braid_auth::{
+    Author, ExternalIdentity, ExternalUser, Freshness, Principal, Proof, SignIn, basic_credentials,
+};
+use braid_oidc::Identity;
 use braid_tls::{ClientCertificate, Peer, RefusedCertificate};
-use braid_types::{Code, Error, Reason};
+use braid_types::{Code, Error, Reason, Time};
 use http::HeaderMap;
 use http::header::{AUTHORIZATION, HOST, ORIGIN};
 
@@ -47,9 +50,11 @@ impl Service {
                 .and_then(|value| value.split_once(' '))
                 .filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer"));
             let principal = match (bearer.map(|(_, token)| token.trim()), given, cookie, peer.certificate()) {
-                (Some(token), ..) | (_, None, Some(token), _) => {
-                    self.keys.bearer(token).await.map_err(Error::from)
-                }
+                (Some(token), ..) => match self.keys.bearer(token).await {
+                    Err(_) if self.issuers.is_named_in(token) => self.bearer_of_issuer(token, address).await,
+                    principal => principal.map_err(Error::from),
+                },
+                (_, None, Some(token), _) => self.keys.bearer(token).await.map_err(Error::from),
                 (_, Some(given), ..) => match basic_credentials(given) {
                     Some((id, secret)) => {
                         key_id = id;
@@ -59,7 +64,7 @@ impl Service {
                         "the 'authorization' header has neither an access key ('Basic') nor a token",
                     )),
                 },
-                (.., Some(certificate)) => Box::pin(self.certified(certificate, headers)).await,
+                (.., Some(certificate)) => Box::pin(self.certified(certificate, headers, address)).await,
                 _ => Err(refused("the call has no access key")),
             };
             self.authenticated(principal, &key_id, address)
@@ -121,10 +126,72 @@ impl Service {
         Ok(from(principal?, address))
     }
 
+    /// Returns the user for whom an issuer vouches, until `expires`.
+    pub(super) fn vouched(
+        &self,
+        identity: Identity,
+        expires: Time,
+        freshness: Freshness,
+        address: Option<IpAddr>,
+    ) -> Reply<'_, Principal> {
+        Box::pin(async move {
+            self.prepare_issuers().await?;
+            let Identity { name, issuer, subject, groups, issued, .. } = identity;
+            let identity = ExternalIdentity::Token { issuer, subject, groups, issued };
+            self.external(ExternalUser { name, identity, expires, proof: None }, freshness, address).await
+        })
+    }
+
+    /// Returns a user with its permissions as they are now, unless it can no longer sign in.
+    pub(crate) async fn present_user(&self, user: &str, id: u64) -> Result<Option<Principal>, Error> {
+        let keys = &self.keys;
+        let found = async {
+            let cached = keys.author(&Author { user: user.to_owned(), id, expires: None }).await?;
+            keys.refresh(&cached, Freshness::Latest).await
+        };
+        match found.await.map_err(Error::from) {
+            Err(absent) if absent.code() == Code::Unauthenticated => Ok(None),
+            found => found.map(Some),
+        }
+    }
+
+    /// Returns the end of a session that begins now.
+    pub(super) fn session_end(&self) -> Time {
+        self.clock.now().whole_seconds().plus(self.settings.session_lifetime)
+    }
+
+    /// Takes an issuer's token in place of a session, as clients of the Iceberg catalog send it.
+    fn bearer_of_issuer<'a>(&'a self, token: &'a str, address: Option<IpAddr>) -> Reply<'a, Principal> {
+        Box::pin(async move {
+            let identity = self.issuers.verify(token).await?;
+            let expires = identity.expires.min(self.session_end());
+            self.vouched(identity, expires, Freshness::Cached, address).await
+        })
+    }
+
+    async fn external(
+        &self,
+        user: ExternalUser,
+        freshness: Freshness,
+        address: Option<IpAddr>,
+    ) -> Result<Principal, Error> {
+        let SignIn { principal, changes } = self.keys.sign_in(user, freshness).await?;
+        for change in &changes {
+            self.audit_membership(
+                &from(principal.clone(), address),
+                "login.claim_groups",
+                &principal.user,
+                change,
+            );
+        }
+        Ok(principal)
+    }
+
     async fn certified(
         &self,
         certificate: &Arc<ClientCertificate>,
         headers: &HeaderMap,
+        address: Option<IpAddr>,
     ) -> Result<Principal, Error> {
         // A browser presents its certificate also when another site makes it send a request.
         let text = |name| headers.get(name).map(|value| value.to_str().unwrap_or_default());
@@ -134,15 +201,15 @@ impl Service {
             let message = "a client certificate is not accepted for a request from another site";
             return Err(refused(message).with_reason(Reason::CertificateRefused));
         }
-        let name = certificate.verify().map_err(|error| refused_certificate(&error))?;
+        let holder = certificate.verify().map_err(|error| refused_certificate(&error))?;
         let user = ExternalUser {
-            name: format!("cert:{name}"),
-            origin: "a client certificate".to_owned(),
-            groups: None,
-            expires: self.clock.now().whole_seconds().plus(self.settings.session_lifetime),
+            name: format!("cert:{}", holder.name),
+            identity: ExternalIdentity::Certificate(holder.identity.clone()),
+            // Tokens and the user's own access keys end with this.
+            expires: self.session_end().min(holder.expires),
             proof: Some(Arc::new(Certificate(Arc::clone(certificate)))),
         };
-        Ok(self.keys.sign_in(user).await?)
+        self.external(user, Freshness::Cached, address).await
     }
 }
 

@@ -1,12 +1,13 @@
 //! What every request passes: the check of its permissions, the audit log, its span, deadline, request id and retries.
 
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 use std::time::Duration;
 
 use braid_auth::{Freshness, Principal};
 use braid_catalog::RequestContext;
-use braid_policy::Permission;
-use braid_types::{Code, Error, Reason, RequestId};
+use braid_policy::{OwnedPermission, Permission};
+use braid_types::{Code, Error, Reason, RepositoryName, RequestId};
 use braid_wire::{Call as Effect, Retries, RetryPolicy};
 use futures::future::BoxFuture;
 use futures::{FutureExt, Stream, StreamExt, TryFutureExt};
@@ -17,10 +18,11 @@ use tracing::{Instrument, Span};
 use super::Service;
 use crate::admission::{Slot, Tenant};
 use crate::audit::Entry;
+use crate::blocking::may_block;
 use crate::caller::Caller;
 use crate::deadline::Deadline;
 use crate::outcome::{interrupted, report, stopping, too_late};
-use crate::permissions::{Permissions, authorize, missing, refusal};
+use crate::permissions::{Permissions, authorize, missing, refusal, to_look_up, user_id};
 use crate::stream::{Batches, Limits, Messages, Recheck, batches, limited};
 use crate::weight::Weigh;
 
@@ -28,6 +30,9 @@ use crate::weight::Weigh;
 const TIMEOUT: Duration = Duration::from_secs(60);
 /// The same, for a request whose work grows with the branch.
 const LONG_TIMEOUT: Duration = Duration::from_secs(15 * 60);
+
+/// Time between two checks that the caller of a waiting request still has its access.
+const RECHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The retries for a [patient](Caller::is_patient) caller.
 const PATIENCE: RetryPolicy = RetryPolicy {
@@ -105,9 +110,15 @@ pub(super) struct Call {
     effect: Effect,
     is_idempotent: bool,
     is_scan: bool,
+    is_cpu_bound: bool,
+    is_revocable: bool,
+    /// For a sign-in: what stands for the user in its rate.
+    applicant: Option<u64>,
     /// For the audit log.
     request_id: Option<RequestId>,
     detail: String,
+    /// The repository in whose log it belongs, although its permissions name none.
+    concerned: Option<RepositoryName>,
     /// Takes the audit entry of a stream that was opened.
     stream_entry: Option<Arc<Mutex<Option<Entry>>>>,
 }
@@ -115,14 +126,21 @@ pub(super) struct Call {
 /// A request whose permissions have been checked.
 struct Checked {
     call: Call,
-    /// Whether the request may run, and its entry in the audit log.
-    clearance: Result<Option<Entry>, Error>,
+    clearance: Clearance,
     tenant: Tenant,
+}
+
+#[expect(clippy::large_enum_variant, reason = "nearly all are decided; a box would cost each an allocation")]
+enum Clearance {
+    /// Whether the request may run, and its entry in the audit log.
+    Decided(Result<Option<Entry>, Error>),
+    /// The request needs these permissions, and one of them depends on a ref that must be looked up.
+    Open(Vec<OwnedPermission>),
 }
 
 impl Call {
     pub(super) fn new(name: &'static str, span: Span) -> Self {
-        let (request_id, detail, stream_entry) = Default::default();
+        let (request_id, detail, concerned, stream_entry) = Default::default();
         Self {
             name,
             span,
@@ -130,8 +148,12 @@ impl Call {
             effect: Effect::Read,
             is_idempotent: true,
             is_scan: false,
+            is_cpu_bound: false,
+            is_revocable: false,
+            applicant: None,
             request_id,
             detail,
+            concerned,
             stream_entry,
         }
     }
@@ -141,9 +163,31 @@ impl Call {
         Self { detail, ..self }
     }
 
+    /// Puts the request into the audit log of a repository.
+    pub(super) fn concerning(self, concerned: Option<RepositoryName>) -> Self {
+        Self { concerned, ..self }
+    }
+
     /// Marks a read of many entries.
     pub(super) fn scan(self) -> Self {
         Self { is_scan: true, ..self }
+    }
+
+    /// Marks a request that computes for long stretches, and so leaves the async threads.
+    pub(super) fn cpu_bound(self) -> Self {
+        Self { is_cpu_bound: true, ..self }
+    }
+
+    /// Marks a request that may wait for minutes before it has its effect. It ends if its caller loses access meanwhile.
+    pub(super) fn revocable(self) -> Self {
+        Self { is_revocable: true, ..self }
+    }
+
+    /// Marks a sign-in. It has no user yet, so its rate is that of its address and of the credentials that it presents.
+    pub(super) fn signing_in(self, caller: &Caller, presented: &str) -> Self {
+        let mut hasher = DefaultHasher::new();
+        (caller.principal.rights.address(), presented).hash(&mut hasher);
+        Self { applicant: Some(hasher.finish()), ..self }
     }
 
     /// Forbids retries.
@@ -328,19 +372,53 @@ impl Service {
     /// Returns the author of a write, with this request id or a new one.
     pub(super) fn request_context(&self, caller: &Caller, id: Option<RequestId>) -> RequestContext {
         let request = id.unwrap_or_else(|| self.request_ids.next(&*self.random));
-        RequestContext { principal: caller.principal.user.clone(), request }
+        RequestContext {
+            principal: caller.principal.user.clone(),
+            request,
+            user_id: user_id(&caller.principal),
+        }
     }
 
     /// Refuses a caller that lacks one of the permissions. No request is handled without this check.
     fn clear(&self, principal: &Principal, call: Call, needed: &[Permission<'_>]) -> Checked {
-        let entry = |()| {
-            self.audit_entry(principal, (call.name, call.effect), needed, |record| {
-                record.request_id = call.request_id.as_ref().map(RequestId::to_string).unwrap_or_default();
-                record.detail.clone_from(&call.detail);
-            })
+        let lacking = missing(principal, needed);
+        let clearance = match to_look_up(principal, needed, lacking) {
+            Some(_) => Clearance::Open(needed.iter().map(Into::into).collect()),
+            None => Clearance::Decided(self.decide(principal, &call, needed, lacking)),
         };
-        let clearance = self.require(principal, call.name, needed).map(entry);
-        Checked { call, clearance, tenant: tenant(principal, needed) }
+        let tenant = tenant(principal, needed).of_applicant(call.applicant);
+        Checked { call, clearance, tenant }
+    }
+
+    /// Refuses a caller that is `lacking` a permission, or else begins the request's entry in the audit log.
+    fn decide(
+        &self,
+        principal: &Principal,
+        call: &Call,
+        needed: &[Permission<'_>],
+        lacking: Option<&Permission<'_>>,
+    ) -> Result<Option<Entry>, Error> {
+        self.require(principal, call.name, lacking.copied().as_slice())?;
+        Ok(self.audit_entry(principal, (call.name, call.effect), needed, |record| {
+            record.request_id = call.request_id.as_ref().map(RequestId::to_string).unwrap_or_default();
+            record.detail.clone_from(&call.detail);
+            if let Some(repository) = &call.concerned {
+                record.targets.iter_mut().for_each(|target| target.repository = repository.to_string());
+            }
+        }))
+    }
+
+    fn decide_by_refs<'a>(
+        &'a self,
+        principal: &'a Principal,
+        call: &'a Call,
+        needed: Vec<OwnedPermission>,
+    ) -> Reply<'a, Option<Entry>> {
+        Box::pin(async move {
+            let needed: Vec<_> = needed.iter().map(OwnedPermission::get).collect();
+            self.look_up_refs(principal, &needed).await?;
+            self.decide(principal, call, &needed, missing(principal, &needed))
+        })
     }
 
     /// Refuses a caller that lacks one of the permissions, and records that.
@@ -383,6 +461,10 @@ impl Service {
             braid_trace_context::extract(&span, &remote.headers);
         }
         let work = async move {
+            let clearance = match clearance {
+                Clearance::Decided(decided) => decided,
+                Clearance::Open(needed) => self.decide_by_refs(&caller.principal, &call, needed).await,
+            };
             let entry = clearance.inspect_err(|error| report(&call.span, error))?;
             let _slot = match self.admit(caller, &call, tenant).await {
                 Ok(slot) => slot,
@@ -456,7 +538,8 @@ impl Service {
                 if flushes_audit {
                     self.flush_audit().await?;
                 }
-                attempts.attempt(may_repeat).await
+                let attempt = attempts.attempt(may_repeat);
+                if call.is_cpu_bound { may_block(attempt).await } else { attempt.await }
             };
             let error = tokio::select! {
                 biased;
@@ -466,6 +549,7 @@ impl Service {
                 },
                 () = deadline.passed() => interrupted(call.effect, too_late()),
                 () = self.shutdown.halted.cancelled() => return Err(interrupted(call.effect, stopping())),
+                error = self.revoked(&caller.principal), if call.is_revocable => return Err(interrupted(call.effect, error)),
             };
             if !may_repeat {
                 return Err(error);
@@ -473,6 +557,18 @@ impl Service {
             let policy = if caller.is_patient { PATIENCE } else { RetryPolicy::default() };
             let new = || Retries::new(policy, Arc::clone(&self.random));
             retries.get_or_insert_with(new).after(error).await?;
+        }
+    }
+
+    /// Waits until a caller has lost its credentials or any right.
+    async fn revoked(&self, caller: &Principal) -> Error {
+        loop {
+            tokio::time::sleep(RECHECK_INTERVAL).await;
+            match self.keys.refresh(caller, Freshness::Cached).await.map_err(Error::from) {
+                Ok(current) if !current.rights.include(&caller.rights) => return rights_changed(&current),
+                Err(error) if !error.is_retryable() => return error,
+                _ => {}
+            }
         }
     }
 
@@ -504,11 +600,15 @@ impl Service {
                     return Ok(());
                 }
                 authorize.lock()(&current)?;
-                let message = "the user's rights have changed: repeat the request";
-                Err(Error::new(Code::Unavailable, &current.user, message).with_reason(Reason::RightsChanged))
+                Err(rights_changed(&current))
             })
         })
     }
+}
+
+fn rights_changed(caller: &Principal) -> Error {
+    let message = "the user's rights have changed: repeat the request";
+    Error::new(Code::Unavailable, &caller.user, message).with_reason(Reason::RightsChanged)
 }
 
 #[cfg(test)]

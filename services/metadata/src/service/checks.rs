@@ -7,6 +7,7 @@ use braid_catalog::{
     CheckResult, CheckRun, CheckSettings, Checker, Choices, CommitRequest, HookMode, MergePull, MergeRequest,
     RequestContext, RequiredChecks, RunFilter, Strategy,
 };
+use braid_checks::{RequiredCheck, parse_required};
 use braid_policy::{Action, Resource};
 use braid_types::{Code, Error, RepositoryName, Time};
 use braid_wire as wire;
@@ -14,7 +15,9 @@ use braid_wire as wire;
 use super::Service;
 use super::call::{Reply, call};
 use crate::caller::Caller;
+use crate::checks::reads_all_of;
 use crate::convert;
+use crate::permissions::is_creator;
 
 /// Maximum number of runs in a page, which keeps it within the size of a message.
 const PAGE_RUNS: u32 = 1000;
@@ -30,7 +33,9 @@ impl Service {
 
     /// Changes a repository's checks.
     pub fn set_checks<'a>(&'a self, caller: &'a Caller, request: wire::SetChecks) -> Reply<'a, wire::Checks> {
-        let call = call!("grpc.check.set_checks", request.repository).long();
+        let checks = request.replace_document.then_some(&request.document);
+        let about = serde_json::json!({"hooks": request.hooks, "required": checks}).to_string();
+        let call = call!("grpc.check.set_checks", request.repository).long().about(about);
         let handle = move |request: wire::SetChecks, by: RequestContext| async move {
             let hooks = match request.hooks.as_deref() {
                 None => None,
@@ -43,10 +48,13 @@ impl Service {
             if !request.replace_document && !request.document.is_empty() {
                 return Err(invalid("document", "a document needs 'replace_document'".to_owned()));
             }
-            let required =
-                request.replace_document.then(|| self.required_checks(&request.document)).transpose()?;
+            let checks = request.replace_document.then(|| parsed(&request.document)).transpose()?;
+            let required = checks.as_ref().map(|checks| stored(&request.document, checks));
             let (repository, expected) = (&request.repository, request.expected_revision.as_deref());
             self.catalog.set_checks(repository, (hooks, required.as_ref()), expected, &by).await?;
+            if let Some(checks) = checks.filter(|checks| !checks.is_empty()) {
+                Box::pin(self.warn_of_checks(caller, repository, &checks)).await;
+            }
             self.shown_checks(repository).await.map_err(Error::that_may_have_happened)
         };
         self.write(caller, call, request, handle)
@@ -131,7 +139,9 @@ impl Service {
         let wire::TryChecks { repository, branch, message, metadata, .. } = request;
         let mut settings = CheckSettings::clone(&*self.catalog.checks(&repository).await?);
         if let Some(document) = &request.document {
-            settings.required = self.required_checks(document)?;
+            let checks = parsed(document)?;
+            checks.iter().flat_map(RequiredCheck::warnings).for_each(|warning| caller.warnings.add(&warning));
+            settings.required = stored(document, &checks);
         }
         if request.with_hooks || settings.hooks == HookMode::Auto {
             settings.hooks = HookMode::On;
@@ -180,22 +190,13 @@ impl Service {
                 ));
             }
         };
-        let mut checker = self.checks.checker(Some(&caller.principal));
+        let mut checker = self.checks.checker(Some(caller));
         checker.is_trial = true;
         let run = match change {
             Some(change) => checker.check(&change).await?.run,
             None => None,
         };
-        Ok(shown(run.unwrap_or_default()))
-    }
-
-    fn required_checks(&self, document: &str) -> Result<RequiredChecks, Error> {
-        let checks = self.checks.required(document)?;
-        let mut branches: Vec<_> =
-            checks.iter().flat_map(|check| &check.branches).map(ToString::to_string).collect();
-        branches.sort();
-        branches.dedup();
-        Ok(RequiredChecks { document: document.to_owned(), branches })
+        Ok(shown(withheld(run.unwrap_or_default(), |result| result.is_withheld)))
     }
 
     async fn shown_checks(&self, repository: &RepositoryName) -> Result<wire::Checks, Error> {
@@ -209,28 +210,51 @@ impl Service {
     }
 }
 
+/// Parses a document that a caller has sent.
+fn parsed(document: &str) -> Result<Vec<RequiredCheck>, Error> {
+    parse_required(document.as_bytes())
+        .map_err(|error| invalid("document", format!("invalid required checks: {error}")))
+}
+
+fn stored(document: &str, checks: &[RequiredCheck]) -> RequiredChecks {
+    let mut branches: Vec<_> =
+        checks.iter().flat_map(|check| &check.branches).map(ToString::to_string).collect();
+    branches.sort();
+    branches.dedup();
+    RequiredChecks { document: document.to_owned(), branches }
+}
+
 fn invalid(field: &str, message: String) -> Error {
     Error::new(Code::InvalidArgument, field, message)
 }
 
-/// Returns a run if the caller may see its ref. Reasons and logs can have paths and content, so they are for its own user, and
-/// for those who may read all of that ref.
-fn visible_run(caller: &Caller, repository: &RepositoryName, mut run: CheckRun) -> Option<wire::CheckRun> {
+/// Returns a run if the caller may see its ref. Reasons and logs can have paths and content, so they are for those who may
+/// read all of that ref, and for the run's own user unless the check has read more than that user may.
+fn visible_run(caller: &Caller, repository: &RepositoryName, run: CheckRun) -> Option<wire::CheckRun> {
     let (principal, repository, name) =
         (&caller.principal, repository.as_str(), [&*run.branch, &run.tag].concat());
     if !principal.rights.allows(&Action::ReadCommit.on(Resource::Ref(repository, &name))) {
         return None;
     }
     let may = |action: Action| principal.rights.allows(&action.on(Resource::Prefix(repository, &name, "")));
-    let is_own = principal.user == run.user && !principal.is_scoped();
-    if !(is_own || (may(Action::ListObjects) && may(Action::ReadObject))) {
-        let hidden = format!("only those who may read all of '{name}' are told");
-        for result in &mut run.results {
-            (result.failure, result.log) =
-                (result.failure.as_ref().map(|_| hidden.clone()), format!("[{hidden}]\n"));
-        }
+    let is_own = is_creator(principal, run.creator()) && !principal.is_scoped();
+    let reads_all = may(Action::ListObjects) && may(Action::ReadObject);
+    Some(shown(withheld(run, |result| {
+        !reads_all && (result.is_withheld || !is_own) || !reads_all_of(&principal.rights, &result.other_refs)
+    })))
+}
+
+/// Replaces the reasons and logs of some results.
+fn withheld(mut run: CheckRun, is_hidden: impl Fn(&CheckResult) -> bool) -> CheckRun {
+    let hidden = format!(
+        "only those who may read all of '{}{}', and what else the check read, are told",
+        run.branch, run.tag
+    );
+    for result in run.results.iter_mut().filter(|result| is_hidden(result)) {
+        (result.failure, result.log) =
+            (result.failure.as_ref().map(|_| hidden.clone()), format!("[{hidden}]\n"));
     }
-    Some(shown(run))
+    run
 }
 
 fn shown(stored: CheckRun) -> wire::CheckRun {

@@ -42,7 +42,8 @@ impl Service {
             self.cluster()?.set_draining(&request.address, request.is_draining).await?;
             Ok(())
         };
-        self.change(caller, call!("grpc.cluster.set_worker_draining"), request, handle)
+        let about = format!("worker '{}', draining: {}", request.address, request.is_draining);
+        self.change(caller, call!("grpc.cluster.set_worker_draining").about(about), request, handle)
     }
 
     /// Lists the coordinators.

@@ -1,8 +1,8 @@
 //! Commits: history, differences, merges.
 
 use braid_catalog::{
-    ChangeSummary, CommitPaths, CommitTree, DiffRequest, Differences, LogRequest, MergeConflicts,
-    RequestContext, SetMember,
+    ChangeSummary, CommitPaths, CommitTree, DiffRequest, LogRequest, MergeConflicts, RequestContext,
+    SetMember,
 };
 use braid_policy::{Action, Resource};
 use braid_types::ObjectPath;
@@ -16,6 +16,7 @@ use crate::caller::Caller;
 use crate::convert;
 use crate::list_options::ListOptions;
 use crate::permissions::{Permissions, Sight};
+use crate::stored_items::encode_diff;
 use crate::stream::Batches;
 use crate::stream::{items_of, size_limited_page};
 
@@ -26,7 +27,7 @@ impl Service {
         caller: &'a Caller,
         request: wire::CommitBranch,
     ) -> Reply<'a, wire::CommitInfo> {
-        let call = call!("grpc.commit.commit", request.repository).long();
+        let call = call!("grpc.commit.commit", request.repository).long().revocable();
         let handle = move |request: wire::CommitBranch, by: RequestContext| async move {
             let repository = request.repository.clone();
             let id =
@@ -42,7 +43,7 @@ impl Service {
         caller: &'a Caller,
         request: wire::CommitPaths,
     ) -> Reply<'a, wire::CommitInfo> {
-        let call = call!("grpc.commit.commit_paths", request.repository()).long();
+        let call = call!("grpc.commit.commit_paths", request.repository()).long().revocable();
         let handle = move |request: wire::CommitPaths, by: RequestContext| async move {
             let repository = request.commit.repository.clone();
             let commit =
@@ -59,7 +60,7 @@ impl Service {
         caller: &'a Caller,
         request: wire::CommitTree,
     ) -> Reply<'a, wire::CommitInfo> {
-        let call = call!("grpc.commit.commit_tree", request.repository).long();
+        let call = call!("grpc.commit.commit_tree", request.repository).long().revocable();
         let handle = move |request: wire::CommitTree, by: RequestContext| async move {
             let commit = CommitTree {
                 branch: request.branch,
@@ -120,9 +121,12 @@ impl Service {
     }
 
     /// Streams the differences between two refs.
-    pub fn diff<'a>(&'a self, caller: &'a Caller, request: wire::Diff) -> Reply<'a, Batches<wire::DiffItem>> {
+    pub fn diff<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::Diff,
+    ) -> Reply<'a, Batches<wire::EncodedDiffItem>> {
         let call = call!("grpc.commit.diff", request.repository).scan();
-        let options = ListOptions::of(caller);
         let open = move |request: wire::Diff| async move {
             let sight = Sight::new(
                 &caller.principal.rights,
@@ -138,7 +142,7 @@ impl Service {
             };
             let differences =
                 self.catalog.showing(sight.visible.clone()).diff(&request.repository, &diff).await?;
-            Ok(items(differences, options, sight))
+            Ok(encode_diff(differences, &sight.readable, caller.omits_generations))
         };
         self.stream(caller, call, request, open)
     }
@@ -178,9 +182,8 @@ impl Service {
         &'a self,
         caller: &'a Caller,
         request: wire::DiffBranch,
-    ) -> Reply<'a, Batches<wire::DiffItem>> {
+    ) -> Reply<'a, Batches<wire::EncodedDiffItem>> {
         let call = call!("grpc.commit.diff_branch", request.repository).scan();
-        let options = ListOptions::of(caller);
         let open = move |request: wire::DiffBranch| async move {
             let (repository, branch) = (&request.repository, &request.branch);
             let sight =
@@ -188,7 +191,7 @@ impl Service {
             let query = convert::diff_query(request.prefix, request.delimiter, request.after);
             let differences =
                 self.catalog.showing(sight.visible.clone()).diff_branch(repository, branch, &query).await?;
-            Ok(items(differences, options, sight))
+            Ok(encode_diff(differences, &sight.readable, caller.omits_generations))
         };
         self.stream(caller, call, request, open)
     }
@@ -201,6 +204,7 @@ impl Service {
     ) -> Reply<'a, wire::CommitInfo> {
         let call = call!("grpc.commit.merge", request.repository())
             .long()
+            .revocable()
             .about(format!("from '{}'", request.merge.source));
         let handle = move |request: wire::MergeWithChoices, by: RequestContext| async move {
             let repository = request.merge.repository.clone();
@@ -271,6 +275,7 @@ impl Service {
     ) -> Reply<'a, wire::CommitInfo> {
         let call = call!("grpc.commit.revert", request.repository())
             .long()
+            .revocable()
             .about(format!("of '{}'", request.revert.reference));
         let handle = move |request: wire::RevertWithOptions, by: RequestContext| async move {
             let repository = request.revert.repository.clone();
@@ -289,7 +294,7 @@ impl Service {
         caller: &'a Caller,
         request: wire::CherryPickWithOptions,
     ) -> Reply<'a, wire::CommitInfo> {
-        let call = call!("grpc.commit.cherry_pick", request.repository()).long();
+        let call = call!("grpc.commit.cherry_pick", request.repository()).long().revocable();
         let handle = move |request: wire::CherryPickWithOptions, by: RequestContext| async move {
             let repository = request.pick.repository.clone();
             let id = self
@@ -307,7 +312,7 @@ impl Service {
         caller: &'a Caller,
         request: wire::CommitSet,
     ) -> Reply<'a, Vec<wire::CommitInfo>> {
-        let call = call!("grpc.commit.commit_set", request.repository()).long();
+        let call = call!("grpc.commit.commit_set", request.repository()).long().revocable();
         let handle = move |request: wire::CommitSet, by: RequestContext| async move {
             let members = request.members.into_iter().map(|member| convert::set_member(member, &by));
             let members: Vec<SetMember> = members.collect();
@@ -418,15 +423,4 @@ fn conflicts(
         let is_visible = sight.visible.contains(path.as_str());
         std::future::ready(Ok(is_visible.then_some(wire::MergeConflict { path, base, source, destination })))
     })
-}
-
-fn items(
-    differences: Differences,
-    options: ListOptions,
-    sight: Sight,
-) -> impl Stream<Item = Result<wire::DiffItem, Error>> + Send {
-    items_of(differences, async |mut differences| {
-        Ok(differences.next().await?.map(|changed| (changed, differences)))
-    })
-    .map_ok(move |changed| options.diff_item(changed, &sight))
 }

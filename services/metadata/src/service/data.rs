@@ -35,21 +35,21 @@ impl Service {
     /// Returns an object with access to its data. Nothing is read from the object store yet.
     pub fn read_object<'a>(&'a self, caller: &'a Caller, request: wire::StatObject) -> Reply<'a, ObjectData> {
         let call = call!("grpc.object.stat_object", request.repository);
-        let handle = move |wire::StatObject { repository, reference, path }| async move {
-            let (found, checksums) = self.catalog.stat_with_checksums(&repository, &reference, &path).await?;
-            let namespace = Arc::clone(&found.namespace);
-            let history = self.storage_history(&repository).await?;
-            let mut data = ObjectData::new(
-                Arc::clone(&self.stores),
-                namespace,
-                history,
-                convert::object(found),
-                checksums,
-            );
-            data.cached_urls = self.cached_urls(history);
-            Ok(data)
-        };
-        self.read(caller, call, request, handle)
+        self.read(caller, call, request, move |request| self.object_data(request))
+    }
+
+    /// Opens an object for a caller who has the permission for it.
+    pub(crate) async fn object_data(
+        &self,
+        wire::StatObject { repository, reference, path }: wire::StatObject,
+    ) -> Result<ObjectData, Error> {
+        let (found, checksums) = self.catalog.stat_with_checksums(&repository, &reference, &path).await?;
+        let namespace = Arc::clone(&found.namespace);
+        let history = self.storage_history(&repository).await?;
+        let mut data =
+            ObjectData::new(Arc::clone(&self.stores), namespace, history, convert::object(found), checksums);
+        data.cached_urls = self.cached_urls(history);
+        Ok(data)
     }
 
     /// Lists a page of objects, each with a presigned URL.
@@ -91,11 +91,12 @@ impl Service {
     pub fn read_tree_file<'a>(&'a self, caller: &'a Caller, request: ReadTreeFile) -> Reply<'a, TreeFile> {
         let call = call!("grpc.repository.read_tree_file", request.repository);
         let handle = move |ReadTreeFile { repository, id }| async move {
-            let namespace = self.catalog.repository(&repository).await?.storage_namespace;
+            let repository = self.catalog.repository(&repository).await?;
             if id.len() != 64 || !id.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f')) {
                 return Err(Error::new(Code::DataNotFound, &id, format!("'{id}' is not the id of a file")));
             }
-            let address = format!("{}/_lakefs/{id}", namespace.trim_end_matches('/'));
+            self.catalog.write_flat_copy(&repository, id.parse()?).await?;
+            let address = format!("{}/_lakefs/{id}", repository.storage_namespace.trim_end_matches('/'));
             let location = BucketLocation::at(&*self.stores, &address)?;
             Ok(TreeFile { id, address, location, url_lifetime: self.settings.presign_ttl })
         };

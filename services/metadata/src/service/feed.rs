@@ -4,6 +4,8 @@ use std::sync::Arc;
 
 use braid_auth::Author;
 use braid_catalog::{WatchRequest, WebhookAuthor};
+use braid_policy::{Action, Resource};
+use braid_types::{ConsumerName, Error, RepositoryName};
 use braid_wire as wire;
 use futures::{StreamExt, TryStreamExt, stream};
 
@@ -12,7 +14,7 @@ use super::call::{Reply, call};
 use crate::background::webhooks::dead_letters;
 use crate::caller::Caller;
 use crate::events::events;
-use crate::permissions::VisibleEvents;
+use crate::permissions::{VisibleEvents, authorize, explained};
 use crate::stream::Batches;
 
 impl Service {
@@ -34,8 +36,15 @@ impl Service {
         let call =
             call!("grpc.feed.set_consumer", request.repository).about(format!("consumer '{}'", request.name));
         let handle = move |request: wire::SetConsumer, by| async move {
+            let on_foreign = foreign_consumer(caller, &request.repository, &request.name);
             self.catalog
-                .set_consumer(&request.repository, &request.name, Some(&request.position), &by)
+                .set_consumer(
+                    &request.repository,
+                    &request.name,
+                    Some(&request.position),
+                    on_foreign.as_ref(),
+                    &by,
+                )
                 .await?;
             Ok(())
         };
@@ -47,7 +56,10 @@ impl Service {
         let call = call!("grpc.feed.delete_consumer", request.repository)
             .about(format!("consumer '{}'", request.name));
         let handle = move |request: wire::DeleteConsumer, by| async move {
-            self.catalog.set_consumer(&request.repository, &request.name, None, &by).await?;
+            let on_foreign = foreign_consumer(caller, &request.repository, &request.name);
+            self.catalog
+                .set_consumer(&request.repository, &request.name, None, on_foreign.as_ref(), &by)
+                .await?;
             Ok(())
         };
         self.write(caller, call, request, handle)
@@ -160,4 +172,11 @@ impl Service {
         };
         self.stream(caller, call, request, handle)
     }
+}
+
+/// Returns the refusal for a consumer that another user has created, unless the caller may change any.
+fn foreign_consumer(caller: &Caller, repository: &RepositoryName, name: &ConsumerName) -> Option<Error> {
+    let needed = Action::WriteConsumer.on(Resource::Repository(repository.as_str()));
+    let refusal = authorize(&caller.principal, &[needed]).err()?;
+    Some(explained(&format!("another user has created the consumer '{name}'"), &refusal))
 }

@@ -16,7 +16,7 @@ use futures::{TryStreamExt, stream};
 use super::Service;
 use super::call::{Reply, call};
 use crate::caller::Caller;
-use crate::permissions::authorize;
+use crate::permissions::{authorize, to_move_hooks};
 use crate::stream::{Batches, items_of};
 use crate::uploads::{Route, mismatch, staged};
 
@@ -80,7 +80,9 @@ struct BranchRights(Principal, RepositoryName, BranchName);
 impl FileGuard for BranchRights {
     fn check(&self, action: Action, path: &str, is_prefix: bool) -> Result<(), Error> {
         let resource = if is_prefix { Resource::Prefix } else { Resource::Object };
-        authorize(&self.0, &[action.on(resource(self.1.as_str(), self.2.as_str(), path))])
+        let of_hooks = to_move_hooks(&self.1, path).filter(|_| is_prefix && action == Action::WriteObject);
+        authorize(&self.0, &[action.on(resource(self.1.as_str(), self.2.as_str(), path))])?;
+        authorize(&self.0, of_hooks.as_slice())
     }
 }
 
@@ -159,6 +161,9 @@ impl Service {
         let call = call!("grpc.file_system.make_directory", request.repository);
         let handle = move |wire::MakeDirectory { repository, branch, path, attributes, .. },
                            by: RequestContext| async move {
+            if Box::pin(self.leads_to_own_paths(caller, &repository, &branch, &path)).await? {
+                return self.catalog.check_upload(&repository, &branch).await.map(drop);
+            }
             let operation = FileOperation::MakeDirectory { path, attributes };
             self.change_files(caller, &repository, &branch, operation, &by).await.map(drop)
         };
@@ -207,6 +212,27 @@ impl Service {
         self.read(caller, call, request, handle)
     }
 
+    /// Returns whether the caller may write in a directory, but not its marker, and sees no file of its name. The directory
+    /// exists as soon as the caller has written there, so creating it needs no change, whatever is hidden in it.
+    async fn leads_to_own_paths(
+        &self,
+        caller: &Caller,
+        repository: &RepositoryName,
+        branch: &BranchName,
+        path: &FilePath,
+    ) -> Result<bool, Error> {
+        let (rights, prefix) = (&caller.principal.rights, path.prefix());
+        if !rights.writes_only_below(repository.as_str(), branch.as_str(), &prefix) {
+            return Ok(false);
+        }
+        let reference = RefExpression::parse(branch.as_str())?;
+        let catalog = self.catalog.showing(visible(caller, repository, &reference, path));
+        match catalog.file_status(repository, &reference, path).await {
+            Err(absent) if absent.code() == Code::ObjectNotFound => Ok(true),
+            found => Ok(status(found?).directory),
+        }
+    }
+
     fn change_files<'a>(
         &'a self,
         caller: &'a Caller,
@@ -216,10 +242,11 @@ impl Service {
         by: &'a RequestContext,
     ) -> Reply<'a, bool> {
         Box::pin(async move {
-            let require = |action, path| require_part(caller, repository, branch, action, path);
+            let require = |action, path| require_own(caller, repository, branch, action, path);
             match &operation {
                 FileOperation::Rename { source, destination, .. } => {
-                    require(Action::DeleteObject, source).and(require(Action::WriteObject, destination))
+                    require(Action::DeleteObject, source)?;
+                    require_part(caller, repository, branch, Action::WriteObject, destination)
                 }
                 FileOperation::Delete { path, .. } => require(Action::DeleteObject, path),
                 FileOperation::Create { path, .. }
@@ -272,6 +299,26 @@ fn require_part(
         return Ok(());
     }
     authorize(&caller.principal, &[action.on(Resource::Object(repository, branch, path.as_str()))])
+}
+
+/// Like [`require_part`], but also refuses a mere parent of the caller's paths that the caller may not list in full. The
+/// caller cannot change it, and the kind of failure would tell whether it has hidden entries.
+fn require_own(
+    caller: &Caller,
+    repository: &RepositoryName,
+    branch: &BranchName,
+    action: Action,
+    path: &FilePath,
+) -> Result<(), Error> {
+    require_part(caller, repository, branch, action, path)?;
+    let (rights, repository, branch, prefix) =
+        (&caller.principal.rights, repository.as_str(), branch.as_str(), path.prefix());
+    if rights.allows(&action.on(Resource::Object(repository, branch, path.as_str())))
+        || rights.allows(&Action::ListObjects.on(Resource::Prefix(repository, branch, &prefix)))
+    {
+        return Ok(());
+    }
+    authorize(&caller.principal, &[action.on(Resource::Object(repository, branch, &prefix))])
 }
 
 fn visible(

@@ -9,7 +9,7 @@ use super::Service;
 use super::call::{Reply, call};
 use crate::caller::Caller;
 use crate::convert;
-use crate::permissions::authorize;
+use crate::permissions::{authorize, is_creator};
 use crate::stream::size_limited_page;
 
 impl Service {
@@ -32,7 +32,7 @@ impl Service {
             let id = self.catalog.start_import(&request.repository, &import, store, &by).await?;
             let stop = self.shutdown.draining.clone();
             self.imports.spawn(
-                self.checks.catalog(self.catalog.clone(), Some(&caller.principal)),
+                self.checks.catalog(self.catalog.clone(), Some(caller)),
                 request.repository.clone(),
                 id,
                 stop,
@@ -132,7 +132,7 @@ fn source(source: wire::ImportSource) -> Result<ImportSource, Error> {
 /// The error of an import can name any path, so others see it only if they may list all.
 fn shown_to(caller: &Caller, repository: &RepositoryName, record: ImportRecord) -> wire::Import {
     let all = Action::ListObjects.on(Resource::Prefix(repository.as_str(), record.branch.as_str(), ""));
-    let may_see = record.by.principal == caller.principal.user || caller.principal.rights.allows(&all);
+    let may_see = is_creator(&caller.principal, record.creator()) || caller.principal.rights.allows(&all);
     let mut shown = shown(record);
     if !may_see {
         shown.error_message.clone_from(&shown.error_code);

@@ -1,15 +1,14 @@
-//! Sessions, and credentials for jobs.
+//! Signing in and out.
 
 use std::time::Duration;
 
 use braid_audit::Priority;
-use braid_auth::{ExternalUser, Principal};
+use braid_auth::{Freshness, Principal};
 use braid_oidc::{Authorization, DevicePoll, Identity};
 use braid_types::{Code, Error, Reason};
 use braid_wire::{self as wire, Secret};
 
 use super::Service;
-use super::access::grant;
 use super::call::{Reply, call};
 use super::requests::{FinishBrowserLogin, LogIn, StartBrowserLogin};
 use crate::audit;
@@ -49,9 +48,10 @@ impl Service {
         let handle = move |LogIn { id, secret }| async move {
             let principal =
                 self.keys.authenticate(&id, secret.expose(), caller.principal.rights.address()).await;
-            self.begin_session(caller, &id, principal.map_err(Error::from))
+            self.begin_session(caller, &id, principal.map_err(Error::from)).await
         };
-        self.read(caller, call!("grpc.login.log_in"), request, handle)
+        let call = call!("grpc.login.log_in").signing_in(caller, &request.id);
+        self.read(caller, call, request, handle)
     }
 
     /// Trades the token of an issuer for a session.
@@ -63,7 +63,8 @@ impl Service {
         let handle = move |request: wire::ExchangeToken| async move {
             self.sign_in(caller, self.issuers.verify(request.token.expose()).await).await
         };
-        self.read(caller, call!("grpc.login.exchange_token").unrepeated(), request, handle)
+        let call = call!("grpc.login.exchange_token").unrepeated().signing_in(caller, request.token.expose());
+        self.read(caller, call, request, handle)
     }
 
     /// Begins the device flow.
@@ -73,10 +74,10 @@ impl Service {
         request: wire::StartDeviceLogin,
     ) -> Reply<'a, wire::DeviceLogin> {
         let handle = move |request: wire::StartDeviceLogin| async move {
-            let issuer = self.issuers.for_people(&request.issuer)?;
+            let issuer = self.issuers.for_devices(&request.issuer)?;
             self.keys.check_attempts(ISSUER_CALLS, caller.principal.rights.address())?;
             self.keys.note_failure(ISSUER_CALLS, caller.principal.rights.address());
-            let begun = issuer.start_device_flow().await?;
+            let begun = issuer.start_device_flow(&*self.random).await?;
             let url = begun.verification_uri_complete.unwrap_or(begun.verification_uri);
             let expires = self.clock.now().whole_seconds().plus(Duration::from_secs(begun.expires_in.into()));
             let interval = begun.interval.unwrap_or(POLL_SECONDS);
@@ -89,7 +90,8 @@ impl Service {
                 expires,
             ))
         };
-        self.read(caller, call!("grpc.login.start_device_login").unrepeated(), request, handle)
+        let call = call!("grpc.login.start_device_login").unrepeated().signing_in(caller, "");
+        self.read(caller, call, request, handle)
     }
 
     /// Asks the issuer once whether the user has finished the device flow.
@@ -99,7 +101,7 @@ impl Service {
         request: wire::PollDeviceLogin,
     ) -> Reply<'a, wire::DeviceLoginState> {
         let handle = move |request: wire::PollDeviceLogin| async move {
-            let issuer = self.issuers.for_people(&request.issuer)?;
+            let issuer = self.issuers.for_devices(&request.issuer)?;
             let identity =
                 match self.ask_issuer(caller, issuer.poll_device_flow(request.device_code.expose())).await {
                     Ok(DevicePoll::Pending) => return Ok(wire::DeviceLoginState::new(None, false)),
@@ -109,12 +111,15 @@ impl Service {
                 };
             Ok(wire::DeviceLoginState::new(self.sign_in(caller, identity).await?, false))
         };
-        self.read(caller, call!("grpc.login.poll_device_login").unrepeated(), request, handle)
+        let call = call!("grpc.login.poll_device_login")
+            .unrepeated()
+            .signing_in(caller, request.device_code.expose());
+        self.read(caller, call, request, handle)
     }
 
     /// Returns the names of the issuers at which people sign in.
     pub fn issuers_for_people(&self) -> Vec<&str> {
-        self.issuers.all_for_people().map(braid_oidc::Issuer::name).collect()
+        self.issuers.names_for_people()
     }
 
     /// Begins the code flow.
@@ -133,7 +138,7 @@ impl Service {
                     "'next' must be a path on this server",
                 ));
             }
-            let issuer = self.issuers.for_people(&issuer)?;
+            let issuer = self.issuers.for_browsers(&issuer)?;
             let (url, begun) = issuer.start_code_flow(&*self.random).await?;
             let kept = self.keys.sign_state(serde_json::json!([issuer.name(), next, begun]).to_string());
             Ok(BrowserRedirect {
@@ -142,7 +147,8 @@ impl Service {
                 is_secure: issuer.redirect_uri()?.starts_with("https:"),
             })
         };
-        self.read(caller, call!("grpc.login.start_browser_login").unrepeated(), request, handle)
+        let call = call!("grpc.login.start_browser_login").unrepeated().signing_in(caller, "");
+        self.read(caller, call, request, handle)
     }
 
     /// Ends the code flow.
@@ -151,7 +157,7 @@ impl Service {
         caller: &'a Caller,
         request: FinishBrowserLogin,
     ) -> Reply<'a, BrowserLogin> {
-        let handle = move |FinishBrowserLogin { kept, state, code }| async move {
+        let handle = move |FinishBrowserLogin { kept, state, answer }| async move {
             let kept =
                 self.keys.verify_state(kept.expose()).and_then(|kept| serde_json::from_str(&kept).ok());
             let Some((issuer, next, begun)) =
@@ -162,34 +168,31 @@ impl Service {
                     Error::new(Code::Unauthenticated, "state", message).with_reason(Reason::TokenRefused)
                 );
             };
-            let issuer = self.issuers.for_people(&issuer)?;
-            let identity = self.ask_issuer(caller, issuer.finish_code_flow(code.expose(), &begun)).await;
+            let issuer = self.issuers.for_browsers(&issuer)?;
+            let identity = match answer {
+                Ok(code) => self.ask_issuer(caller, issuer.finish_code_flow(code.expose(), &begun)).await,
+                Err((error, description)) => {
+                    self.ask_issuer(caller, async move { Err(issuer.refused_code_flow(error, description)) })
+                        .await
+                }
+            };
             let is_secure = issuer.redirect_uri()?.starts_with("https:");
             Ok(BrowserLogin { login: self.sign_in(caller, identity).await?, next, is_secure })
         };
-        self.read(caller, call!("grpc.login.finish_browser_login").unrepeated(), request, handle)
+        let call = call!("grpc.login.finish_browser_login").unrepeated().signing_in(caller, &request.state);
+        self.read(caller, call, request, handle)
     }
 
-    /// Creates short-lived credentials with a part of the caller's rights.
-    pub fn create_token<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::CreateToken,
-    ) -> Reply<'a, wire::TemporaryCredentials> {
-        let scope = grant(&request.scope).map(|scope| scope.to_string()).unwrap_or_default();
-        let handle = move |request: wire::CreateToken, maker: Principal| async move {
-            let lifetime = request.lifetime_seconds.map(|seconds| Duration::from_secs(seconds.into()));
-            let made = self.keys.temporary_credentials(&maker, grant(&request.scope)?, lifetime)?;
-            let (bearer, secret) = (made.bearer, made.key.secret.expose());
-            Ok(wire::TemporaryCredentials::new(
-                bearer.token,
-                made.key.id,
-                secret,
-                made.session_token,
-                bearer.expires,
-            ))
+    /// Ends a session or a bearer token, and all that was made from it. Returns whether it was valid.
+    pub fn sign_out<'a>(&'a self, caller: &'a Caller, request: wire::SignOut) -> Reply<'a, bool> {
+        let handle = move |request: wire::SignOut| async move {
+            let Some(holder) = self.keys.sign_out(request.token.expose()).await? else { return Ok(false) };
+            let holder = self.authenticated(Ok(holder), "", caller.principal.rights.address())?;
+            self.audit.add(audit::ended(audit::record(&holder, "login.sign_out", &[]), None), Priority::High);
+            Ok(true)
         };
-        self.manage(caller, call!("grpc.token.create_token").about(scope), request, handle)
+        let call = call!("grpc.login.sign_out").once().signing_in(caller, request.token.expose());
+        self.read(caller, call, request, handle)
     }
 
     async fn ask_issuer<T>(
@@ -208,25 +211,23 @@ impl Service {
         identity: Result<Identity, Error>,
     ) -> Reply<'a, wire::Login> {
         let principal = async move {
-            let Identity { name, origin, groups } = identity?;
-            let expires = self.clock.now().whole_seconds().plus(self.settings.session_lifetime);
-            Ok(self
-                .keys
-                .sign_in(ExternalUser { name, origin, groups: Some(groups), expires, proof: None })
-                .await?)
+            let address = caller.principal.rights.address();
+            self.vouched(identity?, self.session_end(), Freshness::Latest, address).await
         };
-        Box::pin(async move { self.begin_session(caller, "", principal.await) })
+        Box::pin(async move { self.begin_session(caller, "", principal.await).await })
     }
 
-    fn begin_session(
-        &self,
-        caller: &Caller,
-        key_id: &str,
+    fn begin_session<'a>(
+        &'a self,
+        caller: &'a Caller,
+        key_id: &'a str,
         principal: Result<Principal, Error>,
-    ) -> Result<wire::Login, Error> {
-        let principal = self.authenticated(principal, key_id, caller.principal.rights.address())?;
-        self.audit.add(audit::ended(audit::record(&principal, "login.log_in", &[]), None), Priority::Low);
-        let session = self.keys.begin_session(&principal);
-        Ok(wire::Login::new(session.token, session.user, session.expires))
+    ) -> Reply<'a, wire::Login> {
+        Box::pin(async move {
+            let principal = self.authenticated(principal, key_id, caller.principal.rights.address())?;
+            let (session, holder) = self.keys.issue_session(&principal).await?;
+            self.audit.add(audit::ended(audit::record(&holder, "login.log_in", &[]), None), Priority::Low);
+            Ok(wire::Login::new(session.token, session.user, session.expires))
+        })
     }
 }

@@ -130,12 +130,15 @@ impl Service {
         let call = call!("grpc.object.get_usage", request.repository).scan().long();
         let handle = move |request: wire::GetUsage| async move {
             let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
+            let tables = self
+                .table_bytes(&request.repository, &request.reference, &request.prefix, &sight.visible)
+                .await?;
             let usage = self
                 .catalog
                 .showing(sight.visible)
                 .usage(&request.repository, &request.reference, &request.prefix)
                 .await?;
-            Ok(convert::usage(usage))
+            Ok(tables.added_to(convert::usage(usage), &request.prefix))
         };
         self.read(caller, call, request, handle)
     }
@@ -160,12 +163,16 @@ impl Service {
         let open = move |request: wire::StreamUsage| async move {
             let sight = caller.sight(&request.repository, &request.reference, &request.prefix);
             let delimiter = request.delimiter.unwrap_or_default();
+            let tables = self
+                .table_bytes(&request.repository, &request.reference, &request.prefix, &sight.visible)
+                .await?;
             let usages = self
                 .catalog
                 .showing(sight.visible)
                 .usage_by_directory(&request.repository, &request.reference, &request.prefix, &delimiter)
                 .await?;
-            Ok(prefixes(usages))
+            Ok(prefixes(usages)
+                .map_ok(move |of| wire::PrefixUsage { usage: tables.added_to(of.usage, &of.prefix), ..of }))
         };
         self.stream(caller, call, request, open)
     }

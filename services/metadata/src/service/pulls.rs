@@ -2,14 +2,15 @@
 
 use braid_catalog::{CreatePull, MergePull, PullFilter, PullRecord, PullState, RequestContext, UpdatePull};
 use braid_policy::{Action, Resource};
-use braid_types::{Code, Error};
+use braid_types::{Code, CommitId, Error, PullId, Reason, RepositoryName};
 use braid_wire::{self as wire, PullRequestFilter, PullRequestStatus};
 
 use super::Service;
 use super::call::{Reply, call};
 use crate::caller::Caller;
+use crate::checks::ChangedFiles;
 use crate::convert;
-use crate::permissions::{Permissions, authorize};
+use crate::permissions::{Permissions, Sight, authorize, is_creator};
 use crate::stream::size_limited_page;
 
 impl Service {
@@ -80,6 +81,7 @@ impl Service {
         let call = call!("grpc.pull.update_pull_request", request.repository)
             .about(format!("pull request {}", request.id));
         let handle = move |request: wire::UpdatePullRequest, by: RequestContext| async move {
+            Box::pin(self.check_editor(caller, &request.repository, request.id)).await?;
             let update = UpdatePull {
                 title: request.title,
                 description: request.description,
@@ -96,34 +98,101 @@ impl Service {
         caller: &'a Caller,
         request: wire::MergePullRequestWithChoices,
     ) -> Reply<'a, wire::PullRequest> {
+        Box::pin(async move { Ok(self.merge_pull(caller, request).await?.0) })
+    }
+
+    /// Merges a pull request, and also returns the commit.
+    pub(super) fn merge_pull<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::MergePullRequestWithChoices,
+    ) -> Reply<'a, (wire::PullRequest, wire::CommitInfo)> {
         let call = call!("grpc.pull.merge_pull_request", request.repository())
             .long()
+            .revocable()
             .about(format!("pull request {}", request.merge.id));
         let handle = move |request: wire::MergePullRequestWithChoices, by: RequestContext| async move {
-            let wire::MergePullRequestWithChoices { merge: request, choices } = request;
-            if !caller.principal.rights.is_full() {
-                let destination = self.catalog.pull(&request.repository, request.id).await?.destination;
-                let branch = Resource::Ref(request.repository.as_str(), destination.as_str());
-                authorize(&caller.principal, &[Action::MergeBranch.on(branch)])?;
-            }
-            let merge = MergePull {
-                id: request.id,
-                strategy: convert::strategy(request.strategy),
-                choices: convert::choices(choices),
-                text: convert::commit_text(
-                    &by.principal,
-                    request.message.unwrap_or_default(),
-                    request.metadata,
-                    None,
-                ),
-                squash: request.squash,
-            };
-            let made = self.guarded(caller).merge_pull(&request.repository, &merge, &by).await?;
-            self.made(&request.repository, made).await?;
-            Ok(shown(self.catalog.pull(&request.repository, request.id).await?))
+            let repository = request.merge.repository.clone();
+            let merge = self.allowed_merge(caller, request, &by.principal).await?;
+            let made = self.guarded(caller).merge_pull(&repository, &merge, &by).await?;
+            let made = self.made(&repository, made).await?;
+            Ok((shown(self.catalog.pull(&repository, merge.id).await?), made))
         };
         self.write(caller, call, request, handle)
     }
+
+    /// Returns the merge of a pull request, if the caller may merge into its destination.
+    pub(super) async fn allowed_merge(
+        &self,
+        caller: &Caller,
+        wire::MergePullRequestWithChoices { merge: request, choices }: wire::MergePullRequestWithChoices,
+        committer: &str,
+    ) -> Result<MergePull, Error> {
+        if !caller.principal.rights.is_full() {
+            let destination = self.catalog.pull(&request.repository, request.id).await?.destination;
+            let branch = Resource::Ref(request.repository.as_str(), destination.as_str());
+            authorize(&caller.principal, &[Action::MergeBranch.on(branch)])?;
+        }
+        Ok(MergePull {
+            id: request.id,
+            strategy: convert::strategy(request.strategy),
+            choices: convert::choices(choices),
+            text: convert::commit_text(
+                committer,
+                request.message.unwrap_or_default(),
+                request.metadata,
+                None,
+            ),
+            squash: request.squash,
+        })
+    }
+
+    /// Refuses to change the pull request of another user unless the caller can see all that it proposes.
+    async fn check_editor(
+        &self,
+        caller: &Caller,
+        repository: &RepositoryName,
+        id: PullId,
+    ) -> Result<(), Error> {
+        if caller.principal.rights.is_full() {
+            return Ok(());
+        }
+        let pull = self.catalog.pull(repository, id).await?;
+        let sight = sight_of_pull(caller, repository, &pull);
+        if sight.is_all() || is_creator(&caller.principal, pull.creator()) {
+            return Ok(());
+        }
+        let is_shown = match self.proposed_by(repository, &pull).await {
+            Err(deleted) if deleted.code() == Code::BranchNotFound => false,
+            proposed => proposed?.1.are_shown_by(&sight, None).await?,
+        };
+        if is_shown {
+            return Ok(());
+        }
+        let (user, author) = (&caller.principal.user, &pull.author);
+        let message = format!(
+            "user '{user}' may not read all that pull request {id} changes, so it is for '{author}' or such a user to change it"
+        );
+        Err(Error::new(Code::PermissionDenied, Action::ReadObject.name(), message)
+            .with_reason(Reason::MissingPermission))
+    }
+
+    /// Returns the head of a pull request's source, and what it changes.
+    pub(super) async fn proposed_by(
+        &self,
+        repository: &RepositoryName,
+        pull: &PullRecord,
+    ) -> Result<(CommitId, ChangedFiles), Error> {
+        let head = self.catalog.branch(repository, &pull.source).await?.head;
+        let onto = self.catalog.branch(repository, &pull.destination).await?.head;
+        let base = self.merge_base_of(repository, onto, head).await?;
+        Ok((head, self.changed_files(repository, [base, head]).await?))
+    }
+}
+
+/// Returns what a caller may see of both branches of a pull request.
+pub(super) fn sight_of_pull(caller: &Caller, repository: &RepositoryName, pull: &PullRecord) -> Sight {
+    Sight::new(&caller.principal.rights, repository, &[pull.source.as_str(), pull.destination.as_str()], "")
 }
 
 fn filter(filter: PullRequestFilter) -> PullFilter {

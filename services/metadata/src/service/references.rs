@@ -2,14 +2,17 @@
 
 use braid_catalog::{Names, RequestContext};
 use braid_policy::{Action, Resource};
-use braid_types::Error;
+use braid_types::{Error, limits};
 use braid_wire as wire;
 use futures::FutureExt;
 
 use super::Service;
 use super::call::{Reply, call};
+use super::requests::ResetPaths;
 use crate::caller::Caller;
 use crate::convert;
+use crate::permissions::begin_transaction;
+use crate::uploads::check_count;
 use crate::visible_page::visible_page;
 
 impl Service {
@@ -21,7 +24,11 @@ impl Service {
     ) -> Reply<'a, wire::Branch> {
         let call = call!("grpc.ref.create_branch", request.repository)
             .long()
+            .revocable()
             .about(format!("from '{}'", request.source));
+        if request.hidden {
+            begin_transaction(&caller.principal, &request.repository, &request.name, &request.source);
+        }
         let handle = move |request: wire::CreateBranch, by: RequestContext| async move {
             let made = self
                 .guarded(caller)
@@ -66,7 +73,7 @@ impl Service {
 
     /// Deletes a branch.
     pub fn delete_branch<'a>(&'a self, caller: &'a Caller, request: wire::DeleteBranch) -> Reply<'a, ()> {
-        let call = call!("grpc.ref.delete_branch", request.repository).long();
+        let call = call!("grpc.ref.delete_branch", request.repository).long().revocable();
         let handle = move |request: wire::DeleteBranch, by: RequestContext| async move {
             self.guarded(caller).delete_branch(&request.repository, &request.branch, &by).await?;
             Ok(())
@@ -90,6 +97,16 @@ impl Service {
         self.write(caller, call, request, handle)
     }
 
+    /// Drops the uncommitted changes of several objects in one transaction.
+    pub fn reset_paths<'a>(&'a self, caller: &'a Caller, request: ResetPaths) -> Reply<'a, ()> {
+        let call = call!("grpc.ref.reset_branch", request.repository);
+        let handle = move |request: ResetPaths, by: RequestContext| async move {
+            check_count("paths", request.paths.len(), limits::PAGE_ITEMS)?;
+            self.catalog.reset_paths(&request.repository, &request.branch, &request.paths, &by).await
+        };
+        self.write(caller, call, request, handle)
+    }
+
     /// Moves a branch to a commit.
     pub fn hard_reset_branch<'a>(
         &'a self,
@@ -98,6 +115,7 @@ impl Service {
     ) -> Reply<'a, wire::Branch> {
         let call = call!("grpc.ref.hard_reset_branch", request.repository)
             .long()
+            .revocable()
             .about(format!("to '{}'", request.reference));
         let handle = move |request: wire::HardResetBranch, by: RequestContext| async move {
             let head = self
@@ -113,6 +131,7 @@ impl Service {
     pub fn create_tag<'a>(&'a self, caller: &'a Caller, request: wire::CreateTag) -> Reply<'a, wire::Tag> {
         let call = call!("grpc.ref.create_tag", request.repository)
             .long()
+            .revocable()
             .about(format!("at '{}'", request.reference));
         let handle = move |request: wire::CreateTag, by: RequestContext| async move {
             let made = self
@@ -156,7 +175,7 @@ impl Service {
 
     /// Deletes a tag.
     pub fn delete_tag<'a>(&'a self, caller: &'a Caller, request: wire::DeleteTag) -> Reply<'a, ()> {
-        let call = call!("grpc.ref.delete_tag", request.repository).long();
+        let call = call!("grpc.ref.delete_tag", request.repository).long().revocable();
         let handle = move |request: wire::DeleteTag, by: RequestContext| async move {
             self.guarded(caller).delete_tag(&request.repository, &request.tag, &by).await?;
             Ok(())

@@ -1,5 +1,7 @@
 //! Repositories.
 
+use std::sync::Arc;
+
 use braid_catalog::{CreateRepository, FsckRequest, RequestContext, RestoreEvent};
 use braid_policy::{Action, Resource};
 use braid_types::{BranchName, Error, IdentityHasher, RepositoryName};
@@ -15,6 +17,7 @@ use crate::refs_dump;
 use crate::storage::namespaces::{canonical, parse};
 use crate::stream::Batches;
 use crate::stream::items_of;
+use crate::tables::FsckWithTables;
 use crate::visible_page::visible_page;
 
 /// The first branch of a repository if none is specified.
@@ -34,7 +37,9 @@ impl Service {
                 name: request.name,
                 default_branch: request.default_branch.map_or_else(|| BranchName::new(DEFAULT_BRANCH), Ok)?,
             };
-            Ok(convert::repository(self.catalog.create_repository(create, &by).await?))
+            let created = self.catalog.create_repository(create, &by).await?;
+            self.warn_of_earlier_grants(caller, &created.name).await;
+            Ok(convert::repository(created))
         };
         self.write(caller, call, request, handle)
     }
@@ -113,7 +118,7 @@ impl Service {
         self.write_with_progress(caller, call, request, open)
     }
 
-    /// Checks a repository's commits and trees.
+    /// Checks a repository's commits, trees and tables.
     pub fn fsck<'a>(
         &'a self,
         caller: &'a Caller,
@@ -123,10 +128,9 @@ impl Service {
         let open = move |request: wire::Fsck| async move {
             let check = FsckRequest { reference: request.reference, history: request.history };
             let fsck = self.catalog.fsck(&request.repository, &check).await?;
-            Ok(items_of(fsck, async |mut fsck| {
-                let event = fsck.next().await?;
-                Ok(event.map(|event| (convert::fsck_event(event, fsck.storage_namespace()), fsck)))
-            }))
+            let history = self.storage_history(&request.repository).await?;
+            let fsck = FsckWithTables::new(fsck, Arc::clone(&self.tables), history);
+            Ok(items_of(fsck, async |mut fsck| Ok(fsck.next().await?.map(|event| (event, fsck)))))
         };
         self.stream(caller, call, request, open)
     }
@@ -135,11 +139,11 @@ impl Service {
     pub fn dump_refs<'a>(
         &'a self,
         caller: &'a Caller,
-        request: wire::DumpRefs,
+        request: wire::WriteDump,
     ) -> Reply<'a, Batches<wire::DumpEvent>> {
         let call = call!("grpc.repository.dump_refs", request.repository);
-        let open = move |request: wire::DumpRefs| async move {
-            let dump = self.catalog.dump(&request.repository).await?;
+        let open = move |request: wire::WriteDump| async move {
+            let dump = self.catalog.dump(&request.repository).await?.of_all_commits(request.all_commits);
             Ok(items_of(dump, async |mut dump| {
                 let event = dump.next().await?;
                 Ok(event.map(|event| (refs_dump::dump_event(event, dump.storage_namespace()), dump)))
@@ -156,7 +160,9 @@ impl Service {
     ) -> Reply<'a, Batches<wire::RestoreEvent>> {
         let call = call!("grpc.repository.restore_refs", request.repository);
         let open = move |request: wire::RestoreRefs, by: RequestContext| async move {
+            let name = request.repository.clone();
             let restore = self.catalog.restore(refs_dump::restore_request(request)?, &by).await?;
+            self.warn_of_earlier_grants(caller, &name).await;
             let state = (restore, self.catalog.clone(), caller.warnings.clone());
             Ok(items_of(state, async |(mut restore, catalog, warnings)| {
                 let event = restore.next().await?;

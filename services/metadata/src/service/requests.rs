@@ -1,7 +1,9 @@
 //! Requests that the gRPC contract has no type for.
 
-use braid_types::{BranchName, Error, PullId, RepositoryName, RequestId};
-use braid_wire::{CompletedPart, CopyObject, LinkUpload, ListObjects, Secret, UploadAddress, UploadTarget};
+use braid_types::{BranchName, Error, ObjectPath, PullId, RepositoryName, RequestId};
+use braid_wire::{
+    CompletedPart, CopyObject, Grant, LinkUpload, ListObjects, Secret, Subject, UploadAddress, UploadTarget,
+};
 use bytes::Bytes;
 
 /// Asks for the server's version and limits.
@@ -19,6 +21,20 @@ pub struct GetOwnUser;
 /// Asks for the grants of all groups and users.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct ListGrants;
+
+/// Gives a role, or takes it away.
+#[derive(Debug, Clone)]
+pub(crate) struct ChangeGrant {
+    pub(crate) subject: Subject,
+    pub(crate) grant: Grant,
+    pub(crate) is_given: bool,
+    /// Whether it rests on a permission on the grant's repository, instead of one on the subject.
+    pub(crate) is_delegated: bool,
+}
+
+/// Asks for the users with implicit full access.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct ListUnrestrictedUsers;
 
 /// Begins a session with an access key.
 #[derive(Debug, Clone)]
@@ -45,8 +61,8 @@ pub struct FinishBrowserLogin {
     pub kept: Secret,
     /// The state that the issuer sent back.
     pub state: String,
-    /// The code that it sent.
-    pub code: Secret,
+    /// The code that it sent, or its `error` and `error_description`.
+    pub answer: Result<Secret, (String, Option<String>)>,
 }
 
 /// Begins a backup.
@@ -164,4 +180,15 @@ pub struct ListComments {
     pub repository: RepositoryName,
     /// The pull request.
     pub pull: PullId,
+}
+
+/// Drops the uncommitted changes of several objects, all or none.
+#[derive(Debug, Clone)]
+pub struct ResetPaths {
+    /// The repository.
+    pub repository: RepositoryName,
+    /// The branch.
+    pub branch: BranchName,
+    /// From 1 to 1,000 paths.
+    pub paths: Vec<ObjectPath>,
 }

@@ -1,12 +1,16 @@
 //! Approvals of pull requests, and statuses of commits.
 
-use braid_catalog::{Approval, CommitStatus, PullState, RequestContext};
-use braid_types::{Code, CommitId, Error, PullId, RepositoryName, Time};
+use braid_catalog::{Approval, CommitStatus, PullRecord, PullState, RequestContext, Review};
+use braid_checks::{Approvers, Rule};
+use braid_policy::Action;
+use braid_types::{Code, CommitId, Error, PullId, Reason, RepositoryName, Time};
 use braid_wire as wire;
 
 use super::Service;
 use super::call::{Reply, call};
+use super::pulls::sight_of_pull;
 use crate::caller::Caller;
+use crate::checks::Proposal;
 
 const STATES: [&str; 3] = ["pending", "success", "failure"];
 /// Maximum sizes of a status's name and description.
@@ -25,7 +29,11 @@ impl Service {
             .about(format!("{verb} pull request {}", request.id));
         let handle = move |wire::ApprovePullRequest { repository, id, commit_id, withdraw, .. },
                            by: RequestContext| async move {
-            self.catalog.approve_pull(&repository, id, (commit_id, withdraw), &by).await?;
+            let review = match withdraw {
+                true => Review::Withdraw,
+                false => Review::Approve(Box::pin(self.approval(caller, &repository, id, commit_id)).await?),
+            };
+            self.catalog.approve_pull(&repository, id, commit_id, &review, &by).await?;
             self.shown_approvals(&repository, id).await.map_err(Error::that_may_have_happened)
         };
         self.write(caller, call, request, handle)
@@ -90,6 +98,59 @@ impl Service {
         })
     }
 
+    /// Returns the caller's approval of a commit, or of the source's head, with how much of the change the caller can see.
+    async fn approval(
+        &self,
+        caller: &Caller,
+        repository: &RepositoryName,
+        id: PullId,
+        named: Option<CommitId>,
+    ) -> Result<Approval, Error> {
+        let (principal, pull) = (&caller.principal, self.catalog.pull(repository, id).await?);
+        let mut approval = Approval {
+            user: principal.user.clone(),
+            time: self.clock.now().seconds,
+            user_id: principal.id(),
+            address: principal.rights.address().map(|address| address.to_string()).unwrap_or_default(),
+            ..Approval::default()
+        };
+        // The catalog refuses it, unless it has the result of an earlier attempt.
+        if pull.state != PullState::Open {
+            return Ok(approval);
+        }
+        let (head, files) = self.proposed_by(repository, &pull).await?;
+        approval.commit = named.unwrap_or(head).to_hex();
+        if named.is_some_and(|named| named != head) {
+            return Ok(approval);
+        }
+        let sight = sight_of_pull(caller, repository, &pull);
+        approval.saw_all = files.are_shown_by(&sight, None).await?;
+        if !approval.saw_all {
+            let checks = self.checks.required(&self.catalog.checks(repository).await?.required.document)?;
+            for check in checks.iter().filter(|check| check.guards(pull.destination.as_str())) {
+                if let Rule::Approvals { approvers: Approvers { paths: Some(paths), .. }, .. } = &check.rule
+                    && files.include(paths).await?
+                    && files.are_shown_by(&sight, Some(paths)).await?
+                {
+                    approval.saw_checks.push(check.name.clone());
+                }
+            }
+            if approval.saw_checks.is_empty() {
+                let message = format!(
+                    "pull request {id} changes paths that user '{}' may not read, so that user's approval would count for nothing",
+                    principal.user
+                );
+                let refusal = Error::new(Code::PermissionDenied, Action::ReadObject.name(), message);
+                return Err(refusal.with_reason(Reason::MissingPermission));
+            }
+            caller.warnings.add(&format!(
+                "pull request {id} also changes paths that you may not read: your approval counts only for the checks {}",
+                approval.saw_checks.join(", ")
+            ));
+        }
+        Ok(approval)
+    }
+
     async fn shown_approvals(
         &self,
         repository: &RepositoryName,
@@ -106,11 +167,34 @@ impl Service {
             Err(deleted) if deleted.code() == Code::BranchNotFound => merged,
             branch => merged.or(Some(branch?.head)),
         };
-        let shown = |Approval { user, commit, time }| {
-            let commit: CommitId = commit.parse()?;
-            Ok(wire::Approval::new(user, commit, Time::from_seconds(time), Some(commit) == head))
+        let (approvals, head) = (self.catalog.approvals(repository, id).await?, head.map(|id| id.to_hex()));
+        let mut current: Vec<_> = approvals.iter().map(|one| Some(&one.commit) == head.as_ref()).collect();
+        if pull.state == PullState::Open && current.contains(&true) {
+            current = Box::pin(self.counted_approvals(repository, &pull, &approvals)).await?;
+        }
+        let shown = |(Approval { user, commit, time, .. }, is_current): (Approval, bool)| {
+            Ok(wire::Approval::new(user, commit.parse::<CommitId>()?, Time::from_seconds(time), is_current))
         };
-        self.catalog.approvals(repository, id).await?.into_iter().map(shown).collect()
+        approvals.into_iter().zip(current).map(shown).collect()
+    }
+
+    /// Returns for each approval whether it counts. None does if a branch or the merge base is gone.
+    async fn counted_approvals(
+        &self,
+        repository: &RepositoryName,
+        pull: &PullRecord,
+        approvals: &[Approval],
+    ) -> Result<Vec<bool>, Error> {
+        let (head, files) = match self.proposed_by(repository, pull).await {
+            Err(error)
+                if matches!(error.code(), Code::BranchNotFound | Code::NoMergeBase | Code::DataNotFound) =>
+            {
+                return Ok(vec![false; approvals.len()]);
+            }
+            proposed => proposed?,
+        };
+        let refs = [pull.source.as_str(), pull.destination.as_str()];
+        Proposal::new(self, repository, refs, head, &files).await?.counted(approvals).await
     }
 
     async fn shown_statuses(
@@ -118,7 +202,7 @@ impl Service {
         repository: &RepositoryName,
         commit: CommitId,
     ) -> Result<wire::Statuses, Error> {
-        let shown = |CommitStatus { name, state, description, user, time }| {
+        let shown = |CommitStatus { name, state, description, user, time, .. }| {
             wire::CommitStatus::new(name, state, description, user, Time::from_seconds(time))
         };
         let statuses: Vec<_> =

@@ -16,16 +16,26 @@ use crate::permissions::Sight;
 use crate::stream::size_limited_page;
 
 impl Service {
-    /// Returns a page of the objects that match a query.
-    pub fn search<'a>(&'a self, caller: &'a Caller, request: wire::Search) -> Reply<'a, wire::SearchResults> {
-        let call = call!("grpc.search.search", request.repository).scan().long();
-        let handle = move |request: wire::Search| async move { self.search_page(request, caller).await };
+    /// Returns a page of the objects that match a query. Their total is counted only `with_total`.
+    pub fn search<'a>(
+        &'a self,
+        caller: &'a Caller,
+        (request, with_total): (wire::Search, bool),
+    ) -> Reply<'a, wire::SearchResults> {
+        let call = call!("grpc.search.search", request.repository).scan().long().cpu_bound();
+        let handle =
+            move |request: wire::Search| async move { self.search_page(request, with_total, caller).await };
         self.read(caller, call, request, handle)
     }
 }
 
 impl Service {
-    async fn search_page(&self, asked: wire::Search, caller: &Caller) -> Result<wire::SearchResults, Error> {
+    async fn search_page(
+        &self,
+        asked: wire::Search,
+        with_total: bool,
+        caller: &Caller,
+    ) -> Result<wire::SearchResults, Error> {
         let sight = &caller.sight(&asked.repository, &asked.reference, &asked.prefix);
         let downloads = if asked.presign {
             let downloads = self.downloads(caller, &asked.repository, false).await?;
@@ -35,13 +45,18 @@ impl Service {
         };
         let (catalog, downloads) = (&self.catalog.showing(sight.visible.clone()), downloads.as_ref());
         let (request, total) = (
-            &SearchRequest { prefix: asked.prefix, query: asked.query.parse()?, order: asked.order },
+            &SearchRequest {
+                prefix: asked.prefix,
+                query: asked.query.parse()?,
+                order: asked.order,
+                with_total,
+            },
             &AtomicU64::new(0),
         );
         let (repository, reference) = (&asked.repository, &asked.reference);
         let read = |page| async move {
             let (page, count) = catalog.search(repository, reference, request, &page).await?;
-            total.store(count, Ordering::Relaxed);
+            total.store(count.unwrap_or_default(), Ordering::Relaxed);
             let hits = stream::iter(page.items)
                 .map(|object| hit(object, sight, downloads))
                 .buffered(READ_AHEAD)

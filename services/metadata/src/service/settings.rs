@@ -6,6 +6,7 @@ use braid_catalog::{Protection, RequestContext};
 use braid_types::integrity::StorageHistory;
 use braid_types::{BranchName, Code, Error, upload_urls};
 use braid_wire as wire;
+use serde_json::json;
 
 use super::Service;
 use super::call::{Reply, call};
@@ -19,10 +20,24 @@ impl Service {
         caller: &'a Caller,
         request: wire::SetReadOnly,
     ) -> Reply<'a, wire::Repository> {
-        let call = call!("grpc.settings.set_read_only", request.repository);
+        let call = call!("grpc.settings.set_read_only", request.repository)
+            .about(if request.read_only { "read-only" } else { "writable" }.to_owned());
         let handle = move |request: wire::SetReadOnly, by: RequestContext| async move {
             let record = self.catalog.set_read_only(&request.repository, request.read_only, &by).await?;
             Ok(convert::repository(record))
+        };
+        self.write(caller, call, request, handle)
+    }
+
+    /// Gives a repository the latest format of trees.
+    pub fn upgrade_repository<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::UpgradeRepository,
+    ) -> Reply<'a, wire::Repository> {
+        let call = call!("grpc.settings.upgrade_repository", request.repository);
+        let handle = move |request: wire::UpgradeRepository, by: RequestContext| async move {
+            Ok(convert::repository(self.catalog.upgrade_repository(&request.repository, &by).await?))
         };
         self.write(caller, call, request, handle)
     }
@@ -33,7 +48,8 @@ impl Service {
         caller: &'a Caller,
         request: wire::SetDefaultBranch,
     ) -> Reply<'a, wire::Repository> {
-        let call = call!("grpc.settings.set_default_branch", request.repository);
+        let call = call!("grpc.settings.set_default_branch", request.repository)
+            .about(format!("default branch '{}'", request.branch));
         let handle = move |request: wire::SetDefaultBranch, by: RequestContext| async move {
             let record = self.catalog.set_default_branch(&request.repository, &request.branch, &by).await?;
             Ok(convert::repository(record))
@@ -61,7 +77,8 @@ impl Service {
         caller: &'a Caller,
         request: wire::UpdateRepositoryMetadata,
     ) -> Reply<'a, wire::RepositoryMetadata> {
-        let call = call!("grpc.settings.update_repository_metadata", request.repository);
+        let call = call!("grpc.settings.update_repository_metadata", request.repository)
+            .about(json!({"set": request.set, "remove": request.remove}).to_string());
         let handle = move |request: wire::UpdateRepositoryMetadata, by: RequestContext| async move {
             let (repository, set, remove) = (&request.repository, &request.set, &request.remove);
             upload_urls::are_write_once(set)?;
@@ -102,12 +119,15 @@ impl Service {
         caller: &'a Caller,
         request: wire::SetBranchProtection,
     ) -> Reply<'a, wire::BranchProtection> {
-        let call = call!("grpc.settings.set_branch_protection", request.repository);
+        let call = call!("grpc.settings.set_branch_protection", request.repository)
+            .about(json!({"patterns": request.patterns}).to_string());
         let handle = move |request: wire::SetBranchProtection, by: RequestContext| async move {
             let protection = Protection::new(request.patterns)?;
             protection.patterns().iter().try_for_each(|pattern| check_can_match(pattern))?;
             let expected = request.if_revision.as_deref();
             self.catalog.set_branch_protection(&request.repository, &protection, expected, &by).await?;
+            let patterns = protection.patterns().iter().map(String::as_str).collect();
+            self.warn_of_branches(caller, &request.repository, patterns).await;
             Ok(shown(&protection))
         };
         self.write(caller, call, request, handle)
@@ -132,11 +152,14 @@ impl Service {
         caller: &'a Caller,
         request: wire::SetRetention,
     ) -> Reply<'a, wire::Retention> {
-        let call = call!("grpc.settings.set_retention", request.repository);
+        let call = call!("grpc.settings.set_retention", request.repository)
+            .about(described_retention(&request.retention));
         let handle = move |request: wire::SetRetention, by: RequestContext| async move {
             check_one_rule_each(&request.retention)?;
             let rules = convert::retention_rules(&request.retention);
             self.catalog.set_retention(&request.repository, Some(&rules), &by).await?;
+            let branches = request.retention.branches.iter().map(|rule| rule.branch.as_str()).collect();
+            self.warn_of_branches(caller, &request.repository, branches).await;
             Ok(request.retention)
         };
         self.write(caller, call, request, handle)
@@ -175,7 +198,8 @@ impl Service {
         caller: &'a Caller,
         request: wire::UpdateOptions,
     ) -> Reply<'a, braid_types::RepositoryOptions> {
-        let call = call!("grpc.settings.update_options", request.repository);
+        let call = call!("grpc.settings.update_options", request.repository)
+            .about(described_options(request.options));
         let handle = move |request: wire::UpdateOptions, by| async move {
             self.catalog.update_options(&request.repository, request.options, &by).await
         };
@@ -185,6 +209,19 @@ impl Service {
 
 fn shown(protection: &Protection) -> wire::BranchProtection {
     wire::BranchProtection { revision: protection.revision(), patterns: protection.patterns().to_vec() }
+}
+
+fn described_retention(retention: &wire::Retention) -> String {
+    let branches: BTreeMap<_, _> =
+        retention.branches.iter().map(|rule| (rule.branch.as_str(), rule.days)).collect();
+    json!({"default_days": retention.default_days, "branches": branches}).to_string()
+}
+
+fn described_options(options: braid_types::RepositoryOptions) -> String {
+    let all =
+        [("inline_limit", options.inline_limit), ("event_retention_days", options.event_retention_days)];
+    let set: BTreeMap<_, _> = all.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
+    json!(set).to_string()
 }
 
 /// Refuses a pattern that no branch name can match, such as `.main`.

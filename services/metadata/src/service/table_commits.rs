@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use braid_catalog::{Condition, RepositoryRecord, StagedOperation};
 use braid_policy::PathFilter;
-use braid_tables::iceberg::Commit;
+use braid_tables::iceberg::{Commit, Metadata, TableMetadata};
 use braid_tables::{Kind, TableName};
 use braid_types::{BranchName, Code, Entry, Error, ObjectPath, Result};
 use futures::future::try_join_all;
@@ -19,8 +19,8 @@ use super::table_creation::{refuse_taken, taken};
 use super::tables::{Found, title};
 use crate::caller::Caller;
 use crate::permissions::Permissions;
-use crate::tables::kind_of;
 use crate::tables::requests::{CommitTables, DropTable, LoadedTable, RenameTable, Warehouse};
+use crate::tables::{Owner, TableFolder, kind_of};
 use crate::uploads::whole_address;
 
 /// Number of times that a change is applied to a table that others change too.
@@ -54,7 +54,7 @@ impl Service {
         caller: &'a Caller,
         request: CommitTables,
     ) -> Reply<'a, Vec<LoadedTable>> {
-        let call = call!("grpc.table.commit_tables", request.repository());
+        let call = call!("grpc.table.commit_tables", request.repository()).long().cpu_bound();
         let handle = move |request: CommitTables| async move {
             let paths: Vec<_> = request.commits.iter().map(|(name, _)| name.path().clone()).collect();
             if !(1..=TABLES).contains(&paths.len())
@@ -144,23 +144,25 @@ impl Service {
     ) -> Result<Next> {
         let (namespace, stamp) = (&*repository.storage_namespace, self.tables.stamp());
         let condition = Condition::IfGeneration(entry.as_ref().map_or(0, Entry::generation));
+        let owner = (caller, repository, branch, name);
         let is_table = entry.as_ref().and_then(kind_of).is_some_and(|(kind, _)| kind == Kind::Table);
         let (entry, metadata, is_change) = if commit.creates() && request.kind == Kind::Table && !is_table {
             refuse_taken(name, Kind::Table, entry.as_ref())?;
             self.directory(&request.warehouse, name.namespace(), PathFilter::ALL).await?;
-            let owner = (caller, repository, branch, name);
             // The table refuses any other location than its folder.
             let folder = commit.location().and_then(|location| self.own_folder(owner, location));
             let folder = folder.unwrap_or_else(|| self.new_folder(owner));
-            let metadata = commit.create(folder.uri(namespace), &stamp)?;
-            (self.tables.write_metadata((namespace, &folder), &metadata, None).await?, metadata, true)
+            let mut metadata = commit.create(folder.uri(namespace), &stamp)?;
+            (self.write_version(owner, &folder, None, &mut metadata).await?, metadata, true)
         } else {
             let Found { entry, kind, folder } = Found::of(entry, name, Some(request.kind))?;
             let current = self.tables.metadata(namespace, kind, &entry).await?;
             match current.commit(&whole_address(namespace, &entry.address), commit, &stamp)? {
-                Some(next) => {
-                    (self.tables.write_metadata((namespace, &folder), &next, Some(&entry)).await?, next, true)
-                }
+                Some(mut next) => (
+                    self.write_version(owner, &folder, Some((&entry, &current)), &mut next).await?,
+                    next,
+                    true,
+                ),
                 None => (entry, current, false),
             }
         };
@@ -171,6 +173,26 @@ impl Service {
             put: StagedOperation::Put { path: name.path().clone(), entry, condition },
             is_change,
         })
+    }
+
+    /// Writes the version after `previous`, if the caller may name its new files. Returns its entry.
+    async fn write_version(
+        &self,
+        (caller, repository, branch, name): Owner<'_>,
+        folder: &TableFolder,
+        previous: Option<(&Entry, &Metadata)>,
+        next: &mut Metadata,
+    ) -> Result<Entry> {
+        let (namespace, (entry, current)) = (&*repository.storage_namespace, previous.unzip());
+        if let Metadata::Table(next) = next {
+            let loaded = entry.map(|entry| whole_address(namespace, &entry.address));
+            let table = (repository, branch.as_str(), name.path().as_str());
+            let reach = self.table_reach(caller, table, (folder, loaded), next.has_outer_paths());
+            let empty = TableMetadata::default();
+            self.admit_table_files(caller, &reach, current.and_then(Metadata::table).unwrap_or(&empty), next)
+                .await?;
+        }
+        self.tables.write_metadata((namespace, folder), next, entry).await
     }
 
     /// Returns what is at a name, whose namespace must exist.

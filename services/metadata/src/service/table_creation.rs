@@ -1,8 +1,8 @@
 //! Creating and registering tables and views.
 
-use braid_catalog::{Condition, ImportSource, ImportStore, StagedOperation, TableStore};
+use braid_catalog::{Condition, ImportSource, ImportStore, RepositoryRecord, StagedOperation};
 use braid_policy::Action;
-use braid_tables::iceberg::Metadata;
+use braid_tables::iceberg::{Metadata, TableMetadata, canonical_uri};
 use braid_tables::{Kind, TableName};
 use braid_types::{Code, Entry, Error, PathPrefix, Result};
 
@@ -13,7 +13,7 @@ use super::tables::title;
 use crate::caller::Caller;
 use crate::permissions::{Permissions, storage};
 use crate::tables::requests::{CreateTable, LoadedTable, TableSource};
-use crate::tables::{TableFolder, kind_of};
+use crate::tables::{TableFolder, kind_of, unregistered};
 use crate::uploads::whole_address;
 
 pub(super) fn taken(name: &TableName, message: String) -> Error {
@@ -31,14 +31,10 @@ pub(super) fn refuse_taken(name: &TableName, wanted: Kind, entry: Option<&Entry>
     Err(taken(name, format!("{what} already exists: {name}")))
 }
 
-fn unregistered(uri: &str, reason: &str) -> Error {
-    Error::new(Code::InvalidArgument, uri, format!("'{uri}' cannot be registered: {reason}"))
-}
-
 impl Service {
     /// Creates, prepares or registers a table or a view.
     pub fn create_table<'a>(&'a self, caller: &'a Caller, request: CreateTable) -> Reply<'a, LoadedTable> {
-        let call = call!("grpc.table.create_table", request.repository());
+        let call = call!("grpc.table.create_table", request.repository()).long().cpu_bound();
         self.change(caller, call, request, move |request| Box::pin(self.add_table(caller, request)))
     }
 
@@ -60,35 +56,36 @@ impl Service {
             TableSource::Table(table) => table.build(folder.uri(namespace), &stamp)?,
             TableSource::View(view) => view.build(folder.uri(namespace), &stamp)?,
             TableSource::File(_, uri) => {
-                let (metadata, own) = self.registered((namespace, &folder), kind, &uri).await?;
+                let (metadata, own) = self.registered(caller, (&repository, &folder), kind, &uri).await?;
                 (folder, existing) = own.map_or((folder, None), |(folder, entry)| (folder, Some(entry)));
-                self.check_origin(caller, namespace, &metadata)?;
                 metadata
             }
         };
-        let keys = match kind {
-            Kind::Table => Some(
-                self.table_keys(caller, (&warehouse, &repository, &name), (&folder, metadata.origin()))
-                    .await?,
-            ),
-            Kind::View => None,
-        };
-        if is_prepared {
-            return Ok(LoadedTable { file: None, metadata, keys });
-        }
         let entry = match &existing {
-            Some(entry) => entry.clone(),
-            None => self.tables.write_metadata((namespace, &folder), &metadata, None).await?,
+            None if !is_prepared => {
+                Some(self.tables.write_metadata((namespace, &folder), &metadata, None).await?)
+            }
+            existing => existing.clone(),
         };
+        let version = entry.as_ref().map(|entry| entry.address.as_str());
+        let keys = match metadata.table() {
+            Some(table) => Some(
+                self.table_keys(caller, (&warehouse, &repository, &name), (&folder, version, table)).await?,
+            ),
+            None => None,
+        };
+        let Some(entry) = entry else { return Ok(LoadedTable { file: None, metadata, keys }) };
         let file = Some(whole_address(namespace, &entry.address));
         let put = StagedOperation::Put { path: name.path().clone(), entry, condition: Condition::IfAbsent };
         if !self.stage_tables(caller, (&repository, &branch), &[put]).await? {
             refuse_taken(&name, kind, self.entry_in_namespace(&warehouse, &name).await?.as_ref())?;
             return Err(contended(name.path()));
         }
-        // A collection stores its list before it looks for new entries, so one of the two sees the other.
+        // A collection stores its list and its phase before it looks for new entries, so one of the two sees the other.
         if let Some(entry) = existing {
-            self.refuse_garbage(namespace, &entry.address).await.map_err(Error::that_may_have_happened)?;
+            self.check_not_collected(&repository, &folder, &entry.address, &metadata)
+                .await
+                .map_err(Error::that_may_have_happened)?;
         }
         Ok(LoadedTable { file, metadata, keys })
     }
@@ -96,43 +93,48 @@ impl Service {
     /// Reads a metadata file. One of this repository is taken as it is, with its folder and its entry. Any other moves to `folder`.
     async fn registered(
         &self,
-        (namespace, folder): (&str, &TableFolder),
+        caller: &Caller,
+        (repository, folder): (&RepositoryRecord, &TableFolder),
         kind: Kind,
         uri: &str,
     ) -> Result<(Metadata, Option<(TableFolder, Entry)>)> {
+        let namespace = &*repository.storage_namespace;
         let key = uri.strip_prefix(&whole_address(namespace, ""));
         let own = key.and_then(|key| Some((key, TableFolder::of_key(key)?)));
-        match &own {
-            Some((key, _)) => self.refuse_garbage(namespace, key).await?,
-            None => self.check_foreign(namespace, uri)?,
+        if own.is_none() {
+            self.check_foreign(namespace, uri)?;
         }
-        let file = self.tables.fetch(namespace, uri).await.map_err(|error| match error.code() {
-            Code::DataNotFound => unregistered(uri, "there is no such file"),
-            _ => error,
-        })?;
+        let file = self.tables.fetch_to_register(namespace, uri, uri).await?;
         let Some((key, folder)) = own else {
-            return Ok((
-                Metadata::adopt(kind, (uri, &file), folder.uri(namespace), &self.tables.stamp())?,
-                None,
-            ));
+            let metadata = Metadata::adopt(kind, (uri, &file), folder.uri(namespace), &self.tables.stamp())?;
+            self.check_origins(caller, namespace, &metadata)?;
+            if let Some(table) = metadata.table() {
+                self.tables.check_places(namespace, uri, table).await?;
+            }
+            return Ok((metadata, None));
         };
         let metadata = Metadata::parse(kind, &file)?;
         if kind == Kind::Table && metadata.location() != folder.uri(namespace) {
             return Err(unregistered(uri, "it is not in the location that it names"));
         }
+        self.check_origins(caller, namespace, &metadata)?;
+        self.check_not_collected(repository, &folder, key, &metadata).await?;
         let entry = self.tables.entry_of(key.to_owned(), &file, &metadata, None);
         Ok((metadata, Some((folder, entry))))
     }
 
     /// Keys for a registered table can read where it came from, so the caller must be able to import all of that.
-    fn check_origin(&self, caller: &Caller, namespace: &str, metadata: &Metadata) -> Result<()> {
-        let Some(origin) = metadata.origin().map(|origin| format!("{origin}/")) else { return Ok(()) };
-        self.require(
-            &caller.principal,
-            "table.create_table",
-            &[Action::ImportFromStorage.on(storage(&origin, true))],
-        )?;
-        self.check_foreign(namespace, &origin)
+    fn check_origins(&self, caller: &Caller, namespace: &str, metadata: &Metadata) -> Result<()> {
+        for origin in metadata.table().into_iter().flat_map(TableMetadata::origins) {
+            let prefix = format!("{}/", canonical_uri(origin));
+            self.require(
+                &caller.principal,
+                "table.create_table",
+                &[Action::ImportFromStorage.on(storage(&prefix, true))],
+            )?;
+            self.check_foreign(namespace, &prefix)?;
+        }
+        Ok(())
     }
 
     fn check_foreign(&self, namespace: &str, uri: &str) -> Result<()> {
@@ -140,14 +142,5 @@ impl Service {
             namespace,
             &ImportSource::Prefix { uri: uri.to_owned(), destination: PathPrefix::default() },
         )
-    }
-
-    async fn refuse_garbage(&self, namespace: &str, key: &str) -> Result<()> {
-        match self.tables.garbage(namespace).await?.contains_key(key) {
-            true => {
-                Err(unregistered(key, "a collection has found it to be garbage, so its files may be gone"))
-            }
-            false => Ok(()),
-        }
     }
 }

@@ -10,7 +10,7 @@ use super::Service;
 use super::call::{Reply, call};
 use crate::caller::Caller;
 use crate::permissions::Permissions;
-use crate::tables::requests::{GetTable, ListTables, LoadedTable, OpenTableFile};
+use crate::tables::requests::{FileAccess, GetTable, ListTables, LoadedTable, OpenTableFile};
 use crate::tables::{TableFolder, TableObject, kind_of};
 use crate::uploads::whole_address;
 
@@ -75,9 +75,11 @@ impl Service {
             let (repository, Found { entry, kind, folder }) = self.find_table(&request).await?;
             let metadata = self.tables.metadata(&repository.storage_namespace, kind, &entry).await?;
             let table = (&request.warehouse, &repository, &request.name);
-            let keys = match kind {
-                Kind::Table => Some(self.table_keys(caller, table, (&folder, metadata.origin())).await?),
-                Kind::View => None,
+            let keys = match metadata.table() {
+                Some(version) => {
+                    Some(self.table_keys(caller, table, (&folder, Some(&entry.address), version)).await?)
+                }
+                None => None,
             };
             Ok(LoadedTable {
                 file: Some(whole_address(&repository.storage_namespace, &entry.address)),
@@ -95,8 +97,8 @@ impl Service {
         request: OpenTableFile,
     ) -> Reply<'a, TableObject> {
         let call = call!("grpc.table.open_table_file", request.repository()).about(request.uri.clone());
-        let call = if request.is_write { call.once() } else { call };
-        self.read(caller, call, request, move |request| self.table_object(request))
+        let call = if request.access == FileAccess::Write { call.once() } else { call };
+        self.read(caller, call, request, move |request| Box::pin(self.table_object(caller, request)))
     }
 
     /// Returns up to `limit` tables and views that differ between two refs. The request's prefix and delimiter are replaced.
@@ -114,7 +116,7 @@ impl Service {
                 && let Some(batch) = batches.try_next().await?
             {
                 for item in batch {
-                    let DiffItem::Entry(found) = item else { continue };
+                    let DiffItem::Entry(found) = item.decode()? else { continue };
                     let old = match found.conflict {
                         true => self.entry_in_base(&request, &found.path).await?,
                         false => found.left.as_ref().map(|object| object.entry.clone()),

@@ -13,7 +13,6 @@ use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::refs_dump::{MANIFEST, decode_manifest, encode_manifest};
 use crate::storage::folder_files::FolderFiles;
-use crate::storage::own_objects::TREES;
 use crate::storage::store_error::store_error;
 use crate::storage::store_time::store_time;
 
@@ -248,7 +247,7 @@ impl Storage for Namespaces {
     }
 
     async fn has_file(&self, namespace: &str, file: FileId) -> Result<bool> {
-        let (opened, key) = (self.open(namespace)?, format!("{TREES}{}", file.to_hex()));
+        let (opened, key) = (self.open(namespace)?, file.key());
         for store in std::iter::once(&opened.store).chain(&opened.copy) {
             match store.head(&key).await {
                 Ok(_) => return Ok(true),

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use braid_catalog::{DataStore, StoredObject};
 use braid_objects::{MAX_PAGE, ObjectError, ObjectMeta, ObjectStore};
+use braid_tree::FileId;
 use braid_types::{Code, Result};
 use futures::{StreamExt, stream};
 
@@ -13,7 +14,7 @@ use crate::storage::store_error::store_error;
 use crate::uploads::whole_address;
 
 /// The folder of trees in a namespace.
-pub(crate) const TREES: &str = "_lakefs/";
+const TREES: &str = FileId::LAKEFS_FOLDER;
 
 /// The folder of Braid-specific files.
 const BRAID: &str = "_braid/";
@@ -54,7 +55,8 @@ impl DataStore for Namespaces {
     async fn delete(&self, namespace: &str, keys: Vec<String>) -> Result<()> {
         let opened = self.open(namespace)?;
         if let Some(copy) = &opened.copy {
-            let copied = keys.iter().filter(|key| key.starts_with(TREES));
+            let copied =
+                keys.iter().filter(|key| key.starts_with(TREES) || key.starts_with(FileId::PAGES_FOLDER));
             let copied = copied.map(|key| Location { store: Arc::clone(copy), key: key.clone() });
             if let Err(error) = delete_all(copied.collect()).await {
                 tracing::warn!(namespace, %error, "copies of deleted trees are left in the directory bucket");

@@ -7,7 +7,7 @@ use braid_cache::{StoredData, VerifiedBytes};
 use braid_memory_budget::{CacheKind, budget};
 use braid_memory_cache::{Cache, CacheBuilder};
 use braid_objects::PutOptions;
-use braid_tables::iceberg::Metadata;
+use braid_tables::iceberg::{Metadata, Size, canonical_uri};
 use braid_tables::{FILE_BYTES, Kind, Stamp};
 use braid_types::integrity::{Recorded, StorageHistory};
 use braid_types::{AddressType, Clock, Code, Entry, Error, Random, Result, inline};
@@ -15,7 +15,7 @@ use bytes::Bytes;
 use md5::{Digest, Md5};
 
 use super::folder::TableFolder;
-use super::named_files::ManifestDigests;
+use super::named_files::NameCaches;
 use crate::data::recorded_in;
 use crate::storage::address::Addresses;
 use crate::storage::namespaces::{Location, Namespaces, upload_address_type};
@@ -29,8 +29,10 @@ pub(crate) struct TableFiles {
     clock: Arc<dyn Clock>,
     random: Arc<dyn Random>,
     /// By URI. Files never change.
-    cached: Cache<String, Bytes>,
-    pub(super) manifests: ManifestDigests,
+    pub(super) cached: Cache<String, Bytes>,
+    pub(super) names: NameCaches,
+    /// The sizes of versions of tables, by the URIs of their metadata files.
+    pub(super) sizes: Cache<String, Size>,
 }
 
 /// Returns what an entry is, and its folder, if the catalog wrote it. Users choose content types, but not addresses.
@@ -44,6 +46,11 @@ fn checksum(file: &[u8]) -> String {
     hex::encode(Md5::digest(file))
 }
 
+/// Returns the key of an object in the cache. Entries may record different data for one address, so it has the checksum too.
+fn object_key(checksum: &str, uri: &str) -> String {
+    format!("{checksum} {uri}")
+}
+
 fn too_large(address: &str) -> Error {
     Error::new(Code::LimitExceeded, address, format!("'{address}' has more than {FILE_BYTES} bytes"))
 }
@@ -52,9 +59,11 @@ impl TableFiles {
     pub(crate) fn new(namespaces: Arc<Namespaces>, clock: Arc<dyn Clock>, random: Arc<dyn Random>) -> Self {
         let weight = |uri: &String, file: &Bytes| uri.len() + file.len() + 128;
         let bytes = budget().cache_bytes(CacheKind::TableFiles);
-        let cached = CacheBuilder::new(bytes - bytes / 4).weigher(weight).build();
-        let manifests = ManifestDigests::new(bytes / 4);
-        Self { namespaces, addresses: Addresses::new(Arc::clone(&random)), clock, random, cached, manifests }
+        let cached = CacheBuilder::new(bytes - bytes / 3 - bytes / 32).weigher(weight).build();
+        let names = NameCaches::new(bytes / 3);
+        let sizes = CacheBuilder::new(bytes / 32).weigher(|uri: &String, _: &Size| uri.len() + 128).build();
+        let addresses = Addresses::new(Arc::clone(&random));
+        Self { namespaces, addresses, clock, random, cached, names, sizes }
     }
 
     pub(crate) fn stamp(&self) -> Stamp {
@@ -63,7 +72,7 @@ impl TableFiles {
 
     /// Locates a key in a namespace, or a URI.
     pub(super) fn locate(&self, namespace: &str, address: &str) -> Result<Location> {
-        self.namespaces.locate_upload(&*self.namespaces.open(namespace)?, address)
+        self.namespaces.locate_upload(&*self.namespaces.open(namespace)?, &canonical_uri(address))
     }
 
     /// Reads a file that has no entry from the store.
@@ -105,8 +114,7 @@ impl TableFiles {
             return Ok(data.into());
         }
         let recorded = recorded_in(history, self.namespaces.storage_map(), entry, namespace);
-        // Entries may record different data for one address, so the key has the checksum too.
-        let key = format!("{} {}", recorded.checksum, recorded.address);
+        let key = object_key(&recorded.checksum, &recorded.address);
         if let Some(file) = self.cached.get(&key) {
             return Ok(file);
         }
@@ -135,19 +143,25 @@ impl TableFiles {
 
     /// Writes a file under a name that is new. Returns its ETag.
     pub(super) async fn write(&self, namespace: &str, address: &str, file: Bytes) -> Result<String> {
+        let etag = self.put(namespace, address, &file).await?;
+        self.cached.insert(whole_address(namespace, address), file);
+        Ok(etag)
+    }
+
+    async fn put(&self, namespace: &str, address: &str, file: &Bytes) -> Result<String> {
         let Location { store, key } = self.locate(namespace, address)?;
         let put = store
             .put(&key, file.clone(), PutOptions::default())
             .await
             .map_err(|error| store_error(&error, address))?;
-        self.cached.insert(whole_address(namespace, address), file);
         Ok(put.etag)
     }
 
     /// Writes an object for a path, as an upload would. Returns its entry.
     pub(super) async fn upload(&self, namespace: &str, file: Bytes) -> Result<Entry> {
         let address = self.namespaces.open(namespace)?.upload_address(self.addresses.fresh(self.clock.now()));
-        let checksum = self.write(namespace, &address, file.clone()).await?;
+        let checksum = self.put(namespace, &address, &file).await?;
+        self.cached.insert(object_key(&checksum, &whole_address(namespace, &address)), file.clone());
         Ok(Entry { checksum, ..self.entry(address, &file) })
     }
 

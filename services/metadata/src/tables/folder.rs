@@ -1,17 +1,20 @@
 //! The folders of tables.
 //!
-//! Keys for a table reach its whole folder, so nobody may claim the folder of another's table. A prepared table is stored
+//! Keys for a table write to its folder, so nobody may take the folder of another's table. A prepared table is stored
 //! nowhere, and its commit names the folder. So a folder's name is signed for the user and the table that it was made for.
 
 use braid_catalog::{Folder, RepositoryRecord};
 use braid_tables::{Stamp, TableName};
-use braid_types::{BranchName, IdentityHasher};
+use braid_types::BranchName;
 
 use crate::caller::Caller;
+use crate::permissions::user_hasher;
 use crate::service::Service;
 use crate::uploads::whole_address;
 
 const PURPOSE: &str = "table folder:";
+/// What the names of Braid's own files and directories begin with, in `data/` and `metadata/`.
+const RESERVED: &str = "braid-";
 const RANDOM_BYTES: usize = 12;
 const SIGNATURE_BYTES: usize = 10;
 
@@ -34,8 +37,36 @@ impl TableFolder {
         Self([Folder::Tables.key(), name].concat())
     }
 
+    pub(super) fn name(&self) -> &str {
+        &self.0[Folder::Tables.key().len()..]
+    }
+
     pub(crate) fn uri(&self, namespace: &str) -> String {
         whole_address(namespace, &self.0)
+    }
+
+    /// Returns a new URI for a copy of a data file.
+    pub(super) fn new_data_file(&self, namespace: &str, name: &str, stamp: &Stamp) -> String {
+        format!("{}/data/{RESERVED}{}/{name}", self.uri(namespace), stamp.uuid())
+    }
+
+    /// Returns a new URI for a manifest or a manifest list.
+    pub(super) fn new_avro_file(&self, namespace: &str, stamp: &Stamp) -> String {
+        format!("{}/metadata/{RESERVED}{}.avro", self.uri(namespace), stamp.uuid())
+    }
+
+    /// Returns whether only Braid may write a key. Its own files have no claims to protect their names.
+    pub(super) fn is_reserved(&self, key: &str) -> bool {
+        let mut parts = key.strip_prefix(&self.0).unwrap_or_default().split('/').skip(1);
+        let is_version = |name: &str| {
+            name.starts_with(|first: char| first.is_ascii_digit()) && name.ends_with(".metadata.json")
+        };
+        match (parts.next(), parts.next()) {
+            // The directory of a partition has a `=`.
+            (Some("data"), Some(name)) => name.starts_with(RESERVED) && !name.contains('='),
+            (Some("metadata"), Some(name)) => name.starts_with(RESERVED) || is_version(name),
+            _ => false,
+        }
     }
 
     /// Returns the key of the metadata file after `previous`.
@@ -64,8 +95,8 @@ impl Service {
         random: &[u8],
     ) -> Vec<TableFolder> {
         let (id, random) = (repository.id.to_hex(), hex::encode(random));
-        let owner = [&caller.principal.user, &id, branch.as_str(), name.path().as_str(), &random];
-        let digests = self.intents.digests(PURPOSE, &IdentityHasher::new().strings(&owner).finish());
+        let owner = [id.as_str(), branch.as_str(), name.path().as_str(), &random];
+        let digests = self.intents.digests(PURPOSE, &user_hasher(&caller.principal).strings(&owner).finish());
         digests
             .iter()
             .map(|digest| TableFolder::named(&format!("{random}{}", hex::encode(&digest[..SIGNATURE_BYTES]))))

@@ -1,44 +1,111 @@
-//! Whether a table names a file, which tells a lost file from one that was never written.
+//! The files that a version of a table names, as a set of digests.
 //!
-//! Writers ask for each file before they create it, so the search is bounded. It covers the files that the metadata names, the
-//! manifests of the current snapshot, and the files in the first of those manifests.
+//! Versions and manifests never change. A process builds a set once, and the next version costs only the manifests that are new.
 
+use std::collections::BTreeSet;
+use std::hash::{BuildHasher, RandomState};
 use std::sync::Arc;
+use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_cache::StoredData;
 use braid_memory_cache::{AsyncCache, CacheBuilder};
-use braid_tables::iceberg::{self, TableMetadata};
-use braid_types::{Error, Result};
+use braid_tables::iceberg::{self, Metadata, TableMetadata, canonical_uri};
+use braid_tables::{FILE_BYTES, Kind};
+use braid_types::{Code, Error, Result};
+use bytes::Bytes;
 use futures::future::try_join_all;
-use md5::{Digest, Md5};
 
 use super::files::TableFiles;
 use crate::storage::namespaces::Location;
 
-/// The most manifests that are searched, and their total size.
+/// The most manifests in [`Scope::Recent`], and their total size.
 const SEARCHED_MANIFESTS: usize = 100;
 const SEARCHED_BYTES: u64 = 16 << 20;
-/// Number of manifests that are read concurrently.
-const READ_AT_ONCE: usize = 16;
+/// The most files in a set, and the most manifests among them.
+const FILES: usize = 10_000_000;
+pub(super) const MANIFESTS: usize = 500_000;
+/// Number of files that are read concurrently.
+pub(super) const READ_AT_ONCE: usize = 16;
+/// A set is built again after this time, because a manifest that was lost may have been restored.
+const SET_LIFETIME: Duration = Duration::from_secs(600);
 
-/// The sorted digests of the files in each manifest, by its URI. Manifests never change.
-pub(super) struct ManifestDigests(AsyncCache<String, Arc<[u64]>, Error>);
+/// A part of a version's files. Each has the metadata file, the statistics and all manifest lists.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Scope {
+    /// The manifests of the current snapshot, and the files in the first of them. Its cost is bounded.
+    Recent,
+    /// The files of the current snapshot.
+    Current,
+    /// The manifests of all snapshots, and earlier metadata files.
+    WithoutData,
+    /// All files.
+    All,
+}
 
-impl ManifestDigests {
+/// Sorted digests of URIs.
+type Digests = Arc<[u64]>;
+
+/// The files in one scope of a version.
+pub(super) struct FileSet<'a> {
+    caches: &'a NameCaches,
+    digests: Digests,
+}
+
+pub(super) struct NameCaches {
+    /// Its key is secret, so nobody can choose a name that has the digest of another.
+    hasher: RandomState,
+    /// By URI.
+    manifests: AsyncCache<String, Digests, Error>,
+    /// By the URI of the metadata file.
+    versions: AsyncCache<(String, Scope), Digests, Error>,
+}
+
+impl NameCaches {
     pub(super) fn new(bytes: u64) -> Self {
-        let weight = |uri: &String, digests: &Arc<[u64]>| uri.len() + 8 * digests.len() + 128;
-        Self(CacheBuilder::new(bytes).weigher(weight).lru().build_async())
+        let weight = |uri: &String, digests: &Digests| uri.len() + 8 * digests.len() + 128;
+        // A set that did not fit would be built for each request.
+        let capped =
+            move |(uri, _): &(String, Scope), digests: &Digests| weight(uri, digests).min(bytes as usize / 8);
+        Self {
+            hasher: RandomState::new(),
+            manifests: CacheBuilder::new(bytes / 2).weigher(weight).lru().build_async(),
+            versions: CacheBuilder::new(bytes / 2)
+                .weigher(capped)
+                .lru()
+                .time_to_live(SET_LIFETIME)
+                .build_async(),
+        }
+    }
+
+    fn digest(&self, uri: &str) -> u64 {
+        self.hasher.hash_one(canonical_uri(uri))
+    }
+
+    /// Returns a set if it is in memory.
+    pub(super) async fn known(&self, version: &str, scope: Scope) -> Option<FileSet<'_>> {
+        Some(FileSet { caches: self, digests: self.versions.get(&(version.to_owned(), scope)).await? })
     }
 }
 
-/// Writers differ in the scheme of a URI.
-fn without_scheme(uri: &str) -> &str {
-    uri.split_once("://").map_or(uri, |(_, rest)| rest)
+impl FileSet<'_> {
+    pub(super) fn contains(&self, uri: &str) -> bool {
+        self.digests.binary_search(&self.caches.digest(uri)).is_ok()
+    }
 }
 
-fn digest(uri: &str) -> u64 {
-    u64::from_be_bytes(Md5::digest(without_scheme(uri))[..8].try_into().expect("an MD5 has 16 bytes"))
+pub(super) fn too_many_files(version: &str) -> Error {
+    let message = format!(
+        "'{version}' names more than {FILES} files or {MANIFESTS} manifests: compact the table and expire its snapshots"
+    );
+    Error::new(Code::LimitExceeded, version, message)
+}
+
+/// Sorts digests, and removes those that are repeated. The stable sort is fast on the sorted runs of manifests.
+fn compact(digests: &mut Vec<u64>, version: &str) -> Result<()> {
+    digests.sort();
+    digests.dedup();
+    if digests.len() > FILES { Err(too_many_files(version)) } else { Ok(()) }
 }
 
 /// Returns the manifests that are searched, with their sizes. Writers put the newest first.
@@ -60,45 +127,116 @@ pub(super) fn unless_unreadable<T>(read: Result<T>) -> Result<Option<T>> {
     }
 }
 
+#[boxed]
 impl TableFiles {
-    /// Returns whether the search finds `uri` among the files of a table.
-    #[boxed]
-    pub(super) async fn names(&self, namespace: &str, table: &TableMetadata, uri: &str) -> Result<bool> {
-        let is_it = |named: &str| without_scheme(named) == without_scheme(uri);
-        if table.manifest_lists().any(is_it) || table.statistics_files().any(is_it) {
-            return Ok(true);
-        }
-        let Some(list) = table.current_manifest_list() else { return Ok(false) };
-        let manifests = self.read(namespace, list).await.and_then(|list| iceberg::sized_manifests(&list));
-        let manifests = unless_unreadable(manifests)?.unwrap_or_default();
-        if manifests.iter().any(|(manifest, _)| is_it(manifest)) {
-            return Ok(true);
-        }
-        let (searched, wanted) = (searched(&manifests), digest(uri));
-        for group in searched.chunks(READ_AT_ONCE) {
-            let reads: Vec<_> =
-                group.iter().map(|(manifest, size)| self.digests(namespace, manifest, *size)).collect();
-            let found = try_join_all(reads).await?;
-            if found.iter().flatten().any(|digests| digests.binary_search(&wanted).is_ok()) {
-                return Ok(true);
+    /// Returns the files that the metadata file `version` names.
+    pub(super) async fn named<'a>(
+        &'a self,
+        namespace: &str,
+        version: &str,
+        scope: Scope,
+    ) -> Result<FileSet<'a>> {
+        let load = async {
+            let mut digests = vec![self.names.digest(version)];
+            if let Some(table) = self.version(namespace, version).await? {
+                self.add_files_of((namespace, version), &table, scope, &mut digests).await?;
             }
-        }
-        Ok(false)
+            compact(&mut digests, version)?;
+            Ok::<Digests, Error>(digests.into())
+        };
+        let digests = self.names.versions.try_get_with(&(version.to_owned(), scope), load).await?;
+        Ok(FileSet { caches: &self.names, digests })
     }
 
-    /// Returns the digests of a manifest's files. One that is larger than `size` has none.
-    #[boxed]
-    async fn digests(&self, namespace: &str, manifest: &str, size: u64) -> Result<Option<Arc<[u64]>>> {
-        let load = async {
-            let Location { store, key } = self.locate(namespace, manifest)?;
-            let file =
-                StoredData::read_file(store, &key, size).await.map_err(|error| error.about(manifest))?;
-            let uris = file.map(|file| iceberg::data_files(&file)).transpose()?.unwrap_or_default();
-            let mut digests: Vec<u64> = uris.iter().map(|uri| digest(uri)).collect();
-            digests.sort_unstable();
-            Ok::<Arc<[u64]>, Error>(digests.into())
+    /// Reads a metadata file without its entry. `None` if it is lost or damaged.
+    pub(super) async fn version(&self, namespace: &str, uri: &str) -> Result<Option<Box<TableMetadata>>> {
+        let file = self.read_without_caching(namespace, uri, FILE_BYTES).await;
+        Ok(match unless_unreadable(file.and_then(|file| Metadata::parse(Kind::Table, &file)))? {
+            Some(Metadata::Table(table)) => Some(table),
+            _ => None,
+        })
+    }
+
+    async fn add_files_of(
+        &self,
+        at: (&str, &str),
+        table: &TableMetadata,
+        scope: Scope,
+        digests: &mut Vec<u64>,
+    ) -> Result<()> {
+        let ((namespace, version), digest) = (at, |uri: &str| self.names.digest(uri));
+        digests.extend(table.manifest_lists().chain(table.statistics_files()).map(digest));
+        let lists: Vec<_> = match scope {
+            Scope::Recent | Scope::Current => table.current_manifest_list().into_iter().collect(),
+            Scope::WithoutData | Scope::All => {
+                digests.extend(table.previous_metadata_files().map(digest));
+                table.manifest_lists().collect()
+            }
         };
-        unless_unreadable(self.manifests.0.try_get_with(manifest, load).await)
+        let (mut manifests, mut seen) = (Vec::new(), BTreeSet::new());
+        for lists in lists.chunks(READ_AT_ONCE) {
+            let reads: Vec<_> = lists.iter().map(|list| self.manifests_in(namespace, table, list)).collect();
+            let listed = try_join_all(reads).await?;
+            manifests.extend(listed.into_iter().flatten().filter(|(uri, _)| seen.insert(digest(uri))));
+            if manifests.len() > MANIFESTS {
+                return Err(too_many_files(version));
+            }
+        }
+        digests.extend(seen);
+        manifests.retain(|(uri, _)| table.owns(uri));
+        let manifests = match scope {
+            Scope::Recent => searched(&manifests),
+            Scope::Current | Scope::All => {
+                manifests.iter().map(|(uri, _)| (uri.as_str(), FILE_BYTES)).collect()
+            }
+            Scope::WithoutData => Vec::new(),
+        };
+        for group in manifests.chunks(READ_AT_ONCE) {
+            let reads: Vec<_> = group.iter().map(|(uri, size)| self.digests(namespace, uri, *size)).collect();
+            for found in try_join_all(reads).await?.into_iter().flatten() {
+                digests.extend_from_slice(&found);
+            }
+            if digests.len() > 2 * FILES {
+                compact(digests, version)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the manifests in a list, with their sizes. There are none if the list is unreadable, or not the table's.
+    pub(super) async fn manifests_in(
+        &self,
+        namespace: &str,
+        table: &TableMetadata,
+        list: &str,
+    ) -> Result<Vec<(String, Option<u64>)>> {
+        if !table.owns(list) {
+            return Ok(Vec::new());
+        }
+        let manifests = self.read(namespace, list).await.and_then(|list| iceberg::sized_manifests(&list));
+        Ok(unless_unreadable(manifests)?.unwrap_or_default())
+    }
+
+    /// Returns the digests of a manifest's files, unless that takes a read of more than `size` bytes.
+    async fn digests(&self, namespace: &str, manifest: &str, size: u64) -> Result<Option<Digests>> {
+        let load = async {
+            let uris = iceberg::data_files(&self.read_without_caching(namespace, manifest, size).await?)?;
+            let mut digests: Vec<u64> = uris.iter().map(|uri| self.names.digest(uri)).collect();
+            digests.sort_unstable();
+            Ok::<Digests, Error>(digests.into())
+        };
+        unless_unreadable(self.names.manifests.try_get_with(manifest, load).await)
+    }
+
+    async fn read_without_caching(&self, namespace: &str, uri: &str, size: u64) -> Result<Bytes> {
+        if let Some(file) = self.cached.get(uri) {
+            return Ok(file);
+        }
+        let Location { store, key } = self.locate(namespace, uri)?;
+        let file = StoredData::read_file(store, &key, size).await.map_err(|error| error.about(uri))?;
+        file.ok_or_else(|| {
+            Error::new(Code::LimitExceeded, uri, format!("'{uri}' has more than {size} bytes"))
+        })
     }
 }
 

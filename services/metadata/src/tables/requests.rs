@@ -120,8 +120,19 @@ pub struct OpenTableFile {
     pub grant: TableGrant,
     /// `s3://BUCKET/KEY`.
     pub uri: String,
-    /// Whether it is to be written.
-    pub is_write: bool,
+    /// What it is opened for.
+    pub access: FileAccess,
+}
+
+/// What a file of a table is opened for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum FileAccess {
+    /// Reading it.
+    Read,
+    /// Listing the files that have it as their prefix.
+    List,
+    /// Creating it.
+    Write,
 }
 
 /// A version of a table or a view.

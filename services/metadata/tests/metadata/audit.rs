@@ -1,6 +1,9 @@
 //! What the audit log has of requests.
 
-use braid_client::{Client, Grant, ReadAudit};
+use std::time::Duration;
+
+use braid_client::{AddGrant, Client, Grant, ReadAudit, Subject};
+use braid_types::Code;
 use futures::TryStreamExt;
 
 use super::rights::bo;
@@ -55,5 +58,47 @@ async fn an_administrative_change_is_stored_before_it_runs_and_any_with_sync() {
         let other = node.installation.start(Settings::default()).await.client();
         let has = async |action: &str| records(&other, |request| request.action = action.into()).await.len();
         assert_eq!([has("CreateRepository").await, has("WriteObject").await], [1, usize::from(sync)]);
+    }
+}
+
+#[tokio::test]
+async fn an_upload_that_is_refused_at_its_start_is_recorded_and_one_that_is_not_only_at_its_end() {
+    let (_node, client) = Node::with_lake().await;
+    client.create_upload(&lake(), &main_branch(), target("a")).await.unwrap();
+    client.set_read_only(&lake(), true).await.unwrap();
+    client.create_upload(&lake(), &main_branch(), target("b")).await.unwrap_err();
+    let expected = ["ada fs:WriteObject b read_only"];
+    assert_eq!(records(&client, |request| request.action = "WriteObject".into()).await, expected);
+    assert_eq!(records(&client, |request| request.only_refused = true).await, expected);
+}
+
+#[tokio::test]
+async fn an_action_finds_those_that_are_part_of_it() {
+    let (node, client) = Node::with_lake().await;
+    node.write(&client, &main_branch(), "a", "data").await;
+    commit(&client, &main_branch(), "first").await.unwrap();
+    assert_eq!(
+        records(&client, |request| request.action = "CreateCommit".into()).await,
+        ["ada braid:CommitBranch  ok"]
+    );
+}
+
+#[tokio::test]
+async fn the_admin_of_a_repository_reads_its_records_but_not_those_of_an_earlier_one() {
+    let (node, client) = Node::with_lake().await;
+    node.write(&client, &main_branch(), "earlier", "data").await;
+    client.delete_repository(&lake()).await.unwrap();
+    let bo = bo(&node, Grant::new("admin", "lake", "", "")).await;
+    node.installation.clock.advance(Duration::from_secs(1));
+    create_lake(&client).await;
+    let viewers = Subject::Group("Viewers".into());
+    client.add_grant(AddGrant::new(viewers, Grant::new("reader", "lake", "", ""))).await.unwrap();
+    let mut found = records(&bo, |request| request.repository = "lake".into()).await;
+    found.sort();
+    assert_eq!(found, ["ada auth:AttachPolicy group 'Viewers' ok", "ada fs:CreateRepository  ok"]);
+    for beyond in ["", "other"] {
+        let mut request = ReadAudit::default();
+        request.repository = beyond.into();
+        assert_eq!(code(bo.read_audit(request).try_next().await), Code::PermissionDenied);
     }
 }

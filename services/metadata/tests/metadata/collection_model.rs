@@ -50,7 +50,11 @@ struct Model {
 }
 
 fn settings() -> Settings {
-    Settings { clean_up_interval: Duration::from_millis(50), ..Settings::default() }
+    Settings {
+        clean_up_interval: Duration::from_millis(50),
+        catalog: Settings::default().catalog.with_tiny_trees(),
+        ..Settings::default()
+    }
 }
 
 impl Model {

@@ -80,3 +80,22 @@ async fn only_the_new_bytes_of_a_large_file_pass_through_and_markers_share_one_w
     }
     assert_eq!(counters.counts().since(&before).requests(), 0);
 }
+
+#[tokio::test]
+async fn a_parent_of_ones_own_path_gives_the_same_answers_whatever_is_hidden_in_it() {
+    let (node, client) = Node::with_lake().await;
+    let bo = super::ref_guards::user(&node, "bo", &[["writer", "", "teams/ml/"]]).await;
+    for hidden in ["elsewhere", "teams/hr/a", "teams"] {
+        node.write(&client, &main_branch(), hidden, "data").await;
+        let make = |path| bo.make_directory(MakeDirectory::new(lake(), main_branch(), file(path)));
+        make("teams").await.unwrap();
+        let rename =
+            RenamePath::new(lake(), main_branch(), file("teams"), file("teams/ml/a"), RenameMode::Replace);
+        let codes = [
+            code(make("teams/hr").await),
+            code(bo.delete_path(DeletePath::new(lake(), main_branch(), file("teams"), true)).await),
+            code(bo.rename_path(rename).await),
+        ];
+        assert_eq!(codes, [Code::PermissionDenied; 3], "{hidden}");
+    }
+}

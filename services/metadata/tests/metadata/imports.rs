@@ -158,6 +158,7 @@ async fn a_node_takes_over_what_nobody_does() {
     let by = braid_catalog::RequestContext {
         principal: "ada".to_owned(),
         request: braid_types::RequestId::new("r1").unwrap(),
+        user_id: None,
     };
     let store = catalog.import_store();
     let id = catalog.catalog().start_import(&lake(), &request, store, &by).await.unwrap();

@@ -59,7 +59,11 @@ async fn commit_many(installation: &Installation, workers: Option<Arc<Workers>>)
     );
     let parts = installation.parts(&Arc::new(keys.await.unwrap()));
     let node = Metadata::new(braid_metadata::Parts { workers, ..parts }, settings()).unwrap();
-    let by = |id: &str| RequestContext { principal: "ada".to_owned(), request: RequestId::new(id).unwrap() };
+    let by = |id: &str| RequestContext {
+        principal: "ada".to_owned(),
+        request: RequestId::new(id).unwrap(),
+        user_id: None,
+    };
     let create = CreateRepository {
         name: lake(),
         storage_namespace: "s3://braid.local/lake".to_owned(),

@@ -28,7 +28,7 @@ fn text(message: &str, field: &str) -> String {
     match field {
         "request_id" => String::new(),
         "id" if message.contains("Import") => "a".repeat(2 * size_of::<braid_types::ImportId>()),
-        "commit_id" => "a".repeat(64),
+        "commit_id" | "head_commit_id" | "source_commit_id" => "a".repeat(64),
         "id" | "pull_request_id" => "9m4e2mr0ui3e8a215n4g".to_owned(),
         "from" => "earliest".to_owned(),
         "position" => "3ce9a815-1".to_owned(),
@@ -38,7 +38,7 @@ fn text(message: &str, field: &str) -> String {
 }
 
 #[tokio::test]
-async fn only_the_methods_that_sign_in_take_nobody() {
+async fn only_the_methods_that_sign_in_or_out_take_nobody() {
     let (node, contract, mut open) = (Node::start().await, Contract::new(), Vec::new());
     for method in &contract.methods {
         let (_, error) = send(&node.channel(), method, None, &sample(&contract, method)).await;
@@ -46,7 +46,7 @@ async fn only_the_methods_that_sign_in_take_nobody() {
             open.push(method.name.as_str());
         }
     }
-    assert_eq!(open, ["ExchangeToken", "StartDeviceLogin", "PollDeviceLogin"]);
+    assert_eq!(open, ["ExchangeToken", "StartDeviceLogin", "PollDeviceLogin", "SignOut"]);
 }
 
 #[tokio::test(start_paused = true)]

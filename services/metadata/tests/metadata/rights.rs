@@ -19,7 +19,7 @@ pub(super) async fn bo(node: &Node, grant: Grant) -> Client {
     node.client_as(&made.key.id, &made.secret)
 }
 
-fn merge(source: &str, destination: &str) -> Merge {
+pub(super) fn merge(source: &str, destination: &str) -> Merge {
     let (source, destination, strategy) = (reference(source), branch(destination), MergeStrategy::Refuse);
     Merge {
         repository: lake(),

@@ -1,9 +1,38 @@
-use braid_client::{Client, ClientConfig, ListAccessKeys, ListUsers, Watch};
+use braid_client::{
+    AddGrant, AttachPolicy, Client, ClientConfig, CreatePolicy, CreateToken, CreateUserWithGrants,
+    Credentials, Grant, ListAccessKeys, ListRepositoryGrants, ListTokens, ListUsers, RemoveGrant,
+    RequireRoles, ResumeUser, RevokeAllTokens, RevokeToken, SignOut, Subject, SuspendUser,
+    TemporaryCredentials, Warnings, Watch,
+};
 use braid_types::{Code, WatchFrom};
 use futures::TryStreamExt;
 
+use super::contract::statement;
+use super::rights::bo;
 use super::support::*;
 use braid_metadata::Settings;
+
+fn user(name: &str) -> Subject {
+    Subject::User(name.to_owned())
+}
+
+fn role(name: &str, repository: &str) -> Grant {
+    Grant::new(name, repository, "", "")
+}
+
+/// Returns a reader's token, and a client with it.
+async fn job(node: &Node, maker: &Client) -> (TemporaryCredentials, Client) {
+    let made = maker.create_token(CreateToken::new(role("reader", "lake"), None)).await.unwrap();
+    let credentials = Some(Credentials::token(made.token.expose()).unwrap());
+    let client = node.connect(&ClientConfig { credentials, ..node.config() });
+    (made, client)
+}
+
+async fn deny(client: &Client, name: &str, action: &str, resource: &str) {
+    let document = serde_json::json!({"statement": [statement("deny", &[action], resource)]});
+    client.create_policy(CreatePolicy::new("deny", document.to_string())).await.unwrap();
+    client.attach_policy(AttachPolicy::new(user(name), "deny")).await.unwrap();
+}
 
 #[tokio::test]
 async fn users_have_keys_that_work_until_they_are_deleted() {
@@ -67,4 +96,137 @@ async fn a_watch_ends_when_its_access_key_is_deleted() {
     client.delete_access_key("grace", &made.key.id).await.unwrap();
     node.write(&client, &main_branch(), "secret", "data").await;
     assert_eq!(code(events.try_next().await), Code::Unauthenticated);
+}
+
+#[tokio::test]
+async fn a_watch_ends_when_its_token_is_revoked_or_its_user_suspended() {
+    for way in 0..4 {
+        let (node, client) = Node::with_lake().await;
+        let bo = bo(&node, role("reader", "lake")).await;
+        let (made, job) = job(&node, &bo).await;
+        let watch = Watch {
+            repository: lake(),
+            filter: None,
+            from: WatchFrom::Latest,
+            consumer: None,
+            until_now: false,
+        };
+        let mut events = job.watch(watch);
+        events.try_next().await.unwrap();
+        match way {
+            0 => bo.revoke_token(RevokeToken::new("", made.id)).await.unwrap(),
+            1 => client.revoke_all_tokens(RevokeAllTokens::new("bo")).await.unwrap(),
+            2 => assert!(node.connect(&node.config()).sign_out(SignOut::new(made.token)).await.unwrap()),
+            _ => client.suspend_user(SuspendUser::new("bo")).await.unwrap(),
+        }
+        node.write(&client, &main_branch(), "secret", "data").await;
+        assert_eq!(code(events.try_next().await), Code::Unauthenticated, "{way}");
+        assert_eq!(bo.who_am_i().await.is_ok(), way < 3);
+        client.resume_user(ResumeUser::new("bo")).await.unwrap();
+        assert!(bo.list_tokens(ListTokens::default()).await.unwrap().tokens.is_empty(), "{way}");
+    }
+}
+
+#[tokio::test]
+async fn tokens_are_managed_by_their_user_and_administrators_but_not_by_a_job() {
+    let (node, client) = Node::with_lake().await;
+    let bo = bo(&node, role("admin", "lake")).await;
+    let ((of_ada, _), (of_bo, job)) = (job(&node, &client).await, job(&node, &bo).await);
+    let mut request = ListTokens::default();
+    request.user = "bo".into();
+    let listed = client.list_tokens(request).await.unwrap().tokens;
+    assert_eq!((listed.len(), &listed[0].id), (1, &of_bo.id));
+    assert_eq!(listed[0].scopes, [role("reader", "lake")]);
+    assert_eq!(code(bo.revoke_token(RevokeToken::new("ada", &of_ada.id)).await), Code::PermissionDenied);
+    assert_eq!(code(bo.revoke_token(RevokeToken::new("", &of_ada.id)).await), Code::KeyNotFound);
+    assert_eq!(code(job.list_tokens(ListTokens::default()).await), Code::PermissionDenied);
+    assert_eq!(code(job.revoke_all_tokens(RevokeAllTokens::new("")).await), Code::PermissionDenied);
+}
+
+#[tokio::test]
+async fn the_admin_of_a_repository_changes_grants_there_and_nothing_beyond() {
+    let (node, client) = Node::with_lake().await;
+    let bo = bo(&node, role("admin", "lak?")).await;
+    let grants = vec![role("reader", "other"), role("reader", "*")];
+    client.create_user_with_grants(CreateUserWithGrants::new("cy", grants)).await.unwrap();
+    for subject in [user("cy"), Subject::Group("Viewers".into())] {
+        bo.add_grant(AddGrant::new(subject, role("writer", "lake"))).await.unwrap();
+    }
+    for beyond in [role("reader", "other"), role("reader", "*"), role("reader", "lak?"), role("admin", "")] {
+        let added = bo.add_grant(AddGrant::new(user("cy"), beyond.clone())).await;
+        let removed = bo.remove_grant(RemoveGrant::new(user("cy"), beyond)).await;
+        assert_eq!([code(added), code(removed)], [Code::PermissionDenied; 2]);
+    }
+    let demoting = bo.add_grant(AddGrant::new(user("ada"), role("reader", "lake"))).await.unwrap_err();
+    assert!(demoting.message().contains("would lose it everywhere"), "{demoting}");
+
+    bo.remove_grant(RemoveGrant::new(user("cy"), role("writer", "lake"))).await.unwrap();
+    let listed: Vec<_> =
+        bo.list_repository_grants(ListRepositoryGrants::new(lake())).try_collect().await.unwrap();
+    let listed: Vec<_> =
+        listed.iter().map(|one| (one.subject.name(), one.grant.repository.as_str())).collect();
+    assert_eq!(listed, [("Viewers", "lake"), ("bo", "lak?"), ("cy", "*")]);
+    assert_eq!(code(bo.list_grants().try_next().await), Code::PermissionDenied);
+    let mut elsewhere = bo.list_repository_grants(ListRepositoryGrants::new(repository("other")));
+    assert_eq!(code(elsewhere.try_next().await), Code::PermissionDenied);
+}
+
+#[tokio::test]
+async fn no_deny_is_got_round_by_the_admin_of_a_repository() {
+    for (action, resource, is_part_given) in [
+        ("fs:ReadObject", "arn:lakefs:fs:::repository/lake/object/hr/*", true),
+        ("auth:AttachPolicy", "arn:lakefs:auth:::user/cy", false),
+    ] {
+        let (node, client) = Node::with_lake().await;
+        let bo = bo(&node, role("admin", "lake")).await;
+        client.create_user_with_grants(CreateUserWithGrants::new("cy", Vec::new())).await.unwrap();
+        deny(&client, "bo", action, resource).await;
+        let give = |path: &'static str| {
+            bo.add_grant(AddGrant::new(user("cy"), Grant::new("reader", "lake", "", path)))
+        };
+        assert_eq!(code(give("").await), Code::PermissionDenied, "{action}");
+        assert_eq!(give("ml/").await.is_ok(), is_part_given, "{action}");
+    }
+}
+
+#[tokio::test]
+async fn a_grant_that_gives_nothing_is_refused_or_warned_of_and_so_is_one_that_outlives_its_repository() {
+    let (node, warnings) = (Node::start().await, Warnings::default());
+    let client = node.client().collecting_warnings(&warnings);
+    bo(&node, role("reader", "*")).await;
+    for path in ["ml/*", "/ml/"] {
+        let grant = Grant::new("reader", "lake", "", path);
+        let codes = [
+            code(client.add_grant(AddGrant::new(user("bo"), grant.clone())).await),
+            code(client.create_user_with_grants(CreateUserWithGrants::new("cy", vec![grant.clone()])).await),
+            code(client.create_token(CreateToken::new(grant, None)).await),
+        ];
+        assert_eq!(codes, [Code::InvalidArgument; 3], "{path}");
+    }
+    create_lake(&client).await;
+    client.add_grant(AddGrant::new(user("bo"), role("writer", "lake"))).await.unwrap();
+    assert!(warnings.take().is_empty());
+    client.add_grant(AddGrant::new(user("bo"), role("writer", "laek"))).await.unwrap();
+    assert!(warnings.take().concat().contains("there is no repository 'laek'"));
+    for (pattern, is_warned_of) in [("la*", false), ("*ke", false), ("le*", true), ("la*x", true)] {
+        client.add_grant(AddGrant::new(user("bo"), role("reader", pattern))).await.unwrap();
+        assert_eq!(warnings.take().concat().contains("no repository matches"), is_warned_of, "{pattern}");
+    }
+
+    client.delete_repository(&lake()).await.unwrap();
+    create_lake(&client).await;
+    assert!(warnings.take().concat().ends_with(": user 'bo' is writer on 'lake'"));
+}
+
+#[tokio::test]
+async fn once_roles_are_required_no_node_creates_a_user_with_full_access() {
+    let (node, warnings) = (Node::start().await, Warnings::default());
+    let other = node.installation.start(Settings::default()).await;
+    let changes = node.client().require_roles(RequireRoles::new(Vec::new(), false)).await.unwrap();
+    assert_eq!(changes.administrators, ["ada"]);
+    let client = other.client().collecting_warnings(&warnings);
+    client.create_user("bo").await.unwrap();
+    let users = client.list_user_infos(ListUsers::default()).await.unwrap().users;
+    assert!(users.len() == 2 && users.iter().all(|user| !user.unrestricted) && warnings.take().is_empty());
+    assert!(client.list_unrestricted_users().await.unwrap().roles_required);
 }

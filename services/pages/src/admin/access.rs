@@ -23,7 +23,7 @@ pub(super) struct Rights {
     policies: Vec<String>,
 }
 
-fn kind(subject: &Subject) -> &'static str {
+pub(super) fn kind(subject: &Subject) -> &'static str {
     if matches!(subject, Subject::Group(_)) { "group" } else { "user" }
 }
 
@@ -52,17 +52,21 @@ impl Rights {
         })
     }
 
-    /// Returns the address that takes a role away. A grant is named exactly, so it is not sent as fields.
     fn removal(&self, grant: &Grant) -> Link {
-        self.action
-            .with("role", &grant.role)
-            .with("repository", &grant.repository)
-            .with("ref", &grant.reference)
-            .with("path", &grant.path)
+        removal(&self.action, grant)
     }
 }
 
-fn grant(fields: &Fields) -> Grant {
+/// Returns the address that takes a role away. A grant is named exactly, so it is not sent as fields.
+pub(super) fn removal(action: &Link, grant: &Grant) -> Link {
+    action
+        .with("role", &grant.role)
+        .with("repository", &grant.repository)
+        .with("ref", &grant.reference)
+        .with("path", &grant.path)
+}
+
+pub(super) fn grant(fields: &Fields) -> Grant {
     Grant::new(fields.text("role"), fields.text("repository"), fields.text("ref"), fields.get("path"))
 }
 

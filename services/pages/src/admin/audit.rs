@@ -1,4 +1,4 @@
-//! The audit log, the newest record first.
+//! The audit log of the installation or of a repository, the newest record first.
 
 use std::time::Duration;
 
@@ -20,6 +20,7 @@ const ROWS_OF_REQUEST: usize = 20;
 #[template(path = "audit.html")]
 struct Page<'a> {
     query: &'a Fields,
+    is_of_repository: bool,
     rows: Vec<Row>,
     pager: Pager,
 }
@@ -41,13 +42,15 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         };
         query.optional_text(key).map(parse).transpose()
     };
-    (asked.user, asked.action, asked.repository) =
-        (query.text("user"), query.text("action"), query.text("repository"));
+    (asked.user, asked.action) = (query.text("user"), query.text("action"));
+    asked.repository =
+        visit.repository.as_ref().map_or_else(|| query.text("repository"), ToString::to_string);
     (asked.path, asked.only_refused) = (query.text("path"), query.has("refused"));
     asked.until = time("after")?.or(time("day")?.map(|day| day.plus(Duration::from_secs(86_400))));
     let (rows, has_more) = within(60, "the search in the audit log", read(visit, asked)).await?;
     let last = rows.last().filter(|_| has_more).map(|row| row.record.time.to_string());
-    visit.page("Audit log", &Page { query, rows, pager: visit.pager(last.as_deref()) })
+    let is_of_repository = visit.repository.is_some();
+    visit.page("Audit log", &Page { query, is_of_repository, rows, pager: visit.pager(last.as_deref()) })
 }
 
 /// A page ends between two times, because the next one is named by a time.

@@ -1,16 +1,16 @@
-//! Groups and their members.
+//! Groups, their members, and the claims that lead into them.
 
 use askama::Template;
 use braid_metadata::Service;
 use braid_policy::{Action, Resource};
 use braid_types::Time;
 use braid_wire::{
-    AddGroupMember, CreateGroup, DeleteGroup, GetGroup, Group, ListGroupMembers, ListGroups,
-    RemoveGroupMember, Subject,
+    AddGroupMember, CreateGroup, DeleteGroup, GetGroup, Group, GroupBinding, ListGroupBindings,
+    ListGroupMembers, ListGroups, RemoveGroupMember, Subject,
 };
 
 use super::access::Rights;
-use super::users::{self, List};
+use super::users::{self, List, Row};
 use crate::confirm::{Question, is_confirmed};
 use crate::fields::invalid;
 use crate::link::Link;
@@ -22,6 +22,7 @@ struct Page {
     group: Group,
     action: Link,
     members: Vec<(String, Link)>,
+    bindings: Vec<GroupBinding>,
     rights: Rights,
     may_add: bool,
     may_remove: bool,
@@ -43,19 +44,30 @@ pub(crate) async fn list(visit: &Visit) -> Answer {
         (filter.clone(), visit.query.get("after").to_owned(), Some(ROWS as u32 + 1));
     let mut groups = visit.call(Service::list_groups, asked).await?.groups;
     let pager = visit.cut(&mut groups, |group| group.name.clone());
-    let row = |group: Group| {
-        (
-            group.name.clone(),
-            link(&group.name),
-            if is_built_in(&group) { "built in".to_owned() } else { group.description },
-        )
+    let row = |group: Group| Row {
+        name: group.name.clone(),
+        link: link(&group.name),
+        marks: Vec::new(),
+        description: if is_built_in(&group) { "built in".to_owned() } else { group.description },
     };
     let (hint, may_create) = (
         "Members have the roles and policies of their group.",
         visit.may(Action::CreateGroup, Resource::Group("*")),
     );
     let rows = groups.into_iter().map(row).collect();
-    visit.page("Groups", &List { title: "Groups", noun: "group", hint, filter, rows, may_create, pager })
+    visit.page(
+        "Groups",
+        &List {
+            title: "Groups",
+            noun: "group",
+            hint,
+            filter,
+            rows,
+            has_unrestricted: false,
+            may_create,
+            pager,
+        },
+    )
 }
 
 pub(crate) async fn create(visit: &Visit) -> Answer {
@@ -73,6 +85,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     (asked.group, asked.after, asked.page_size) =
         (name.to_owned(), visit.query.get("after").to_owned(), Some(ROWS as u32 + 1));
     let mut members = visit.call(Service::list_group_members, asked).await?.users;
+    let bindings = visit.call(Service::list_group_bindings, ListGroupBindings::new(name)).await?.bindings;
     let page = Page {
         action: link(name),
         pager: visit.cut(&mut members, |user| user.name.clone()),
@@ -82,6 +95,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         may_remove: may(Action::RemoveGroupMember),
         may_delete: may(Action::DeleteGroup) && !is_built_in(&group),
         group,
+        bindings,
     };
     visit.page(name, &page)
 }

@@ -1,16 +1,18 @@
-//! Users and their access keys.
+//! Users: their access keys and tokens, and suspending them.
 
 use std::time::Duration;
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{ListUnrestrictedUsers, Service};
 use braid_policy::{Action, Resource};
 use braid_wire::{
     AccessKeyInfo, CreateAccessKey, CreateExpiringAccessKey, CreateUserWithGrants, DeleteAccessKey,
-    DeleteUser, IssuedAccessKey, ListAccessKeys, ListUsers, Subject,
+    DeleteUser, IssuedAccessKey, ListAccessKeys, ListUsers, ResumeUser, RevokeAllTokens, RevokeToken,
+    Subject, SuspendUser, UserInfo,
 };
 
 use super::access::Rights;
+use super::tokens::Tokens;
 use crate::confirm::{Question, is_confirmed};
 use crate::fields::invalid;
 use crate::format::When;
@@ -25,10 +27,18 @@ pub(super) struct List {
     pub(super) noun: &'static str,
     pub(super) hint: &'static str,
     pub(super) filter: String,
-    /// The name, the page, and a description.
-    pub(super) rows: Vec<(String, Link, String)>,
+    pub(super) rows: Vec<Row>,
+    /// Whether roles are in use, while some users have full access because they have none.
+    pub(super) has_unrestricted: bool,
     pub(super) may_create: bool,
     pub(super) pager: Pager,
+}
+
+pub(super) struct Row {
+    pub(super) name: String,
+    pub(super) link: Link,
+    pub(super) marks: Vec<&'static str>,
+    pub(super) description: String,
 }
 
 #[derive(Template)]
@@ -39,6 +49,9 @@ struct Page<'a> {
     rights: Option<Rights>,
     groups: Vec<(String, Link)>,
     keys: Option<Vec<Key>>,
+    tokens: Option<Tokens>,
+    is_suspended: bool,
+    may_suspend: bool,
     may_create_key: bool,
     may_delete_key: bool,
     may_delete: bool,
@@ -70,18 +83,27 @@ pub(crate) async fn list(visit: &Visit) -> Answer {
         after: visit.query.get("after").to_owned(),
         page_size: Some(ROWS as u32 + 1),
     };
-    let mut users = visit.call(Service::list_users, asked).await?.users;
+    let mut users = visit.call(Service::list_user_infos, asked).await?.users;
     let pager = visit.cut(&mut users, |user| user.name.clone());
-    let rows = users.into_iter().map(|user| {
-        (user.name.clone(), link(&user.name), format!("created {}", visit.when(user.created_at).rough))
-    });
+    let unrestricted = visit.call(Service::list_unrestricted_users, ListUnrestrictedUsers).await?;
+    let has_unrestricted = unrestricted.roles_in_use && !unrestricted.users.is_empty();
+    let row = |user: UserInfo| {
+        let marks = [(user.suspended, "suspended"), (user.unrestricted && has_unrestricted, "full access")];
+        Row {
+            link: link(&user.name),
+            marks: marks.into_iter().filter_map(|(applies, mark)| applies.then_some(mark)).collect(),
+            description: format!("created {}", visit.when(user.created_at).rough),
+            name: user.name,
+        }
+    };
+    let rows = users.into_iter().map(row).collect();
     let (hint, may_create) = (
         "A new user has no permissions until you give a role or a group.",
         visit.may(Action::CreateUser, Resource::User("*")),
     );
     visit.page(
         "Users",
-        &List { title: "Users", noun: "user", hint, filter, rows: rows.collect(), may_create, pager },
+        &List { title: "Users", noun: "user", hint, filter, rows, has_unrestricted, may_create, pager },
     )
 }
 
@@ -104,6 +126,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     };
     let keys =
         when_allowed(may(Action::ListCredentials), || visit.call(Service::list_access_keys, asked)).await?;
+    let tokens = when_allowed(may(Action::ListTokens), || Tokens::of(visit, name)).await?;
     let key = |key: AccessKeyInfo| Key {
         is_current: key.id == visit.service.caller.principal.key_id,
         created: visit.when(key.created_at),
@@ -116,11 +139,14 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         action: link(name),
         groups: groups.map(|group| (group.name.clone(), super::groups::link(&group.name))).collect(),
         keys: keys.map(|page| page.keys.into_iter().map(key).collect()),
+        is_suspended: rights.as_ref().is_some_and(|rights| rights.access.suspended),
+        may_suspend: may(Action::SuspendUser) && name != visit.user(),
         may_create_key: may(Action::CreateCredentials),
         may_delete_key: may(Action::DeleteCredentials),
         may_delete: may(Action::DeleteUser) && name != visit.user(),
         name,
         rights,
+        tokens,
     };
     visit.page(name, &page)
 }
@@ -151,6 +177,31 @@ pub(crate) async fn change(visit: &Visit) -> Answer {
         ("delete-key", true) => {
             visit.call(Service::delete_access_key, DeleteAccessKey { user, id }).await?;
             done(&back, "removed")
+        }
+        ("revoke-token", _) => {
+            visit.call(Service::revoke_token, RevokeToken::new(user, visit.form.text("token"))).await?;
+            done(&back, "revoked")
+        }
+        ("revoke-tokens", false) => {
+            let text = "Browsers and jobs that use them are refused from now on. Access keys stay valid.";
+            Question::new(format!("Revoke all sessions and tokens of {user}?"), text, "Revoke all", &back)
+                .ask(visit)
+        }
+        ("revoke-tokens", true) => {
+            visit.call(Service::revoke_all_tokens, RevokeAllTokens::new(user)).await?;
+            done(&back, "revoked")
+        }
+        ("suspend", false) => {
+            let text = "All of the user's requests are refused. Sessions and tokens end for good; keys work again once you resume the user.";
+            Question::new(format!("Suspend the user {user}?"), text, "Suspend user", &back).ask(visit)
+        }
+        ("suspend", true) => {
+            visit.call(Service::suspend_user, SuspendUser::new(user)).await?;
+            done(&back, "saved")
+        }
+        ("resume", _) => {
+            visit.call(Service::resume_user, ResumeUser::new(user)).await?;
+            done(&back, "saved")
         }
         ("delete", false) => {
             let text = "The user's keys and permissions are deleted too. Commits keep the name.";

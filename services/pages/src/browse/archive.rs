@@ -1,4 +1,5 @@
-//! Objects and folders as one ZIP file, which is written while it is sent.
+//! Objects and folders as one ZIP file, which is written while it is sent. It holds the data that was listed at its start, or
+//! it breaks off.
 
 use std::io::{self, Write};
 use std::sync::Arc;
@@ -6,10 +7,10 @@ use std::sync::Arc;
 use axum::body::Body;
 use axum::response::IntoResponse;
 use braid_gateway::BoundService;
-use braid_metadata::Service;
+use braid_metadata::{ObjectData, Service};
 use braid_policy::Action;
-use braid_types::{Code, Error, ObjectPath, PathPrefix, RefExpression, RepositoryName, Result, Time};
-use braid_wire::{GetUsage, ListObjects, StatObject};
+use braid_types::{Code, Error, ObjectPath, RefExpression, RepositoryName, Result, Time};
+use braid_wire::{StatObject, StatObjects};
 use bytes::Bytes;
 use futures::{Stream, TryStreamExt};
 use http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
@@ -20,16 +21,18 @@ use zip::{CompressionMethod, DateTime, ZipWriter};
 use crate::fields::invalid;
 use crate::format::number;
 use crate::link::encoded;
-use crate::place::parent;
-use crate::visit::{Answer, Visit};
+use crate::listing::{Listed, objects_below};
+use crate::place::{by_id, parent};
+use crate::visit::{Answer, Visit, unless};
 
 /// Maximum number of objects. Their names stay in memory until the archive ends.
-const OBJECTS: u64 = 50_000;
+const OBJECTS: usize = 50_000;
 
 struct Archive {
     service: BoundService,
     repository: RepositoryName,
-    reference: RefExpression,
+    /// Where an object is looked for, in order.
+    references: Vec<RefExpression>,
     /// The folder that names are relative to.
     folder: String,
 }
@@ -48,7 +51,7 @@ pub(crate) async fn of_selection(visit: &Visit) -> Answer {
 
 async fn send(visit: &Visit, selection: Vec<String>) -> Answer {
     let (place, folder) = (visit.place().await?, visit.query.get("path").to_owned());
-    let (repository, reference) = (visit.repository().clone(), place.reference.clone());
+    let repository = visit.repository().clone();
     if let Some(path) = selection.iter().find(|path| !place.may_on(Action::ReadObject, path)) {
         return Err(Error::new(
             Code::PermissionDenied,
@@ -59,81 +62,98 @@ async fn send(visit: &Visit, selection: Vec<String>) -> Answer {
     let name = Some(folder[parent(&folder).len()..].trim_end_matches('/')).filter(|name| !name.is_empty());
     let disposition =
         format!("attachment; filename*=UTF-8''{}.zip", encoded(name.unwrap_or(repository.as_str())));
-    let archive = Archive { service: visit.service.clone(), repository, reference, folder };
-    let paths = archive.paths(selection).await?;
+    let mut references = vec![by_id(place.commit)];
+    if place.branch.is_some() {
+        references.insert(0, place.reference.clone());
+    }
+    let mut objects = list(visit, &references[0], &selection).await?;
+    // Each folder is listed from a snapshot of its own. If none has changed by the second time, all were like that at once.
+    if place.branch.is_some()
+        && selection.len() > 1
+        && objects != list(visit, &references[0], &selection).await?
+    {
+        let message =
+            "the selection has changed while it was listed: try again, or download it from a commit";
+        return Err(Error::new(Code::PreconditionFailed, "", message));
+    }
+    objects.retain(|object| object.path != folder);
+    let archive = Archive { service: visit.service.clone(), repository, references, folder };
     Ok((
         [(CONTENT_TYPE, "application/zip".to_owned()), (CONTENT_DISPOSITION, disposition)],
-        Body::from_stream(archive.write(paths)),
+        Body::from_stream(archive.write(objects)),
     )
         .into_response())
 }
 
+/// Returns the objects of a selection, sorted.
+async fn list(visit: &Visit, reference: &RefExpression, selection: &[String]) -> Result<Vec<Listed>> {
+    let (mut objects, mut paths) = (Vec::<Listed>::new(), Vec::new());
+    for path in selection {
+        if !path.is_empty() && !path.ends_with('/') {
+            paths.push(ObjectPath::existing(path)?);
+            continue;
+        }
+        let Some(found) = objects_below(visit, reference, path, OBJECTS - objects.len()).await? else {
+            let most = number(OBJECTS as u64);
+            return Err(invalid(format!(
+                "an archive holds at most {most} objects: select less, or use `braid get`"
+            )));
+        };
+        objects.extend(found);
+    }
+    if !paths.is_empty() {
+        let (repository, reference) = (visit.repository().clone(), reference.clone());
+        let asked = StatObjects { repository, reference, paths: paths.clone() };
+        let summaries = visit.call(Service::stat_objects, asked).await?;
+        for (path, found) in paths.into_iter().zip(summaries) {
+            if found.generation == 0 {
+                let message = format!("there is no object '{path}' any more");
+                return Err(Error::new(Code::ObjectNotFound, path.as_str(), message));
+            }
+            objects.push(Listed { path: path.into(), size: found.size, checksum: found.checksum });
+        }
+    }
+    objects.sort();
+    objects.dedup();
+    Ok(objects)
+}
+
 impl Archive {
-    /// Returns the objects of a selection, sorted.
-    async fn paths(&self, selection: Vec<String>) -> Result<Vec<String>> {
-        let (mut paths, mut count) = (Vec::new(), 0);
-        for path in selection {
-            if !path.is_empty() && !path.ends_with('/') {
-                paths.push(path);
-                continue;
-            }
-            let (repository, reference, prefix) =
-                (self.repository.clone(), self.reference.clone(), PathPrefix::new(path)?);
-            let usage = GetUsage {
-                repository: repository.clone(),
-                reference: reference.clone(),
-                prefix: prefix.clone(),
-            };
-            count += self.service.call(Service::get_usage, usage).await?.objects;
-            if count > OBJECTS {
-                return Err(invalid(format!(
-                    "an archive holds at most {} objects: select less, or use `braid get`",
-                    number(OBJECTS)
-                )));
-            }
-            let mut list = ListObjects {
-                repository,
-                reference,
-                prefix,
-                delimiter: None,
-                after: None,
-                page_size: None,
-                page_token: None,
-            };
-            loop {
-                let page = self.service.call(Service::list_objects_in_place, list.clone()).await?;
-                page.items.visit(0..page.items.count(), &mut |item| paths.push(item.name().to_owned()))?;
-                let Some(after) = page.next_after()? else { break };
-                list.after = Some(PathPrefix::new(after)?);
+    /// Opens the data that was listed. If the branch has other data by now, its earlier head may still have it.
+    async fn open(&self, listed: &Listed) -> Result<ObjectData> {
+        for reference in &self.references {
+            let (repository, reference) = (self.repository.clone(), reference.clone());
+            let asked = StatObject { repository, reference, path: ObjectPath::existing(&listed.path)? };
+            let data = unless(Code::ObjectNotFound, self.service.call(Service::read_object, asked).await)?;
+            if let Some(data) = data.filter(|data| listed.has_data_of(&data.object)) {
+                return Ok(data);
             }
         }
-        paths.retain(|path| *path != self.folder);
-        paths.sort();
-        paths.dedup();
-        Ok(paths)
+        let message = format!("'{}' has changed during the download", listed.path);
+        Err(Error::new(Code::PreconditionFailed, &listed.path, message))
     }
 
     /// A failure breaks the response off, so that no browser keeps a part as the whole.
-    fn write(self, paths: Vec<String>) -> impl Stream<Item = Result<Bytes>> {
+    fn write(self, objects: Vec<Listed>) -> impl Stream<Item = Result<Bytes>> {
         let broken = |error: &dyn std::error::Error| {
             Error::new(Code::Internal, "", format!("the archive cannot be written: {error}"))
         };
         async_stream::try_stream! {
             let written = Written::default();
             let mut zip = ZipWriter::new_stream(written.clone());
-            for path in &paths {
+            for object in &objects {
+                let path = &object.path;
                 let mut name = entry_name(path.strip_prefix(&self.folder).unwrap_or(path));
                 if path.ends_with('/') {
                     zip.add_directory(name, SimpleFileOptions::default()).map_err(|error| broken(&error))?;
                     continue;
                 }
                 let folder = format!("{path}/");
-                if paths.get(paths.partition_point(|other| *other < folder)).is_some_and(|next| next.starts_with(&folder)) {
+                let behind = objects.partition_point(|other| other.path < folder);
+                if objects.get(behind).is_some_and(|next| next.path.starts_with(&folder)) {
                     name.push_str(" (object)");
                 }
-                let (repository, reference) = (self.repository.clone(), self.reference.clone());
-                let asked = StatObject { repository, reference, path: ObjectPath::existing(path)? };
-                let data = self.service.call(Service::read_object, asked).await?;
+                let data = self.open(object).await?;
                 let options = SimpleFileOptions::default()
                     .compression_method(CompressionMethod::Stored)
                     .last_modified_time(date(data.object.entry.mtime).unwrap_or_default())

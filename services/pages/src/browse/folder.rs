@@ -82,10 +82,11 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     let head = GetCommit { repository: visit.repository().clone(), reference: place.reference.clone() };
     let (is_grid, plain) = (visit.query.get("view") == "grid", visit.here_without(&["view", "details"]));
     let may_write = place.is_open() && place.may_within(Action::WriteObject, path);
+    let has_changes = uncommitted::has_any(place, "").await?;
+    let is_uncommitted = has_changes && (path.is_empty() || uncommitted::has_any(place, path).await?);
     let page = Page {
-        bar: place.bar("", path),
+        bar: place.bar("", path).unpinned_if(is_uncommitted),
         head: visit.commit_line(&visit.call(Service::get_commit, head).await?),
-        has_changes: uncommitted::has_any(place).await?,
         attributes: marker.into_iter().flat_map(|marker| marker.entry.metadata).collect(),
         other_view: match is_grid {
             true => Some(plain),
@@ -104,6 +105,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         pager: visit.pager(last.as_deref()),
         place,
         path,
+        has_changes,
         rows,
         is_grid,
         may_write,

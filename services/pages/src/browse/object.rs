@@ -3,9 +3,11 @@
 use askama::Template;
 use axum::body::Body;
 use axum::response::IntoResponse;
+use braid_metadata::Service;
 use braid_policy::Action;
 use braid_preview::Kind;
-use braid_types::{Entry, inline};
+use braid_types::{Code, Entry, Result, inline};
+use braid_wire::{Object, StatObject};
 use futures::TryStreamExt;
 use http::StatusCode;
 use http::header::{CACHE_CONTROL, CONTENT_LENGTH, CONTENT_TYPE, ETAG, IF_NONE_MATCH};
@@ -16,9 +18,9 @@ use super::snippets::Source;
 use crate::fields::invalid;
 use crate::format::{self, When, counted, slot};
 use crate::link::{Link, encoded};
-use crate::place::{Bar, CommitLine, Place, parent};
+use crate::place::{Bar, CommitLine, Place, by_id, parent};
 use crate::review::log::last_commit;
-use crate::visit::{Answer, Visit, within};
+use crate::visit::{Answer, Visit, unless, within};
 
 #[derive(Template)]
 #[template(path = "object.html")]
@@ -41,6 +43,7 @@ struct Page<'a> {
     attributes: Vec<(&'a String, &'a String)>,
     /// Whether it is a table or a view of the catalog, whose own data is only a metadata file.
     is_table: bool,
+    is_uncommitted: bool,
     download: Link,
     may_delete: bool,
     may_move: bool,
@@ -50,13 +53,14 @@ struct Page<'a> {
 pub(crate) async fn show(visit: &Visit) -> Answer {
     let (place, path) = (&visit.place().await?, visit.query.get("path"));
     let data = preview::open(visit, &place.reference, path).await?;
+    let is_uncommitted = !is_committed(place, &data.object).await?;
     let (entry, kind, as_source) =
         (&data.object.entry, preview::kind(&data), visit.query.get("view") == "source");
     let (preview, details) = (preview::of(place, &data, as_source).await, visit.details());
     let (repository, reference) = (visit.repository().as_str(), place.reference.text());
     let delimiter = if let Content::Table(table) = &preview.content { table.delimiter } else { None };
     let source = Source {
-        origin: &visit.origin(),
+        origin: &visit.origin.to_string(),
         repository,
         reference,
         path,
@@ -69,7 +73,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     let page = Page {
         folder: parent(path),
         value: encoded(path),
-        bar: place.bar("", path),
+        bar: place.bar("", path).unpinned_if(is_uncommitted),
         size: format::size(entry.size),
         exact_size: counted(entry.size, "byte"),
         written: visit.when(entry.mtime),
@@ -99,10 +103,22 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         path,
         entry,
         preview,
+        is_uncommitted,
         may_delete,
         details,
     };
     visit.page(&page.bar.crumbs.last, &page)
+}
+
+/// Returns whether the place's commit has the object as it is shown.
+async fn is_committed(place: &Place<'_>, shown: &Object) -> Result<bool> {
+    if place.branch.is_none() {
+        return Ok(true);
+    }
+    let (repository, reference) = (place.repository.name.clone(), by_id(place.commit));
+    let asked = StatObject { repository, reference, path: shown.path.clone() };
+    let committed = unless(Code::ObjectNotFound, place.visit.call(Service::stat_object, asked).await)?;
+    Ok(committed.is_some_and(|object| object.entry.identity() == shown.entry.identity()))
 }
 
 /// Streams a picture with a type from a fixed list, in a sandbox.

@@ -7,6 +7,7 @@ use braid_preview::one_line;
 use braid_types::{Result, SearchOrder};
 use braid_wire::{Search, SearchHit, SearchResults};
 
+use crate::change::uncommitted;
 use crate::fields::invalid;
 use crate::format::{self, When, counted};
 use crate::link::Link;
@@ -25,6 +26,8 @@ struct Page<'a> {
     query: String,
     orders: Vec<(&'static str, bool)>,
     total: String,
+    /// Whether the number of matches is unknown.
+    can_count: bool,
     rows: Vec<Row>,
     failure: Option<String>,
     pager: Pager,
@@ -41,12 +44,32 @@ struct Row {
 pub(crate) async fn show(visit: &Visit) -> Answer {
     let (place, path, query) = (&visit.place().await?, visit.query.get("path"), visit.query.text("q"));
     let orders = ORDERS.map(|order| (order, order == visit.query.get("order"))).into();
-    let (bar, total, pager) = (place.bar("", path), String::new(), Pager::default());
-    let mut page = Page { place, path, bar, query, orders, total, rows: Vec::new(), failure: None, pager };
+    let is_uncommitted = uncommitted::has_any(place, path).await?;
+    let (bar, total, pager) =
+        (place.bar("", path).unpinned_if(is_uncommitted), String::new(), Pager::default());
+    let mut page = Page {
+        place,
+        path,
+        bar,
+        query,
+        orders,
+        total,
+        can_count: false,
+        rows: Vec::new(),
+        failure: None,
+        pager,
+    };
     if !page.query.is_empty() {
-        match find(place, &page.query).await {
+        // Any other order reads all matches anyway.
+        let with_total = visit.query.has("count") || ORDERS[1..].contains(&visit.query.get("order"));
+        match find(place, &page.query, with_total).await {
             Ok(found) => {
-                page.total = counted(found.total, "object");
+                page.can_count = !with_total && (found.next_page_token.is_some() || visit.query.has("after"));
+                page.total = match (with_total, page.can_count) {
+                    (true, _) => counted(found.total, "object"),
+                    (false, true) => format!("More than {ROWS} objects"),
+                    (false, false) => counted(found.hits.len() as u64, "object"),
+                };
                 page.pager = visit.pager(found.next_page_token.as_deref());
                 page.rows = found.hits.into_iter().map(|hit| row(place, hit)).collect();
             }
@@ -58,7 +81,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     visit.page("Search", &page)
 }
 
-async fn find(place: &Place<'_>, query: &str) -> Result<SearchResults> {
+async fn find(place: &Place<'_>, query: &str, with_total: bool) -> Result<SearchResults> {
     let fields = &place.visit.query;
     let order: Option<SearchOrder> =
         fields.optional_text("order").map(|order| order.parse().map_err(invalid)).transpose()?;
@@ -74,7 +97,7 @@ async fn find(place: &Place<'_>, query: &str) -> Result<SearchResults> {
     };
     let mut by_token = place.visit.service.clone();
     by_token.caller.pages_by_name = false;
-    by_token.call(Service::search, asked).await
+    by_token.call(Service::search, (asked, with_total)).await
 }
 
 fn row(place: &Place<'_>, SearchHit { object, .. }: SearchHit) -> Row {

@@ -2,7 +2,7 @@
 
 use askama::Template;
 use braid_metadata::Service;
-use braid_policy::{Action, Resource};
+use braid_policy::{Action, RefFact, Relation, Resource};
 use braid_types::{BranchName, CommitId, Result, TagName};
 use braid_wire::{
     CreateBranch, CreateTag, DeleteBranch, DeleteTag, GetCommit, GetRepository, ListTags, Repository,
@@ -11,7 +11,7 @@ use futures::future::try_join_all;
 
 use crate::confirm::{Question, is_confirmed};
 use crate::link::Link;
-use crate::place::CommitLine;
+use crate::place::{CommitLine, by_id};
 use crate::visit::{Answer, Pager, ROWS, Visit, done, when_allowed};
 
 /// What differs between the two pages.
@@ -100,11 +100,12 @@ async fn row(
     name: String,
     commit: CommitId,
 ) -> Result<Row> {
-    let asked = GetCommit { repository: repository.name.clone(), reference: commit.to_hex().parse()? };
-    let commit =
-        when_allowed(visit.commit_link(&commit).is_some(), || visit.call(Service::get_commit, asked)).await?;
+    visit.read_like(commit, &name);
+    let asked = GetCommit { repository: repository.name.clone(), reference: by_id(commit) };
+    let may_read = visit.may_on_ref(Action::ReadCommit, &commit.to_hex());
+    let commit = when_allowed(may_read, || visit.call(Service::get_commit, asked)).await?;
     let is_default = name == repository.default_branch.as_str();
-    let may_delete = !is_default && !repository.read_only && visit.may_on_ref(kind.delete, &name);
+    let may_delete = !is_default && !repository.read_only && may_delete_if_own(visit, kind.delete, &name);
     Ok(Row {
         link: visit.link("").with("ref", &name),
         commit: commit.map(|commit| visit.commit_line(&commit)),
@@ -113,6 +114,17 @@ async fn row(
         is_default,
         name,
     })
+}
+
+/// Returns whether the user may delete a ref, at least after having created it. Only the service knows who did.
+fn may_delete_if_own(visit: &Visit, action: Action, name: &str) -> bool {
+    let repository = visit.repository().as_str();
+    let own = RefFact {
+        repository: repository.to_owned(),
+        name: name.to_owned(),
+        relation: Relation::CreatedByCaller,
+    };
+    visit.service.caller.principal.rights.assuming(own).allows(&action.on(Resource::Ref(repository, name)))
 }
 
 pub(crate) async fn create_branch(visit: &Visit) -> Answer {
@@ -133,7 +145,11 @@ pub(crate) async fn create_tag(visit: &Visit) -> Answer {
 pub(crate) async fn delete_branch(visit: &Visit) -> Answer {
     let (branch, back) = (visit.query.parsed::<BranchName>("name")?, visit.link("branches"));
     if !is_confirmed(visit) {
-        let text = "Its uncommitted changes are lost. Commits that were not merged can be removed by a later GC run.";
+        let mut text =
+            "Its uncommitted changes are lost. Commits that were not merged can be removed by a later GC run.".to_owned();
+        if !visit.may_on_ref(Action::DeleteBranch, branch.as_str()) {
+            text.push_str(" You may delete only a branch that you have created.");
+        }
         return Question::new(format!("Delete the branch {branch}?"), text, "Delete branch", &back)
             .ask(visit);
     }

@@ -31,7 +31,8 @@ struct Page<'a> {
     steps: Link,
     /// Where the data goes if the store does not take it from a browser.
     gateway: Link,
-    is_direct: bool,
+    /// The origin of the store; empty if the data goes through the gateway.
+    store: &'a str,
     back: Link,
     changes: Link,
     origin: String,
@@ -53,10 +54,10 @@ pub(crate) async fn form(visit: &Visit) -> Answer {
         folder: encoded(folder),
         steps: place.link("upload", ""),
         gateway,
-        is_direct: !store.is_empty(),
+        store: &store,
         back: place.path_link(folder),
         changes: place.link("changes", "").with("done", "uploaded"),
-        origin: visit.origin(),
+        origin: visit.origin.to_string(),
         script: &assets::UPLOAD,
     };
     let mut response = visit.page("Upload", &page)?;
@@ -71,7 +72,8 @@ async fn store_origin(visit: &Visit, branch: BranchName, path: String) -> Result
     let target = UploadTarget { path: ObjectPath::new(path)?, content_type: String::new(), size: None };
     let asked =
         CreateUpload { repository: visit.repository().clone(), branch, target, without_headers: false };
-    let url = visit.call(Service::create_upload, asked).await?.url.parse::<Uri>().unwrap_or_default();
+    let upload = visit.call(Service::create_upload, asked).await?;
+    let url = visit.origin.presigned(upload.url).parse::<Uri>().unwrap_or_default();
     // A policy cannot name an IPv6 address.
     let host = url.authority().filter(|host| {
         host.as_str().bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-:".contains(&byte))
@@ -95,7 +97,8 @@ pub(crate) async fn step(visit: &Visit) -> Answer {
                 without_headers: false,
             };
             let upload = visit.call(Service::create_upload, asked).await?;
-            json!({"url": upload.url, "headers": upload.headers, "intent": upload.intent})
+            let url = visit.origin.presigned(upload.url);
+            json!({"url": url, "headers": upload.headers, "intent": upload.intent})
         }
         "link" => {
             let (intent, checksum, size) = (form.text("intent"), form.text("etag"), size.unwrap_or_default());
@@ -133,7 +136,7 @@ async fn multipart_step(visit: &Visit, upload: UploadAddress) -> Result<Value> {
             let signed = visit.call(Service::presign_parts, PresignParts { upload, parts }).await?;
             return Ok(signed
                 .first()
-                .map(|part| json!({"url": part.url, "headers": part.headers}))
+                .map(|part| json!({"url": visit.origin.presigned(part.url.clone()), "headers": part.headers}))
                 .unwrap_or_default());
         }
         "complete" => {

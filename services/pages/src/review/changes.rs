@@ -5,22 +5,31 @@ use askama::Template;
 use braid_metadata::Service;
 use braid_policy::{Action, Resource};
 use braid_preview::one_line;
-use braid_types::{DiffMode, PathPrefix, PrefixChanges, RefExpression, Result};
-use braid_wire::{DiffEntry, DiffItem, DiffKind, ListDiff};
+use braid_types::{Code, CommitId, DiffMode, PathPrefix, PrefixChanges, RefExpression, Result, View, limits};
+use braid_wire::{CompareRefs, DiffEntry, DiffItem, DiffKind, ListDiff};
+use sha2::{Digest, Sha256};
 
 use crate::browse::catalog;
 use crate::format::{number, slot};
 use crate::link::{Link, encoded};
-use crate::place::Crumbs;
-use crate::visit::{Pager, ROWS, Visit, within};
+use crate::place::{Crumbs, by_id};
+use crate::visit::{Pager, ROWS, Visit, unless, within};
 
 /// Number of objects whose changes are shown below the list.
 const PREVIEWS: usize = 10;
+/// Time for the search for changes that the user cannot see, in seconds.
+const HIDDEN_SECONDS: u64 = 3;
+
+const HIDDEN: &str = "There are also changes in paths that you may not read. This page does not show them.";
+const MAYBE_HIDDEN: &str =
+    "You may read only some paths. If others have changed too, this page does not show that.";
 
 pub(crate) struct Sides {
     pub(crate) left: RefExpression,
     pub(crate) right: RefExpression,
     pub(crate) mode: DiffMode,
+    /// The ref under review, whose commit `right` is; empty if there is none.
+    pub(crate) source: String,
 }
 
 #[derive(Template)]
@@ -30,6 +39,8 @@ pub(crate) struct ChangeList {
     rows: Vec<Row>,
     /// Set if the page has all changes.
     total: Option<Counts>,
+    /// Says that the user does not see all changes, or may not.
+    hidden: Option<&'static str>,
     is_selectable: bool,
     details: Option<Link>,
     pager: Pager,
@@ -47,6 +58,8 @@ struct Row {
     counts: Option<Counts>,
     is_conflict: bool,
     is_nested: bool,
+    /// That of an object's change.
+    fingerprint: Option<String>,
 }
 
 #[derive(Clone, Copy, Default)]
@@ -86,7 +99,18 @@ impl Row {
     }
 }
 
+/// Returns what identifies the change of one path.
+pub(crate) fn fingerprint(entry: &DiffEntry) -> String {
+    let identity = entry.right.as_ref().map(|object| object.entry.identity()).unwrap_or_default();
+    let hash = Sha256::digest([identity.as_slice(), entry.path.as_str().as_bytes()].concat());
+    hash.iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
 impl Sides {
+    pub(super) fn between(left: CommitId, right: CommitId, mode: DiffMode) -> Self {
+        Self { left: by_id(left), right: by_id(right), mode, source: String::new() }
+    }
+
     fn request(
         &self,
         visit: &Visit,
@@ -95,7 +119,8 @@ impl Sides {
         count: usize,
     ) -> ListDiff {
         let (repository, left, right) = (visit.repository().clone(), self.left.clone(), self.right.clone());
-        let (mode, prefix, page_size) = (self.mode, prefix.clone(), Some(count as u32));
+        let (mode, prefix, page_size) =
+            (self.mode, prefix.clone(), Some(count.min(limits::PAGE_ITEMS) as u32));
         ListDiff {
             repository,
             left,
@@ -135,14 +160,32 @@ impl Sides {
         }
     }
 
+    /// Returns the words for changes that the user cannot see; `None` if there are none.
+    async fn hidden(&self, visit: &Visit) -> Result<Option<&'static str>> {
+        if visit.sees_all(self.left.base()) && visit.sees_all(self.right.base()) {
+            return Ok(None);
+        }
+        if self.right.view() == View::Staged {
+            return Ok(Some(MAYBE_HIDDEN));
+        }
+        let mut asked = CompareRefs::new(visit.repository().clone(), self.right.clone(), self.left.clone());
+        asked.two_dot = self.mode == DiffMode::TwoDot;
+        let compared =
+            within(HIDDEN_SECONDS, "the comparison", visit.call(Service::compare_refs, asked)).await;
+        Ok(match unless(Code::DeadlineExceeded, compared)? {
+            Some(comparison) => comparison.has_hidden_changes.then_some(HIDDEN),
+            None => Some(MAYBE_HIDDEN),
+        })
+    }
+
     /// Returns the page that shows how one object has changed.
     pub(crate) fn link(&self, visit: &Visit, path: &str) -> Option<Link> {
         let may = |side: &RefExpression| {
             visit.may(Action::ReadObject, Resource::Object(visit.repository().as_str(), side.base(), path))
         };
         let page = visit.link("change").with("old", &self.left).with("new", &self.right).with("path", path);
-        (may(&self.left) && may(&self.right))
-            .then(|| page.with("merge", if self.mode == DiffMode::ThreeDot { "1" } else { "" }))
+        let merge = if self.mode == DiffMode::ThreeDot { "1" } else { "" };
+        (may(&self.left) && may(&self.right)).then(|| page.with("merge", merge).with("ref", &self.source))
     }
 }
 
@@ -176,6 +219,7 @@ impl Rows<'_> {
             counts,
             is_conflict: false,
             is_nested: false,
+            fingerprint: None,
         }
     }
 
@@ -197,6 +241,7 @@ impl Rows<'_> {
             counts: None,
             is_conflict: entry.conflict,
             is_nested: folder.is_some(),
+            fingerprint: Some(fingerprint(entry)),
         }
     }
 
@@ -262,31 +307,33 @@ impl Rows<'_> {
 }
 
 impl ChangeList {
-    /// Lists the changes in the folder that the request names.
-    pub(crate) async fn of(visit: &Visit, sides: &Sides) -> Result<Self> {
+    /// Lists the changes in the folder that the request names. Its links add to `root`, which must name the same sides.
+    pub(crate) async fn of(visit: &Visit, sides: &Sides, root: Link) -> Result<Self> {
         let (prefix, after) = (visit.query.prefix("path")?, visit.query.after()?);
-        let maker = Rows { visit, sides, prefix, root: visit.here_without(&["path", "after", "details"]) };
-        let crumbs = Crumbs::new("All changes", maker.prefix.as_str(), &maker.root);
+        let maker = Rows { visit, sides, prefix, root };
         let start = after.as_ref().map(|after| maker.behind(after.as_str())).transpose()?;
         let entries = sides.paths(visit, &maker.prefix, start, ROWS + 1).await?;
+        let hidden = sides.hidden(visit).await?;
+        let title = if hidden.is_some() { "Changes that you may see" } else { "All changes" };
+        let crumbs = Crumbs::new(title, maker.prefix.as_str(), &maker.root);
         if entries.len() <= ROWS && after.is_none() {
-            let (rows, total) = (maker.all(&entries), Some(Counts::of(&entries)));
-            return Ok(Self {
-                crumbs,
-                rows,
-                total,
-                is_selectable: false,
-                details: None,
-                pager: Pager::default(),
-            });
+            let (rows, total, pager) = (maker.all(&entries), Some(Counts::of(&entries)), Pager::default());
+            return Ok(Self { crumbs, rows, total, hidden, is_selectable: false, details: None, pager });
         }
         let mut rows = maker.direct(entries).await?;
-        let (pager, details) = (visit.cut(&mut rows, |row| row.path.clone()), visit.details());
-        if details.is_none() {
+        let folder = maker.root.with("path", &maker.prefix);
+        let pager = Pager {
+            first: after.is_some().then(|| folder.clone()),
+            next: (rows.len() > ROWS).then(|| folder.with("after", &rows[ROWS - 1].path)),
+        };
+        rows.truncate(ROWS);
+        let is_counted = visit.query.has("details");
+        if is_counted {
             maker.count(&mut rows, after).await?;
         }
-        let details = details.filter(|_| rows.iter().any(|row| row.kind.is_none()));
-        Ok(Self { crumbs, rows, total: None, is_selectable: false, details, pager })
+        let details = (!is_counted && rows.iter().any(|row| row.kind.is_none()))
+            .then(|| folder.with("after", visit.query.get("after")).with("details", 1));
+        Ok(Self { crumbs, rows, total: None, hidden, is_selectable: false, details, pager })
     }
 
     pub(crate) fn selectable(self, is_selectable: bool) -> Self {
@@ -298,7 +345,17 @@ impl ChangeList {
         self.crumbs.above.is_empty()
     }
 
-    /// Returns whether the refs do not differ at all.
+    /// Returns whether the user certainly sees all changes.
+    pub(crate) fn is_complete(&self) -> bool {
+        self.hidden.is_none()
+    }
+
+    /// Returns the [`fingerprint`] of each object that has a row.
+    pub(crate) fn fingerprints(&self) -> Vec<&str> {
+        self.rows.iter().filter_map(|row| row.fingerprint.as_deref()).collect()
+    }
+
+    /// Returns whether the refs do not differ in any path that the user may list.
     pub(crate) fn is_empty(&self) -> bool {
         self.rows.is_empty() && self.is_of_root() && self.pager.first.is_none()
     }

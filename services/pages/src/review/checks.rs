@@ -3,10 +3,11 @@
 use askama::Template;
 use braid_metadata::Service;
 use braid_policy::Action;
-use braid_types::{RefExpression, Result};
+use braid_types::{Code, Error, RefExpression, Result};
 use braid_wire::{CheckRun, CommitStatus, GetCheckRun, ListCheckRuns, ListStatuses, TryChecks};
 
-use crate::format::When;
+use super::merge::Proposal;
+use crate::format::{When, short};
 use crate::link::Link;
 use crate::visit::{Answer, Pager, ROWS, Visit, when_allowed};
 
@@ -41,6 +42,8 @@ struct Page {
     run: Run,
     /// Where a trial was started.
     back: Option<Link>,
+    /// The commit whose merge was tried.
+    tried: String,
 }
 
 impl Run {
@@ -93,20 +96,28 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     let run = visit
         .call(Service::get_check_run, GetCheckRun::new(visit.repository().clone(), visit.query.text("id")))
         .await?;
-    visit.page("Run of checks", &Page { run: Run::new(visit, run), back: None })
+    visit.page("Run of checks", &Page { run: Run::new(visit, run), back: None, tried: String::new() })
 }
 
 /// Runs the checks of a merge without making it.
 pub(crate) async fn trial(visit: &Visit) -> Answer {
-    let (query, mut asked) =
-        (&visit.query, TryChecks::new(visit.repository().clone(), visit.query.parsed("base")?));
-    (asked.pull_request_id, asked.message) = (query.optional("pull")?, visit.form.text("message"));
-    let back = if let Some(id) = asked.pull_request_id {
-        visit.link("pull").with("id", id)
-    } else {
-        asked.source = Some(query.parsed("ref")?);
-        visit.link("compare").with("base", query.get("base")).with("ref", query.get("ref"))
-    };
+    let proposal = Proposal::asked(&visit.query)?;
+    let mut asked = TryChecks::new(visit.repository().clone(), proposal.destination.clone());
+    (asked.pull_request_id, asked.message) = (proposal.pull, visit.form.text("message"));
+    asked.source = proposal.pull.is_none().then(|| proposal.source.clone());
+    // A trial reads its source by name, which checks and hooks are told.
+    check_unmoved(visit, &proposal).await?;
     let run = visit.call(Service::try_checks, asked).await?;
-    visit.page("Dry run of checks", &Page { run: Run::new(visit, run), back: Some(back) })
+    check_unmoved(visit, &proposal).await?;
+    let (back, tried) = (Some(proposal.review(visit).with("head", proposal.head)), short(&proposal.head));
+    visit.page("Dry run of checks", &Page { run: Run::new(visit, run), back, tried })
+}
+
+async fn check_unmoved(visit: &Visit, Proposal { source, head, .. }: &Proposal) -> Result<()> {
+    if visit.head(source).await? == *head {
+        return Ok(());
+    }
+    let message =
+        format!("'{source}' has new commits since this page was loaded: open it again and review them");
+    Err(Error::new(Code::PreconditionFailed, source.text(), message))
 }

@@ -3,17 +3,20 @@
 use askama::Template;
 use braid_metadata::Service;
 use braid_policy::{Action, Resource};
-use braid_types::{CommitId, DiffMode, Result};
-use braid_wire::{CommitInfo, GetCommit, GetRepository, PickOptions, Revert, RevertWithOptions};
+use braid_types::{BranchName, Code, CommitId, DiffMode, Result};
+use braid_wire::{
+    CommitInfo, ExpectedState, GetBranch, GetCommit, GetRepository, HeadChange, PickOptions, Publish, Revert,
+    RevertWithOptions,
+};
 
 use super::changes::{ChangeList, Sides};
 use super::checks::Verdicts;
 use crate::confirm::{Question, is_confirmed};
 use crate::format::{short, summary};
 use crate::link::Link;
-use crate::place::CommitLine;
+use crate::place::{CommitLine, by_id};
 use crate::problem::in_words;
-use crate::visit::{Answer, Visit, done};
+use crate::visit::{Answer, Visit, done, unless, when_allowed};
 
 #[derive(Template)]
 #[template(path = "commit.html")]
@@ -31,7 +34,7 @@ struct Page<'a> {
     changes: Result<ChangeList, String>,
 }
 
-async fn load(visit: &Visit) -> Result<CommitInfo> {
+pub(super) async fn load(visit: &Visit) -> Result<CommitInfo> {
     visit
         .call(
             Service::get_commit,
@@ -41,15 +44,8 @@ async fn load(visit: &Visit) -> Result<CommitInfo> {
 }
 
 /// Returns the sides of what a commit has changed on its branch; `None` for the first commit.
-pub(super) fn sides(commit: &CommitInfo) -> Result<Option<Sides>> {
-    let of = |parent: &CommitId| {
-        Ok(Sides {
-            left: parent.to_hex().parse()?,
-            right: commit.id.to_hex().parse()?,
-            mode: DiffMode::TwoDot,
-        })
-    };
-    commit.commit.parents.first().map(of).transpose()
+pub(super) fn sides(commit: &CommitInfo) -> Option<Sides> {
+    commit.commit.parents.first().map(|parent| Sides::between(*parent, commit.id, DiffMode::TwoDot))
 }
 
 pub(crate) async fn show(visit: &Visit) -> Answer {
@@ -60,6 +56,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         |action| !repository.read_only && visit.may(action, Resource::SomeRef(repository.name.as_str()));
     let at = |page| visit.link(page).with("ref", commit.id);
     let (line, message) = (visit.commit_line(commit), commit.commit.message.trim());
+    let here = visit.link("commit").with("id", commit.id).with("branch", visit.query.get("branch"));
     let page = Page {
         body: message.strip_prefix(&line.summary).unwrap_or(message).trim(),
         parents: commit
@@ -73,9 +70,9 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         tag: may(Action::CreateTag).then(|| at("tags")),
         revert: (may(Action::RevertBranch) && !commit.commit.parents.is_empty())
             .then(|| visit.link("revert").with("id", commit.id).with("branch", visit.query.get("branch"))),
-        verdicts: Verdicts::of(visit, &commit.id.to_hex().parse()?).await?,
-        changes: match sides(commit)? {
-            Some(sides) => in_words(ChangeList::of(visit, &sides).await)?,
+        verdicts: Verdicts::of(visit, &by_id(commit.id)).await?,
+        changes: match sides(commit) {
+            Some(sides) => in_words(ChangeList::of(visit, &sides, here).await)?,
             None => Err("This is the first commit, so there is nothing to compare it with.".to_owned()),
         },
         commit,
@@ -86,37 +83,50 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
 
 pub(crate) async fn revert(visit: &Visit) -> Answer {
     let CommitInfo { id, commit } = load(visit).await?;
-    let repository = visit.repository().clone();
     if !is_confirmed(visit) {
-        // A branch's log names the branch in its links.
-        let branch = match visit.query.optional("branch")? {
-            Some(branch) => branch,
-            None => visit.call(Service::get_repository, GetRepository { repository }).await?.default_branch,
-        };
-        let text = format!("A new commit undoes “{}”. The history stays as it is.", summary(&commit.message));
-        let question = Question::new(
-            format!("Revert {}?", short(&id)),
-            text,
-            "Revert",
-            &visit.link("commit").with("id", id).with("branch", &branch),
-        );
-        return Question {
-            field: Some(("On the branch", branch.to_string())),
-            is_dangerous: false,
-            ..question
-        }
-        .ask(visit);
+        return ask_to_revert(visit, id, &commit.message).await;
     }
+    let branch: BranchName = visit.form.parsed("answer")?;
+    // The question has shown the head of only the branch that it proposed.
+    let onto =
+        visit.query.optional::<CommitId>("onto")?.filter(|_| branch.as_str() == visit.query.get("branch"));
     let revert = Revert {
-        repository,
-        branch: visit.form.parsed("answer")?,
-        reference: id.to_hex().parse()?,
+        repository: visit.repository().clone(),
+        branch,
+        reference: by_id(id),
         parent_number: (commit.parents.len() > 1).then_some(1),
         allow_empty: false,
         message: Some(format!("Revert “{}”\n\nThis undoes {id}.", summary(&commit.message))),
         metadata: [].into(),
     };
-    let made =
-        visit.call(Service::revert, RevertWithOptions { revert, options: PickOptions::default() }).await?;
+    let change = HeadChange::Revert(RevertWithOptions { revert, options: PickOptions::default() });
+    let expected = ExpectedState::new(onto, None::<CommitId>, None::<String>);
+    let made = visit.call(Service::publish, Publish::new(change, expected)).await?;
     done(&visit.link("commit").with("id", made.id), "reverted")
+}
+
+async fn ask_to_revert(visit: &Visit, id: CommitId, message: &str) -> Answer {
+    let repository = visit.repository().clone();
+    // A branch's log names the branch in its links.
+    let branch = match visit.query.optional::<BranchName>("branch")? {
+        Some(branch) => branch,
+        None => {
+            visit
+                .call(Service::get_repository, GetRepository { repository: repository.clone() })
+                .await?
+                .default_branch
+        }
+    };
+    let asked = GetBranch { repository, branch: branch.clone() };
+    let may_read = visit.may_on_ref(Action::ReadBranch, branch.as_str());
+    let found = when_allowed(may_read, || visit.call(Service::get_branch, asked)).await;
+    let onto = unless(Code::BranchNotFound, found)?.flatten().map(|found| found.commit_id);
+    let state =
+        onto.map(|onto| format!(" The branch {branch} is at {} now.", short(&onto))).unwrap_or_default();
+    let text = format!("A new commit undoes “{}”. The history stays as it is.{state}", summary(message));
+    let at = |page: &str| visit.link(page).with("id", id).with("branch", &branch);
+    let question = Question::new(format!("Revert {}?", short(&id)), text, "Revert", &at("commit"));
+    let action = at("revert").with("onto", onto.map(|onto| onto.to_hex()).unwrap_or_default());
+    Question { field: Some(("On the branch", branch.to_string())), is_dangerous: false, ..question }
+        .ask_for(visit, action)
 }

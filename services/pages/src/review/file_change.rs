@@ -4,17 +4,19 @@ use std::collections::BTreeSet;
 
 use askama::Template;
 use braid_metadata::{ObjectData, Service};
-use braid_policy::{Action, Resource};
+use braid_policy::Action;
 use braid_preview::{ColumnChange, Kind, LineKind, Table, TextDiff, one_line};
-use braid_types::{Code, Error, RefExpression, RefKind, Result};
-use braid_wire::{FindMergeBase, ResolveRef};
+use braid_types::{Code, CommitId, Error, RefExpression, Result, View};
+use braid_wire::FindMergeBase;
 
+use super::pinned::Pinned;
 use crate::browse::catalog;
 use crate::browse::preview::{self, PICTURE_BYTES, compute};
 use crate::format::{self, number, slot};
 use crate::link::Link;
+use crate::place::by_id;
 use crate::problem::sentence;
-use crate::visit::{Answer, Visit, unless, within};
+use crate::visit::{Answer, Visit, unless, when_allowed, within};
 
 /// Maximum size of a text that is compared.
 const TEXT_BYTES: u64 = 4 << 20;
@@ -24,6 +26,8 @@ const TEXT_BYTES: u64 = 4 << 20;
 struct Page {
     name: String,
     slot: String,
+    /// `None` for an uncommitted change.
+    pinned: Option<Pinned>,
     /// The versions that exist: the word for each, its page and its size.
     versions: Vec<(&'static str, Link, String)>,
     attributes: Vec<ColumnChange>,
@@ -68,35 +72,45 @@ impl Version {
     }
 }
 
-/// Returns the refs that the list of changes has compared: a branch without its uncommitted changes unless it has a `$`, and
-/// for a merge its base. A user whose rights name refs cannot read the base, and gets the destination.
-async fn sides(visit: &Visit, path: &str) -> Result<[RefExpression; 2]> {
-    let (old, new) = (
-        committed(visit, visit.query.parsed("old")?).await?,
-        committed(visit, visit.query.parsed("new")?).await?,
-    );
-    if !visit.query.has("merge")
-        || ![&old, &new].iter().all(|side| visit.may_on_ref(Action::ListCommits, side.base()))
-    {
+/// Returns what the list of changes has compared: commits, unless a side has a `$`, and for a merge its base. A user who may
+/// not look for the base gets the destination.
+async fn sides(visit: &Visit) -> Result<[RefExpression; 2]> {
+    let (old, new) = (side(visit, "old").await?, side(visit, "new").await?);
+    let may_find_base = [&old, &new].iter().all(|side| visit.may_on_ref(Action::ListCommits, side.base()));
+    if !visit.query.has("merge") || !may_find_base {
         return Ok([old, new]);
     }
     let asked =
-        FindMergeBase { repository: visit.repository().clone(), left: old.clone(), right: new.clone() };
-    let base = visit.call(Service::find_merge_base, asked).await?.base_commit_id.to_hex();
-    let may_read = visit.may(Action::ReadObject, Resource::Object(visit.repository().as_str(), &base, path));
-    Ok([if may_read { base.parse()? } else { old }, new])
+        FindMergeBase { repository: visit.repository().clone(), left: old, right: new.base().parse()? };
+    Ok([by_id(visit.call(Service::find_merge_base, asked).await?.base_commit_id), new])
 }
 
-async fn committed(visit: &Visit, reference: RefExpression) -> Result<RefExpression> {
-    let asked = ResolveRef { repository: visit.repository().clone(), reference: reference.clone() };
-    let is_branch =
-        reference.is_plain() && visit.call(Service::resolve_ref, asked).await?.kind == RefKind::Branch;
-    if is_branch { format!("{reference}@").parse() } else { Ok(reference) }
+async fn side(visit: &Visit, key: &str) -> Result<RefExpression> {
+    let reference: RefExpression = visit.query.parsed(key)?;
+    if reference.view() == View::Staged {
+        return Ok(reference);
+    }
+    Ok(by_id(visit.head(&reference).await?))
+}
+
+/// Returns the commit of the new version, with the ref under review if the address names one that is still there.
+async fn pinned(visit: &Visit, new: &RefExpression) -> Result<Option<Pinned>> {
+    let Ok(commit) = new.text().parse::<CommitId>() else { return Ok(None) };
+    let source = visit.query.optional::<RefExpression>("ref")?.unwrap_or_else(|| new.clone());
+    let may_resolve = source != *new && visit.may_on_ref(Action::ReadCommit, source.base());
+    let found = when_allowed(may_resolve, || visit.head(&source)).await;
+    let (source, newest) = match unless(Code::RefNotFound, found)?.flatten() {
+        Some(newest) => (&source, newest),
+        None => (new, commit),
+    };
+    let unpinned = visit.here_without(&["new"]).with("new", source);
+    Ok(Some(Pinned::new(visit, source, newest, Some(commit), &unpinned)))
 }
 
 pub(crate) async fn show(visit: &Visit) -> Answer {
     let path = visit.query.get("path");
-    let [old, new] = sides(visit, path).await?;
+    let [old, new] = sides(visit).await?;
+    let pinned = pinned(visit, &new).await?;
     let versions = [Version::open(visit, old, "Before").await?, Version::open(visit, new, "After").await?];
     let Some(newest) = versions.iter().flatten().last() else {
         return Err(Error::new(Code::ObjectNotFound, path, format!("neither version has '{path}'")));
@@ -110,6 +124,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     let page = Page {
         name: one_line(path),
         slot: slot(path),
+        pinned,
         versions: versions.iter().flatten().map(version).collect(),
         attributes: attribute_changes(&versions),
         shown: shown.unwrap_or_else(|error| Shown { note: Some(sentence(&error)), ..Shown::default() }),

@@ -1,22 +1,24 @@
 //! The page of a pull request: its changes, comments, approvals and checks.
 
 use askama::Template;
-use braid_metadata::{AddComment, Comment, DeleteComment, ListComments, Service};
+use braid_metadata::{AddComment, Comment, DeleteComment, ListComments, Service, is_creator};
 use braid_policy::Action;
-use braid_types::{CommitId, DiffMode, Result, Time};
+use braid_types::{CommitId, DiffMode, RefExpression, Result, Time};
 use braid_wire::{
     Approval, ApprovePullRequest, GetCommit, GetPullRequest, GetRepository, ListApprovals, PullRequest,
-    PullRequestStatus, ResolveRef, UpdatePullRequest,
+    PullRequestStatus, UpdatePullRequest,
 };
 
-use super::changes::{ChangeList, Sides};
+use super::changes::ChangeList;
 use super::checks::Verdicts;
 use super::merge::{MergeForm, Proposal};
+use super::pinned::Pinned;
 use super::{commit, pulls};
 use crate::browse::preview::compute;
 use crate::fields::invalid;
 use crate::format::When;
 use crate::link::Link;
+use crate::place::by_id;
 use crate::problem::in_words;
 use crate::visit::{Answer, Visit, redirect};
 
@@ -35,13 +37,18 @@ struct Page<'a> {
     /// An error says why the changes cannot be shown.
     review: Result<Review, String>,
     may_write: bool,
-    may_approve: bool,
+    may_review: bool,
+    /// The commit that the user can approve.
+    approvable: Option<CommitId>,
     has_approved: bool,
+    /// Whether the user's approval counts. If not, it can be given again.
+    is_counted: bool,
     merge: Option<MergeForm>,
 }
 
 struct Review {
-    head: CommitId,
+    /// `None` once it is merged.
+    pinned: Option<Pinned>,
     changes: ChangeList,
     verdicts: Verdicts,
 }
@@ -66,23 +73,26 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     let approvals = visit.call(Service::list_approvals, ListApprovals::new(repository.clone(), id)).await?;
     let review = in_words(review(visit, pull).await)?;
     let may_write = !is_read_only && visit.may_in_repository(Action::WritePullRequest);
-    let head = review
-        .as_ref()
-        .ok()
-        .map(|review| review.head)
-        .filter(|_| may_write && pull.status == PullRequestStatus::Open);
-    let proposal = head.filter(|_| visit.may_on_ref(Action::MergeBranch, pull.destination.as_str()));
+    let may_review = !is_read_only && visit.may_in_repository(Action::ReviewPullRequest);
+    let pinned = review.as_ref().ok().and_then(|review| review.pinned.as_ref());
+    let shown = pinned.map(|pinned| pinned.commit.to_hex()).unwrap_or_default();
+    let head = pinned.filter(|pinned| pinned.is_newest()).map(|pinned| pinned.commit);
+    let proposal =
+        head.filter(|_| may_write && visit.may_on_ref(Action::MergeBranch, pull.destination.as_str()));
     let source = pull.source.as_str().parse()?;
     let page = Page {
         status: pulls::status(pull),
-        action: visit.link("pull").with("id", id),
+        action: visit.link("pull").with("id", id).with("head", shown),
         source: (review.is_ok() && pull.status == PullRequestStatus::Open)
             .then(|| visit.link("").with("ref", &pull.source)),
         destination: visit.link("").with("ref", &pull.destination),
         merged: pull.merged_commit_id.and_then(|id| visit.commit_link(&id)),
-        posts: posts(visit, pull, may_write).await?,
-        may_approve: head.is_some() && pull.author != visit.user(),
-        has_approved: approvals.iter().any(|approval| approval.current && approval.user == visit.user()),
+        posts: posts(visit, pull, may_review).await?,
+        approvable: head.filter(|_| may_review && pull.author != visit.user()),
+        is_counted: approvals.iter().any(|approval| approval.current && approval.user == visit.user()),
+        has_approved: approvals
+            .iter()
+            .any(|approval| Some(approval.commit_id) == head && approval.user == visit.user()),
         merge: proposal.map(|head| {
             Proposal { source, destination: pull.destination.clone(), head, pull: Some(id) }.form(visit)
         }),
@@ -90,52 +100,45 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         approvals,
         review,
         may_write,
+        may_review,
     };
     visit.page(&pull.title, &page)
 }
 
 /// Returns what the source would change, or what its merge has changed.
 async fn review(visit: &Visit, pull: &PullRequest) -> Result<Review> {
-    let repository = visit.repository().clone();
-    let (head, sides) = match pull.merged_commit_id {
+    let page = visit.link("pull").with("id", pull.id);
+    let (pinned, sides, root) = match pull.merged_commit_id {
         Some(id) => {
-            let merged = visit
-                .call(Service::get_commit, GetCommit { repository, reference: id.to_hex().parse()? })
-                .await?;
-            (id, commit::sides(&merged)?.ok_or_else(|| invalid("the merge has no parent"))?)
+            let asked = GetCommit { repository: visit.repository().clone(), reference: by_id(id) };
+            let merged = visit.call(Service::get_commit, asked).await?;
+            (None, commit::sides(&merged).ok_or_else(|| invalid("the merge has no parent"))?, page)
         }
         None if pull.status == PullRequestStatus::Closed => {
             return Err(invalid("the pull request is closed, and its branch may have changed since"));
         }
         None => {
-            let sides = Sides {
-                left: pull.destination.as_str().parse()?,
-                right: pull.source.as_str().parse()?,
-                mode: DiffMode::ThreeDot,
-            };
-            (
-                visit
-                    .call(Service::resolve_ref, ResolveRef { repository, reference: sides.right.clone() })
-                    .await?
-                    .commit_id,
-                sides,
-            )
+            let source: RefExpression = pull.source.as_str().parse()?;
+            let destination: RefExpression = pull.destination.as_str().parse()?;
+            let (onto, newest) = (visit.head(&destination).await?, visit.head(&source).await?);
+            let pinned = Pinned::new(visit, &source, newest, visit.query.optional("head")?, &page);
+            let (sides, root) = (pinned.sides(onto, DiffMode::ThreeDot), page.with("head", pinned.commit));
+            (Some(pinned), sides, root)
         }
     };
-    Ok(Review {
-        head,
-        verdicts: Verdicts::of(visit, &sides.right).await?,
-        changes: ChangeList::of(visit, &sides).await?,
-    })
+    let verdicts = Verdicts::of(visit, &sides.right).await?;
+    let changes = ChangeList::of(visit, &sides, root).await?;
+    Ok(Review { pinned, changes, verdicts })
 }
 
-async fn posts(visit: &Visit, pull: &PullRequest, may_write: bool) -> Result<Vec<Post>> {
+async fn posts(visit: &Visit, pull: &PullRequest, may_review: bool) -> Result<Vec<Post>> {
     let comments = visit
         .call(Service::list_comments, ListComments { repository: visit.repository().clone(), pull: pull.id })
         .await?;
     let first = Comment {
         id: String::new(),
         user: pull.author.clone(),
+        user_id: None,
         text: pull.description.clone(),
         time: pull.created_at.seconds,
     };
@@ -146,8 +149,10 @@ async fn posts(visit: &Visit, pull: &PullRequest, may_write: bool) -> Result<Vec
             .map(|comment| (render(&comment.text), comment))
             .collect::<Vec<_>>()
     });
-    let post = |(html, Comment { id, user, time, .. })| {
-        let own = (may_write && !id.is_empty() && user == visit.user()).then_some(id);
+    let post = |(html, comment): (_, Comment)| {
+        let is_own = is_creator(&visit.service.caller.principal, comment.creator());
+        let Comment { id, user, time, .. } = comment;
+        let own = (may_review && !id.is_empty() && is_own).then_some(id);
         Post { user, when: visit.when(Time::from_seconds(time)), html, own }
     };
     Ok(rendered.await?.into_iter().map(post).collect())
@@ -194,5 +199,5 @@ pub(crate) async fn change(visit: &Visit) -> Answer {
         }
         other => return Err(invalid(format!("a pull request has no action '{other}'"))),
     }
-    Ok(redirect(&visit.link("pull").with("id", id)))
+    Ok(redirect(&visit.link("pull").with("id", id).with("head", visit.query.get("head"))))
 }

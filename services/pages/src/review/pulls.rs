@@ -61,5 +61,5 @@ pub(crate) async fn create(visit: &Visit) -> Answer {
         destination: visit.query.parsed("base")?,
     };
     let pull = visit.call(Service::create_pull_request, asked).await?;
-    done(&visit.link("pull").with("id", pull.id), "created")
+    done(&visit.link("pull").with("id", pull.id).with("head", visit.query.get("head")), "created")
 }

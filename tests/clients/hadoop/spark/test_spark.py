@@ -14,6 +14,9 @@ DELTA = {
     "spark.sql.extensions": "io.delta.sql.DeltaSparkSessionExtension",
     "spark.sql.catalog.spark_catalog": "org.apache.spark.sql.delta.catalog.DeltaCatalog",
     "spark.databricks.delta.snapshotPartitions": "2",
+    "spark.databricks.delta.retentionDurationCheck.enabled": "false",
+    "spark.sql.sources.parallelPartitionDiscovery.parallelism": "2",
+    "spark.sql.streaming.pollingDelay": "500ms",
 }
 
 
@@ -176,3 +179,90 @@ def test_branch_job_commit_merge(braid, spark):
     assert counts(spark, main) == dict.fromkeys(range(4), 250)
     assert counts(spark, f"{braid.uri}/sales/{before}/orders") == dict.fromkeys(range(4), 100)
     assert "_temporary" not in braid.run("ls", "--recursive", "braid://sales/main/")
+
+
+class DeltaRepository:
+    """A repository with one Delta table, whose merges combine changes."""
+
+    def __init__(self, braid, spark, name):
+        self.braid, self.spark, self.name = braid, spark, name
+        braid.run("repo", "create", name)
+        braid.run("repo", "options", name, "--tables", "combine")
+
+    def at(self, ref):
+        return f"braid://{self.name}/{ref}"
+
+    def uri(self, ref):
+        return f"{self.braid.uri}/{self.name}/{ref}/t"
+
+    def branch(self, name):
+        self.braid.run("branch", "create", self.at(name))
+
+    def commit(self, branch, *statements):
+        """Runs statements in which `{t}` is the table, and returns the new commit."""
+        for statement in statements:
+            self.spark.sql(statement.format(t=f"delta.`{self.uri(branch)}`")).collect()
+        return json.loads(self.braid.run("commit", self.at(branch), "-m", "Write", "-o", "json"))["id"]
+
+    def merge(self, source, branch="main"):
+        self.braid.run("merge", self.at(source), branch)
+
+    def read(self, ref="main"):
+        return sorted(row.id for row in self.spark.read.format("delta").load(self.uri(ref)).collect())
+
+    def read_from_checkpoint(self):
+        """Reads a copy of `main` whose log has nothing before its last checkpoint."""
+        self.branch("cleaned")
+        log = [name for name in names(self.spark, f"{self.uri('cleaned')}/_delta_log") if name[0].isdigit()]
+        last = max(name for name in log if name.endswith(".checkpoint.parquet"))
+        for name in log[: log.index(last)]:
+            self.braid.run("rm", self.at(f"cleaned/t/_delta_log/{name}"))
+        return self.read("cleaned")
+
+
+def test_a_delta_stream_sees_each_row_once_while_jobs_and_upkeep_are_merged(braid, spark):
+    lake, upkeep = DeltaRepository(braid, spark, "streamed"), ("OPTIMIZE {t}", "VACUUM {t} RETAIN 0 HOURS")
+    lake.commit("main", "CREATE TABLE {t} USING delta TBLPROPERTIES (delta.checkpointInterval = 4) AS SELECT 0 AS id")
+    for n in range(1, 6):
+        lake.branch(f"job-{n}")
+        lake.commit(f"job-{n}", f"INSERT INTO {{t}} VALUES ({n})")
+    source = spark.readStream.format("delta").load(lake.uri("main"))
+    stream = source.writeStream.format("memory").queryName("seen").start()
+
+    def land(n):
+        if n % 2 == 0:
+            lake.merge("main", f"job-{n}")
+        lake.merge(f"job-{n}")
+        stream.processAllAvailable()
+        assert sorted(row.id for row in spark.table("seen").collect()) == list(range(n + 1))
+
+    try:
+        land(1)
+        lake.commit("main", *upkeep)
+        land(2)
+        lake.branch("upkeep")
+        lake.commit("upkeep", *upkeep)
+        land(3)
+        lake.merge("upkeep")
+        land(4)
+        land(5)
+    finally:
+        stream.stop()
+    assert lake.read_from_checkpoint() == list(range(6))
+    assert sum(name.endswith(".parquet") for name in names(spark, lake.uri("main"))) == 4
+
+
+def test_deletion_vectors_are_reverted_merged_and_checkpointed(braid, spark):
+    lake = DeltaRepository(braid, spark, "vectors")
+    properties = "delta.enableDeletionVectors = true, delta.checkpointInterval = 5"
+    create = f"CREATE TABLE {{t}} USING delta PARTITIONED BY (day) TBLPROPERTIES ({properties})"
+    lake.commit("main", f"{create} AS SELECT id, 1 AS day FROM range(0, 4, 1, 1)", "DELETE FROM {t} WHERE id = 0")
+    braid.run("revert", lake.at("main"), lake.commit("main", "DELETE FROM {t} WHERE id = 1"))
+    assert lake.read() == [1, 2, 3]
+
+    lake.branch("job")
+    lake.commit("job", "DELETE FROM {t} WHERE day = 1 AND id = 2")
+    lake.commit("main", "INSERT INTO {t} VALUES (10, 2)")
+    # This is version 5, so the only checkpoint is Braid's.
+    lake.merge("job")
+    assert lake.read() == lake.read_from_checkpoint() == [1, 3, 10]

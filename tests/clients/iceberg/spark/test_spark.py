@@ -3,11 +3,12 @@
 import os
 
 import pytest
-from lakes import Refused
 from py4j.protocol import Py4JJavaError
 from pyspark.sql import SparkSession
 
 PATH = "_tables/db/t"
+COMPACT = "CALL system.rewrite_data_files(table => 'db.t', options => map('rewrite-all', 'true'))"
+EXPIRE = "CALL system.expire_snapshots(table => 'db.t', older_than => TIMESTAMP '2100-01-01', retain_last => {})"
 
 
 @pytest.fixture(scope="session")
@@ -19,6 +20,7 @@ def context(server):
         "spark.driver.extraJavaOptions": "-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m",
         "spark.sql.extensions": "org.apache.iceberg.spark.extensions.IcebergSparkSessionExtensions",
         "spark.sql.shuffle.partitions": "2",
+        "spark.sql.streaming.pollingDelay": "500ms",
         "spark.sql.warehouse.dir": str(server.cluster.folder / "warehouse"),
         "spark.ui.enabled": "false",
         "spark.ui.showConsoleProgress": "false",
@@ -28,17 +30,23 @@ def context(server):
     session.stop()
 
 
+def session_at(context, lake, ref):
+    """Returns a new session in the catalog of a ref, which has cached no table."""
+    spark = context.newSession()
+    spark.conf.set("spark.sql.catalog.lake", "org.apache.iceberg.spark.SparkCatalog")
+    settings = {"uri": f"{lake.url}/iceberg", "warehouse": f"{lake.name}/{ref}", "credential": lake.credential}
+    for name, value in (settings | {"type": "rest"}).items():
+        spark.conf.set(f"spark.sql.catalog.lake.{name}", value)
+    spark.sql("USE lake")
+    return spark
+
+
 @pytest.fixture
 def sql(context, lake):
-    """Runs statements in the catalog of a ref, in a new session, which has cached no table. Returns the last's rows."""
+    """Runs statements at a ref, in a new session. Returns the last's rows."""
 
     def run(ref, *statements):
-        spark = context.newSession()
-        spark.conf.set("spark.sql.catalog.lake", "org.apache.iceberg.spark.SparkCatalog")
-        settings = {"uri": f"{lake.url}/iceberg", "warehouse": f"{lake.name}/{ref}", "credential": lake.credential}
-        for name, value in (settings | {"type": "rest"}).items():
-            spark.conf.set(f"spark.sql.catalog.lake.{name}", value)
-        spark.sql("USE lake")
+        spark = session_at(context, lake, ref)
         return [[tuple(row) for row in spark.sql(statement).collect()] for statement in statements][-1]
 
     run("main", "CREATE NAMESPACE db")
@@ -123,15 +131,87 @@ def test_maintenance_on_one_branch_harms_no_other(lake, sql):
     for branch in ("compacted", "purged"):
         lake.branch(branch)
     sql("main", "INSERT INTO db.t VALUES (3)")
-    sql(
-        "compacted",
-        "CALL system.rewrite_data_files(table => 'db.t', options => map('rewrite-all', 'true'))",
-        "CALL system.expire_snapshots(table => 'db.t', older_than => TIMESTAMP '2100-01-01 00:00:00')",
-    )
+    sql("compacted", COMPACT, EXPIRE.format(1))
     sql("purged", "DROP TABLE db.t PURGE")
     for branch in ("main", "compacted", "purged"):
         lake.commit(branch)
     lake.collect()
     assert (read(sql, "main"), read(sql, "compacted"), sql("purged", "SHOW TABLES IN db")) == ([1, 2, 3], [1, 2], [])
-    with pytest.raises(Refused, match="409"):
-        lake.merge("compacted")
+    lake.merge("compacted")
+    assert read(sql, "main") == [1, 2, 3]
+
+
+@pytest.fixture
+def commit(lake, sql):
+    def run(branch, *statements):
+        sql(branch, *statements)
+        return lake.commit(branch)
+
+    return run
+
+
+def merge(lake, source, branch="main"):
+    """Merges by the command line, which prints the reason of a conflict."""
+    lake.run("merge", lake.address(source), branch, "--tables", "combine")
+
+
+def test_a_stream_sees_each_row_once_while_jobs_and_upkeep_are_merged(context, lake, sql, commit):
+    commit("main", "CREATE TABLE db.t USING iceberg AS SELECT 0 AS n")
+    for n in range(1, 7):
+        lake.branch(f"job-{n}")
+        commit(f"job-{n}", f"INSERT INTO db.t VALUES ({n})")
+    reader = session_at(context, lake, "main")
+    stream = reader.readStream.table("db.t").writeStream.format("memory").queryName("seen").start()
+
+    def land(n):
+        if n % 2 == 0:
+            merge(lake, "main", f"job-{n}")
+        merge(lake, f"job-{n}")
+        stream.processAllAvailable()
+        assert sorted(row.n for row in reader.table("seen").collect()) == list(range(n + 1))
+
+    try:
+        land(1)
+        land(2)
+        # The stream's position is the snapshot before the compaction, which must stay.
+        commit("main", COMPACT, EXPIRE.format(2))
+        land(3)
+        lake.branch("upkeep")
+        commit("upkeep", COMPACT, EXPIRE.format(1))
+        land(4)
+        merge(lake, "upkeep")
+        land(5)
+        land(6)
+    finally:
+        stream.stop()
+    lake.collect()
+    assert read(sql, "main") == list(range(7))
+    assert sql("main", "SELECT count(*) FROM db.t.files") == sql("main", "SELECT count(*) FROM db.t.history") == [(4,)]
+
+
+@pytest.mark.parametrize("version", [2, 3])
+def test_merge_on_read_deletes_are_reverted_and_merged(lake, sql, commit, version):
+    properties = f"'format-version' = '{version}', 'write.delete.mode' = 'merge-on-read'"
+    commit(
+        "main",
+        f"CREATE TABLE db.t (n bigint) USING iceberg PARTITIONED BY (truncate(10, n)) TBLPROPERTIES ({properties})",
+        "INSERT INTO db.t SELECT * FROM range(0, 4, 1, 1)",
+    )
+    commit("main", "DELETE FROM db.t WHERE n = 0")
+    # The second delete replaces the first's file, and the third removes the data file.
+    for condition in ("n = 1", "n >= 0"):
+        lake.run("revert", lake.address("main"), commit("main", f"DELETE FROM db.t WHERE {condition}"))
+        assert read(sql, "main") == [1, 2, 3]
+
+    lake.branch("job")
+    commit("job", "INSERT INTO db.t SELECT * FROM range(4, 6, 1, 1)", "DELETE FROM db.t WHERE n IN (2, 4)")
+    commit("main", "INSERT INTO db.t VALUES (10)")
+    row_ids = "SELECT n, _row_id FROM db.t WHERE n IN (1, 3, 10) ORDER BY n"
+    before = sql("main", row_ids) if version == 3 else None
+    merge(lake, "main", "job")
+    merge(lake, "job")
+    lake.collect()
+    assert read(sql, "main") == read(sql, "job") == [1, 3, 5, 10]
+    if version == 3:
+        assert sql("main", row_ids) == before
+        assert sql("main", "SELECT count(DISTINCT _row_id) FROM db.t") == [(4,)]

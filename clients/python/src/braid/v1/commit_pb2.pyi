@@ -463,3 +463,47 @@ class CommitSetResponse(_message.Message):
     COMMITS_FIELD_NUMBER: _ClassVar[int]
     commits: _containers.RepeatedCompositeFieldContainer[Commit]
     def __init__(self, commits: _Optional[_Iterable[_Union[Commit, _Mapping]]] = ...) -> None: ...
+
+class GetCommitJobRequest(_message.Message):
+    __slots__ = ("repository", "branch")
+    REPOSITORY_FIELD_NUMBER: _ClassVar[int]
+    BRANCH_FIELD_NUMBER: _ClassVar[int]
+    repository: str
+    branch: str
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ...) -> None: ...
+
+class GetCommitJobResponse(_message.Message):
+    __slots__ = ("job",)
+    JOB_FIELD_NUMBER: _ClassVar[int]
+    job: CommitJob
+    def __init__(self, job: _Optional[_Union[CommitJob, _Mapping]] = ...) -> None: ...
+
+class CommitJob(_message.Message):
+    __slots__ = ("user", "started_at", "restarts", "files_written", "worker_parts")
+    USER_FIELD_NUMBER: _ClassVar[int]
+    STARTED_AT_FIELD_NUMBER: _ClassVar[int]
+    RESTARTS_FIELD_NUMBER: _ClassVar[int]
+    FILES_WRITTEN_FIELD_NUMBER: _ClassVar[int]
+    WORKER_PARTS_FIELD_NUMBER: _ClassVar[int]
+    user: str
+    started_at: _timestamp_pb2.Timestamp
+    restarts: int
+    files_written: int
+    worker_parts: int
+    def __init__(self, user: _Optional[str] = ..., started_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., restarts: _Optional[int] = ..., files_written: _Optional[int] = ..., worker_parts: _Optional[int] = ...) -> None: ...
+
+class CancelCommitJobRequest(_message.Message):
+    __slots__ = ("repository", "branch", "only_own")
+    REPOSITORY_FIELD_NUMBER: _ClassVar[int]
+    BRANCH_FIELD_NUMBER: _ClassVar[int]
+    ONLY_OWN_FIELD_NUMBER: _ClassVar[int]
+    repository: str
+    branch: str
+    only_own: bool
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., only_own: bool = ...) -> None: ...
+
+class CancelCommitJobResponse(_message.Message):
+    __slots__ = ("cancelled",)
+    CANCELLED_FIELD_NUMBER: _ClassVar[int]
+    cancelled: bool
+    def __init__(self, cancelled: bool = ...) -> None: ...

@@ -195,10 +195,12 @@ class RefsProgress(_message.Message):
     def __init__(self, commits: _Optional[int] = ..., commits_total: _Optional[int] = ..., branches: _Optional[int] = ..., tags: _Optional[int] = ..., checked: _Optional[int] = ...) -> None: ...
 
 class DumpRefsRequest(_message.Message):
-    __slots__ = ("repository",)
+    __slots__ = ("repository", "all_commits")
     REPOSITORY_FIELD_NUMBER: _ClassVar[int]
+    ALL_COMMITS_FIELD_NUMBER: _ClassVar[int]
     repository: str
-    def __init__(self, repository: _Optional[str] = ...) -> None: ...
+    all_commits: bool
+    def __init__(self, repository: _Optional[str] = ..., all_commits: bool = ...) -> None: ...
 
 class DumpedRefs(_message.Message):
     __slots__ = ("manifest", "manifest_uri", "commits", "branches", "tags", "uncommitted", "uncommitted_branches")

@@ -26,7 +26,7 @@ from braid.v1 import object_pb2 as braid_dot_v1_dot_object__pb2
 from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x15\x62raid/v1/search.proto\x12\x08\x62raid.v1\x1a\x15\x62raid/v1/object.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb3\x01\n\rSearchRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x11\n\treference\x18\x02 \x01(\t\x12\x0e\n\x06prefix\x18\x03 \x01(\t\x12\r\n\x05query\x18\x04 \x01(\t\x12$\n\x05order\x18\x05 \x01(\x0e\x32\x15.braid.v1.SearchOrder\x12\x0f\n\x07presign\x18\x06 \x01(\x08\x12\x11\n\tpage_size\x18\x07 \x01(\r\x12\x12\n\npage_token\x18\x08 \x01(\t\"Z\n\rSearchResults\x12!\n\x04hits\x18\x01 \x03(\x0b\x32\x13.braid.v1.SearchHit\x12\r\n\x05total\x18\x02 \x01(\x04\x12\x17\n\x0fnext_page_token\x18\x03 \x01(\t\"j\n\tSearchHit\x12 \n\x06object\x18\x01 \x01(\x0b\x32\x10.braid.v1.Object\x12\x0b\n\x03url\x18\x02 \x01(\t\x12.\n\nexpires_at\x18\x03 \x01(\x0b\x32\x1a.google.protobuf.Timestamp*\x8b\x01\n\x0bSearchOrder\x12\x15\n\x11SEARCH_ORDER_PATH\x10\x00\x12\x19\n\x15SEARCH_ORDER_SMALLEST\x10\x01\x12\x18\n\x14SEARCH_ORDER_LARGEST\x10\x02\x12\x17\n\x13SEARCH_ORDER_OLDEST\x10\x03\x12\x17\n\x13SEARCH_ORDER_NEWEST\x10\x04\x32K\n\rSearchService\x12:\n\x06Search\x12\x17.braid.v1.SearchRequest\x1a\x17.braid.v1.SearchResultsB+\n\x08\x62raid.v1B\x0bSearchProtoP\x01Z\x10\x62raid/v1;braidv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x15\x62raid/v1/search.proto\x12\x08\x62raid.v1\x1a\x15\x62raid/v1/object.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xc7\x01\n\rSearchRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x11\n\treference\x18\x02 \x01(\t\x12\x0e\n\x06prefix\x18\x03 \x01(\t\x12\r\n\x05query\x18\x04 \x01(\t\x12$\n\x05order\x18\x05 \x01(\x0e\x32\x15.braid.v1.SearchOrder\x12\x0f\n\x07presign\x18\x06 \x01(\x08\x12\x11\n\tpage_size\x18\x07 \x01(\r\x12\x12\n\npage_token\x18\x08 \x01(\t\x12\x12\n\nomit_total\x18\t \x01(\x08\"Z\n\rSearchResults\x12!\n\x04hits\x18\x01 \x03(\x0b\x32\x13.braid.v1.SearchHit\x12\r\n\x05total\x18\x02 \x01(\x04\x12\x17\n\x0fnext_page_token\x18\x03 \x01(\t\"j\n\tSearchHit\x12 \n\x06object\x18\x01 \x01(\x0b\x32\x10.braid.v1.Object\x12\x0b\n\x03url\x18\x02 \x01(\t\x12.\n\nexpires_at\x18\x03 \x01(\x0b\x32\x1a.google.protobuf.Timestamp*\x8b\x01\n\x0bSearchOrder\x12\x15\n\x11SEARCH_ORDER_PATH\x10\x00\x12\x19\n\x15SEARCH_ORDER_SMALLEST\x10\x01\x12\x18\n\x14SEARCH_ORDER_LARGEST\x10\x02\x12\x17\n\x13SEARCH_ORDER_OLDEST\x10\x03\x12\x17\n\x13SEARCH_ORDER_NEWEST\x10\x04\x32K\n\rSearchService\x12:\n\x06Search\x12\x17.braid.v1.SearchRequest\x1a\x17.braid.v1.SearchResultsB+\n\x08\x62raid.v1B\x0bSearchProtoP\x01Z\x10\x62raid/v1;braidv1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -34,14 +34,14 @@ _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'braid.v1.search_pb2', _glob
 if not _descriptor._USE_C_DESCRIPTORS:
   _globals['DESCRIPTOR']._loaded_options = None
   _globals['DESCRIPTOR']._serialized_options = b'\n\010braid.v1B\013SearchProtoP\001Z\020braid/v1;braidv1'
-  _globals['_SEARCHORDER']._serialized_start=474
-  _globals['_SEARCHORDER']._serialized_end=613
+  _globals['_SEARCHORDER']._serialized_start=494
+  _globals['_SEARCHORDER']._serialized_end=633
   _globals['_SEARCHREQUEST']._serialized_start=92
-  _globals['_SEARCHREQUEST']._serialized_end=271
-  _globals['_SEARCHRESULTS']._serialized_start=273
-  _globals['_SEARCHRESULTS']._serialized_end=363
-  _globals['_SEARCHHIT']._serialized_start=365
-  _globals['_SEARCHHIT']._serialized_end=471
-  _globals['_SEARCHSERVICE']._serialized_start=615
-  _globals['_SEARCHSERVICE']._serialized_end=690
+  _globals['_SEARCHREQUEST']._serialized_end=291
+  _globals['_SEARCHRESULTS']._serialized_start=293
+  _globals['_SEARCHRESULTS']._serialized_end=383
+  _globals['_SEARCHHIT']._serialized_start=385
+  _globals['_SEARCHHIT']._serialized_end=491
+  _globals['_SEARCHSERVICE']._serialized_start=635
+  _globals['_SEARCHSERVICE']._serialized_end=710
 # @@protoc_insertion_point(module_scope)

@@ -22,7 +22,7 @@ SEARCH_ORDER_OLDEST: SearchOrder
 SEARCH_ORDER_NEWEST: SearchOrder
 
 class SearchRequest(_message.Message):
-    __slots__ = ("repository", "reference", "prefix", "query", "order", "presign", "page_size", "page_token")
+    __slots__ = ("repository", "reference", "prefix", "query", "order", "presign", "page_size", "page_token", "omit_total")
     REPOSITORY_FIELD_NUMBER: _ClassVar[int]
     REFERENCE_FIELD_NUMBER: _ClassVar[int]
     PREFIX_FIELD_NUMBER: _ClassVar[int]
@@ -31,6 +31,7 @@ class SearchRequest(_message.Message):
     PRESIGN_FIELD_NUMBER: _ClassVar[int]
     PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    OMIT_TOTAL_FIELD_NUMBER: _ClassVar[int]
     repository: str
     reference: str
     prefix: str
@@ -39,7 +40,8 @@ class SearchRequest(_message.Message):
     presign: bool
     page_size: int
     page_token: str
-    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., prefix: _Optional[str] = ..., query: _Optional[str] = ..., order: _Optional[_Union[SearchOrder, str]] = ..., presign: bool = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ...) -> None: ...
+    omit_total: bool
+    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., prefix: _Optional[str] = ..., query: _Optional[str] = ..., order: _Optional[_Union[SearchOrder, str]] = ..., presign: bool = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., omit_total: bool = ...) -> None: ...
 
 class SearchResults(_message.Message):
     __slots__ = ("hits", "total", "next_page_token")

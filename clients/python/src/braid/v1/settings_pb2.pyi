@@ -26,6 +26,14 @@ class SetDefaultBranchRequest(_message.Message):
     request_id: str
     def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., request_id: _Optional[str] = ...) -> None: ...
 
+class UpgradeRepositoryRequest(_message.Message):
+    __slots__ = ("repository", "request_id")
+    REPOSITORY_FIELD_NUMBER: _ClassVar[int]
+    REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    repository: str
+    request_id: str
+    def __init__(self, repository: _Optional[str] = ..., request_id: _Optional[str] = ...) -> None: ...
+
 class GetRepositoryMetadataRequest(_message.Message):
     __slots__ = ("repository",)
     REPOSITORY_FIELD_NUMBER: _ClassVar[int]

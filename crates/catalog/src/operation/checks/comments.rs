@@ -33,7 +33,13 @@ impl Context {
         let request = by.of("add comment", &[name.as_str(), &pull.to_string(), text]);
         let now = self.now();
         let id = comment_id(now, self.random().bytes());
-        let comment = &Comment { id, user: by.principal.clone(), text: text.to_owned(), time: now.seconds };
+        let comment = &Comment {
+            id,
+            user: by.principal.clone(),
+            user_id: by.user_number(),
+            text: text.to_owned(),
+            time: now.seconds,
+        };
         self.write(&request, name, name.as_str(), &|txn, _, repository| {
             Box::pin(async move {
                 load_pull(txn, &repository, pull).await?;
@@ -61,7 +67,10 @@ impl Context {
             Box::pin(async move {
                 let range = CheckKey::Comment.range(&repository.id, &[pull.as_bytes()]);
                 let comments = scan_all(txn, range, |_, row| Comment::from_row(row)).await?;
-                if !comments.iter().any(|comment| comment.id == id && comment.user == by.principal) {
+                if !comments
+                    .iter()
+                    .any(|comment| comment.id == id && comment.creator().is(&by.principal, by.user_id))
+                {
                     let message = format!("pull request {pull} has no such comment by '{}'", by.principal);
                     return Err(Error::new(Code::InvalidArgument, "comment", message));
                 }

@@ -151,7 +151,11 @@ impl Follower<'_> {
                 format!("hooks are due after an unknown change, '{kind}'"),
             )
         };
-        let by = RequestContext { principal: event.user, request: RequestId::new(event.request_id)? };
+        let by = RequestContext {
+            principal: event.user,
+            request: RequestId::new(event.request_id)?,
+            user_id: None,
+        };
         let (kind, place) = (
             ChangeKind::from_name(&kind).ok_or_else(unknown)?,
             (&self.repository, Arc::clone(&self.settings)),

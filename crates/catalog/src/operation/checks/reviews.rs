@@ -2,15 +2,16 @@
 
 use braid_boxed::boxed;
 use braid_kv::KeyRange;
-use braid_types::{Code, CommitId, Error, PullId, RefExpression, RepositoryName, Result};
+use braid_types::{Code, CommitId, Error, PullId, RefExpression, RepositoryId, RepositoryName, Result};
 use bytes::Bytes;
 
+use crate::checker::Reviews;
 use crate::context::Context;
 use crate::load::{load_branch, load_repository};
 use crate::operation::refs::pulls::{load_pull, not_open};
 use crate::record::check::{Approval, CheckKey, CommitStatus};
 use crate::record::request::Answer;
-use crate::record::{PullState, Row};
+use crate::record::{PullState, Row, pull};
 use crate::request_context::RequestContext;
 use crate::resolve::resolve;
 use crate::view::{Reads, scan_all};
@@ -18,18 +19,28 @@ use crate::view::{Reads, scan_all};
 /// Maximum number of approvals or comments of a pull request, and of statuses of a commit.
 const MOST: usize = 1_000;
 
+/// What a user says of a pull request.
+#[derive(Debug, Clone)]
+pub enum Review {
+    /// Approves the commit that the record names, which must be the head of the source.
+    Approve(Approval),
+    /// Withdraws the user's approval.
+    Withdraw,
+}
+
 impl Context {
-    /// Approves the head of a pull request's source, which must be `expected` if that is given. Or withdraws the approval.
+    /// Stores the caller's review of a pull request. `named` is the commit that the request names.
     #[boxed]
     pub async fn approve_pull(
         &self,
         name: &RepositoryName,
         id: PullId,
-        (expected, withdraws): (Option<CommitId>, bool),
+        named: Option<CommitId>,
+        review: &Review,
         by: &RequestContext,
     ) -> Result<()> {
-        let request =
-            by.of("approve", &[name.as_str(), &id.to_string(), &format!("{expected:?} {withdraws}")]);
+        let withdraws = matches!(review, Review::Withdraw);
+        let request = by.of("approve", &[name.as_str(), &id.to_string(), &format!("{named:?} {withdraws}")]);
         self.write(&request, name, name.as_str(), &|txn, _, repository| {
             Box::pin(async move {
                 let pull = load_pull(txn, &repository, id).await?;
@@ -37,34 +48,30 @@ impl Context {
                     return Err(not_open(&pull));
                 }
                 let key = CheckKey::Approval.key(&repository.id, &[id.as_bytes(), by.principal.as_bytes()]);
-                if withdraws {
-                    txn.delete(key);
-                } else {
+                // Of this and a merge of the pull request, the later one sees the earlier.
+                txn.lock(pull::key(&repository.id, id));
+                if let Review::Approve(approval) = review {
                     let refused =
                         |message: String| Err(Error::new(Code::InvalidArgument, id.to_string(), message));
                     let head = load_branch(txn, &repository, &pull.source).await?.head;
+                    // The name is enough to refuse: a user who was created again may be the same person.
                     if pull.author == by.principal {
                         return refused(format!(
                             "'{}' opened pull request {id}, so someone else must approve it",
                             pull.author
                         ));
                     }
-                    if let Some(expected) = expected.filter(|expected| *expected != head) {
+                    if approval.commit != head.to_hex() {
+                        let expected = &approval.commit;
                         return refused(format!(
                             "branch '{}' has moved from {expected} to {head}: review it again",
                             pull.source
                         ));
                     }
                     check_room(txn, CheckKey::Approval.range(&repository.id, &[id.as_bytes()]), &key).await?;
-                    txn.put(
-                        key,
-                        Approval {
-                            user: by.principal.clone(),
-                            commit: head.to_hex(),
-                            time: self.now().seconds,
-                        }
-                        .to_row(),
-                    );
+                    txn.put(key, approval.to_row());
+                } else {
+                    txn.delete(key);
                 }
                 Ok(Answer::Done)
             })
@@ -79,6 +86,22 @@ impl Context {
         let snapshot = self.snapshot().await?;
         let range = CheckKey::Approval.range(&load_repository(&snapshot, name).await?.id, &[id.as_bytes()]);
         scan_all(&snapshot, range, |_, row| Approval::from_row(row)).await
+    }
+
+    /// Returns the approvals of a pull request and the statuses of a commit, as far as they are asked for.
+    #[boxed]
+    pub async fn reviews(
+        &self,
+        repository: &RepositoryId,
+        pull: Option<PullId>,
+        commit: Option<CommitId>,
+    ) -> Result<Reviews> {
+        let asked = Reviews {
+            approval_rows: pull.map(|id| CheckKey::Approval.range(repository, &[id.as_bytes()])),
+            status_lock: commit.map(|id| CheckKey::Status.key(repository, &[id.as_bytes()])),
+            ..Reviews::default()
+        };
+        asked.read_from(&self.snapshot().await?).await
     }
 
     /// Sets the caller's status of this name on a commit, and returns that commit.
@@ -97,12 +120,11 @@ impl Context {
                 let fields = [commit.as_bytes(), status.as_bytes(), &[0], by.principal.as_bytes()];
                 let key = CheckKey::Status.key(&repository.id, &fields);
                 check_room(txn, CheckKey::Status.range(&repository.id, &fields[..1]), &key).await?;
+                txn.lock(CheckKey::Status.key(&repository.id, &fields[..1]));
                 let [name, state, description, user] =
                     [status, state, description, &by.principal].map(str::to_owned);
-                txn.put(
-                    key,
-                    CommitStatus { name, state, description, user, time: self.now().seconds }.to_row(),
-                );
+                let (user_id, time) = (by.user_number(), self.now().seconds);
+                txn.put(key, CommitStatus { name, state, description, user, time, user_id }.to_row());
                 Ok(Answer::Commit(commit))
             })
         })

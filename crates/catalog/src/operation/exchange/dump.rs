@@ -1,14 +1,15 @@
 //! Dumps of refs. The commits, branches and tags of one snapshot are written as files beside the trees,
-//! followed by the [supplement](super::supplement) and the manifest.
+//! followed by flat copies of paged trees, the [supplement](super::supplement) and the manifest.
 //!
 //! A dump changes no ref, and an interrupted one leaves only unreferenced files. Staged changes are not dumped.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_kv::{KeyRange, ScanOptions, Snapshot};
 use braid_tree::{LabelledReader, LabelledWriter, Labels, RangeStore, Record, TreeFormat};
-use braid_types::{BranchName, Code, Error, MetarangeId, RefsProgress, RepositoryName, Result};
+use braid_types::{BranchName, Code, CommitId, Error, MetarangeId, RefsProgress, RepositoryName, Result};
 use bytes::Bytes;
 
 use super::supplement::Supplement;
@@ -17,6 +18,7 @@ use crate::context::Context;
 use crate::deletion::FileUsage;
 use crate::load::load_repository;
 use crate::packed::load_packs;
+use crate::paged_trees::is_paged;
 use crate::record::{self, BranchRecord, RepositoryRecord};
 use crate::refs_dump::{self, RefsManifest};
 use crate::storage::Folder;
@@ -56,7 +58,7 @@ pub struct Dump {
     snapshot: Arc<dyn Snapshot>,
     ranges: Arc<dyn RangeStore>,
     format: TreeFormat,
-    /// `None` when the dump is done.
+    /// `None` when all three trees are written.
     part: Option<Part>,
     /// The trees that are finished, in the order of the parts.
     finished: Vec<MetarangeId>,
@@ -64,6 +66,11 @@ pub struct Dump {
     uncommitted: u64,
     uncommitted_branches: Vec<BranchName>,
     supplement: Supplement,
+    /// Whether all commits get flat copies of their trees, and not only those of branches and tags.
+    all_commits: bool,
+    /// The paged trees that still need a flat copy.
+    paged: BTreeSet<MetarangeId>,
+    is_done: bool,
 }
 
 /// One of the three trees while it is written.
@@ -113,6 +120,9 @@ impl Context {
             repository,
             snapshot,
             part: None,
+            all_commits: false,
+            paged: BTreeSet::new(),
+            is_done: false,
             finished: Vec::new(),
             counts: RefsProgress::default(),
             uncommitted: 0,
@@ -124,6 +134,12 @@ impl Context {
 }
 
 impl Dump {
+    /// Sets whether lakeFS must be able to read the paged trees of all commits, and not only those of branches and tags.
+    #[must_use]
+    pub fn of_all_commits(self, all_commits: bool) -> Self {
+        Self { all_commits, ..self }
+    }
+
     /// Returns the storage namespace that the dump is written to.
     pub fn storage_namespace(&self) -> &Arc<str> {
         &self.repository.storage_namespace
@@ -136,11 +152,16 @@ impl Dump {
     /// [`braid_types::Code::Corrupt`] for a damaged record, and store errors. Do not call again after an
     /// error.
     pub async fn next(&mut self) -> Result<Option<DumpEvent>> {
-        let Some(part) = self.part.take() else {
+        if self.is_done {
             return Ok(None);
-        };
-        self.part = self.step(part).await?;
-        if self.part.is_some() {
+        }
+        if let Some(part) = self.part.take() {
+            self.part = self.step(part).await?;
+        } else if let Some(tree) = self.paged.pop_first() {
+            self.context.write_flat_copy(&self.repository, tree).await?;
+        }
+        self.is_done = self.part.is_none() && self.paged.is_empty();
+        if !self.is_done {
             return Ok(Some(DumpEvent::Progress(self.counts)));
         }
         let manifest = self.manifest();
@@ -236,7 +257,11 @@ impl Dump {
                 self.supplement
                     .made_at
                     .extend(record::commit::made_at(value)?.map(|time| (id.to_hex(), time)));
-                refs_dump::commit_record(&id, &record::commit::decode(&id, value)?)
+                let commit = record::commit::decode(&id, value)?;
+                if self.all_commits && !self.supplement.collected.contains_key(&id.to_hex()) {
+                    self.paged.extend(commit.metarange.filter(is_paged));
+                }
+                refs_dump::commit_record(&id, &commit)
             }
             Kind::Branches => {
                 let name = record::branch::parse_key(repository, key)?;
@@ -244,15 +269,27 @@ impl Dump {
                 let record = refs_dump::branch_record(&name, &branch.head);
                 self.counts.branches += 1;
                 self.supplement.hidden_branches.extend(branch.hidden.then(|| name.to_string()));
+                self.note_target(&branch.head).await?;
                 self.look_for_changes(name, &branch).await?;
                 Ok(record)
             }
             Kind::Tags => {
                 let name = record::tag::parse_key(repository, key)?;
                 self.counts.tags += 1;
-                Ok(refs_dump::tag_record(&name, &record::tag::decode(value)?))
+                let commit = record::tag::decode(value)?;
+                self.note_target(&commit).await?;
+                Ok(refs_dump::tag_record(&name, &commit))
             }
         }
+    }
+
+    /// Notes that the tree of a ref needs a flat copy, if it is paged.
+    async fn note_target(&mut self, commit: &CommitId) -> Result<()> {
+        if self.repository.has_pages {
+            let commit = self.context.load_commit(&self.snapshot, &self.repository, commit).await?;
+            self.paged.extend(commit.metarange.filter(is_paged));
+        }
+        Ok(())
     }
 
     async fn look_for_changes(&mut self, name: BranchName, branch: &BranchRecord) -> Result<()> {

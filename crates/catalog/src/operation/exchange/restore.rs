@@ -212,6 +212,7 @@ impl Context {
                 created: self.now(),
                 state: RepositoryState::Active,
                 format_version: FORMAT_VERSION,
+                has_pages: false,
                 fence_lanes: self.parts.kv.lanes(),
                 gc_epoch: 0,
                 is_deleting_files: false,

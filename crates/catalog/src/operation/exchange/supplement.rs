@@ -10,7 +10,7 @@ use bytes::Bytes;
 use futures::TryStreamExt;
 use prost::Message;
 
-use crate::record::check::{self, CheckedRepository};
+use crate::record::check::{self, CheckKey, CheckedRepository};
 use crate::record::gc::{self, Expiry, GcKey};
 use crate::record::{CheckState, HookMode, RepositoryRecord, Row, attributes, setting};
 use crate::refs_dump::RefsManifest;
@@ -46,6 +46,8 @@ pub(super) struct Supplement {
     checks_revision: u64,
     #[prost(enumeration = "HookMode", tag = "11")]
     hooks: i32,
+    #[prost(message, repeated, tag = "12")]
+    script_authors: Vec<KeptRow>,
 }
 
 /// A row of the key-value store, with the part of its key that follows the repository's id.
@@ -81,6 +83,7 @@ impl Supplement {
             event_retention_days: repository.options.event_retention_days,
             settings: scan_all(reads, setting::range(id), kept).await?,
             attributes: scan_all(reads, attributes::range(id), kept).await?,
+            script_authors: scan_all(reads, CheckKey::ScriptAuthor.range(id, &[]), kept).await?,
             collected,
             checks_revision: repository.checks.revision,
             hooks: repository.checks.hooks.into(),
@@ -108,10 +111,14 @@ impl Supplement {
         CheckState { revision: self.checks_revision, hooks: self.hooks() }
     }
 
-    /// Returns the rows of settings and attributes for a repository.
+    /// Returns the rows of settings, attributes and the authors of scripts for a repository.
     pub(super) fn rows(&self, repository: &RepositoryRecord) -> Vec<(Bytes, Bytes)> {
         let id = &repository.id;
-        let tables = [(setting::range(id), &self.settings), (attributes::range(id), &self.attributes)];
+        let tables = [
+            (setting::range(id), &self.settings),
+            (attributes::range(id), &self.attributes),
+            (check::range(id), &self.script_authors),
+        ];
         let mut rows = Vec::new();
         for (range, kept) in tables {
             rows.extend(

@@ -14,29 +14,40 @@ use crate::view::scan_all;
 
 impl Context {
     /// Stores a consumer's position, or with `None` deletes the consumer. Works in read-only repositories too.
+    /// `on_foreign` is the error for a consumer that another user has created, if the caller may not change those.
     #[boxed]
     pub async fn set_consumer(
         &self,
         repository: &RepositoryName,
         name: &ConsumerName,
         position: Option<&Position>,
+        on_foreign: Option<&Error>,
         by: &RequestContext,
     ) -> Result<()> {
         let record = &ConsumerRecord {
             name: name.to_string(),
             position: position.map(Position::to_string).unwrap_or_default(),
+            owner: by.principal.clone(),
+            owner_id: by.user_number(),
         };
         let request = by.of("set consumer", &[repository.as_str(), &record.name, &record.position]);
         self.write_even_if_read_only(&request, name.as_str(), &|txn, _| {
             Box::pin(async move {
                 let repository = load_repository(txn, repository).await?;
                 let key = FeedKey::Consumer.key(&repository.id, name.as_str(), 0);
+                let found = load_row::<ConsumerRecord>(txn, &key).await?;
+                let is_foreign =
+                    found.as_ref().is_some_and(|found| !found.creator().is(&by.principal, by.user_id));
+                if let Some(refusal) = on_foreign.filter(|_| is_foreign) {
+                    return Err(refusal.clone());
+                }
                 match position {
                     Some(position) => {
                         check_position(txn, &repository, position).await?;
-                        txn.put(key, record.to_row());
+                        let found = found.unwrap_or_else(|| record.clone());
+                        txn.put(key, ConsumerRecord { position: record.position.clone(), ..found }.to_row());
                     }
-                    None if txn.get(&key).await?.is_some() => txn.delete(key),
+                    None if found.is_some() => txn.delete(key),
                     None => return Err(not_found(&repository, "consumer", name)),
                 }
                 Ok(Answer::Done)

@@ -13,7 +13,7 @@ use crate::record::pending_changes::PendingChanges;
 use crate::record::ref_change::{RefChange, RefEvent};
 use crate::record::{Layer, RepositoryRecord};
 use crate::request_context::RequestContext;
-use crate::view::Reads;
+use crate::view::{Reads, value_in};
 
 /// Builds the complete events of one repository.
 pub(super) struct EventMaker<'a> {
@@ -62,13 +62,8 @@ impl EventMaker<'_> {
 
     /// Looks up a path's entry; `None` if its tree is lost, which must not stop the feed.
     async fn entry(&self, path: &Bytes, state: PathState) -> Result<Option<Option<Entry>>> {
-        let record = match state {
-            PathState::Put(value) => Ok(Some(Record { key: path.clone(), value })),
-            PathState::Deleted | PathState::Committed { tree: None, .. } => Ok(None),
-            PathState::Committed { tree, at } => {
-                braid_tree::lookup(&*self.ranges, tree, at.as_ref().unwrap_or(path)).await
-            }
-        };
+        let value = value_in(&*self.ranges, path, &state).await;
+        let record = value.map(|value| value.map(|value| Record { key: path.clone(), value }));
         match record.and_then(|record| record.as_ref().map(Record::entry).transpose()).map_err(Error::from) {
             Err(error) if error.code() == Code::Corrupt => {
                 tracing::warn!(repository = %self.repository.name, %error, "an event lacks an entry");
@@ -104,7 +99,7 @@ impl EventMaker<'_> {
             made.reference.clear();
         }
         let (kind, path, source, tree) = match what.layer {
-            None | Some(Layer::Staged(_)) => return Ok(made),
+            None | Some(Layer::Staged(_) | Layer::Delta { .. }) => return Ok(made),
             Some(Layer::Moved { from, to }) => (EventKind::DirectoryMoved, to, from.to_string(), None),
             Some(Layer::Erased(prefix)) => (EventKind::DirectoryDeleted, prefix, String::new(), None),
             Some(Layer::Grafted { prefix, tree }) => {

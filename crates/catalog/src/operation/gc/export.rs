@@ -40,10 +40,11 @@ impl Context {
             let commits = roots.graph.iter().filter(|(id, _)| {
                 roots.expired.get(id).map_or(retained.contains(id), |expiry| !expiry.is_final)
             });
-            (
-                format!("commits/run_id={id}/commits.csv"),
-                commits_csv(commits.map(|(id, node)| (*id, node.tree))),
-            )
+            let commits: Vec<_> = commits.map(|(id, node)| (*id, node.tree)).collect();
+            for tree in commits.iter().filter_map(|(_, tree)| *tree).collect::<HashSet<_>>() {
+                self.write_flat_copy(repository, tree).await?;
+            }
+            (format!("commits/run_id={id}/commits.csv"), commits_csv(commits.into_iter()))
         };
         self.files(repository, Folder::GcExports)?.write(&name, content).await?;
         Ok((id, [Folder::GcExports.key(), &name].concat()))

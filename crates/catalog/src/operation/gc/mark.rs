@@ -4,6 +4,7 @@ use std::collections::HashSet;
 use std::sync::Arc;
 
 use braid_gc::{Address, Ledger, Partition, Pins, Progress, Scope, Update};
+use braid_tree::FileId;
 use braid_types::{Result, Time, xid};
 use bytes::Bytes;
 
@@ -19,8 +20,8 @@ use crate::record::{RepositoryRecord, Row};
 use crate::storage::Folder;
 use crate::view::{Reads, scan_all};
 
-/// The folder of trees in a storage namespace.
-pub(super) const TREES: &str = "_lakefs/";
+/// The folders of trees in a storage namespace.
+const TREES: [&str; 2] = [FileId::LAKEFS_FOLDER, FileId::PAGES_FOLDER];
 
 /// Marks one repository, for a run or a plan.
 pub(super) struct Marker<'a> {
@@ -148,7 +149,9 @@ impl<'a> Marker<'a> {
                 partitions.iter().map(|partition| format!("data/{}/", xid::encode(*partition))).collect()
             }
             None => {
-                self.list(&mut update, &format!("{}{TREES}", self.places[0])).await?;
+                for trees in TREES {
+                    self.list(&mut update, &format!("{}{trees}", self.places[0])).await?;
+                }
                 vec!["data/".to_owned()]
             }
         };
@@ -172,7 +175,7 @@ impl<'a> Marker<'a> {
             after = Some(last.address.clone());
             page.retain(|found| found.mtime.seconds >= self.own_since);
             for found in page {
-                if !folder.ends_with(TREES) {
+                if !TREES.iter().any(|trees| folder.ends_with(trees)) {
                     update.found_object(&found.address, found.size).await?;
                 } else if let Ok(id) = found.address[folder.len()..].parse()
                     && found.mtime.seconds + self.grace() <= self.now

@@ -38,12 +38,19 @@ impl Job<'_> {
         let (ranges, mut incomplete) = (self.context.ranges(&self.repository).await?, HashSet::new());
         let mut stored = HashSet::new();
         for (commit, tree) in trees {
-            let mut files = HashSet::from([FileId::from(tree)]);
-            match ranges.metarange(&tree).await {
-                Err(TreeError::Missing { .. }) => {}
-                read => files.extend(read?.ranges().iter().map(|range| FileId::from(range.id))),
+            let (mut files, mut listed) = (HashSet::new(), vec![FileId::from(tree)]);
+            while let Some(file) = listed.pop() {
+                if !stored.contains(&file)
+                    && files.insert(file)
+                    && let FileId::Metarange(id) = file
+                {
+                    match ranges.metarange(&id).await {
+                        Err(TreeError::Missing { .. }) => {}
+                        read => listed.extend(read?.files().map(|(file, _)| file)),
+                    }
+                }
             }
-            match self.context.missing_files(&self.repository, &files - &stored).await?.is_empty() {
+            match self.context.missing_files(&self.repository, files.clone()).await?.is_empty() {
                 true => stored.extend(files),
                 false => drop(incomplete.insert(commit)),
             }

@@ -162,13 +162,13 @@ impl Roots {
             .collect()
     }
 
-    /// Returns the trees of grafts and of recent imports.
+    /// Returns the trees of layers and of recent imports.
     pub(super) fn uncommitted_trees(&self) -> Vec<MetarangeId> {
         let imported = self.imports.iter().filter_map(|import| match import.state {
             ImportState::Finished { tree, .. } => tree,
             _ => None,
         });
-        self.branches.iter().flat_map(|(_, branch)| branch.grafts()).chain(imported).collect()
+        self.branches.iter().flat_map(|(_, branch)| branch.layer_trees()).chain(imported).collect()
     }
 
     /// Returns all trees except those of permanently expired commits.

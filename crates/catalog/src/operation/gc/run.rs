@@ -66,13 +66,12 @@ async fn collect(job: &Job<'_>, store: &dyn GcStore) -> Result<()> {
     let cutoff = marker.now.saturating_sub(quarantine_seconds);
     let mut collection = Collection { job, marker, ledger, cutoff };
     collection.spare_backups(&job.guard()).await?;
-    let cutoff = collection.cutoff;
     let roots = Box::pin(collection.expire()).await?;
     collection.mark(&roots, full).await?;
-    let has_due_commits = !roots.quarantined(cutoff).is_empty();
+    let has_due_commits = !roots.quarantined(collection.cutoff).is_empty();
     let packed = if has_due_commits { Box::pin(collection.pack(&roots)).await? } else { 0 };
     drop(roots);
-    if has_due_commits || collection.ledger.manifest.has_due(cutoff) {
+    if has_due_commits || collection.ledger.manifest.has_due(collection.cutoff) {
         Box::pin(collection.sweep(packed)).await?;
     }
     Box::pin(job.collect_table_files(&collection.marker)).await?;
@@ -141,7 +140,7 @@ impl Collection<'_> {
                     ));
                     return Ok(roots);
                 }
-                self.pack(&roots).await?;
+                self.pack_without(&incomplete).await?;
             }
             packed => drop(packed?),
         }
@@ -188,8 +187,12 @@ impl Collection<'_> {
             Err(error) if error.code() == Code::Corrupt => {}
             packed => return packed,
         }
-        // Commits that are due may have lost files. Their changes count as their children's from now on.
-        self.make_final(&self.find_incomplete(roots, self.cutoff).await?, 0).await?;
+        self.pack_without(&self.find_incomplete(roots, self.cutoff).await?).await
+    }
+
+    /// Packs all commits but these, which are due and have lost files. Their changes count as their children's from now on.
+    async fn pack_without(&self, incomplete: &[(CommitId, Expiry)]) -> Result<u64> {
+        self.make_final(incomplete, 0).await?;
         self.job.pack().await
     }
 

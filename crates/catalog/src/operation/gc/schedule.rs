@@ -34,6 +34,7 @@ impl Context {
                 let by = RequestContext {
                     principal: String::new(),
                     request: RequestId::new(format!("gc-{}-{now}", repository.id))?,
+                    user_id: None,
                 };
                 self.start_gc(&repository.name, &GcOptions::default(), &by).await?;
             }

@@ -1,5 +1,6 @@
-//! Deletion of garbage: metaranges, then ranges, then data, so that any tree that can be opened is complete.
+//! Deletion of garbage: metaranges from the top down, then ranges, then data, so that any tree that can be opened is complete.
 
+use std::cmp::Reverse;
 use std::collections::HashSet;
 use std::time::Duration;
 
@@ -11,10 +12,10 @@ use bytes::Bytes;
 
 use super::GcStore;
 use super::job::Job;
-use super::mark::TREES;
 use super::roots::load_pending;
 use crate::deletion::{DeletionGuard, FileUsage, Permit};
 use crate::load::reload_repository;
+use crate::paged_trees::is_paged;
 use crate::record::Row;
 use crate::record::gc::{Condemnation, GcKey};
 use crate::record::gc_run::GcRun;
@@ -131,9 +132,9 @@ impl Sweep<'_> {
         let pending = load_pending(&job.context.snapshot().await?, &job.repository.id).await?;
         let mut due = self.ledger.due_files(self.cutoff).await?;
         due.retain(|file| !pending.contains(&file.id) && !self.pinned.contains(&file.id));
-        let (metaranges, ranges): (Vec<_>, Vec<_>) =
-            due.into_iter().partition(|file| matches!(file.id, FileId::Metarange(_)));
-        for files in metaranges.chunks(self.job.batch()).chain(ranges.chunks(self.job.batch())) {
+        due.sort_by_key(|file| Reverse(file.id.kind()));
+        let levels = due.chunk_by(|left, right| left.id.kind() == right.id.kind());
+        for files in levels.flat_map(|level| level.chunks(job.batch())).collect::<Vec<_>>() {
             if job.is_paused() {
                 break;
             }
@@ -177,9 +178,9 @@ impl Sweep<'_> {
 
 /// Returns the keys of the objects that belong to a file.
 fn keys_of(file: FileId) -> Vec<String> {
-    let mut keys = vec![format!("{TREES}{}", file.to_hex())];
-    if let FileId::Range(id) = file {
-        keys.push([Folder::Search.key(), &Index::file_name(&id)].concat());
-    }
-    keys
+    let derived = match file {
+        FileId::Range(id) => Some([Folder::Search.key(), &Index::file_name(&id)].concat()),
+        FileId::Metarange(id) => is_paged(&id).then(|| [Folder::FlatCopies.key(), &id.to_hex()].concat()),
+    };
+    [file.key()].into_iter().chain(derived).collect()
 }

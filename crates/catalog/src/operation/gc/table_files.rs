@@ -1,13 +1,14 @@
 //! The files of Iceberg tables. They are in no tree: an entry names a metadata file, and the others are reached from there.
 //!
 //! Garbage comes back to life only in two ways. A writer commits new files, which it must do within the grace time. Or a metadata
-//! file is registered, which is refused once it is on the stored list of garbage.
+//! file is registered, which is refused while a run is deleting, and once a file of that table is gone.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
 use braid_gc::{Progress, TreeState};
 use braid_tree::FileId;
-use braid_types::{MetarangeId, Result};
+use braid_types::{MetarangeId, Result, Time};
+use futures::TryStreamExt;
 use futures::future::try_join_all;
 
 use super::borrowers::tree_reader;
@@ -17,9 +18,13 @@ use super::roots::Roots;
 use crate::context::Context;
 use crate::deletion::FileUsage;
 use crate::ownership::load_ownership;
-use crate::record::RepositoryRecord;
+use crate::record::gc::{Deadline, GcKey, TableClaim, subject};
+use crate::record::gc_run::Phase;
+use crate::record::{RepositoryRecord, Row};
 use crate::storage::Folder;
+use crate::table_claims::KEY_BYTES;
 use crate::table_store::{TableFile, TableFileKind, TableGarbage, TableStore};
+use crate::view::{scan_all, scan_rows};
 
 /// Number of files that are read concurrently.
 const READ_AT_ONCE: usize = 8;
@@ -189,7 +194,7 @@ impl Job<'_> {
     /// Puts the files that no table reaches into quarantine, and deletes those whose quarantine has ended.
     pub(super) async fn collect_table_files(&self, marker: &Marker<'_>) -> Result<()> {
         let Some(mut reach) = Reach::new(self.context, &self.repository, self) else { return Ok(()) };
-        let (tables, namespace) = (reach.tables, &self.repository.storage_namespace);
+        let tables = reach.tables;
         // Listed first, so that the roots are newer than every file.
         let mut files = reach.list(marker).await?;
         if files.is_empty() {
@@ -197,7 +202,7 @@ impl Job<'_> {
         }
         reach.mark_current_roots(marker).await?;
         files.retain(|file| reach.is_garbage(&file.key));
-        let (known, now) = (tables.garbage(namespace).await?, self.context.checked_now().await?.seconds);
+        let (known, now) = (self.known_garbage(tables).await?, self.context.checked_now().await?.seconds);
         // The list is in the bucket, so its dates may be from before a restore that brought the files back into use.
         let earliest = match marker.is_first_run {
             true => now,
@@ -214,7 +219,9 @@ impl Job<'_> {
         let cutoff = guard.oldest_hold().await?.map_or(cutoff, |hold| hold.cutoff.min(cutoff));
         files.retain(|file| !file.is_young && since(file) <= cutoff);
         if !files.is_empty() {
-            // A table may have been registered before the list was stored.
+            self.run.lock().set_phase(Phase::Deleting);
+            self.save_progress().await?;
+            // A table may have been registered before the phase was stored.
             reach.mark_current_roots(marker).await?;
             files.retain(|file| reach.is_garbage(&file.key));
             for files in files.chunks(self.batch()) {
@@ -237,6 +244,41 @@ impl Job<'_> {
         if let Some(doubt) = reach.doubt() {
             self.run.lock().note.get_or_insert(doubt);
         }
-        Ok(())
+        self.update_claims(reach, &garbage, Time::from_seconds(marker.now)).await
+    }
+
+    /// Returns the last run's list, without the folders that have been in use since. A backup from that time may need them.
+    async fn known_garbage(&self, tables: &dyn TableStore) -> Result<TableGarbage> {
+        let mut known = tables.garbage(&self.repository.storage_namespace).await?;
+        let range = GcKey::RevivedTable.range(&self.repository.id);
+        let revived = scan_all(&self.context.snapshot().await?, range, |key, row| {
+            Ok((subject::<Vec<u8>>(key)?, Deadline::from_row(row)?.time))
+        })
+        .await?;
+        let revived: HashMap<_, _> = revived.into_iter().collect();
+        known.retain(|key, since| {
+            *since > folder_of(key).and_then(|folder| revived.get(folder.as_bytes()).copied())
+        });
+        Ok(known)
+    }
+
+    /// Claims every file that a table names, and frees the names of garbage that is no longer `stored`.
+    async fn update_claims(&self, mut reach: Reach<'_>, stored: &TableGarbage, started: Time) -> Result<()> {
+        let (id, snapshot) = (&self.repository.id, self.context.snapshot().await?);
+        let (mut claims, mut changes) = (scan_rows(&snapshot, GcKey::TableClaim.range(id)), Vec::new());
+        while let Some((row_key, row)) = claims.try_next().await? {
+            let key = String::from_utf8_lossy(subject(&row_key)?);
+            let is_gone = reach.is_garbage(&key) && !stored.contains_key(&*key);
+            reach.reached.remove(&*key);
+            if is_gone && !self.context.is_recent_claim(&TableClaim::from_row(&row)?, started) {
+                changes.push((row_key, None));
+            }
+            self.step(0).await?;
+        }
+        let claim = TableClaim { time: started.seconds, writer: Vec::new() }.to_row();
+        for key in reach.reached.into_iter().filter(|key| key.len() <= KEY_BYTES) {
+            changes.push((GcKey::TableClaim.key(id, key.as_bytes()), Some(claim.clone())));
+        }
+        self.write(changes).await
     }
 }

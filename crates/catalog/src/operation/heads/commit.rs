@@ -41,10 +41,8 @@ impl HeadUpdate for CommitRequest {
     async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         let (context, repository) = (plan.context, step.repository);
         repository.protection.check(&repository.name, &self.branch, DirectChange::Commit)?;
-        let branch = plan.branch(repository, &self.branch).await?;
+        let (branch, folded) = plan.fold_own_layers(step, &self.branch).await?;
         let head = context.load_commit(&plan.draft, repository, &branch.head).await?;
-        let ranges = plan.ranges(repository).await?;
-        let folded = context.fold_layers(&ranges, repository, &branch, plan.draft.snapshot()).await?;
         if !self.allow_empty && !plan.has_changes(repository, &branch, &folded).await? {
             plan.settle_layers(repository, &self.branch, &branch, folded.tree).await?;
             return Err(nothing_to_commit(&self.branch, folded.tree != head.metarange));

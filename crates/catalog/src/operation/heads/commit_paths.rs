@@ -20,6 +20,7 @@ use super::take_paths::Addresses;
 use crate::checker::ChangeKind;
 use crate::commit_text::CommitText;
 use crate::operation::layers::flatten::whole;
+use crate::operation::layers::fold::FoldedLayers;
 use crate::path_set::{PathSet, ends_after};
 use crate::protection::DirectChange;
 use crate::record;
@@ -65,10 +66,9 @@ impl HeadUpdate for CommitPaths {
     async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         let (context, repository, name) = (plan.context, step.repository, &self.commit.branch);
         repository.protection.check(&repository.name, name, DirectChange::Commit)?;
-        let branch = plan.branch(repository, name).await?;
+        let (branch, FoldedLayers { tree: seen, .. }) = plan.fold_own_layers(step, name).await?;
         let head = context.load_commit(&plan.draft, repository, &branch.head).await?;
         let ranges = plan.ranges(repository).await?;
-        let seen = context.fold_layers(&ranges, repository, &branch, plan.draft.snapshot()).await?.tree;
         self.refuse_unknown_paths(&ranges, [seen, branch.base], &step.visible(name)).await?;
         let paths = PathSet::new(self.names());
         let tree = plan.take_paths(repository, branch.base, seen, &paths, Addresses::Taken).await?;

@@ -1,7 +1,7 @@
 //! Commits of trees that are already in the repository's storage, for tools that write trees themselves.
 
 use braid_boxed::boxed;
-use braid_tree::{Metarange, TreeError};
+use braid_tree::{Metarange, MetarangeKind, TreeError};
 use braid_types::{BranchName, Code, CommitId, Error, IdentityHasher, MetarangeId, RepositoryName, Result};
 
 use super::head_update::HeadUpdate;
@@ -47,17 +47,20 @@ impl HeadUpdate for CommitTree {
         // The tree's references are unknown: they may point to garbage, or to another repository's data.
         refuse_deleted_places(&plan.draft, &[&format!("{}/", repository.storage_namespace)]).await?;
         plan.context.note_borrowed(repository, &[""]).await?;
-        let ranges = plan.ranges(repository).await?;
+        let (ranges, tree) = (plan.ranges(repository).await?, self.tree);
         // It may be cached from another repository.
         let count = match ranges.file(self.tree.into()).await {
-            Ok(file) => Metarange::decode(&self.tree, file)?.count(),
-            Err(TreeError::Missing { .. }) => return Err(no_metarange(&repository.name, self.tree)),
+            Ok(file) if MetarangeKind::of(&tree).is_tree() => {
+                plan.context.pool().run(move || Metarange::decode(&tree, file)).await?.count()
+            }
+            Ok(_) | Err(TreeError::Missing { .. }) => return Err(no_metarange(&repository.name, self.tree)),
             Err(error) => return Err(error.into()),
         };
         let head = plan.context.load_commit(&plan.draft, repository, &branch.head).await?;
         if count == 0 && braid_tree::open_tree(&*ranges, head.metarange).await?.count() > 0 {
             return Err(no_objects(self));
         }
+        plan.context.note_pages(repository, &[tree]).await?;
         let parents = [(branch.head, head.generation)];
         let made = self.text.clone().commit(plan.context.now(), &parents, Some(self.tree));
         plan.advance(step, &self.branch, made, ReaderView::Changed).await

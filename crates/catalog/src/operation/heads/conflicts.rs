@@ -7,11 +7,10 @@ use braid_boxed::boxed;
 use braid_tree::{Conflict, Conflicts, Record, Strategy};
 use braid_types::{BranchName, Code, Error, ObjectPath, RefExpression, RepositoryName, Result};
 
-use super::combining::Combining;
 use super::head_update::HeadUpdate;
 use super::merge::{MergeRequest, Rules, Sides};
 use super::pick::{Direction, PickRequest, sides};
-use super::tables::TableDecisions;
+use super::tables::{MergeSite, TableDecisions};
 use crate::choices::Choices;
 use crate::context::Context;
 use crate::load::{load_branch, load_repository};
@@ -140,10 +139,11 @@ impl Context {
         for side in refs {
             commits.push(resolve(self, &snapshot, &repository, side).await?.committed(side)?.commit);
         }
-        let base = self.base_tree(&snapshot, &repository, commits[0], commits[1]).await?;
+        let (base_commit, base) = self.base_tree(&snapshot, &repository, commits[0], commits[1]).await?;
         let destination = self.live_tree(&snapshot, &repository, &commits[0]).await?;
         let source = self.live_tree(&snapshot, &repository, &commits[1]).await?;
-        self.conflicts(&snapshot, repository, Sides { base, destination, source, is_pick: false }, rules)
+        let commits = [base_commit, commits[0], commits[1]].map(Some);
+        self.conflicts(&snapshot, repository, Sides { base, destination, source, commits, pick: None }, rules)
             .await
     }
 
@@ -159,7 +159,9 @@ impl Context {
         let branch = load_branch(&snapshot, &repository, &pick.branch).await?;
         let picked = resolve(self, &snapshot, &repository, &pick.commit).await?.committed(&pick.commit)?;
         let destination = self.live_tree(&snapshot, &repository, &branch.head).await?;
-        let sides = sides(self, &snapshot, &repository, pick, picked.commit, destination, direction).await?;
+        let sides =
+            sides(self, &snapshot, &repository, pick, picked.commit, (branch.head, destination), direction)
+                .await?;
         self.conflicts(&snapshot, repository, sides, pick.rules()?).await
     }
 
@@ -168,20 +170,20 @@ impl Context {
         reads: &dyn Reads,
         repository: RepositoryRecord,
         sides: Sides,
-        Rules { strategy, choices, combines }: Rules<'_>,
+        rules @ Rules { strategy, choices, .. }: Rules<'_>,
     ) -> Result<MergeConflicts> {
         let ranges = self.ranges(&repository).await?;
-        let combining =
-            Combining { context: self, reads, repository: &repository, asked: combines, is_trial: true };
-        let tables = Box::pin(TableDecisions::new((&ranges, combining), sides, strategy, choices)).await?;
+        let site =
+            MergeSite { context: self, reads, repository: &repository, ranges: &ranges, is_trial: true };
+        let tables = TableDecisions::new(site, sides, rules).await?;
         let Sides { base, destination, source, .. } = sides;
         let conflicts = (strategy == Strategy::Refuse)
             .then(|| Conflicts::new(ranges, self.pool(), base, destination, source));
         Ok(MergeConflicts {
             conflicts,
-            choices: tables.combined.choices(choices)?,
+            choices: tables.outcomes.choices(choices)?,
             unresolved: None,
-            in_tables: tables.into_refused_paths().collect(),
+            in_tables: tables.into_refused_paths().into(),
             namespace: repository.storage_namespace,
         })
     }

@@ -1,14 +1,85 @@
-//! Holding a step to the paths that its caller may change and see.
+//! Holding a step to the state that its caller expects, and to the paths that it may change and see.
 
 use braid_policy::PathFilter;
-use braid_tree::{Diff, TreeId, prefix_end};
-use braid_types::{BranchName, Code, Error, Result};
+use braid_tree::{Conflicts, Diff, TreeId};
+use braid_types::{BranchName, Code, Error, Reason, Result};
 
+use super::head_update::HeadUpdate;
+use super::merge::Sides;
 use super::plan::{Plan, StepContext};
+use crate::expected::{ChangeDigest, Expected, check_unmoved};
 use crate::record;
+use crate::ref_guard::{RefGuard, is_safe_source};
+use crate::resolve::resolve;
 use crate::restriction::ChangeCheck;
 
 impl Plan<'_> {
+    pub(crate) fn ref_guard<'a>(&'a self, step: StepContext<'a>) -> Option<RefGuard<'a>> {
+        Some(RefGuard {
+            context: self.context,
+            reads: &self.draft,
+            repository: step.repository,
+            guard: step.guard?,
+        })
+    }
+
+    /// Refuses a step whose refs are not as expected, or whose source the caller may not use. The step reads both from the same
+    /// state, and is published only on that head.
+    pub(crate) async fn check_refs(&mut self, step: StepContext<'_>, update: &dyn HeadUpdate) -> Result<()> {
+        let Expected { head, source, changes } = step.expected.cloned().unwrap_or_default();
+        let lacking = [
+            (head.is_some() && update.branch().is_none(), "head"),
+            (source.is_some() && update.source().is_none(), "source"),
+            (changes.is_some() && !update.commits_layers(), "uncommitted changes"),
+        ];
+        if let Some((_, what)) = lacking.into_iter().find(|(is_lacking, _)| *is_lacking) {
+            let message = format!("a {} has no {what} to expect", update.kind().name());
+            return Err(Error::new(Code::InvalidArgument, "expected", message));
+        }
+        let Some(branch) = update.branch() else { return Ok(()) };
+        if let Some(head) = head {
+            check_unmoved(branch.as_str(), self.branch(step.repository, branch).await?.head, head)?;
+        }
+        let Some(named) = update.source() else { return Ok(()) };
+        let guard = self
+            .ref_guard(step)
+            .filter(|guard| !is_safe_source(guard.guard, &step.repository.name, named, branch));
+        if source.is_none() && guard.is_none() {
+            return Ok(());
+        }
+        let commit = resolve(self.context, &self.draft, step.repository, named).await?.commit;
+        if let Some(guard) = guard {
+            guard.check_source(named, commit, branch.as_str()).await?;
+        }
+        source.map_or(Ok(()), |source| check_unmoved(named.text(), commit, source))
+    }
+
+    /// Refuses a step from one tree to another unless the changes that its caller sees have the expected digest.
+    pub(crate) async fn check_digest(
+        &self,
+        step: StepContext<'_>,
+        name: &BranchName,
+        [before, after]: [TreeId; 2],
+        expected: &str,
+    ) -> Result<()> {
+        let (mut visible, mut digest) = (step.visible(name).scan(), ChangeDigest::default());
+        let mut diff = Diff::new(self.ranges(step.repository).await?, self.context.pool(), before, after);
+        while let Some(difference) = Box::pin(diff.next()).await? {
+            if visible.test(&difference.key).is_member {
+                let identity =
+                    difference.right.map(|record| record.entry()).transpose()?.map(|entry| entry.identity());
+                digest.add(&difference.key, identity.as_ref().map_or(&[], |identity| identity));
+            }
+        }
+        if digest.to_hex() == expected {
+            return Ok(());
+        }
+        let message = format!(
+            "the uncommitted changes of branch '{name}' are not the expected ones: review them again, and then commit"
+        );
+        Err(Error::new(Code::PreconditionFailed, name.as_str(), message).with_reason(Reason::UnexpectedState))
+    }
+
     /// Refuses to replace the tree of a branch by one that differs where the caller may change nothing. A plan is
     /// published only on the head that it was made for, so this judges exactly what lands.
     pub(crate) async fn check_changes(
@@ -17,17 +88,34 @@ impl Plan<'_> {
         name: &BranchName,
         tree: TreeId,
     ) -> Result<()> {
-        let Some(mut changes) = ChangeCheck::new(step.guard, &step.repository.name, name) else {
+        let Some(changes) = ChangeCheck::new(step.guard, &step.repository.name, name) else {
             return Ok(());
         };
         let before = self.updates[&record::branch::key(&step.repository.id, name)].planned.base;
-        let mut diff = Diff::new(self.ranges(step.repository).await?, self.context.pool(), before, tree);
-        while let Some(difference) = Box::pin(diff.next()).await? {
-            match changes.check(&difference.key, difference.right.is_none())?.map(prefix_end) {
-                Some(Some(end)) => diff.seek(&end),
-                Some(None) => break,
-                None => {}
-            }
+        let diff = Diff::new(self.ranges(step.repository).await?, self.context.pool(), before, tree);
+        Box::pin(changes.check_diff(diff)).await?
+    }
+
+    /// Refuses a choice of sides for paths that the caller may not change. If the destination wins, its tree stays as it is, but
+    /// the source's change is dropped and counts as merged. That goes for all of the `kept` tables' directories too.
+    pub(crate) async fn check_choices(
+        &self,
+        step: StepContext<'_>,
+        name: &BranchName,
+        Sides { base, destination, source, .. }: Sides,
+        kept: Vec<&str>,
+    ) -> Result<()> {
+        let limits = || ChangeCheck::new(step.guard, &step.repository.name, name);
+        let Some(mut changes) = limits() else { return Ok(()) };
+        let (ranges, pool) = (self.ranges(step.repository).await?, self.context.pool());
+        let mut conflicts = Conflicts::new(ranges.clone(), pool, base, destination, source);
+        while let Some(conflict) = Box::pin(conflicts.next()).await? {
+            changes.check(&conflict.key, conflict.source.is_none())?;
+        }
+        for directory in kept {
+            let Some(changes) = limits() else { break };
+            let dropped = Diff::new(ranges.clone(), pool, base, source).under(directory.as_bytes());
+            Box::pin(changes.check_diff(dropped)).await??;
         }
         Ok(())
     }

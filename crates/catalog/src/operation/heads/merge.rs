@@ -5,12 +5,12 @@ use braid_tree::{MergeResult, Side, Strategy, TreeId};
 use braid_types::{BranchName, Code, CommitId, Error, IdentityHasher, RefExpression, RepositoryName, Result};
 use futures::{StreamExt, stream};
 
-use super::combining::{Combining, asks_to_combine};
 use super::conflicts::conflict_error;
 use super::head_update::HeadUpdate;
 use super::limits::hidden_conflict;
+use super::pick::Direction;
 use super::plan::{Plan, ReaderView, StepContext};
-use super::tables::TableDecisions;
+use super::tables::{MergeSite, TableDecisions, asks_to_combine};
 use super::take_paths::Addresses;
 use crate::checker::ChangeKind;
 use crate::choices::Choices;
@@ -51,8 +51,10 @@ pub(crate) struct Sides {
     pub(crate) base: TreeId,
     pub(crate) destination: TreeId,
     pub(crate) source: TreeId,
-    /// Whether the base and the source are a commit and its parent, as in a revert or a cherry-pick.
-    pub(crate) is_pick: bool,
+    /// Their commits, in that order.
+    pub(crate) commits: [Option<CommitId>; 3],
+    /// Set if the base and the source are a commit and its parent.
+    pub(crate) pick: Option<Direction>,
 }
 
 /// How a merge resolves conflicts.
@@ -60,7 +62,7 @@ pub(crate) struct Sides {
 pub(crate) struct Rules<'a> {
     pub(crate) strategy: Strategy,
     pub(crate) choices: &'a Choices,
-    /// Whether appends to tables are combined; `None` leaves that to the repository.
+    /// Whether changes that both sides made to a table are combined; `None` leaves that to the repository.
     pub(crate) combines: Option<bool>,
 }
 
@@ -84,17 +86,17 @@ impl Context {
         Ok(braid_tree::warm(&*ranges, self.pool(), merged.metarange, parent.metarange).await?)
     }
 
-    /// Returns the tree of the merge base of two commits.
+    /// Returns the merge base of two commits, with its tree.
     pub(crate) async fn base_tree(
         &self,
         reads: &dyn Reads,
         repository: &RepositoryRecord,
         destination: CommitId,
         source: CommitId,
-    ) -> Result<TreeId> {
+    ) -> Result<(CommitId, TreeId)> {
         let base = self.find_merge_base(reads, repository, destination, source).await?;
         let base = base.ok_or_else(|| no_base(destination, source))?;
-        self.live_tree(reads, repository, &base).await
+        Ok((base, self.live_tree(reads, repository, &base).await?))
     }
 }
 
@@ -133,11 +135,12 @@ impl HeadUpdate for MergeRequest {
         if has && !self.allow_empty {
             return Err(nothing_to_merge(self));
         }
-        let base = base.ok_or_else(|| no_base(branch.head, source))?;
+        let (base_commit, base) = base.ok_or_else(|| no_base(branch.head, source))?;
         let commits = plan.commits_of(step.repository);
         let (head, merged) = (commits.commit(&branch.head).await?, commits.commit(&source).await?);
         let source_tree = repaired.unwrap_or(merged.metarange);
-        let sides = Sides { base, destination: branch.base, source: source_tree, is_pick: false };
+        let commits = [base_commit, branch.head, source].map(Some);
+        let sides = Sides { base, destination: branch.base, source: source_tree, commits, pick: None };
         let mut text = self.commit_text();
         let tree = plan.merge_trees(step, &self.destination, sides, self.rules()?, &mut text).await?;
         let mut parents = vec![(branch.head, head.generation)];
@@ -145,6 +148,12 @@ impl HeadUpdate for MergeRequest {
             parents.push((source, merged.generation));
         }
         let made = text.commit(plan.context.now(), &parents, tree);
+        // After a squash, the changes of others would count as the branch's own.
+        let is_update = match plan.ref_guard(step).filter(|_| !self.squash) {
+            Some(guard) => Box::pin(guard.is_update((&self.destination, &branch), source, base)).await?,
+            None => false,
+        };
+        let step = StepContext { guard: step.guard.filter(|_| !is_update), ..step };
         let made = plan.advance(step, &self.destination, made, ReaderView::Changed).await?;
         let logged = plan.log.last_mut().expect("the commit was planned");
         logged.merged = Some(source);
@@ -172,31 +181,36 @@ impl HeadUpdate for MergeRequest {
 }
 
 impl Plan<'_> {
-    /// Merges trees, or fails with the conflicting paths. A table that both sides changed is combined, which is
-    /// noted in `text`, or taken whole.
+    /// Merges trees, or fails with the conflicting paths. The tables that get changes of both sides are noted in `text`.
     pub(crate) async fn merge_trees(
         &self,
         step: StepContext<'_>,
         branch: &BranchName,
         sides: Sides,
-        Rules { strategy, choices, combines }: Rules<'_>,
+        rules @ Rules { strategy, choices, .. }: Rules<'_>,
         text: &mut CommitText,
     ) -> Result<TreeId> {
         let ranges = self.ranges(step.repository).await?;
         let format = self.context.tree_format(step.repository)?;
         let (context, repository) = (self.context, step.repository);
-        let combining =
-            Combining { context, reads: &self.draft, repository, asked: combines, is_trial: false };
-        let tables = TableDecisions::new((&ranges, combining), sides, strategy, choices);
-        let tables = Box::pin(tables).await?;
+        let site = MergeSite { context, reads: &self.draft, repository, ranges: &ranges, is_trial: false };
+        let tables = TableDecisions::new(site, sides, rules).await?;
         let visible = step.visible(branch);
         tables.check(branch).map_err(|error| match error.subject() {
-            table if table == "/" || visible.shows_directory(table) => {
-                tables.combined.explain(&error, |named| named == table)
+            table
+                if table == "/"
+                    || if table.ends_with('/') {
+                        visible.shows_directory(table)
+                    } else {
+                        visible.contains(table)
+                    } =>
+            {
+                tables.outcomes.explain(&error, |named| named == table)
             }
             _ => hidden_conflict(branch),
         })?;
-        let choices = &tables.combined.choices(choices)?;
+        let chooses = strategy != Strategy::Refuse || !choices.is_empty();
+        let choices = &tables.outcomes.choices(choices)?;
         let merge = braid_tree::Merge {
             base: sides.base,
             dest: sides.destination,
@@ -210,20 +224,22 @@ impl Plan<'_> {
         };
         match merged {
             MergeResult::Merged(folded) => {
+                if chooses && step.guard.is_some() {
+                    Box::pin(self.check_choices(step, branch, sides, tables.tables_from(Side::Dest))).await?;
+                }
                 let mut tree = folded.tree;
                 for (side, from) in [(Side::Dest, sides.destination), (Side::Source, sides.source)] {
                     let paths = tables.taken_from(side);
                     tree = self.take_paths(step.repository, tree, from, &paths, Addresses::Merged).await?;
                 }
-                let (logs, changes) = (tables.combined.kept_logs(), tables.combined.changes());
-                tree = self.take_paths(repository, tree, sides.destination, &logs, Addresses::Merged).await?;
+                let changes = tables.outcomes.changes();
                 if !changes.is_empty() {
                     let changes = stream::iter(changes).map(Ok).boxed();
                     tree = Box::pin(braid_tree::fold(&ranges, context.pool(), &format, tree, changes))
                         .await?
                         .tree;
                 }
-                tables.combined.note(text);
+                tables.outcomes.note(text);
                 Ok(tree)
             }
             MergeResult::Conflicts(conflicts) => {
@@ -240,7 +256,7 @@ impl Plan<'_> {
                         path == table || table == "/" || table.ends_with('/') && path.starts_with(table)
                     })
                 };
-                Err(tables.combined.explain(&conflict_error(branch, &paths), is_named))
+                Err(tables.outcomes.explain(&conflict_error(branch, &paths), is_named))
             }
         }
     }

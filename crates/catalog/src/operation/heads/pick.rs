@@ -8,10 +8,10 @@ use braid_types::{
     BranchName, Code, Commit, CommitId, Error, IdentityHasher, RefExpression, RepositoryName, Result,
 };
 
-use super::combining::asks_to_combine;
 use super::head_update::HeadUpdate;
 use super::merge::{Rules, Sides, strategy_name};
 use super::plan::{Plan, ReaderView, StepContext};
+use super::tables::asks_to_combine;
 use crate::checker::ChangeKind;
 use crate::choices::Choices;
 use crate::commit_text::CommitText;
@@ -116,8 +116,16 @@ impl HeadUpdate for Pick {
         let commits = plan.commits_of(step.repository);
         let (head, commit) = (commits.commit(&branch.head).await?, commits.commit(&picked).await?);
         let destination = branch.base;
-        let mut sides =
-            sides(plan.context, &plan.draft, step.repository, pick, picked, destination, direction).await?;
+        let mut sides = sides(
+            plan.context,
+            &plan.draft,
+            step.repository,
+            pick,
+            picked,
+            (branch.head, destination),
+            direction,
+        )
+        .await?;
         if direction == Direction::Revert {
             sides = Box::pin(plan.without_relocations(step.repository, sides)).await?;
         }
@@ -154,20 +162,21 @@ pub(crate) async fn sides(
     repository: &RepositoryRecord,
     pick: &PickRequest,
     picked: CommitId,
-    destination: TreeId,
+    (head, destination): (CommitId, TreeId),
     direction: Direction,
 ) -> Result<Sides> {
     let commit = context.load_commit(reads, repository, &picked).await?;
     refuse_expired(reads, repository, &picked).await?;
-    let parent = match parent_of(picked, &commit, pick.parent_number)? {
+    let parent_id = parent_of(picked, &commit, pick.parent_number)?;
+    let parent = match parent_id {
         Some(parent) => context.live_tree(reads, repository, &parent).await?,
         None => None,
     };
-    let (base, source) = match direction {
-        Direction::Revert => (commit.metarange, parent),
-        Direction::CherryPick => (parent, commit.metarange),
+    let (base, source, commits) = match direction {
+        Direction::Revert => (commit.metarange, parent, [Some(picked), Some(head), parent_id]),
+        Direction::CherryPick => (parent, commit.metarange, [parent_id, Some(head), Some(picked)]),
     };
-    Ok(Sides { base, destination, source, is_pick: true })
+    Ok(Sides { base, destination, source, commits, pick: Some(direction) })
 }
 
 /// Returns a commit's parent with this number.

@@ -17,12 +17,14 @@ use braid_tree::{RangeStore, TreeId};
 use braid_types::{BranchName, Commit, CommitId, RepositoryId, RepositoryName, Result, TagName};
 use bytes::Bytes;
 
+use super::commit_job::AwaitedJob;
 use super::tree_files::Uploads;
 use crate::branch_state::dirty;
 use crate::branch_state::is_clean;
-use crate::checker::Rows;
+use crate::checker::{Reviews, Rows};
 use crate::commits::RepositoryCommits;
 use crate::context::Context;
+use crate::expected::Expected;
 use crate::graph::{Commits, KnownAncestors};
 use crate::load::{load_branch, load_writable};
 use crate::operation::layers::deferred_seal::DeferredSeal;
@@ -42,10 +44,12 @@ pub(crate) struct Plan<'a> {
     pub(crate) context: &'a Context,
     pub(crate) draft: SnapshotOverlay,
     /// Limits which of the branches' own layers are visible.
-    cut: Cut,
+    pub(super) cut: Cut,
     /// The seal of the plan's only branch.
     pub(super) deferred_seal: Option<DeferredSeal>,
-    uploads: Uploads,
+    pub(super) uploads: Uploads,
+    /// The job that the step which failed last must wait for.
+    pub(super) job: Option<AwaitedJob>,
     /// Updates by branch key, which is also the lock order.
     pub(crate) updates: BTreeMap<Bytes, BranchUpdate>,
     /// Commits that the steps created, with their keys.
@@ -59,6 +63,8 @@ pub(crate) struct Plan<'a> {
     pub(crate) log: Vec<PlannedMove>,
     /// What the checks of its steps leave behind.
     pub(crate) verdicts: Rows,
+    /// The approvals and statuses on which those verdicts rest.
+    pub(crate) reviews: Vec<Reviews>,
 }
 
 /// The planned update of one branch.
@@ -126,6 +132,7 @@ pub(crate) struct StepContext<'a> {
     pub(crate) repository: &'a RepositoryRecord,
     pub(crate) by: &'a RequestContext,
     pub(crate) guard: Option<&'a dyn ChangeGuard>,
+    pub(crate) expected: Option<&'a Expected>,
 }
 
 /// The effect of a step on readers of a branch.
@@ -148,6 +155,7 @@ impl<'a> Plan<'a> {
             cut: Cut::default(),
             deferred_seal: None,
             uploads: uploads.clone(),
+            job: None,
             updates,
             commits,
             tags: Vec::new(),
@@ -155,6 +163,7 @@ impl<'a> Plan<'a> {
             rows: BTreeMap::new(),
             log: Vec::new(),
             verdicts: Rows::new(),
+            reviews: Vec::new(),
         }
     }
 
@@ -241,14 +250,14 @@ impl<'a> Plan<'a> {
         RepositoryCommits::new(self.context, &self.draft, repository.id)
     }
 
-    /// Returns whether `commit` is the branch's head or one of its ancestors, and the tree of their merge
-    /// base; `None` if they share no history.
+    /// Returns whether `commit` is the branch's head or one of its ancestors, and their merge base with its
+    /// tree; `None` if they share no history.
     pub(crate) async fn reach(
         &mut self,
         repository: &RepositoryRecord,
         name: &BranchName,
         commit: CommitId,
-    ) -> Result<(bool, Option<TreeId>)> {
+    ) -> Result<(bool, Option<(CommitId, TreeId)>)> {
         let key = record::branch::key(&repository.id, name);
         let update = self.updates.get_mut(&key).expect("its course was begun");
         let commits = RepositoryCommits::new(self.context, &self.draft, repository.id);
@@ -274,7 +283,7 @@ impl<'a> Plan<'a> {
         }
         let has = base == Some(commit);
         let base = match base {
-            Some(base) => Some(self.context.live_tree(&self.draft, repository, &base).await?),
+            Some(base) => Some((base, self.context.live_tree(&self.draft, repository, &base).await?)),
             None => None,
         };
         Ok((has, base))
@@ -305,6 +314,10 @@ impl<'a> Plan<'a> {
     ) -> Result<CommitId> {
         if view == ReaderView::Changed {
             self.check_changes(step, name, commit.metarange).await?;
+        }
+        if let Some(expected) = step.expected.and_then(|expected| expected.changes.as_deref()) {
+            let before = self.updates[&record::branch::key(&step.repository.id, name)].planned.base;
+            Box::pin(self.check_digest(step, name, [before, commit.metarange], expected)).await?;
         }
         let id = commit.id();
         let key = record::commit::key(&step.repository.id, &id);

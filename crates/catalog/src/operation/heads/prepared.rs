@@ -11,7 +11,7 @@ use crate::context::Context;
 use crate::gc_guards::Admission;
 use crate::hook_files::has_hook_files;
 use crate::load::load_branch;
-use crate::record::check::{CheckKey, PreparedCommit};
+use crate::record::check::{CheckKey, CheckedRepository, PreparedCommit, checked_key};
 use crate::record::{self, BranchRecord, HookMode, RepositoryRecord, Row};
 use crate::view::Reads;
 
@@ -102,6 +102,14 @@ async fn try_store(context: &Context, plans: &[&Plan<'_>]) -> Result<Attempt<boo
     let mut rows = std::collections::BTreeMap::new();
     for repository in repositories {
         repository.fence().shared(&mut *txn, lanes[&repository.id].lane()).await?;
+        // The clean-up looks for expired commits only in repositories that have this row.
+        let listed = checked_key(&repository.id);
+        if repository.checks.revision == 0 && txn.get(&listed).await?.is_none() {
+            txn.put(
+                listed,
+                CheckedRepository { name: repository.name.to_string(), ..Default::default() }.to_row(),
+            );
+        }
         rows.insert(repository.id, txn.get(&record::repository::key(&repository.name)).await?);
     }
     for plan in plans {

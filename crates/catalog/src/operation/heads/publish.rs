@@ -1,6 +1,6 @@
 //! Publishing of plans. Heads move in one transaction, provided that no branch has changed since planning.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use braid_kv::{Held, LaneGuard, Mode, Prefetch, Transaction};
 use braid_types::{Code, Error, MetarangeId, RepositoryId, Result};
@@ -150,10 +150,19 @@ impl Plan<'_> {
                 None => return Ok(outdated(&row.subject)),
             }
         }
+        for key in BTreeSet::from_iter(self.reviews.iter().flat_map(|reviews| &reviews.status_lock)) {
+            txn.lock_for_update(key, self.context.settings.lock_wait).await?;
+        }
+        // Whoever changes an approval locks the pull request, which is among the rows.
+        for reviews in &self.reviews {
+            if !Box::pin(reviews.are_in(&txn)).await? {
+                return Ok(outdated("the review"));
+            }
+        }
         let mut records = Vec::with_capacity(self.updates.len());
         for update in self.updates.values() {
             match update.enter(self.context, &mut txn, locks, self.deferred_seal.as_ref()).await? {
-                BranchCheck::As(record, folded) => records.push((record, folded)),
+                BranchCheck::As(record, folded) => records.push((*record, folded)),
                 BranchCheck::Another => return Ok(outdated(update.name.as_str())),
                 BranchCheck::Dirty => return Ok(Attempt::Done(PublishOutcome::Dirty(update.address()))),
             }
@@ -223,6 +232,7 @@ impl Plan<'_> {
         self.updates.len() == 1
             && self.tags.is_empty()
             && self.rows.is_empty()
+            && self.reviews.is_empty()
             && self.updates.values().all(is_quiet)
     }
 
@@ -305,7 +315,10 @@ impl BranchUpdate {
             }
             held.keep_open(&mut **txn);
         }
-        Ok(BranchCheck::As(BranchRecord { head: self.planned.head, base: self.planned.base, ..left }, folded))
+        Ok(BranchCheck::As(
+            Box::new(BranchRecord { head: self.planned.head, base: self.planned.base, ..left }),
+            folded,
+        ))
     }
 
     /// Protects the new commits from garbage collection.
@@ -356,7 +369,7 @@ async fn hold(context: &Context, txn: &mut Write, branch: &BranchRecord, locks: 
 /// Whether a branch can still be published to.
 enum BranchCheck {
     /// This record can be published, in place of these layers.
-    As(BranchRecord, Vec<SealedLayer>),
+    As(Box<BranchRecord>, Vec<SealedLayer>),
     /// The branch has changed since planning.
     Another,
     /// The branch must be clean but has uncommitted changes.

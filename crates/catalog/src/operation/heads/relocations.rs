@@ -8,7 +8,7 @@
 use std::sync::Arc;
 
 use braid_gc::Address;
-use braid_tree::{Change, Diff, Difference, Folded, Record, TreeError, TreeId};
+use braid_tree::{Change, Diff, Difference, Record, TreeError, TreeId, open_tree};
 use braid_types::{BranchName, Result, inline};
 use futures::{StreamExt, stream};
 
@@ -18,8 +18,8 @@ use crate::attempt::finish;
 use crate::branch_state::{drop_layers, take_folded};
 use crate::gc_guards::Admission;
 use crate::load::load_branch;
+use crate::operation::layers::fold::FoldedLayers;
 use crate::record::{self, BranchRecord, RepositoryRecord};
-use crate::view::Stack;
 
 impl Plan<'_> {
     /// Returns whether the folded layers of a branch have anything to commit.
@@ -27,9 +27,9 @@ impl Plan<'_> {
         &self,
         repository: &RepositoryRecord,
         branch: &BranchRecord,
-        folded: &Folded,
+        folded: &FoldedLayers,
     ) -> Result<bool> {
-        if Stack::sealed(branch).base == branch.base && !folded.summary.is_unchanged() {
+        if folded.is_known_to_differ {
             return Ok(true);
         }
         self.differs(repository, branch.base, folded.tree).await
@@ -42,7 +42,11 @@ impl Plan<'_> {
         old: TreeId,
         new: TreeId,
     ) -> Result<bool> {
-        let mut diff = Diff::with_relocations(self.ranges(repository).await?, self.context.pool(), old, new);
+        let ranges = self.ranges(repository).await?;
+        if old != new && open_tree(&*ranges, old).await?.count() != open_tree(&*ranges, new).await?.count() {
+            return Ok(true);
+        }
+        let mut diff = Diff::with_relocations(ranges, self.context.pool(), old, new);
         while let Some(found) = diff.next().await? {
             if !found.is_relocation() || !is_within(repository, &found)? {
                 return Ok(true);
@@ -61,10 +65,7 @@ impl Plan<'_> {
     ) -> Result<()> {
         let (context, is_new) = (self.context, tree != folded_from.base);
         if is_new {
-            self.finish_uploads().await?;
-            for pending in self.pending_copies() {
-                context.parts.storage.make_durable(&pending.namespace, &pending.files).await?;
-            }
+            self.uploads.make_durable(context).await?;
         }
         let mut txn = context.begin().await?;
         let mut record = load_branch(&txn, repository, branch).await?;

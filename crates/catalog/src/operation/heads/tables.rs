@@ -1,281 +1,331 @@
-//! Tables whose log both sides of a merge changed.
+//! The tables of a merge.
 //!
-//! Merged path by path, such a table would have versions of both sides, and rows that neither had. So it is
-//! taken whole from one side, or the merge is refused. Its *disputed* paths decide: its conflicts or, if it
-//! has none, the files in which the two logs differ. The choices and the strategy must name one side for all
-//! of them. A merge that chooses no side is refused only if it would break the sequence of a Delta log.
+//! The [`TableStore`] merges each Delta table and each table of the Iceberg catalog that the source changed, so that the
+//! destination's table only moves forward. What it refuses is a conflict, which a choice of sides resolves for the whole table.
 //!
-//! Before all that, tables are [combined](super::combining) where that is asked for and safe.
+//! Other tables are known only by the paths of their logs. Merged path by path, one that both sides changed would have rows that
+//! neither had, so a choice of sides takes it whole too. Its *disputed* paths decide: its conflicts or, if it has none, the files
+//! in which the two logs differ. The choices and the strategy must name one side for all of them.
 
-use std::collections::{BTreeSet, HashSet};
-use std::sync::Arc;
+mod discovery;
+mod disputes;
+mod outcomes;
+mod site;
 
-use braid_tree::{
-    Conflict, Conflicts, Diff, Metarange, Pool, RangeDescriptor, RangeStore, Side, Strategy, key_after,
-    open_tree, prefix_end,
-};
-use braid_types::{BranchName, Code, Error, Result};
-use bytes::Bytes;
-use futures::try_join;
+use braid_boxed::boxed;
+use braid_tree::{Conflict, Side, Strategy};
+use braid_types::{BranchName, Code, Entry, Error, Result};
+use futures::future::try_join_all;
 
-use super::combining::{Combined, Combining};
-use super::merge::Sides;
-use crate::choices::Choices;
+use self::discovery::{ChangedRanges, Found, changed_on_both_sides};
+use self::outcomes::Outcomes;
+pub(crate) use self::outcomes::asks_to_combine;
+pub(crate) use self::site::MergeSite;
+use super::merge::{Rules, Sides};
+use super::pick::Direction;
 use crate::path_set::PathSet;
-use crate::table::{Table, TableFormat, possible_logs};
-use crate::table_store::{TABLE_ENTRIES, TableMerge};
+use crate::storage::Folder;
+use crate::table::{Table, TableFormat, literal_pattern};
+use crate::table_merge::{FirstParents, MergedTree, TableMerge};
+use crate::table_store::{TableOutcome, TableStore};
 
-/// The decisions about the tables that both sides changed.
+/// Number of tables that are merged concurrently.
+const AT_ONCE: usize = 4;
+
+/// The decisions about the tables of a merge. Each table is named by its directory, or by the path of its entry.
 #[derive(Debug, Default)]
 pub(crate) struct TableDecisions {
-    pub(crate) combined: Combined,
-    taken: Vec<(Table, Side)>,
-    /// Tables without one side, with their disputed paths. In order of paths.
-    refused: Vec<(Table, Vec<Conflict>)>,
+    pub(crate) outcomes: Outcomes,
+    taken: Vec<(String, Side)>,
+    refused: Vec<Refusal>,
+    /// Whether the destination has changed nothing. Then it cannot be chosen: a check with `up_to_date` relies on such a merge
+    /// to bring all of the source.
+    is_one_sided: bool,
 }
 
-/// The trees of a merge, to be read.
-struct Trees<'a> {
-    ranges: &'a Arc<dyn RangeStore>,
-    pool: &'a Pool,
-    sides: Sides,
+/// A table that fails the merge, even if no path conflicts.
+#[derive(Debug)]
+struct Refusal {
+    table: String,
+    disputed: Vec<Conflict>,
+    /// Whether a choice of the source can resolve it.
+    may_take_source: bool,
 }
 
-/// The bounds of a range that the destination (0) or the source (1) changed.
-struct ChangedRange {
-    side: usize,
-    min_key: Bytes,
-    max_key: Bytes,
+/// How merging a table went before any side was chosen.
+enum Attempt {
+    /// There is no table to merge.
+    Skipped,
+    /// A choice names it, so it was not tried.
+    Chosen,
+    Made(TableOutcome),
+}
+
+struct Decider<'a> {
+    merge: TableMerge<'a>,
+    rules: Rules<'a>,
+    decisions: TableDecisions,
 }
 
 impl TableDecisions {
     /// Decides about the tables of a merge.
-    pub(crate) async fn new(
-        (ranges, mut combining): (&Arc<dyn RangeStore>, Combining<'_>),
-        sides: Sides,
-        strategy: Strategy,
-        choices: &Choices,
-    ) -> Result<Self> {
-        let (chooses, mut decisions) = (strategy != Strategy::Refuse || !choices.is_empty(), Self::default());
-        let Sides { base, destination, source, is_pick } = sides;
-        if base == destination || base == source || source == destination {
-            return Ok(decisions);
+    #[boxed]
+    pub(crate) async fn new(site: MergeSite<'_>, sides: Sides, rules: Rules<'_>) -> Result<Self> {
+        let Sides { base, destination, source, commits, pick } = sides;
+        let MergeSite { context, repository, ranges, is_trial, .. } = site;
+        let parents = commits.map(FirstParents::new);
+        let store = context.parts.tables.as_deref();
+        if base == source || source == destination || base == destination && store.is_none() {
+            return Ok(Self::default());
         }
-        let Combining { context, repository, is_trial, reads, .. } = combining;
-        let (pool, can_combine) = (context.pool(), context.parts.tables.is_some());
-        let trees = Trees { ranges, pool, sides };
-        let merge =
-            TableMerge { repository, is_trial, reads, ranges, pool, trees: [base, destination, source] };
-        let changed = trees.changed_ranges().await?;
-        if can_combine && may_share_entries(&changed) {
-            Box::pin(combining.entries(&merge, choices, &mut decisions.combined)).await?;
+        let merge = TableMerge {
+            repository,
+            is_trial,
+            may_combine: rules.combines == Some(true),
+            is_undoing: pick == Some(Direction::Revert),
+            site: &site,
+            ranges,
+            pool: context.pool(),
+            trees: [base, destination, source],
+            parents: parents.each_ref(),
+        };
+        let (changed, mut decider) = (
+            ChangedRanges::new(&merge).await?,
+            Decider {
+                merge,
+                rules,
+                decisions: Self { is_one_sided: base == destination && pick.is_none(), ..Self::default() },
+            },
+        );
+        let (mut merged, mut others) = (Vec::new(), Vec::new());
+        if let Some(store) = store {
+            (merged, others) = decider.merge_all(store, Found::new(&merge, &changed).await?).await?;
         }
-        if !may_share_a_log(&changed) {
-            return Ok(decisions);
-        }
-        let mut tables = trees.changed_on_both_sides().await?;
-        // Delta numbers its versions, so taking one out or putting one in leaves a gap without any conflict.
-        tables.retain(|table| chooses || table.format == TableFormat::Delta);
-        for table in outermost(tables.clone()) {
-            if can_combine
-                && trees.is_for_combining(&table, choices).await?
-                && Box::pin(combining.log(&merge, &table, &mut decisions.combined)).await?
-            {
-                tables.retain(|other| *other != table);
+        let chooses = rules.strategy != Strategy::Refuse || !rules.choices.is_empty();
+        if (chooses || store.is_none() || !others.is_empty()) && changed.may_share_a_log() {
+            let mut tables = changed_on_both_sides(&merge).await?;
+            // Delta numbers its versions, so taking one out or putting one in leaves a gap without any conflict.
+            tables.retain(|table| {
+                !merged.contains(&table.directory) && (chooses || table.format == TableFormat::Delta)
+            });
+            for table in outermost(tables) {
+                if chooses || pick.is_some() || merge.breaks_sequence(&table).await? {
+                    decider.take_by_paths(&table).await?;
+                }
             }
         }
-        if !(chooses || is_pick) {
-            for table in std::mem::take(&mut tables) {
-                tables.extend(trees.breaks_sequence(&table).await?.then_some(table));
-            }
-        }
-        for (table, conflicts) in trees.with_conflicts(outermost(tables)).await? {
-            let has_conflicts = !conflicts.is_empty();
-            let disputed = if has_conflicts { conflicts } else { trees.log_differences(&table).await? };
-            let mut named = disputed.iter().map(|path| side_of(&path.key, strategy, choices));
-            let Some(first) = named.next() else { continue };
-            match (named.all(|side| side == first), first) {
-                (true, Some(side)) => decisions.taken.push((table, side)),
-                // The merge reports these conflicts as any others.
-                (true, None) if has_conflicts => {}
-                _ => decisions.refused.push((table, disputed)),
-            }
-        }
-        Ok(decisions)
+        Ok(decider.decisions)
     }
 
     /// Rejects the merge if a table has no side.
     pub(crate) fn check(&self, branch: &BranchName) -> Result<()> {
-        let Some((table, _)) = self.refused.first() else { return Ok(()) };
-        let name = if table.directory.is_empty() { "/" } else { &table.directory };
-        let message = format!(
-            "both sides changed the table '{name}' of branch '{branch}', and a mix of their files would be a \
-             table that neither had: choose one side for all of it, by a strategy alone or by '{}' as the last \
-             pattern",
-            table.pattern()
-        );
+        let Some(Refusal { table, may_take_source, .. }) = self.refused.first() else { return Ok(()) };
+        let (name, pattern) = (if table.is_empty() { "/" } else { table }, literal_pattern(table));
+        let how = format!("by a strategy alone or by '{pattern}' as the last pattern");
+        let way_out = match may_take_source {
+            _ if self.is_one_sided => "change the table in the source, and merge again".to_owned(),
+            true => {
+                format!("choosing one side for all of it, {how}, drops the rows that only the other side has")
+            }
+            false => format!(
+                "choosing the destination for all of it, {how}, drops the rows that only the source has"
+            ),
+        };
+        let message = format!("the table '{name}' conflicts on branch '{branch}': {way_out}");
         Err(Error::new(Code::MergeConflict, name, message))
     }
 
-    /// Returns the paths of the tables that are taken from a side.
+    /// Returns the directories that are taken from a side.
     pub(crate) fn taken_from(&self, side: Side) -> PathSet {
-        let taken = self.taken.iter().filter(|(_, from)| *from == side);
-        PathSet::new(taken.map(|(table, _)| table.directory.as_str()))
+        PathSet::new(
+            self.tables_from(side).into_iter().filter(|table| table.is_empty() || table.ends_with('/')),
+        )
+    }
+
+    /// Returns the tables for which a side was chosen.
+    pub(crate) fn tables_from(&self, side: Side) -> Vec<&str> {
+        self.taken.iter().filter(|(_, from)| *from == side).map(|(table, _)| table.as_str()).collect()
     }
 
     /// Returns the disputed paths of the tables without a side, in order.
-    pub(crate) fn into_refused_paths(self) -> impl Iterator<Item = Conflict> {
-        self.refused.into_iter().flat_map(|(_, disputed)| disputed)
+    pub(crate) fn into_refused_paths(self) -> Vec<Conflict> {
+        let mut paths: Vec<_> = self.refused.into_iter().flat_map(|refusal| refusal.disputed).collect();
+        paths.sort_by(|left, right| left.key.cmp(&right.key));
+        paths.dedup_by(|left, right| left.key == right.key);
+        paths
+    }
+
+    fn refuse(&mut self, table: &str, disputed: Vec<Conflict>, may_take_source: bool) {
+        self.refused.push(Refusal { table: table.to_owned(), disputed, may_take_source });
+    }
+
+    /// Returns the side that was chosen for a directory around this one.
+    fn side_around(&self, directory: &str) -> Option<Side> {
+        let is_around =
+            |table: &str| (table.is_empty() || table.ends_with('/')) && directory.starts_with(table);
+        self.taken.iter().find(|(table, _)| is_around(table)).map(|(_, side)| *side)
     }
 }
 
-impl Trees<'_> {
-    /// Returns the ranges that each side changed, by their first keys.
-    async fn changed_ranges(&self) -> Result<Vec<ChangedRange>> {
-        let open = |tree| open_tree(&**self.ranges, tree);
-        let (base, destination, source) =
-            try_join!(open(self.sides.base), open(self.sides.destination), open(self.sides.source))?;
-        let mut changed = Vec::new();
-        for (side, tree) in [&destination, &source].into_iter().enumerate() {
-            changed.extend(unshared(tree, &base).chain(unshared(&base, tree)).map(|range| ChangedRange {
-                side,
-                min_key: range.min_key.clone(),
-                max_key: range.max_key.clone(),
-            }));
+#[boxed]
+impl Decider<'_> {
+    /// Returns the directories that are Delta tables, and those that only look so.
+    async fn merge_all(
+        &mut self,
+        store: &dyn TableStore,
+        found: Found,
+    ) -> Result<(Vec<String>, Vec<String>)> {
+        let is_one_sided = self.merge.trees[0] == self.merge.trees[1];
+        if self.rules.combines.is_none() && !is_one_sided && found.entries.len() + found.delta.len() > 0 {
+            let metadata = self.merge.site.metadata().await?;
+            self.merge.may_combine = asks_to_combine(&metadata)?.unwrap_or(false);
         }
-        changed.sort_by(|left, right| left.min_key.cmp(&right.min_key));
-        Ok(changed)
-    }
-
-    /// Returns whether it is a Delta table whose logs have different versions, and that no choice names.
-    async fn is_for_combining(&self, table: &Table, choices: &Choices) -> Result<bool> {
-        if table.format != TableFormat::Delta {
-            return Ok(false);
-        }
-        let differences = self.log_differences(table).await?;
-        let is_chosen = |path: &Conflict| side_of(&path.key, Strategy::Refuse, choices).is_some();
-        Ok(differences.iter().any(|path| table.delta_version(&path.key).is_some())
-            && !differences.iter().any(is_chosen))
-    }
-
-    /// Returns whether one side added a version to a Delta log whose predecessor the other side replaced or
-    /// deleted. That follows an earlier choice of sides, and is no conflict of paths.
-    async fn breaks_sequence(&self, table: &Table) -> Result<bool> {
-        let (mut added, mut replaced) = <([BTreeSet<u64>; 2], [BTreeSet<u64>; 2])>::default();
-        for (side, tree) in [self.sides.destination, self.sides.source].into_iter().enumerate() {
-            let diff = Diff::new(Arc::clone(self.ranges), self.pool, self.sides.base, tree);
-            let mut diff = diff.under(table.log.as_bytes());
-            while let Some(difference) = diff.next().await? {
-                let versions = if difference.left.is_none() { &mut added } else { &mut replaced };
-                versions[side].extend(table.delta_version(&difference.key));
+        for paths in found.entries.chunks(AT_ONCE) {
+            let attempts: Vec<_> = paths.iter().map(|path| self.try_entry(store, path)).collect();
+            for (path, (entries, attempt)) in paths.iter().zip(try_join_all(attempts).await?) {
+                self.decide_entry(store, path, entries, attempt).await?;
             }
         }
-        Ok((0..2).any(|side| {
-            replaced[1 - side].iter().any(|version| added[side].contains(&version.saturating_add(1)))
-        }))
+        let tables: Vec<_> = found.delta.iter().map(|directory| Table::delta(directory)).collect();
+        let (mut merged, mut others) = (Vec::new(), Vec::new());
+        for tables in tables.chunks(AT_ONCE) {
+            let attempts: Vec<_> = tables.iter().map(|table| self.try_delta(store, table)).collect();
+            for (table, attempt) in tables.iter().zip(try_join_all(attempts).await?) {
+                if matches!(attempt, Attempt::Skipped) {
+                    others.push(table.directory.clone());
+                } else {
+                    merged.push(table.directory.clone());
+                    self.decide_delta(store, table, attempt).await?;
+                }
+            }
+        }
+        Ok((merged, others))
     }
 
-    /// Finds the tables whose log both sides changed. Each side's diff skips ahead to the other's, so the
-    /// work grows with the smaller one.
-    async fn changed_on_both_sides(&self) -> Result<Vec<Table>> {
-        let diff = |side| Diff::new(Arc::clone(self.ranges), self.pool, self.sides.base, side);
-        let (mut diffs, mut tables) = ([diff(self.sides.destination), diff(self.sides.source)], Vec::new());
-        let mut paths = [next_from(&mut diffs[0], b"").await?, next_from(&mut diffs[1], b"").await?];
-        while let [Some(left), Some(right)] = &paths {
-            let (behind, low, high) = if left <= right { (0, left, right) } else { (1, right, left) };
-            let from = match Table::of_log_file(low).filter(|table| high.starts_with(&table.log)) {
-                Some(table) => {
-                    let end = prefix_end(table.log.as_bytes()).expect("a directory ends in a slash");
-                    tables.push(table);
-                    end
-                }
-                None => {
-                    let log = possible_logs(high).next().map_or_else(|| high.clone(), |table| table.log);
-                    key_after(low.as_bytes()).max(Bytes::from(log))
-                }
-            };
-            paths[behind] = next_from(&mut diffs[behind], &from).await?;
+    async fn try_entry(&self, store: &dyn TableStore, path: &str) -> Result<([Option<Entry>; 3], Attempt)> {
+        let mut entries = [None, None, None];
+        for side in [MergedTree::Base, MergedTree::Destination, MergedTree::Source] {
+            entries[side as usize] = self.merge.entry(side, 0, path).await?;
         }
-        Ok(tables)
+        let [base, ours, theirs] = entries.each_ref().map(|entry| entry.as_ref().map(Entry::identity));
+        let is_table = |entry: &Entry| entry.address.starts_with(Folder::Tables.key());
+        let attempt = if ours == theirs || !entries.iter().flatten().any(is_table) {
+            Attempt::Skipped
+        } else if base != ours && self.rules.choices.side(path).is_some() {
+            Attempt::Chosen
+        } else {
+            Attempt::Made(store.merge_entries(&self.merge, path, entries.clone()).await?)
+        };
+        Ok((entries, attempt))
     }
 
-    /// Adds the conflicts in their directories to tables, which are in order.
-    async fn with_conflicts(&self, tables: Vec<Table>) -> Result<Vec<(Table, Vec<Conflict>)>> {
-        let mut tables: Vec<_> = tables.into_iter().map(|table| (table, Vec::new())).collect();
-        if tables.is_empty() {
-            return Ok(tables);
+    async fn decide_entry(
+        &mut self,
+        store: &dyn TableStore,
+        path: &str,
+        entries: [Option<Entry>; 3],
+        attempt: Attempt,
+    ) -> Result<()> {
+        let ([base, ours, theirs], merge, outcomes) = (entries, self.merge, &mut self.decisions.outcomes);
+        let is_conflict = base.as_ref().map(Entry::identity) != ours.as_ref().map(Entry::identity);
+        let is_settled = match attempt {
+            Attempt::Skipped => true,
+            Attempt::Chosen => false,
+            Attempt::Made(outcome) => outcomes.add(path, is_conflict.then_some(path), outcome),
+        };
+        if is_settled {
+            return Ok(());
         }
-        let Sides { base, destination, source, .. } = self.sides;
-        let mut conflicts = Conflicts::new(Arc::clone(self.ranges), self.pool, base, destination, source);
-        while let Some(conflict) = conflicts.next().await? {
-            let before = tables.partition_point(|(table, _)| table.directory.as_bytes() <= &conflict.key[..]);
-            if let Some((table, found)) = tables[..before].last_mut()
-                && conflict.key.starts_with(table.directory.as_bytes())
+        match self.rules.side_of(path.as_bytes()) {
+            None | Some(Side::Dest) if is_conflict => return Ok(()),
+            None => {}
+            Some(Side::Dest) if self.decisions.is_one_sided => {}
+            Some(Side::Dest) => {
+                outcomes.add(path, None, TableOutcome::one_sided(vec![(path.to_owned(), ours)]));
+                self.decisions.taken.push((path.to_owned(), Side::Dest));
+                return Ok(());
+            }
+            Some(Side::Source) => {
+                let outcome =
+                    store.merge_entries(&merge.taking_source(), path, [ours.clone(), ours, theirs]).await?;
+                if outcomes.add(path, None, outcome) {
+                    return Ok(());
+                }
+            }
+        }
+        self.decisions.refuse(path, merge.differences(path, 1).await?, false);
+        Ok(())
+    }
+
+    async fn try_delta(&self, store: &dyn TableStore, table: &Table) -> Result<Attempt> {
+        if self.is_chosen(table).await? {
+            return Ok(Attempt::Chosen);
+        }
+        Ok(store.merge_delta(&self.merge, &table.directory).await?.map_or(Attempt::Skipped, Attempt::Made))
+    }
+
+    async fn decide_delta(&mut self, store: &dyn TableStore, table: &Table, attempt: Attempt) -> Result<()> {
+        let (merge, mut side) = (self.merge, self.decisions.side_around(&table.directory));
+        if side.is_none() {
+            let disputed = (merge.trees[0] != merge.trees[1]).then_some(table.log.as_str());
+            if let Attempt::Made(outcome) = attempt
+                && self.decisions.outcomes.add(&table.directory, disputed, outcome)
             {
-                found.push(conflict);
+                return Ok(());
+            }
+            side = self.choose_side(table, merge.table_differences(table).await?).await?;
+        }
+        if side == Some(Side::Source)
+            && let Some(outcome) = store.merge_delta(&merge.taking_source(), &table.directory).await?
+            && !self.decisions.outcomes.add(&table.directory, None, outcome)
+        {
+            self.decisions.refuse(&table.directory, merge.table_differences(table).await?, false);
+        }
+        Ok(())
+    }
+
+    /// Returns whether both sides changed the log of a Delta table, their versions differ, and a choice names one of its files.
+    async fn is_chosen(&self, table: &Table) -> Result<bool> {
+        for side in [MergedTree::Destination, MergedTree::Source] {
+            if self.rules.choices.is_empty() || self.merge.changes(side, &table.log, 1).await?.is_empty() {
+                return Ok(false);
             }
         }
-        Ok(tables)
+        let differences = self.merge.differences(&table.log, usize::MAX).await?;
+        Ok(differences.iter().any(|path| table.delta_version(&path.key).is_some())
+            && differences
+                .iter()
+                .any(|path| self.rules.choices.side(&String::from_utf8_lossy(&path.key)).is_some()))
     }
 
-    /// Returns the files in which the two logs of a table differ.
-    async fn log_differences(&self, table: &Table) -> Result<Vec<Conflict>> {
-        let Sides { base, destination, source, .. } = self.sides;
-        let diff = Diff::new(Arc::clone(self.ranges), self.pool, destination, source);
-        let (mut diff, mut found) = (diff.under(table.log.as_bytes()), Vec::new());
-        while let Some(difference) = diff.next().await? {
-            let base = braid_tree::lookup(&**self.ranges, base, &difference.key).await?;
-            found.push(Conflict {
-                key: difference.key,
-                base,
-                dest: difference.left,
-                source: difference.right,
-            });
+    /// Decides about a table that the store does not know.
+    async fn take_by_paths(&mut self, table: &Table) -> Result<()> {
+        if self.decisions.side_around(&table.directory).is_none() {
+            self.choose_side(table, self.merge.differences(&table.log, usize::MAX).await?).await?;
         }
-        Ok(found)
+        Ok(())
     }
-}
 
-/// Returns whether both sides can have changed one log.
-fn may_share_a_log(changed: &[ChangedRange]) -> bool {
-    let mut ends: [Option<&Bytes>; 2] = [None, None];
-    changed.iter().any(|range| {
-        ends[range.side] = ends[range.side].max(Some(&range.max_key));
-        ends[1 - range.side].is_some_and(|end| {
-            *end >= range.min_key
-                || possible_logs(&String::from_utf8_lossy(end))
-                    .any(|table| range.min_key.starts_with(table.log.as_bytes()))
-        })
-    })
-}
-
-/// Returns whether both sides can have changed entries of the Iceberg catalog.
-fn may_share_entries(changed: &[ChangedRange]) -> bool {
-    let prefix = TABLE_ENTRIES.as_bytes();
-    let is_met = |range: &&ChangedRange| {
-        &range.max_key[..] >= prefix && (&range.min_key[..] < prefix || range.min_key.starts_with(prefix))
-    };
-    (0..2).all(|side| changed.iter().filter(is_met).any(|range| range.side == side))
-}
-
-/// Returns the ranges of `tree` that `other` lacks.
-fn unshared<'a>(
-    tree: &'a Metarange,
-    other: &Metarange,
-) -> impl Iterator<Item = &'a RangeDescriptor> + use<'a> {
-    let others: HashSet<_> = other.ranges().iter().map(|range| range.id).collect();
-    tree.ranges().iter().filter(move |range| !others.contains(&range.id))
-}
-
-/// Returns the next path of a diff that is not before `from`.
-async fn next_from(diff: &mut Diff, from: &[u8]) -> Result<Option<String>> {
-    let mut next = diff.next().await?;
-    // A seek can drop what was read ahead, so it is made only if needed.
-    if next.as_ref().is_some_and(|next| &next.key[..] < from) {
-        diff.seek(from);
-        next = diff.next().await?;
+    /// Takes a directory from the side that its conflicts name or, if it has none, these differences. Without one it is refused.
+    async fn choose_side(&mut self, table: &Table, differences: Vec<Conflict>) -> Result<Option<Side>> {
+        let conflicts = self.merge.conflicts_in(table).await?;
+        let has_conflicts = !conflicts.is_empty();
+        let disputed = if has_conflicts { conflicts } else { differences };
+        let mut named = disputed.iter().map(|path| self.rules.side_of(&path.key));
+        let Some(first) = named.next() else { return Ok(None) };
+        match (named.all(|side| side == first), first) {
+            (true, Some(side)) if side == Side::Source || !self.decisions.is_one_sided => {
+                self.decisions.taken.push((table.directory.clone(), side));
+                return Ok(Some(side));
+            }
+            // The merge reports these conflicts as any others. Those of a table inside this one may yet be resolved.
+            (true, None)
+                if has_conflicts
+                    && disputed.iter().any(|path| path.key.starts_with(table.log.as_bytes())) => {}
+            _ => self.decisions.refuse(&table.directory, disputed, true),
+        }
+        Ok(None)
     }
-    Ok(next.map(|next| String::from_utf8_lossy(&next.key).into_owned()))
 }
 
 /// Sorts tables, and drops those that are inside another.
@@ -285,10 +335,12 @@ fn outermost(mut tables: Vec<Table>) -> Vec<Table> {
     tables
 }
 
-fn side_of(path: &[u8], strategy: Strategy, choices: &Choices) -> Option<Side> {
-    choices.side(&String::from_utf8_lossy(path)).or(match strategy {
-        Strategy::Refuse => None,
-        Strategy::SourceWins => Some(Side::Source),
-        Strategy::DestWins => Some(Side::Dest),
-    })
+impl Rules<'_> {
+    fn side_of(&self, path: &[u8]) -> Option<Side> {
+        self.choices.side(&String::from_utf8_lossy(path)).or(match self.strategy {
+            Strategy::Refuse => None,
+            Strategy::SourceWins => Some(Side::Source),
+            Strategy::DestWins => Some(Side::Dest),
+        })
+    }
 }

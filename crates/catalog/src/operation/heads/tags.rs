@@ -70,6 +70,9 @@ impl Context {
         repository.fence().shared(&mut *txn, lane.lane()).await?;
         let commit = resolve(self, &txn, &repository, target).await?.published(target)?.commit;
         let commit = gate.passed_commit().unwrap_or(commit);
+        if let Some(guard) = self.ref_guard(&txn, &repository) {
+            Box::pin(guard.check_source(target, commit, name.as_str())).await?;
+        }
         refuse_expired(&txn, &repository, &commit).await?;
         refuse_taken_name(&txn, &repository, name).await?;
         if let Attempt::LostRace(unchecked) = gate.admit(&mut txn, &repository, [None, Some(commit)]).await? {
@@ -168,6 +171,9 @@ impl HeadUpdate for NewTag {
     async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         let found = resolve(plan.context, &plan.draft, step.repository, &self.reference).await?;
         let commit = found.published(&self.reference)?.commit;
+        if let Some(guard) = plan.ref_guard(step) {
+            Box::pin(guard.check_source(&self.reference, commit, self.name.as_str())).await?;
+        }
         refuse_expired(&plan.draft, step.repository, &commit).await?;
         refuse_taken_name(&plan.draft, step.repository, &self.name).await?;
         plan.add_tag(step, &self.name, commit);

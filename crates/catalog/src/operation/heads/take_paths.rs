@@ -1,22 +1,24 @@
 //! Taking some paths of one tree into another. Ranges that both trees have are not read.
 
 use std::cmp::Ordering;
-use std::collections::HashSet;
 use std::sync::Arc;
 
 use async_stream::try_stream;
 use braid_tree::{
-    Change, Cursor, Metarange, RangeDescriptor, RangeStore, Record, TreeCursor, TreeError, TreeId, Wanted,
-    at_address_of, key_after, open_tree,
+    Change, Cursor, RangeDescriptor, RangeStore, Record, TreeCursor, TreeError, TreeId, Wanted,
+    at_address_of, key_after, splice, unshared_ranges,
 };
 use braid_types::Result;
 use bytes::Bytes;
 use futures::stream::BoxStream;
-use futures::{StreamExt, TryStreamExt, try_join};
+use futures::{StreamExt, TryStreamExt};
 
 use super::plan::Plan;
 use crate::path_set::PathSet;
 use crate::record::RepositoryRecord;
+
+/// If more ranges than this differ for each interval of paths, only those at the edges are read.
+const MOST_READ: usize = 16;
 
 type Records = BoxStream<'static, Result<Record, TreeError>>;
 
@@ -43,25 +45,23 @@ impl Plan<'_> {
             return Ok(onto);
         }
         let ranges = self.ranges(repository).await?;
-        let (old, new) = try_join!(open_tree(&*ranges, onto), open_tree(&*ranges, from))?;
-        let changes = changes(
-            records(&ranges, onto, unshared(&old, &new, paths)),
-            records(&ranges, from, unshared(&new, &old, paths)),
-            addresses,
-        );
+        let [old, new] =
+            unshared_ranges(&*ranges, onto, from).await?.map(|unshared| within(&unshared, paths));
         let format = self.context.tree_format(repository)?;
+        if addresses == Addresses::Taken && old.len() + new.len() > MOST_READ * paths.intervals().len() {
+            let parts: Vec<_> = paths.intervals().iter().map(|bounds| (bounds.clone(), from)).collect();
+            return Ok(splice(&ranges, self.context.pool(), &format, onto, &parts).await?.tree);
+        }
+        let changes = changes(records(&ranges, onto, old), records(&ranges, from, new), addresses);
         Ok(Box::pin(braid_tree::fold(&ranges, self.context.pool(), &format, onto, changes)).await?.tree)
     }
 }
 
-/// Returns the intervals of `paths` in which `tree` has ranges that `other` lacks.
-fn unshared(tree: &Metarange, other: &Metarange, paths: &PathSet) -> Vec<(Bytes, Bytes)> {
-    let others: HashSet<_> = other.ranges().iter().map(|range| range.id).collect();
+/// Returns the intervals of `paths` in these ranges.
+fn within(ranges: &[RangeDescriptor], paths: &PathSet) -> Vec<(Bytes, Bytes)> {
     let mut intervals = Vec::new();
-    for run in tree.ranges().split(|range: &RangeDescriptor| others.contains(&range.id)) {
-        if let (Some(first), Some(last)) = (run.first(), run.last()) {
-            intervals.extend(paths.between(&first.min_key, &key_after(&last.max_key)));
-        }
+    for range in ranges {
+        intervals.extend(paths.between(&range.min_key, &key_after(&range.max_key)));
     }
     intervals
 }
@@ -70,7 +70,7 @@ fn records(ranges: &Arc<dyn RangeStore>, tree: TreeId, intervals: Vec<(Bytes, By
     let mut cursor = TreeCursor::new(Arc::clone(ranges), tree);
     Box::pin(try_stream! {
         for (from, until) in intervals {
-            cursor.expect(Wanted { end: Some(until.clone()), ..Wanted::default() });
+            cursor.expect(Wanted { end: Some(until.clone()), first: u64::MAX, ..Wanted::default() });
             cursor.seek(&from).await?;
             while let Some(record) = cursor.next().await?.filter(|record| record.key < until) {
                 yield record;

@@ -80,6 +80,35 @@ impl Uploads {
         Ok(())
     }
 
+    /// Waits until everything that was written is durable.
+    pub(crate) async fn make_durable(&self, context: &Context) -> Result<()> {
+        self.finish(context).await?;
+        for (_, namespace, files) in self.pending() {
+            context.parts.storage.make_durable(&namespace, &files).await?;
+        }
+        Ok(())
+    }
+
+    /// Returns a future that waits until no file is in flight. Unlike [`finish`](Self::finish), it can be dropped at any time.
+    pub(crate) fn idle(&self) -> impl Future<Output = ()> + use<> {
+        let rooms: Vec<_> = self.stores.lock().values().map(|store| Arc::clone(&store.room)).collect();
+        async move {
+            for room in rooms {
+                drop(room.acquire_many((MAX_IN_FLIGHT_BYTES / UNIT) as u32).await);
+            }
+        }
+    }
+
+    /// Takes all files away from the clones.
+    pub(crate) fn take(&self) -> Self {
+        Self { stores: Arc::new(Mutex::new(std::mem::take(&mut *self.stores.lock()))) }
+    }
+
+    /// Returns the number of files that are written or in flight.
+    pub(crate) fn count(&self) -> u64 {
+        self.stores.lock().values().map(|store| store.files.lock().len() as u64).sum()
+    }
+
     /// Returns the written files that are not durable yet, with their repositories and storage namespaces.
     pub(crate) fn pending(&self) -> Vec<(RepositoryId, Arc<str>, Vec<FileId>)> {
         let stores = self.stores.lock();
@@ -104,10 +133,17 @@ struct UploadStore {
     durable: AtomicUsize,
 }
 
+/// A file that is being uploaded.
+#[derive(Clone)]
+enum Content {
+    Range(RangeId, Bytes),
+    Metarange(MetarangeId, Bytes, Arc<Metarange>),
+}
+
 /// The upload state of a file.
 #[derive(Clone)]
 enum Upload {
-    InFlight(Bytes),
+    InFlight(Content),
     Written,
     Failed(TreeError),
 }
@@ -123,16 +159,17 @@ impl UploadStore {
         self.files.lock().keys().copied().collect()
     }
 
-    /// Returns the bytes of an in-flight file; `None` if it is already stored or unknown.
-    fn under_way(&self, file: FileId) -> Result<Option<Bytes>, TreeError> {
+    /// Returns the content of an in-flight file; `None` if it is already stored or unknown.
+    fn under_way(&self, file: FileId) -> Result<Option<Content>, TreeError> {
         match self.files.lock().get(&file) {
-            Some(Upload::InFlight(bytes)) => Ok(Some(bytes.clone())),
+            Some(Upload::InFlight(content)) => Ok(Some(content.clone())),
             Some(Upload::Failed(error)) => Err(error.clone()),
             Some(Upload::Written) | None => Ok(None),
         }
     }
 
-    async fn put(&self, file: FileId, bytes: Bytes) -> Result<(), TreeError> {
+    async fn put(&self, file: FileId, content: Content) -> Result<(), TreeError> {
+        let (Content::Range(_, bytes) | Content::Metarange(_, bytes, _)) = &content;
         let units = bytes.len().clamp(LEAST_BYTES, MAX_IN_FLIGHT_BYTES).div_ceil(UNIT);
         let units = u32::try_from(units).expect("what may be under way is counted in few units");
         let room = Arc::clone(&self.room).acquire_many_owned(units).await;
@@ -142,16 +179,23 @@ impl UploadStore {
             if matches!(files.get(&file), Some(Upload::InFlight(_) | Upload::Written)) {
                 return Ok(());
             }
-            files.insert(file, Upload::InFlight(bytes.clone()));
+            files.insert(file, Upload::InFlight(content.clone()));
         }
         let (inner, files) = (Arc::clone(&self.inner), Arc::clone(&self.files));
         let upload = async move {
-            let written = write(&*inner, file, bytes).await;
+            let written = match content {
+                Content::Range(id, file) => inner.put_range(&id, file).await,
+                Content::Metarange(id, file, decoded) => inner.put_metarange(&id, file, decoded).await,
+            };
             let state = written.map_or_else(Upload::Failed, |()| Upload::Written);
             files.lock().insert(file, state);
             drop(room);
         };
-        self.tasks.lock().spawn(upload.in_current_span());
+        let mut tasks = self.tasks.lock();
+        while let Some(ended) = tasks.try_join_next() {
+            ended.expect("an upload neither panics nor is stopped");
+        }
+        tasks.spawn(upload.in_current_span());
         Ok(())
     }
 
@@ -170,26 +214,19 @@ impl UploadStore {
     }
 }
 
-async fn write(store: &dyn RangeStore, file: FileId, bytes: Bytes) -> Result<(), TreeError> {
-    match file {
-        FileId::Range(id) => store.put_range(&id, bytes).await,
-        FileId::Metarange(id) => store.put_metarange(&id, bytes).await,
-    }
-}
-
 #[boxed]
 impl RangeStore for UploadStore {
     async fn range(&self, id: &RangeId) -> Result<Table, TreeError> {
         match self.under_way((*id).into())? {
-            Some(bytes) => open_range(id, bytes),
-            None => self.inner.range(id).await,
+            Some(Content::Range(_, bytes)) => open_range(id, bytes),
+            _ => self.inner.range(id).await,
         }
     }
 
     async fn index(&self, id: &RangeId) -> Result<Arc<TableIndex>, TreeError> {
         match self.under_way((*id).into())? {
-            Some(bytes) => Ok(Arc::new(open_range(id, bytes)?.index().clone())),
-            None => self.inner.index(id).await,
+            Some(Content::Range(_, bytes)) => Ok(Arc::new(open_range(id, bytes)?.index().clone())),
+            _ => self.inner.index(id).await,
         }
     }
 
@@ -200,15 +237,22 @@ impl RangeStore for UploadStore {
         blocks: Range<usize>,
     ) -> Result<Vec<DataBlock>, TreeError> {
         match self.under_way((*id).into())? {
-            Some(bytes) => range_blocks(id, &open_range(id, bytes)?, blocks),
-            None => self.inner.blocks(id, index, blocks).await,
+            Some(Content::Range(_, bytes)) => range_blocks(id, &open_range(id, bytes)?, blocks),
+            _ => self.inner.blocks(id, index, blocks).await,
         }
     }
 
     async fn metarange(&self, id: &MetarangeId) -> Result<Arc<Metarange>, TreeError> {
         match self.under_way((*id).into())? {
-            Some(bytes) => Metarange::decode(id, bytes).map(Arc::new),
-            None => self.inner.metarange(id).await,
+            Some(Content::Metarange(_, _, decoded)) => Ok(decoded),
+            _ => self.inner.metarange(id).await,
+        }
+    }
+
+    async fn prefetch(&self, id: &RangeId) -> Result<(), TreeError> {
+        match self.under_way((*id).into())? {
+            Some(_) => Ok(()),
+            None => self.inner.prefetch(id).await,
         }
     }
 
@@ -217,10 +261,15 @@ impl RangeStore for UploadStore {
     }
 
     async fn put_range(&self, id: &RangeId, file: Bytes) -> Result<(), TreeError> {
-        self.put((*id).into(), file).await
+        self.put((*id).into(), Content::Range(*id, file)).await
     }
 
-    async fn put_metarange(&self, id: &MetarangeId, file: Bytes) -> Result<(), TreeError> {
-        self.put((*id).into(), file).await
+    async fn put_metarange(
+        &self,
+        id: &MetarangeId,
+        file: Bytes,
+        decoded: Arc<Metarange>,
+    ) -> Result<(), TreeError> {
+        self.put((*id).into(), Content::Metarange(*id, file, decoded)).await
     }
 }

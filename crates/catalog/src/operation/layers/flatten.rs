@@ -9,17 +9,18 @@
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_kv::Snapshot;
+use braid_kv::{Snapshot, Transaction};
 use braid_tree::TreeId;
-use braid_types::{BranchName, PathPrefix, RepositoryName, Result};
+use braid_types::{BranchName, LayerId, PathPrefix, RepositoryName, Result};
 
 use crate::attempt::finish;
 use crate::branch_address::BranchAddress;
 use crate::branch_state::{drop_layers, lock_branch, take_folded};
 use crate::context::Context;
 use crate::gc_guards::Admission;
-use crate::load::{load_branch, load_writable};
-use crate::record::{self, BranchRecord, Layer, OpenLayer, RepositoryRecord};
+use crate::load::{load_branch, load_row, load_writable};
+use crate::record::commit_job::{self, JobRecord};
+use crate::record::{self, BranchRecord, Layer, OpenLayer, RepositoryRecord, SealedLayer};
 use crate::view::Stack;
 
 impl Context {
@@ -30,7 +31,7 @@ impl Context {
         self.hints().fold_queue().next().await
     }
 
-    /// Folds a branch's uncommitted changes if it has more layers than
+    /// Flattens or compacts a branch's uncommitted changes if it has more layers than
     /// [`fold_layers`](crate::Settings::fold_layers), or about as many staged entries as
     /// [`fold_entries`](crate::Settings::fold_entries). Returns whether it did.
     ///
@@ -41,14 +42,24 @@ impl Context {
         let snapshot = self.snapshot().await?;
         let repository = load_writable(self, &snapshot, repository).await?;
         let record = load_branch(&snapshot, &repository, branch).await?;
-        if record.open.fence().numbers_given(&*snapshot).await? >= self.settings.fold_entries {
-            self.seal(&repository, branch).await?;
-            return self.flatten(&repository, branch).await;
-        }
-        if record.sealed.len() <= self.settings.fold_layers && !self.is_heavy(&snapshot, &record).await? {
+        // Replacing the layers of a commit job would waste its work.
+        let job = load_row::<JobRecord>(&snapshot, &commit_job::key(&repository.id, branch)).await?;
+        if job.is_some_and(|job| job.is_running()) {
             return Ok(false);
         }
-        self.flatten(&repository, branch).await
+        if record.open.fence().numbers_given(&*snapshot).await? >= self.settings.fold_entries {
+            self.seal(&repository, branch).await?;
+        } else if !record.has_many_layers(self.settings.fold_layers)
+            && !self.is_heavy(&snapshot, &record).await?
+        {
+            return Ok(false);
+        }
+        let snapshot = self.snapshot().await?;
+        let record = load_branch(&snapshot, &repository, branch).await?;
+        match self.prefers_deltas(&repository, &record, &snapshot).await? {
+            true => self.compact(&repository, branch, record, &snapshot).await,
+            false => self.flatten(&repository, branch).await,
+        }
     }
 
     /// Returns whether a sealed layer has about enough staged entries to be folded.
@@ -73,17 +84,18 @@ impl Context {
             return Ok(false);
         }
         let ranges = self.ranges(repository).await?;
-        let tree = self.fold_layers(&ranges, repository, &record, &snapshot).await?.tree;
-        self.publish_flat(repository, branch, &record, tree).await
+        let tree = self.fold_layers(&ranges, repository, branch, &record, &snapshot).await?.tree;
+        self.publish_flat(repository, branch, &record, tree, None).await
     }
 
-    /// Replaces the folded layers with one that shows `tree`. Returns whether they still existed.
+    /// Replaces the folded layers with one that shows `tree`, under `id` or a new one. Returns whether they still existed.
     pub(crate) async fn publish_flat(
         &self,
         repository: &RepositoryRecord,
         branch: &BranchName,
         folded_from: &BranchRecord,
         tree: TreeId,
+        id: Option<LayerId>,
     ) -> Result<bool> {
         // Structural changes queue for this lock, so an optimistic transaction would lose to them every time.
         let mut txn = self.begin_exclusive().await?;
@@ -99,14 +111,27 @@ impl Context {
             return self.release_deleted(repository, deleted).await.map(|()| false);
         }
         if tree != record.base {
-            record.sealed.insert(0, self.new_layer(whole(tree)));
+            let id = id.unwrap_or_else(|| LayerId::random(self.random()));
+            record.sealed.insert(0, SealedLayer { id, layer: whole(tree) });
         }
+        self.store_layers(txn, repository, branch, &record, &folded).await
+    }
+
+    /// Commits the record of a branch whose layers `replaced` have given way to others. Returns `false` after a lost race.
+    pub(super) async fn store_layers(
+        &self,
+        mut txn: Box<dyn Transaction>,
+        repository: &RepositoryRecord,
+        branch: &BranchName,
+        record: &BranchRecord,
+        replaced: &[SealedLayer],
+    ) -> Result<bool> {
         let key = record::branch::key(&repository.id, branch);
-        drop_layers(&mut *txn, &key, &folded, self.now());
+        drop_layers(&mut *txn, &key, replaced, self.now());
         txn.put(key, record.encode());
         let is_done = finish(txn, branch.as_str()).await?.is_done();
         if is_done {
-            self.hints().note(repository, branch, &record);
+            self.hints().note(repository, branch, record);
         }
         Ok(is_done)
     }

@@ -2,48 +2,55 @@
 
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_kv::Snapshot;
-use braid_tree::{Bounds, Folded, RangeStore};
-use braid_types::Result;
+use braid_tree::{Bounds, RangeStore, TreeId};
+use braid_types::{BranchName, Result};
 use tokio::time::Instant;
 
 use crate::context::Context;
-use crate::operation::parts::layer_changes;
-use crate::record::{BranchRecord, RepositoryRecord};
-use crate::view::View;
+use crate::operation::parts::LayerFold;
+use crate::record::{self, BranchRecord, RepositoryRecord};
+use crate::sealed_rows::Renewal;
+use crate::view::{FoldPlan, View};
+
+/// The result of folding a branch's sealed layers.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct FoldedLayers {
+    pub(crate) tree: TreeId,
+    /// Whether the fold itself showed that the content differs from the branch's base. If not, only a diff can tell.
+    pub(crate) is_known_to_differ: bool,
+}
 
 impl Context {
-    /// Folds a branch's sealed layers into its base and returns the tree. `snapshot` must include the last
-    /// seal.
+    /// Folds a branch's sealed layers into its base. `snapshot` must include the last seal. The fold may outlive it.
     ///
     /// # Errors
-    /// [`braid_types::Code::InvalidPath`] names a path that moves made too long.
+    /// [`braid_types::Code::InvalidPath`] names a path that moves made too long. [`braid_types::Code::SnapshotExpired`] means
+    /// that the branch has lost a layer.
+    #[boxed]
     pub(crate) async fn fold_layers(
         &self,
         ranges: &Arc<dyn RangeStore>,
         repository: &RepositoryRecord,
+        name: &BranchName,
         branch: &BranchRecord,
         snapshot: &Arc<dyn Snapshot>,
-    ) -> Result<Folded> {
-        let begun = Instant::now();
-        let folded = self.fold_sealed(ranges, repository, branch, snapshot).await?;
+    ) -> Result<FoldedLayers> {
+        let (begun, format) = (Instant::now(), self.tree_format(repository)?);
+        let key = record::branch::key(&repository.id, name);
+        let rows = Renewal::new(&self.parts.kv, key.clone(), branch).rows(snapshot);
+        let plan = FoldPlan::new(View::sealed(branch, Arc::clone(ranges))).await?;
+        let fold = LayerFold { base: plan.splice(self.pool(), &format).await?, plan, rows };
+        let folded = match self.fold_in_parts(repository, key, branch, &fold).await? {
+            Some(folded) => folded,
+            None => {
+                let changes = fold.changes(self.pool(), &Bounds::default());
+                braid_tree::fold(ranges, self.pool(), &format, fold.base, changes).await?
+            }
+        };
         metrics::histogram!("braid_fold_seconds").record(begun.elapsed());
-        Ok(folded)
-    }
-
-    async fn fold_sealed(
-        &self,
-        ranges: &Arc<dyn RangeStore>,
-        repository: &RepositoryRecord,
-        branch: &BranchRecord,
-        snapshot: &Arc<dyn Snapshot>,
-    ) -> Result<Folded> {
-        if let Some(folded) = self.fold_in_parts(ranges, repository, branch, snapshot).await? {
-            return Ok(folded);
-        }
-        let format = self.tree_format(repository)?;
-        let view = View::sealed(branch, Arc::clone(ranges));
-        let changes = layer_changes(&view, snapshot, &Bounds::default());
-        Ok(braid_tree::fold(ranges, self.pool(), &format, view.stack.base, changes).await?)
+        let is_known_to_differ = fold.base == branch.base && !folded.summary.is_unchanged();
+        Ok(FoldedLayers { tree: folded.tree, is_known_to_differ })
     }
 }

@@ -14,14 +14,23 @@ use crate::view::Reads;
 /// Branches by key, which is also the lock order.
 pub(crate) type Branches = BTreeMap<Bytes, (RepositoryRecord, BranchName)>;
 
-/// A consistent cut across branches: for each branch key, its newest sealed layer at that moment, if any.
-/// Layers sealed later are outside the cut.
+/// A consistent cut across branches: for each branch key, its newest sealed layer at that moment, if any,
+/// and its number. Layers sealed later are outside the cut.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct Cut(BTreeMap<Bytes, Option<LayerId>>);
+pub(crate) struct Cut(BTreeMap<Bytes, (Option<LayerId>, u64)>);
 
 impl Cut {
     fn note(&mut self, key: &Bytes, record: &BranchRecord) {
-        self.0.insert(key.clone(), record.sealed.last().map(|layer| layer.id));
+        self.0.insert(key.clone(), (record.sealed.last().map(|layer| layer.id), record.last_layer));
+    }
+
+    /// Cuts a branch above this layer.
+    pub(crate) fn set(&mut self, key: &Bytes, newest: LayerId, number: u64) {
+        self.0.insert(key.clone(), (Some(newest), number));
+    }
+
+    pub(crate) fn has(&self, key: &Bytes) -> bool {
+        self.0.contains_key(key)
     }
 
     /// Returns whether every layer of the cut is still on its branch. A concurrent commit or fold removes it,
@@ -29,7 +38,7 @@ impl Cut {
     pub(crate) async fn is_whole(&self, reads: &dyn Reads) -> Result<bool> {
         let keys: Vec<Bytes> = self.0.keys().cloned().collect();
         let rows = reads.get_many(&keys).await?;
-        for (row, newest) in rows.into_iter().zip(self.0.values()) {
+        for (row, (newest, _)) in rows.into_iter().zip(self.0.values()) {
             let record = row.map(|row| BranchRecord::decode(&row)).transpose()?;
             // A deleted branch is reported where it is needed.
             if record.is_some_and(|record| depth(&record, *newest).is_none()) {
@@ -41,9 +50,10 @@ impl Cut {
 
     /// Trims a branch's sealed layers to the cut, if the branch is part of it. The cut must be intact.
     pub(crate) fn apply(&self, key: &Bytes, record: &mut BranchRecord) {
-        if let Some(newest) = self.0.get(key) {
+        if let Some((newest, number)) = self.0.get(key) {
             let depth = depth(record, *newest).expect("the cut was seen to be whole in this state");
-            record.last_layer = record.last_layer.saturating_sub(record.sealed.drain(depth..).len() as u64);
+            record.sealed.truncate(depth);
+            record.last_layer = *number;
         }
     }
 }

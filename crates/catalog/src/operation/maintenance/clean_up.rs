@@ -182,6 +182,7 @@ impl Run<'_> {
             record::gc::range(id),
             record::setting::range(id),
             record::import::range(Some(id)),
+            record::commit_job::range(Some(id)),
             record::pull::range(id, ""),
             record::attributes::range(id),
             record::webhook::range(Some(id)),

@@ -9,6 +9,7 @@ mod files;
 mod graph;
 mod records;
 mod refs;
+mod tables;
 mod trees;
 
 use std::collections::VecDeque;
@@ -22,9 +23,12 @@ pub use self::entries::EntryScan;
 use self::graph::Graph;
 use self::records::Records;
 use self::refs::Refs;
+pub use self::tables::CommitTables;
+use self::tables::TablesMet;
 use self::trees::Trees;
 use crate::context::Context;
 use crate::load::load_repository;
+use crate::operation::checks::trees::CommitFiles;
 use crate::resolve::resolve;
 use crate::storage::Folder;
 
@@ -88,6 +92,10 @@ pub struct Fsck {
     progress: FsckProgress,
     includes_packs: bool,
     ended: bool,
+    tables: TablesMet,
+    /// The commits whose tables were not returned yet, and the objects of the last one whose tables were.
+    commits: Vec<CommitId>,
+    previous: Option<CommitFiles>,
 }
 
 impl Context {
@@ -111,7 +119,19 @@ impl Context {
         let (found, progress) = (VecDeque::new(), FsckProgress::default());
         let records = Records { context: self.clone(), repository };
         let includes_packs = request.reference.is_none() || request.history;
-        Ok(Fsck { records, refs, graph, trees, found, progress, includes_packs, ended: false })
+        Ok(Fsck {
+            records,
+            refs,
+            graph,
+            trees,
+            found,
+            progress,
+            includes_packs,
+            ended: false,
+            tables: TablesMet::default(),
+            commits: Vec::new(),
+            previous: None,
+        })
     }
 }
 
@@ -154,6 +174,7 @@ impl Fsck {
                 self.tell(fault);
             }
         }
+        self.tables = self.trees.take_tables();
         self.ended = true;
         self.found.push_back(FsckEvent::Progress(self.progress));
         Ok(())

@@ -1,21 +1,28 @@
-//! Split points that divide a fold into parts with equal numbers of staged entries.
+//! Split points that divide a fold into parts with equal work.
 //!
+//! Work is counted in entries. Descriptors give it for moved directories, deltas, and the ranges that changes touch.
 //! Staged entries are stored by path, and the number between two paths is unknown. But each write is also a
 //! numbered row of the change log, so the paths in evenly spaced rows serve as a sample.
 
 use std::sync::Arc;
 
 use braid_kv::Snapshot;
+use braid_tree::open_tree;
 use braid_types::{Result, StagingToken};
 use bytes::Bytes;
+use futures::TryStreamExt;
 use futures::future::try_join_all;
 
 use crate::context::Context;
 use crate::record::{BranchRecord, OpenLayer, path_change};
-use crate::view::{PathInterval, Stack};
+use crate::view::{PathInterval, View};
 
 /// Number of paths sampled for each part.
 const SAMPLES: u64 = 16;
+/// Number of entries that a touched range keeps for the work of writing one. Most of its blocks are copied.
+const KEPT_AS_ONE: u64 = 4;
+/// The most work that is expected of one staged row. Smaller commits are not searched for scattered changes.
+const MOST_WORK_OF_ROW: u64 = 400;
 
 /// A lane of a staged layer, with the number of rows in its change log.
 #[derive(Debug, Clone, Copy)]
@@ -26,33 +33,53 @@ struct Lane {
 }
 
 impl Context {
-    /// Returns paths that split a branch's sealed, staged entries into at most `parts` parts of at least
-    /// `Settings::part_entries` entries each. Returns `None` if there are too few entries for one.
+    /// Returns paths that split the fold of a branch's sealed layers into at most `parts` parts, each with the work of at
+    /// least `Settings::part_entries` entries. Returns `None` if there is too little work for one.
     pub(super) async fn fold_cuts(
         &self,
         branch: &BranchRecord,
+        view: &View,
         snapshot: &Arc<dyn Snapshot>,
         parts: usize,
     ) -> Result<Option<Vec<Bytes>>> {
-        let lanes = lanes(branch, snapshot).await?;
+        let (lanes, least) = (lanes(branch, snapshot).await?, self.settings.part_entries.max(1));
         let rows: u64 = lanes.iter().map(|lane| lane.rows).sum();
-        let parts = (parts as u64).min(rows / self.settings.part_entries.max(1));
+        let mut work: Vec<(Bytes, u64)> = view.copied_ranges().try_collect().await?;
+        // Finding the touched ranges takes a scan of the changes, which is saved where it cannot add a part.
+        if (branch.has_deltas() || rows.saturating_mul(MOST_WORK_OF_ROW) >= least)
+            && (rows + total(&work)) / least < parts as u64
+            && open_tree(&*view.ranges, view.stack.base).await?.count() / KEPT_AS_ONE >= least
+        {
+            let mut touched = view.touched_ranges(snapshot);
+            while let Some(range) = touched.try_next().await? {
+                work.push((range.min_key, range.count.div_ceil(KEPT_AS_ONE)));
+            }
+        }
+        let parts = (parts as u64).min((rows + total(&work)) / least);
         if parts < 2 {
             return Ok((parts == 1).then(Vec::new));
         }
-        let chosen = spread(&lanes, parts * SAMPLES);
-        let keys: Vec<Bytes> =
-            chosen.iter().map(|(lane, number)| path_change::key(&lane.token, lane.lane, *number)).collect();
-        let found = snapshot.get_many(&keys).await?;
-        let intervals = Stack::sealed(branch).pieces();
-        let mut paths = Vec::new();
-        for ((lane, _), row) in chosen.iter().zip(found) {
-            if let Some(row) = row {
-                paths.extend(seen_as(&intervals, lane.token, &path_change::path(&row)?));
-            }
-        }
-        Ok(Some(quantiles(paths, parts)))
+        let samples = rows.min(parts * SAMPLES);
+        work.extend(
+            sample(&lanes, view, snapshot, samples).await?.into_iter().map(|path| (path, rows / samples)),
+        );
+        Ok(Some(quantiles(work, parts)))
     }
+}
+
+/// Returns the visible paths of `count` evenly spaced rows.
+async fn sample(lanes: &[Lane], view: &View, snapshot: &Arc<dyn Snapshot>, count: u64) -> Result<Vec<Bytes>> {
+    let chosen = spread(lanes, count);
+    let keys: Vec<Bytes> =
+        chosen.iter().map(|(lane, number)| path_change::key(&lane.token, lane.lane, *number)).collect();
+    let found = snapshot.get_many(&keys).await?;
+    let (intervals, mut paths) = (view.stack.pieces(), Vec::new());
+    for ((lane, _), row) in chosen.iter().zip(found) {
+        if let Some(row) = row {
+            paths.extend(seen_as(&intervals, lane.token, &path_change::path(&row)?));
+        }
+    }
+    Ok(paths)
 }
 
 /// Returns the lanes of all sealed staged layers.
@@ -88,11 +115,21 @@ fn seen_as(intervals: &[PathInterval], token: StagingToken, path: &Bytes) -> Opt
     })
 }
 
-/// Returns the keys that split `keys` into equal parts.
-fn quantiles(mut keys: Vec<Bytes>, parts: u64) -> Vec<Bytes> {
-    keys.sort_unstable();
-    let at = |part: u64| (part * keys.len() as u64 / parts) as usize;
-    let mut cuts: Vec<Bytes> = (1..parts).filter_map(|part| keys.get(at(part)).cloned()).collect();
+fn total(work: &[(Bytes, u64)]) -> u64 {
+    work.iter().map(|(_, entries)| entries).sum()
+}
+
+/// Returns the keys that split the work at these keys into equal parts.
+fn quantiles(mut work: Vec<(Bytes, u64)>, parts: u64) -> Vec<Bytes> {
+    work.sort_unstable();
+    let (all, mut before, mut cuts) = (total(&work), 0, Vec::new());
+    for (key, entries) in work {
+        let begun = cuts.len() as u64 + 1;
+        if begun < parts && before >= all * begun / parts {
+            cuts.push(key);
+        }
+        before += entries;
+    }
     cuts.dedup();
     cuts.retain(|cut| !cut.is_empty());
     cuts
@@ -114,9 +151,12 @@ mod tests {
     #[test]
     fn cuts_leave_equal_shares() {
         let keys = |keys: &[&'static str]| keys.iter().map(|key| Bytes::from(*key)).collect::<Vec<_>>();
-        let eight = keys(&["h", "b", "c", "a", "e", "g", "f", "d"]);
+        let even = |names: &[&'static str]| keys(names).into_iter().map(|key| (key, 1)).collect::<Vec<_>>();
+        let uneven = keys(&["a", "b", "c", "d"]).into_iter().zip([3, 1, 1, 1]).collect();
+        assert_eq!(quantiles(uneven, 2), keys(&["b"]));
+        let eight = even(&["h", "b", "c", "a", "e", "g", "f", "d"]);
         assert_eq!(quantiles(eight, 4), keys(&["c", "e", "g"]));
-        assert_eq!(quantiles(keys(&["a", "a", "a", "b"]), 4), keys(&["a", "b"]));
+        assert_eq!(quantiles(even(&["a", "a", "a", "b"]), 4), keys(&["a", "b"]));
         assert!(quantiles(Vec::new(), 4).is_empty());
     }
 }

@@ -38,10 +38,14 @@ pub(super) enum Work {
 pub(super) enum TreeWork {
     /// Folds the sealed layers of a branch into its base.
     Fold {
+        /// The key of the branch's record.
+        key: Bytes,
         /// The branch's record as it is stored.
         branch: Bytes,
-        /// The timestamp at which the key-value store is read.
+        /// The timestamp at which the key-value store is read, until that snapshot expires.
         timestamp: Timestamp,
+        /// The spliced tree, whose ranges the part replaces.
+        base: TreeId,
     },
     Merge {
         base: TreeId,
@@ -64,13 +68,14 @@ struct TaskMessage {
     from: Option<Bytes>,
     #[prost(bytes = "bytes", optional, tag = "5")]
     until: Option<Bytes>,
-    #[prost(oneof = "WorkMessage", tags = "6, 7, 8, 9")]
+    #[prost(oneof = "WorkMessage", tags = "7, 8, 9, 10")]
     work: Option<WorkMessage>,
 }
 
 #[derive(Clone, PartialEq, prost::Oneof)]
 enum WorkMessage {
-    #[prost(message, tag = "6")]
+    /// Tag 6 is a fold without a splice. Versions that know only one of the two reject the other.
+    #[prost(message, tag = "10")]
     Fold(FoldMessage),
     #[prost(message, tag = "7")]
     Merge(MergeMessage),
@@ -87,6 +92,10 @@ struct FoldMessage {
     branch: Bytes,
     #[prost(uint64, tag = "2")]
     timestamp: u64,
+    #[prost(bytes = "bytes", tag = "3")]
+    key: Bytes,
+    #[prost(bytes = "bytes", tag = "4")]
+    base: Bytes,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -174,8 +183,8 @@ impl PartTask {
 impl From<Work> for WorkMessage {
     fn from(work: Work) -> Self {
         match work {
-            Work::Tree(TreeWork::Fold { branch, timestamp }) => {
-                Self::Fold(FoldMessage { branch, timestamp: timestamp.into() })
+            Work::Tree(TreeWork::Fold { key, branch, timestamp, base }) => {
+                Self::Fold(FoldMessage { key, branch, timestamp: timestamp.into(), base: tree_bytes(base) })
             }
             Work::Tree(TreeWork::Merge { base, dest, source, strategy, choices }) => {
                 let merge = MergeMessage {
@@ -211,8 +220,8 @@ impl TryFrom<WorkMessage> for Work {
 
     fn try_from(message: WorkMessage) -> Result<Self> {
         Ok(match message {
-            WorkMessage::Fold(FoldMessage { branch, timestamp }) => {
-                Self::Tree(TreeWork::Fold { branch, timestamp: timestamp.into() })
+            WorkMessage::Fold(FoldMessage { key, branch, timestamp, base }) => {
+                Self::Tree(TreeWork::Fold { key, branch, timestamp: timestamp.into(), base: tree(&base)? })
             }
             WorkMessage::Merge(merge) => Self::Tree(merge.work(Choices::default())?),
             WorkMessage::MergeByChoices(MergeByChoicesMessage { merge, choices }) => {
@@ -270,9 +279,26 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_fold_is_not_mistaken_for_one_without_a_splice() {
+        #[derive(Clone, PartialEq, Message)]
+        struct WithoutSplice {
+            #[prost(uint32, tag = "1")]
+            version: u32,
+            #[prost(message, optional, tag = "6")]
+            fold: Option<FoldMessage>,
+        }
+        let work = Some(WorkMessage::Fold(FoldMessage::default()));
+        let new = TaskMessage { version: VERSION, work, ..TaskMessage::default() }.encode_to_vec();
+        assert_eq!(WithoutSplice::decode(&new[..]).unwrap().fold, None);
+        let old = WithoutSplice { version: VERSION, fold: Some(FoldMessage::default()) }.encode_to_vec();
+        assert_eq!(PartTask::decode(old.into()).unwrap_err().code(), Code::InvalidArgument);
+    }
+
+    #[test]
     fn tasks_round_trip_and_others_are_refused() {
         let tree = |byte| Some(MetarangeId::from_bytes([byte; 32]));
-        let fold = TreeWork::Fold { branch: Bytes::from_static(b"branch"), timestamp: 7.into() };
+        let fold =
+            TreeWork::Fold { key: "key".into(), branch: "branch".into(), timestamp: 7.into(), base: tree(3) };
         let merge = |choices| TreeWork::Merge {
             base: None,
             dest: tree(1),

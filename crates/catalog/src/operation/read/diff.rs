@@ -118,7 +118,7 @@ impl Context {
         let left_tree = self.live_tree(&snapshot, &repository, &left.commit).await?;
         let base = match request.mode {
             DiffMode::TwoDot => left_tree,
-            DiffMode::ThreeDot => self.base_tree(&snapshot, &repository, left.commit, right.commit).await?,
+            DiffMode::ThreeDot => self.base_tree(&snapshot, &repository, left.commit, right.commit).await?.1,
         };
         let right = self.right_side(&snapshot, &repository, &right).await?;
         self.differences(snapshot, repository, DiffSides { base, left: left_tree, right }, query).await

@@ -68,6 +68,15 @@ pub enum ChangeSummary {
     CommonPrefix(PathPrefix),
 }
 
+/// One item of a diff, with its entries as they are stored.
+#[derive(Debug, Clone)]
+pub enum StoredChange {
+    /// A path that differs.
+    Path(Difference),
+    /// Differing paths that share a prefix.
+    CommonPrefix(PrefixChanges),
+}
+
 /// A form in which the items of a diff are returned.
 pub(super) trait DiffItem: Sized {
     fn of(changed: braid_tree::Changed, namespace: &Arc<str>) -> Result<Self>;
@@ -97,8 +106,7 @@ impl Compared {
             return Source::Trees(Box::new(self.trees.diff(query)));
         }
         let view = View { stack: self.right.clone(), ranges: Arc::clone(&self.trees.ranges) };
-        let staged = |from: &[u8]| view.changes(&self.snapshot, from);
-        Source::Staged(Box::new(StagedDiff::new(self.trees.clone(), query, staged)))
+        Source::Staged(Box::new(StagedDiff::new(self.trees.clone(), view, &self.snapshot, query)))
     }
 }
 
@@ -122,7 +130,27 @@ impl Differences {
         self.next_as().await
     }
 
+    /// As [`next`](Self::next), for a caller that needs no copies of the entries.
+    pub async fn next_stored(&mut self) -> Result<Option<StoredChange>> {
+        Ok(match self.next_visible().await? {
+            Some(braid_tree::Changed::Path(difference)) => Some(StoredChange::Path(difference)),
+            Some(braid_tree::Changed::CommonPrefix(changes)) => {
+                Some(StoredChange::CommonPrefix(counts(&changes)?))
+            }
+            None => None,
+        })
+    }
+
+    /// Returns the storage namespace, against which relative addresses are resolved.
+    pub fn namespace(&self) -> &str {
+        &self.namespace
+    }
+
     pub(super) async fn next_as<T: DiffItem>(&mut self) -> Result<Option<T>> {
+        self.next_visible().await?.map(|changed| T::of(changed, &self.namespace)).transpose()
+    }
+
+    async fn next_visible(&mut self) -> Result<Option<braid_tree::Changed>> {
         while let Some(changed) = self.source.next().await? {
             let visible = match &changed {
                 braid_tree::Changed::Path(difference) => {
@@ -136,8 +164,8 @@ impl Differences {
                     }
                 }
             };
-            if let Some(changed) = visible {
-                return T::of(changed, &self.namespace).map(Some);
+            if visible.is_some() {
+                return Ok(visible);
             }
         }
         Ok(None)
@@ -172,13 +200,7 @@ impl DiffItem for Changed {
     fn of(changed: braid_tree::Changed, namespace: &Arc<str>) -> Result<Self> {
         match changed {
             braid_tree::Changed::Path(difference) => side(&difference, namespace).map(Self::Path),
-            braid_tree::Changed::CommonPrefix(changes) => Ok(Self::CommonPrefix(PrefixChanges {
-                prefix: common_prefix(&changes.prefix)?,
-                added: changes.added,
-                removed: changes.removed,
-                changed: changes.changed,
-                conflicts: changes.conflicts,
-            })),
+            braid_tree::Changed::CommonPrefix(changes) => counts(&changes).map(Self::CommonPrefix),
         }
     }
 
@@ -219,6 +241,11 @@ fn side(difference: &Difference, namespace: &Arc<str>) -> Result<Side> {
         left: object(&difference.left)?,
         right: object(&difference.right)?,
     })
+}
+
+fn counts(changes: &braid_tree::PrefixChanges) -> Result<PrefixChanges> {
+    let braid_tree::PrefixChanges { added, removed, changed, conflicts, .. } = *changes;
+    Ok(PrefixChanges { prefix: common_prefix(&changes.prefix)?, added, removed, changed, conflicts })
 }
 
 fn common_prefix(key: &[u8]) -> Result<PathPrefix> {

@@ -7,7 +7,7 @@ use braid_boxed::boxed;
 use braid_kv::Snapshot;
 use braid_policy::PathScan;
 use braid_search::{Hit, Index, IndexBuilder, Matches, Query, Results, Scope};
-use braid_tree::{RangeDescriptor, Record, open_tree, visit_entries};
+use braid_tree::{Bounds, RangeDescriptor, Ranges, Record, visit_entries};
 use braid_types::{ObjectPath, PathPrefix, RefExpression, RepositoryName, Result, SearchOrder};
 use bytes::Bytes;
 use futures::TryStreamExt;
@@ -19,10 +19,13 @@ use crate::load::load_repository;
 use crate::page::{Page, PageRequest, PageStart, invalid_token};
 use crate::record::{RepositoryRecord, RepositoryState};
 use crate::storage::Folder;
-use crate::view::{LayerInterval, Layers, Object, PathInterval, Staged, View};
+use crate::view::{LayerInterval, Layers, Object, Staged, View};
 
 /// Number of ranges searched concurrently.
 const AT_ONCE: usize = 64;
+
+/// Stands for the total in the token of a page that did not count.
+const UNCOUNTED: u64 = u64::MAX;
 
 /// A search request.
 #[derive(Debug, Clone)]
@@ -33,10 +36,12 @@ pub struct SearchRequest {
     pub query: Query,
     /// The order of the results.
     pub order: SearchOrder,
+    /// Whether to count all matches. Otherwise a search in the order of paths stops at a full page.
+    pub with_total: bool,
 }
 
 impl Context {
-    /// Returns one page of the matching objects, and their total number. All pages read the same snapshot.
+    /// Returns one page of the matching objects, and their total number if it was counted. All pages read the same snapshot.
     #[boxed]
     pub async fn search(
         &self,
@@ -44,8 +49,8 @@ impl Context {
         reference: &RefExpression,
         request: &SearchRequest,
         page: &PageRequest,
-    ) -> Result<(Page<Object>, u64)> {
-        let SearchRequest { prefix, query, order } = request;
+    ) -> Result<(Page<Object>, Option<u64>)> {
+        let SearchRequest { prefix, query, order, with_total } = request;
         let start = PageStart::open(
             self,
             page,
@@ -68,8 +73,10 @@ impl Context {
         let repository = load_repository(&start.snapshot, repository).await?;
         let (view, query) =
             (self.view(&start.snapshot, &repository, reference).await?, query.under(prefix.as_str()));
-        // The first page has computed the total, so later pages in path order read only their own part.
-        let resumed = after.clone().filter(|_| *order == SearchOrder::Path).map(|after| after.path);
+        // Tokens carry the total, so it is counted for one page at most.
+        let total = total.flatten();
+        let stops_early = *order == SearchOrder::Path && (total.is_some() || !with_total);
+        let resumed = after.clone().filter(|_| stops_early).map(|after| after.path);
         let from = resumed.as_deref().unwrap_or(query.prefix().as_bytes());
         let mut search = Search {
             query: &query,
@@ -77,12 +84,12 @@ impl Context {
             snapshot: &start.snapshot,
             results: Results::new(*order, after, page.limit() + 1),
             visible: self.visible.scan(),
-            is_counted: resumed.is_some(),
+            stops_early,
         };
         search.run(self, &repository, from).await?;
 
         let (mut hits, counted) = search.results.finish();
-        let (total, has_more) = (total.unwrap_or(counted), hits.len() > page.limit());
+        let (total, has_more) = (total.or((!stops_early).then_some(counted)), hits.len() > page.limit());
         hits.truncate(page.limit());
         let next_token = hits
             .last()
@@ -146,7 +153,7 @@ struct Search<'a> {
     results: Results,
     visible: PathScan,
     /// Whether it can stop at a full page.
-    is_counted: bool,
+    stops_early: bool,
 }
 
 impl Search<'_> {
@@ -159,17 +166,21 @@ impl Search<'_> {
             if self.is_past(&piece.start()) {
                 break;
             }
-            let mut staged = StagedEntries::open(self.snapshot, &piece, from).await?;
+            let mut staged =
+                StagedEntries::open(Layers::new(self.snapshot, &self.view.ranges, &piece), from).await?;
             if let Some((tree, interval)) = piece.tree() {
-                let (tree, start) = (open_tree(&*self.view.ranges, tree).await?, interval.down(from));
-                for range in &tree.ranges()[tree.position(&start)..] {
+                let (store, start) = (&*self.view.ranges, interval.down(from));
+                let mut ranges =
+                    Ranges::open(store, tree, Bounds { from: Some(start.clone()), until: None }).await?;
+                while let Some(range) = ranges.next(store).await? {
                     let first = range.min_key.clone().max(start.clone());
                     if !interval.has(&first) || self.is_past(&interval.up(first)) {
                         break;
                     }
-                    let scope = interval.scope(self.add_staged(&mut staged, Some((range, &interval))).await?);
-                    running.push(context.search_range(repository, range.clone(), self.query.clone(), scope));
-                    let at_once = if self.is_counted { AT_ONCE.min(started / 2) } else { AT_ONCE };
+                    let scope =
+                        interval.scope(self.add_staged(&mut staged, Some((&range, &interval))).await?);
+                    running.push(context.search_range(repository, range, self.query.clone(), scope));
+                    let at_once = if self.stops_early { AT_ONCE.min(started / 2) } else { AT_ONCE };
                     started += 1;
                     if running.len() >= at_once
                         && let Some(matches) = running.try_next().await?
@@ -215,7 +226,7 @@ impl Search<'_> {
     /// Returns whether this path and all later ones are irrelevant.
     fn is_past(&self, path: &[u8]) -> bool {
         let prefix = self.query.prefix().as_bytes();
-        (path > prefix && !path.starts_with(prefix)) || (self.is_counted && !self.results.has_room(0, path))
+        (path > prefix && !path.starts_with(prefix)) || (self.stops_early && !self.results.has_room(0, path))
     }
 }
 
@@ -226,19 +237,19 @@ struct StagedEntries {
 }
 
 impl StagedEntries {
-    async fn open(snapshot: &Arc<dyn Snapshot>, piece: &PathInterval, from: &[u8]) -> Result<Self> {
-        let mut rest = Layers::new(snapshot, piece);
+    async fn open(mut rest: Layers, from: &[u8]) -> Result<Self> {
         rest.seek(from);
         Ok(Self { next: rest.next().await?, rest })
     }
 }
 
-fn cursor(total: u64, last: &Hit) -> Vec<u8> {
-    [&total.to_be_bytes()[..], &last.rank.to_be_bytes(), &last.path].concat()
+fn cursor(total: Option<u64>, last: &Hit) -> Vec<u8> {
+    [&total.unwrap_or(UNCOUNTED).to_be_bytes()[..], &last.rank.to_be_bytes(), &last.path].concat()
 }
 
-fn parse_cursor(cursor: &[u8]) -> Option<(u64, Hit)> {
+fn parse_cursor(cursor: &[u8]) -> Option<(Option<u64>, Hit)> {
     let (total, rest) = cursor.split_first_chunk()?;
     let (rank, path) = rest.split_first_chunk()?;
-    Some((u64::from_be_bytes(*total), Hit { rank: i64::from_be_bytes(*rank), path: path.to_vec() }))
+    let total = Some(u64::from_be_bytes(*total)).filter(|total| *total != UNCOUNTED);
+    Some((total, Hit { rank: i64::from_be_bytes(*rank), path: path.to_vec() }))
 }

@@ -1,195 +1,165 @@
-//! The diff of a tree against another tree with staged changes on top.
+//! The diff of a tree against a stack of layers, interval by interval.
 //!
-//! Two diffs are composed: from the left tree to the tree below the staged changes, which skips equal parts,
-//! and from there to the staged changes. A path in both takes its left value from the first and its right
-//! value from the second. A common prefix without staged changes is taken from the tree diff as is; one with
-//! staged changes is examined path by path. In a three-dot diff, each staged path is also looked up in the
-//! base and the left tree.
+//! In each interval two diffs are composed. The one *below* leads from the left tree to the tree under the interval's layers,
+//! which is empty where paths were erased or moved. It skips equal ranges and counts others by their descriptors. The one
+//! *above* leads from there to what readers see. Each of its paths replaces what the diff below has for that path.
 
-use std::cmp::Ordering;
+mod above;
+
+use std::collections::VecDeque;
 use std::sync::Arc;
 
+use braid_kv::Snapshot;
 use braid_tree::{
-    Changed, Difference, DirectoryDiff, DirectoryQuery, MergeLookup, Pending, RollUp, TreeError,
+    Bounds, Changed, Difference, DifferenceKind, DirectoryDiff, DirectoryQuery, MergeLookup, PrefixChanges,
+    RollUp, TreeError, prefix_end,
 };
-use bytes::Bytes;
 
 use crate::operation::parts::DiffTrees;
-use crate::view::Changes;
+use crate::view::{PathInterval, View};
+use above::{Above, Differing};
 
-/// Differences from a tree to staged changes over another tree, rolled up.
+/// Differences from a tree to a view, rolled up.
 pub(crate) struct StagedDiff {
-    /// The right tree is the one below the staged changes.
-    trees: DiffTrees,
-    prefix: Bytes,
-    below: DirectoryDiff,
-    above: Above,
-    /// Set for a three-dot diff.
-    merge: Option<MergeLookup>,
-    next_below: Option<Changed>,
-    /// Rolls up the differences that are only staged.
+    sides: Sides,
+    /// The intervals that are not begun yet.
+    pieces: VecDeque<PathInterval>,
+    current: Option<IntervalDiff>,
+    /// Joins the parts of a common prefix that spans intervals.
     rolled: RollUp,
-    /// Completed items, in reverse order.
-    ready: Vec<Changed>,
+    ready: VecDeque<Changed>,
 }
 
-/// The staged changes, compared with the entries that they hide.
-struct Above {
-    /// `None` if no item can come from it.
-    pending: Option<Pending<Changes>>,
-    next: Option<Difference>,
+/// What is compared. Of the trees, only the base and the left one count.
+#[derive(Clone)]
+struct Sides {
+    trees: DiffTrees,
+    view: View,
+    snapshot: Arc<dyn Snapshot>,
+    query: DirectoryQuery,
 }
 
 impl StagedDiff {
-    /// Creates the diff for `query`. `changes` returns the staged changes from a given path on.
+    /// Creates the diff for `query`, with `view` in place of the right tree.
     pub(crate) fn new(
         trees: DiffTrees,
+        view: View,
+        snapshot: &Arc<dyn Snapshot>,
         query: &DirectoryQuery,
-        changes: impl FnOnce(&[u8]) -> Changes,
     ) -> Self {
         let rolled = RollUp::new(query);
-        let pending =
-            rolled.start().map(|start| Pending::new(Arc::clone(&trees.ranges), trees.right, changes(&start)));
-        let below = trees.diff(query);
-        let merge =
-            (trees.base != trees.left).then(|| MergeLookup::new(&trees.ranges, trees.base, trees.left));
-        let (prefix, above) = (query.prefix.clone(), Above { pending, next: None });
-        Self { trees, prefix, below, above, merge, next_below: None, rolled, ready: Vec::new() }
+        let bounds = rolled.start().map(|from| Bounds { from: Some(from), until: prefix_end(&query.prefix) });
+        let pieces = view.stack.pieces().iter().filter_map(|piece| piece.within(bounds.as_ref()?)).collect();
+        let sides = Sides { trees, view, snapshot: Arc::clone(snapshot), query: query.clone() };
+        Self { sides, pieces, current: None, rolled, ready: VecDeque::new() }
     }
 
     /// Returns the next item.
     pub(crate) async fn next(&mut self) -> Result<Option<Changed>, TreeError> {
-        loop {
-            if let Some(ready) = self.ready.pop() {
-                return Ok(Some(ready));
+        while self.ready.is_empty() {
+            let Some(current) = &mut self.current else {
+                let Some(piece) = self.pieces.pop_front() else { return Ok(self.rolled.finish()) };
+                self.current = Some(IntervalDiff::new(&self.sides, piece));
+                continue;
+            };
+            let Some(item) = current.next(&self.sides.query).await? else {
+                self.current = None;
+                continue;
+            };
+            let may_go_on = self.pieces.front().is_some_and(|next| next.start().starts_with(item.name()));
+            self.ready.extend(self.rolled.merge(item).into_iter().flatten());
+            if !may_go_on {
+                self.ready.extend(self.rolled.finish());
             }
+        }
+        Ok(self.ready.pop_front())
+    }
+}
+
+/// The items of one interval.
+struct IntervalDiff {
+    below: DirectoryDiff,
+    next_below: Option<Changed>,
+    above: Above,
+    next_above: Option<Differing>,
+    lookup: MergeLookup,
+    is_three_dot: bool,
+}
+
+impl IntervalDiff {
+    fn new(sides: &Sides, piece: PathInterval) -> Self {
+        let mut trees = sides.trees.clone();
+        trees.right = piece.unmoved_tree();
+        Self {
+            below: trees.diff(&sides.query).between(piece.bounds()),
+            next_below: None,
+            above: Above::new(sides, piece),
+            next_above: None,
+            lookup: MergeLookup::new(&trees.ranges, trees.base, trees.left),
+            is_three_dot: trees.base != trees.left,
+        }
+    }
+
+    async fn next(&mut self, query: &DirectoryQuery) -> Result<Option<Changed>, TreeError> {
+        loop {
             if self.next_below.is_none() {
                 self.next_below = self.below.next().await?;
             }
-            let staged = self.above.peek(&self.prefix).await?;
-            match (self.next_below.take(), staged) {
-                (None, None) => return Ok(self.rolled.finish()),
-                (None, Some(_)) => self.roll_staged().await?,
-                (Some(below), Some(key)) if place(&key, &below) == Place::Before => {
-                    self.next_below = Some(below);
-                    self.roll_staged().await?;
-                }
-                (Some(below), Some(key)) if place(&key, &below) == Place::In => {
-                    let before = self.rolled.finish();
-                    let composed = self.compose(below).await?;
-                    self.ready.extend(composed.into_iter().chain(before));
-                }
-                (Some(below), _) => {
-                    let before = self.rolled.finish();
-                    self.ready.extend(std::iter::once(below).chain(before));
-                }
+            if self.next_above.is_none() {
+                self.next_above = self.above.next().await?;
             }
-        }
-    }
-
-    /// Rolls up a staged change at a path where the trees do not differ.
-    async fn roll_staged(&mut self) -> Result<(), TreeError> {
-        let staged = self.above.take();
-        if let Some(difference) = self.difference(None, staged).await? {
-            let items = self.rolled.add(difference);
-            self.ready.extend(items.into_iter().flatten().rev());
-        }
-        Ok(())
-    }
-
-    /// Returns the net difference, if any, of a path with a staged change. `below` is the trees' difference
-    /// there.
-    async fn difference(
-        &mut self,
-        below: Option<Difference>,
-        staged: Difference,
-    ) -> Result<Option<Difference>, TreeError> {
-        match (&mut self.merge, below) {
-            (Some(merge), _) => merge.difference(&staged.key, staged.right).await,
-            (None, Some(below)) => Ok(Difference::between(below.left, staged.right)),
-            (None, None) => Ok(Some(staged)),
-        }
-    }
-
-    /// Combines an item of the tree diff with the staged changes in it.
-    async fn compose(&mut self, below: Changed) -> Result<Option<Changed>, TreeError> {
-        match below {
-            Changed::Path(below) => {
-                let staged = self.above.take();
-                Ok(self.difference(Some(below), staged).await?.map(Changed::Path))
-            }
-            Changed::CommonPrefix(changes) => self.compose_under(changes.prefix).await,
-        }
-    }
-
-    /// Counts the paths under a common prefix one by one.
-    async fn compose_under(&mut self, prefix: Bytes) -> Result<Option<Changed>, TreeError> {
-        let mut below = self.trees.diff(&DirectoryQuery { prefix: prefix.clone(), ..Default::default() });
-        let mut next_below = next_path(&mut below).await?;
-        loop {
-            let staged = self.above.peek(&prefix).await?;
-            let order = match (&next_below, &staged) {
-                (None, None) => return Ok(self.rolled.finish()),
-                (Some(_), None) => Ordering::Less,
-                (None, Some(_)) => Ordering::Greater,
-                (Some(below), Some(staged)) => below.key.cmp(staged),
+            let Some(key) = self.next_above.as_ref().map(Differing::key) else {
+                return Ok(self.next_below.take());
             };
-            let above = order.is_ge().then(|| self.above.take());
-            let taken = if order.is_le() { next_below.take() } else { None };
-            if taken.is_some() {
-                next_below = next_path(&mut below).await?;
-            }
-            let difference = match above {
-                Some(staged) => self.difference(taken, staged).await?,
-                None => taken,
+            let prefix = query.common_prefix(key);
+            let name = prefix.as_ref().unwrap_or(key);
+            let item = match (self.next_below.take_if(|below| below.name() <= name), &prefix) {
+                (Some(below), _) if below.name() < name => Some(below),
+                (Some(Changed::Path(below)), _) => self.compose_path(Some(below)).await?,
+                (Some(Changed::CommonPrefix(below)), _) => self.compose_prefix(below).await?,
+                (None, None) => self.compose_path(None).await?,
+                (None, Some(prefix)) => {
+                    self.compose_prefix(PrefixChanges::of(prefix.clone(), DifferenceKind::Added, 0)).await?
+                }
             };
-            // They all share one prefix, so none completes an item.
-            difference.map(|difference| self.rolled.add(difference));
+            if item.is_some() {
+                return Ok(item);
+            }
         }
     }
-}
 
-/// Returns the next item of a diff without roll-up.
-async fn next_path(diff: &mut DirectoryDiff) -> Result<Option<Difference>, TreeError> {
-    match diff.next().await? {
-        Some(Changed::Path(difference)) => Ok(Some(difference)),
-        Some(Changed::CommonPrefix(_)) => unreachable!("without a delimiter there are no common prefixes"),
-        None => Ok(None),
+    /// Returns the net difference, if any, of the next path above. `below` is the trees' difference there.
+    async fn compose_path(&mut self, below: Option<Difference>) -> Result<Option<Changed>, TreeError> {
+        let Some(Differing::Path(above)) = self.next_above.take() else {
+            unreachable!("paths are counted only under a common prefix");
+        };
+        let difference = match below {
+            _ if self.is_three_dot => self.lookup.difference(&above.key, above.right).await?,
+            Some(below) => Difference::between(below.left, above.right),
+            None => Some(above),
+        };
+        Ok(difference.map(Changed::Path))
     }
-}
 
-impl Above {
-    /// Returns the path of the next difference, if it begins with `prefix`.
-    async fn peek(&mut self, prefix: &[u8]) -> Result<Option<Bytes>, TreeError> {
-        if self.next.is_none()
-            && let Some(pending) = &mut self.pending
-        {
-            self.next = pending.next().await?;
+    /// Corrects the counts of the diff below by the paths above that have its prefix.
+    async fn compose_prefix(&mut self, mut counts: PrefixChanges) -> Result<Option<Changed>, TreeError> {
+        let none = PrefixChanges::of(counts.prefix.clone(), DifferenceKind::Added, 0);
+        let needs_lookups = self.is_three_dot || counts != none;
+        while let Some(above) = self.next_above.take_if(|above| above.key().starts_with(&counts.prefix)) {
+            match above {
+                Differing::Added { paths, .. } => counts.added += paths,
+                Differing::Path(above) if !needs_lookups => counts.count_path(above.kind, false),
+                Differing::Path(Difference { key, left, right, .. }) => {
+                    if let Some(hidden) = self.lookup.difference(&key, left).await? {
+                        counts.discount_path(hidden.kind, hidden.conflict);
+                    }
+                    if let Some(seen) = self.lookup.difference(&key, right).await? {
+                        counts.count_path(seen.kind, seen.conflict);
+                    }
+                }
+            }
+            self.next_above = self.above.next().await?;
         }
-        Ok(self.next.as_ref().map(|next| next.key.clone()).filter(|key| key.starts_with(prefix)))
-    }
-
-    fn take(&mut self) -> Difference {
-        self.next.take().expect("it was peeked at")
-    }
-}
-
-#[derive(PartialEq)]
-enum Place {
-    Before,
-    In,
-    After,
-}
-
-/// Returns the position of a path relative to an item of the tree diff.
-fn place(key: &Bytes, item: &Changed) -> Place {
-    let is_in = match item {
-        Changed::Path(difference) => difference.key == *key,
-        Changed::CommonPrefix(changes) => key.starts_with(&changes.prefix),
-    };
-    match is_in {
-        true => Place::In,
-        false if key < item.name() => Place::Before,
-        false => Place::After,
+        Ok((counts != none).then_some(Changed::CommonPrefix(counts)))
     }
 }

@@ -1,7 +1,7 @@
 //! Cache warming for the committed ranges under a prefix.
 
 use braid_boxed::boxed;
-use braid_tree::{open_tree, prefix_end};
+use braid_tree::{Bounds, ranges_within};
 use braid_types::{PathPrefix, RefExpression, RepositoryName, Result};
 use futures::stream::{self, StreamExt, TryStreamExt};
 
@@ -24,13 +24,8 @@ impl Context {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, repository).await?;
         let view = self.view(&snapshot, &repository, reference).await?;
-        let metarange = open_tree(&*view.ranges, view.stack.base).await?;
-        let end = prefix_end(prefix.as_bytes());
-        let first = metarange.position(prefix.as_bytes());
-        let under = metarange.ranges()[first..]
-            .iter()
-            .take_while(|range| end.as_ref().is_none_or(|end| range.min_key < end));
-        let wanted: Vec<_> = under.map(|range| range.id).collect();
+        let under = ranges_within(&*view.ranges, view.stack.base, Bounds::under(prefix.as_bytes())).await?;
+        let wanted: Vec<_> = under.into_iter().map(|range| range.id).collect();
         let bring = async |id| view.ranges.prefetch(&id).await;
         stream::iter(wanted.iter().copied())
             .map(bring)

@@ -102,14 +102,19 @@ impl Context {
         }
         repository.fence().shared(&mut *txn, lane.lane()).await?;
         // The commit needs no lock: deleting it, or its data, requires the fence.
-        let source = resolve(self, &txn, &repository, source).await?.published(source)?;
-        let head = gate.passed_commit().unwrap_or(source.commit);
-        if let Some((name, record)) = &source.branch {
+        let found = resolve(self, &txn, &repository, source).await?.published(source)?;
+        let head = gate.passed_commit().unwrap_or(found.commit);
+        if let Some((name, record)) = &found.branch {
             self.hints().note(&repository, name, record);
+        }
+        let mut origin = None;
+        if let Some(guard) = self.ref_guard(&txn, &repository) {
+            Box::pin(guard.check_source(source, head, name.as_str())).await?;
+            origin = guard.origin(&request.by().principal, name, &found, hidden);
         }
         refuse_taken_name(&txn, &repository, name).await?;
         // A concurrent creation of a tag of this name locks the branch's key, so one of the two conflicts.
-        let record = BranchRecord { hidden, ..self.new_branch(&txn, &repository, head).await? };
+        let record = BranchRecord { hidden, origin, ..self.new_branch(&txn, &repository, head).await? };
         if let Attempt::LostRace(unchecked) = gate.admit(&mut txn, &repository, [None, Some(head)]).await? {
             return Ok(Attempt::LostRace(unchecked));
         }
@@ -137,6 +142,7 @@ impl Context {
             last_layer: 0,
             open: self.fresh_layer(),
             hidden: false,
+            origin: None,
         })
     }
 
@@ -189,6 +195,10 @@ impl Context {
             // It may have become the default branch meanwhile. While the fence is held, that cannot happen.
             let current = load_writable(self, &txn, &repository.name).await?;
             refuse_default_branch(&current, name)?;
+            if let Some(guard) = self.ref_guard(&txn, &current) {
+                Box::pin(guard.check_deletion(name, &branch)).await?;
+                Box::pin(self.check_discarded(&current.name, name)).await?;
+            }
             if let Attempt::LostRace(unchecked) =
                 gate.admit(&mut txn, &current, [Some(branch.head), None]).await?
             {

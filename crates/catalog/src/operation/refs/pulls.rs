@@ -80,7 +80,7 @@ impl Context {
     ) -> Result<PullRecord> {
         create.check()?;
         let request = by.with(create.identity(repository));
-        let made = create.record(self);
+        let made = create.record(self, by);
         retry(self, || async {
             let mut txn = self.begin_write(Mode::Optimistic).await?;
             let repository = match request.open(self, &txn, repository).await? {
@@ -204,12 +204,13 @@ impl CreatePull {
         IdentityHasher::new().strings(&names).strings(&[&self.title, &self.description, &self.author])
     }
 
-    fn record(&self, context: &Context) -> PullRecord {
+    fn record(&self, context: &Context, by: &RequestContext) -> PullRecord {
         PullRecord {
             id: PullId::new(context.now(), context.random()),
             title: self.title.clone(),
             description: self.description.clone(),
             author: self.author.clone(),
+            author_id: by.user_number(),
             source: self.source.clone(),
             destination: self.destination.clone(),
             created: context.now(),

@@ -103,6 +103,7 @@ impl Context {
             created: self.now(),
             state: RepositoryState::Active,
             format_version: FORMAT_VERSION,
+            has_pages: false,
             fence_lanes: self.parts.kv.lanes(),
             gc_epoch: 0,
             is_deleting_files: false,
@@ -129,6 +130,7 @@ impl Context {
             last_layer: 0,
             open: self.fresh_layer(),
             hidden: false,
+            origin: None,
         };
         let id = &repository.id;
         txn.insert(record::repository::key(&create.name), repository.encode());

@@ -8,9 +8,9 @@ use braid_types::{Code, Error, IdentityHasher, Reason, RepositoryName, Repositor
 use bytes::Bytes;
 
 use crate::attempt::{Attempt, retry};
-use crate::context::Context;
+use crate::context::{Context, FORMAT_VERSION};
 use crate::load::{load_metadata, load_repository};
-use crate::operation::heads::combining::asks_to_combine;
+use crate::operation::heads::tables::asks_to_combine;
 use crate::protection::Protection;
 use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::request::Answer;
@@ -32,6 +32,20 @@ impl Context {
         let request = by.of("set read only", &[name.as_str(), if read_only { "on" } else { "off" }]);
         self.change_repository(name, &request, &|record| {
             record.state = state;
+            Ok(())
+        })
+        .await
+    }
+
+    /// Gives a repository the latest format of trees. Each large tree is paged by the next commit that changes it.
+    #[boxed]
+    pub async fn upgrade_repository(
+        &self,
+        name: &RepositoryName,
+        by: &RequestContext,
+    ) -> Result<RepositoryRecord> {
+        self.change_repository(name, &by.of("upgrade repository", &[name.as_str()]), &|record| {
+            record.format_version = record.format_version.max(FORMAT_VERSION);
             Ok(())
         })
         .await

@@ -1,4 +1,4 @@
-//! Resets, which drop all uncommitted changes or those of a path or prefix.
+//! Resets, which drop all uncommitted changes or those of some paths or of a prefix.
 
 use braid_boxed::boxed;
 use braid_kv::Mode;
@@ -46,9 +46,28 @@ impl Context {
                 retry(self, || self.try_reset_all(repository, branch, &request)).await
             }
             ResetScope::Path(path) => {
-                retry(self, || self.try_reset_path(repository, branch, path, &request)).await
+                let paths = std::slice::from_ref(path);
+                retry(self, || self.try_reset_paths(repository, branch, paths, &request)).await
             }
         }
+    }
+
+    /// Drops the uncommitted changes of several paths in one transaction.
+    #[boxed]
+    pub async fn reset_paths(
+        &self,
+        repository: &RepositoryName,
+        branch: &BranchName,
+        paths: &[ObjectPath],
+        by: &RequestContext,
+    ) -> Result<()> {
+        let mut distinct = paths.to_vec();
+        distinct.sort();
+        distinct.dedup();
+        let mut arguments = vec![repository.as_str(), branch.as_str()];
+        arguments.extend(distinct.iter().map(ObjectPath::as_str));
+        let request = by.of("reset paths", &arguments);
+        retry(self, || self.try_reset_paths(repository, branch, &distinct, &request)).await
     }
 
     async fn try_reset_all(
@@ -77,7 +96,11 @@ impl Context {
     }
 
     /// Refuses to discard changes of paths that the caller may not change. Call it under the branch's fence.
-    async fn check_discarded(&self, repository: &RepositoryName, branch: &BranchName) -> Result<()> {
+    pub(crate) async fn check_discarded(
+        &self,
+        repository: &RepositoryName,
+        branch: &BranchName,
+    ) -> Result<()> {
         let Some(mut changes) = ChangeCheck::new(self.guard.as_deref(), repository, branch) else {
             return Ok(());
         };
@@ -88,18 +111,21 @@ impl Context {
         Ok(())
     }
 
-    /// Resets `path` to its value in the branch's head. A path that only the open layer mentions is removed
+    /// Resets distinct paths to their values in the branch's head. A path that only the open layer mentions is removed
     /// from it. Sealed layers are immutable, so above them the head's entry (or a tombstone) is staged again.
-    async fn try_reset_path(
+    async fn try_reset_paths(
         &self,
         repository: &RepositoryName,
         branch: &BranchName,
-        path: &ObjectPath,
+        paths: &[ObjectPath],
         request: &Request<'_>,
     ) -> Result<Attempt<()>> {
         let at = BranchAddress::new(repository, branch);
-        let path = Bytes::copy_from_slice(path.as_bytes());
-        let ahead = Ahead { requests: vec![request.key()], paths: vec![(0, path.clone())] };
+        let paths: Vec<Bytes> = paths.iter().map(|path| Bytes::copy_from_slice(path.as_bytes())).collect();
+        let ahead = Ahead {
+            requests: vec![request.key()],
+            paths: paths.iter().map(|path| (0, path.clone())).collect(),
+        };
         let mut staging = match self.begin_staging(&[at], &ahead).await {
             Ok(Attempt::Done(staging)) => staging,
             Ok(Attempt::LostRace(lost)) => return Ok(Attempt::LostRace(lost)),
@@ -119,16 +145,23 @@ impl Context {
         let StagingBranch { repository, record, .. } = &staging.branches[0];
         repository.protection.check(&repository.name, branch, DirectChange::Write)?;
         let committed = PathState::Committed { tree: record.base, at: None };
-        let old = staged_states(&staging.txn, record, std::slice::from_ref(&path)).await?.remove(0);
-        if old != committed {
+        let states = staged_states(&staging.txn, record, &paths).await?;
+        let mut steps = Vec::new();
+        for (path, old) in paths.into_iter().zip(states) {
+            if old == committed {
+                continue;
+            }
             let new = match record.sealed.is_empty() {
-                true => committed,
+                true => PathState::Committed { tree: record.base, at: None },
                 false => {
                     let view = View::committed(record.base, self.ranges(repository).await?);
                     PathState::staged(view.get(&staging.txn, &path).await?.map(|record| record.value))
                 }
             };
-            staging.step(self, Step { on: 0, path, old, new }, request.by());
+            steps.push(Step { on: 0, path, old, new });
+        }
+        for step in steps {
+            staging.step(self, step, request.by());
         }
         request.record(self, &mut staging.txn, Answer::Done);
         staging.finish(branch.as_str()).await

@@ -9,6 +9,7 @@ mod path_states;
 mod run;
 mod sources;
 mod staging;
+mod table_entries;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

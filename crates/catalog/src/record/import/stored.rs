@@ -6,6 +6,7 @@ use prost::Message;
 
 use super::{ImportRecord, ImportSource, ImportState, WHAT};
 use crate::commit_text::CommitText;
+use crate::creator::UserId;
 use crate::record::lease::LeaseRecord;
 use crate::record::value::{self, StoredMap, StoredTime};
 use crate::request_context::RequestContext;
@@ -46,6 +47,8 @@ struct StoredImport {
     allow_empty: bool,
     #[prost(uint64, optional, tag = "17")]
     replaced: Option<u64>,
+    #[prost(message, optional, tag = "18")]
+    user_id: Option<UserId>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, prost::Enumeration)]
@@ -94,6 +97,7 @@ impl ImportRecord {
             commit,
             principal: self.by.principal.clone(),
             request: self.by.request.to_string(),
+            user_id: self.by.user_id,
             started: Some(self.started.into()),
             updated: Some(self.updated.into()),
             objects: self.objects,
@@ -127,7 +131,11 @@ impl ImportRecord {
                 time: commit.time.map(Into::into),
             }),
             allow_empty: stored.allow_empty,
-            by: RequestContext { principal: stored.principal, request: RequestId::new(stored.request)? },
+            by: RequestContext {
+                principal: stored.principal,
+                request: RequestId::new(stored.request)?,
+                user_id: stored.user_id,
+            },
             started: value::time(stored.started),
             updated: value::time(stored.updated),
             objects: stored.objects,

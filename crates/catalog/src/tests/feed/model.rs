@@ -70,6 +70,9 @@ fn combined([base, dest, source]: [Option<&Object>; 3]) -> Option<Object> {
 impl Model {
     async fn stage(&mut self, lake: &Lake, [kind, side, first, second]: [usize; 4]) -> Result<()> {
         let (on, Branch { seen, head, .. }) = (BRANCHES[side % 2], &mut self.branches[side % 2]);
+        if (first + second).is_multiple_of(5) {
+            lake.compact(on).await;
+        }
         let ([from, to], [at, other]) = (
             [first, second].map(|number| format!("d{}/", number % 3)),
             [first, second].map(|number| format!("d{}/{}", number % 3, number % 4)),

@@ -44,7 +44,7 @@ async fn what_a_backup_has_stays_until_it_is_deleted() {
 
 #[tokio::test]
 async fn wherever_gc_is_stopped_the_commits_in_quarantine_are_packed() {
-    for step in 0.. {
+    for step in 0..10_000 {
         let (bucket, _) = Bucket::with_garbage().await;
         let (catalog, fuse) = (&bucket.lake.catalog, &bucket.lake.world.fuse);
         bucket.start(DAY).await;
@@ -60,6 +60,7 @@ async fn wherever_gc_is_stopped_the_commits_in_quarantine_are_packed() {
             return assert_eq!(expired.len(), 2);
         }
     }
+    panic!("GC never finished");
 }
 
 #[tokio::test]

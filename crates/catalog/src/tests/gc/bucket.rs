@@ -5,7 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_types::{Code, Error, GcOptions, GcState, GcStatus, RangeId, Result, Time, xid};
+use braid_tree::FileId;
+use braid_types::{Code, Error, GcOptions, GcState, GcStatus, MetarangeId, Result, Time, xid};
 use parking_lot::Mutex;
 
 use crate::storage::Folder;
@@ -26,7 +27,17 @@ pub(super) struct Bucket {
 impl Bucket {
     /// With rules that keep no old commits.
     pub(super) async fn new() -> Arc<Self> {
-        let lake = Lake::with_fast_imports().await;
+        Self::over(Lake::with_fast_imports().await).await
+    }
+
+    /// Like `new`, but a few objects make a tree of several levels.
+    pub(super) async fn with_tiny_trees() -> Arc<Self> {
+        let mut lake = Lake::with_fast_imports().await;
+        lake.world.has_tiny_trees = true;
+        Self::over(lake.restarted()).await
+    }
+
+    async fn over(lake: Lake) -> Arc<Self> {
         lake.catalog.set_retention(&repo(), Some(&RetentionRules::default()), &lake.by()).await.unwrap();
         Arc::new(Self {
             created: lake.catalog.now(),
@@ -134,8 +145,13 @@ impl DataStore for Bucket {
             if let Some(name) = key.strip_prefix(Folder::Search.key()) {
                 self.lake.world.ranges.folder(Folder::Search).files.lock().remove(name);
             }
-            if let Some(id) = key.strip_prefix("_lakefs/") {
-                self.lake.world.ranges.remove(id.parse::<RangeId>()?.as_bytes());
+            if let Some(name) = key.strip_prefix(Folder::FlatCopies.key()) {
+                self.lake.world.ranges.folder(Folder::FlatCopies).files.lock().remove(name);
+            }
+            if let Some(Ok(id)) = key.rsplit('/').next().map(str::parse::<MetarangeId>)
+                && FileId::from(id).key() == key
+            {
+                self.lake.world.ranges.remove(id.as_bytes());
             }
         }
         Ok(())
@@ -156,14 +172,9 @@ impl ImportStore for Bucket {
         self.lake.world.fuse.step()?;
         self.listed.lock().push(uri.to_owned());
         let mut all = self.objects.lock().clone();
-        all.extend(
-            self.lake
-                .world
-                .ranges
-                .ids()
-                .iter()
-                .map(|id| (format!("{NAMESPACE}_lakefs/{}", hex::encode(id)), self.created)),
-        );
+        all.extend(self.lake.world.ranges.ids().iter().map(|id| {
+            (format!("{NAMESPACE}{}", FileId::from(MetarangeId::from_bytes(*id)).key()), self.created)
+        }));
         all.retain(|address, _| address.starts_with(uri) && Some(address.as_str()) > after);
         Ok(all
             .into_iter()

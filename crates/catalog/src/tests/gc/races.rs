@@ -3,6 +3,7 @@
 use std::future::Future;
 use std::panic;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use braid_types::{Code, GcState, Result, TagName};
@@ -25,7 +26,7 @@ use crate::tests::refs_dump::{dumped, made_again, request, restored};
 use crate::tests::world::World;
 
 /// Every step in memory; some of them on the slower stores.
-fn steps(stride: usize) -> impl Iterator<Item = i64> {
+pub(super) fn steps(stride: usize) -> impl Iterator<Item = i64> {
     (1..10_000).step_by(if matches!(Backend::chosen(), Backend::Memory) { 1 } else { stride })
 }
 
@@ -89,6 +90,26 @@ async fn a_commit_whose_files_are_deleted_before_it_is_published_writes_them_aga
     assert_eq!(bucket.read("main").await.unwrap().len(), 1);
 }
 
+#[tokio::test]
+async fn a_commit_job_that_a_collection_overtakes_folds_again_only_if_its_files_are_gone() {
+    // Without `b`, the branch has the tree of the expired commit.
+    for (deleted, files_written) in [("a", 2), ("b", 4)] {
+        let (bucket, _) = Bucket::with_history().await;
+        let (lake, collector) = (&bucket.lake, bucket.clone());
+        // A first collection lists all files, and this bucket shows them as old.
+        bucket.collect(DAY).await;
+        lake.delete("main", deleted).await;
+        let held = lake.leave_job(&lake.by()).await;
+        lake.world.counters.puts.store(0, Ordering::Relaxed);
+        lake.world.interrupt_begin(|| collect_now(collector));
+        drop(held);
+        lake.until_job(false).await;
+        assert_eq!(lake.world.counters.puts.load(Ordering::Relaxed), files_written, "{deleted}");
+        lake.commit("main").await;
+        assert_eq!(bucket.read("main").await.unwrap().len(), 1);
+    }
+}
+
 /// Starts some work before a transaction of the collection, which waits briefly for it to finish.
 fn begin_before(
     transaction: i64,
@@ -113,7 +134,7 @@ fn begin_before(
 
 /// Runs a collection, and starts some work at one of its steps. Returns the outcome; `None` if it has fewer
 /// steps.
-async fn collect_beside(
+pub(super) async fn collect_beside(
     bucket: &Bucket,
     step: i64,
     work: impl Future<Output = ()> + Send + 'static,
@@ -189,6 +210,17 @@ async fn a_link_is_refused_while_its_data_may_be_deleted() {
         answer
             .send(catalog.announce_link(&catalog.repository(&repo()).await.unwrap(), &address).await)
             .unwrap();
+    });
+    collect_now(bucket).await;
+    assert_eq!(answered.try_recv().unwrap().unwrap_err().code(), Code::Busy);
+}
+
+#[tokio::test]
+async fn a_table_is_not_revived_while_its_files_may_be_deleted() {
+    let ((bucket, _), (answer, mut answered)) = (Bucket::with_garbage().await, oneshot::channel());
+    let catalog = bucket.lake.catalog.clone();
+    while_deleting(bucket.clone(), async move {
+        answer.send(catalog.revive_table(&catalog.repository(&repo()).await.unwrap(), "ab").await).unwrap();
     });
     collect_now(bucket).await;
     assert_eq!(answered.try_recv().unwrap().unwrap_err().code(), Code::Busy);
@@ -279,6 +311,27 @@ async fn a_restore_at_any_step_has_all_that_its_refs_name() {
         }
         assert_eq!(bucket.read("main").await.map(|found| found.len()), Ok(1), "step {step}");
     }
+}
+
+#[tokio::test]
+async fn a_delta_is_dropped_if_a_collection_runs_before_it_is_published_and_keeps_its_data_afterwards() {
+    let (bucket, _) = Bucket::with_history().await;
+    let collector = bucket.clone();
+    bucket.lake.delete("main", "b").await;
+    bucket.put("main", "c").await;
+    bucket.lake.seal("main").await;
+    let (catalog, seen) = (&bucket.lake.catalog, bucket.read("main").await.unwrap());
+    let (repository, record) =
+        (catalog.repository(&repo()).await.unwrap(), bucket.lake.record_of("main").await);
+    let snapshot = catalog.snapshot().await.unwrap();
+    bucket.lake.world.interrupt_begin(|| collect_now(collector));
+    assert!(!catalog.compact(&repository, &branch("main"), record, &snapshot).await.unwrap());
+
+    assert!(bucket.lake.compact("main").await);
+    bucket.lake.world.clock.advance(2 * DAY);
+    bucket.collect(Duration::ZERO).await;
+    assert_eq!(bucket.read("main").await.unwrap(), seen);
+    assert!(seen.is_subset(&bucket.stored()));
 }
 
 #[tokio::test]

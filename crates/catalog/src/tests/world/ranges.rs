@@ -13,6 +13,7 @@ use braid_tree::{FileId, Metarange, RangeStore, TreeError, open_range};
 use braid_types::{Clock, Code, Error, ManualClock, MetarangeId, Random, RangeId, Result, Time};
 use bytes::Bytes;
 use parking_lot::Mutex;
+use tokio::sync::watch;
 
 use super::{Counters, Fuse, Step, dead};
 use crate::storage::Folder;
@@ -134,6 +135,8 @@ pub(in crate::tests) struct Marker {
 }
 
 pub(in crate::tests) struct TestRanges {
+    /// Reads and writes of ranges wait until its sender is dropped.
+    pub(in crate::tests) gate: Mutex<Option<watch::Receiver<()>>>,
     pub(in crate::tests) marker: Marker,
     pub(super) files: Mutex<HashMap<[u8; 32], Bytes>>,
     pub(in crate::tests) manifest: Mutex<Option<RefsManifest>>,
@@ -182,6 +185,13 @@ impl TestRanges {
         self.files.lock().insert(id, file);
     }
 
+    async fn pass_gate(&self) {
+        let gate = self.gate.lock().clone();
+        if let Some(mut gate) = gate {
+            gate.changed().await.unwrap_err();
+        }
+    }
+
     fn stored(&self, id: &[u8; 32], file: FileId) -> Result<Bytes, TreeError> {
         self.burn(file)?;
         self.files.lock().get(id).cloned().ok_or(TreeError::Missing { file })
@@ -208,6 +218,7 @@ fn store_dead(file: FileId) -> TreeError {
 #[boxed]
 impl RangeStore for TestRanges {
     async fn range(&self, id: &RangeId) -> Result<Table, TreeError> {
+        self.pass_gate().await;
         self.counters.ranges.fetch_add(1, Ordering::Relaxed);
         open_range(id, self.stored(id.as_bytes(), FileId::Range(*id))?)
     }
@@ -225,10 +236,11 @@ impl RangeStore for TestRanges {
     }
 
     async fn put_range(&self, id: &RangeId, file: Bytes) -> Result<(), TreeError> {
+        self.pass_gate().await;
         self.put(*id.as_bytes(), FileId::Range(*id), file)
     }
 
-    async fn put_metarange(&self, id: &MetarangeId, file: Bytes) -> Result<(), TreeError> {
+    async fn put_metarange(&self, id: &MetarangeId, file: Bytes, _: Arc<Metarange>) -> Result<(), TreeError> {
         self.put(*id.as_bytes(), FileId::Metarange(*id), file)
     }
 }

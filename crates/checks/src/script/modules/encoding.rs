@@ -34,7 +34,7 @@ pub(super) fn json(module: &Module<'_>) -> Result<()> {
 
 pub(super) fn yaml(module: &Module<'_>) -> Result<()> {
     module.add("unmarshal", |lua, text: LuaString| {
-        to_lua(lua, &crate::yaml::parse(&text.as_bytes()).map_err(Error::runtime)?)
+        to_lua(lua, &crate::yaml::parse_data(&text.as_bytes()).map_err(Error::runtime)?)
     })?;
     module.add("marshal", |_, value: mlua::Value| {
         serde_saphyr::to_string(&to_json(&value)?).map_err(Error::runtime)

@@ -89,6 +89,8 @@ impl Commit {
             ("--tree", self.tree.is_some()),
             ("--date", self.date.is_some()),
             ("--allow-empty", self.allow_empty),
+            ("--expect-head", self.expect_head.is_some()),
+            ("--expect-changes", self.expect_changes.is_some()),
         ];
         match given.into_iter().find(|(_, given)| *given) {
             None => Ok(()),

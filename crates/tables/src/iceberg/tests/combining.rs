@@ -9,7 +9,7 @@ use super::Lake;
 use crate::avro::{Container, Header, Value};
 use crate::iceberg::Metadata;
 use crate::iceberg::file_changes::Manifests;
-use crate::iceberg::manifest::Manifest;
+use crate::iceberg::manifest::{Manifest, Status};
 use crate::iceberg::manifest_list::{Listed, read_list, write_list};
 use crate::testing::{FILE_ROWS, field};
 
@@ -56,7 +56,7 @@ fn a_revert_keeps_the_row_ids_of_the_other_files_of_a_manifest() {
     let reverted = lake.merge(&with_a, &ours, &empty).unwrap();
     assert_eq!(lake.names(&reverted), ["b"]);
     let manifest = Container::read(&lake.file(&listed(&lake, &reverted)[0].path)).unwrap();
-    let entry = manifest.records().next().unwrap().unwrap();
+    let entry = manifest.records().nth(1).unwrap().unwrap();
     assert_eq!(manifest.header.schema.get(&entry, &[2, 142]).long(), Some(FILE_ROWS));
 }
 
@@ -77,8 +77,10 @@ fn a_manifest_that_cannot_hold_row_ids_is_not_copied_once_it_has_inherited_some(
     ];
     let file = Value::Record(vec![Value::Bytes(b"a"), Value::Long(FILE_ROWS), Value::Long(100)]);
     let manifest = Manifest::read(&avro(&lake, &fields, vec![Value::Long(0), Value::Long(1), file])).unwrap();
-    let mut listed = Listed { first_row_id: Some(0), ..Listed::default() };
-    let error = manifest.without(&[].into(), &mut listed, &lake.stamp()).unwrap_err();
+    let listed = Listed { first_row_id: Some(0), ..Listed::default() };
+    let error = manifest
+        .copy(&listed, &mut listed.clone(), &lake.stamp(), &|_, numbers| Some((Status::Existing, numbers)))
+        .unwrap_err();
     assert!(error.message().contains("would get other ids"), "{error}");
 }
 
@@ -144,13 +146,13 @@ fn what_is_not_safe_is_a_conflict_with_its_reason() {
         (&base, &appended, &lake.add_column(&base, "x", true), "'x' required"),
         // A cherry-pick of rows with a column whose id means nothing, or something else, on the destination.
         (&column("x"), &appended, &lake.append(&column("x"), &["e"]), "lacks a schema"),
-        (&column("x"), &column("y"), &lake.append(&column("x"), &["e"]), "lacks a schema"),
+        (&column("x"), &column("y"), &lake.append(&column("x"), &["e"]), "column 2"),
         (&base, &property("1"), &property("2"), "property 'k'"),
-        (&base, &appended, &set_ref("audit", &base), "a branch or a tag"),
+        (&base, &set_ref("audit", &first), &set_ref("audit", &base), "branch or tag 'audit'"),
         (
             &base,
             &appended,
-            &update(json!({"action": "upgrade-format-version", "format-version": 3})),
+            &lake.append(&update(json!({"action": "upgrade-format-version", "format-version": 3})), &["e"]),
             "format version",
         ),
         (
@@ -162,7 +164,7 @@ fn what_is_not_safe_is_a_conflict_with_its_reason() {
         (&base, &appended, &lake.create(crate::testing::new_table("t", 2)).unwrap(), "another table"),
         (&base, &appended, &Metadata::Table(Box::new(unknown)), "'future'"),
         (&base, &appended, &lake.append(&base, &["e", "e"]), "appended twice"),
-        (&base, &appended, &edited(|listed| listed.content = 1), "delete files"),
+        (&base, &appended, &edited(|listed| listed.content = 1), "only appended or compacted"),
         (
             &base,
             &appended,

@@ -126,13 +126,16 @@ fn an_old_table_is_adopted_with_its_unknown_fields_and_a_newer_format_is_named()
     let adopted =
         Metadata::adopt(Kind::Table, ("m", old.to_string().as_bytes()), LOCATION.to_owned(), &lake.stamp())
             .unwrap();
-    assert_eq!((adopted.location(), adopted.origin()), (LOCATION, Some("s3://old/t")));
+    assert_eq!(
+        (adopted.location(), adopted.table().unwrap().origins().collect()),
+        (LOCATION, vec!["s3://old/t"])
+    );
     assert_eq!(
         (&json!(adopted)["future"], adopted.table().unwrap().partitioning()),
         (&json!([1]), vec!["n".to_owned()])
     );
     let mut newer = json!(table);
-    newer["braid"]["format"] = json!(2);
+    newer["braid"]["format"] = json!(3);
     assert_eq!(
         Metadata::parse(Kind::Table, newer.to_string().as_bytes()).unwrap_err().code(),
         Code::UnsupportedFormat

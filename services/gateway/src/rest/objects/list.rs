@@ -6,6 +6,7 @@ use braid_metadata::{ListDownloads, ListedDownload, Service};
 use braid_wire::{Download, ListObjects, gather_pages};
 
 use crate::bound_service::BoundService;
+use crate::origin::Origin;
 use crate::rest::error::ApiError;
 use crate::rest::names::{PathsQuery, ref_at};
 use crate::rest::openapi::Reading;
@@ -21,6 +22,7 @@ use crate::rest::view::{Listed, ObjectList, ObjectStats, Shown, object_list};
 )]
 pub(crate) async fn list(
     Extension(service): Extension<BoundService>,
+    origin: Origin,
     Segments(segments): Segments<(String, String)>,
     query: Query,
 ) -> Result<Response, ApiError> {
@@ -43,7 +45,7 @@ pub(crate) async fn list(
     let stats = |item| match item {
         ListedDownload::CommonPrefix(prefix) => ObjectStats::common_prefix(prefix),
         ListedDownload::Object(Download { object, url, expires_at }) => {
-            ObjectStats::of(object, shown).presigned(url, expires_at)
+            ObjectStats::of(object, shown).presigned(origin.presigned(url), expires_at)
         }
     };
     let results = items.into_iter().map(stats).collect();

@@ -17,6 +17,7 @@ use utoipa::ToSchema;
 
 use super::upload::if_absent;
 use crate::bound_service::BoundService;
+use crate::origin::Origin;
 use crate::rest::body::{self, JsonBody};
 use crate::rest::error::ApiError;
 use crate::rest::names::{ObjectOn, PathQuery};
@@ -50,6 +51,7 @@ pub(crate) struct Begun {
 )]
 pub(crate) async fn create(
     Extension(service): Extension<BoundService>,
+    origin: Origin,
     Segments(segments): Segments<(String, String)>,
     query: Query,
 ) -> Result<(StatusCode, Json<Begun>), ApiError> {
@@ -68,7 +70,7 @@ pub(crate) async fn create(
     };
     let begun = service.call(Service::create_multipart_upload, request).await?;
     let upload = address(on, begun.upload_id.clone());
-    let presigned_urls = urls(&service, &upload, 1..=parts).await?;
+    let presigned_urls = urls(&service, &origin, &upload, 1..=parts).await?;
     let (upload_id, physical_address) = (begun.upload_id, begun.physical_address);
     Ok((StatusCode::CREATED, Json(Begun { upload_id, physical_address, presigned_urls })))
 }
@@ -109,6 +111,7 @@ impl Believed {
 
 async fn urls(
     service: &BoundService,
+    origin: &Origin,
     upload: &UploadAddress,
     numbers: impl IntoIterator<Item = u32>,
 ) -> Result<Vec<String>, ApiError> {
@@ -118,7 +121,7 @@ async fn urls(
         let signed = service
             .call(Service::presign_parts, PresignParts { upload: upload.clone(), parts: some.to_vec() })
             .await?;
-        urls.extend(signed.into_iter().map(|part| part.url));
+        urls.extend(signed.into_iter().map(|part| origin.presigned(part.url)));
     }
     Ok(urls)
 }
@@ -136,6 +139,7 @@ pub(crate) struct PartUrl {
 )]
 pub(crate) async fn presign(
     Extension(service): Extension<BoundService>,
+    origin: Origin,
     Segments((repository, branch, upload, part)): Segments<(String, String, String, String)>,
     query: Query,
     body: Bytes,
@@ -143,7 +147,7 @@ pub(crate) async fn presign(
     let on = ObjectOn::new((repository, branch), &query)?;
     let (upload, number) = (address(on, upload), part_number(&part)?);
     body::optional::<Believed>(&body)?.check(&service, &upload).await?;
-    let mut urls = urls(&service, &upload, [number.into()]).await?;
+    let mut urls = urls(&service, &origin, &upload, [number.into()]).await?;
     Ok(Json(PartUrl { presigned_url: urls.remove(0) }))
 }
 

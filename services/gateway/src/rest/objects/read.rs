@@ -16,6 +16,7 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 
 use super::range::{Asked, asked};
 use crate::bound_service::BoundService;
+use crate::origin::Origin;
 use crate::rest::error::ApiError;
 use crate::rest::names::{ObjectAt, PathQuery};
 use crate::rest::openapi::{Data, Reading};
@@ -35,6 +36,7 @@ use crate::rest::view::content_type;
 )]
 pub(crate) async fn read(
     Extension(service): Extension<BoundService>,
+    origin: Origin,
     Segments(segments): Segments<(String, String)>,
     query: Query,
     headers: HeaderMap,
@@ -54,7 +56,7 @@ pub(crate) async fn read(
         if is_known(&download.object, &headers) {
             return Ok((StatusCode::NOT_MODIFIED, [(ETAG, etag(&download.object))]).into_response());
         }
-        return Ok((StatusCode::FOUND, [(LOCATION, download.url)]).into_response());
+        return Ok((StatusCode::FOUND, [(LOCATION, origin.presigned(download.url))]).into_response());
     }
     let data = service
         .call(

@@ -14,6 +14,7 @@ use utoipa::ToSchema;
 
 use super::upload::{if_absent, target};
 use crate::bound_service::BoundService;
+use crate::origin::Origin;
 use crate::rest::App;
 use crate::rest::body::JsonBody;
 use crate::rest::error::ApiError;
@@ -49,6 +50,7 @@ pub(crate) struct Location {
 pub(crate) async fn place(
     State(app): State<App>,
     Extension(service): Extension<BoundService>,
+    origin: Origin,
     Segments(segments): Segments<(String, String)>,
     query: Query,
 ) -> Result<Json<Location>, ApiError> {
@@ -72,7 +74,7 @@ pub(crate) async fn place(
         .await?;
     Ok(Json(Location {
         physical_address: format!("{}{PROOF}{}", upload.physical_address, upload.intent),
-        presigned_url: presign.then_some(upload.url),
+        presigned_url: presign.then(|| origin.presigned(upload.url)),
         presigned_url_expiry: presign.then_some(upload.expires_at.seconds),
     }))
 }

@@ -9,6 +9,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::bound_service::BoundService;
+use crate::origin::Origin;
 use crate::rest::error::ApiError;
 use crate::rest::names::{ObjectAt, ObjectOn, PathQuery};
 use crate::rest::openapi::{Reading, Writing};
@@ -24,6 +25,7 @@ use crate::rest::view::{ObjectStats, Shown};
 )]
 pub(crate) async fn stat(
     Extension(service): Extension<BoundService>,
+    origin: Origin,
     Segments(segments): Segments<(String, String)>,
     query: Query,
 ) -> Result<Json<ObjectStats>, ApiError> {
@@ -48,7 +50,8 @@ pub(crate) async fn stat(
             GetDownloadUrl { repository: at.repository, reference: at.reference, path: at.path },
         )
         .await?;
-    Ok(Json(ObjectStats::of(download.object, shown).presigned(download.url, download.expires_at)))
+    let url = origin.presigned(download.url);
+    Ok(Json(ObjectStats::of(download.object, shown).presigned(url, download.expires_at)))
 }
 
 #[derive(Serialize, ToSchema)]

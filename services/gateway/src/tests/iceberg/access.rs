@@ -25,10 +25,11 @@ macro_rules! status {
             .map_or(200, |error| error.raw_response().unwrap().status().as_u16())
     };
 }
+pub(super) use status;
 
 impl Lake {
     /// Returns a client with the keys in an answer, the key of the table's folder, and the server.
-    async fn s3(&self, table: &Value) -> (Client, String, impl Sized + use<>) {
+    pub(super) async fn s3(&self, table: &Value) -> (Client, String, impl Sized + use<>) {
         let text = |key: &str| table["config"][key].as_str().unwrap().to_owned();
         let served = serve_router(Router::new().fallback_service(self.installed.gateway.s3())).await;
         let (access_key_id, secret_access_key) = (text("s3.access-key-id"), text("s3.secret-access-key"));

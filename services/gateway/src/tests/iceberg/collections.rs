@@ -9,7 +9,7 @@ use super::{Lake, key};
 
 impl Lake {
     /// Runs a collection after `seconds`. Returns the names of the data files that are left.
-    async fn collect(&self, seconds: u64, quarantine: u64) -> (String, GcStatus) {
+    pub(super) async fn collect(&self, seconds: u64, quarantine: u64) -> (String, GcStatus) {
         self.installed.clock.advance(Duration::from_secs(seconds));
         let (service, caller, repository) =
             (&self.installed.service, self.installed.caller(), || "name".parse().unwrap());
@@ -47,7 +47,7 @@ async fn a_file_goes_after_grace_and_quarantine_unless_a_commit_or_a_staged_entr
 }
 
 #[tokio::test]
-async fn an_entry_at_any_path_keeps_its_files_and_garbage_cannot_be_registered() {
+async fn an_entry_at_any_path_keeps_its_files_and_registering_garbage_restarts_its_quarantine() {
     let lake = Lake::new().await;
     lake.stage("main", "append", "b").await;
     let register =
@@ -60,6 +60,10 @@ async fn an_entry_at_any_path_keeps_its_files_and_garbage_cannot_be_registered()
     lake.ok("DELETE main/namespaces/db/tables/again", Null).await;
     lake.ok("DELETE /branches/main/objects?path=archive/t", Null).await;
     assert_eq!(lake.collect(1, 100).await.0, "a b");
+    lake.ok("POST main/namespaces/db/register", register.clone()).await;
+    lake.ok("DELETE main/namespaces/db/tables/again", Null).await;
+    assert_eq!(lake.collect(100, 100).await.0, "a b");
+    assert_eq!(lake.collect(100, 100).await.0, "a");
     assert_eq!(lake.status("POST main/namespaces/db/register", register).await, 400);
 }
 

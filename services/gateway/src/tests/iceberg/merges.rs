@@ -14,14 +14,15 @@ impl Lake {
         self.ok(&format!("GET /commits/{branch}"), Null).await["metadata"][".braid.merge.combined"].clone()
     }
 
-    /// Commits a version of the Delta table `d`, with a data file and a checkpoint.
+    /// Commits a version of the Delta table `d`, with a data file and a checksum file.
     async fn delta(&self, branch: &str, version: u64, file: &str) {
-        let protocol = json!({"protocol": {"minReaderVersion": 1, "minWriterVersion": 2}});
+        let protocol =
+            json!({"protocol": {"minReaderVersion": 1, "minWriterVersion": 2}, "metaData": {"id": "d"}});
         let action = if version == 0 { protocol } else { json!({"add": {"path": file, "dataChange": true}}) };
         let log = format!("_delta_log/{version:020}");
         for (path, body) in [
             (format!("{log}.json"), action),
-            (format!("{log}.checkpoint.parquet"), json!(file)),
+            (format!("{log}.crc"), json!(file)),
             (file.to_owned(), json!("rows")),
         ] {
             self.ok(&format!("POST /branches/{branch}/objects?path=d/{path}"), body).await;
@@ -69,6 +70,8 @@ async fn a_strategy_takes_whole_what_cannot_be_combined() {
     assert_eq!(lake.merge("job", "main", combine()).await.0, 409);
     lake.merge("job", "main", json!({"metadata": {KEY: "combine"}, "strategy": "source-wins"})).await;
     assert_eq!((lake.files("main").await, lake.combined("main").await), ("x".to_owned(), Null));
+    let (before, after) = (lake.table("main~1").await.0, lake.table("main").await.0);
+    assert!(after.table().unwrap().history().ends_with(&before.table().unwrap().history()));
 }
 
 #[tokio::test]
@@ -112,13 +115,39 @@ async fn a_delta_log_gets_one_version_and_nothing_else_of_the_source() {
         .iter()
         .map(|object| object["path"].as_str().unwrap().rsplit('/').next().unwrap());
     let names: Vec<_> = names.map(|name| name.strip_prefix(&"0".repeat(19)).unwrap_or(name)).collect();
-    assert_eq!(
-        names.join(" "),
-        "0.checkpoint.parquet 0.json 1.checkpoint.parquet 1.json 2.json none ours x y z"
-    );
+    assert_eq!(names.join(" "), "0.crc 0.json 1.crc 1.json 2.json none ours x y z");
     let version = lake.ok(&format!("GET /refs/main/objects?path=d/_delta_log/{:020}.json", 2), Null).await;
     assert_eq!(
         (version.as_str().unwrap().matches(r#"{"add""#).count(), lake.combined("main").await),
         (3, json!(r#"["d/"]"#))
     );
+}
+
+#[tokio::test]
+async fn a_choice_of_the_source_writes_a_delta_version_on_top() {
+    let lake = Lake::new().await;
+    lake.delta("main", 0, "none").await;
+    lake.branch("job").await;
+    lake.delta("main", 1, "ours.parquet").await;
+    lake.delta("job", 1, "x.parquet").await;
+    assert_eq!(lake.merge("job", "main", json!({"strategy": "source-wins"})).await.0, 200);
+    let read = async |path: String| lake.ok(&format!("GET /refs/main/objects?path=d/{path}"), Null).await;
+    assert_eq!(read(format!("_delta_log/{:020}.json", 1)).await["add"]["path"], "ours.parquet");
+    assert!(read(format!("_delta_log/{:020}.json", 2)).await.as_str().unwrap().contains(r#"{"remove""#));
+    assert_eq!(read("ours.parquet".to_owned()).await, "rows");
+}
+
+#[tokio::test]
+async fn no_strategy_deletes_a_file_that_the_log_needs() {
+    let lake = Lake::new().await;
+    lake.delta("main", 0, "none").await;
+    lake.delta("main", 1, "a.parquet").await;
+    lake.branch("job").await;
+    lake.ok("DELETE /branches/job/objects?path=d/a.parquet", Null).await;
+    lake.commit("job").await;
+    for body in [json!({}), json!({"strategy": "dest-wins"})] {
+        assert_eq!(lake.merge("job", "main", body).await.0, 409);
+    }
+    assert_eq!(lake.merge("job", "main", json!({"strategy": "source-wins"})).await.0, 200);
+    lake.ok("GET /refs/main/objects?path=d/a.parquet", Null).await;
 }

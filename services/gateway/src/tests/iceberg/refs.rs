@@ -128,7 +128,7 @@ async fn lists_and_diffs_tell_rows_files_and_columns_without_reading_files() {
 #[tokio::test]
 async fn a_load_and_a_commit_make_one_request_to_the_store() {
     let lake = Lake::new().await;
-    let (commit, counters) = (lake.prepare("main", "append", "b").await, &lake.installed.counters);
+    let (commit, counters) = (lake.naming(&["b"], "main").await, &lake.installed.counters);
     let before = counters.counts();
     lake.load("main").await;
     lake.ok("POST main/namespaces/db/tables/t", commit).await;

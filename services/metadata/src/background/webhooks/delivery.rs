@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_auth::{Author, Keys};
+use braid_auth::{AuthError, Author, Keys};
 use braid_catalog::WebhookAuthor;
 use braid_catalog::{Catalog, WatchRequest, WebhookHandle};
 use braid_policy::{Action, Resource, Rights};
@@ -95,13 +95,18 @@ impl Delivery {
         Ok(ControlFlow::Continue(()))
     }
 
-    /// Returns the present rights of the webhook's author, or the reason why it has none to this webhook.
+    /// Returns the present rights of the webhook's author, or the reason why it has none to this webhook. A suspension is an
+    /// error, so that the delivery is tried again later.
     async fn rights(&self) -> Result<Result<Rights, String>> {
         let Some(WebhookAuthor { user, id, expires }) = self.handle.author() else {
             return Ok(Ok(Rights::full()));
         };
         let (author, repository) = (Author { user, id, expires }, self.handle.repository.name.as_str());
-        let principal = match self.keys.author(&author).await.map_err(Error::from) {
+        let principal = match self.keys.author(&author).await {
+            Err(suspended @ AuthError::Suspended { .. }) => return Err(suspended.into()),
+            found => found.map_err(Error::from),
+        };
+        let principal = match principal {
             Err(error) if error.code() == Code::Unauthenticated => {
                 return Ok(Err(format!(
                     "its author '{}' was deleted, or the key that created it has expired",

@@ -10,7 +10,8 @@ use futures::TryStreamExt;
 use super::{DAY, Model, PLACES, settings};
 use crate::support::*;
 
-const FOLDERS: [&str; 6] = ["", "lake/_lakefs/", "pond/_lakefs/", "_braid/packs/", "_braid/gc/", "/data/"];
+const FOLDERS: [&str; 7] =
+    ["", "_braid/pages/", "lake/_lakefs/", "pond/_lakefs/", "_braid/packs/", "_braid/gc/", "/data/"];
 const FAULTS: [(Operation, Failure); 7] = [
     (Operation::Get, Failure::FlippedBit),
     (Operation::Get, Failure::Unavailable),
@@ -64,8 +65,12 @@ impl Model {
     pub(super) async fn collect(&mut self, name: &'static str) {
         let (before, objects) = (self.history(name).await.unwrap(), self.node.installation.objects.clone());
         self.node.installation.clock.advance(self.any(&[Duration::ZERO, DAY / 2, 2 * DAY]));
-        let tree =
-            self.head(PLACES[2]).await.commit.metarange.map(|tree| format!("ours/pond/_lakefs/{tree}"));
+        let tree = self
+            .head(PLACES[2])
+            .await
+            .commit
+            .metarange
+            .map(|tree| format!("ours/pond/{}", braid_tree::FileId::from(tree).key()));
         match (self.any(&[0, 0, 1, 1, 2]), tree) {
             (1, _) => {
                 self.restart().await;

@@ -20,6 +20,7 @@ use crate::operation::heads::plan::{Plan, PlannedRow, ReaderView, StepContext};
 use crate::operation::heads::queue::BranchQueues;
 use crate::operation::structure::graft::layer;
 use crate::operation::structure::restructure::{self, BranchSnapshot, Decision};
+use crate::paged_trees::is_paged;
 use crate::record::{BranchRecord, ImportRecord, ImportState, RepositoryRecord};
 use crate::request_context::RequestContext;
 use crate::view::View;
@@ -65,8 +66,11 @@ impl Context {
         claim: &Claim,
         gathered: Gathered,
     ) -> Result<()> {
+        if let Some(tree) = gathered.tree.filter(is_paged) {
+            self.note_pages(&load_repository(&self.snapshot().await?, repository).await?, &[tree]).await?;
+        }
         // Use a separate request: the one that started the import has already completed.
-        let by = RequestContext { principal: record.by.principal.clone(), request: claim.request() };
+        let by = RequestContext { request: claim.request(), ..record.by.clone() };
         let Some(text) = record.commit.clone() else {
             let replaced = self.count_replaced(repository, &record.branch, &gathered).await?;
             let plan = Uncommitted { claim, gathered: &gathered, replaced };
@@ -119,7 +123,7 @@ impl HeadUpdate for ImportStep {
         }
         let tree = match inserted {
             Some(inserted) => inserted.tree,
-            None => self.gathered.fold_into(plan, repository, branch).await?,
+            None => self.gathered.fold_into(plan, repository, &self.branch, branch).await?,
         };
         let made = self.text.clone().commit(context.now(), &[parent], tree);
         let commit = plan.advance(step, &self.branch, made, ReaderView::Changed).await?;
@@ -152,12 +156,13 @@ impl Gathered {
         &self,
         plan: &Plan<'_>,
         repository: &RepositoryRecord,
+        name: &BranchName,
         branch: BranchRecord,
     ) -> Result<TreeId> {
         let (context, ranges) = (plan.context, plan.ranges(repository).await?);
         let layers = self.layers().into_iter().map(|layer| context.new_layer(layer));
         let branch = BranchRecord { sealed: layers.collect(), ..branch };
-        let folded = context.fold_layers(&ranges, repository, &branch, plan.draft.snapshot()).await?;
+        let folded = context.fold_layers(&ranges, repository, name, &branch, plan.draft.snapshot()).await?;
         let puts = self.beside.iter().cloned().map(|(key, value)| Ok(Change { key, value: Some(value) }));
         let (format, puts) = (context.tree_format(repository)?, stream::iter(puts.collect::<Vec<_>>()));
         Ok(braid_tree::fold(&ranges, context.pool(), &format, folded.tree, puts).await?.tree)

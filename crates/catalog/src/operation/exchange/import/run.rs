@@ -254,6 +254,7 @@ impl Context {
         let places = Places::of(&record.sources);
         let ranges = self.ranges(repository).await?;
         let records = gather(&store, &record.sources, record.allow_empty, found).await?;
+        let records = self.recording_importer(repository, &record.by, records);
         let records = Box::pin(records.map(|record| record.map_err(TreeError::from)));
         let format = self.tree_format(repository)?;
         let built = braid_tree::build(&ranges, self.pool(), &format, records).await?;

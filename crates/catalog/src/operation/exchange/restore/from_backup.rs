@@ -151,7 +151,7 @@ impl Transfer<'_> {
 
 /// Returns the rows of a repository whose values are restored as they are.
 fn unchanged_ranges(id: &RepositoryId) -> Vec<KeyRange> {
-    use CheckKey::{Approval, BranchRun, Comment, CommitRun, Logs, Run, Status};
+    use CheckKey::{Approval, BranchRun, Comment, CommitRun, Logs, Run, ScriptAuthor, Status};
     let mut ranges = vec![
         record::commit::range(id),
         record::tag::range(id, ""),
@@ -160,9 +160,12 @@ fn unchanged_ranges(id: &RepositoryId) -> Vec<KeyRange> {
         record::attributes::range(id),
     ];
     ranges.extend(
-        [GcKey::Expiry, GcKey::Borrowed, GcKey::Partition, GcKey::Predecessor].map(|kind| kind.range(id)),
+        [GcKey::Expiry, GcKey::Borrowed, GcKey::Partition, GcKey::Predecessor, GcKey::TableClaim]
+            .map(|kind| kind.range(id)),
     );
-    ranges
-        .extend([Approval, BranchRun, Comment, CommitRun, Logs, Run, Status].map(|kind| kind.range(id, &[])));
+    ranges.extend(
+        [Approval, BranchRun, Comment, CommitRun, Logs, Run, ScriptAuthor, Status]
+            .map(|kind| kind.range(id, &[])),
+    );
     ranges
 }

@@ -1,11 +1,16 @@
 //! Batched conversion of dump records to rows: first commits, then the branches and tags that point at them.
 
-use braid_tree::{LabelledReader, LabelledRecord};
-use braid_types::{BranchName, Commit, CommitId, Incarnation, RepositoryId, Result};
+use std::collections::HashSet;
+
+use braid_tree::{FileId, LabelledReader, LabelledRecord};
+use braid_types::{BranchName, Commit, CommitId, Incarnation, MetarangeId, RepositoryId, Result};
 use bytes::Bytes;
+use futures::{StreamExt, TryStreamExt, stream};
 
 use super::Restore;
 use super::hidden::UnpublishedRepository;
+use crate::context::FORMAT_VERSION;
+use crate::paged_trees::is_paged;
 use crate::record::{self, BranchRecord};
 use crate::refs_dump::{invalid, read_branch, read_commit, read_tag};
 use crate::view::Reads;
@@ -16,21 +21,38 @@ const BATCH_RECORDS: usize = 500;
 /// Size in bytes at which a batch is full.
 const BATCH_BYTES: usize = 1 << 20;
 
+/// Number of trees whose pages are written concurrently. Each holds all its descriptors in memory.
+const TREES_AT_ONCE: usize = 2;
+
 impl Restore {
     /// Writes a batch of commits and returns their number.
     pub(super) async fn restore_commits(&mut self) -> Result<usize> {
         let id = &self.hidden.repository.id;
-        let mut rows = Vec::new();
+        let (mut rows, mut paged) = (Vec::new(), HashSet::new());
         for found in batch(&mut self.source.commits).await? {
             let (commit_id, commit) = read_commit(&found)?;
+            paged.extend(commit.metarange.filter(is_paged).map(FileId::from));
             let made_at = self.supplement.made_at.get(&commit_id.to_hex()).copied();
             rows.push((
                 record::commit::key(id, &commit_id),
                 record::commit::encode_made_at(&commit, made_at),
             ));
         }
+        self.adopt_paged_trees(paged).await?;
         self.progress.commits += rows.len() as u64;
         put(&self.hidden, rows).await
+    }
+
+    async fn adopt_paged_trees(&mut self, roots: HashSet<FileId>) -> Result<()> {
+        let UnpublishedRepository { context, repository } = &mut self.hidden;
+        if !roots.is_empty() {
+            (repository.format_version, repository.has_pages) = (FORMAT_VERSION, true);
+        }
+        let missing = context.missing_files(repository, roots).await?.into_iter();
+        let restores: Vec<_> = missing
+            .map(|root| context.restore_pages(repository, MetarangeId::from_bytes(*root.as_bytes())))
+            .collect();
+        stream::iter(restores).buffer_unordered(TREES_AT_ONCE).try_collect().await
     }
 
     /// Writes a batch of branches and returns their number.
@@ -49,6 +71,7 @@ impl Restore {
                 last_layer: 0,
                 open: context.fresh_layer(),
                 hidden: self.supplement.hidden_branches.binary_search(&name.to_string()).is_ok(),
+                origin: None,
             };
             (record::branch::key(id, name), branch.encode())
         });

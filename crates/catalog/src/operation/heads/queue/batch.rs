@@ -177,13 +177,18 @@ impl Batch<'_> {
     }
 
     /// Plans the requests in order and returns the commits of each. Failed and cancelled requests leave the
-    /// batch. Returns `None` for a commit that failed before its seal: only sealed layers that change nothing can be dropped.
+    /// batch. Returns `None` for a commit, which is alone in its batch, that has waited for a job, or that failed before its seal:
+    /// only sealed layers that change nothing can be dropped.
     async fn plan(&mut self, plan: &mut Plan<'_>) -> Option<Vec<Vec<CommitId>>> {
         plan.set_known_ancestors(self.queue.and_then(|queue| queue.take_remembered()));
         prefetch::warm(self.context, plan.draft.snapshot(), &Vec::from_iter(&self.requests)).await;
         let mut all = Vec::with_capacity(self.requests.len());
         for mut request in std::mem::take(&mut self.requests) {
             match request.plan(plan).await {
+                None if request.is_wanted() => {
+                    self.requests.push(request);
+                    return None;
+                }
                 None => {}
                 Some(Ok(made)) => {
                     all.push(made);

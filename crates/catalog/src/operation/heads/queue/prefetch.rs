@@ -33,6 +33,8 @@ pub(super) async fn read(
                 let source = step.update.source().and_then(|source| BranchName::new(source.base()).ok());
                 let branches = step.update.branch().into_iter().chain(&source);
                 keys.extend(branches.map(|name| record::branch::key(&repository.id, name)));
+                let committed = step.update.branch().filter(|_| step.update.commits_layers());
+                keys.extend(committed.map(|name| record::commit_job::key(&repository.id, name)));
             }
         }
     }

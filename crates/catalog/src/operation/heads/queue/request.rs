@@ -5,6 +5,7 @@ use std::sync::Arc;
 use braid_types::{CommitId, Error, IdentityHasher, RepositoryName, Result};
 use bytes::Bytes;
 use tokio::sync::oneshot;
+use tokio::time::Instant;
 use tracing::Span;
 
 use crate::branch_address::BranchAddress;
@@ -12,6 +13,7 @@ use crate::branch_state::dirty;
 use crate::checker::{ChangeKind, Checker};
 use crate::commit_text::CommitText;
 use crate::context::Context;
+use crate::expected::Expected;
 use crate::observer::{Observed, Observer};
 use crate::operation::heads::head_update::HeadUpdate;
 use crate::operation::heads::plan::{Plan, StepContext};
@@ -34,9 +36,12 @@ pub(super) struct HeadRequest {
     pub(super) by: RequestContext,
     pub(super) guard: Option<Arc<dyn ChangeGuard>>,
     pub(super) checker: Option<Arc<dyn Checker>>,
+    /// What each step expects; empty if none expects anything.
+    pub(super) expected: Vec<Expected>,
     fingerprint: [u8; 32],
     answer: oneshot::Sender<RequestResult>,
     is_observed: bool,
+    asked: Instant,
     /// The ticket by which another process forwarded it.
     pub(super) ticket: Option<TicketRow>,
     /// Whether it came back from the branch's owner.
@@ -83,6 +88,8 @@ impl HeadRequest {
         identity: IdentityHasher,
     ) -> (Self, oneshot::Receiver<RequestResult>) {
         let (answer, answered) = oneshot::channel();
+        let expected = caller.expected.clone();
+        let identity = expected.iter().fold(identity, |identity, expected| expected.identify(identity));
         let (by, fingerprint) = (by.clone(), identity.finish());
         let span = Span::current();
         let (guard, checker) = (caller.guard.clone(), caller.checker.clone());
@@ -94,9 +101,11 @@ impl HeadRequest {
                 by,
                 guard,
                 checker,
+                expected,
                 fingerprint,
                 answer,
                 is_observed,
+                asked: Instant::now(),
                 ticket,
                 is_returned,
                 span,
@@ -149,20 +158,30 @@ impl HeadRequest {
         let _ = self.answer.send(made);
     }
 
-    /// Adds its steps to a plan and returns their commits; `None` if the caller is gone.
+    /// Adds its steps to a plan and returns their commits. Returns `None` if the caller is gone, or if it has waited for a
+    /// commit job and needs a new plan.
     pub(super) async fn plan(&mut self, plan: &mut Plan<'_>) -> Option<RequestResult> {
         let (steps, by, guard) = (&self.steps, &self.by, self.guard.as_deref());
+        let (mut expected, asked) = (self.expected.iter(), self.asked);
         let planned = async {
             let mut made = Vec::with_capacity(steps.len());
             for step in steps {
-                made.push(step.plan(plan, by, guard).await.map_err(|error| step.failed(error))?);
+                let result = step.plan(plan, by, guard, expected.next()).await;
+                if let Some(job) = plan.job.take() {
+                    return job
+                        .wait(plan.context, asked)
+                        .await
+                        .map(|()| None)
+                        .map_err(|error| step.failed(error));
+                }
+                made.push(result.map_err(|error| step.failed(error))?);
             }
-            Ok(made)
+            Ok(Some(made))
         };
         tokio::select! {
             biased;
             () = self.answer.closed() => None,
-            made = planned => Some(made),
+            made = planned => made.transpose(),
         }
     }
 
@@ -217,9 +236,14 @@ impl Step {
         plan: &mut Plan<'_>,
         by: &RequestContext,
         guard: Option<&dyn ChangeGuard>,
+        expected: Option<&Expected>,
     ) -> Result<CommitId> {
         let repository = plan.repository(&self.repository).await?;
-        self.update.plan(plan, StepContext { repository: &repository, by, guard }).await
+        let step = StepContext { repository: &repository, by, guard, expected };
+        if guard.is_some() || expected.is_some() {
+            Box::pin(plan.check_refs(step, &*self.update)).await?;
+        }
+        self.update.plan(plan, step).await
     }
 
     fn observed<'a>(&'a self, by: &'a RequestContext) -> Option<Observed<'a>> {

@@ -56,6 +56,7 @@ impl Sealing {
                     let repository = load_writable(context, &snapshot, &at.repository).await?;
                     sealed = sealed.max(context.seal_after(&snapshot, &repository, &at.branch).await?);
                     keys.push(record::repository::key(&at.repository));
+                    keys.push(record::commit_job::key(&repository.id, &at.branch));
                     keys.push(record::branch::key(&repository.id, &at.branch));
                 }
                 *self = Self::Branch;

@@ -9,14 +9,18 @@ use crate::choices::Choices;
 use crate::commit_text::CommitText;
 use crate::operation::heads::merge::{MergeRequest, strategy_name};
 use crate::record::turn::TicketMerge;
+use crate::ref_guard::is_safe_source;
 use crate::request_context::RequestContext;
 use crate::restriction::ChangeCheck;
 
-/// Returns a request as the owner can run it: a merge without choices, by a caller who may change all paths.
+/// Returns a request as the owner can run it: a merge that expects nothing and has no choices, by a caller whom no guard limits there.
 pub(super) fn stored_merge(request: &HeadRequest, at: &BranchAddress) -> Option<TicketMerge> {
-    let is_new = !request.is_returned && request.ticket.is_none();
+    let is_new = !request.is_returned && request.ticket.is_none() && request.expected.is_empty();
     let merge = request.steps[0].update.as_merge().filter(|merge| is_new && merge.choices.is_empty())?;
-    let is_unlimited = ChangeCheck::new(request.guard.as_deref(), &at.repository, &at.branch).is_none();
+    let is_unlimited = request.guard.as_deref().is_none_or(|guard| {
+        ChangeCheck::new(Some(guard), &at.repository, &at.branch).is_none()
+            && is_safe_source(guard, &at.repository, &merge.source, &at.branch)
+    });
     let (by, text) = (request.request().by().clone(), merge.text.clone());
     is_unlimited.then(|| TicketMerge {
         principal: by.principal,
@@ -62,5 +66,5 @@ pub(super) fn read_merge(
         squash,
         allow_empty,
     };
-    Ok((merge, RequestContext { principal, request: RequestId::new(request)? }))
+    Ok((merge, RequestContext { principal, request: RequestId::new(request)?, user_id: None }))
 }

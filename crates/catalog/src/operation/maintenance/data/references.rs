@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use braid_kv::{KeyRange, ScanOptions};
 use braid_tree::{FileId, Metarange, RangeStore, TreeId, find_entry};
-use braid_types::{Code, Error, MetarangeId, RangeId, RepositoryId, Result, StagingToken, Time};
+use braid_types::{Code, Error, MetarangeId, RepositoryId, Result, StagingToken, Time};
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 
@@ -160,7 +160,7 @@ impl Search {
                 Kind::Branches => {
                     let branch = BranchRecord::decode(row)?;
                     self.meet(repository, branch.base);
-                    branch.grafts().for_each(|tree| self.meet(repository, Some(tree)));
+                    branch.layer_trees().for_each(|tree| self.meet(repository, Some(tree)));
                     repository.rows.extend(branch.tokens().into_iter().map(Rows::staged));
                 }
                 Kind::Imports => {
@@ -201,10 +201,9 @@ impl Search {
         self.searched += found.len() as u64;
         for found in found {
             match found {
-                Found::Ranges(ranges) => {
-                    let new = ranges.into_iter().filter(|range| self.met.insert(*range.as_bytes()));
-                    repository.files.extend(new.map(FileId::from));
-                }
+                Found::Files(files) => repository
+                    .files
+                    .extend(files.into_iter().filter(|file| self.met.insert(*file.as_bytes()))),
                 Found::Use(path) => return Err(self.used_by(&repository.record, &path)),
                 Found::Nothing => {}
             }
@@ -222,7 +221,7 @@ impl Search {
         async move {
             let bytes = ranges.file(file).await?;
             Ok(match file {
-                FileId::Metarange(id) => ranges_of(&id, bytes)?,
+                FileId::Metarange(id) => pool.run(move || files_of(&id, bytes)).await?,
                 FileId::Range(id) => {
                     let search = move || find_entry(&id, bytes, |entry| is_inside(&places, entry.address));
                     pool.run(search).await?.map_or(Found::Nothing, Found::Use)
@@ -265,16 +264,16 @@ impl Search {
 
 /// The result of searching a file.
 enum Found {
-    /// The ranges that a metarange names.
-    Ranges(Vec<RangeId>),
+    /// The ranges or pages that a metarange lists.
+    Files(Vec<FileId>),
     /// The path of an entry with a matching address.
     Use(Bytes),
     Nothing,
 }
 
-fn ranges_of(id: &MetarangeId, file: Bytes) -> Result<Found> {
+fn files_of(id: &MetarangeId, file: Bytes) -> Result<Found> {
     let tree = Metarange::decode(id, file)?;
-    Ok(Found::Ranges(tree.ranges().iter().map(|range| range.id).collect()))
+    Ok(Found::Files(tree.files().map(|(file, _)| file).collect()))
 }
 
 fn is_inside(places: &[String], address: &str) -> bool {

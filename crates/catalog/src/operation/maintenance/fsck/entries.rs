@@ -6,7 +6,7 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use braid_kv::{KeyRange, ScanOptions};
 use braid_tree::{EntryView, FileId, Metarange, RangeStore, Record, TreeError, open_range, visit_entries};
-use braid_types::{Entry, RangeId, Result, StagingToken};
+use braid_types::{Entry, Result, StagingToken};
 
 use super::Fsck;
 use crate::context::Context;
@@ -22,7 +22,7 @@ pub struct EntryScan {
     context: Context,
     ranges: Arc<dyn RangeStore>,
     files: Vec<FileId>,
-    seen: HashSet<RangeId>,
+    seen: HashSet<FileId>,
     staged: Vec<(StagingToken, KeyRange)>,
 }
 
@@ -75,8 +75,7 @@ impl EntryScan {
         match file {
             FileId::Metarange(id) => {
                 let tree = Metarange::decode(&id, bytes)?;
-                let new = tree.ranges().iter().map(|range| range.id).filter(|id| self.seen.insert(*id));
-                self.files.extend(new.map(FileId::from));
+                self.files.extend(tree.files().map(|(file, _)| file).filter(|file| self.seen.insert(*file)));
             }
             FileId::Range(id) => {
                 visit_entries(&id, &open_range(&id, bytes)?, |path, entry| entries.push(owned(path, entry)))?;

@@ -41,6 +41,7 @@ impl Fsck {
             Stored::Sound(commit) => {
                 if !is_collected(&snapshot, &self.records.repository, &id).await? {
                     self.trees.add(commit.metarange);
+                    self.commits.push(id);
                 }
                 self.check_parents(&snapshot, id, &commit).await?;
             }

@@ -71,7 +71,7 @@ impl Fsck {
         match BranchRecord::decode(value) {
             Ok(branch) => {
                 self.trees.add(branch.base);
-                for tree in branch.grafts() {
+                for tree in branch.layer_trees() {
                     self.trees.add(Some(tree));
                 }
                 self.take_head(snapshot, place, branch.head).await

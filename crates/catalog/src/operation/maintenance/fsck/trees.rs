@@ -3,8 +3,12 @@
 use std::collections::HashSet;
 use std::sync::{Arc, Mutex};
 
-use braid_tree::{Check, CheckEvent, CheckProgress, FileId, Pool, RangeDescriptor, RangeStore, TreeId};
+use braid_tree::{
+    Check, CheckEvent, CheckProgress, FileId, PageDescriptor, Pool, RangeDescriptor, RangeStore, TreeId,
+};
 use braid_types::{IdentityHasher, MetarangeId, Result};
+
+use super::tables::TablesMet;
 
 /// Trees that are to be checked, each once, one after the other.
 pub(super) struct Trees {
@@ -14,13 +18,15 @@ pub(super) struct Trees {
     met: HashSet<MetarangeId>,
     /// Digests of the descriptors of checked ranges.
     known: Arc<Mutex<HashSet<[u8; 32]>>>,
+    known_pages: Arc<Mutex<HashSet<PageDescriptor>>>,
+    tables: Arc<Mutex<TablesMet>>,
     check: Option<Check>,
 }
 
 impl Trees {
     pub(super) fn new(ranges: Arc<dyn RangeStore>, pool: Pool) -> Self {
-        let (waiting, met) = (Vec::new(), HashSet::new());
-        Self { ranges, pool, waiting, met, known: Arc::default(), check: None }
+        let (waiting, met, known, known_pages, tables) = Default::default();
+        Self { ranges, pool, waiting, met, known, known_pages, tables, check: None }
     }
 
     /// Queues a tree. The empty tree has no files to check.
@@ -37,6 +43,11 @@ impl Trees {
         self.met.iter().copied().map(FileId::from).collect()
     }
 
+    /// Takes the tables that the checked trees have.
+    pub(super) fn take_tables(&self) -> TablesMet {
+        std::mem::take(&mut self.tables.lock().expect("nobody panics while holding it"))
+    }
+
     /// Returns whether there is a tree to check.
     pub(super) fn is_checking(&mut self) -> bool {
         if self.check.is_none() {
@@ -45,13 +56,26 @@ impl Trees {
         self.check.is_some()
     }
 
-    /// Starts the check of a tree. Ranges already checked with the same descriptor are skipped.
+    /// Starts the check of a tree. Ranges and pages already checked with the same descriptor are skipped.
     fn begin(&self, tree: MetarangeId) -> Check {
         let known = Arc::clone(&self.known);
         let is_new = move |range: &RangeDescriptor| {
             known.lock().expect("nobody panics while holding it").insert(digest(range))
         };
-        Check::new(Arc::clone(&self.ranges), &self.pool, Some(tree)).only(is_new)
+        let pages = Arc::clone(&self.known_pages);
+        let is_new_page = move |page: &PageDescriptor| {
+            pages.lock().expect("nobody panics while holding it").insert(page.clone())
+        };
+        let tables = Arc::clone(&self.tables);
+        let visit = move |key: &[u8]| {
+            if let Some(path) = str::from_utf8(key).ok().filter(|path| TablesMet::may_be_in_table(path)) {
+                tables.lock().expect("nobody panics while holding it").add(path);
+            }
+        };
+        Check::new(Arc::clone(&self.ranges), &self.pool, Some(tree))
+            .only(is_new)
+            .only_pages(is_new_page)
+            .visiting(visit)
     }
 
     /// Returns the next event for the current tree; `None` when it is fully checked.

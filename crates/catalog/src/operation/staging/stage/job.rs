@@ -51,6 +51,16 @@ impl Job {
         self.operations.iter().map(|operation| operation.on).chain(self.file.as_ref().map(|_| 0)).collect()
     }
 
+    /// Returns whether one of its operations brings the data at an address.
+    pub(super) fn uploads(&self, address: &str) -> bool {
+        self.operations.iter().any(|operation| match &operation.what {
+            StagedOperation::Put { entry, .. } | StagedOperation::Link { entry, .. } => {
+                entry.address == address
+            }
+            _ => false,
+        })
+    }
+
     /// Returns its share of a group, in operations.
     pub(super) fn size(&self) -> usize {
         self.operations.len() + self.file.as_ref().map_or(0, |file| file.operation.names().len())

@@ -11,10 +11,11 @@ use super::StagedOperation;
 use super::job::Job;
 use super::sources::Source;
 use super::staging::StagingBranch;
+use super::table_entries;
 use crate::context::Context;
 use crate::record::path_change::PathState;
 use crate::record::{BranchRecord, staged};
-use crate::view::{Reads, Stack, Trace};
+use crate::view::{Reads, Stack, Trace, value_in};
 
 /// Maximum number of ranges read concurrently for the preconditions and deletes of one transaction.
 const PARALLEL_LOOKUPS: usize = 16;
@@ -23,7 +24,7 @@ const PARALLEL_LOOKUPS: usize = 16;
 #[derive(Debug, Default)]
 pub(crate) struct PathStates {
     states: HashMap<Bytes, PathState>,
-    /// Values in the tree below the layers, for the paths that need them.
+    /// Values in the trees below the staged layers, for the paths that need them.
     committed: HashMap<Bytes, Option<Value>>,
 }
 
@@ -46,7 +47,7 @@ impl PathStates {
         match state {
             PathState::Put(value) => Some(value),
             PathState::Deleted => None,
-            PathState::Committed { .. } => {
+            PathState::Committed { .. } | PathState::InDeltas { .. } => {
                 self.committed.get(path).expect("every path whose value is asked for was looked up").as_ref()
             }
         }
@@ -64,7 +65,7 @@ pub(super) struct ReadSet {
 }
 
 /// Reads the paths of each branch together with the rows under `keys`, and returns the rows that exist. Ranges are opened only
-/// for deletes, preconditions and repeated links on paths that no layer mentions.
+/// for deletes, preconditions, tables and repeated links on paths that no layer mentions.
 pub(super) async fn read_path_states(
     context: &Context,
     reads: &dyn Reads,
@@ -139,7 +140,7 @@ pub(super) fn asked(branches: usize, jobs: &[&Job]) -> Vec<ReadSet> {
 impl ReadSet {
     fn path(&mut self, path: &[u8], value: bool) {
         let path = Bytes::copy_from_slice(path);
-        if value {
+        if value || table_entries::applies_to(&path) {
             self.values.insert(path.clone());
         }
         self.all.insert(path);
@@ -159,7 +160,7 @@ fn keys_of(trace: &Trace) -> impl Iterator<Item = Bytes> {
 fn newest_state(path: &[u8], layers: impl Iterator<Item = Option<Bytes>>, trace: Trace) -> Result<PathState> {
     match layers.fold(None, Option::or) {
         Some(row) => Ok(PathState::staged(staged::decode(&row)?)),
-        None => Ok(PathState::below(path, trace.bottom)),
+        None => Ok(trace.below_staged(path)),
     }
 }
 
@@ -186,7 +187,9 @@ async fn look_up(
     values: &BTreeSet<Bytes>,
 ) -> Result<()> {
     let below = |path: &Bytes| match states.state(path) {
-        PathState::Committed { tree, at } => Some((path.clone(), *tree, at.clone())),
+        state @ (PathState::Committed { .. } | PathState::InDeltas { .. }) => {
+            Some((path.clone(), state.clone()))
+        }
         PathState::Put(_) | PathState::Deleted => None,
     };
     let below: Vec<_> = values.iter().filter_map(below).collect();
@@ -195,11 +198,11 @@ async fn look_up(
     }
     let ranges = context.ranges(&branch.repository).await?;
     let found: Vec<(Bytes, Option<Value>)> = stream::iter(below)
-        .map(|(path, tree, at)| {
+        .map(|(path, state)| {
             let ranges = &ranges;
             async move {
-                let record = braid_tree::lookup(&**ranges, tree, at.as_ref().unwrap_or(&path)).await?;
-                Ok::<_, braid_types::Error>((path, record.map(|record| record.value)))
+                let value = value_in(&**ranges, &path, &state).await?;
+                Ok::<_, braid_types::Error>((path, value))
             }
         })
         .buffered(PARALLEL_LOOKUPS)

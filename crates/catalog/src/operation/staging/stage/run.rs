@@ -12,6 +12,7 @@ use super::job::Job;
 use super::path_states::{PathStates, asked, read_path_states};
 use super::sources::{Committed, read_committed};
 use super::staging::{Ahead, Staging, StagingBranch};
+use super::table_entries;
 use crate::attempt::{Attempt, Attempts};
 use crate::branch_address::BranchAddress;
 use crate::context::Context;
@@ -19,6 +20,7 @@ use crate::file_rules::Effect;
 use crate::load::no_repository;
 use crate::protection::DirectChange;
 use crate::record::path_change::PathState;
+use crate::script_authors::author_row;
 use crate::view::add_directories;
 
 /// The result of one job.
@@ -140,9 +142,21 @@ impl Running<'_> {
                 }
             }
         }
+        for step in &decision.steps {
+            table_entries::check(step, &self.path_states[step.on])?;
+        }
         for step in decision.steps {
             if let (Some(directories), PathState::Put(_)) = (&mut self.directories, &step.new) {
                 add_directories(directories, &String::from_utf8_lossy(&step.path));
+            }
+            let repository = &self.staging.branches[step.on].repository.id;
+            if let Some((key, row)) = author_row(
+                repository,
+                (&step.path, &step.new),
+                (job.by(), |address: &str| job.uploads(address)),
+                || self.context.now(),
+            ) {
+                self.staging.txn.put(key, row);
             }
             self.path_states[step.on].set(step.path.clone(), step.new.clone());
             self.staging.step(self.context, step, job.by());

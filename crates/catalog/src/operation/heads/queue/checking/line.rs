@@ -14,7 +14,7 @@ use super::candidate::{Candidate, State, Waiting, changes};
 use super::turns::Turns;
 use crate::attempt::{Attempts, lost_race};
 use crate::branch_address::BranchAddress;
-use crate::checker::Checked;
+use crate::checker::{Checked, Standing};
 use crate::context::Context;
 use crate::operation::heads::plan::Plan;
 use crate::operation::heads::prepared::store_prepared;
@@ -201,7 +201,7 @@ impl<'a> Line<'a> {
         let mut plan = plans.reduce(join).expect("a candidate that has passed has a plan");
         plan.end_preparation();
         let mut in_doubt = false;
-        let outcome = Box::pin(self.publish_plan(&plan, &passed, &mut in_doubt)).await;
+        let outcome = Box::pin(self.publish_plan(&mut plan, &passed, &mut in_doubt)).await;
         for mut candidate in passed.into_iter().rev() {
             candidate.waiting.in_doubt |= in_doubt;
             if in_doubt || matches!(outcome, Ok(PublishOutcome::Published)) {
@@ -228,7 +228,7 @@ impl<'a> Line<'a> {
     /// Publishes the plan, provided that the verdicts of its candidates still hold.
     async fn publish_plan(
         &self,
-        plan: &Plan<'_>,
+        plan: &mut Plan<'_>,
         passed: &[Candidate<'_>],
         in_doubt: &mut bool,
     ) -> Result<PublishOutcome> {
@@ -236,8 +236,12 @@ impl<'a> Line<'a> {
             let checker = one.waiting.request.checker.as_deref();
             verdicts(one).iter().filter_map(move |checked| Some(checker?.still_holds(&checked.change)))
         });
-        if try_join_all(Vec::from_iter(confirmations)).await?.contains(&false) {
-            return Ok(PublishOutcome::Outdated(lost_race("the review")));
+        for standing in try_join_all(Vec::from_iter(confirmations)).await? {
+            match standing {
+                Standing::Final => {}
+                Standing::While(reviews) => plan.reviews.push(reviews),
+                Standing::Void => return Ok(PublishOutcome::Outdated(lost_race("the review"))),
+            }
         }
         let completions: Vec<_> =
             passed.iter().map(|one| one.waiting.request.completion(&one.made)).collect();

@@ -1,14 +1,15 @@
-//! Trials: a change is planned and prepared as for its checks, and never published.
+//! Trials and previews: a change is planned and prepared as for its checks, and never published.
 
 use std::sync::Arc;
 
-use braid_types::{RepositoryName, Result};
+use braid_types::{CommitId, RepositoryName, Result};
 
 use super::candidate::{Waiting, changes};
 use crate::attempt::{Attempts, lost_race};
 use crate::checker::{Change, CheckSettings};
 use crate::context::Context;
 use crate::operation::heads::head_update::HeadUpdate;
+use crate::operation::heads::plan::Plan;
 use crate::operation::heads::prepared::store_prepared;
 use crate::operation::heads::queue::BranchQueues;
 use crate::operation::heads::queue::request::HeadRequest;
@@ -25,6 +26,28 @@ impl BranchQueues {
         settings: &Arc<CheckSettings>,
         by: &RequestContext,
     ) -> Result<Option<Change>> {
+        let (plan, request, _) = Box::pin(self.prepare(caller, repository, update, by)).await?;
+        Ok(changes(&plan, &request, Some(settings)).await?.pop())
+    }
+
+    /// Returns the prepared commit of a change.
+    pub(crate) async fn preview(
+        &self,
+        caller: &Context,
+        repository: &RepositoryName,
+        update: Box<dyn HeadUpdate>,
+        by: &RequestContext,
+    ) -> Result<CommitId> {
+        Ok(Box::pin(self.prepare(caller, repository, update, by)).await?.2)
+    }
+
+    async fn prepare(
+        &self,
+        caller: &Context,
+        repository: &RepositoryName,
+        update: Box<dyn HeadUpdate>,
+        by: &RequestContext,
+    ) -> Result<(Plan<'_>, HeadRequest, CommitId)> {
         update.check()?;
         let (request, _wanted) = HeadRequest::of_one(caller, repository, update, by);
         let (context, mut waiting) = (&self.context, Waiting::new(request, false));
@@ -32,9 +55,9 @@ impl BranchQueues {
         loop {
             let mut plan =
                 waiting.begin_plan(context, context.snapshot().await?, &Uploads::default()).await?;
-            waiting.request.plan(&mut plan).await.transpose()?;
+            let Some(made) = waiting.request.plan(&mut plan).await.transpose()? else { continue };
             if store_prepared(context, &[&plan]).await? {
-                return Ok(changes(&plan, &waiting.request, Some(settings)).await?.pop());
+                return Ok((plan, waiting.request, made[0]));
             }
             attempts.again(context, lost_race("the garbage collection")).await?;
         }

@@ -1,0 +1,95 @@
+"""Commits and merges that land only what the caller has seen."""
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+
+from braid._connection import Place
+from braid._listing import resolve
+from braid._records import Change, Commit, commit_of
+from braid._ref import Ref
+from braid.errors import InvalidArgumentError, PermissionDeniedError
+from braid.v1 import commit_pb2, publish_pb2, ref_pb2
+
+_COMMIT_ID = re.compile("[0-9a-f]{7,64}")
+_FULL = re.compile("[0-9a-f]{64}")
+
+Request = commit_pb2.CommitRequest | commit_pb2.CommitPathsRequest | commit_pb2.MergeRequest
+
+
+@dataclass(frozen=True)
+class MergePreview:
+    """What a merge would do. A merge with the same options that expects `head` and `source` does exactly that.
+
+    `result` can be read for two hours. `has_hidden_changes` is set if paths change that the caller may not read.
+    """
+
+    head: str
+    source: str
+    result: Ref
+    has_hidden_changes: bool
+
+    def changes(self) -> Iterator[Change]:
+        """Yields what the merge would add, change and remove."""
+        return Ref(replace(self.result._place, reference=self.head)).diff(self.result)
+
+
+def publish(
+    place: Place,
+    request: Request,
+    *,
+    head: Commit | str | None,
+    source: Commit | str | None = None,
+    changes: str | None = None,
+) -> Commit:
+    """Makes a change. One that expects nothing uses the calls that every server knows."""
+    call = place.connection.rpc.call
+    if head is None and source is None and changes is None:
+        return commit_of(call(request, commit_pb2.Commit))
+    if changes is not None and not (isinstance(changes, str) and _FULL.fullmatch(changes)):
+        raise InvalidArgumentError(f"expect_changes must be a result of changes_digest(), but is {changes!r}")
+    expected = publish_pb2.ExpectedState(
+        head_commit_id=_full_id(place, "expect_head", head),
+        source_commit_id=_full_id(place, "expect_source", source),
+        changes_digest=changes,
+    )
+    return commit_of(call(publish_pb2.PublishRequest(change=_change_of(request), expected=expected), commit_pb2.Commit))
+
+
+def preview(place: Place, merge: commit_pb2.MergeRequest) -> MergePreview:
+    call, source = place.connection.rpc.call, resolve(replace(place, reference=merge.source)).commit_id
+    expected = publish_pb2.ExpectedState(source_commit_id=source)
+    result = call(publish_pb2.PreviewRequest(change=_change_of(merge), expected=expected), commit_pb2.Commit)
+    head = result.parents[0]
+    refs = publish_pb2.CompareRefsRequest(repository=place.repository, source=result.id, destination=head, two_dot=True)
+    has_hidden_changes = call(refs, publish_pb2.Comparison).has_hidden_changes
+    return MergePreview(head, source, Ref(replace(place, reference=result.id)), has_hidden_changes)
+
+
+def _change_of(request: Request) -> publish_pb2.HeadChange:
+    if isinstance(request, commit_pb2.MergeRequest):
+        return publish_pb2.HeadChange(merge=request)
+    if isinstance(request, commit_pb2.CommitPathsRequest):
+        return publish_pb2.HeadChange(commit_paths=request)
+    return publish_pb2.HeadChange(commit=request)
+
+
+def _full_id(place: Place, argument: str, commit: Commit | str | None) -> str | None:
+    """The server completes a shortened id, so it is refused if a second commit begins with it."""
+    if commit is None:
+        return None
+    name = commit.id if isinstance(commit, Commit) else commit
+    if not (isinstance(name, str) and _COMMIT_ID.fullmatch(name)):
+        message = f"{argument} must be a Commit, or at least 7 digits of its id, but is {name!r}"
+        raise InvalidArgumentError(f"{message}: head() returns the commit of a branch or a tag")
+    if _FULL.fullmatch(name):
+        return name
+    way_out = f"give all 64 digits of commit '{name}'"
+    try:
+        found = resolve(replace(place, reference=name))
+    except PermissionDeniedError as denied:
+        raise PermissionDeniedError(f"{way_out}: {denied}", subject=denied.subject, reason=denied.reason) from None
+    # Whoever creates such a ref would decide what is expected.
+    if found.kind != ref_pb2.REF_KIND_COMMIT:
+        raise InvalidArgumentError(f"{way_out}: a branch or a tag has that name", subject=name)
+    return found.commit_id

@@ -1,0 +1,57 @@
+//! The state that a request expects. The plan that is published is compared with it, so nothing else can land.
+
+use braid_types::{Code, CommitId, Error, IdentityHasher, Reason, Result};
+
+/// What the caller has seen. A part that is `None` may be anything.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Expected {
+    /// The head of the branch that changes.
+    pub head: Option<CommitId>,
+    /// The commit that the source names.
+    pub source: Option<CommitId>,
+    /// The [digest](crate::Context::digest_changes) of the changes that a commit takes.
+    pub changes: Option<String>,
+}
+
+/// A number of changes with their digest.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct ChangeDigest {
+    /// The number of paths.
+    pub count: u64,
+    state: [u8; 32],
+}
+
+impl Expected {
+    /// Adds it to a request's identity. A request that expects nothing keeps its identity.
+    pub(crate) fn identify(&self, hasher: IdentityHasher) -> IdentityHasher {
+        if *self == Self::default() {
+            return hasher;
+        }
+        let [head, source] = [self.head, self.source].map(|id| id.map(|id| id.to_hex()).unwrap_or_default());
+        hasher.strings(&[head, source, self.changes.clone().unwrap_or_default()])
+    }
+}
+
+impl ChangeDigest {
+    /// Adds a path with the identity of its new object; that of a removed one is empty.
+    pub(crate) fn add(&mut self, path: &[u8], identity: &[u8]) {
+        self.state = IdentityHasher::new().bytes(&self.state).bytes(path).bytes(identity).finish();
+        self.count += 1;
+    }
+
+    /// Returns the digest in hexadecimal.
+    pub fn to_hex(&self) -> String {
+        hex::encode(self.state)
+    }
+}
+
+/// Refuses a ref that does not name the expected commit.
+pub(crate) fn check_unmoved(name: &str, found: CommitId, expected: CommitId) -> Result<()> {
+    if found == expected {
+        return Ok(());
+    }
+    let message = format!(
+        "'{name}' is at commit {found}, not at the expected {expected}: review its new commits, and try again"
+    );
+    Err(Error::new(Code::PreconditionFailed, name, message).with_reason(Reason::UnexpectedState))
+}

@@ -1,0 +1,280 @@
+//! Finding the tables that a merge changes, in as few ranges as possible.
+
+use std::collections::BTreeSet;
+
+use braid_boxed::boxed;
+use braid_tree::{Cursor, Diff, RangeDescriptor, Wanted, key_after, prefix_end, unshared_ranges};
+use braid_types::{RangeId, Result};
+use bytes::Bytes;
+use futures::future::try_join_all;
+use futures::try_join;
+
+use crate::table::{DELTA_LOG, Table, TableFormat, possible_logs};
+use crate::table_merge::{MergedTree, TableMerge};
+use crate::table_store::TABLE_ENTRIES;
+
+/// Up to this many ranges in which the source differs from the base, all of its changes are looked at.
+const FEW_RANGES: usize = 8;
+
+/// The most ranges that are loaded at once before the search, and the most bytes of their records.
+const PRELOADED_RANGES: usize = 64;
+const PRELOADED_BYTES: u64 = 64 << 20;
+
+/// The most cursors that look for Delta logs concurrently, and the fewest directories of each. Neighbours often share a block.
+const PROBING_CURSORS: usize = 64;
+const PROBES_OF_CURSOR: usize = 4;
+
+/// The first and the last key of a range, or of several.
+type Span = (Bytes, Bytes);
+
+/// The tables of a merge.
+#[derive(Default)]
+pub(super) struct Found {
+    /// The paths in the Iceberg catalog that the source changed.
+    pub(super) entries: Vec<String>,
+    /// The directories of the Delta tables in which the source may have changed something.
+    pub(super) delta: BTreeSet<String>,
+    /// The directories that may have a Delta log in the destination.
+    candidates: BTreeSet<String>,
+}
+
+/// The ranges that only the base has, and those that only a side has.
+pub(super) struct ChangedRanges {
+    of_source: [Vec<Span>; 2],
+    of_destination: [Vec<Span>; 2],
+    /// The ranges where both sides have changes: those of base and source, and those of the destination. Empty if they are too many to preload.
+    contested: [Vec<RangeId>; 2],
+}
+
+fn spans(trees: &[Vec<RangeDescriptor>; 2]) -> [Vec<Span>; 2] {
+    trees
+        .each_ref()
+        .map(|ranges| ranges.iter().map(|range| (range.min_key.clone(), range.max_key.clone())).collect())
+}
+
+/// Returns whether a range overlaps the changes of a side.
+fn is_contested(range: &RangeDescriptor, changes: &[Vec<Span>; 2]) -> bool {
+    changes.iter().any(|spans| meets(spans, &range.min_key, &range.max_key))
+}
+
+/// Sorts spans, and joins those that overlap.
+fn joined(mut spans: Vec<Span>) -> Vec<Span> {
+    spans.sort();
+    spans.dedup_by(|next, last| {
+        let overlaps = next.0 <= last.1;
+        if overlaps && next.1 > last.1 {
+            last.1 = next.1.clone();
+        }
+        overlaps
+    });
+    spans
+}
+
+/// Returns whether ordered spans have a key from `first` to `last`.
+fn meets(spans: &[Span], first: &[u8], last: &[u8]) -> bool {
+    spans.get(spans.partition_point(|span| &span.1[..] < first)).is_some_and(|span| &span.0[..] <= last)
+}
+
+fn end_of(directory: &str) -> Bytes {
+    prefix_end(directory.as_bytes()).expect("a directory ends in a slash")
+}
+
+fn delta_table_of(path: &str) -> Option<Table> {
+    possible_logs(path).find(|table| table.format == TableFormat::Delta)
+}
+
+/// Returns the directories around a path that a Delta log may name. That leaves out markers and hidden files of other
+/// formats, such as `_SUCCESS`.
+fn around_data_file(path: &str) -> impl Iterator<Item = &str> {
+    let name = path.rsplit('/').next().unwrap_or_default();
+    let is_data = name.ends_with(".parquet") || name.starts_with(|first| !matches!(first, '_' | '.'));
+    let ends = [0].into_iter().chain(path.match_indices('/').map(|(slash, _)| slash + 1));
+    ends.take_while(move |_| is_data).map(|end| &path[..end])
+}
+
+impl ChangedRanges {
+    pub(super) async fn new(merge: &TableMerge<'_>) -> Result<Self> {
+        let [base, destination, source] = merge.trees;
+        let [ours, theirs] = [destination, source].map(|side| unshared_ranges(&**merge.ranges, base, side));
+        let (ours, theirs) = try_join!(ours, theirs)?;
+        let (of_source, of_destination) = (spans(&theirs), spans(&ours));
+        let mut contested: [Vec<_>; 2] = [
+            theirs.iter().flatten().filter(|range| is_contested(range, &of_destination)).collect(),
+            ours[1].iter().filter(|range| is_contested(range, &of_source)).collect(),
+        ];
+        let sizes = contested.iter().flatten().map(|range| range.size);
+        if sizes.clone().count() > PRELOADED_RANGES || sizes.fold(0, u64::saturating_add) > PRELOADED_BYTES {
+            contested = Default::default();
+        }
+        let contested = contested.map(|ranges| ranges.iter().map(|range| range.id).collect());
+        Ok(Self { of_source, of_destination, contested })
+    }
+
+    /// Loads the contested ranges, which the merge reads whole anyway. The search would read the destination's in parts, one request
+    /// after the other. Those of base and source are opened, so that the cache keeps the blocks that the search decodes for the merge.
+    async fn preload(&self, merge: &TableMerge<'_>) -> Result<()> {
+        let [compared, probed] = &self.contested;
+        let compared = try_join_all(compared.iter().map(|id| merge.ranges.range(id)));
+        let probed = try_join_all(probed.iter().map(|id| merge.ranges.prefetch(id)));
+        try_join!(compared, probed)?;
+        Ok(())
+    }
+
+    /// Returns whether both sides can have changed one log.
+    pub(super) fn may_share_a_log(&self) -> bool {
+        let ours = joined(self.of_destination.concat());
+        self.of_source.iter().flatten().any(|(first, last)| {
+            let is_in_their_log = |key: &Bytes| {
+                possible_logs(&String::from_utf8_lossy(key))
+                    .any(|table| meets(&ours, table.log.as_bytes(), &end_of(&table.log)))
+            };
+            meets(&ours, first, last) || is_in_their_log(first) || is_in_their_log(last)
+        })
+    }
+}
+
+#[boxed]
+impl Found {
+    /// Finds the tables that the source changed.
+    ///
+    /// A large merge takes most ranges without reading them. If the source's branch went on from the base, so did its Delta logs, and
+    /// only those matter that the destination changed too.
+    pub(super) async fn new(merge: &TableMerge<'_>, changed: &ChangedRanges) -> Result<Self> {
+        let (mut found, [old, new]) = (Self::default(), &changed.of_source);
+        let (ours, theirs) = (joined(changed.of_destination.concat()), joined(changed.of_source.concat()));
+        if old.len() + new.len() <= FEW_RANGES {
+            found.scan(merge, &[(Bytes::new(), None)]).await?;
+            found.probe_candidates(merge).await?;
+            return Ok(found);
+        }
+        changed.preload(merge).await?;
+        let continues = merge.source_continues_base().await?;
+        let catalog = [(Bytes::from(TABLE_ENTRIES), end_of(TABLE_ENTRIES))];
+        let is_read = |(first, last): &Span| {
+            meets(&ours, first, last)
+                || (!continues || meets(&catalog, first, last))
+                    && meets(old, first, last)
+                    && meets(new, first, last)
+        };
+        let ranges = joined(old.iter().chain(new).filter(|span| is_read(span)).cloned().collect());
+        // One scan goes on over ranges that the source did not change, and so reads ahead.
+        let skipped = joined(old.iter().chain(new).filter(|span| !is_read(span)).cloned().collect());
+        let runs = ranges.chunk_by(|left, right| !meets(&skipped, &left.1, &right.0));
+        let runs: Vec<_> =
+            runs.map(|run| (run[0].0.clone(), Some(key_after(&run[run.len() - 1].1)))).collect();
+        found.scan(merge, &runs).await?;
+        // Any other table reaches across the edge of a range.
+        let edges = |spans: &[Vec<Span>; 2]| -> Vec<String> {
+            let keys = spans.iter().flatten().flat_map(|(first, last)| [first, last]);
+            keys.map(|key| String::from_utf8_lossy(key).into_owned()).collect()
+        };
+        let their_edges = edges(&changed.of_source);
+        found.delta.extend(their_edges.iter().filter_map(|path| Some(delta_table_of(path)?.directory)));
+        for (paths, other) in [(their_edges, ours), (edges(&changed.of_destination), theirs)] {
+            let directories: BTreeSet<_> = paths.iter().flat_map(|path| around_data_file(path)).collect();
+            for directory in directories {
+                let log = format!("{directory}{DELTA_LOG}");
+                if meets(&other, log.as_bytes(), &end_of(&log)) {
+                    found.add_candidate(directory);
+                }
+            }
+        }
+        found.probe_candidates(merge).await?;
+        Ok(found)
+    }
+
+    /// Looks at the source's changes in some intervals.
+    async fn scan(&mut self, merge: &TableMerge<'_>, intervals: &[(Bytes, Option<Bytes>)]) -> Result<()> {
+        // A directory that is a candidate with all around it. Its other files can tell nothing new.
+        let mut settled = None::<Bytes>;
+        for (from, until) in intervals {
+            let mut diff = merge.diff(MergedTree::Source).between(from.clone(), until.clone());
+            while let Some(difference) = diff.next().await? {
+                let directory_end =
+                    difference.key.iter().rposition(|byte| *byte == b'/').map_or(0, |slash| slash + 1);
+                if settled.as_deref() == Some(&difference.key[..directory_end]) {
+                    continue;
+                }
+                let path = String::from_utf8_lossy(&difference.key);
+                if path.starts_with(TABLE_ENTRIES) {
+                    self.entries.push(path.to_string());
+                }
+                if path.contains(DELTA_LOG) {
+                    self.delta.extend(delta_table_of(&path).map(|table| table.directory));
+                } else if difference.left.is_some() {
+                    for directory in around_data_file(&path) {
+                        self.add_candidate(directory);
+                        settled =
+                            (!path.starts_with(TABLE_ENTRIES)).then(|| difference.key.slice(..directory_end));
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn add_candidate(&mut self, directory: &str) {
+        if !self.candidates.contains(directory) {
+            self.candidates.insert(directory.to_owned());
+        }
+    }
+
+    /// Adds the candidates that are Delta tables in the destination.
+    async fn probe_candidates(&mut self, merge: &TableMerge<'_>) -> Result<()> {
+        let unknown: Vec<_> = self.candidates.difference(&self.delta).map(String::as_str).collect();
+        let shares = unknown.chunks(unknown.len().div_ceil(PROBING_CURSORS).max(PROBES_OF_CURSOR));
+        let probes: Vec<_> = shares.map(|directories| with_delta_log(merge, directories)).collect();
+        let tables = try_join_all(probes).await?;
+        self.delta.extend(tables.into_iter().flatten());
+        Ok(())
+    }
+}
+
+/// Returns those of the directories that have a Delta log in the destination.
+async fn with_delta_log(merge: &TableMerge<'_>, directories: &[&str]) -> Result<Vec<String>> {
+    let (mut cursor, mut tables) = (merge.cursor(MergedTree::Destination), Vec::new());
+    for &directory in directories {
+        let (from, until) = (format!("{directory}{DELTA_LOG}0"), format!("{directory}{DELTA_LOG}1"));
+        cursor.expect(Wanted::one_before(Some(until.into())));
+        cursor.seek(from.as_bytes()).await?;
+        if cursor.next().await?.is_some_and(|record| record.key.starts_with(from.as_bytes())) {
+            tables.push(directory.to_owned());
+        }
+    }
+    Ok(tables)
+}
+
+/// Finds the tables whose log both sides changed. Each side's diff skips ahead to the other's, so the
+/// work grows with the smaller one.
+pub(super) async fn changed_on_both_sides(merge: &TableMerge<'_>) -> Result<Vec<Table>> {
+    let (mut diffs, mut tables) =
+        ([merge.diff(MergedTree::Destination), merge.diff(MergedTree::Source)], Vec::new());
+    let mut paths = [next_from(&mut diffs[0], b"").await?, next_from(&mut diffs[1], b"").await?];
+    while let [Some(left), Some(right)] = &paths {
+        let (behind, low, high) = if left <= right { (0, left, right) } else { (1, right, left) };
+        let from = match Table::of_log_file(low).filter(|table| high.starts_with(&table.log)) {
+            Some(table) => {
+                let end = end_of(&table.log);
+                tables.push(table);
+                end
+            }
+            None => {
+                let log = possible_logs(high).next().map_or_else(|| high.clone(), |table| table.log);
+                key_after(low.as_bytes()).max(Bytes::from(log))
+            }
+        };
+        paths[behind] = next_from(&mut diffs[behind], &from).await?;
+    }
+    Ok(tables)
+}
+
+/// Returns the next path of a diff that is not before `from`.
+async fn next_from(diff: &mut Diff, from: &[u8]) -> Result<Option<String>> {
+    let mut next = diff.next().await?;
+    // A seek can drop what was read ahead, so it is made only if needed.
+    if next.as_ref().is_some_and(|next| &next.key[..] < from) {
+        diff.seek(from);
+        next = diff.next().await?;
+    }
+    Ok(next.map(|next| String::from_utf8_lossy(&next.key).into_owned()))
+}

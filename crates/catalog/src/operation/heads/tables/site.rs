@@ -1,0 +1,43 @@
+//! The repository in which tables are merged.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use braid_boxed::boxed;
+use braid_tree::RangeStore;
+use braid_types::{Commit, CommitId, Result};
+
+use crate::context::Context;
+use crate::gc_guards::load_expiry;
+use crate::load::load_metadata;
+use crate::record::RepositoryRecord;
+use crate::table_merge::MergedRepository;
+use crate::view::Reads;
+
+/// Where a merge takes place.
+pub(crate) struct MergeSite<'a> {
+    pub(crate) context: &'a Context,
+    pub(crate) reads: &'a dyn Reads,
+    pub(crate) repository: &'a RepositoryRecord,
+    pub(crate) ranges: &'a Arc<dyn RangeStore>,
+    pub(crate) is_trial: bool,
+}
+
+#[boxed]
+impl MergedRepository for MergeSite<'_> {
+    async fn commit(&self, id: &CommitId) -> Result<Arc<Commit>> {
+        self.context.load_commit(self.reads, self.repository, id).await
+    }
+
+    async fn has_expired(&self, id: &CommitId) -> Result<bool> {
+        Ok(load_expiry(self.reads, self.repository, id).await?.is_some())
+    }
+
+    async fn metadata(&self) -> Result<BTreeMap<String, String>> {
+        load_metadata(self.reads, self.repository).await
+    }
+
+    async fn register_upload(&self, address: &str) -> Result<()> {
+        self.context.register_upload(self.repository, address).await
+    }
+}

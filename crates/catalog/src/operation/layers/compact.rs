@@ -1,0 +1,150 @@
+//! Compaction, which replaces a branch's sealed staged layers with deltas. The branch's tree is neither read nor written.
+//!
+//! A new delta takes in the deltas directly below it until the next one is more than twice its size. The number of deltas, and
+//! how often an entry is rewritten, therefore grow with the logarithm of the number of entries.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use braid_boxed::boxed;
+use braid_kv::Snapshot;
+use braid_tree::{Change, RangeStore, TreeId, Value, open_tree};
+use braid_types::{BranchName, Result};
+use futures::{StreamExt, TryStreamExt};
+
+use crate::branch_state::lock_branch;
+use crate::context::Context;
+use crate::gc_guards::Admission;
+use crate::record::{self, BranchRecord, Layer, OpenLayer, RepositoryRecord, SealedLayer};
+use crate::sealed_rows::Renewal;
+use crate::view::{Stack, View, staged_changes};
+
+/// A delta is left alone if it has more than this many times the entries of the layers above it.
+const TIER_RATIO: u64 = 2;
+
+impl Context {
+    /// Returns whether to compact instead of flattening. A flat branch is faster to read and to commit, so that is only if
+    /// flattening would rewrite much more than was staged, and is not needed to get rid of structural layers.
+    #[boxed]
+    pub(super) async fn prefers_deltas(
+        &self,
+        repository: &RepositoryRecord,
+        branch: &BranchRecord,
+        snapshot: &Arc<dyn Snapshot>,
+    ) -> Result<bool> {
+        let mut left = branch.clone();
+        left.sealed.retain(|sealed| sealed.layer.token().is_none());
+        // Versions that lack deltas must be able to read a repository without pages.
+        if self.tree_format(repository)?.pages.is_none() || left.has_many_layers(self.settings.fold_layers) {
+            return Ok(false);
+        }
+        if branch.has_deltas() {
+            return Ok(true);
+        }
+        let view = View::sealed(branch, self.ranges(repository).await?);
+        let (most, mut rewritten) = (self.settings.flatten_entries, 0);
+        let copied = view.copied_ranges().map_ok(|(_, entries)| entries);
+        let mut counts = copied.chain(view.touched_ranges(snapshot).map_ok(|range| range.count)).boxed();
+        while rewritten <= most
+            && let Some(entries) = counts.try_next().await?
+        {
+            rewritten += entries;
+        }
+        Ok(rewritten > most)
+    }
+
+    /// Replaces the staged layers among the sealed ones of `branch`, which `snapshot` has. Stops at layers that the
+    /// branch has lost, and returns whether it replaced any.
+    #[boxed]
+    pub(crate) async fn compact(
+        &self,
+        repository: &RepositoryRecord,
+        name: &BranchName,
+        mut branch: BranchRecord,
+        snapshot: &Arc<dyn Snapshot>,
+    ) -> Result<bool> {
+        let (ranges, mut has_replaced) = (self.ranges(repository).await?, false);
+        // The oldest layers come first, so that no staged layer is ever below a delta.
+        while let Some(first) = branch.sealed.iter().position(|sealed| sealed.layer.token().is_some()) {
+            let key = record::branch::key(&repository.id, name);
+            let rows = Renewal::new(&self.parts.kv, key, &branch).rows(snapshot);
+            let tier = tier(&*ranges, &*rows, &branch, first).await?;
+            let replaced = &branch.sealed[tier.clone()];
+            let delta =
+                self.write_delta(&ranges, repository, &rows, replaced).await?.map(|tree| SealedLayer {
+                    id: replaced[replaced.len() - 1].id,
+                    layer: Layer::Delta { tree, oldest: replaced[0].oldest() },
+                });
+            if !self.publish_delta(repository, name, replaced, delta.clone()).await? {
+                break;
+            }
+            branch.sealed.splice(tier, delta);
+            has_replaced = true;
+        }
+        Ok(has_replaced)
+    }
+
+    /// Writes the tree of consecutive deltas and staged layers. Untouched ranges of the oldest delta are reused.
+    async fn write_delta(
+        &self,
+        ranges: &Arc<dyn RangeStore>,
+        repository: &RepositoryRecord,
+        rows: &Arc<dyn Snapshot>,
+        layers: &[SealedLayer],
+    ) -> Result<TreeId> {
+        let base = layers[0].layer.tree();
+        let above = &layers[usize::from(base.is_some())..];
+        let pieces = Stack::of(above.iter().rev().map(|sealed| sealed.layer.clone()), None).pieces();
+        let [all_paths] = &pieces[..] else { unreachable!("only structural layers divide the paths") };
+        let put = |Change { key, value }| Change { key, value: Some(value.unwrap_or_else(Value::tombstone)) };
+        let puts = staged_changes(rows, ranges, all_paths).map_ok(put).boxed();
+        Ok(braid_tree::fold(ranges, self.pool(), &self.tree_format(repository)?, base, puts).await?.tree)
+    }
+
+    /// Puts a delta in the place of its layers; none if they were empty. Returns whether the branch still had them.
+    async fn publish_delta(
+        &self,
+        repository: &RepositoryRecord,
+        name: &BranchName,
+        replaced: &[SealedLayer],
+        delta: Option<SealedLayer>,
+    ) -> Result<bool> {
+        let mut txn = self.begin_exclusive().await?;
+        let mut record = lock_branch(self, &mut *txn, repository, name).await?;
+        let Some(at) = record.sealed.windows(replaced.len()).position(|layers| layers == replaced) else {
+            return Ok(false);
+        };
+        let (base, tree) = (replaced[0].layer.tree(), delta.as_ref().and_then(|delta| delta.layer.tree()));
+        let row = txn.get(&record::repository::key(&repository.name)).await?;
+        if let Admission::Outdated(deleted) =
+            self.admit_trees(&mut *txn, repository, row.as_ref(), base, tree.as_slice()).await?
+        {
+            drop(txn);
+            return self.release_deleted(repository, deleted).await.map(|()| false);
+        }
+        record.sealed.splice(at..at + replaced.len(), delta);
+        self.store_layers(txn, repository, name, &record, replaced).await
+    }
+}
+
+/// Returns the layers that become one delta: the consecutive staged ones from `first` on, and the small deltas below them.
+async fn tier(
+    ranges: &dyn RangeStore,
+    rows: &dyn Snapshot,
+    branch: &BranchRecord,
+    first: usize,
+) -> Result<Range<usize>> {
+    let (mut tier, mut entries) = (first..first, 0);
+    while let Some(token) = branch.sealed.get(tier.end).and_then(|sealed| sealed.layer.token()) {
+        entries += OpenLayer { token, ..branch.open }.fence().numbers_given(rows).await?;
+        tier.end += 1;
+    }
+    while let Some(below) = branch.sealed[..tier.start].last().filter(|sealed| sealed.layer.is_delta()) {
+        let count = open_tree(ranges, below.layer.tree()).await?.count();
+        if count > TIER_RATIO * entries {
+            break;
+        }
+        (tier.start, entries) = (tier.start - 1, entries + count);
+    }
+    Ok(tier)
+}

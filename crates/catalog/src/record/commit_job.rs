@@ -1,0 +1,99 @@
+//! Commit jobs: `J | repository id | branch` → the branch's latest job. Times are Unix seconds.
+//!
+//! The row names no file and holds no change, so a version that does not know it can ignore it.
+
+use braid_kv::KeyRange;
+use braid_types::{BranchName, Code, Error, RepositoryId};
+use bytes::Bytes;
+use prost::Message;
+
+use super::BranchRecord;
+use super::key::{self, Table};
+use super::value::Row;
+
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct JobRecord {
+    #[prost(fixed64, tag = "1")]
+    pub(crate) id: u64,
+    #[prost(string, tag = "2")]
+    pub(crate) repository: String,
+    #[prost(string, tag = "3")]
+    pub(crate) branch: String,
+    /// The id of the newest layer that it folds, which its result also gets.
+    #[prost(bytes = "vec", tag = "4")]
+    pub(crate) layer: Vec<u8>,
+    /// The number of that layer.
+    #[prost(uint64, tag = "15")]
+    pub(crate) layer_number: u64,
+    /// The user whose request started it.
+    #[prost(string, tag = "5")]
+    pub(crate) user: String,
+    #[prost(string, tag = "6")]
+    pub(crate) request: String,
+    #[prost(int64, tag = "7")]
+    pub(crate) started: i64,
+    /// The number of the run that holds the lease, counted from 1.
+    #[prost(uint32, tag = "8")]
+    pub(crate) run: u32,
+    #[prost(int64, tag = "9")]
+    pub(crate) leased_until: i64,
+    #[prost(uint64, tag = "10")]
+    pub(crate) files_written: u64,
+    #[prost(uint64, tag = "11")]
+    pub(crate) worker_parts: u64,
+    #[prost(int64, optional, tag = "12")]
+    pub(crate) ended: Option<i64>,
+    #[prost(message, optional, tag = "13")]
+    pub(crate) failure: Option<Failure>,
+    /// The id of the branch's last cancelled job. The next job keeps it, for the requests that have not seen it yet.
+    #[prost(fixed64, optional, tag = "14")]
+    pub(crate) cancelled: Option<u64>,
+}
+
+impl Row for JobRecord {
+    const WHAT: &str = "record of a commit job";
+}
+
+impl JobRecord {
+    pub(crate) fn is_running(&self) -> bool {
+        self.ended.is_none()
+    }
+
+    /// Returns the number of a branch's layers that it folds; `None` if they are gone.
+    pub(crate) fn depth(&self, branch: &BranchRecord) -> Option<usize> {
+        branch.sealed.iter().position(|layer| self.layer == layer.id.as_bytes()).map(|at| at + 1)
+    }
+}
+
+/// The error that ended a job.
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct Failure {
+    #[prost(string, tag = "1")]
+    code: String,
+    #[prost(string, tag = "2")]
+    subject: String,
+    #[prost(string, tag = "3")]
+    message: String,
+}
+
+impl From<&Error> for Failure {
+    fn from(error: &Error) -> Self {
+        let (subject, message) = (error.subject().to_owned(), error.message().to_owned());
+        Self { code: error.code().name().to_owned(), subject, message }
+    }
+}
+
+impl From<Failure> for Error {
+    fn from(failure: Failure) -> Self {
+        Self::new(Code::from_name(&failure.code).unwrap_or(Code::Internal), failure.subject, failure.message)
+    }
+}
+
+pub(crate) fn key(repository: &RepositoryId, branch: &BranchName) -> Bytes {
+    key::key(Table::CommitJob, &[repository.as_bytes(), branch.as_str().as_bytes()])
+}
+
+/// Returns the key range of the jobs of one repository, or of all.
+pub(crate) fn range(repository: Option<&RepositoryId>) -> KeyRange {
+    KeyRange::prefix(&key::key(Table::CommitJob, &[repository.map_or(&[], |id| id.as_bytes())]))
+}

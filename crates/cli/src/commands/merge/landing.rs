@@ -1,0 +1,163 @@
+//! How a merge, a revert or a cherry-pick lands: on any state, on the expected one, or only as a preview.
+
+use std::fmt;
+
+use braid_client::{Client, CommitInfo, CompareRefs, HeadChange, ListConflicts, Preview, Publish};
+use braid_types::{Code, CommitId, Error, RepositoryName};
+use clap::Args;
+use futures::TryStreamExt;
+use serde::Serialize;
+
+use crate::commands::combining::note_combined;
+use crate::commands::commit::expected::{CommitName, Expectation};
+use crate::commands::conflicts::{failed, refs_of};
+use crate::commands::diff::warn_of_hidden_changes;
+use crate::commands::show::{changes, expression};
+use crate::commands::unmatched::note_unused_choices;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::session::Session;
+use crate::view::{ChangeView, CommitLine, SummaryView};
+
+/// Options that tie a change to what the user has seen.
+#[derive(Debug, Args)]
+pub(crate) struct Landing {
+    /// Fail unless the branch that changes is at this commit
+    #[arg(long, value_name = "COMMIT")]
+    expect_head: Option<CommitName>,
+
+    /// Fail unless the incoming ref is at this commit
+    #[arg(long, value_name = "COMMIT")]
+    expect_source: Option<CommitName>,
+
+    /// Show what would change and the options that land exactly that; no branch changes and no check runs
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+}
+
+impl Landing {
+    /// Returns what the options expect.
+    pub(crate) fn expectation(&self) -> Expectation {
+        Expectation { head: self.expect_head.clone(), source: self.expect_source.clone(), changes: None }
+    }
+
+    /// Makes the change that `request` describes, or previews it.
+    pub(crate) async fn run(
+        &self,
+        request: ListConflicts,
+        mut session: Session<'_>,
+    ) -> Result<Exit, Failure> {
+        note_unused_choices(request.clone(), &mut session).await;
+        if self.dry_run {
+            return Box::pin(self.preview(change_of(request.clone()), request, session)).await;
+        }
+        let made = Box::pin(self.land(request.clone(), &session.client)).await;
+        match made {
+            Ok(commit) => {
+                note_combined(&commit, &mut session);
+                session.console.report(&CommitLine::from(commit)).await?;
+                Ok(Exit::Done)
+            }
+            Err(error) => Err(Box::pin(failed(error, request, session)).await),
+        }
+    }
+
+    async fn land(&self, request: ListConflicts, client: &Client) -> Result<CommitInfo, Error> {
+        let expectation = self.expectation();
+        if !expectation.is_empty() {
+            let expected = expectation.resolve(client, refs_of(&request).0).await?;
+            return client.publish(Publish::new(change_of(request), expected)).await;
+        }
+        match request {
+            ListConflicts::Merge(merge) => client.merge_with_choices(merge).await,
+            ListConflicts::CherryPick(pick) => client.cherry_pick_with_options(pick).await,
+            ListConflicts::Revert(revert) => client.revert_with_options(revert).await,
+        }
+    }
+
+    /// Shows what `change` would do. `request` names its refs, and lists its conflicts.
+    pub(crate) async fn preview(
+        &self,
+        change: HeadChange,
+        request: ListConflicts,
+        session: Session<'_>,
+    ) -> Result<Exit, Failure> {
+        let (repository, source, _) = refs_of(&request);
+        let (repository, expectation) = (repository.clone(), self.expectation());
+        let mut expected = expectation.resolve(&session.client, &repository).await?;
+        // Only a merge without --squash has its source among the parents of the result.
+        let source = match expected.source_commit_id {
+            Some(id) => id,
+            None => session.client.resolve_ref(&repository, source).await?.commit_id,
+        };
+        expected.source_commit_id = Some(source);
+        let mut preview = Preview::new(change);
+        preview.expected = Some(expected);
+        let prepared = session.client.preview(preview).await;
+        match prepared {
+            Ok(result) => Box::pin(show_result(repository, &result, source, session)).await,
+            Err(error) => Err(Box::pin(failed(error, request, session)).await),
+        }
+    }
+}
+
+fn change_of(request: ListConflicts) -> HeadChange {
+    match request {
+        ListConflicts::Merge(merge) => HeadChange::Merge(merge),
+        ListConflicts::CherryPick(pick) => HeadChange::CherryPick(pick),
+        ListConflicts::Revert(revert) => HeadChange::Revert(revert),
+    }
+}
+
+/// Shows how a prepared commit differs from the head that it would replace.
+async fn show_result(
+    repository: RepositoryName,
+    result: &CommitInfo,
+    source: CommitId,
+    session: Session<'_>,
+) -> Result<Exit, Failure> {
+    let Some(head) = result.commit.parents.first() else {
+        return Err(Error::new(Code::Internal, "server", "the preview has no parent commit").into());
+    };
+    let mut compared = CompareRefs::new(repository.clone(), expression(&result.id)?, expression(head)?);
+    compared.two_dot = true;
+    let has_hidden_changes = session.client.compare_refs(compared).await?.has_hidden_changes;
+    let (mut items, mut summary) = (changes(&repository, result, &session)?, SummaryView::default());
+    while let Some(item) = items.try_next().await? {
+        summary.count(&item);
+        session.console.show(&ChangeView::from(item)).await?;
+    }
+    let view = PreviewView {
+        summary,
+        result: format!("braid://{repository}/{}", result.id),
+        head_commit_id: head.to_hex(),
+        source_commit_id: source.to_hex(),
+        has_hidden_changes,
+    };
+    session.console.show(&view).await?;
+    if has_hidden_changes {
+        warn_of_hidden_changes(session.console);
+    }
+    Ok(Exit::Done)
+}
+
+/// The end of a dry run.
+#[derive(Serialize)]
+struct PreviewView {
+    #[serde(flatten)]
+    summary: SummaryView,
+    /// The address of the prepared commit.
+    result: String,
+    head_commit_id: String,
+    source_commit_id: String,
+    has_hidden_changes: bool,
+}
+
+impl fmt::Display for PreviewView {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "{}", self.summary)?;
+        writeln!(f, "the result can be read for two hours at {}", self.result)?;
+        writeln!(f, "to land exactly this, replace --dry-run with:")?;
+        write!(f, "  --expect-head {} --expect-source {}", self.head_commit_id, self.source_commit_id)
+    }
+}

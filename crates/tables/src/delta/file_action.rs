@@ -1,0 +1,68 @@
+//! The actions that add and remove data files.
+
+use braid_types::Result;
+use percent_encoding::percent_decode_str;
+use serde_json::Value;
+
+use crate::error::invalid;
+use crate::plan::FileId;
+use crate::stamp::format_uuid;
+
+const Z85: &[u8] = b"0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.-:+=^!/*?&<>()[]{}@%$#";
+
+/// An `add` or a `remove` action. It is kept as text, which takes a fraction of the memory.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct FileAction(Box<str>);
+
+impl FileAction {
+    /// Returns an action with the id of its rows, which is the file's path and its deletion vector.
+    pub(super) fn new(action: &Value) -> Result<(FileId, Self)> {
+        let path =
+            action["path"].as_str().ok_or_else(|| invalid("has an action on a file without 'path'"))?;
+        let (path, vector) = (percent_decode_str(path).decode_utf8_lossy(), &action["deletionVector"]);
+        let id = match vector["pathOrInlineDv"].as_str() {
+            Some(name) => format!("{path}#{name}@{}", vector["offset"].as_i64().unwrap_or(0)).into(),
+            None => path.into(),
+        };
+        Ok((id, Self(action.to_string().into())))
+    }
+
+    /// Returns its fields.
+    pub fn fields(&self) -> Value {
+        serde_json::from_str(&self.0).expect("it was written as JSON")
+    }
+
+    pub(super) fn size(&self) -> usize {
+        self.0.len()
+    }
+
+    /// Returns the paths of the data file and of its deletion vector within the table's directory, or the URI of one elsewhere.
+    pub fn paths(&self) -> Vec<Result<String, String>> {
+        let fields = self.fields();
+        let (uri, vector) = (fields["path"].as_str().unwrap_or_default(), &fields["deletionVector"]);
+        let mut paths = vec![match uri.starts_with('/') || uri.contains(":/") {
+            true => Err(uri.to_owned()),
+            false => Ok(percent_decode_str(uri).decode_utf8_lossy().into_owned()),
+        }];
+        if let Some(name) = vector["pathOrInlineDv"].as_str().filter(|_| vector["storageType"] != "i") {
+            paths.push(
+                vector_path(name).filter(|_| vector["storageType"] == "u").ok_or_else(|| name.to_owned()),
+            );
+        }
+        paths
+    }
+}
+
+/// Decodes the name of a deletion vector's file: a directory, and a UUID in Z85.
+fn vector_path(name: &str) -> Option<String> {
+    let (directory, encoded) = name.split_at_checked(name.len().checked_sub(20)?)?;
+    let mut id = [0; 16];
+    for (digits, bytes) in encoded.as_bytes().chunks(5).zip(id.chunks_mut(4)) {
+        let number = digits.iter().try_fold(0_u32, |number, digit| {
+            number.checked_mul(85)?.checked_add(Z85.iter().position(|known| known == digit)? as u32)
+        })?;
+        bytes.copy_from_slice(&number.to_be_bytes());
+    }
+    let slash = if directory.is_empty() { "" } else { "/" };
+    Some(format!("{directory}{slash}deletion_vector_{}.bin", format_uuid(id)))
+}

@@ -1,0 +1,106 @@
+//! Checkpoints, cleaned logs and damaged ones.
+
+use super::*;
+use crate::delta::FileAction;
+
+#[test]
+fn a_source_that_continues_the_log_is_taken_with_its_upkeep() {
+    let base = Commit::table();
+    let theirs = base.append("a1").append("a2").clean().append("a3");
+    assert_eq!(merge([&base, &base.checkpoint(), &theirs], PLAIN).unwrap().objects, theirs.objects);
+}
+
+#[test]
+fn a_checkpoint_of_another_version_is_replaced_with_one_of_the_result() {
+    let base = Commit::table();
+    let theirs = base.append("b1").checkpoint().put(&format!("{LOG}{:020}.crc", 2), "{}");
+    let merged = merge([&base, &base.append("a1"), &theirs], COMBINE).unwrap();
+    assert_eq!(merged.log_names(), "0.json 1.json 2.json 3.checkpoint.parquet 3.json _last_checkpoint");
+    assert_eq!(merged.names(), "a0 a1 b1");
+}
+
+#[test]
+fn a_checkpoint_and_a_cleanup_of_shared_versions_are_carried_over() {
+    let base = Commit::table();
+    let merged = merge([&base, &base.append("a1"), &base.clean().append("b1")], COMBINE).unwrap();
+    assert_eq!(merged.log_names(), "1.checkpoint.parquet 1.json 2.json 3.json _last_checkpoint");
+}
+
+#[test]
+fn a_branch_that_gets_only_merges_is_checkpointed_and_they_read_no_more_as_it_grows() {
+    let (mut main, mut reads) = (Commit::table(), Vec::new());
+    for number in 0..25 {
+        let sides = [&main, &main.append(&format!("b{number}")), &main.append(&format!("c{number}"))];
+        main.reads.store(0, Ordering::Relaxed);
+        main = merge_paths(sides, COMBINE).unwrap();
+        reads.push(main.reads.load(Ordering::Relaxed));
+    }
+    assert_eq!((main.log_names().matches("checkpoint.parquet").count(), main.files().len()), (5, 51));
+    assert_eq!(reads[5..10], reads[20..25]);
+}
+
+#[test]
+fn cleaned_versions_are_found_in_earlier_commits() {
+    let base = Commit::table();
+    let job = base.append("a1");
+    let main = job.rewrite("a0 a1", "a2", false).append("a3").clean();
+    let main = (4..9).fold(main, |main, number| main.append(&format!("b{number}")).clean());
+    assert_eq!(merge([&base, &main, &job.append("a9")], COMBINE).unwrap().names(), "a2 a3 a9 b4 b5 b6 b7 b8");
+    assert_refused([&base, &Commit { parent: None, ..main }, &job], COMBINE, "history of the destination");
+}
+
+#[test]
+fn a_log_with_a_gap_is_a_conflict_and_a_revert_repairs_it() {
+    let base = Commit::table();
+    let whole = base.append("a1").append("a2");
+    let damaged = whole.without(|path| path.ends_with("02.json"));
+    for ours in [&base, &base.append("b1")] {
+        assert_refused([&base, ours, &damaged], COMBINE, "lacks 't/_delta_log/00000000000000000002.json'");
+    }
+    for damaged in [damaged, whole.commit(&[json!("no action")])] {
+        assert_eq!(merge_paths([&damaged, &damaged, &whole], REVERT).unwrap().objects, whole.objects);
+    }
+}
+
+#[test]
+fn a_table_beyond_the_limits_is_merged_only_if_it_continues_the_destination() {
+    let base = Commit::table();
+    let mut theirs = base.append("a1");
+    theirs.objects.get_mut(&format!("{LOG}{}", file_name(2))).unwrap().size = 1 << 30;
+    assert_eq!(merge([&base, &base, &theirs], PLAIN).unwrap().objects, theirs.objects);
+    assert_refused([&base, &base.append("b1"), &theirs], COMBINE, "too large");
+    assert_refused([&theirs, &theirs, &base], REVERT, "too large");
+}
+
+#[test]
+fn the_ends_of_a_log_are_found_among_other_files() {
+    for (first, last) in [(0, 0), (0, 15), (0, 16), (7, 1_500), (1 << 40, (1 << 40) + 70)] {
+        let names =
+            (first..=last).flat_map(|version| [file_name(version), format!("{:020}.crc", version + 40)]);
+        let commit = names.fold(Commit::default(), |commit, name| commit.put(&format!("{LOG}{name}"), ""));
+        assert_eq!(commit.log().map(|log| (log.first, log.last)), Some((first, last)));
+    }
+}
+
+#[test]
+fn a_checkpoint_is_read_with_its_sidecars_and_not_if_a_part_is_missing() {
+    let files =
+        |name| write_checkpoint(&mut [("add", file("add", name, false)["add"].take())].into_iter()).unwrap();
+    let top = [protocol(&[]), metadata(&[], &json!({})), json!({"sidecar": {"path": "s.parquet"}})]
+        .map(|line| line.to_string());
+    let table = Commit::table()
+        .append("a1")
+        .without(|path| path.ends_with("0.json") || path.ends_with("1.json"))
+        .put(&format!("{LOG}{:020}.checkpoint.id.json", 1), top.join("\n"))
+        .put(&format!("{LOG}_sidecars/s.parquet"), files("a0"))
+        .put(&format!("{LOG}{:020}.checkpoint.0000000001.0000000002.parquet", 2), files("a1"));
+    assert_eq!(table.names(), "a0 a1");
+}
+
+#[test]
+fn a_deletion_vector_is_a_file_that_the_log_needs() {
+    let vector = json!({"storageType": "u", "pathOrInlineDv": "ab^-aqEH.-t@S}K{vb[*k^"});
+    let (_, action) = FileAction::new(&json!({"path": "a%20b", "deletionVector": vector})).unwrap();
+    let paths = ["a b", "ab/deletion_vector_d2c639aa-8816-431a-aaf6-d3fe2512ff61.bin"];
+    assert_eq!(action.paths(), paths.map(|path| Ok(path.to_owned())));
+}

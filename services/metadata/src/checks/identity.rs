@@ -1,0 +1,190 @@
+//! Whose permissions a script has.
+//!
+//! | script | in its own repository | in any other |
+//! |---|---|---|
+//! | a hook | what its trigger and the authors of its files all have | what they and the repository's group all have |
+//! | a required check | a reader's, and what the repository's group has | what that group has |
+//!
+//! The trigger of a hook may be another hook, with all the limits of that one.
+
+use std::pin::pin;
+use std::sync::Arc;
+
+use braid_auth::{Principal, Subject};
+use braid_catalog::{Creator, HookAuthor, HookLimits, Phase, is_script_path};
+use braid_policy::{Document, Grant, RefFact, Relation, Rights, Rules};
+use braid_types::{Error, PathPrefix, Reason, RefExpression, Result};
+use futures::TryStreamExt;
+
+use super::run::Run;
+use crate::permissions::is_creator;
+use crate::service::Service;
+
+/// What the name of a repository follows in the name of the group whose permissions its scripts may use.
+const GROUP_PREFIX: &str = "hooks:";
+
+/// An action file, or a script that one names.
+#[derive(Debug, Clone)]
+pub(super) struct ScriptFile {
+    /// The ref at which it was read.
+    pub(super) at: String,
+    pub(super) path: String,
+    pub(super) data_id: String,
+}
+
+/// Who makes a script's call.
+#[derive(Debug, Clone)]
+pub(super) struct ScriptCaller {
+    pub(super) principal: Principal,
+    /// What has narrowed its permissions, to narrow those of the `post-` hooks that the call triggers.
+    pub(super) limits: HookLimits,
+}
+
+impl Service {
+    /// Returns the rules of a repository's group; none if no administrator has created it.
+    async fn group_rules(&self, group: &str) -> Result<Vec<Arc<Rules>>> {
+        let access =
+            match self.keys.access(&Subject::Group(group.to_owned()), false).await.map_err(Error::from) {
+                Err(missing) if missing.reason() == Some(Reason::GroupNotFound) => return Ok(Vec::new()),
+                access => access?,
+            };
+        let mut rules: Vec<_> = access.grants.iter().map(|grant| Arc::new(grant.rules(group))).collect();
+        for policy in &access.policies {
+            rules.push(Arc::new(Document::parse(&policy.json)?.rules(&policy.name, group)));
+        }
+        Ok(rules)
+    }
+
+    /// Narrows the user who has triggered a chain of hooks to what the last of them could do now.
+    pub(super) async fn within_limits(
+        &self,
+        mut trigger: Principal,
+        limits: &HookLimits,
+    ) -> Result<Principal> {
+        for HookAuthor { user, id } in &limits.authors {
+            let author = self.present_user(user, *id).await?.unwrap_or_else(Principal::anonymous);
+            let limit = format!("'{user}', whose hook led to this one, does not have it");
+            trigger.rights = trigger.rights.and(&author.rights, &limit);
+        }
+        for group in &limits.groups {
+            trigger.rights = self.within_group(&trigger.rights, group).await?;
+        }
+        Ok(trigger)
+    }
+
+    async fn within_group(&self, rights: &Rights, group: &str) -> Result<Rights> {
+        let limit = format!("a hook reaches another repository only with what the group '{group}' has there");
+        Ok(rights.and(&Rights::new(self.group_rules(group).await?), &limit))
+    }
+}
+
+impl Run<'_> {
+    fn group(&self) -> String {
+        format!("{GROUP_PREFIX}{}", self.change.repository.name)
+    }
+
+    /// Returns who a required check is. That does not depend on the user who makes the change.
+    pub(super) async fn required_caller(&self, only_reads_here: bool) -> Result<ScriptCaller> {
+        let (group, repository) = (self.group(), self.change.repository.name.as_str());
+        let mut rules = if only_reads_here { Vec::new() } else { self.service.group_rules(&group).await? };
+        rules.push(Arc::new(Grant::new("reader", repository, "", "")?.rules(&group)));
+        Ok(ScriptCaller {
+            principal: Principal::in_process(&group, Rights::new(rules)),
+            limits: HookLimits::default(),
+        })
+    }
+
+    /// Returns who a hook with these files is in its own repository.
+    pub(super) async fn hook_caller(&self, files: &[ScriptFile]) -> Result<ScriptCaller> {
+        let (mut principal, mut limits) = (self.principal.clone(), self.chain.limits.clone());
+        for file in files {
+            let (authors, limit) = self.authors_of(file).await?;
+            for author in authors {
+                principal.rights = principal.rights.and(&author.rights, &limit);
+                limits.authors.extend(author.id().map(|id| HookAuthor { user: author.user, id }));
+            }
+        }
+        // The event's commits are on no ref yet, or the change would have landed.
+        principal.rights = principal.rights.for_request();
+        if self.change.phase == Phase::Before && self.change.kind.makes_commit() {
+            for commit in [self.change.before, self.change.after].into_iter().flatten() {
+                let (repository, relation) = (
+                    self.change.repository.name.to_string(),
+                    Relation::InHistoryOf(self.change.name.clone()),
+                );
+                principal.rights.learn(RefFact { repository, name: commit.to_hex(), relation });
+            }
+        }
+        Ok(ScriptCaller { principal, limits })
+    }
+
+    /// Returns who a hook is in other repositories.
+    pub(super) async fn elsewhere(&self, mut hook: ScriptCaller) -> Result<ScriptCaller> {
+        hook.principal.rights = self.service.within_group(&hook.principal.rights, &self.group()).await?;
+        hook.limits.groups.push(self.group());
+        Ok(hook)
+    }
+
+    /// Returns a file's authors with their present permissions, and the reason to give for what those refuse. There is at
+    /// least one: an unknown author is anonymous.
+    pub(super) async fn authors_of(&self, file: &ScriptFile) -> Result<(Vec<Principal>, String)> {
+        let path = &file.path;
+        let nobody = |reason: &str| Ok((vec![Principal::anonymous()], format!("'{path}' {reason}")));
+        let author = |author: Principal| {
+            let limit = format!("'{}', who wrote '{path}', does not have it", author.user);
+            Ok((vec![author], limit))
+        };
+        if !is_script_path(path) {
+            return nobody("has no known author: end its name in .lua, or keep it in _lakefs_actions/");
+        }
+        let gone =
+            "was written with a token, or by a user who is gone: change it and upload it again as a user";
+        let mut copier = None;
+        if let Some(first) =
+            self.service.catalog.script_author(&self.change.repository.id, &file.data_id).await?
+        {
+            let Some(id) = first.user_id else { return nobody(gone) };
+            let Some(present) = self.service.present_user(&first.user, id).await? else {
+                return nobody(gone);
+            };
+            if !first.has_copied {
+                return author(present);
+            }
+            copier = Some(present);
+        }
+        // The upload is not recorded: it was by an earlier release, outside of Braid, or under another kind of name.
+        match (self.committer_of(file).await?, copier) {
+            (Some((name, time)), copier) => match (self.present_committer(&name, time).await?, copier) {
+                (None, _) => nobody(gone),
+                (Some(committer), None) => author(committer),
+                (Some(committer), Some(copier)) => {
+                    let limit =
+                        format!("'{name}' or '{}', who committed and copied '{path}', lacks it", copier.user);
+                    Ok((vec![committer, copier], limit))
+                }
+            },
+            (None, Some(copier)) => author(copier),
+            (None, None) => nobody(gone),
+        }
+    }
+
+    /// Returns who has last committed a file, and when, in Unix seconds.
+    async fn committer_of(&self, ScriptFile { at, path, .. }: &ScriptFile) -> Result<Option<(String, i64)>> {
+        let (repository, at) = (self.change.repository.name.clone(), RefExpression::parse(at)?);
+        let mut blamed = pin!(self.service.catalog.blame(repository, at, PathPrefix::new(path)?));
+        let first = Box::pin(blamed.try_next()).await?.filter(|first| first.path.as_str() == path);
+        Ok(first.map(|first| (first.commit.committer.clone(), first.commit.time.seconds)))
+    }
+
+    async fn present_committer(&self, name: &str, time: i64) -> Result<Option<Principal>> {
+        // The users of a history that was brought from elsewhere are all younger than it.
+        let is_from_elsewhere = time < self.change.repository.created.seconds;
+        let committer = Creator { name, id: None, time: Some(time) };
+        Ok(self
+            .service
+            .keys
+            .active_user(name)
+            .await?
+            .filter(|user| is_from_elsewhere || is_creator(user, committer)))
+    }
+}

@@ -1,0 +1,31 @@
+//! A commit as the reader of Delta logs sees it.
+
+use braid_boxed::boxed;
+use braid_catalog::CommitFiles;
+use braid_tables::delta::Tree;
+use braid_types::integrity::StorageHistory;
+use braid_types::{Entry, Result};
+use bytes::Bytes;
+
+use super::files::TableFiles;
+
+pub(crate) struct CommitTree<'a> {
+    pub(crate) commit: &'a CommitFiles,
+    pub(crate) files: &'a TableFiles,
+    pub(crate) history: StorageHistory,
+}
+
+#[boxed]
+impl Tree for CommitTree<'_> {
+    async fn entry(&self, path: &str) -> Result<Option<Entry>> {
+        self.commit.entry(path).await
+    }
+
+    async fn list(&self, from: &str, until: &str, limit: usize) -> Result<Vec<(String, Entry)>> {
+        self.commit.entries_between(from, until, limit).await
+    }
+
+    async fn read(&self, _: &str, entry: &Entry) -> Result<Bytes> {
+        self.files.read_object(self.commit.namespace(), self.history, entry).await
+    }
+}

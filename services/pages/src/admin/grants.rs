@@ -1,0 +1,68 @@
+//! The roles that users and groups have on one repository, for its admins.
+
+use askama::Template;
+use braid_metadata::Service;
+use braid_policy::Action;
+use braid_wire::{AddGrant, Grant, ListRepositoryGrants, RemoveGrant, Subject, SubjectGrant};
+
+use super::access::{grant, kind, removal};
+use crate::fields::{Fields, invalid};
+use crate::link::Link;
+use crate::visit::{Answer, Visit, done};
+
+/// Number of grants on the page.
+const GRANTS: usize = 1000;
+
+#[derive(Template)]
+#[template(path = "grants.html")]
+struct Page {
+    action: Link,
+    rows: Vec<Row>,
+    is_cut: bool,
+    may_give: bool,
+}
+
+struct Row {
+    kind: &'static str,
+    name: String,
+    grant: Grant,
+    removal: Option<Link>,
+}
+
+pub(crate) async fn list(visit: &Visit) -> Answer {
+    let asked = ListRepositoryGrants::new(visit.repository().clone());
+    let found = visit.first(GRANTS + 1, Service::list_repository_grants, asked).await?;
+    let (action, may_take) = (visit.link("access"), visit.may_in_repository(Action::RevokeRole));
+    let row = |SubjectGrant { subject, grant, .. }| {
+        // A grant on a pattern reaches other repositories too.
+        let is_own = may_take && grant.repository == visit.repository().as_str();
+        let holder = action.with("kind", kind(&subject)).with("name", subject.name());
+        let removal = is_own.then(|| removal(&holder, &grant));
+        Row { kind: kind(&subject), name: subject.name().to_owned(), grant, removal }
+    };
+    let is_cut = found.len() > GRANTS;
+    let rows = found.into_iter().take(GRANTS).map(row).collect();
+    visit.page("Access", &Page { action, rows, is_cut, may_give: visit.may_in_repository(Action::GrantRole) })
+}
+
+fn subject(fields: &Fields, name: String) -> Subject {
+    if fields.get("kind") == "group" { Subject::Group(name) } else { Subject::User(name) }
+}
+
+pub(crate) async fn change(visit: &Visit) -> Answer {
+    let (query, form) = (&visit.query, &visit.form);
+    let changed = match form.get("do") {
+        "grant" => {
+            let mut given = grant(form);
+            given.repository = visit.repository().to_string();
+            visit.call(Service::add_grant, AddGrant::new(subject(form, form.text("name")), given))
+        }
+        "revoke" => {
+            let holder = subject(query, query.get("name").to_owned());
+            visit.call(Service::remove_grant, RemoveGrant::new(holder, grant(query)))
+        }
+        other => return Err(invalid(format!("permissions have no action '{other}'"))),
+    };
+    changed.await?;
+    done(&visit.link("access"), "saved")
+}

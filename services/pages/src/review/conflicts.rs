@@ -1,0 +1,255 @@
+//! The conflicts of a merge, with a choice of sides for each path, table and folder.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use askama::Template;
+use braid_metadata::{Service, table_of_log_file};
+use braid_preview::one_line;
+use braid_types::{Code, DiffMode, Error, PathPattern, RefExpression, Result};
+use braid_wire::{
+    ConflictChoice, ListConflicts, ListMergeConflicts, Merge, MergeConflict, MergeSide, MergeStrategy,
+    MergeWithChoices, Object,
+};
+use http::StatusCode;
+
+use super::changes::Sides;
+use super::merge::{Proposal, field};
+use super::pinned::Pinned;
+use crate::browse::catalog;
+use crate::fields::Fields;
+use crate::format::counted;
+use crate::frame::Frame;
+use crate::link::Link;
+use crate::place::{by_id, parent};
+use crate::problem::sentence;
+use crate::visit::{Answer, Visit, within};
+
+/// Number of conflicts on the page, and of the paths that are read for them. A table can have many.
+const CONFLICTS: usize = 200;
+const PATHS: usize = 1000;
+
+/// A path with its conflict, or the folder of a table that has some.
+type Conflict<'a> = (&'a str, Option<&'a MergeConflict>);
+
+#[derive(Template)]
+#[template(path = "conflicts.html")]
+struct Page {
+    here: Link,
+    action: Link,
+    pinned: Pinned,
+    source: String,
+    destination: String,
+    count: String,
+    is_cut: bool,
+    sees_all: bool,
+    /// Why the choices that were sent give no result.
+    failure: Option<String>,
+    message: String,
+    squashes: bool,
+    combines: bool,
+    has_tables: bool,
+    rows: Vec<Row>,
+}
+
+#[derive(Default)]
+struct Row {
+    icon: &'static str,
+    name: String,
+    link: Option<Link>,
+    is_nested: bool,
+    is_table: bool,
+    source: String,
+    destination: String,
+    choice: Option<Choice>,
+}
+
+struct Choice {
+    field: String,
+    label: String,
+    /// The words for choosing no side.
+    neither: &'static str,
+    takes_source: bool,
+    keeps_destination: bool,
+}
+
+impl Choice {
+    fn new(form: &Fields, path: &str, label: &str) -> Self {
+        let field = field(path);
+        let chosen = form.get(&field);
+        Self {
+            label: label.to_owned(),
+            neither: if path.is_empty() { "Choose" } else { "As above" },
+            takes_source: chosen == "source",
+            keeps_destination: chosen == "destination",
+            field,
+        }
+    }
+}
+
+pub(crate) async fn show(visit: &Visit) -> Answer {
+    page(visit, None).await
+}
+
+/// Returns the page, with the choices of the request's form if it has one.
+pub(super) async fn page(visit: &Visit, failure: Option<&Error>) -> Answer {
+    let proposal = Proposal::asked(&visit.query)?;
+    let destination: RefExpression = proposal.destination.as_str().parse()?;
+    let (onto, newest) = (visit.head(&destination).await?, visit.head(&proposal.source).await?);
+    let pinned = Pinned::new(visit, &proposal.source, newest, Some(proposal.head), &proposal.review(visit));
+    let found = within(60, "the search for conflicts", find(visit, &proposal)).await?;
+    let mut conflicts = grouped(&found);
+    let is_cut = found.len() > PATHS || conflicts.len() > CONFLICTS;
+    conflicts.truncate(CONFLICTS);
+    let count = counted(conflicts.len() as u64, "conflict");
+    let rows = rows(visit, &pinned.sides(onto, DiffMode::TwoDot), &conflicts);
+    let typed = if visit.form.0.is_empty() { &visit.query } else { &visit.form };
+    let page = Page {
+        here: proposal.link(visit, "conflicts"),
+        action: proposal.link(visit, "merge-result").with("onto", onto),
+        source: proposal.source.to_string(),
+        destination: destination.to_string(),
+        count: if is_cut { format!("At least {count}") } else { count },
+        sees_all: visit.sees_all(destination.base()) && visit.sees_all(proposal.source.base()),
+        failure: failure.map(explained),
+        message: typed.text("message"),
+        squashes: typed.has("squash"),
+        combines: typed.has("combine"),
+        has_tables: is_cut || rows.iter().any(|row| row.is_table),
+        pinned,
+        is_cut,
+        rows,
+    };
+    let status = if failure.is_some() { StatusCode::CONFLICT } else { StatusCode::OK };
+    Ok(Frame::of(visit).around(status, "Conflicts", &page))
+}
+
+fn explained(error: &Error) -> String {
+    if error.code() == Code::MergeConflict {
+        format!("Choose a version for each conflict, or one for all. {}", sentence(error))
+    } else {
+        sentence(error)
+    }
+}
+
+/// Returns the paths that need a choice, up to one more than [`PATHS`].
+async fn find(visit: &Visit, proposal: &Proposal) -> Result<Vec<MergeConflict>> {
+    let (repository, source) = (visit.repository().clone(), by_id(proposal.head));
+    let destination = proposal.destination.clone();
+    let plain = ListMergeConflicts {
+        repository: repository.clone(),
+        source: source.clone(),
+        destination: destination.clone(),
+    };
+    if visit.first(1, Service::list_merge_conflicts, plain).await?.is_empty() {
+        return Ok(Vec::new());
+    }
+    let merge = Merge {
+        repository,
+        source,
+        destination,
+        strategy: MergeStrategy::Refuse,
+        message: None,
+        metadata: BTreeMap::new(),
+        squash: false,
+        allow_empty: false,
+    };
+    // A merge with any choice needs one for every table that both sides changed. No commit has a path that is its own id.
+    let choices =
+        vec![ConflictChoice { pattern: PathPattern::new(proposal.head.to_hex())?, side: MergeSide::Source }];
+    visit
+        .first(PATHS + 1, Service::list_conflicts, ListConflicts::Merge(MergeWithChoices { merge, choices }))
+        .await
+}
+
+/// Makes one conflict of all that are in the folder of a table, because a merge takes that whole.
+fn grouped(found: &[MergeConflict]) -> Vec<Conflict<'_>> {
+    let tables: BTreeSet<String> =
+        found.iter().filter_map(|conflict| table_of_log_file(conflict.path.as_str())).collect();
+    let mut conflicts: Vec<Conflict<'_>> = Vec::new();
+    for conflict in found {
+        let path = conflict.path.as_str();
+        conflicts.push(match tables.iter().find(|table| path.starts_with(table.as_str())) {
+            Some(table) => (&path[..table.len()], None),
+            None => (path, Some(conflict)),
+        });
+    }
+    conflicts.dedup_by_key(|conflict| conflict.0);
+    conflicts
+}
+
+/// Returns the row for all conflicts, and then each conflict below its folder.
+fn rows(visit: &Visit, sides: &Sides, conflicts: &[Conflict<'_>]) -> Vec<Row> {
+    let mut folders: BTreeMap<&str, Vec<Row>> = BTreeMap::new();
+    for &conflict in conflicts {
+        folders.entry(parent(conflict.0)).or_default().push(row(visit, sides, conflict));
+    }
+    let mut rows = Vec::new();
+    if !folders.is_empty() {
+        let choice = Some(Choice::new(&visit.form, "", "all other paths"));
+        rows.push(Row { name: "All conflicts".to_owned(), choice, ..Row::default() });
+    }
+    for (folder, inside) in folders {
+        if !folder.is_empty() {
+            let name = one_line(folder);
+            let choice = Some(Choice::new(&visit.form, folder, &name));
+            rows.push(Row { icon: "folder", name, choice, ..Row::default() });
+        }
+        rows.extend(inside);
+    }
+    rows
+}
+
+fn row(visit: &Visit, sides: &Sides, (path, conflict): Conflict<'_>) -> Row {
+    let (name, is_nested) = (one_line(&path[parent(path).len()..]), !parent(path).is_empty());
+    let Some(MergeConflict { base, source, destination, .. }) = conflict else {
+        return Row {
+            icon: "table",
+            // A table at the top has every path, so the choice for all conflicts is its own.
+            choice: (!path.is_empty()).then(|| Choice::new(&visit.form, path, &name)),
+            name: format!("{} (a table, taken whole)", if path.is_empty() { "/" } else { name.as_str() }),
+            link: None,
+            is_nested,
+            is_table: true,
+            source: "changed".to_owned(),
+            destination: "changed".to_owned(),
+        };
+    };
+    Row {
+        icon: "file",
+        // The marker of a folder has no choice, because its pattern would match the whole folder.
+        choice: (!path.ends_with('/')).then(|| Choice::new(&visit.form, path, &name)),
+        name,
+        link: sides.link(visit, path),
+        is_nested,
+        is_table: source.iter().chain(destination).any(|object| catalog::summary(object).is_some()),
+        source: what_happened(base.as_ref(), source.as_ref()),
+        destination: what_happened(base.as_ref(), destination.as_ref()),
+    }
+}
+
+fn what_happened(base: Option<&Object>, side: Option<&Object>) -> String {
+    let verb = if base.is_some() { "changed" } else { "added" };
+    side.map_or_else(|| "removed".to_owned(), |object| format!("{verb}, {}", catalog::size_of(object)))
+}
+
+#[cfg(test)]
+mod tests {
+    use braid_types::ObjectPath;
+
+    use super::*;
+
+    #[test]
+    fn all_conflicts_in_a_table_are_one() {
+        let paths =
+            ["a", "t/NOTES", "t/_delta_log/1.json", "t/in/_delta_log/1.json", "t/part", "t2/metadata/x.json"];
+        let found = paths.map(|path| MergeConflict {
+            path: ObjectPath::new(path).unwrap(),
+            base: None,
+            source: None,
+            destination: None,
+        });
+        let shown: Vec<_> =
+            grouped(&found).into_iter().map(|(path, conflict)| (path, conflict.is_none())).collect();
+        assert_eq!(shown, [("a", false), ("t/", true), ("t2/metadata/x.json", false)]);
+    }
+}

@@ -1,0 +1,93 @@
+"""Whose approvals count."""
+
+import json
+
+import pytest
+from servers import Refused, User
+from test_script_permissions import member
+
+
+def require(lake, *checks):
+    named = [{"name": f"rule{at}", "branches": ["main"], "type": "approvals", **one} for at, one in enumerate(checks)]
+    lake.run("check set LAKE -", json.dumps({"checks": named}))
+
+
+def propose(lake, *paths):
+    body = {"title": "a", "source_branch": lake.side(dict.fromkeys(paths, "1")), "destination_branch": "main"}
+    return lake.call("POST", "pulls", body).json()["id"]
+
+
+def refusal(lake, pull):
+    """Returns why the merge is refused, or nothing if it lands."""
+    response = lake.send("PUT", f"pulls/{pull}/merge")
+    assert response.status_code in (200, 412), response.text
+    return "" if response.ok else response.json()["message"]
+
+
+def current(lake, pull):
+    """Returns the users whose approvals `pr show` calls current."""
+    shown = lake.user.json(f"pr show braid://{lake.name}/{pull}")[0]
+    return [one["user"] for one in shown["approvals"] if one["current"]]
+
+
+def test_who_cannot_read_all_of_a_change_neither_approves_nor_closes_it(lake):
+    require(lake, {})
+    pull, partial = propose(lake, "docs/a", "hr/a"), member(lake, "writer --repo LAKE --path docs/")
+    whole = member(lake, "writer --repo LAKE")
+    token = whole.user.json(f"token writer --repo {lake.name} --path docs/")[0]["token"]
+    for user in [partial.user, User(lake.user.server, BRAID_TOKEN=token)]:
+        for verb in ["approve", "close"]:
+            with pytest.raises(Refused, match="may not read"):
+                user.run(f"pr {verb} braid://{lake.name}/{pull}")
+    assert "0 of 1" in refusal(lake, pull)
+    pull = propose(lake, "docs/b")
+    partial.run(f"pr approve @{pull}")
+    assert not refusal(lake, pull)
+
+
+@pytest.mark.parametrize(
+    ("lines", "reason"),
+    [
+        (["user delete NAME --yes"], "deleted or suspended"),
+        (["user delete NAME --yes", "user create NAME --role writer --repo LAKE"], "deleted or suspended"),
+        (["user suspend NAME"], "deleted or suspended"),
+        (["revoke writer --repo LAKE --user NAME"], "may no longer review"),
+        (["revoke writer --repo LAKE --user NAME", "grant writer --repo LAKE --path a/ --user NAME"], "may not read"),
+    ],
+)
+def test_an_approval_ends_with_its_user_or_that_users_permissions(lake, lines, reason):
+    require(lake, {})
+    pull, reviewer = propose(lake, "hr/a"), member(lake, "writer --repo LAKE")
+    reviewer.run(f"pr approve @{pull}")
+    assert current(lake, pull) == [reviewer.login]
+    for line in lines:
+        lake.run(line.replace("NAME", reviewer.login))
+    assert reason in refusal(lake, pull)
+    assert current(lake, pull) == []
+
+
+def test_a_reader_approves_only_where_it_is_named(lake):
+    pull, reader = propose(lake, "a"), member(lake, "reader --repo LAKE")
+    reader.run(f"pr approve @{pull}")
+    assert current(lake, pull) == [reader.login]
+    require(lake, {})
+    assert current(lake, pull) == []
+    assert "a reader must be named" in refusal(lake, pull)
+    require(lake, {"users": [reader.login]})
+    assert not refusal(lake, pull)
+
+
+def test_groups_approve_the_changes_of_their_paths(lake):
+    owners = {path: member(lake, f"reader --repo LAKE --path {path}/") for path in ["docs", "hr"]}
+    for path, owner in owners.items():
+        lake.run(f"group create LAKE-{path}")
+        lake.run(f"group add LAKE-{path} {owner.login}")
+    require(lake, *({"groups": [f"{lake.name}-{path}"], "paths": [f"{path}/"]} for path in owners))
+    assert not refusal(lake, propose(lake, "other/a"))
+    pull = propose(lake, "docs/a", "hr/a", "other/b")
+    owners["docs"].run(f"pr approve @{pull}")
+    member(lake, "writer --repo LAKE").run(f"pr approve @{pull}")
+    assert f"0 of 1 approvals by the group {lake.name}-hr" in refusal(lake, pull)
+    assert current(lake, pull) == [owners["docs"].login]
+    owners["hr"].run(f"pr approve @{pull}")
+    assert not refusal(lake, pull)

@@ -1,0 +1,228 @@
+"""What the teams do in their repository, and what the manual says will come of it.
+
+`main` and `release-*` are guarded: they are protected, and a change of a team's paths needs an approval from that team.
+All teams write to `drafts`. `work-a` and so on are made by the teams. Between steps, no branch has uncommitted changes.
+"""
+
+import re
+from dataclasses import dataclass, field
+
+from .expectations import expect, expect_equal
+from .families.merges import merge_bases
+from .families.refs import record_commit
+from .objects import WRITERS, record_file
+from .staff import LEAD, REPOSITORY, TEAMS, Visitor, attempt, secret, staff, team_of
+from .state import Branch, Commit, changed_paths
+from .trees import check_tree
+from .world import NotNow
+
+SHARED = "main", "drafts"
+
+
+@dataclass(eq=False, repr=False)
+class PullRequest:
+    title: str
+    id: str
+    source: str
+    author: str
+    # The heads of the source and of `main` at the last review.
+    seen: tuple
+    # The commit that each person has approved, with sight of all that it changes in the person's team.
+    approvals: dict = field(default_factory=dict)
+
+    def __repr__(self):
+        return self.title
+
+
+@dataclass(frozen=True)
+class Hook:
+    name: str
+    author: str
+    is_by_token: bool
+
+
+@dataclass
+class Work:
+    # Who made each of the teams' branches, and each commit.
+    creators: dict = field(default_factory=dict)
+    committers: dict = field(default_factory=dict)
+    # The open pull requests into `main`, by their sources.
+    pulls: dict = field(default_factory=dict)
+    # The hook in each action file, by the file's checksum.
+    hooks: dict = field(default_factory=dict)
+    # The head of `main` when it was guarded, and the pull request and the approved commit of each later one.
+    first_guarded: Commit | None = None
+    landed: dict = field(default_factory=dict)
+
+
+def workplace(world):
+    """Returns the teams' repository. The step's check covers its shared branches."""
+    if not (repository := world.state.repositories.get(REPOSITORY)):
+        raise NotNow
+    for name in SHARED:
+        world.touch(repository, repository.branches[name])
+    return repository
+
+
+def work_branches(repository):
+    return [repository.branches[name] for name in repository.part(Work).creators]
+
+
+def known_path(team):
+    """Returns the path that all know, and that no branch lacks."""
+    return f"{team}/w"
+
+
+def write(world, login, repository, branch, path, data=None):
+    data = data or world.unique(secret(login.person.team or team_of(path))).encode()
+    writer, obstacles = world.choose(WRITERS), login.obstacles_to_changing(path)
+    obstacles |= {"protected_branch"} if branch.name == "main" and repository.part(Work).first_guarded else set()
+    world.touch(repository, branch)
+
+    def send():
+        writer(world, Visitor(world, login), repository, branch.name, path, data)
+
+    done = attempt(world, f"a write to {branch}/{path}", obstacles, send)
+    return done and record_file(world, repository, branch, path, data)
+
+
+def write_own(world, login, repository, branch, team):
+    return write(world, login, repository, branch, world.choose([known_path(team)] * 2 + [f"{team}/{secret(team)}"]))
+
+
+def record(world, login, repository, branch, tree, *other_parents):
+    """Enters the commit that a login has made, and checks what its hooks could do."""
+    before, made = branch.head, world.node().call("GetCommit", repository, reference=branch.name)
+    record_commit(world, repository, branch, made, tree, *other_parents)
+    repository.part(Work).committers[made.id] = login.person.name
+    check_hooks(world, login, repository, branch.name, before.tree)
+
+
+def commit(world, login, repository, branch):
+    Visitor(world, login).call("Commit", repository, branch=branch.name, message=world.unique("commit"))
+    record(world, login, repository, branch, branch.tree)
+
+
+def create_branch(world, login, repository, name, source=None):
+    """Returns a new branch from `main`, or from a commit, unless that is refused."""
+    request = {"name": name, "source": source.id if source else "main"}
+
+    def send():
+        Visitor(world, login).call("CreateBranch", repository, **request)
+
+    if not attempt(world, f"creating {name}", login.obstacles(writes=True), send):
+        return None
+    head = source or repository.branches["main"].head
+    repository.branches[name] = Branch(name, head, dict(head.tree))
+    repository.part(Work).creators[name] = login.person.name
+    world.touch(repository, repository.branches[name])
+    return repository.branches[name]
+
+
+def check_hooks(world, trigger, repository, branch, tree):
+    """The hooks in a tree have run last on a branch. Each could read only what its author and its trigger may."""
+    hooks = repository.part(Work).hooks
+    if not (due := {hooks[entry.checksum].name for entry in tree.values() if entry.checksum in hooks}):
+        return
+    [run] = world.node().call("ListCheckRuns", repository, branch=branch, page_size=1).runs
+    logs = "".join(one.log for one in world.node().call("GetCheckRun", repository, id=run.id).results if one.action)
+    expect(secret("") not in logs, f"a hook has printed another team's secret: {logs}")
+    tried = re.findall(r"(hook-\d+) reads (\w+): (\d+)", logs)
+    expect(due <= {name for name, *_ in tried}, f"not all of {due} have run on {branch}: {logs}")
+    for name, target, status in tried:
+        hook = next(hook for hook in hooks.values() if hook.name == name)
+        author = staff(world).person(hook.author)
+        may = target == author.team and author.is_active and not hook.is_by_token
+        may = may and trigger.may_read(known_path(target))
+        expect_equal(f"whether {hook}, triggered by {trigger}, can read {target}", status == "200", may)
+    world.totals["runs of hooks"] += 1
+
+
+class Merge:
+    """A merge as the model computes it. Raises `NotNow` if the source has nothing new."""
+
+    def __init__(self, source, branch):
+        bases = merge_bases(source.head, branch.head)
+        if len(bases) != 1:
+            raise NotNow
+        self.source, self.branch, self.base = source, branch, bases[0].tree
+        differing = changed_paths(branch.tree, source.tree)
+        self.changed = [path for path in changed_paths(self.base, source.tree) if path in differing]
+        self.conflicts = [path for path in self.changed if branch.tree.get(path) is not self.base.get(path)]
+        if not self.changed:
+            raise NotNow
+
+    def result(self, side):
+        taken = [path for path in self.changed if side == "SOURCE" or path not in self.conflicts]
+        merged = self.branch.tree | {path: self.source.tree.get(path) for path in taken}
+        return {path: entry for path, entry in merged.items() if entry}
+
+    def obstacles(self, login, repository):
+        """Each changed path needs its writer, whichever side wins, unless this updates a limited writer's branch."""
+        creator = repository.part(Work).creators.get(self.branch.name, LEAD)
+        own_changes = changed_paths(self.base, self.branch.tree)
+        if self.source.name == "main" and creator != LEAD and login.covers(*own_changes):
+            return login.obstacles(writes=True)
+        return login.obstacles_to_changing(*self.changed)
+
+
+def changes_of(branch, repository):
+    """Returns the paths that a merge of a branch would change in `main`."""
+    try:
+        return Merge(branch, repository.branches["main"]).changed
+    except NotNow:
+        return []
+
+
+def approving_teams(world, repository, pull):
+    head = repository.branches[pull.source].head
+    authors = pull.author, repository.part(Work).committers.get(head.id)
+    people = [staff(world).person(name) for name, commit in pull.approvals.items() if commit is head]
+    return {person.team for person in people if person.is_active and person.name not in authors}
+
+
+def choose_sides(world, plan):
+    """Returns the side that wins conflicts, if any, and the fields that say so."""
+    if not plan.conflicts or not (side := world.choose(["SOURCE", "DESTINATION"] * 2 + [""])):
+        return "", {}
+    if world.choose(["strategy", "choices"]) == "strategy":
+        return side, {"strategy": f"MERGE_STRATEGY_{side}_WINS"}
+    patterns = [f"{team}/" for team in TEAMS] + ["_lakefs_actions/"]
+    return side, {"choices": [{"pattern": pattern, "side": f"MERGE_SIDE_{side}"} for pattern in patterns]}
+
+
+def merge(world, login, repository, plan, pull=None, metadata=None):
+    """Tries a merge, of a pull request if one is given. Any metadata makes the required script reject it."""
+    source, branch, visitor = plan.source, plan.branch, Visitor(world, login)
+    world.touch(repository, branch)
+    side, request = choose_sides(world, plan)
+    result, obstacles = plan.result(side), plan.obstacles(login, repository)
+    obstacles |= {"merge_conflict"} if plan.conflicts and not side else set()
+    request |= {"repository": repository.name, "message": world.unique("merge"), "metadata": metadata}
+    request |= {"id": pull.id} if pull else {"source": source.name, "destination": branch.name}
+    change, what = {"merge_pull_request" if pull else "merge": request}, f"a merge of {source} into {branch}"
+
+    def preview():
+        prepared = visitor.call("Preview", change=change)
+        check_tree(world, world.node(), repository, prepared.id, result, set(result.values()))
+
+    now = seen = source.head, branch.head
+    expecting = world.choose(["anything", "a preview"] * 2 + ["the past"])
+    if expecting == "a preview":
+        attempt(world, f"the preview of {what}", obstacles, preview)
+    elif expecting == "the past":
+        seen = pull.seen if pull else tuple(world.random.choice([head, *head.parents[:1]]) for head in now)
+    obstacles |= {"unexpected_state"} if seen != now else set()
+    if branch.name == "main":
+        needed = {team_of(path) for path in changed_paths(branch.tree, result)}
+        lacking = needed - (approving_teams(world, repository, pull) if pull else set())
+        obstacles |= {"check_failed"} if lacking or metadata else set()
+
+    def send():
+        if expecting == "anything":
+            return visitor.call("MergePullRequest" if pull else "Merge", **request)
+        visitor.call("Publish", change=change, expected={"source_commit_id": seen[0].id, "head_commit_id": seen[1].id})
+
+    if done := attempt(world, what, obstacles, send):
+        record(world, login, repository, branch, result, source.head)
+    return done
