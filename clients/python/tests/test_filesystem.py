@@ -1,7 +1,9 @@
 """What the file system promises beyond fsspec's own tests."""
 
+import errno
 import glob
 import json
+import os
 import pickle
 
 import fsspec
@@ -34,9 +36,47 @@ def test_listings_from_the_root_down(fs, repository, root, tree):
     assert fs.find(root, withdirs=True) == fs.find(root, withdirs=True, maxdepth=9)
     assert fs.modified(f"{root}/top") == fs.info(f"{root}/top")["mtime"]
     for missing in ["missing", f"{repository.name}/missing", f"{root}/to"]:
-        assert not fs.exists(missing) and fs.find(missing) == []
-        with pytest.raises(FileNotFoundError):
+        assert not fs.exists(missing)
+        with pytest.raises(FileNotFoundError) as raised:
             fs.ls(missing)
+        assert raised.value.errno == errno.ENOENT
+    assert fs.find(f"{root}/to") == []
+
+
+def test_a_missing_ref_is_not_taken_for_a_missing_file(fs, repository):
+    for ref in [f"{repository.name}/typo", f"{repository.name}/{'0' * 64}", "missing/main"]:
+        for call in [fs.cat, fs.open, fs.info, fs.exists, fs.ls, fs.find, fs.rm, fs.sign, fs.get_mapper(ref).get]:
+            with pytest.raises(braid.MissingRefError) as raised:
+                call(f"{ref}/a")
+            assert not isinstance(raised.value, FileNotFoundError)
+        for call, path in [(fs.find, ref), (fs.walk, f"{ref}/"), (fs.glob, f"{ref}/*"), (fs.glob, f"{ref}/**")]:
+            with pytest.raises(braid.MissingRefError):
+                list(call(path))
+
+
+def test_an_open_file_whose_url_expires_keeps_its_version_or_fails(fs, repository):
+    side, files = repository.create_branch("side"), {}
+    for name in ["kept", "replaced", "orphaned"]:
+        side.write(name, b"old")
+        files[name] = fs.open(f"{repository.name}/side/{name}")
+        files[name]._download._expires_at = 0
+    side.write("replaced", b"new")
+    assert files["kept"].read() == b"old"
+    with pytest.raises(braid.ConflictError):
+        files["replaced"].read()
+    repository.delete_branch("side")
+    with pytest.raises(braid.ConflictError):
+        files["orphaned"].read()
+
+
+def test_a_download_goes_through_a_link_and_into_a_pipe(fs, root, main, tmp_path):
+    main.write("a", b"1")
+    (tmp_path / "link").symlink_to("target")
+    os.mkfifo(tmp_path / "pipe")
+    with open(os.open(tmp_path / "pipe", os.O_RDONLY | os.O_NONBLOCK), "rb") as pipe:
+        for name in ("link", "pipe"):
+            fs.get_file(f"{root}/a", tmp_path / name)
+        assert pipe.read() == (tmp_path / "target").read_bytes() == b"1"
 
 
 def test_a_failure_is_not_taken_for_a_missing_file(lake, root):
@@ -108,12 +148,13 @@ def test_what_would_lose_data_is_refused(fs, client, repository, root, main, tre
         (lambda: fs.mv([top, four], [four, top]), ValueError),
         (lambda: fs.mv([top, f"{root}/missing"], a), FileNotFoundError),
         (lambda: fs.mv(top, f"{other.name}/main/top"), NotImplementedError),
-        (lambda: fs.copy(a, f"{repository.name}/missing/a", recursive=True), FileNotFoundError),
+        (lambda: fs.copy(a, f"{repository.name}/missing/a", recursive=True), braid.MissingRefError),
         (lambda: fs.rm([top, a]), IsADirectoryError),
         (lambda: fs.rm(root, recursive=True), ValueError),
         (lambda: fs.rmdir(a), OSError),
         (lambda: fs.pipe_file(top, b"", if_generation=1), ValueError),
-        (lambda: fs.open(top, "ab"), NotImplementedError),
+        (lambda: fs.open(top, "r+b"), NotImplementedError),
+        (lambda: fs.open(top, "ab", compression="zip"), NotImplementedError),
     ]:
         with pytest.raises(kind):
             change()

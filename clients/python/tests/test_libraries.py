@@ -8,6 +8,9 @@ import polars
 import pyarrow.dataset
 import pyarrow.parquet
 import pytest
+import zarr
+
+import braid
 
 ROWS = {"kind": ["a", "b", "a"], "count": [1, 2, 3]}
 
@@ -23,7 +26,7 @@ def test_pandas(fs, root, address):
     with fs.transaction:
         table.to_csv(f"braid://{root}/table.csv.gz", index=False)
         table.to_parquet(f"braid://{root}/new/table.parquet")
-        assert fs.ls(root, detail=False) == [f"{root}/in"]
+        assert fs.ls(root, detail=False) == [f"{root}/{name}" for name in ["in", "new", "table.csv.gz"]]
     assert pandas.read_csv(f"braid://{root}/table.csv.gz").to_dict("list") == ROWS
     assert pandas.read_parquet(f"braid://{root}/new").to_dict("list") == ROWS
 
@@ -55,6 +58,35 @@ def test_dask(root, address):
     assert dask.dataframe.read_parquet(f"braid://{root}/parts").compute().to_dict("list") == ROWS
 
 
+def test_dask_appends_partitions_to_one_file(root, address):
+    table = dask.dataframe.read_parquet(address).repartition(npartitions=2)
+    table.to_csv(f"braid://{root}/all.csv", single_file=True, index=False)
+    assert pandas.read_csv(f"braid://{root}/all.csv").to_dict("list") == ROWS
+
+
+@pytest.mark.parametrize("by_address", [False, True])
+def test_zarr_takes_part_in_a_transaction(fs, root, by_address):
+    store = f"braid://{root}/array" if by_address else fs.get_mapper(f"{root}/array")
+    with fs.transaction:
+        array = zarr.open_array(store, mode="w", shape=(4,), chunks=(2,), dtype="i1")
+        for index in range(4):
+            array[index] = index + 1
+    with pytest.raises(KeyError), fs.transaction:
+        array[:] = 9
+        raise KeyError
+    assert list(array[:]) == [1, 2, 3, 4]
+
+
+def test_zarr_reads_no_fill_values_from_a_deleted_branch(fs, repository):
+    repository.create_branch("job")
+    array = zarr.open_array(f"braid://{repository.name}/job/array", mode="w", shape=(2,), chunks=(1,), dtype="i1")
+    array[0] = 7
+    assert list(array[:]) == [7, 0]
+    repository.delete_branch("job")
+    with pytest.raises(braid.MissingRefError):
+        array[0]
+
+
 def test_hugging_face_datasets(root, address, tmp_path):
     # Offline, as the tests are, the library opens an address only for streaming.
     rows = datasets.load_dataset("parquet", data_files=address, split="train", streaming=True, cache_dir=str(tmp_path))
@@ -67,5 +99,5 @@ def test_duckdb_writes_partitions_in_a_transaction(fs, root, address):
         database.register_filesystem(fs)
         with fs.transaction:
             database.execute(f"copy (from '{address}') to 'braid://{root}/parts' (format parquet, partition_by kind)")
-            assert fs.ls(f"{root}/parts") == []
+            assert fs.ls(f"{root}/parts", detail=False) == [f"{root}/parts/kind={kind}" for kind in "ab"]
         assert database.sql(f"select sum(count) from 'braid://{root}/parts/*/*.parquet'").fetchall() == [(6,)]

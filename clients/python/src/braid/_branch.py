@@ -38,7 +38,6 @@ class Branch(Ref):
         self._transaction: Transaction | None = None
         # The thread that may use the transaction through this object, if not all may.
         self._owner: int | None = None
-        self._open_files: set[str] = set()
 
     @contextmanager
     def transaction(self) -> Iterator["Branch"]:
@@ -49,17 +48,13 @@ class Branch(Ref):
         self._refuse_in_transaction("another transaction")
         inner = Branch(self._place)
         inner._transaction = transaction = Transaction(self._place.connection)
-        self._transaction, self._owner, self._open_files = transaction, threading.get_ident(), inner._open_files
+        self._transaction, self._owner = transaction, threading.get_ident()
         try:
             yield inner
-            if inner._open_files:
-                raise InvalidArgumentError(
-                    f"'{min(inner._open_files)}' was not stored: close it inside the transaction"
-                )
             transaction.apply()
         finally:
+            self._transaction, self._owner = None, None
             transaction.discard()
-            self._transaction, self._owner, self._open_files = None, None, set()
 
     def write(
         self,
@@ -117,14 +112,15 @@ class Branch(Ref):
         if "x" in mode and self.exists(path):
             raise _files.exists(self._place, path)
         target = _target(path, content_type, metadata, 0 if "x" in mode else None)
-        transaction, open_files = self._current(), self._open_files
+        transaction = self._current()
 
         def store(content: IO[bytes]) -> None:
             _files.store(self._place, target, Body(content), transaction)
-            open_files.discard(path)
+            if transaction:
+                transaction.unstored.discard(path)
 
         if transaction:
-            open_files.add(path)
+            transaction.unstored.add(path)
         file = _files.Writer(self._place.address(path), store)
         return file if "b" in mode else _files.as_text(file, encoding, errors, newline)
 

@@ -160,6 +160,17 @@ class Download:
         return judge(self.entry, self._tag, origin)
 
 
+class LocalCopy(Download):
+    """A version whose data this process has."""
+
+    def __init__(self, place: Place, entry: object_pb2.Object, data: bytes) -> None:
+        super().__init__(place, entry, "", 0)
+        self._data = data
+
+    def chunks(self, start: int, end: int) -> Iterator[bytes]:
+        yield self._data[start:end]
+
+
 class _MismatchError(CorruptError):
     """The bytes that have arrived are not those of the entry, so the transfer cannot go on from them."""
 

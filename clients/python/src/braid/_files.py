@@ -4,7 +4,8 @@ import io
 import mimetypes
 import tempfile
 import warnings
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from typing import IO, Any
 
 from braid import _upload
@@ -119,6 +120,25 @@ class Writer(io.BufferedIOBase):
             warnings.warn(f"'{self.name}' was never closed, so it was not stored", RuntimeWarning, stacklevel=2)
 
 
+class Appender(Writer):
+    """Collects what is added to a file of `size` bytes. Its position is always the end."""
+
+    mode = "ab"
+
+    def __init__(self, name: str, store: Callable[[IO[bytes]], None], size: int) -> None:
+        super().__init__(name, store)
+        self._size = size
+
+    def seek(self, offset: int, whence: int = io.SEEK_SET) -> int:
+        end = self._size + self._file.tell()
+        if offset != (end if whence == io.SEEK_SET else 0):
+            raise io.UnsupportedOperation(f"cannot seek in '{self.name}', which is open for appending")
+        return end
+
+    def truncate(self, size: int | None = None) -> int:
+        raise io.UnsupportedOperation(f"cannot truncate '{self.name}', which is open for appending")
+
+
 class _TextWriter(io.TextIOWrapper):
     """Leaves it to its `Writer` what becomes of an unfinished file."""
 
@@ -154,14 +174,31 @@ def store(
     transaction: Transaction | None,
     before_staging: Callable[[], None] = lambda: None,
 ) -> None:
-    """Uploads a body, and stages it: with the transaction, or else now. A transaction takes no multipart upload."""
-    try:
-        if body.size > _upload.IN_PARTS_ABOVE and not transaction:
-            _upload.stage_in_parts(place, target, body, before_staging)
-        else:
+    """Uploads a body, and stages it: with the transaction, or else now."""
+    with creating(place, target):
+        if body.size <= (_upload.SINGLE_BYTES if transaction else _upload.IN_PARTS_ABOVE):
             link = _upload.put(place, target, body)
             before_staging()
-            stage(place, [link], transaction)
+            if transaction:
+                transaction.put(place, link, body)
+            else:
+                stage(place, [link], None)
+            return
+        if transaction:
+            transaction.check_empty(target.path)
+        with _upload.put_in_parts(place, target, body) as parts:
+            before_staging()
+            if transaction:
+                transaction.put_parts(place, target, body.size, parts)
+            else:
+                parts.stage()
+
+
+@contextmanager
+def creating(place: Place, target: Target) -> Iterator[None]:
+    """Raises `AlreadyExistsError` if the block fails because the target's path had to be free."""
+    try:
+        yield
     except PreconditionFailedError as error:
         if target.if_generation == 0 and error.code == "precondition_failed" and not error.reason:
             raise exists(place, target.path) from None

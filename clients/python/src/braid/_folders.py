@@ -7,6 +7,7 @@ import uuid
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
+from typing import IO
 
 from braid import _files, _listing, _upload
 from braid._connection import INLINE, Place
@@ -62,15 +63,29 @@ def download(place: Place, path: str, local: Path, parallel: int, tell: OnProgre
 def save(source: Download, file: Path, received: Callable[[int], object]) -> None:
     """Writes an object to a file, which appears once all of it has been verified."""
     file.parent.mkdir(parents=True, exist_ok=True)
-    unfinished, size = file.with_name(f".braid-{uuid.uuid4().hex}"), source.entry.size
+    unfinished = file.with_name(f".braid-{uuid.uuid4().hex}")
     try:
         with unfinished.open("xb") as output:
-            for chunk in [source.read()] if size <= WHOLE_BYTES else source.chunks(0, size):
-                output.write(chunk)
-                received(len(chunk))
+            _write(source, output, received)
         unfinished.replace(file)
     finally:
         unfinished.unlink(missing_ok=True)
+
+
+def save_through(source: Download, file: Path, received: Callable[[int], object]) -> None:
+    """Like `save`, but writes to the target of a link, and into a pipe or a device."""
+    if file.exists() and not file.is_file():
+        with file.open("wb") as output:
+            _write(source, output, received)
+    else:
+        save(source, file.resolve(), received)
+
+
+def _write(source: Download, output: IO[bytes], received: Callable[[int], object]) -> None:
+    size = source.entry.size
+    for chunk in [source.read()] if size <= WHOLE_BYTES else source.chunks(0, size):
+        output.write(chunk)
+        received(len(chunk))
 
 
 def _object_at(place: Place, path: str) -> Download | None:

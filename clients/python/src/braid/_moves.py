@@ -23,7 +23,11 @@ def move(moves: Sequence[Move], transaction: Transaction | None) -> None:
     changes = transaction or (Transaction(moves[0][0].place.connection) if moves else None)
     if changes:
         for source, destination in _of_objects(moves, changes):
-            changes.move(source.place, source.path, destination.place, destination.path)
+            if destination.path:
+                changes.move(source.place, source.path, destination.place, destination.path)
+            else:
+                # The root has no marker.
+                changes.delete(source.place, source.path)
         if not transaction:
             changes.apply()
 
@@ -32,8 +36,9 @@ def _rename_directory(source: Location, destination: Location) -> bool:
     """Moves a directory to a free name on its branch, which takes one small transaction whatever its size."""
     if source.place != destination.place or source.name.startswith(destination.name + "/"):
         return False
-    if source.kind(None) != "directory" or destination.kind(None):
+    if source.kind() != "directory" or destination.kind():
         return False
+    destination.check_room("directory")
     Branch(source.place).move(source.prefix, destination.prefix)
     return True
 
@@ -42,16 +47,22 @@ def _of_objects(moves: Sequence[Move], transaction: Transaction) -> list[Move]:
     """Returns the move of each object. None may replace an object that another brings or takes."""
     found: dict[Location, Location] = {}
     for source, destination in moves:
-        kind = source.kind(transaction)
+        kind = source.kind()
         if kind is None:
             raise source.not_found()
-        if destination.kind(transaction) not in (None, kind):
+        if (replaced := destination.kind()) not in (None, kind):
             raise AlreadyExistsError(f"'{destination.name}' exists, and is no {kind}", subject=destination.path)
+        destination.check_room(kind, source.path)
         if kind == "file":
-            found[source] = Location(destination.place, destination.file_path())
+            found[source] = destination.at(destination.file_path())
             continue
+        if not destination.path:
+            source.refuse_hidden(empty_names=False)
         for path in transaction.paths(source.place, source.prefix):
-            found[Location(source.place, path)] = destination.child(path[len(source.prefix) :])
+            found[source.at(path)] = to = destination.child(path[len(source.prefix) :])
+            if replaced:
+                is_marker = path.endswith("/")
+                to.at(to.path.removesuffix("/")).check_room("directory" if is_marker else "file", path)
     taken = set(found)
     for destination in found.values():
         if destination in taken and not destination.path.endswith("/"):

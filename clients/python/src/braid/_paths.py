@@ -1,16 +1,46 @@
-"""A ref as files and directories, for the file system."""
+"""A ref as files and directories, for the file system.
 
-from collections.abc import Iterator
+All reads of the file system pass through `Location`, which lays the changes of a transaction over the server's state.
+"""
+
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, suppress
+from heapq import merge
+from itertools import accumulate
 from typing import Any, NamedTuple
 
 from braid import _listing
 from braid._connection import Place
+from braid._download import Download, LocalCopy, request_url
+from braid._pending import PendingPaths, Stored, Uploaded
 from braid._records import time_of
 from braid._transaction import Transaction
-from braid.errors import InvalidArgumentError, NotFoundError, PermissionDeniedError
+from braid.errors import (
+    AlreadyExistsError,
+    InvalidArgumentError,
+    MissingRefError,
+    NotFoundError,
+    PermissionDeniedError,
+    PreconditionFailedError,
+    UnsupportedError,
+)
 from braid.v1 import object_pb2
 
 Info = dict[str, Any]
+
+_OF_REFS = {"repository_not_found", "branch_not_found", "tag_not_found", "commit_not_found", "ref_not_found"}
+_UNCHANGED = PendingPaths()
+
+
+@contextmanager
+def needing_ref() -> Iterator[None]:
+    """Keeps a missing ref from being taken for a missing file."""
+    try:
+        yield
+    except NotFoundError as error:
+        if error.code in _OF_REFS:
+            raise MissingRefError(str(error), code=error.code, subject=error.subject) from None
+        raise
 
 
 class Location(NamedTuple):
@@ -20,6 +50,7 @@ class Location(NamedTuple):
     path: str
     # It was written with a slash at its end, and so never means a file.
     has_slash: bool = False
+    transaction: Transaction | None = None
 
     @property
     def name(self) -> str:
@@ -30,63 +61,146 @@ class Location(NamedTuple):
     def prefix(self) -> str:
         return _listing.directory(self.path)
 
+    @property
+    def pending(self) -> PendingPaths:
+        return self.transaction.pending(self.place) if self.transaction else _UNCHANGED
+
+    def at(self, path: str) -> "Location":
+        """Returns another path of the same ref."""
+        return self._replace(path=path, has_slash=False)
+
     def child(self, name: str) -> "Location":
-        return Location(self.place, self.prefix + name)
+        return self.at(self.prefix + name)
+
+    def entry(self) -> object_pb2.Object | None:
+        """Returns the object with exactly this path."""
+        source = self._origin()
+        if isinstance(source, Stored):
+            with suppress(NotFoundError), needing_ref():
+                return _listing.stat(*source)
+        return source.entry if isinstance(source, Uploaded) else None
 
     def info(self) -> Info:
         """Describes the file, or else the directory. A directory exists if any path begins with it."""
         try:
-            if self.path and not self.has_slash and (entry := self._entry(self.path)):
-                return file_info(self.place, entry)
+            if self.path and not self.has_slash and (entry := self.entry()):
+                return file_info(self.name, entry)
         except PermissionDeniedError as denied:
             # Permissions that begin at a directory or below it do not cover a file of its name.
-            if _listing.is_visible_directory(self.place, self.path):
+            if self.is_visible_directory():
                 return directory_info(self.name)
             try:
-                self._entry(self.prefix)
+                self.child("").entry()
             except PermissionDeniedError:
                 raise denied from None
-        if _listing.first_path(self.place, self.prefix) is None and self.path:
+        if not self.has_objects() and self.path:
             raise self.not_found()
         return directory_info(self.name)
 
-    def kind(self, transaction: Transaction | None) -> str | None:
-        """Returns `file`, `directory` or nothing, as it would be after the transaction."""
-        changed = transaction.changed(self.place) if transaction else {}
-        if changed.get(self.path) and not self.has_slash:
-            return "file"
-        if any(exists and path.startswith(self.prefix) for path, exists in changed.items()):
-            return "directory"
+    def kind(self) -> str | None:
+        """Returns `file`, `directory` or nothing."""
         try:
-            kind: str = self.info()["type"]
-        except NotFoundError as error:
-            if error.code != "object_not_found":
-                raise
+            return str(self.info()["type"])
+        except NotFoundError:
             return None
-        if kind == "file":
-            return None if self.path in changed else kind
-        if self.path and any(path.startswith(self.prefix) for path in changed):
-            return kind if any(item.object.path not in changed for item in self._below()) else None
-        return kind
+
+    @needing_ref()
+    def has_objects(self, but_marker: bool = False) -> bool:
+        """Returns whether there is an object in the directory of this name."""
+        pending, after = self.pending, self.prefix if but_marker else ""
+        if any(path != after for path in pending.existing(self.prefix)):
+            return True
+        first = _listing.first_path(self.place, self.prefix, after)
+        if first is None or first not in pending:
+            return first is not None
+        return any(item.object.path != after for item in self._unchanged())
+
+    def is_visible_directory(self) -> bool:
+        with suppress(PermissionDeniedError):
+            return self.has_objects()
+        return False
+
+    def download(self) -> Download:
+        """Returns the version that the file has now."""
+        try:
+            if self.path and not self.has_slash:
+                return self._download()
+        except NotFoundError:
+            if not self.has_objects():
+                raise
+        except PermissionDeniedError:
+            if self.kind() != "directory":
+                raise
+        else:
+            self.info()
+        raise IsADirectoryError(f"'{self.name}' is a directory")
+
+    @needing_ref()
+    def url(self) -> str:
+        self.file_path()
+        source = self._origin()
+        if isinstance(source, Uploaded):
+            raise UnsupportedError(f"'{self.name}' has no URL before its transaction ends", subject=self.path)
+        if source is None:
+            raise self.not_found()
+        return request_url(*source, self.place.connection.cache_headers()).url
+
+    def children(self) -> list[Info]:
+        """Describes what is in a directory, by path."""
+        root, pending = self.at("").name, self.pending
+        found: dict[str, object_pb2.Object | None] = {}
+        for item in self._unchanged("/"):
+            if not item.common_prefix:
+                found[item.object.path] = item.object
+            elif not pending.has_deleted_in(item.common_prefix) or self.at(item.common_prefix).has_objects():
+                found[item.common_prefix] = None
+        added = [path[len(self.prefix) :].partition("/") for path in pending.existing(self.prefix)]
+        found.update((f"{self.prefix}{name}/", None) for name, slash, _ in added if slash)
+        found.update(self._entries([self.prefix + name for name, slash, _ in added if not slash]))
+        return [
+            file_info(f"{root}/{path}", entry) if entry else directory_info(f"{root}/{path[:-1]}")
+            for path, entry in sorted(found.items())
+            # Neither the directory's marker nor an empty name can be told from the directory itself.
+            if path not in (self.prefix, self.prefix + "/")
+        ]
 
     def tree(self, with_directories: bool) -> dict[str, Info]:
         """Describes all that is below a directory, and the directory itself, from one listing."""
         found: dict[str, Info] = {}
         root = f"{self.place.repository}/{self.place.reference}/"
-        for item in self._below():
-            name = root + item.object.path
+        for path, entry in self._below():
+            name = root + path
             if not name.endswith("/"):
-                found[name] = file_info(self.place, item.object)
+                found[name] = file_info(name, entry)
             while with_directories and len(name := name.rpartition("/")[0]) >= len(self.name) and name not in found:
                 found[name] = directory_info(name)
         return found
 
     def refuse_hidden(self, empty_names: bool) -> None:
         """Refuses a directory with data that a copy would leave out."""
-        for item in self._below():
-            path = item.object.path
-            if item.object.size if path.endswith("/") else empty_names and "//" in path[len(self.path) :]:
+        for path, entry in self._below():
+            if entry.size if path.endswith("/") else empty_names and "//" in path[len(self.path) :]:
                 raise InvalidArgumentError(f"'{path}' cannot be the name of a file: move it, or read it", subject=path)
+
+    def check_room(self, kind: str, source: str = "") -> None:
+        """Refuses a new file or directory that would hide something or be hidden, as far as the caller may look.
+
+        It may have an invalid name only if it is a copy of a `source` that has one.
+        """
+        if _has_invalid_name(self.path) and not _has_invalid_name(source):
+            message = f"'{self.path}' is not the path of a {kind}: no name in it may be empty, '.' or '..'"
+            raise InvalidArgumentError(message, code="invalid_path", subject=self.path)
+        if kind == "file" and self.is_visible_directory() and self.kind() != "file":
+            raise AlreadyExistsError(f"the directory '{self.path}' exists", subject=self.path)
+        names = self.path.split("/")
+        for path in accumulate(names[:-1] if kind == "file" else names, "{}/{}".format):
+            # A directory in which the transaction has put something was checked then.
+            if _has_invalid_name(path) or not path or self.pending.existing(path + "/"):
+                continue
+            with suppress(PermissionDeniedError):
+                if self.at(path).entry():
+                    message = f"'{self.path}' cannot be made: '{path}' is a file"
+                    raise PreconditionFailedError(message, subject=path, reason="parent_not_directory")
 
     def file_path(self) -> str:
         """Returns the path for a file that is written."""
@@ -98,21 +212,42 @@ class Location(NamedTuple):
         what = "directory" if self.has_slash else "file or directory"
         return NotFoundError(f"there is no {what} '{self.place.address(self.path)}'", subject=self.path)
 
-    def _entry(self, path: str) -> object_pb2.Object | None:
-        try:
-            return _listing.stat(self.place, path)
-        except NotFoundError as error:
-            if error.code != "object_not_found":
-                raise
-            return None
+    def _origin(self) -> Uploaded | Stored | None:
+        """Returns where the object is to be found. An unchanged path is its own source."""
+        pending = self.pending
+        return pending[self.path] if self.path in pending else Stored(self.place, self.path)
 
-    def _below(self) -> Iterator[object_pb2.ListItem]:
-        return _listing.items(self.place, self.prefix)
+    @needing_ref()
+    def _download(self) -> Download:
+        source = self._origin()
+        if isinstance(source, Stored):
+            return Download.of(*source)
+        if source and self.transaction:
+            return LocalCopy(self.place, source.entry, self.transaction.read(source))
+        raise self.not_found()
+
+    def _entries(self, paths: Sequence[str]) -> Iterator[tuple[str, object_pb2.Object]]:
+        return ((path, entry) for path in paths if (entry := self.at(path).entry()))
+
+    def _unchanged(self, delimiter: str = "") -> Iterator[object_pb2.ListItem]:
+        pending = self.pending
+        with needing_ref():
+            for item in _listing.items(self.place, self.prefix, delimiter):
+                if item.common_prefix or item.object.path not in pending:
+                    yield item
+
+    def _below(self) -> Iterator[tuple[str, object_pb2.Object]]:
+        unchanged = ((item.object.path, item.object) for item in self._unchanged())
+        return merge(unchanged, self._entries(self.pending.existing(self.prefix)), key=lambda found: found[0])
 
 
-def file_info(place: Place, entry: object_pb2.Object) -> Info:
+def _has_invalid_name(path: str) -> bool:
+    return bool(path) and not {"", ".", ".."}.isdisjoint(path.split("/"))
+
+
+def file_info(name: str, entry: object_pb2.Object) -> Info:
     return {
-        "name": f"{place.repository}/{place.reference}/{entry.path}",
+        "name": name,
         "type": "file",
         "size": entry.size,
         "mtime": time_of(entry.mtime),

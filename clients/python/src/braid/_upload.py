@@ -5,7 +5,7 @@ import hashlib
 import io
 import threading
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from typing import IO
 
@@ -14,11 +14,12 @@ from braid._http import BrokenError
 from braid._parallel import in_order
 from braid._retries import Retries
 from braid._store import NeedsMd5Error, StaleUrlError, Tag, broken, refusal
-from braid.errors import BraidError, ConflictError, InvalidArgumentError, UnavailableError
+from braid.errors import BraidError, ConflictError, UnavailableError
 from braid.v1 import multipart_pb2, object_pb2
 
 IN_PARTS_ABOVE = 64 << 20
-_SINGLE_BYTES = 5 << 30
+# The most that a store takes in one request.
+SINGLE_BYTES = 5 << 30
 _PART_BYTES = 16 << 20
 _PARTS = 10_000
 _PARALLEL_PARTS = 4
@@ -72,9 +73,6 @@ def create_uploads(place: Place, targets: Sequence[tuple[Target, int]]) -> Seque
     """Returns a URL for each target and size."""
     request = object_pb2.CreateUploadsRequest(repository=place.repository, branch=place.reference)
     for target, size in targets:
-        if size > _SINGLE_BYTES:
-            message = f"'{target.path}' has more than 5 GiB, the limit in a transaction: write it outside of one"
-            raise InvalidArgumentError(message, code="limit_exceeded", subject=target.path)
         request.targets.add(path=target.path, content_type=target.content_type, size=size)
     return place.connection.rpc.call(request, object_pb2.CreateUploadsResponse, INLINE).uploads
 
@@ -108,8 +106,26 @@ def put(place: Place, target: Target, body: Body, upload: object_pb2.Upload | No
     )
 
 
-def stage_in_parts(place: Place, target: Target, body: Body, before_staging: Callable[[], None]) -> None:
-    """Puts the body as a multipart upload, and stages it. After a failure the upload is aborted."""
+@dataclass(frozen=True)
+class Parts:
+    """A multipart upload that is not staged yet."""
+
+    connection: Connection
+    request: multipart_pb2.CompleteMultipartUploadRequest
+
+    def stage(self) -> None:
+        self.connection.rpc.call(self.request, object_pb2.Object)
+
+    def abort(self) -> None:
+        # If this fails, the server aborts the upload later.
+        with suppress(BraidError):
+            abort = multipart_pb2.AbortMultipartUploadRequest(upload=self.request.upload)
+            self.connection.rpc.call(abort, multipart_pb2.AbortMultipartUploadResponse)
+
+
+@contextmanager
+def put_in_parts(place: Place, target: Target, body: Body) -> Iterator[Parts]:
+    """Puts the body as a multipart upload, which is aborted if that or the `with` block fails."""
     rpc, where = place.connection.rpc, {"repository": place.repository, "branch": place.reference, "path": target.path}
     create = multipart_pb2.CreateMultipartUploadRequest(
         content_type=target.content_type, metadata=target.metadata, **where
@@ -130,18 +146,13 @@ def stage_in_parts(place: Place, target: Target, body: Body, before_staging: Cal
             except StaleUrlError as error:
                 retries.allow_renewal(error)
 
+    complete = multipart_pb2.CompleteMultipartUploadRequest(upload=upload, if_generation=target.if_generation)
+    parts = Parts(place.connection, complete)
     try:
-        parts = list(in_order(put_part, range(0, body.size, length), _PARALLEL_PARTS))
-        before_staging()
-        complete = multipart_pb2.CompleteMultipartUploadRequest(
-            upload=upload, parts=parts, if_generation=target.if_generation
-        )
-        rpc.call(complete, object_pb2.Object)
+        complete.parts.extend(list(in_order(put_part, range(0, body.size, length), _PARALLEL_PARTS)))
+        yield parts
     except BaseException:
-        # If this fails too, the server aborts the upload later.
-        with suppress(BraidError):
-            abort = multipart_pb2.AbortMultipartUploadRequest(upload=upload)
-            rpc.call(abort, multipart_pb2.AbortMultipartUploadResponse)
+        parts.abort()
         raise
 
 

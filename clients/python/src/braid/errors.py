@@ -1,5 +1,9 @@
 """An exception for each kind of error."""
 
+import errno
+
+_ERRNOS = {FileNotFoundError: errno.ENOENT, FileExistsError: errno.EEXIST, PermissionError: errno.EACCES}
+
 
 class BraidError(OSError):
     """A failure of a call or a transfer.
@@ -21,6 +25,7 @@ class BraidError(OSError):
         may_have_happened: bool = False,
     ) -> None:
         super().__init__(message)
+        self.errno = next((number for kind, number in _ERRNOS.items() if isinstance(self, kind)), None)
         self.code = code or self.code
         self.subject = subject
         self.reason = reason
@@ -38,6 +43,15 @@ class NotFoundError(BraidError, FileNotFoundError):
     """There is no such repository, ref or object."""
 
     code = "object_not_found"
+
+
+class MissingRefError(BraidError):
+    """A path of the fsspec file system is in a ref or a repository that does not exist.
+
+    It is no `FileNotFoundError`, which libraries take for a file that was never written.
+    """
+
+    code = "ref_not_found"
 
 
 class AlreadyExistsError(BraidError, FileExistsError):

@@ -8,7 +8,10 @@ import os
 import re
 import shutil
 from collections.abc import Callable, Iterator, Mapping
-from datetime import datetime
+from contextlib import contextmanager, suppress
+from contextvars import ContextVar
+from datetime import datetime, timezone
+from functools import partial
 from glob import has_magic
 from pathlib import Path
 from typing import IO, Any
@@ -21,25 +24,32 @@ from fsspec.implementations.local import make_path_posix, trailing_sep
 from fsspec.spec import AbstractBufferedFile, AbstractFileSystem
 from fsspec.utils import other_paths
 
-from braid import _files, _folders, _listing, _moves
+from braid import _files, _folders, _moves, _writes
 from braid._branch import Branch
 from braid._client import Client
 from braid._connection import Place
 from braid._download import Download, changed
-from braid._paths import Info, Location, directory_info, file_info
+from braid._paths import Info, Location, directory_info, file_info, needing_ref
+from braid._pending import Spool
+from braid._records import time_of
+from braid._ref import check_text_options
 from braid._transaction import Transaction
 from braid._upload import Body, Target
 from braid.errors import (
     InvalidArgumentError,
+    MissingRefError,
     NotFoundError,
-    PermissionDeniedError,
     PreconditionFailedError,
     UnsupportedError,
 )
 
 # What fsspec and its users pass to every file system. There is no cache of listings that they could tune.
 _COMMON_OPTIONS = {"use_listings_cache", "listings_expiry_time", "max_paths", "asynchronous", "loop"}
-_BUFFER_OPTIONS = {"block_size", "cache_type", "cache_options", "size"}
+_BUFFER_OPTIONS = {"block_size", "cache_type", "cache_options", "size", "batch_size"}
+_TEXT_OPTIONS = ("encoding", "errors", "newline")
+
+# The transactions that the running code is inside of. asyncio passes them on to its tasks and their threads.
+_surrounding: ContextVar[tuple[tuple[str, Transaction], ...]] = ContextVar("braid_transactions", default=())
 
 
 class BraidTransaction(fsspec.transaction.Transaction):  # type: ignore[misc]
@@ -48,18 +58,18 @@ class BraidTransaction(fsspec.transaction.Transaction):  # type: ignore[misc]
     def start(self) -> None:
         if self.fs._intrans:
             raise InvalidArgumentError("a transaction has begun already: they cannot be nested")
-        self.fs._changes = Transaction(self.fs.client._connection)
-        self.fs._unstored = set()
+        connection = self.fs.client._connection
+        self.fs._own_changes = changes = Transaction(connection, Spool())
+        _surrounding.set((*_surrounding.get(), (connection.fingerprint(), changes)))
         super().start()
 
     def complete(self, commit: bool = True) -> None:
         fs = self.fs
-        changes, unstored = fs._changes, fs._unstored
-        fs._changes, fs._unstored, fs._intrans, fs._transaction = None, set(), False, None
+        changes = fs._own_changes
+        fs._own_changes, fs._intrans, fs._transaction = None, False, None
+        _surrounding.set(tuple(each for each in _surrounding.get() if each[1] is not changes))
         self.files.clear()
         try:
-            if commit and unstored:
-                raise InvalidArgumentError(f"'{min(unstored)}' was not stored: close it inside the transaction")
             if commit:
                 changes.apply()
         finally:
@@ -71,9 +81,13 @@ class BraidFile(AbstractBufferedFile):  # type: ignore[misc]
 
     def __init__(self, fs: "BraidFileSystem", at: Location, download: Download, **options: Any) -> None:
         self._download = download
-        self._details = file_info(at.place, download.entry)
-        # A pickled copy is opened with the same options, and so finds out if the file was replaced.
-        super().__init__(fs, at.name, "rb", size=download.entry.size, checksum=download.entry.checksum, **options)
+        self._details = file_info(at.name, download.entry)
+        self._options = options | {"checksum": download.entry.checksum}
+        super().__init__(fs, at.name, "rb", size=download.entry.size, **options)
+
+    def __reduce__(self) -> Any:
+        # The copy is opened with the checksum, and so finds out if the file was replaced.
+        return partial(self.fs.open, **self._options), (self.path,), {"loc": self.loc}
 
     def _fetch_range(self, start: int, end: int) -> bytes:
         return self._download.read(start, end)
@@ -87,13 +101,19 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
 
     def __init__(self, client: Client | None = None, **options: Any) -> None:
         super().__init__()
+        self._serves_event_loop = bool(options.get("asynchronous"))
         options = {name: value for name, value in options.items() if name not in _COMMON_OPTIONS}
         if client and options:
             raise InvalidArgumentError(f"give either a client or its arguments, such as '{min(options)}'")
         self.client = client or Client(**options)
-        self._changes: Transaction | None = None
-        # The files of the transaction that were opened for writing and are not part of it yet.
-        self._unstored: set[str] = set()
+        self._own_changes: Transaction | None = None
+
+    @property
+    def _changes(self) -> Transaction | None:
+        """zarr makes an instance of its own for its event loop, which takes part in its caller's transaction."""
+        if self._own_changes or not self._serves_event_loop:
+            return self._own_changes
+        return dict(_surrounding.get()).get(self.client._connection.fingerprint())
 
     def __reduce__(self) -> Any:
         if self._changes:
@@ -107,7 +127,8 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
     def info(self, path: str, **_: Any) -> Info:
         name = self._strip_protocol(path)
         if "/" in name:
-            return self._locate(path).info()
+            with _asking_about(self._locate(path)) as at:
+                return at.info()
         if name:
             self.client.repository(name).default_branch()
         return directory_info(name)
@@ -122,11 +143,12 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
         return self._type(path) == "file"
 
     def modified(self, path: str) -> datetime:
+        """Returns when a file or a directory's marker was written, or the start of 1970 if there is no marker."""
         at = self._locate(path)
-        modified: datetime = file_info(at.place, _listing.stat(at.place, at.prefix if at.has_slash else at.path))[
-            "mtime"
-        ]
-        return modified
+        modified: datetime | None = at.info().get("mtime")
+        if not modified and at.path and (marker := at.child("").entry()):
+            return time_of(marker.mtime)
+        return modified or datetime.fromtimestamp(0, timezone.utc)
 
     def ls(self, path: str, detail: bool = True, **_: Any) -> list[Any]:
         name = self._strip_protocol(path)
@@ -136,13 +158,14 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
             repository = self.client.repository(name)
             found = [directory_info(f"{name}/{ref.name}") for ref in (*repository.branches(), *repository.tags())]
         else:
-            found = self._entries(self._locate(path))
+            with _asking_about(self._locate(path)) as at:
+                found = at.children() or [info for info in [at.info()] if info["type"] == "file"]
         return found if detail else [info["name"] for info in found]
 
     def walk(
         self, path: str, maxdepth: int | None = None, topdown: bool = True, on_error: Any = None, **options: Any
     ) -> Iterator[Any]:
-        if not _has_slash(path) or self.isdir(path):
+        if not _has_slash(path) or self._strip_protocol(path).count("/") < 2 or self.isdir(path):
             yield from super().walk(path, maxdepth, topdown, on_error or _raise_unless_missing, **options)
 
     def find(
@@ -194,11 +217,10 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
     def sign(self, path: str, expiration: int | None = None, **_: Any) -> str:
         if expiration is not None:
             raise UnsupportedError("the server decides when a URL expires: give no expiration")
-        at = self._locate(path)
-        return Branch(at.place).url(at.file_path()).url
+        return self._locate(path).url()
 
     def cat_file(self, path: str, start: int | None = None, end: int | None = None, **_: Any) -> bytes:
-        download = self._download(self._locate(path))
+        download = self._locate(path).download()
         start, end, _step = slice(start, end).indices(download.entry.size)
         return download.read(start, end)
 
@@ -226,12 +248,12 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
             super().get_file(rpath, lpath, callback, outfile, **options)
             return
         try:
-            download = self._download(self._locate(rpath))
+            download = self._locate(rpath).download()
         except IsADirectoryError:
             os.makedirs(lpath, exist_ok=True)
             return
         callback.set_size(download.entry.size)
-        _folders.save(download, Path(lpath), callback.relative_update)
+        _folders.save_through(download, Path(lpath), callback.relative_update)
 
     def pipe(self, path: Any, value: Any = None, **options: Any) -> None:
         for name, content in (path if isinstance(path, Mapping) else {path: value}).items():
@@ -239,7 +261,7 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
 
     def pipe_file(self, path: str, value: bytes, mode: str = "overwrite", **options: Any) -> None:
         at = self._locate(path)
-        _files.store(at.place, _target(at, mode, **options), Body(io.BytesIO(value)), self._changes)
+        _writes.create_file(at, _target(at, mode, **options), Body(io.BytesIO(value)))
 
     def put_file(
         self, lpath: str, rpath: str, callback: Any = DEFAULT_CALLBACK, mode: str = "overwrite", **options: Any
@@ -252,20 +274,21 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
         with open(lpath, "rb") as content:
             body = Body(content, callback.relative_update)
             callback.set_size(body.size)
-            _files.store(at.place, _target(at, mode, **options), body, self._changes)
+            _writes.create_file(at, _target(at, mode, **options), body)
 
     def cp_file(self, path1: str, path2: str, **_: Any) -> None:
         source, destination = self._locate(path1), self._locate(path2)
-        kind = source.kind(self._changes)
+        kind = source.kind()
         if kind is None:
             raise source.not_found()
         if kind == "directory":
-            if _listing.first_path(source.place, source.prefix, after=source.prefix) is None:
+            if not source.has_objects(but_marker=True):
                 self.makedirs(path2, exist_ok=True)
         elif source.place.repository == destination.place.repository:
-            self._branch(destination).copy(source.path, destination.file_path(), ref=source.place.reference)
+            destination.at(destination.file_path()).check_room("file", source.path)
+            self._branch(destination).copy(source.path, destination.path, ref=source.place.reference)
         else:
-            download = self._download(source)
+            download = source.download()
             kept: dict[str, Any] = {"content_type": download.entry.content_type, "metadata": download.entry.metadata}
             with self.open(path2, "wb", **kept) as file:
                 file.writelines(download.chunks(0, download.entry.size))
@@ -274,7 +297,7 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
         self, path1: Any, path2: Any, recursive: bool = False, maxdepth: int | None = None, **options: Any
     ) -> None:
         old, new = self._copies(path1, path2, recursive, maxdepth, lambda path: _has_slash(path) or self.isdir(path))
-        # By default, a recursive copy to a branch that does not exist would succeed.
+        # By default, a recursive copy would skip a file that has disappeared.
         super().copy(old, new, recursive, maxdepth, options.pop("on_error", None) or "raise", **options)
 
     def mv(self, path1: Any, path2: Any, recursive: bool = False, maxdepth: int | None = None, **_: Any) -> None:
@@ -298,27 +321,26 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
         """Stages the empty object `DIRECTORY/`. A directory that is there already is accepted with `create_parents`."""
         if not create_parents:
             parent = self._locate(self._parent(path))
-            if parent.kind(self._changes) != "directory":
+            if parent.kind() != "directory":
                 raise parent.not_found()
         self.makedirs(path, exist_ok=create_parents)
 
     def makedirs(self, path: str, exist_ok: bool = False) -> None:
         at = self._locate(path)
-        kind = at.kind(self._changes)
+        kind = at.kind()
         if kind is None and at.has_slash:
-            kind = at._replace(has_slash=False).kind(self._changes)
+            kind = at._replace(has_slash=False).kind()
         if kind is None:
-            _files.store(at.place, Target(at.prefix), Body(io.BytesIO()), self._changes)
+            _writes.make_directory(at)
         elif kind == "file" or not exist_ok:
             raise _files.exists(at.place, at.path)
 
     def rmdir(self, path: str) -> None:
         at = self._locate(path)
-        kind = at.kind(self._changes)
+        kind = at.kind()
         if kind != "directory":
             raise NotADirectoryError(f"'{at.name}' is a file: use rm") if kind else at.not_found()
-        left = self._changes.paths(at.place, at.prefix) if self._changes else None
-        if set(left or [_listing.first_path(at.place, at.prefix, after=at.prefix) or at.prefix]) != {at.prefix}:
+        if at.has_objects(but_marker=True):
             raise PreconditionFailedError(f"'{at.name}' is not empty: use rm", reason="directory_not_empty")
         self._branch(at).delete(at.prefix)
 
@@ -332,7 +354,7 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
         **options: Any,
     ) -> Any:
         if "b" not in mode:
-            text = [options.pop(name, None) for name in ("encoding", "errors", "newline")]
+            text = [options.pop(name, None) for name in _TEXT_OPTIONS]
             file = self.open(path, mode.replace("t", "") + "b", block_size, cache_options, compression, **options)
             return _files.as_text(file, *text)
         if mode == "rb":
@@ -353,7 +375,7 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
         at = self._locate(path)
         if mode != "rb":
             return self._writer(at, mode, None, autocommit, **options)
-        download = self._download(at)
+        download = at.download()
         if options.get("checksum", download.entry.checksum) != download.entry.checksum:
             raise changed(at.place, at.path)
         cache = {"cache_type": options.get("cache_type", "readahead"), "cache_options": cache_options}
@@ -362,17 +384,30 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
     def _writer(
         self, at: Location, mode: str, compression: str | None, autocommit: bool | None = None, **options: Any
     ) -> _files.Writer:
-        if mode not in ("wb", "xb"):
+        if mode not in ("wb", "xb", "ab"):
             raise UnsupportedError(f"mode '{mode}' is not possible, because an object is written whole: use 'wb'")
+        check_text_options(mode, *(options.pop(name, None) for name in _TEXT_OPTIONS))
+        if mode == "ab" and compression == "zip":
+            raise UnsupportedError(f"cannot append to '{at.name}': a second ZIP archive would hide the first")
+        if autocommit:
+            at = at._replace(transaction=None)
         if autocommit is False and not self._changes:
             raise UnsupportedError("autocommit=False needs a transaction: use `with fs.transaction:`")
-        if mode == "xb" and at.kind(self._changes):
+        if mode == "xb" and at.kind():
             raise _files.exists(at.place, at.path)
+        if old := at.entry() if mode == "ab" else None:
+            options = {"content_type": old.content_type, "metadata": old.metadata} | options
         target, name = _target(at, "create" if mode == "xb" else "overwrite", **options), at.place.address(at.path)
-        changes, unstored = None if autocommit else self._changes, self._unstored
+        if at.transaction:
+            # A refusal at the close would fail the whole transaction.
+            at.check_room("file")
+        unstored = at.transaction.unstored if at.transaction else set()
 
         def store(content: IO[bytes]) -> None:
-            _files.store(at.place, target, Body(content), changes)
+            if mode == "ab":
+                _writes.append(at, target, content)
+            else:
+                _writes.create_file(at, target, Body(content))
             unstored.discard(at.name)
 
         # A compressor need not close the file below it, so it cannot be what the caller closes.
@@ -383,8 +418,9 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
                 shutil.copyfileobj(content, compressor)
                 compressor.close()
 
-        if changes:
-            unstored.add(at.name)
+        unstored.add(at.name)
+        if mode == "ab":
+            return _files.Appender(name, compress if compression else store, old.size if old else 0)
         return _files.Writer(name, compress if compression else store)
 
     def _locate(self, path: str) -> Location:
@@ -392,47 +428,18 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
         reference, _, inside = rest.partition("/")
         if not repository or not reference:
             raise InvalidArgumentError(f"'{path}' names no ref: write braid://REPOSITORY/REF/PATH", subject=str(path))
-        return Location(Place(self.client._connection, repository, reference), inside, _has_slash(path))
+        return Location(Place(self.client._connection, repository, reference), inside, _has_slash(path), self._changes)
 
     def _branch(self, at: Location) -> Branch:
         branch = Branch(at.place)
-        branch._transaction = self._changes
+        branch._transaction = at.transaction
         return branch
 
     def _type(self, path: str) -> str | None:
-        """Inside a transaction, this is what its changes leave."""
         try:
-            if "/" in self._strip_protocol(path):
-                return self._locate(path).kind(self._changes)
             return str(self.info(path)["type"])
         except NotFoundError:
             return None
-
-    def _entries(self, at: Location) -> list[Info]:
-        root = Location(at.place, "").name
-        found = [
-            directory_info(f"{root}/{item.common_prefix[:-1]}")
-            if item.common_prefix
-            else file_info(at.place, item.object)
-            for item in _listing.items(at.place, at.prefix, "/")
-            # Neither the directory's marker nor an empty name can be told from the directory itself.
-            if (item.common_prefix or item.object.path) not in (at.prefix, at.prefix + "/")
-        ]
-        if found or (self._changes and at.kind(self._changes) == "directory"):
-            return found
-        return [info for info in [at.info()] if info["type"] == "file"]
-
-    @staticmethod
-    def _download(at: Location) -> Download:
-        if at.has_slash and at.kind(None) is None:
-            raise at.not_found()
-        try:
-            if at.path and not at.has_slash:
-                return Download.of(at.place, at.path)
-        except (NotFoundError, PermissionDeniedError):
-            if at.kind(None) != "directory":
-                raise
-        raise IsADirectoryError(f"'{at.name}' is a directory")
 
     def _is_pattern(self, path: str) -> bool:
         """The name of something that exists is no pattern. It is refused if as one it would match something else."""
@@ -515,13 +522,13 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
             root = re.split(r"[*?\[]", self._strip_protocol(source))[0].rpartition("/")[0]
             return [(at, to.child(at.name[len(root) + 1 :])) for at in map(self._locate, names) if at.name != root]
         at = self._locate(source)
-        is_directory = os.fspath(destination).endswith("/") or to.kind(self._changes) == "directory"
+        is_directory = os.fspath(destination).endswith("/") or to.kind() == "directory"
         goes_inside = is_directory and not source.endswith("/") and at.name != to.name
         return [(at, to.child(at.name.rpartition("/")[2]) if goes_inside else to)]
 
     def _remove(self, locations: list[Location], recursive: bool) -> None:
         changes = self._changes or Transaction(self.client._connection)
-        kinds = [(at, at.kind(self._changes)) for at in locations]
+        kinds = [(at, at.kind()) for at in locations]
         for at, kind in kinds:
             if kind is None:
                 raise at.not_found()
@@ -532,9 +539,13 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
         for at, kind in kinds:
             if kind == "directory" and len(kinds) == 1:
                 self._branch(at).delete_directory(at.path)
-            else:
-                for path in [at.path] if kind == "file" else changes.paths(at.place, at.prefix):
+                continue
+            # A directory that the file hides would otherwise appear in its place.
+            if kind == "directory" or (recursive and at.is_visible_directory()):
+                for path in changes.paths(at.place, at.prefix):
                     changes.delete(at.place, path)
+            if kind == "file":
+                changes.delete(at.place, at.path)
         if not self._changes:
             changes.apply()
 
@@ -562,6 +573,17 @@ def _is_folder(local: str) -> bool:
     return bool(trailing_sep(local)) or os.path.isdir(local)
 
 
+@contextmanager
+def _asking_about(at: Location) -> Iterator[Location]:
+    """A ref that is itself asked about is a name like any other, and so may be missing."""
+    try:
+        yield at
+    except MissingRefError as error:
+        if at.path:
+            raise
+        raise NotFoundError(str(error), code=error.code, subject=error.subject) from None
+
+
 def _raise_unless_missing(error: OSError) -> None:
-    if not isinstance(error, NotFoundError):
+    with suppress(NotFoundError), needing_ref():
         raise error

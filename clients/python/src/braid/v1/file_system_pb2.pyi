@@ -1,0 +1,168 @@
+from braid.v1 import object_pb2 as _object_pb2
+from google.protobuf import timestamp_pb2 as _timestamp_pb2
+from google.protobuf.internal import containers as _containers
+from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
+from google.protobuf import descriptor as _descriptor
+from google.protobuf import message as _message
+from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Mapping, Optional as _Optional, Union as _Union
+
+DESCRIPTOR: _descriptor.FileDescriptor
+
+class RenameMode(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+    RENAME_MODE_UNSPECIFIED: _ClassVar[RenameMode]
+    RENAME_MODE_NO_REPLACE: _ClassVar[RenameMode]
+    RENAME_MODE_REPLACE: _ClassVar[RenameMode]
+    RENAME_MODE_INTO_DIRECTORY: _ClassVar[RenameMode]
+RENAME_MODE_UNSPECIFIED: RenameMode
+RENAME_MODE_NO_REPLACE: RenameMode
+RENAME_MODE_REPLACE: RenameMode
+RENAME_MODE_INTO_DIRECTORY: RenameMode
+
+class FileStatus(_message.Message):
+    __slots__ = ("path", "directory", "size", "modified_at", "attributes")
+    class AttributesEntry(_message.Message):
+        __slots__ = ("key", "value")
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: str
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    PATH_FIELD_NUMBER: _ClassVar[int]
+    DIRECTORY_FIELD_NUMBER: _ClassVar[int]
+    SIZE_FIELD_NUMBER: _ClassVar[int]
+    MODIFIED_AT_FIELD_NUMBER: _ClassVar[int]
+    ATTRIBUTES_FIELD_NUMBER: _ClassVar[int]
+    path: str
+    directory: bool
+    size: int
+    modified_at: _timestamp_pb2.Timestamp
+    attributes: _containers.ScalarMap[str, str]
+    def __init__(self, path: _Optional[str] = ..., directory: bool = ..., size: _Optional[int] = ..., modified_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., attributes: _Optional[_Mapping[str, str]] = ...) -> None: ...
+
+class GetFileStatusRequest(_message.Message):
+    __slots__ = ("repository", "reference", "path")
+    REPOSITORY_FIELD_NUMBER: _ClassVar[int]
+    REFERENCE_FIELD_NUMBER: _ClassVar[int]
+    PATH_FIELD_NUMBER: _ClassVar[int]
+    repository: str
+    reference: str
+    path: str
+    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., path: _Optional[str] = ...) -> None: ...
+
+class ListDirectoryRequest(_message.Message):
+    __slots__ = ("repository", "reference", "path", "after")
+    REPOSITORY_FIELD_NUMBER: _ClassVar[int]
+    REFERENCE_FIELD_NUMBER: _ClassVar[int]
+    PATH_FIELD_NUMBER: _ClassVar[int]
+    AFTER_FIELD_NUMBER: _ClassVar[int]
+    repository: str
+    reference: str
+    path: str
+    after: str
+    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., path: _Optional[str] = ..., after: _Optional[str] = ...) -> None: ...
+
+class ListDirectoryResponse(_message.Message):
+    __slots__ = ("entries",)
+    ENTRIES_FIELD_NUMBER: _ClassVar[int]
+    entries: _containers.RepeatedCompositeFieldContainer[FileStatus]
+    def __init__(self, entries: _Optional[_Iterable[_Union[FileStatus, _Mapping]]] = ...) -> None: ...
+
+class CountFilesRequest(_message.Message):
+    __slots__ = ("repository", "reference", "path")
+    REPOSITORY_FIELD_NUMBER: _ClassVar[int]
+    REFERENCE_FIELD_NUMBER: _ClassVar[int]
+    PATH_FIELD_NUMBER: _ClassVar[int]
+    repository: str
+    reference: str
+    path: str
+    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., path: _Optional[str] = ...) -> None: ...
+
+class FileCounts(_message.Message):
+    __slots__ = ("files", "directories", "bytes")
+    FILES_FIELD_NUMBER: _ClassVar[int]
+    DIRECTORIES_FIELD_NUMBER: _ClassVar[int]
+    BYTES_FIELD_NUMBER: _ClassVar[int]
+    files: int
+    directories: int
+    bytes: int
+    def __init__(self, files: _Optional[int] = ..., directories: _Optional[int] = ..., bytes: _Optional[int] = ...) -> None: ...
+
+class CreateFileRequest(_message.Message):
+    __slots__ = ("repository", "branch", "link", "parents", "request_id")
+    REPOSITORY_FIELD_NUMBER: _ClassVar[int]
+    BRANCH_FIELD_NUMBER: _ClassVar[int]
+    LINK_FIELD_NUMBER: _ClassVar[int]
+    PARENTS_FIELD_NUMBER: _ClassVar[int]
+    REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    repository: str
+    branch: str
+    link: _object_pb2.Link
+    parents: bool
+    request_id: str
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., link: _Optional[_Union[_object_pb2.Link, _Mapping]] = ..., parents: bool = ..., request_id: _Optional[str] = ...) -> None: ...
+
+class MakeDirectoryRequest(_message.Message):
+    __slots__ = ("repository", "branch", "path", "attributes", "request_id")
+    class AttributesEntry(_message.Message):
+        __slots__ = ("key", "value")
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: str
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    REPOSITORY_FIELD_NUMBER: _ClassVar[int]
+    BRANCH_FIELD_NUMBER: _ClassVar[int]
+    PATH_FIELD_NUMBER: _ClassVar[int]
+    ATTRIBUTES_FIELD_NUMBER: _ClassVar[int]
+    REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    repository: str
+    branch: str
+    path: str
+    attributes: _containers.ScalarMap[str, str]
+    request_id: str
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., path: _Optional[str] = ..., attributes: _Optional[_Mapping[str, str]] = ..., request_id: _Optional[str] = ...) -> None: ...
+
+class MakeDirectoryResponse(_message.Message):
+    __slots__ = ()
+    def __init__(self) -> None: ...
+
+class RenamePathRequest(_message.Message):
+    __slots__ = ("repository", "branch", "source", "destination", "mode", "request_id")
+    REPOSITORY_FIELD_NUMBER: _ClassVar[int]
+    BRANCH_FIELD_NUMBER: _ClassVar[int]
+    SOURCE_FIELD_NUMBER: _ClassVar[int]
+    DESTINATION_FIELD_NUMBER: _ClassVar[int]
+    MODE_FIELD_NUMBER: _ClassVar[int]
+    REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    repository: str
+    branch: str
+    source: str
+    destination: str
+    mode: RenameMode
+    request_id: str
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., source: _Optional[str] = ..., destination: _Optional[str] = ..., mode: _Optional[_Union[RenameMode, str]] = ..., request_id: _Optional[str] = ...) -> None: ...
+
+class RenamePathResponse(_message.Message):
+    __slots__ = ()
+    def __init__(self) -> None: ...
+
+class DeletePathRequest(_message.Message):
+    __slots__ = ("repository", "branch", "path", "recursive", "request_id")
+    REPOSITORY_FIELD_NUMBER: _ClassVar[int]
+    BRANCH_FIELD_NUMBER: _ClassVar[int]
+    PATH_FIELD_NUMBER: _ClassVar[int]
+    RECURSIVE_FIELD_NUMBER: _ClassVar[int]
+    REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    repository: str
+    branch: str
+    path: str
+    recursive: bool
+    request_id: str
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., path: _Optional[str] = ..., recursive: bool = ..., request_id: _Optional[str] = ...) -> None: ...
+
+class DeletePathResponse(_message.Message):
+    __slots__ = ("existed",)
+    EXISTED_FIELD_NUMBER: _ClassVar[int]
+    existed: bool
+    def __init__(self, existed: bool = ...) -> None: ...
