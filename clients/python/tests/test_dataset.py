@@ -2,6 +2,7 @@
 
 import json
 import pickle
+import warnings
 from itertools import islice
 from unittest.mock import Mock
 
@@ -10,8 +11,11 @@ from harness import Key
 from lakes import counting, fill
 
 import braid
+from braid._position import Position, Resumption
 
 PATHS = [f"d/{number:03}" for number in range(300)]
+
+pytestmark = pytest.mark.filterwarnings("ignore:each rank resolves", "ignore:.* ranks cannot share")
 
 
 def paths(samples):
@@ -148,3 +152,105 @@ def test_a_checkpoint_past_the_end_of_the_epoch_is_refused(main):
             dataset.resume(dataset.checkpoint(batches))
     dataset.resume(dataset.checkpoint(3))
     assert paths(dataset) == []
+
+
+def test_the_iteration_after_a_resumed_one_is_whole(main):
+    fill(main, PATHS[:8])
+    dataset = braid.Dataset(main, shuffle=False)
+    dataset.resume(dataset.checkpoint(5))
+    assert next(iter(dataset)).path == PATHS[5]
+    assert paths(islice(dataset, 3)) == PATHS[5:8]
+    assert dataset.checkpoint(3)["passes"] == [[5, 1, False], [3, 1, False]]
+    assert paths(dataset) == paths(dataset) == PATHS[:8]
+    assert dataset.checkpoint(2)["passes"] == [[2, 1, False]]
+    dataset.set_epoch(0)
+    assert paths(dataset) == PATHS[5:8]
+
+
+def test_a_position_holds_until_all_workers_end_the_same_iteration():
+    resumed = Resumption(Position(0))
+    for ending in ([1], [0], [0, 1]):
+        resumed.begin(0, 1)
+        for worker in range(2):
+            resumed.begin(worker, 2)
+            assert resumed.holds_for(0)
+            if worker in ending:
+                resumed.end(worker, 2)
+    resumed.begin(1, 2)
+    assert not resumed.holds_for(0)
+
+
+def test_ranks_may_become_known_after_the_data_set_is_made(main, monkeypatch):
+    fill(main, PATHS[:8])
+    monkeypatch.setenv("WORLD_SIZE", "4")
+    dataset, indexed = braid.Dataset(main, shuffle=False), braid.IndexedDataset(main)
+    with pytest.raises(braid.InvalidArgumentError, match="do not fit"):
+        list(dataset)
+    monkeypatch.setenv("RANK", "1")
+    with pytest.warns(RuntimeWarning, match="each rank resolves"):
+        assert (len(dataset), paths(dataset)) == (2, PATHS[2:4])
+    with pytest.warns(RuntimeWarning, match="each rank resolves"):
+        assert len(indexed) == 8
+
+
+def test_ranks_are_warned_of_a_branch_and_of_uneven_steps(repository, main):
+    repository.create_tag("v1", fill(main, PATHS[:6]))
+    for name in ("main", "main@", "main~0"):
+        with pytest.warns(RuntimeWarning, match="each rank resolves"):
+            braid.Dataset(repository.ref(name), rank=0, world_size=2)
+    with pytest.warns(RuntimeWarning, match="4 ranks cannot share 6 samples"):
+        braid.Dataset(main.pin(), rank=0, world_size=4)
+    with warnings.catch_warnings():
+        warnings.simplefilter("error", RuntimeWarning)
+        braid.Dataset(main.pin(), rank=0, world_size=4, remainder="drop")
+        two, three = (braid.Dataset(repository.ref("v1"), rank=0, world_size=count) for count in (2, 3))
+    three.resume(two.checkpoint(1))
+    with pytest.warns(RuntimeWarning, match="3 ranks cannot share 4 samples"):
+        list(three)
+
+
+@pytest.mark.parametrize("by_state", [False, True])
+def test_an_epoch_goes_on_with_other_numbers_of_ranks(main, by_state):
+    fill(main, PATHS[:31])
+    seen, saved = [], None
+    for world_size, steps in [(2, 3), (3, 2), (3, 1), (1, 16)]:
+        datasets = [braid.Dataset(main, rank=rank, world_size=world_size) for rank in range(world_size)]
+        for dataset in datasets:
+            if saved:
+                (dataset.load_state_dict if by_state else dataset.resume)(saved)
+            else:
+                dataset.set_epoch(4)
+            seen += paths(islice(dataset, steps))
+        saved = json.loads(json.dumps(dataset.state_dict() if by_state else dataset.checkpoint(steps)))
+    assert dataset.epoch == 4 and sorted(seen) == sorted(paths(dataset)) == PATHS[:31]
+
+
+def test_states_and_checkpoints_are_not_mixed(main):
+    fill(main, PATHS[:3])
+    dataset = braid.Dataset(main)
+    state, position = dataset.state_dict(), dataset.checkpoint(1)
+    dataset.load_state_dict(state | {"workers": 2})
+    for call, argument in [(dataset.resume, state), (dataset.load_state_dict, position), (dataset.checkpoint, 1)]:
+        with pytest.raises(braid.InvalidArgumentError, match="state_dict"):
+            call(argument)
+    with pytest.raises(braid.InvalidArgumentError, match="to change these numbers"):
+        list(dataset)
+
+
+def test_a_pickle_of_the_last_release_keeps_its_position(main):
+    fill(main, PATHS[:4])
+    made, loaded = braid.Dataset(main, shuffle=False), braid.Dataset.__new__(braid.Dataset)
+    state = {name: getattr(made, name) for name in ("_selection", "_order", "_transform", "_parallel")}
+    loaded.__setstate__(state | {"_shared": [0, 1], "_resumed": made.checkpoint(1), "_resumptions": 1})
+    assert paths(loaded) == PATHS[1:4]
+
+
+def test_samples_are_read_by_index(main):
+    fill(main, ["d/a", "d/bb", "d/ä", "other"])
+    dataset = pickle.loads(pickle.dumps(braid.IndexedDataset(main, "d/")))
+    fill(main, ["d/0"])
+    assert (len(dataset), dataset[1], dataset[-1].path) == (3, ("d/bb", b"x", {}), "d/ä")
+    assert paths(dataset.__getitems__([2, 0, 2])) == ["d/ä", "d/a", "d/ä"]
+    for index in (3, -4):
+        with pytest.raises(IndexError):
+            dataset[index]

@@ -7,7 +7,7 @@ from itertools import chain, zip_longest
 
 import pytest
 
-from braid._order import RUN_OBJECTS, Order, Pass, Run, runs_of
+from braid._order import RUN_OBJECTS, Order, Pass, Run, Stage, runs_of
 
 CHANCE = random.Random(1)
 NAMES = {
@@ -70,3 +70,26 @@ def test_every_position_goes_on_with_the_next_batch(drop_last):
     for done in range(len(whole) + 1):
         passes = [Pass(done // 2, 4, drop_last), Pass(done - done // 2, 4, drop_last)]
         assert batches(small, 3, 4, passes, drop_last) == whole[done:]
+
+
+def test_the_order_is_the_one_that_saved_checkpoints_rely_on():
+    resumed = order(2001, rank=1, world_size=2).windows(3, 0, 2, [Pass(5, 4, False)])
+    assert next(resumed)[:4] == [(15, 48), (4, 49), (4, 21), (5, 49)]
+
+
+@pytest.mark.parametrize("remainder", ["keep", "drop", "repeat"])
+@pytest.mark.parametrize("seed", range(4))
+def test_stages_with_other_ranks_and_workers_deliver_each_sample_once(seed, remainder):
+    chance, samples = random.Random(seed), [7, 203, 203, 1201][seed]
+    whole, stages, seen = order(samples, window=16, remainder=remainder), [], []
+    for steps in (3, 0, 7, 2, samples):
+        ranks, workers, size = (chance.randint(1, 4) for _ in range(3))
+        orders = [replace(whole, rank=rank, world_size=ranks).after(0, stages) for rank in range(ranks)]
+        shares = [batches(each, workers, size)[:steps] for each in orders]
+        assert remainder == "keep" or len(set(map(len, shares))) == 1
+        delivered = list(chain(*chain(*shares)))
+        assert set(seen).isdisjoint(delivered)
+        seen += delivered
+        stages.append(Stage(ranks, workers, (Pass(steps, size, False),)))
+    assert samples - len(set(seen)) < (ranks if remainder == "drop" else 1)
+    assert remainder == "repeat" or len(seen) == len(set(seen))

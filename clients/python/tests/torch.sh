@@ -7,7 +7,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 
 install_torch() {
   conda_install "$1" python=3.11 pytorch-cpu 'libblas=*=*openblas'
-  pip_install "$1" awscrt grpcio protobuf pytest
+  pip_install "$1" awscrt grpcio lightning protobuf pytest tensorboard torchdata
 }
 
 use_binary BRAID braid

@@ -3,6 +3,7 @@
 from braid._branch import Branch
 from braid._client import Client
 from braid._folders import Progress
+from braid._indexed import IndexedDataset
 from braid._publish import MergePreview
 from braid._records import Change, Commit, CommitJob, Directory, Event, Object, Url
 from braid._ref import Ref
@@ -44,6 +45,7 @@ __all__ = [
     "Directory",
     "Event",
     "ExpiredError",
+    "IndexedDataset",
     "InvalidArgumentError",
     "MergeConflictError",
     "MergePreview",

@@ -3,15 +3,18 @@
 The server signs URLs in bulk only by prefix. So a data set is cut into *runs*: all its objects with one prefix. An
 epoch shuffles the runs, gives each rank and then each worker an equal *share* of that sequence, and shuffles each
 *window* of a share. A *slot* is one sample: the number of a run, and an index in it.
+
+If the number of ranks or workers changes within an epoch, a new *stage* shares out what is left of the sequence.
 """
 
 import os
 import random
+from array import array
 from bisect import bisect_right
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from functools import cache
-from itertools import chain, islice
+from itertools import accumulate, compress
 from typing import Literal, NamedTuple
 
 Slot = tuple[int, int]
@@ -36,6 +39,14 @@ class Pass(NamedTuple):
     batches: int
     batch_size: int
     drop_last: bool
+
+
+class Stage(NamedTuple):
+    """The passes that were made with the same numbers of ranks and workers."""
+
+    world_size: int
+    workers: int
+    passes: tuple[Pass, ...]
 
 
 def runs_of(paths: Sequence[str]) -> list[Run]:
@@ -65,15 +76,25 @@ class Order:
     rank: int
     world_size: int
     remainder: Remainder
+    # After earlier stages: the places in the sequence that they left, and the number of ranks that it was made for.
+    rest: Sequence[int] | None = None
+    first_world_size: int | None = None
+
+    def places(self) -> Sequence[int]:
+        """Returns the places in the epoch's sequence that the ranks share."""
+        return range(sum(run.objects for run in self.runs)) if self.rest is None else self.rest
 
     def of_rank(self) -> range:
-        """Returns the rank's positions in the epoch. Those past its end stand for those at its start."""
-        total = sum(run.objects for run in self.runs)
-        if self.remainder == "drop":
-            total -= total % self.world_size
-        elif self.remainder == "repeat":
-            total += -total % self.world_size
-        return _share(range(total), self.rank, self.world_size)
+        """Returns the rank's indexes into the places. Those past their end stand for those at their start."""
+        return _share(self._of_all_ranks(), self.rank, self.world_size)
+
+    def after(self, epoch: int, stages: Sequence[Stage]) -> "Order":
+        """Returns the order of the samples that no rank delivered in the stages."""
+        order = self
+        for stage in stages:
+            rest = replace(order, world_size=stage.world_size)._undelivered(epoch, stage)
+            order = replace(self, rest=rest, first_world_size=stages[0].world_size)
+        return order
 
     def has_room(self, workers: int, passes: Sequence[Pass]) -> bool:
         """Returns whether an epoch has all batches of the passes. No rank has more than the first."""
@@ -81,24 +102,72 @@ class Order:
         sizes = [len(_share(longest, number, workers)) for number in range(workers)]
         return not _progress(sizes, passes)[2]
 
-    def windows(self, epoch: int, worker: int, workers: int, passes: Sequence[Pass]) -> Iterator[list[Slot]]:
-        """Yields the slots that are left for a worker after the passes, a window at a time."""
+    def left(self, worker: int, workers: int, passes: Sequence[Pass]) -> int:
+        """Returns the number of samples that are left for a worker after the passes."""
+        share, skipped = self._of_worker(worker, workers, passes)
+        return len(share) - skipped
+
+    def windows(
+        self, epoch: int, worker: int, workers: int, passes: Sequence[Pass], delivered: int = 0
+    ) -> Iterator[list[Slot]]:
+        """Yields the slots that are left for a worker after the passes and `delivered` more, a window at a time."""
+        share, skipped = self._of_worker(worker, workers, passes)
+        places, slot_at = self.places(), self._sequence(epoch)
+        for number, window, done in self._windows(share, skipped + delivered):
+            if done < len(window):
+                indexes = self._shuffled(epoch, share, number, window)[done:]
+                yield [slot_at(places[index % len(places)]) for index in indexes]
+
+    def _of_all_ranks(self) -> range:
+        total = len(self.places())
+        if self.remainder == "drop":
+            total -= total % self.world_size
+        elif self.remainder == "repeat":
+            total += -total % self.world_size
+        return range(total)
+
+    def _of_worker(self, worker: int, workers: int, passes: Sequence[Pass]) -> tuple[range, int]:
+        """Returns a worker's share, and how much of it the passes delivered."""
         shares = [_share(self.of_rank(), number, workers) for number in range(workers)]
         done, first, _ = _progress([len(share) for share in shares], passes)
         # A loader begins with worker 0, which therefore takes the share whose turn it is.
         number = (first + worker) % workers
-        share, skipped = shares[number], done[number]
-        slots = self._slots(epoch, share)
+        return shares[number], done[number]
+
+    def _windows(self, share: range, delivered: int) -> Iterator[tuple[int, range, int]]:
+        """Yields each window with its number, and how many of the delivered samples are in it."""
         # Windows have equal sizes: a short last one would hardly mix.
         count = -(-len(share) // self.window)
-        for index in range(count):
-            window = list(islice(slots, len(_share(share, index, count))))
-            if self.shuffle and skipped < len(window):
-                random.Random(f"{self.seed} {epoch} window {share.start} {index}").shuffle(window)
-            yield window[skipped:]
-            skipped = max(skipped - len(window), 0)
+        for number in range(count):
+            window = _share(share, number, count)
+            yield number, window, min(max(share.start + delivered - window.start, 0), len(window))
 
-    def _slots(self, epoch: int, share: range) -> Iterator[Slot]:
+    def _shuffled(self, epoch: int, share: range, number: int, window: range) -> list[int]:
+        indexes = list(window)
+        if self.shuffle:
+            random.Random(f"{self.seed} {epoch} window {share.start} {number}").shuffle(indexes)
+        return indexes
+
+    def _undelivered(self, epoch: int, stage: Stage) -> Sequence[int]:
+        places, whole = self.places(), self._of_all_ranks()
+        is_left = bytearray([True]) * len(places)
+        progress = cache(lambda sizes: _progress(sizes, stage.passes)[0])
+        for rank in range(self.world_size):
+            of_rank = _share(whole, rank, self.world_size)
+            shares = [_share(of_rank, number, stage.workers) for number in range(stage.workers)]
+            for share, count in zip(shares, progress(tuple(map(len, shares))), strict=True):
+                for index in self._first_of(epoch, share, count):
+                    is_left[index % len(places)] = False
+        return array("I", compress(places, is_left))
+
+    def _first_of(self, epoch: int, share: range, count: int) -> Iterator[int]:
+        """Yields the indexes of a share that are delivered first, in any order."""
+        for number, window, done in self._windows(share, count):
+            yield from (self._shuffled(epoch, share, number, window) if 0 < done < len(window) else window)[:done]
+
+    def _sequence(self, epoch: int) -> Callable[[int], Slot]:
+        """Returns a function from a place in the epoch's sequence to its slot."""
+
         @cache
         def indexes(number: int) -> bytearray:
             found = bytearray(range(self.runs[number].objects))
@@ -106,17 +175,19 @@ class Order:
                 random.Random(f"{self.seed} {epoch} run {number}").shuffle(found)
             return found
 
-        pieces, position = self._pieces(epoch), 0
-        for number, piece in chain.from_iterable(pieces for _ in range(self.world_size + 1)):
-            if position >= share.stop:
-                return
-            wanted = piece[max(share.start - position, 0) : share.stop - position]
-            position += len(piece)
-            yield from ((number, indexes(number)[place]) for place in wanted)
+        pieces = self._pieces(epoch)
+        starts = list(accumulate((len(piece) for _, piece in pieces), initial=0))
+
+        def slot_at(place: int) -> Slot:
+            found = bisect_right(starts, place) - 1
+            number, piece = pieces[found]
+            return number, indexes(number)[piece[place - starts[found]]]
+
+        return slot_at
 
     def _pieces(self, epoch: int) -> list[tuple[int, range]]:
         total = sum(run.objects for run in self.runs)
-        most = max(total // (self.world_size * _PIECES_OF_RANK), 1)
+        most = max(total // ((self.first_world_size or self.world_size) * _PIECES_OF_RANK), 1)
         pieces = [
             (number, range(start, min(start + most, run.objects)))
             for number, run in enumerate(self.runs)

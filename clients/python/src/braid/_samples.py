@@ -1,18 +1,20 @@
 """The objects of a data set: their runs, their URLs and their data."""
 
 import time
+import warnings
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import NamedTuple
 
-from braid import _listing
+from braid import _listing, _ranks
 from braid._connection import INLINE, Place
 from braid._download import Download, request_url, stream_urls
 from braid._listing import resolve
-from braid._order import Run, Slot, runs_of
+from braid._order import Run, Slot
 from braid._parallel import in_order
-from braid.errors import ConflictError, PermissionDeniedError
-from braid.v1 import object_pb2, ref_pb2, search_pb2
+from braid._rpc import Headers
+from braid.errors import ConflictError, NotFoundError, PermissionDeniedError
+from braid.v1 import commit_pb2, object_pb2, ref_pb2, search_pb2
 
 # The share of their lifetime after which URLs are renewed.
 _RENEW_AT = 0.75
@@ -39,20 +41,10 @@ class Selection:
     prefix: str
     query: str | None
     cached: bool
+    # The address of the branch, if other ranks may have found it at another commit.
+    unagreed: str | None = None
 
-    @staticmethod
-    def of(place: Place, prefix: str, query: str | None, cached: bool) -> "Selection":
-        """Selects from the commit that a ref names now. On older servers, a role for one ref needs its name."""
-        resolved = resolve(place)
-        pinned = replace(place, reference=resolved.commit_id)
-        try:
-            _listing.first_path(pinned, prefix)
-        except PermissionDeniedError:
-            branch = branch_of(place, resolved)
-            pinned = replace(place, reference=f"{branch}@") if branch else place
-        return Selection(pinned, resolved.commit_id, prefix, query, cached)
-
-    def runs(self) -> list[Run]:
+    def paths(self) -> list[str]:
         entries: Iterable[object_pb2.Object]
         if self.query is None:
             headers = (("braid-omit-generations", "1"),)
@@ -61,12 +53,25 @@ class Selection:
             entries = (hit.object for hit in _listing.hits(self.place, self.prefix, self.query))
         paths = [entry.path for entry in entries if _is_sample(entry)]
         self._check_commit()
-        return runs_of(paths)
+        return paths
 
     def read(self, runs: Sequence[Run], windows: Iterable[list[Slot]], parallel: int) -> Iterator[Sample]:
         """Yields the samples of the slots in order, and reads ahead."""
         downloads = (download for window in windows for download in self._downloads(runs, window))
         return in_order(_sample_of, downloads, parallel, lambda download: download.entry.size)
+
+    def read_paths(self, paths: Sequence[str], parallel: int) -> Iterator[Sample]:
+        """Yields the samples with these paths in order."""
+        downloads = (Download(self.place, each.object, each.url, each.expires_at.seconds) for each in self._urls(paths))
+        return in_order(_sample_of, downloads, parallel)
+
+    def _urls(self, paths: Sequence[str]) -> list[object_pb2.Download]:
+        urls = [request_url(self.place, path, self._headers()) for path in paths]
+        self._check_commit()
+        return urls
+
+    def _headers(self) -> Headers:
+        return INLINE + self.place.connection.cache_headers(self.cached)
 
     def _downloads(self, runs: Sequence[Run], window: list[Slot]) -> Iterator[Download]:
         signed: dict[int, tuple[list[Found], float]] = {}
@@ -81,7 +86,7 @@ class Selection:
             yield Download(self.place, found.object, found.url, found.expires_at.seconds)
 
     def _sign(self, run: Run) -> list[Found]:
-        headers = INLINE + self.place.connection.cache_headers(self.cached)
+        headers = self._headers()
         listed: Iterable[Found]
         if run.objects == 1:
             listed = [request_url(self.place, run.prefix, headers)]
@@ -103,7 +108,45 @@ class Selection:
             raise ConflictError(message, subject=self.place.reference)
 
 
-def branch_of(place: Place, resolved: ref_pb2.ResolvedRef) -> str | None:
+def select(
+    place: Place, prefix: str, query: str | None, cached: bool, ranks: _ranks.Ranks | None
+) -> tuple[Selection, list[str]]:
+    """Selects from the commit that a ref names now, or that it named for the first rank. Returns the paths too."""
+    resolved = resolve(place)
+    commit, branch = resolved.commit_id, _branch_of(place, resolved)
+    unagreed = place.address(prefix) if resolved.kind == ref_pb2.REF_KIND_BRANCH else None
+    if unagreed and ranks and ranks[1] > 1 and (agreed := _ranks.agree(f"{unagreed} {query}", commit)):
+        commit, unagreed = agreed, None
+    pinned = replace(place, reference=commit)
+    try:
+        _listing.first_path(pinned, prefix)
+    except PermissionDeniedError:
+        # On older servers, a role for one ref needs its name.
+        pinned = replace(place, reference=f"{branch}@") if branch else place
+    if branch:
+        _warn_of_uncommitted(place, branch, prefix)
+    selection = Selection(pinned, commit, prefix, query, cached, unagreed)
+    if not (paths := selection.paths()):
+        which = "object" if query is None else f"match for '{query}'"
+        raise NotFoundError(f"there is no committed {which} in '{place.address(prefix)}'", subject=prefix)
+    return selection, paths
+
+
+def _warn_of_uncommitted(place: Place, name: str, prefix: str) -> None:
+    request = commit_pb2.ListDiffRequest(
+        repository=place.repository,
+        left=f"{name}@",
+        right=f"{name}$",
+        mode=commit_pb2.DIFF_MODE_TWO_DOT,
+        prefix=prefix,
+        page_size=1,
+    )
+    if any(page.items for page in place.connection.rpc.pages(request, commit_pb2.ListDiffResponse)):
+        message = f"the data set leaves out the uncommitted changes in '{place.address(prefix)}': commit them first"
+        warnings.warn(message, RuntimeWarning, stacklevel=4)
+
+
+def _branch_of(place: Place, resolved: ref_pb2.ResolvedRef) -> str | None:
     """Returns the name of the branch, if the ref shows its uncommitted changes."""
     name = place.reference.removesuffix("$")
     return name if resolved.kind == ref_pb2.REF_KIND_BRANCH and not set(name) & set("@~^") else None

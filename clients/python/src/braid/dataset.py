@@ -2,23 +2,22 @@
 
 import importlib
 import importlib.util
-import multiprocessing
-import os
-import sys
 import warnings
 from collections.abc import Callable, Iterator, Mapping
+from dataclasses import replace
 from multiprocessing.context import get_spawning_popen
 from typing import Any, get_args
 
-from braid._listing import resolve
-from braid._order import Order, Pass, Remainder
+from braid import _ranks
+from braid._order import Order, Pass, Remainder, runs_of
+from braid._position import MOST_WORKERS, Cursor, Position, Resumption, Shared
 from braid._ref import Ref
-from braid._samples import Sample, Selection, branch_of
-from braid.errors import InvalidArgumentError, NotFoundError
-from braid.v1 import commit_pb2
+from braid._samples import Sample, select
+from braid.errors import InvalidArgumentError
 
-# The places in the memory that a loader's workers share with their parent.
-_EPOCH, _RESUMPTIONS = 0, 1
+# The places in the memory that a loader's workers share with their parent. The last two describe the latest iteration.
+_EPOCH, _HAS_SET_EPOCH, _RESUMPTIONS, _IS_IN_WORKERS, _IS_FROM_STATE = _PLACES = range(5)
+_WITH_WORKERS = "use torchdata's StatefulDataLoader, or checkpoint() and resume()"
 
 
 class Dataset:
@@ -47,24 +46,27 @@ class Dataset:
         cached: bool = True,
     ) -> None:
         _register_with_torch()
-        rank, world_size = _rank_and_world_size(rank, world_size)
+        # Ranks that are not known yet are looked up at each use.
+        self._ranks = _ranks.known() if rank is None and world_size is None else _ranks.checked(rank, world_size)
         if remainder not in get_args(Remainder):
             raise InvalidArgumentError(f"remainder '{remainder}' is none of {', '.join(get_args(Remainder))}")
         if window < 1 or parallel < 1:
             raise InvalidArgumentError(f"window and parallel must be at least 1, but are {window} and {parallel}")
-        self._selection = Selection.of(ref._place, prefix, query, cached)
-        _warn_of_uncommitted(ref, prefix)
-        runs = self._selection.runs()
-        if not runs:
-            which = "object" if query is None else f"match for '{query}'"
-            raise NotFoundError(f"there is no committed {which} in '{ref._place.address(prefix)}'", subject=prefix)
-        self._order = Order(runs, shuffle, seed, window, rank, world_size, remainder)
+        self._selection, paths = select(ref._place, prefix, query, cached, self._ranks)
+        self._samples = len(paths)
+        self._order = Order(runs_of(paths), shuffle, seed, window, 0, 1, remainder)
         self._transform = transform
         self._parallel = parallel
         # Shared, because persistent workers keep the copy of the data set with which they began.
-        self._shared: Any = multiprocessing.RawArray("q", 2)
-        self._resumed: dict[str, Any] = {}
+        self._shared = Shared("q", len(_PLACES))
+        self._resumed: Resumption | None = None
         self._resumptions = 0
+        # This process's latest iteration, and the one that `load_state_dict` has prepared.
+        self._cursor: Cursor | None = None
+        self._loaded: Cursor | None = None
+        self._has_checked_ranks = False
+        if self._ranks:
+            self._check_ranks(self._order_of_rank())
 
     @property
     def commit(self) -> str:
@@ -73,24 +75,32 @@ class Dataset:
 
     @property
     def epoch(self) -> int:
-        return int(self._shared[_EPOCH])
+        return int(self._shared.values[_EPOCH])
 
     def set_epoch(self, epoch: int) -> None:
         """Chooses the order of the next iteration."""
-        self._shared[_EPOCH] = epoch
+        shared = self._shared.values
+        if epoch != self.epoch:
+            self._cursor, shared[_IS_IN_WORKERS], shared[_IS_FROM_STATE] = None, False, False
+        if self._loaded and self._loaded.start.epoch != epoch:
+            self._loaded = None
+        if self._resumed:
+            self._resumed.renew()
+        shared[_EPOCH], shared[_HAS_SET_EPOCH] = epoch, True
 
     def __len__(self) -> int:
         """Returns the number of this rank's samples in a whole epoch."""
-        return len(self._order.of_rank())
+        return len(self._order_of_rank().of_rank())
 
     def __iter__(self) -> Iterator[Any]:
-        if self._shared[_RESUMPTIONS] != self._resumptions:
-            raise InvalidArgumentError("the loader's workers began before resume(): make a new loader")
-        worker, workers = _worker()
-        windows = self._order.windows(self.epoch, worker, workers, self._passes(workers))
-        samples = self._selection.read(self._order.runs, windows, self._parallel)
-        for sample in samples:
-            yield self._transform(sample) if self._transform else sample
+        # An error here would end a persistent worker, so all that can fail is left to the generator.
+        worker, workers = _ranks.worker() or (0, 1)
+        self._cursor, self._loaded = self._loaded, None
+        self._shared.values[_IS_IN_WORKERS] = bool(_ranks.worker())
+        self._shared.values[_IS_FROM_STATE] = bool(self._cursor)
+        if self._resumed and workers <= MOST_WORKERS:
+            self._resumed.begin(worker, workers)
+        return self._iterate(self._cursor, worker, workers)
 
     def checkpoint(self, batches: int, loader: Any = None) -> dict[str, Any]:
         """Returns the position after the current iteration of `loader` has delivered so many batches.
@@ -101,55 +111,134 @@ class Dataset:
             raise InvalidArgumentError(f"batches must not be negative, but is {batches}")
         if not getattr(loader, "in_order", True):
             raise InvalidArgumentError("a loader with in_order=False has no position: turn that off")
+        if self._loaded or self._shared.values[_IS_FROM_STATE]:
+            raise InvalidArgumentError("this iteration continues from load_state_dict(): save it with state_dict()")
         workers, latest = 1, Pass(batches, 1, False)
         if loader is not None:
             workers, latest = max(loader.num_workers, 1), Pass(batches, loader.batch_size or 1, loader.drop_last)
-        passes = [list(each) for each in (*self._passes(workers), latest)]
-        return self._identity() | {"epoch": self.epoch, "workers": workers, "passes": passes}
+        return self._identity() | self._start(workers).after(latest).as_data()
 
     def resume(self, checkpoint: Mapping[str, Any]) -> None:
-        """Sets the checkpoint's epoch, whose iterations then leave out the samples that were delivered before."""
-        for name, value in self._identity().items():
-            if checkpoint[name] != value:
-                raise InvalidArgumentError(
-                    f"the checkpoint has {name} {checkpoint[name]!r}, but the data set has {value!r}: "
-                    "make the data set as it was, from the checkpoint's commit"
-                )
-        if not self._order.has_room(checkpoint["workers"], [Pass(*each) for each in checkpoint["passes"]]):
+        """Sets the checkpoint's epoch, and leaves out the samples that were delivered until the rest has been read.
+
+        The numbers of ranks and workers may differ from the checkpoint's.
+        """
+        if "delivered" in checkpoint:
+            raise InvalidArgumentError("this is a result of state_dict(): pass it to load_state_dict()")
+        position = self._parse(checkpoint)
+        *earlier, last = position.stages
+        order = replace(self._order, world_size=last.world_size).after(position.epoch, earlier)
+        if not order.has_room(last.workers, last.passes):
             raise InvalidArgumentError(
                 f"the checkpoint is past the end of an epoch of {checkpoint['samples']} samples: "
                 "give checkpoint() the batches of the current iteration only"
             )
-        self._resumed = dict(checkpoint)
+        self._resumed, self._cursor, self._loaded = Resumption(position), None, None
         self._resumptions += 1
-        self._shared[:] = [checkpoint["epoch"], self._resumptions]
+        shared = self._shared.values
+        shared[_EPOCH], shared[_RESUMPTIONS] = position.epoch, self._resumptions
+        shared[_IS_IN_WORKERS] = shared[_IS_FROM_STATE] = False
+
+    def state_dict(self) -> dict[str, Any]:
+        """Returns the position of this process's iteration. torchdata's `StatefulDataLoader` asks each worker."""
+        worker = _ranks.worker()
+        if self._shared.values[_IS_IN_WORKERS] and not worker and not self._loaded:
+            raise InvalidArgumentError(f"only the loader's workers know their state: {_WITH_WORKERS}")
+        cursor = self._loaded or self._cursor or Cursor(self._start(worker[1] if worker else 1), worker)
+        return self._identity() | cursor.start.as_data() | {"delivered": cursor.delivered}
+
+    def load_state_dict(self, state: Mapping[str, Any]) -> None:
+        """Makes the next iteration continue that of the state. Sets `epoch`, unless `set_epoch` has been called."""
+        if "delivered" not in state:
+            raise InvalidArgumentError("this is no result of state_dict(): pass a checkpoint to resume()")
+        self._loaded = Cursor(self._parse(state), _ranks.worker(), state["delivered"])
+        # A loader passes its state on only when it is iterated, by when the loop may have chosen the next epoch.
+        if not self._shared.values[_HAS_SET_EPOCH]:
+            self._shared.values[_EPOCH] = state["epoch"]
 
     def __getstate__(self) -> dict[str, Any]:
-        # Memory can be shared only with a process that is being started.
-        return self.__dict__ if get_spawning_popen() else self.__dict__ | {"_shared": list(self._shared)}
+        # A spawned worker has no process group to ask.
+        return self.__dict__ | {"_ranks": self._ranks or _ranks.known()} if get_spawning_popen() else self.__dict__
 
     def __setstate__(self, state: dict[str, Any]) -> None:
         _register_with_torch()
-        self.__dict__.update(state)
-        if isinstance(self._shared, list):
-            self._shared = multiprocessing.RawArray("q", self._shared)
+        self.__dict__.update(_upgraded(state) if isinstance(state["_shared"], list) else state)
+
+    def _iterate(self, loaded: Cursor | None, worker: int, workers: int) -> Iterator[Any]:
+        if self._shared.values[_RESUMPTIONS] != self._resumptions:
+            raise InvalidArgumentError("the loader's workers began before resume(): make a new loader")
+        if (resumed := self._resumed) and workers > MOST_WORKERS:
+            raise InvalidArgumentError(f"a resumed data set takes {MOST_WORKERS} workers, but there are {workers}")
+        cursor = self._continued(loaded, workers) if loaded else Cursor(self._start(workers), _ranks.worker())
+        self._cursor = cursor
+        epoch, (*earlier, stage) = cursor.start.epoch, cursor.start.stages
+        order = self._order_of_rank().after(epoch, earlier)
+        if worker == 0 and (earlier or not self._has_checked_ranks):
+            self._check_ranks(order)
+        windows = order.windows(epoch, worker, workers, stage.passes, cursor.delivered)
+        end = order.left(worker, workers, stage.passes)
+        if resumed and cursor.delivered >= end:
+            resumed.end(worker, workers)
+        for sample in self._selection.read(order.runs, windows, self._parallel):
+            made = self._transform(sample) if self._transform else sample
+            cursor.delivered += 1
+            # A loop that counts its steps never asks for more than the last sample.
+            if resumed and cursor.delivered == end:
+                resumed.end(worker, workers)
+            yield made
+
+    def _start(self, workers: int) -> Position:
+        """Returns where the current iteration began, or the next one will."""
+        resumed = self._resumed
+        position = resumed.position if resumed and resumed.holds_for(self.epoch) else Position(self.epoch)
+        return position.continued_by(self._order_of_rank().world_size, workers)
+
+    def _continued(self, loaded: Cursor, workers: int) -> Cursor:
+        stage, world_size = loaded.start.stages[-1], self._order_of_rank().world_size
+        if loaded.worker != _ranks.worker():
+            raise InvalidArgumentError(f"the state was loaded outside of the loader's workers: {_WITH_WORKERS}")
+        if (stage.world_size, stage.workers) == (world_size, workers):
+            return loaded
+        if stage.workers > 1:
+            raise InvalidArgumentError(
+                f"the state is of {stage.world_size} ranks with {stage.workers} workers, "
+                f"not {world_size} with {workers}: use checkpoint() and resume() to change these numbers"
+            )
+        position = loaded.start.after(Pass(loaded.delivered, 1, False))
+        return Cursor(position.continued_by(world_size, workers), loaded.worker)
+
+    def _order_of_rank(self) -> Order:
+        rank, world_size = self._ranks or _ranks.current()
+        return replace(self._order, rank=rank, world_size=world_size)
+
+    def _check_ranks(self, order: Order) -> None:
+        if order.world_size == 1:
+            return
+        if self._selection.unagreed and not self._has_checked_ranks:
+            _ranks.warn_of_branch(self._selection.unagreed)
+        self._has_checked_ranks = True
+        if order.remainder == "keep" and (samples := len(order.places())) % order.world_size:
+            message = (
+                f"{order.world_size} ranks cannot share {samples} samples equally, so some may take one more step, "
+                "at which DDP hangs: pass remainder='drop' or 'repeat', or use DDP's join()"
+            )
+            warnings.warn(message, RuntimeWarning, stacklevel=3)
 
     def _identity(self) -> dict[str, Any]:
-        of_order = ("shuffle", "seed", "window", "world_size", "remainder")
         chosen = {"commit": self.commit, "prefix": self._selection.prefix, "query": self._selection.query}
-        return (
-            {"format": 1, "samples": sum(run.objects for run in self._order.runs)}
-            | chosen
-            | {name: getattr(self._order, name) for name in of_order}
-        )
+        of_order = {name: getattr(self._order, name) for name in ("shuffle", "seed", "window", "remainder")}
+        return {"samples": self._samples} | chosen | of_order
 
-    def _passes(self, workers: int) -> list[Pass]:
-        if self._resumed.get("epoch") != self.epoch:
-            return []
-        if (before := self._resumed["workers"]) != workers:
-            message = f"the checkpoint is of {before} workers, not {workers}: finish its epoch with as many"
-            raise InvalidArgumentError(message)
-        return [Pass(*each) for each in self._resumed["passes"]]
+    def _parse(self, saved: Mapping[str, Any]) -> Position:
+        if saved["format"] not in (1, 2):
+            raise InvalidArgumentError(f"the checkpoint has format {saved['format']!r}: upgrade this package")
+        for name, value in self._identity().items():
+            if saved[name] != value:
+                raise InvalidArgumentError(
+                    f"the checkpoint has {name} {saved[name]!r}, but the data set has {value!r}: "
+                    "make the data set as it was, from the checkpoint's commit"
+                )
+        return Position.parse(saved)
 
 
 def _register_with_torch() -> None:
@@ -158,38 +247,16 @@ def _register_with_torch() -> None:
         importlib.import_module("torch.utils.data").IterableDataset.register(Dataset)
 
 
-def _worker() -> tuple[int, int]:
-    """Returns the number of this worker of a loader, and how many there are."""
-    data = sys.modules.get("torch.utils.data")
-    worker = data and data.get_worker_info()
-    return (worker.id, worker.num_workers) if worker else (0, 1)
-
-
-def _rank_and_world_size(rank: int | None, world_size: int | None) -> tuple[int, int]:
-    if rank is None and world_size is None:
-        distributed = sys.modules.get("torch.distributed")
-        if distributed and distributed.is_available() and distributed.is_initialized():
-            return distributed.get_rank(), distributed.get_world_size()
-        rank, world_size = (int(text) if (text := os.environ.get(name)) else None for name in ("RANK", "WORLD_SIZE"))
-        if world_size is None:
-            return 0, 1
-    if rank is None or world_size is None or not 0 <= rank < world_size:
-        raise InvalidArgumentError(f"rank {rank} and world_size {world_size} do not fit: give both, and count from 0")
-    return rank, world_size
-
-
-def _warn_of_uncommitted(ref: Ref, prefix: str) -> None:
-    place = ref._place
-    if not (name := branch_of(place, resolve(place))):
-        return
-    request = commit_pb2.ListDiffRequest(
-        repository=place.repository,
-        left=f"{name}@",
-        right=f"{name}$",
-        mode=commit_pb2.DIFF_MODE_TWO_DOT,
-        prefix=prefix,
-        page_size=1,
-    )
-    if any(page.items for page in place.connection.rpc.pages(request, commit_pb2.ListDiffResponse)):
-        message = f"the data set leaves out the uncommitted changes in '{place.address(prefix)}': commit them first"
-        warnings.warn(message, RuntimeWarning, stacklevel=3)
+def _upgraded(state: dict[str, Any]) -> dict[str, Any]:
+    """Converts a pickle of release c70d8e5, which can be part of a model's checkpoint."""
+    order, shared = state["_order"], Shared("q", len(_PLACES))
+    shared.values[_EPOCH], shared.values[_RESUMPTIONS] = state["_shared"]
+    return state | {
+        "_ranks": (order.rank, order.world_size),
+        "_samples": len(order.places()),
+        "_shared": shared,
+        "_resumed": Resumption(Position.parse(state["_resumed"])) if state["_resumed"] else None,
+        "_cursor": None,
+        "_loaded": None,
+        "_has_checked_ranks": True,
+    }

@@ -1,0 +1,62 @@
+"""A data set that is read by index."""
+
+from array import array
+from collections.abc import Callable, Sequence
+from itertools import accumulate
+from typing import Any
+
+from braid import _ranks
+from braid._ref import Ref
+from braid._samples import Sample, select
+from braid.errors import InvalidArgumentError
+
+
+class IndexedDataset:
+    """The objects of a commit in the order of their paths, as a map-style data set for PyTorch's samplers.
+
+    All ranks see all samples. The arguments are those of `Dataset`.
+    """
+
+    def __init__(
+        self,
+        ref: Ref,
+        prefix: str = "",
+        *,
+        query: str | None = None,
+        transform: Callable[[Sample], Any] | None = None,
+        parallel: int = 32,
+        cached: bool = True,
+    ) -> None:
+        if parallel < 1:
+            raise InvalidArgumentError(f"parallel must be at least 1, but is {parallel}")
+        self._selection, paths = select(ref._place, prefix, query, cached, _ranks.known())
+        # Forked workers would copy a list of strings, by counting references to them.
+        self._paths = "".join(paths)
+        self._starts = array("q", accumulate(map(len, paths), initial=0))
+        self._transform = transform
+        self._parallel = parallel
+
+    @property
+    def commit(self) -> str:
+        """The id of the commit that it reads."""
+        return self._selection.commit
+
+    def __len__(self) -> int:
+        # A sampler asks for the length once the ranks are known.
+        if self._selection.unagreed and (ranks := _ranks.known()) and ranks[1] > 1:
+            _ranks.warn_of_branch(self._selection.unagreed)
+        return len(self._starts) - 1
+
+    def __getitem__(self, index: int) -> Any:
+        return self.__getitems__([index])[0]
+
+    def __getitems__(self, indexes: Sequence[int]) -> list[Any]:
+        """Reads the samples of a batch concurrently. PyTorch's loader calls this."""
+        samples = self._selection.read_paths([self._path(index) for index in indexes], self._parallel)
+        return [self._transform(sample) if self._transform else sample for sample in samples]
+
+    def _path(self, index: int) -> str:
+        count = len(self._starts) - 1
+        if not -count <= index < count:
+            raise IndexError(f"there is no sample {index} among {count}")
+        return self._paths[self._starts[index % count] : self._starts[index % count + 1]]
