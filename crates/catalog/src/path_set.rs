@@ -1,6 +1,6 @@
 //! Sets of paths that are given by the names of objects and directories.
 
-use braid_tree::{Bounds, key_after, prefix_end};
+use braid_tree::{Bounds, key_after};
 use bytes::Bytes;
 
 /// Objects and directories, as ordered intervals of paths that do not overlap.
@@ -58,7 +58,7 @@ impl PathSet {
 }
 
 fn under(prefix: &str) -> Bounds {
-    Bounds { from: Some(Bytes::copy_from_slice(prefix.as_bytes())), until: prefix_end(prefix.as_bytes()) }
+    Bounds::under(prefix.as_bytes())
 }
 
 /// Returns a key by which intervals are ordered as their ends are.

@@ -8,7 +8,6 @@ use braid_tree::Wanted;
 use braid_tree::{Bounds, Change, Pending, Usage, count_between, prefix_end, usage_between};
 use braid_types::PathPrefix;
 use braid_types::Result;
-use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt};
 
 use super::path_interval::PathInterval;
@@ -67,7 +66,7 @@ impl View {
     }
 
     async fn sum_up(&self, snapshot: &Arc<dyn Snapshot>, prefix: &[u8], measure: Measure) -> Result<Usage> {
-        let bounds = Bounds { from: Some(Bytes::copy_from_slice(prefix)), until: prefix_end(prefix) };
+        let bounds = Bounds::under(prefix);
         let mut sum = Usage::default();
         for piece in self.stack.pieces() {
             if let Some(part) = piece.within(&bounds) {
