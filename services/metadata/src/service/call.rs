@@ -1,5 +1,7 @@
 //! What every request passes: the check of its permissions, the audit log, its span, deadline, request id and retries.
 
+mod revocation;
+
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,7 +9,7 @@ use std::time::Duration;
 use braid_auth::{Freshness, Principal};
 use braid_catalog::RequestContext;
 use braid_policy::{OwnedPermission, Permission};
-use braid_types::{Code, Error, Reason, RepositoryName, RequestId};
+use braid_types::{Error, RepositoryName, RequestId};
 use braid_wire::{Call as Effect, Retries, RetryPolicy};
 use futures::future::BoxFuture;
 use futures::{FutureExt, Stream, StreamExt, TryFutureExt};
@@ -15,6 +17,7 @@ use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 use tracing::{Instrument, Span};
 
+use self::revocation::{recheck, revoked};
 use super::Service;
 use crate::admission::{Slot, Tenant};
 use crate::audit::Entry;
@@ -23,16 +26,13 @@ use crate::caller::Caller;
 use crate::deadline::Deadline;
 use crate::outcome::{interrupted, report, stopping, too_late};
 use crate::permissions::{Permissions, authorize, missing, refusal, to_look_up, user_id};
-use crate::stream::{Batches, Limits, Messages, Recheck, batches, limited};
+use crate::stream::{Batches, Limits, Messages, batches, limited};
 use crate::weight::Weigh;
 
 /// Time limit of one attempt of a caller in this process.
 const TIMEOUT: Duration = Duration::from_secs(60);
 /// The same, for a request whose work grows with the branch.
 const LONG_TIMEOUT: Duration = Duration::from_secs(15 * 60);
-
-/// Time between two checks that the caller of a waiting request still has its access.
-const RECHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The retries for a [patient](Caller::is_patient) caller.
 const PATIENCE: RetryPolicy = RetryPolicy {
@@ -66,9 +66,6 @@ impl<T: Send> Attempts for WithResponse<'_, T> {
         })
     }
 }
-
-/// Checks the permissions of one request.
-type Authorize = Box<dyn Fn(&Principal) -> Result<(), Error> + Send>;
 
 /// Creates a [`Call`] with its name and repository.
 macro_rules! call {
@@ -339,8 +336,11 @@ impl Service {
             .is_scan
             .then(|| (Arc::clone(&self.admission), tenant(&caller.principal, &request.permissions())));
         let asked = request.clone();
-        limits.recheck =
-            Some(self.recheck(caller, Box::new(move |principal| authorize(principal, &asked.permissions()))));
+        limits.recheck = Some(recheck(
+            &self.keys,
+            &caller.principal,
+            Box::new(move |principal| authorize(principal, &asked.permissions())),
+        ));
         Box::pin(async move {
             limits.reserve_memory().await?;
             let messages =
@@ -549,7 +549,7 @@ impl Service {
                 },
                 () = deadline.passed() => interrupted(call.effect, too_late()),
                 () = self.shutdown.halted.cancelled() => return Err(interrupted(call.effect, stopping())),
-                error = self.revoked(&caller.principal), if call.is_revocable => return Err(interrupted(call.effect, error)),
+                error = revoked(&self.keys, &caller.principal), if call.is_revocable => return Err(interrupted(call.effect, error)),
             };
             if !may_repeat {
                 return Err(error);
@@ -557,18 +557,6 @@ impl Service {
             let policy = if caller.is_patient { PATIENCE } else { RetryPolicy::default() };
             let new = || Retries::new(policy, Arc::clone(&self.random));
             retries.get_or_insert_with(new).after(error).await?;
-        }
-    }
-
-    /// Waits until a caller has lost its credentials or any right.
-    async fn revoked(&self, caller: &Principal) -> Error {
-        loop {
-            tokio::time::sleep(RECHECK_INTERVAL).await;
-            match self.keys.refresh(caller, Freshness::Cached).await.map_err(Error::from) {
-                Ok(current) if !current.rights.include(&caller.rights) => return rights_changed(&current),
-                Err(error) if !error.is_retryable() => return error,
-                _ => {}
-            }
         }
     }
 
@@ -586,29 +574,6 @@ impl Service {
         };
         (Call { stream_entry: Some(Arc::clone(&limits.entry)), ..call.long() }, limits)
     }
-
-    /// Returns a check that ends a stream once its caller has lost its credentials or any right. What the stream shows
-    /// was decided when it was opened, so a caller who may still open it is told to do that again.
-    fn recheck(&self, caller: &Caller, authorize: Authorize) -> Recheck {
-        let (keys, opened) = (Arc::clone(&self.keys), Arc::new(caller.principal.clone()));
-        let authorize = Arc::new(Mutex::new(authorize));
-        Box::new(move || {
-            let (keys, opened, authorize) = (Arc::clone(&keys), Arc::clone(&opened), Arc::clone(&authorize));
-            Box::pin(async move {
-                let current = keys.refresh(&opened, Freshness::Cached).await?;
-                if current.rights.include(&opened.rights) {
-                    return Ok(());
-                }
-                authorize.lock()(&current)?;
-                Err(rights_changed(&current))
-            })
-        })
-    }
-}
-
-fn rights_changed(caller: &Principal) -> Error {
-    let message = "the user's rights have changed: repeat the request";
-    Error::new(Code::Unavailable, &caller.user, message).with_reason(Reason::RightsChanged)
 }
 
 #[cfg(test)]

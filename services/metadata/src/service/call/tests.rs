@@ -1,6 +1,7 @@
 use std::future::{pending, ready};
 
 use braid_policy::Rights;
+use braid_types::Code;
 use braid_wire::GetRepository;
 use http::{HeaderMap, HeaderName, HeaderValue};
 
