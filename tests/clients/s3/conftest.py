@@ -17,8 +17,11 @@ def lake(shared_cluster):
 
 @pytest.fixture
 def fresh_lake(cluster):
-    """One that has done nothing yet, and whose data goes with it."""
-    lake = start(cluster)
+    """A server whose memory shows what one test needs.
+
+    It has no background work left from other tests, and its budget turns huge pages off on every machine.
+    """
+    lake = start(cluster, "--memory-budget", "4GiB")
     yield lake
     lake.stop()
 

@@ -3,6 +3,9 @@
 import re
 from pathlib import Path
 
+# What a transfer of any size may add to the memory of a server, in MiB.
+MOST_GROWTH = 100
+
 
 class Lake:
     """A running server with a repository `lake`, and the administrator's key."""
@@ -34,9 +37,9 @@ class Lake:
         assert self.process.stop() == 0
 
 
-def start(cluster):
+def start(cluster, *options):
     """A server with a repository `lake`."""
-    lake = Lake(cluster, cluster.up())
+    lake = Lake(cluster, cluster.up(*options))
     lake.braid("repo", "create", "lake")
     return lake
 

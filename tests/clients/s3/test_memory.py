@@ -10,12 +10,10 @@ from urllib.parse import quote, urlsplit
 import boto3
 import pytest
 from botocore.config import Config
+from servers import MOST_GROWTH
 
 LARGE_MIB = int(os.environ.get("LARGE_MIB", "512"))
 PIECE = random.Random(1).randbytes(1 << 20)
-
-# Of the server, in MiB.
-MOST_RESIDENT = 200
 
 
 class Content:
@@ -108,10 +106,11 @@ def by_rest(lake):
 
 @pytest.mark.parametrize("transfer", [by_s3, by_s3_in_parts, by_rest])
 def test_memory(fresh_lake, transfer):
-    print(f"\nfigure idle_resident {fresh_lake.resident():.1f} MiB")
+    idle = fresh_lake.resident()
+    print(f"\nfigure idle_resident {idle:.1f} MiB")
     fresh_lake.forget_most_resident()
     for done in transfer(fresh_lake):
         most = fresh_lake.most_resident()
         print(f"figure {transfer.__name__}_{done}_{LARGE_MIB}_mib_resident {most:.1f} MiB")
-        assert most < MOST_RESIDENT
+        assert most - idle < MOST_GROWTH
         fresh_lake.forget_most_resident()

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import pytest
 from clients import BUCKET, CLIENTS
+from servers import MOST_GROWTH
 
 MIB = int(os.environ.get("MIB", "100"))
 FILES = int(os.environ.get("FILES", "5000"))
@@ -59,15 +60,16 @@ def test_write_list_read_delete(client, lake, tmp_path):
     assert client.list(root) == []
 
 
-def test_multipart(client, lake, large, tmp_path):
-    key = f"main/{client.name}/large"
-    before = lake.resident()
-    lake.forget_most_resident()
+@pytest.mark.parametrize("name", CLIENTS)
+def test_multipart(name, fresh_lake, large, tmp_path):
+    client, key = CLIENTS[name](fresh_lake, tmp_path), "main/large"
+    before = fresh_lake.resident()
+    fresh_lake.forget_most_resident()
     client.put(key, large)
     client.get(key, tmp_path / "in")
     assert digest(tmp_path / "in") == digest(large)
-    client.delete(f"main/{client.name}/large")
-    assert lake.most_resident() - before < 100, "MiB; the data passes, and is not kept"
+    client.delete(key)
+    assert fresh_lake.most_resident() - before < MOST_GROWTH, "MiB; the data passes, and is not kept"
 
 
 def test_server_side_copy(client, lake, large, tmp_path):
