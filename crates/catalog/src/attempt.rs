@@ -76,7 +76,12 @@ pub(crate) async fn finish(txn: Box<dyn Transaction>, subject: &str) -> Result<A
 /// # Errors
 /// Same as [`finish`].
 pub(crate) async fn finish_at(txn: Box<dyn Transaction>, subject: &str) -> Result<Attempt<Timestamp>> {
-    match txn.commit().await {
+    attempt_of(txn.commit().await, subject)
+}
+
+/// Converts the outcome of a commit, with the errors of [`finish`].
+pub(crate) fn attempt_of(outcome: Outcome, subject: &str) -> Result<Attempt<Timestamp>> {
+    match outcome {
         Outcome::Committed(at) => Ok(Attempt::Done(at)),
         Outcome::Conflict(conflict) => Ok(Attempt::LostRace(conflict.into())),
         Outcome::Refused(error) => Err(error.into()),

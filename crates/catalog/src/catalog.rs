@@ -1,5 +1,6 @@
 //! The public API of the crate.
 
+mod directories;
 mod files;
 mod heads;
 mod objects;
@@ -13,6 +14,7 @@ use crate::context::{Components, Context, Settings};
 use crate::expected::Expected;
 use crate::operation::heads::queue::BranchQueues;
 use crate::operation::staging::stage::GroupCommits;
+use crate::operation::structure::queue::StructureQueues;
 use crate::restriction::ChangeGuard;
 
 /// All operations on repositories, refs and objects. Cheap to clone.
@@ -26,6 +28,8 @@ pub struct Catalog {
     pub(crate) heads: BranchQueues,
     /// Queues of changes to staged entries.
     staging: GroupCommits,
+    /// Queues of changes to whole directories.
+    structure: Arc<StructureQueues>,
 }
 
 impl Catalog {
@@ -34,7 +38,8 @@ impl Catalog {
         let context = Context::new(components, settings);
         let heads = BranchQueues::new(context.clone());
         let staging = GroupCommits::new(context.clone());
-        Self { context, heads, staging }
+        let structure = Arc::new(StructureQueues::new(context.clone()));
+        Self { context, heads, staging, structure }
     }
 
     /// Returns a catalog whose changes of refs are held to the limits of `guard`.

@@ -2,6 +2,7 @@
 
 use std::borrow::Cow;
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use braid_files::FileStore;
@@ -17,6 +18,7 @@ use braid_types::{
     Clock, Code, Commit, CommitId, Error, Random, RangeId, RepositoryId, RepositoryName, Result,
     StagingToken, Time,
 };
+use bytes::Bytes;
 use parking_lot::Mutex;
 
 use crate::branch_address::BranchAddress;
@@ -34,8 +36,8 @@ use crate::storage::{Folder, Storage};
 use crate::table_store::TableStore;
 use crate::tails::Tails;
 
-/// Number of lanes in a branch's fence. A few are enough: each node batches its writes to a branch into one
-/// transaction, and a seal or structural change must lock every lane.
+/// Number of lanes with which a branch's fence begins. A seal or structural change must lock every lane, so there are
+/// [more](crate::branch_lanes) only while many processes write.
 const BRANCH_LANES: u16 = 8;
 
 /// Format version of new repositories.
@@ -90,6 +92,10 @@ pub struct Settings {
     pub small_directory: usize,
     /// Number of uncommitted layers above which a branch is folded without a commit.
     pub fold_layers: usize,
+    /// Time for which moves and deletions of directories wait for the fold of a branch that has no room for more layers.
+    pub fold_wait: Duration,
+    /// Number of lanes up to which a branch's fence grows. Each process that writes to the branch needs two.
+    pub most_lanes: u16,
     /// Approximate number of staged entries in one layer at which a branch is folded without a commit.
     pub fold_entries: u64,
     /// Maximum number of a tree's entries that such a fold rewrites. If it would be more, the staged entries become a delta.
@@ -172,6 +178,8 @@ impl Default for Settings {
             commit_job_wait: Duration::from_secs(14 * 60),
             small_directory: 32,
             fold_layers: 8,
+            fold_wait: Duration::from_secs(5),
+            most_lanes: 512,
             fold_entries: 100_000,
             flatten_entries: 400_000,
             // At each boundary between parts, about 10,000 entries are built into ranges twice.
@@ -206,6 +214,10 @@ pub struct Context {
     pub(crate) parts: Components,
     pub(crate) settings: Arc<Settings>,
     lanes: Cache<[u8; 16], LanePool>,
+    /// This process's pool for the open layer that it last wrote on each branch.
+    pub(crate) branch_pools: Cache<BranchAddress, Arc<Mutex<(OpenLayer, LanePool)>>>,
+    /// The keys of staged paths over which this process has lost a race while it only read them.
+    pub(crate) contended_reads: Cache<Bytes, ()>,
     commits: Cache<(RepositoryId, CommitId), Arc<Commit>>,
     pub(crate) packs: PackCache,
     pub(crate) tails: Tails,
@@ -218,6 +230,8 @@ pub struct Context {
     pub(crate) confirmed_time: Arc<Mutex<Option<Time>>>,
     pub(crate) role_lease: Arc<RoleLease>,
     pub(crate) namespace_leases: NamespaceLeases,
+    /// Whether the store is known to have data format 4, so that no earlier release uses it.
+    pub(crate) has_newest_format: Arc<AtomicBool>,
     hints: Hints,
     holder: Holder,
     pool: Pool,
@@ -238,6 +252,8 @@ impl Context {
         let idle = Duration::from_secs(600);
         Self {
             lanes: CacheBuilder::new(10_000).time_to_idle(idle).build(),
+            branch_pools: CacheBuilder::new(10_000).time_to_idle(idle).build(),
+            contended_reads: Cache::new(1_000),
             commits: Cache::new(settings.cached_commits),
             packs: PackCache::default(),
             tails: Tails::default(),
@@ -260,6 +276,7 @@ impl Context {
                 settings.owner_lease,
             ),
             holder: Holder::random(&*parts.random),
+            has_newest_format: Arc::default(),
             hints: Hints::new(settings.fold_layers),
             pool: match settings.compute_threads {
                 0 => Pool::inline(),
@@ -334,15 +351,24 @@ impl Context {
 
     /// Creates an open layer.
     pub(crate) fn fresh_layer(&self) -> OpenLayer {
-        let lanes = self.parts.kv.lanes().min(BRANCH_LANES);
-        OpenLayer { token: StagingToken::random(self.random()), lanes }
+        OpenLayer { token: StagingToken::random(self.random()), lanes: self.fewest_lanes() }
     }
 
-    /// Returns this process's pool of a fence's lanes. `owner` is the staging token or repository that the
-    /// fence guards.
+    /// Returns the number of lanes of a new branch.
+    pub(crate) fn fewest_lanes(&self) -> u16 {
+        self.parts.kv.lanes().min(BRANCH_LANES)
+    }
+
+    /// Returns this process's pool of the lanes of a repository's fence. `owner` is the repository's id.
     pub(crate) fn lanes(&self, owner: &[u8; 16], lanes: u16) -> LanePool {
         let first = || u16::from_be_bytes(self.random().bytes());
         self.lanes.get_with(owner, || LanePool::new(lanes, first()))
+    }
+
+    /// Moves to other lanes of a repository's fence after a lost race, since another process may have the same.
+    pub(crate) fn change_lanes(&self, repository: &RepositoryRecord) {
+        self.lanes(repository.id.as_bytes(), repository.fence_lanes)
+            .move_to(u16::from_be_bytes(self.random().bytes()) & !1);
     }
 
     /// Returns this process's identity as a lease holder.

@@ -13,7 +13,7 @@ use braid_types::{BranchName, RefExpression, RepositoryId, RepositoryName, Time,
 use bytes::Bytes;
 
 use crate::branch_address::BranchAddress;
-use crate::fold_queue::FoldQueue;
+use crate::fold_queue::{FoldQueue, Urgency};
 use crate::record::{self, BranchRecord, OpenLayer, RepositoryRecord, staged};
 use crate::view::{FIRST_PAGE, Stack};
 
@@ -106,7 +106,7 @@ impl Hints {
         self.lost.get(at).is_some_and(|lost| now < lost.plus(CONTENDED))
     }
 
-    /// Queues a branch for folding if it has many layers.
+    /// Queues a branch for folding if it has many layers, in case the process that added them does not fold it.
     pub(crate) fn note_layers(
         &self,
         repository: &RepositoryRecord,
@@ -114,7 +114,11 @@ impl Hints {
         record: &BranchRecord,
     ) {
         if record.has_many_layers(self.fold_layers) {
-            self.fold_queue.note(&BranchAddress::new(&repository.name, branch));
+            self.fold_queue.note_layers(
+                &BranchAddress::new(&repository.name, branch),
+                record,
+                Urgency::Eventually,
+            );
         }
     }
 
@@ -154,7 +158,9 @@ impl Hint {
     /// Returns the scans with which a listing of a directory begins.
     pub(crate) fn first_pages(&self, directory: &[u8]) -> impl Iterator<Item = (KeyRange, usize)> + use<> {
         let layers = self.stack.trace(directory).staged.into_iter();
-        layers.map(|(token, from)| (staged::range_between(&token, &from, None), FIRST_PAGE))
+        layers.map(|(token, from)| {
+            (staged::range_between(&token, &from, braid_tree::prefix_end(&from).as_deref()), FIRST_PAGE)
+        })
     }
 
     /// Returns the keys under which a path may be staged.

@@ -7,6 +7,7 @@
 mod attempt;
 mod backup_list;
 mod branch_address;
+mod branch_lanes;
 mod branch_state;
 mod catalog;
 mod checked_lease;
@@ -25,6 +26,7 @@ mod file_rules;
 mod fold_queue;
 mod gc_guards;
 mod graph;
+mod group_queue;
 mod hints;
 mod hook_files;
 mod lease;

@@ -4,20 +4,21 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_kv::{KeyRange, KvError, ScanOptions, Snapshot};
+use braid_kv::{KeyRange, KvError, ScanOptions, Snapshot, Timestamp};
 use bytes::Bytes;
 
 use crate::view::Reads;
 
 /// A snapshot with changed rows on top of it. Rows cannot be deleted.
+#[derive(Clone)]
 pub(crate) struct SnapshotOverlay {
     snapshot: Arc<dyn Snapshot>,
-    rows: BTreeMap<Bytes, Bytes>,
+    rows: Arc<BTreeMap<Bytes, Bytes>>,
 }
 
 impl SnapshotOverlay {
     pub(crate) fn new(snapshot: Arc<dyn Snapshot>) -> Self {
-        Self { snapshot, rows: BTreeMap::new() }
+        Self { snapshot, rows: Arc::default() }
     }
 
     /// Returns the underlying snapshot.
@@ -27,8 +28,40 @@ impl SnapshotOverlay {
 
     /// Puts a row, replacing any previous value.
     pub(crate) fn put(&mut self, key: Bytes, value: Bytes) {
-        self.rows.insert(key, value);
+        Arc::make_mut(&mut self.rows).insert(key, value);
     }
+
+    /// Returns the present state as a snapshot for cursors. While that lives, the next put copies the rows.
+    pub(crate) fn frozen(&self) -> Arc<dyn Snapshot> {
+        Arc::new(Frozen(self.clone()))
+    }
+}
+
+struct Frozen(SnapshotOverlay);
+
+#[boxed]
+impl Snapshot for Frozen {
+    fn timestamp(&self) -> Timestamp {
+        self.0.snapshot.timestamp()
+    }
+
+    fn is_remote(&self) -> bool {
+        self.0.snapshot.is_remote()
+    }
+
+    async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError> {
+        self.0.get(key).await
+    }
+
+    async fn get_many(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, KvError> {
+        self.0.get_many(keys).await
+    }
+
+    async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError> {
+        self.0.scan(range, options).await
+    }
+
+    fn pin(&self) {}
 }
 
 #[boxed]
@@ -48,7 +81,8 @@ impl Reads for SnapshotOverlay {
 
     async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError> {
         let below = self.snapshot.scan(range, options).await?;
-        let own: Vec<_> = self.rows.iter().filter(|(key, _)| range.contains(key)).collect();
+        let own: Vec<_> =
+            self.rows.range(range.start.clone()..).take_while(|(key, _)| range.contains(key)).collect();
         if own.is_empty() {
             return Ok(below);
         }

@@ -100,9 +100,19 @@ impl View {
 
     /// Returns a cursor over all visible entries, in path order.
     pub(crate) fn cursor(&self, snapshot: &Arc<dyn Snapshot>) -> Box<dyn Cursor> {
+        self.cursor_under(snapshot, &[])
+    }
+
+    /// Like [`cursor`](Self::cursor), but may leave out the entries that are not under `prefix`. It reads no staged rows of
+    /// those, and so does not wait for their writers.
+    pub(crate) fn cursor_under(&self, snapshot: &Arc<dyn Snapshot>, prefix: &[u8]) -> Box<dyn Cursor> {
         if self.stack.is_plain_tree() {
             return Box::new(TreeCursor::new(Arc::clone(&self.ranges), self.stack.base));
         }
-        Box::new(Composed::new(Arc::clone(snapshot), Arc::clone(&self.ranges), self.stack.pieces()))
+        Box::new(Composed::new(
+            Arc::clone(snapshot),
+            Arc::clone(&self.ranges),
+            self.stack.pieces_under(prefix),
+        ))
     }
 }

@@ -19,11 +19,12 @@ mod request;
 use std::ops::{Deref, DerefMut};
 use std::sync::Arc;
 
-use braid_kv::{Mode, Prefetch, Snapshot, Transaction};
+use braid_kv::{Mode, Outcome, Prefetch, Snapshot, Transaction};
 use braid_types::{Code, Error, RepositoryName, Result};
+use bytes::Bytes;
 use futures::future::BoxFuture;
 
-use crate::attempt::{Attempt, finish, retry};
+use crate::attempt::{Attempt, attempt_of, retry};
 use crate::context::Context;
 use crate::load::load_writable;
 use crate::record::RepositoryRecord;
@@ -144,10 +145,17 @@ impl Write {
         Ok((Self { txn, lease: self.lease }, snapshot))
     }
 
-    /// Commits, with the errors of [`finish`].
+    /// Commits, with the errors of [`finish`](crate::attempt::finish).
     pub(crate) async fn finish(self, subject: &str) -> Result<Attempt<()>> {
+        Ok(self.finish_with_conflict(subject).await?.0)
+    }
+
+    /// Like [`finish`](Self::finish), and after a lost race also returns a key that it was about.
+    pub(crate) async fn finish_with_conflict(self, subject: &str) -> Result<(Attempt<()>, Option<Bytes>)> {
         self.lease.check().await?;
-        let attempt = finish(self.txn, subject).await?;
+        let outcome = self.txn.commit().await;
+        let key = if let Outcome::Conflict(conflict) = &outcome { Some(conflict.key.clone()) } else { None };
+        let attempt = attempt_of(outcome, subject)?.map(drop);
         // The process may have been paused during the commit, for longer than a take-over waits.
         if attempt.is_done()
             && let Err(error) = self.lease.check().await
@@ -155,7 +163,7 @@ impl Write {
             let message = format!("outcome unknown for '{subject}': {error}");
             return Err(Error::new(Code::OutcomeUnknown, subject, message));
         }
-        Ok(attempt)
+        Ok((attempt, key))
     }
 
     #[cfg(test)]

@@ -61,7 +61,8 @@ pub enum FenceError {
 
 impl Fence {
     /// Returns the fence with `lanes` lanes under `prefix`. For a new fence, use
-    /// [`Kv::lanes`](crate::Kv::lanes). The number must stay the same for the life of the fence.
+    /// [`Kv::lanes`](crate::Kv::lanes). The number must never fall. It may rise only by a transaction that conflicts
+    /// with every holder that knows the lower number.
     ///
     /// # Panics
     /// If `lanes` is 0.
@@ -196,6 +197,11 @@ impl Held {
     /// Returns the count of numbers assigned by all lanes.
     pub fn numbers_given(&self) -> u64 {
         self.stripes.iter().map(|stripe| stripe.next).sum()
+    }
+
+    /// Returns the count of lanes that have assigned a number.
+    pub fn lanes_used(&self) -> usize {
+        self.stripes.iter().filter(|stripe| stripe.next > 0).count()
     }
 
     /// Assigns `count` numbers of a lane, starting at [`Pass::number`], to the transaction that holds the

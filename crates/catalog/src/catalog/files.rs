@@ -1,5 +1,7 @@
 //! Operations under the [rules of a file system](crate::file_rules).
 
+use std::sync::Arc;
+
 use braid_boxed::boxed;
 use braid_types::{BranchName, RepositoryName, Result};
 
@@ -26,13 +28,13 @@ impl Catalog {
         by: &RequestContext,
     ) -> Result<bool> {
         let at = BranchAddress::new(&repository.name, branch);
-        let job = Job::on_files(at, repository.id, change.clone(), link, by)?;
+        let job = Job::on_files(at.clone(), repository.id, change.clone(), link, by)?;
         let request = by.with_fingerprint(job.fingerprint());
         let existed = match self.staging.run_job(job).await?.first() {
             Some(applied) => *applied != Applied::Missing,
             None => {
-                let change = ChangeFiles::new(repository.id, branch, change);
-                Box::pin(self.restructure(&repository.name, branch, &request, &change)).await?
+                let change = ChangeFiles::new(repository.id, branch.clone(), change.clone());
+                self.structure.run(&at, &request, Arc::new(change)).await?
             }
         };
         if change.operation.names().iter().any(|name| is_hook_path(&name.prefix())) {

@@ -17,6 +17,8 @@ const WHAT: &str = "branch record";
 const STAGED_ONLY: u8 = 1;
 const STRUCTURAL: u8 = 2;
 const WITH_DELTAS: u8 = 3;
+/// The format of a branch with a shared path, whatever its layers.
+const WITH_SHARED_PATHS: u8 = 4;
 
 /// A branch: its head, and the layers of uncommitted change above it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -34,10 +36,22 @@ pub struct BranchRecord {
     pub last_layer: u64,
     /// The layer that takes writes.
     pub open: OpenLayer,
+    /// The paths that many transactions have read at once since that layer was opened.
+    pub(crate) hot_paths: Vec<HotPath>,
     /// Whether it is listed only on request.
     pub hidden: bool,
     /// Recorded only for callers whose permissions depend on it.
     pub origin: Option<BranchOrigin>,
+}
+
+/// A path that is or was shared among the transactions that read it.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub(crate) struct HotPath {
+    #[prost(bytes = "bytes", tag = "1")]
+    pub(crate) path: Bytes,
+    /// Whether it changes only under the exclusive fence, so that its readers need no lock.
+    #[prost(bool, tag = "2")]
+    pub(crate) is_shared: bool,
 }
 
 /// How a branch was created.
@@ -93,6 +107,8 @@ struct StoredBranch {
     open_lanes: u32,
     #[prost(uint64, tag = "7")]
     last_layer: u64,
+    #[prost(message, repeated, tag = "8")]
+    hot_paths: Vec<HotPath>,
     #[prost(bool, tag = "16")]
     hidden: bool,
     #[prost(message, optional, tag = "17")]
@@ -116,6 +132,11 @@ impl BranchRecord {
             || self.sealed.iter().filter(|sealed| !sealed.layer.is_delta()).count() > most
     }
 
+    /// Returns whether a path is [shared](HotPath::is_shared).
+    pub(crate) fn shares(&self, path: &[u8]) -> bool {
+        self.hot_paths.iter().any(|hot| hot.is_shared && hot.path == path)
+    }
+
     pub(crate) fn has_deltas(&self) -> bool {
         self.sealed.iter().any(|sealed| sealed.layer.is_delta())
     }
@@ -126,7 +147,10 @@ impl BranchRecord {
             Layer::Moved { .. } | Layer::Erased(_) | Layer::Grafted { .. } => STRUCTURAL,
             Layer::Delta { .. } => WITH_DELTAS,
         };
-        let format = self.sealed.iter().map(format_of).max().unwrap_or(STAGED_ONLY);
+        let format = match self.hot_paths.iter().any(|hot| hot.is_shared) {
+            true => WITH_SHARED_PATHS,
+            false => self.sealed.iter().map(format_of).max().unwrap_or(STAGED_ONLY),
+        };
         let stored = StoredBranch {
             incarnation: self.incarnation.as_bytes().to_vec(),
             head: self.head.as_bytes().to_vec(),
@@ -135,6 +159,7 @@ impl BranchRecord {
             open_token: self.open.token.as_bytes().to_vec(),
             open_lanes: u32::from(self.open.lanes),
             last_layer: self.last_layer,
+            hot_paths: self.hot_paths.clone(),
             hidden: self.hidden,
             origin: self.origin.clone(),
         };
@@ -142,7 +167,7 @@ impl BranchRecord {
     }
 
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self> {
-        let stored: StoredBranch = value::decode_up_to(WITH_DELTAS, bytes, WHAT)?;
+        let stored: StoredBranch = value::decode_up_to(WITH_SHARED_PATHS, bytes, WHAT)?;
         let lanes = u16::try_from(stored.open_lanes).ok().filter(|&lanes| lanes > 0);
         let incarnation = Incarnation::from_slice(&stored.incarnation);
         Ok(Self {
@@ -156,6 +181,7 @@ impl BranchRecord {
                 lanes: lanes.ok_or_else(|| value::corrupt(WHAT, "its fence has no lanes"))?,
             },
             last_layer: stored.last_layer,
+            hot_paths: stored.hot_paths,
             hidden: stored.hidden,
             origin: stored.origin,
         })

@@ -42,6 +42,9 @@ fn branch() -> impl Strategy<Value = BranchRecord> {
     (id16(), any::<[u8; 32]>(), tree, layers, id16(), 1u16..).prop_map(
         |(incarnation, head, base, sealed, token, lanes)| BranchRecord {
             last_layer: u64::from(lanes),
+            hot_paths: (0..lanes % 3)
+                .map(|at| branch::HotPath { path: at.to_string().into(), is_shared: at == 0 })
+                .collect(),
             incarnation: Incarnation::from_bytes(incarnation),
             head: CommitId::from_bytes(head),
             base,
@@ -283,6 +286,7 @@ fn branches_with_staged_layers_alone_are_stored_as_they_always_were() {
     let layer = Layer::Staged(StagingToken::from_bytes([5; 16]));
     let mut record = BranchRecord {
         last_layer: 0,
+        hot_paths: Vec::new(),
         incarnation: Incarnation::from_bytes([1; 16]),
         head: CommitId::from_bytes([2; 32]),
         base: Some(MetarangeId::from_bytes([3; 32])),
@@ -299,11 +303,13 @@ fn branches_with_staged_layers_alone_are_stored_as_they_always_were() {
     record.sealed[0].layer =
         Layer::Delta { tree: MetarangeId::from_bytes([8; 32]), oldest: record.sealed[0].id };
     assert_eq!(record.encode()[0], 3, "so does one that lacks deltas");
+    record.hot_paths.push(branch::HotPath { path: "a".into(), is_shared: true });
+    assert_eq!(record.encode()[0], 4, "and one that would write a shared path");
 }
 
 #[test]
 fn values_of_a_newer_format_are_refused_by_name() {
-    let error = BranchRecord::decode(&[4, 0]).unwrap_err();
+    let error = BranchRecord::decode(&[5, 0]).unwrap_err();
     assert_eq!(error.code(), Code::UnsupportedFormat);
     assert_eq!(BranchRecord::decode(&[]).unwrap_err().code(), Code::Corrupt);
     assert_eq!(staged::decode(&Bytes::from_static(&[9])).unwrap_err().code(), Code::UnsupportedFormat);

@@ -56,7 +56,8 @@ async fn a_sealer_gets_its_turn_at_once_among_64_busy_writers_of_two_nodes() {
     let lake = Arc::new(Lake::new().await);
     lake.branch("side", "main").await;
     let lanes = u64::from(lake.record_of("main").await.open.lanes);
-    let nodes = [lake.world.catalog(), lake.world.catalog()];
+    // The fence does not grow, so that only the sealer takes locks.
+    let nodes = [(); 2].map(|()| lake.restarted_with(|settings| settings.most_lanes = 1).catalog);
     let written = (0..WRITERS).map(|_| AtomicU64::new(0)).collect();
     let writers = Arc::new(Writers { stop: AtomicBool::new(false), written, wrote: Notify::new() });
     let busy: Vec<_> = (0..WRITERS)

@@ -190,7 +190,7 @@ async fn transactions_over_the_same_branches_in_any_order_all_end() {
 /// All lanes of a branch.
 async fn all_lanes(lake: &Lake, name: &str) -> Vec<braid_kv::LaneGuard> {
     let open = lake.record_of(name).await.open;
-    let lanes = lake.catalog.lanes(open.token.as_bytes(), open.lanes);
+    let lanes = lake.catalog.branch_lanes(&BranchAddress::new(&repo(), &branch(name)), open);
     futures::future::join_all((0..open.lanes).map(|_| lanes.acquire())).await
 }
 

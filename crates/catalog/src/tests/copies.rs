@@ -9,7 +9,7 @@ use super::lake::*;
 use crate::*;
 
 /// A copy from `source` at a reference, or on the branch of the copy if it is empty.
-fn copy(reference: &str, source: &str, to: &str) -> StagedOperation {
+pub(super) fn copy(reference: &str, source: &str, to: &str) -> StagedOperation {
     let reference = Some(reference).filter(|text| !text.is_empty()).map(expr);
     StagedOperation::Copy {
         source: CopySource { reference, path: path(source) },

@@ -237,3 +237,20 @@ async fn a_tree_is_counted_without_its_markers() {
         assert_eq!(counts, FileCounts { files, directories, bytes: 2 * files }, "{path}");
     }
 }
+
+#[tokio::test]
+async fn directories_that_leave_a_parent_in_one_transaction_leave_its_marker() {
+    let lake = Lake::new().await;
+    lake.stage("main", &[put("p/a/1", "1"), put("p/b/1", "1")]).await.unwrap();
+    let (repository, main) = (lake.catalog.repository(&repo()).await.unwrap(), branch("main"));
+    lake.commits();
+    let each = [rename("p/a", "q", RenameMode::IntoDirectory), remove("p/b", true), remove("p/a", true)].map(
+        async |operation| {
+            let change = FileChange { operation, marker: entry("marker"), guard: None };
+            lake.catalog.change_files(&repository, &main, &change, None, &lake.by()).await.unwrap()
+        },
+    );
+    assert_eq!(tokio::task::unconstrained(futures::future::join_all(each)).await, [true, true, false]);
+    assert_eq!(lake.commits(), 1);
+    assert_eq!(lake.paths().await, "p/ q/1");
+}

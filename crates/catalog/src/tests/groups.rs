@@ -17,7 +17,8 @@ impl Lake {
         tokio::task::unconstrained(each).await
     }
 
-    fn commits(&self) -> u64 {
+    /// Returns the number of transactions since the last call.
+    pub(super) fn commits(&self) -> u64 {
         self.world.counters.commits.swap(0, Ordering::Relaxed)
     }
 }

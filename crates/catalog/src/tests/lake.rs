@@ -125,6 +125,14 @@ impl Lake {
         Catalog::new(parts, (*self.catalog.settings).clone())
     }
 
+    /// Another process on the same stores, with some settings changed.
+    pub(super) fn restarted_with(&self, change: impl FnOnce(&mut Settings)) -> Self {
+        let Self { catalog, world } = self.restarted();
+        let mut settings = (*catalog.settings).clone();
+        change(&mut settings);
+        Self { catalog: Catalog::new(catalog.parts.clone(), settings), world }
+    }
+
     pub(super) fn by(&self) -> RequestContext {
         RequestContext {
             principal: "tester".into(),

@@ -56,6 +56,8 @@ pub(super) struct World {
     pub(super) short_walk: u32,
     /// Whether catalogs first try without locks.
     pub(super) is_optimistic: bool,
+    /// Time that a commit takes to reach the store, so that transactions overlap.
+    pub(super) commit_delay: Duration,
 }
 
 type Interruption = Box<dyn FnOnce() -> BoxFuture<'static, ()> + Send>;
@@ -79,6 +81,8 @@ pub(super) struct Counters {
     pub(super) ranges: AtomicU64,
     pub(super) puts: AtomicU64,
     pub(super) commits: AtomicU64,
+    /// The commits that lost a race.
+    pub(super) conflicts: AtomicU64,
     /// Rows that scans returned.
     pub(super) rows: AtomicU64,
     /// Pessimistic transactions that began, and the keys that they held.
@@ -135,6 +139,10 @@ fn dead() -> KvError {
 
 impl World {
     pub(super) async fn new() -> Self {
+        Self::on(Backend::chosen()).await
+    }
+
+    pub(super) async fn on(backend: Backend) -> Self {
         let clock = Arc::new(ManualClock::at(Time::from_seconds(1_700_000_000)));
         let fuse = Arc::new(Fuse { left: AtomicI64::new(i64::MAX / 2) });
         let counters = Arc::new(Counters::default());
@@ -149,7 +157,7 @@ impl World {
             counters: Arc::clone(&counters),
         };
         Self {
-            kv: Backend::chosen().open(clock.clone()).await,
+            kv: backend.open(clock.clone()).await,
             ranges: Arc::new(ranges),
             clock,
             fuse,
@@ -169,6 +177,7 @@ impl World {
             import_beat: Duration::from_secs(3600),
             short_walk: Settings::default().short_walk,
             is_optimistic: true,
+            commit_delay: Duration::ZERO,
         }
     }
 
@@ -246,6 +255,7 @@ impl World {
             clock_namespace: Some("mem://".to_owned()),
             attempts: 400,
             has_owners: false,
+            fold_wait: Duration::ZERO,
             small_directory: self.small_directory,
             part_entries: self.part_entries,
             part_bytes: self.part_bytes,
@@ -453,6 +463,9 @@ impl Transaction for TestTransaction {
         if let Some(interruption) = interruption {
             interruption().await;
         }
+        if !self.world.commit_delay.is_zero() {
+            tokio::time::sleep(self.world.commit_delay).await;
+        }
         let delayed = std::mem::take(&mut *self.world.delay.lock());
         match delayed {
             Delay::None => {}
@@ -466,6 +479,10 @@ impl Transaction for TestTransaction {
         match self.world.fuse.burn() {
             Step::Alive => {
                 let outcome = self.inner.commit().await;
+                self.world
+                    .counters
+                    .conflicts
+                    .fetch_add(u64::from(matches!(outcome, Outcome::Conflict(_))), Ordering::Relaxed);
                 let is_lost = |left: u64| left.checked_sub(1);
                 let lost = matches!(outcome, Outcome::Committed(_))
                     && self

@@ -35,7 +35,7 @@ impl View {
             }
             let mut looks = Vec::with_capacity(next.len());
             for name in std::mem::take(&mut next) {
-                let mut cursor = self.cursor(snapshot);
+                let mut cursor = self.cursor_under(snapshot, name.prefix().as_bytes());
                 looks.push(async move {
                     first_under(&mut *cursor, &name.prefix()).await.map(|first| (name, first.is_some()))
                 });

@@ -171,10 +171,10 @@ impl LayerInterval {
     }
 }
 
-/// Partitions all paths into ordered intervals, given layers (newest first) over a tree. Each structural
+/// Partitions the paths under `prefix` into ordered intervals, given layers (newest first) over a tree. Each structural
 /// layer adds at most four intervals.
-pub(super) fn cut(layers: &[Layer], base: TreeId) -> Vec<PathInterval> {
-    let mut live = vec![Live::everything()];
+pub(super) fn cut(layers: &[Layer], base: TreeId, prefix: &[u8]) -> Vec<PathInterval> {
+    let mut live = vec![Live::all_under(prefix)];
     let mut ended = Vec::new();
     for layer in layers {
         match layer {
@@ -217,9 +217,16 @@ struct Live {
 }
 
 impl Live {
-    fn everything() -> Self {
-        let (at, lo, here) = (Bytes::new(), Bytes::new(), Bytes::new());
-        Self { at, lo, hi: None, staged: Vec::new(), deltas: Vec::new(), here }
+    fn all_under(prefix: &[u8]) -> Self {
+        let here = Bytes::copy_from_slice(prefix);
+        Self { at: here.clone(), lo: Bytes::new(), hi: None, staged: Vec::new(), deltas: Vec::new(), here }
+    }
+
+    /// Returns whether any of its paths is under `prefix` in this layer.
+    fn overlaps(&self, prefix: &[u8]) -> bool {
+        let Some(inner) = prefix.strip_prefix(&self.here[..]) else { return self.here.starts_with(prefix) };
+        (&self.lo[..] < inner || self.lo.starts_with(inner))
+            && self.hi.as_ref().is_none_or(|hi| inner < &hi[..])
     }
 
     fn pass(&mut self, token: StagingToken) {
@@ -237,14 +244,12 @@ impl Live {
         PathInterval { at, lo, hi, staged, deltas, bottom: tree.map(|tree| (tree, here)) }
     }
 
-    /// Splits it into the part under `prefix` in this layer, and the parts before and after that.
+    /// Splits it into the part under `prefix` in this layer, which it must overlap, and the parts before and after that.
     fn split(self, prefix: &[u8]) -> (Option<Self>, Vec<Self>) {
         if self.here.starts_with(prefix) {
             return (Some(self), Vec::new());
         }
-        let Some(inner) = prefix.strip_prefix(&self.here[..]).map(Bytes::copy_from_slice) else {
-            return (None, vec![self]);
-        };
+        let inner = Bytes::copy_from_slice(&prefix[self.here.len()..]);
         let end = prefix_end(&inner);
         let before = self.clipped(&[], Some(&inner));
         let after = end.as_ref().and_then(|end| self.clipped(end, None));
@@ -280,7 +285,8 @@ impl Live {
 /// Removes and returns the parts under `prefix` in the current layer.
 fn extract(live: &mut Vec<Live>, prefix: &[u8]) -> Vec<Live> {
     let mut inside = Vec::new();
-    for piece in std::mem::take(live) {
+    let overlapping: Vec<_> = live.extract_if(.., |piece| piece.overlaps(prefix)).collect();
+    for piece in overlapping {
         let (within, outside) = piece.split(prefix);
         inside.extend(within);
         live.extend(outside);

@@ -120,7 +120,12 @@ impl Stack {
 
     /// Partitions all paths into ordered intervals.
     pub(crate) fn pieces(&self) -> Vec<PathInterval> {
-        path_interval::cut(&self.layers, self.base)
+        self.pieces_under(&[])
+    }
+
+    /// Partitions the paths under a prefix into ordered intervals.
+    pub(crate) fn pieces_under(&self, prefix: &[u8]) -> Vec<PathInterval> {
+        path_interval::cut(&self.layers, self.base, prefix)
     }
 }
 

@@ -170,11 +170,18 @@ impl World {
         Self { view, snapshot: kv.snapshot().await.unwrap(), base, expected, format, pool }
     }
 
-    async fn list(&self, prefix: &str, delimiter: &str, after: &str, limit: usize) -> Vec<String> {
+    async fn list(
+        &self,
+        prefix: &str,
+        delimiter: &str,
+        after: &str,
+        limit: usize,
+        under: &str,
+    ) -> Vec<String> {
         let text = |text: &str| (!text.is_empty()).then(|| Bytes::copy_from_slice(text.as_bytes()));
         let (prefix, delimiter) = (Bytes::copy_from_slice(prefix.as_bytes()), text(delimiter));
         let mut query = ListQuery { prefix, delimiter, after: text(after), limit };
-        let (mut cursor, mut listed) = (self.view.cursor(&self.snapshot), Vec::new());
+        let (mut cursor, mut listed) = (self.view.cursor_under(&self.snapshot, under.as_bytes()), Vec::new());
         loop {
             let page = list_page(&mut *cursor, &query).await.unwrap();
             for item in page.items.into_vec() {
@@ -237,7 +244,12 @@ async fn check(base: Content, steps: Vec<Step>, from: String) {
         assert_eq!(usage, wanted, "how much is under {prefix:?}");
         for delimiter in ["", "/", "b"] {
             for (after, limit) in [("", 100), ("", 1), (&from[..], 3)] {
-                let listed = world.list(prefix, delimiter, after, limit).await;
+                let listed = world.list(prefix, delimiter, after, limit, "").await;
+                assert_eq!(
+                    world.list(prefix, delimiter, after, limit, prefix).await,
+                    listed,
+                    "under {prefix:?}"
+                );
                 assert_eq!(
                     listed,
                     world.listed(prefix, delimiter, after),

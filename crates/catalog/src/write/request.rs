@@ -43,6 +43,11 @@ impl Request<'_> {
         self.by
     }
 
+    /// Returns the hash of the request's content.
+    pub(crate) fn fingerprint(&self) -> [u8; 32] {
+        self.fingerprint
+    }
+
     /// Returns the stored result, if this request has already completed.
     ///
     /// # Errors

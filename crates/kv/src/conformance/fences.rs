@@ -216,10 +216,7 @@ async fn write_until_sealed(kv: Arc<dyn Kv>, lanes: LanePool, writer: usize) -> 
                 drop(lane);
                 lane = lanes.acquire().await;
             }
-            Outcome::Conflict(_) => {
-                lane.move_on();
-                tokio::task::yield_now().await;
-            }
+            Outcome::Conflict(_) => tokio::task::yield_now().await,
             other => panic!("{other:?}"),
         }
     }

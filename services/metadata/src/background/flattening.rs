@@ -1,7 +1,7 @@
 //! Background folding, on every node, of branches with so many uncommitted changes that reads become slow.
 //!
-//! Nothing waits for it. Several nodes may fold one branch concurrently: the first wins, and the others' work
-//! is discarded.
+//! Only changes of directories on a branch without room for more layers wait for it. Several nodes may fold one
+//! branch concurrently: the first wins, and the others' work is discarded.
 
 use std::sync::Arc;
 use std::time::Duration;

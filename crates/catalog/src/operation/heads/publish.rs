@@ -313,7 +313,7 @@ impl BranchUpdate {
             if !is_clean(txn, &left).await? {
                 return Ok(BranchCheck::Dirty);
             }
-            held.keep_open(&mut **txn);
+            context.release_empty_layer(&mut **txn, held, &key, &mut left);
         }
         Ok(BranchCheck::As(
             Box::new(BranchRecord { head: self.planned.head, base: self.planned.base, ..left }),

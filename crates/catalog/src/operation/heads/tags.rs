@@ -82,7 +82,11 @@ impl Context {
         txn.insert(record::tag::key(&repository.id, name), record::tag::encode(&commit));
         let what = RefMove::new(RefEvent::TagCreated, name.as_str(), None, Some(commit));
         request.log(self, &mut txn, &repository.id, what);
-        Ok(request.finish(self, txn, Answer::Commit(commit), name.as_str()).await?.map(|()| commit))
+        let created = request.finish(self, txn, Answer::Commit(commit), name.as_str()).await?;
+        if !created.is_done() {
+            self.change_lanes(&repository);
+        }
+        Ok(created.map(|()| commit))
     }
 
     /// Returns the tag of this name.

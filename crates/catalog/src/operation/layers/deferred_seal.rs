@@ -35,13 +35,14 @@ impl DeferredSeal {
     ) -> Result<Option<(Self, Arc<dyn Snapshot>)>> {
         let start = Prefetch::default().scans([staged::start(&before.open, FIRST_PAGE)]);
         let snapshot = start.snapshot(Arc::clone(snapshot)).await?;
-        let writes = before.open.fence().numbers_given(&*snapshot).await?;
+        let lanes = before.open.fence().numbers_by_lane(&*snapshot).await?;
+        let writes = lanes.iter().map(|(_, given)| given).sum();
         if writes > WRITES {
             return Ok(None);
         }
         let after = match is_empty(&snapshot, &before.open).await? {
             true => before.clone(),
-            false => context.with_sealed_layer(before.clone()),
+            false => context.with_sealed_layer(before.clone(), lanes.len()),
         };
         Ok(Some((Self { before, after, writes }, snapshot)))
     }

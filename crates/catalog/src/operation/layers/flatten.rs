@@ -17,6 +17,7 @@ use crate::attempt::finish;
 use crate::branch_address::BranchAddress;
 use crate::branch_state::{drop_layers, lock_branch, take_folded};
 use crate::context::Context;
+use crate::fold_queue::Urgency;
 use crate::gc_guards::Admission;
 use crate::load::{load_branch, load_row, load_writable};
 use crate::record::commit_job::{self, JobRecord};
@@ -131,9 +132,29 @@ impl Context {
         txn.put(key, record.encode());
         let is_done = finish(txn, branch.as_str()).await?.is_done();
         if is_done {
-            self.hints().note(repository, branch, record);
+            self.note_new_layers(repository, branch, None, record);
         }
         Ok(is_done)
+    }
+
+    /// Notes a record that this process has written, and takes on its fold if that is more urgent than `before`.
+    pub(crate) fn note_new_layers(
+        &self,
+        repository: &RepositoryRecord,
+        branch: &BranchName,
+        before: Option<Urgency>,
+        record: &BranchRecord,
+    ) {
+        self.hints().note(repository, branch, record);
+        if let Some(urgency) =
+            Urgency::of(record, self.settings.fold_layers).filter(|now| Some(*now) > before)
+        {
+            self.hints().fold_queue().note_layers(
+                &BranchAddress::new(&repository.name, branch),
+                record,
+                urgency,
+            );
+        }
     }
 }
 

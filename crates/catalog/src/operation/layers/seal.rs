@@ -55,7 +55,7 @@ impl Context {
         // Lock the branch record first, so that concurrent seals and head updates wait here.
         let record = lock_branch(self, &mut *txn, repository, branch).await?;
         let held = record.open.fence().exclusive(&mut *txn, self.settings.lock_wait).await?;
-        let record = self.with_sealed_layer(record);
+        let record = self.with_sealed_layer(record, held.lanes_used());
         held.seal(&mut *txn);
         txn.put(record::branch::key(&repository.id, branch), record.encode());
         let sealed = finish_at(txn, branch.as_str()).await?;
@@ -66,10 +66,10 @@ impl Context {
     }
 
     /// Returns the record with its open layer sealed and replaced by a fresh one.
-    pub(crate) fn with_sealed_layer(&self, mut record: BranchRecord) -> BranchRecord {
+    pub(crate) fn with_sealed_layer(&self, mut record: BranchRecord, lanes_used: usize) -> BranchRecord {
         record.sealed.push(self.new_layer(Layer::Staged(record.open.token)));
         record.last_layer += 1;
-        record.open = self.fresh_layer();
+        self.open_next_layer(&mut record, lanes_used);
         record
     }
 

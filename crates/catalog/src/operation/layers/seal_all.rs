@@ -73,8 +73,8 @@ impl Context {
                     cut.note(key, &record);
                     continue;
                 }
+                let record = self.with_sealed_layer(record, held.lanes_used());
                 held.seal(&mut *txn);
-                let record = self.with_sealed_layer(record);
                 cut.note(key, &record);
                 txn.put(key.clone(), record.encode());
                 changed.push((repository, name, record));

@@ -121,7 +121,11 @@ impl Context {
         txn.insert(record::branch::key(&repository.id, name), record.encode());
         let what = RefMove::new(RefEvent::BranchCreated, name.as_str(), None, Some(head));
         request.log(self, &mut txn, &repository.id, what);
-        Ok(request.finish(self, txn, Answer::Commit(head), name.as_str()).await?.map(|()| {
+        let created = request.finish(self, txn, Answer::Commit(head), name.as_str()).await?;
+        if !created.is_done() {
+            self.change_lanes(&repository);
+        }
+        Ok(created.map(|()| {
             self.hints().note(&repository, name, &record);
             head
         }))
@@ -140,6 +144,7 @@ impl Context {
             base,
             sealed: Vec::new(),
             last_layer: 0,
+            hot_paths: Vec::new(),
             open: self.fresh_layer(),
             hidden: false,
             origin: None,

@@ -8,11 +8,12 @@ use braid_kv::Mode;
 use braid_types::{BranchName, RepositoryName, Result};
 
 use crate::attempt::{Attempt, lost_race, retry};
+use crate::branch_address::BranchAddress;
 use crate::context::Context;
 use crate::load::{load_branch, load_repository, load_writable};
 use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::request::Answer;
-use crate::record::{self, OpenLayer, RepositoryRecord};
+use crate::record::{self, RepositoryRecord};
 use crate::request_context::RequestContext;
 use crate::write::Request;
 
@@ -43,12 +44,12 @@ impl Context {
             return load_repository(&snapshot, name).await.map(Attempt::Done);
         }
         let expected = load_writable(self, &snapshot, name).await?;
-        let OpenLayer { token, lanes } = load_branch(&snapshot, &expected, branch).await?.open;
-        let lane = self.lanes(token.as_bytes(), lanes).acquire().await;
+        let seen = load_branch(&snapshot, &expected, branch).await?.open;
+        let lane = self.branch_lanes(&BranchAddress::new(name, branch), seen).acquire().await;
         let mut txn = self.begin_write(Mode::Optimistic).await?;
         let mut repository = load_writable(self, &txn, name).await?;
         let open = load_branch(&txn, &repository, branch).await?.open;
-        if open.token != token {
+        if open != seen {
             return Ok(Attempt::LostRace(lost_race(branch.as_str())));
         }
         // No change log numbers are needed: nothing is staged.

@@ -128,6 +128,7 @@ impl Context {
             base: None,
             sealed: Vec::new(),
             last_layer: 0,
+            hot_paths: Vec::new(),
             open: self.fresh_layer(),
             hidden: false,
             origin: None,

@@ -87,7 +87,8 @@ impl Context {
         Box::pin(self.check_discarded(&repository.name, branch)).await?;
         let key = record::branch::key(&repository.id, branch);
         drop_tokens(&mut *txn, &key, current.tokens(), self.now());
-        let record = BranchRecord { sealed: Vec::new(), open: self.fresh_layer(), ..current };
+        let record =
+            BranchRecord { sealed: Vec::new(), open: self.fresh_layer(), hot_paths: Vec::new(), ..current };
         txn.put(key, record.encode());
         let head = Some(record.head);
         let what = RefMove::new(RefEvent::BranchReset, branch.as_str(), head, head);
@@ -164,6 +165,6 @@ impl Context {
             staging.step(self, step, request.by());
         }
         request.record(self, &mut staging.txn, Answer::Done);
-        staging.finish(branch.as_str()).await
+        staging.finish(self, branch.as_str()).await
     }
 }

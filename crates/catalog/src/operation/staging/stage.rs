@@ -7,6 +7,7 @@ mod group;
 mod job;
 mod path_states;
 mod run;
+mod shared_paths;
 mod sources;
 mod staging;
 mod table_entries;

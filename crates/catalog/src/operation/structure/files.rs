@@ -8,24 +8,24 @@ use braid_types::{BranchName, Code, Error, FilePath, PathPrefix, Reason, Reposit
 use bytes::Bytes;
 use futures::future::try_join_all;
 
+use super::change::{BranchSnapshot, Decision, StructuralChange};
 use super::erase::Erase;
 use super::move_objects::MoveDirectory;
-use super::restructure::{BranchSnapshot, Decision, StructuralChange};
 use crate::file_rules::{Effect, Existing, FileChange};
 use crate::load::no_repository;
 
 /// A change of files, decided anew with the branch held exclusively.
-pub(crate) struct ChangeFiles<'a> {
+pub(crate) struct ChangeFiles {
     repository: RepositoryId,
-    branch: &'a BranchName,
-    change: &'a FileChange,
+    branch: BranchName,
+    change: FileChange,
     prefixes: Vec<String>,
 }
 
-impl<'a> ChangeFiles<'a> {
-    pub(crate) fn new(repository: RepositoryId, branch: &'a BranchName, change: &'a FileChange) -> Self {
+impl ChangeFiles {
+    pub(crate) fn new(repository: RepositoryId, branch: BranchName, change: FileChange) -> Self {
         let names = change.operation.names();
-        let prefixes = names.iter().map(FilePath::prefix).chain([names[0].parent().prefix()]).collect();
+        let prefixes = names.iter().flat_map(|name| [name.prefix(), name.parent().prefix()]).collect();
         Self { repository, branch, change, prefixes }
     }
 
@@ -39,7 +39,10 @@ impl<'a> ChangeFiles<'a> {
         let prefix = Bytes::from(gone.parent().prefix());
         let query = ListQuery { prefix: prefix.clone(), delimiter: Some("/".into()), after: None, limit: 1 };
         if prefix.is_empty()
-            || list_page(&mut *scene.view.cursor(&scene.snapshot), &query).await?.next_after.is_some()
+            || list_page(&mut *scene.view.cursor_under(&scene.snapshot, &prefix), &query)
+                .await?
+                .next_after
+                .is_some()
         {
             return Ok(decision);
         }
@@ -53,16 +56,20 @@ impl<'a> ChangeFiles<'a> {
 }
 
 #[boxed]
-impl StructuralChange for ChangeFiles<'_> {
+impl StructuralChange for ChangeFiles {
     fn directories(&self) -> Option<Vec<&[u8]>> {
         Some(self.prefixes.iter().map(String::as_bytes).collect())
+    }
+
+    fn paths(&self) -> Vec<String> {
+        self.change.operation.keys().into_iter().collect()
     }
 
     async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<Decision> {
         if scene.repository.id != self.repository {
             return Err(no_repository(&scene.repository.name));
         }
-        match scene.effect_of(self.change).await? {
+        match scene.effect_of(&self.change).await? {
             Effect::Missing => Ok(Decision::Nothing),
             Effect::Entries { writes, .. } => {
                 Ok(Decision::Rewrite(writes.into_iter().map(|(path, value)| (path.into(), value)).collect()))
@@ -86,7 +93,7 @@ impl StructuralChange for ChangeFiles<'_> {
                 if !recursive {
                     scene.require_empty(&path).await?;
                 }
-                let decision = Erase(&PathPrefix::new(path.prefix())?).decide(scene).await?;
+                let decision = Erase(PathPrefix::new(path.prefix())?).decide(scene).await?;
                 self.keeping_parent(scene, &path, decision).await
             }
         }
@@ -112,7 +119,11 @@ impl BranchSnapshot<'_> {
     async fn require_empty(&self, directory: &FilePath) -> Result<()> {
         let prefix = Bytes::from(directory.prefix());
         let query = ListQuery { prefix: prefix.clone(), after: Some(prefix), limit: 1, delimiter: None };
-        if list_page(&mut *self.view.cursor(&self.snapshot), &query).await?.items.is_empty() {
+        if list_page(&mut *self.view.cursor_under(&self.snapshot, &query.prefix), &query)
+            .await?
+            .items
+            .is_empty()
+        {
             return Ok(());
         }
         let message = format!("the directory '{directory}' is not empty");

@@ -7,8 +7,8 @@ use braid_tree::{TreeId, Value};
 use braid_types::{BranchName, MetarangeId, PathPrefix, RepositoryName, Result};
 use bytes::Bytes;
 
+use super::change::{BranchSnapshot, Decision, StructuralChange};
 use super::move_objects::check_directory;
-use super::restructure::{BranchSnapshot, Decision, StructuralChange};
 use super::small_directory::Contents;
 use crate::branch_state::is_clean;
 use crate::context::Context;

@@ -4,17 +4,14 @@ use std::collections::BTreeMap;
 
 use braid_boxed::boxed;
 use braid_tree::Value;
-use braid_types::{BranchName, Code, Error, PathPrefix, RepositoryName, Result};
+use braid_types::{BranchName, Code, Error, PathPrefix, Result};
 use bytes::Bytes;
 use futures::join;
 
-use super::restructure::{BranchSnapshot, Decision, StructuralChange};
+use super::change::{BranchSnapshot, Decision, StructuralChange};
 use super::small_directory::Contents;
-use crate::context::Context;
-use crate::hook_files::is_hook_path;
 use crate::operation::parts::check_moved_path;
 use crate::record::Layer;
-use crate::request_context::RequestContext;
 
 /// A directory to move: both names end in `/`.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -27,35 +24,6 @@ pub struct MoveDirectory {
     pub destination: PathPrefix,
     /// Whether the destination's content may be overwritten.
     pub overwrite: bool,
-}
-
-impl Context {
-    /// Renames a directory in one transaction whose cost does not depend on its size.
-    ///
-    /// # Errors
-    /// [`Code::InvalidPath`] if a name is not a directory name, or a path would become too long;
-    /// [`Code::IntoItself`]; [`Code::ObjectNotFound`] if the source is empty; [`Code::DestinationExists`];
-    /// [`Code::Busy`] if the branch has too many layers already.
-    #[boxed]
-    pub async fn move_directory(
-        &self,
-        repository: &RepositoryName,
-        what: &MoveDirectory,
-        by: &RequestContext,
-    ) -> Result<()> {
-        check_directory(&what.source)?;
-        check_directory(&what.destination)?;
-        check_apart(&what.source, &what.destination)?;
-        let overwrite = if what.overwrite { "overwrite" } else { "" };
-        let (source, destination) = (what.source.as_str(), what.destination.as_str());
-        let arguments = [repository.as_str(), what.branch.as_str(), source, destination, overwrite];
-        let request = by.of("move directory", &arguments);
-        self.restructure(repository, &what.branch, &request, what).await?;
-        if is_hook_path(destination) {
-            self.note_hook_files(repository);
-        }
-        Ok(())
-    }
 }
 
 #[boxed]
@@ -114,7 +82,8 @@ pub(crate) fn check_directory(prefix: &PathPrefix) -> Result<()> {
     Err(Error::new(Code::InvalidPath, prefix.as_str(), message))
 }
 
-fn check_apart(source: &PathPrefix, destination: &PathPrefix) -> Result<()> {
+/// Rejects directories of which one contains the other.
+pub(crate) fn check_apart(source: &PathPrefix, destination: &PathPrefix) -> Result<()> {
     let (from, to) = (source.as_str(), destination.as_str());
     if from == to {
         return Err(into_itself(from, format!("'{from}' cannot be moved onto itself")));

@@ -1,164 +1,87 @@
-//! Structural changes of a branch. Each pushes a layer or rewrites a few entries, in one transaction that
-//! holds the branch exclusively.
+//! Transactions that hold a branch exclusively for a group of structural changes.
 //!
-//! The transaction locks the branch record, then the open layer's fence. A [`StructuralChange`] then reads
-//! the branch and decides. The branch cannot change before the commit, since every writer passes the fence
-//! and every seal or publish writes the record. A layer costs the same few writes regardless of what it
-//! covers. Individually rewritten entries go into the open layer, which stays open, with rows in its change
-//! log.
+//! The transaction locks the branch record, then the open layer's fence. Each [`StructuralChange`] then reads the branch
+//! as the ones before it left it, and decides. The branch cannot change before the commit, since every writer passes the
+//! fence and every seal or publish writes the record.
 //!
 //! On a cluster the first attempt takes no lock. It marks the same keys, so it conflicts where the locks would have waited.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_kv::{Held, Mode, Prefetch, Snapshot, Transaction};
-use braid_tree::Value;
-use braid_types::{BranchName, Code, Error, Reason, RepositoryId, RepositoryName, Result, Time, limits};
+use braid_kv::{Mode, Prefetch, Snapshot};
+use braid_types::{BranchName, RepositoryName, Result};
 use bytes::Bytes;
-use futures::join;
+use futures::future::join_all;
+use futures::{join, try_join};
 
-use crate::attempt::{Attempt, lost_race, retry};
+use super::change::{BranchSnapshot, StructuralChange};
+use super::draft::{Draft, lacked_room};
+use crate::attempt::{Attempt, Attempts, lost_race};
 use crate::branch_address::BranchAddress;
-use crate::branch_state::{is_empty, lock_branch};
+use crate::branch_state::lock_branch;
 use crate::context::Context;
+use crate::hints::Hint;
 use crate::load::{load_branch, load_writable};
-use crate::operation::staging::stage::staged_states;
-use crate::path_log::log_paths;
 use crate::protection::DirectChange;
-use crate::record::path_change::{PathChange, PathState};
-use crate::record::ref_change::{RefChange, RefMove};
 use crate::record::request::Answer;
-use crate::record::{self, BranchRecord, Layer, RepositoryRecord, staged};
+use crate::record::{self, BranchRecord, RepositoryRecord, staged};
 use crate::view::{Reads, View};
-use crate::write::{Request, Write, log_ref};
-
-/// The lane from which a transaction that holds all lanes takes its numbers.
-const LANE: u16 = 0;
+use crate::write::{Request, Write};
 
 /// Age at which a transaction is restarted before it locks anything: stores reject very old ones.
 const OLD: Duration = Duration::from_secs(10);
 
-/// The state of a branch that a change is decided on.
-pub(crate) struct BranchSnapshot<'a> {
-    pub(crate) context: &'a Context,
-    pub(crate) repository: RepositoryRecord,
-    pub(crate) branch: BranchRecord,
-    pub(crate) view: View,
-    pub(crate) snapshot: Arc<dyn Snapshot>,
+/// One request of a group.
+#[derive(Clone, Copy)]
+pub(super) struct Member<'a> {
+    pub(super) request: &'a Request<'a>,
+    pub(super) change: &'a dyn StructuralChange,
 }
 
-/// The effect of a structural change on the branch.
-#[derive(Debug)]
-pub(crate) enum Decision {
-    /// Nothing changes.
-    Nothing,
-    /// Sets or removes these paths.
-    Rewrite(Vec<(Bytes, Option<Value>)>),
-    /// Pushes this layer.
-    Push(Layer),
-    /// Sets these paths and pushes these layers, which cover none of them.
-    Stack(Vec<(Bytes, Value)>, Vec<Layer>),
-}
+/// For each member, whether it changed anything; `None` while it has no result.
+type Results = Vec<Option<Result<bool>>>;
 
-/// A change of a branch's structure.
-#[boxed]
-pub(crate) trait StructuralChange: Send + Sync {
-    /// Decides what to do. Writes nothing; may be called again on another state.
-    async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<Decision>;
-
-    /// Returns the directories that `decide` lists, if the change can be tried without locks.
-    fn directories(&self) -> Option<Vec<&[u8]>> {
-        None
-    }
-
-    /// Writes further rows in the transaction of the change. Called before the branch is read. A change that
-    /// takes locks here must return no [`directories`](Self::directories).
-    async fn write_alongside(&self, _catalog: &Context, _txn: &mut dyn Transaction) -> Result<()> {
-        Ok(())
-    }
-}
-
-/// How an attempt keeps other changes away from the branch.
-enum Locking {
-    /// It reads everything from this snapshot, and loses to any other change of the branch.
-    Optimistic { snapshot: Arc<dyn Snapshot>, began: Time },
-    /// It waits for the locks of the branch and of its fence.
-    Pessimistic,
-}
-
-impl Locking {
-    /// Returns the reader that has the prefetched rows.
-    fn reads<'a>(&'a self, txn: &'a Write) -> &'a dyn Reads {
-        match self {
-            Self::Optimistic { snapshot, .. } => snapshot,
-            Self::Pessimistic => txn,
-        }
-    }
-}
-
-/// A branch whose fence a transaction holds exclusively.
-struct ExclusiveBranch<'a> {
-    txn: Write,
-    fence: Held,
-    repository: RepositoryId,
-    name: &'a BranchName,
-    request: &'a Request<'a>,
+/// The requests that one transaction is for.
+#[derive(Clone, Copy)]
+struct Group<'a> {
+    context: &'a Context,
+    at: &'a BranchAddress,
+    members: &'a [Member<'a>],
 }
 
 impl Context {
-    /// Applies the decision of `plan` to a branch. Returns whether anything changed.
+    /// Applies a change to a branch in a transaction of its own. Returns whether anything changed.
     pub(crate) async fn restructure(
         &self,
         repository: &RepositoryName,
         branch: &BranchName,
         request: &Request<'_>,
-        plan: &dyn StructuralChange,
+        change: &dyn StructuralChange,
     ) -> Result<bool> {
         let at = BranchAddress::new(repository, branch);
-        if let Some(directories) = plan.directories().filter(|_| self.is_optimistic(&at)) {
-            let (txn, locking) = self.begin_without_locks(&at, &directories, request).await?;
-            match Box::pin(self.try_restructure(txn, locking, &at, request, plan)).await? {
-                Attempt::Done(changed) => return Ok(changed),
-                Attempt::LostRace(_) => self.hints().note_lost(&at, self.now()),
+        let result = self.restructure_all(&at, &[Member { request, change }]).await.remove(0);
+        if lacked_room(&result) {
+            self.hints().fold_queue().note(&at);
+        }
+        result
+    }
+
+    /// Applies concurrent changes in as few transactions as their kinds allow, and returns the result of each.
+    #[boxed]
+    pub(super) async fn restructure_all(&self, at: &BranchAddress, all: &[Member<'_>]) -> Vec<Result<bool>> {
+        let mut results: Results = vec![None; all.len()];
+        while !is_complete(&results) {
+            let open: Vec<usize> = (0..all.len()).filter(|&index| results[index].is_none()).collect();
+            let members: Vec<_> = open.iter().map(|&index| all[index]).collect();
+            let ended = Group { context: self, at, members: &members }.run().await;
+            for (index, result) in open.into_iter().zip(ended) {
+                results[index] = result;
             }
         }
-        let looked = AtomicBool::new(false);
-        retry(self, || async {
-            let began = self.now();
-            let mut txn = match looked.swap(true, Ordering::Relaxed) {
-                true => self.begin_reading(repository, request).await?,
-                false => {
-                    let begin = self.begin_reading(repository, request);
-                    join!(begin, self.look_ahead(repository, branch, plan)).0?
-                }
-            };
-            if self.now().since(began) > OLD {
-                txn = self.begin_reading(repository, request).await?;
-            }
-            Box::pin(self.try_restructure(txn, Locking::Pessimistic, &at, request, plan)).await
-        })
-        .await
-    }
-
-    /// Begins a transaction and reads the request's stored result and the repository.
-    async fn begin_reading(&self, repository: &RepositoryName, request: &Request<'_>) -> Result<Write> {
-        let keys = [request.key(), record::repository::key(repository)];
-        self.begin_write(Mode::Pessimistic).await?.prefetch(Prefetch::keys(keys)).await
-    }
-
-    /// Makes a trial decision, so that its object store reads are cached before writers are blocked. Errors
-    /// are ignored: they recur later, unless the request has already completed.
-    async fn look_ahead(
-        &self,
-        repository: &RepositoryName,
-        branch: &BranchName,
-        plan: &dyn StructuralChange,
-    ) {
-        let look = async { plan.decide(&self.newest_scene(repository, branch).await?).await };
-        let _ = look.await;
+        results.into_iter().flatten().collect()
     }
 
     /// Reads the newest state of a branch.
@@ -176,83 +99,6 @@ impl Context {
         self.scene(repository, record, snapshot).await
     }
 
-    /// Begins an optimistic attempt, and reads at once everything that it is expected to need.
-    async fn begin_without_locks(
-        &self,
-        at: &BranchAddress,
-        directories: &[&[u8]],
-        request: &Request<'_>,
-    ) -> Result<(Write, Locking)> {
-        let (began, txn) = (self.now(), self.begin_write(Mode::Optimistic).await?);
-        let snapshot = self.snapshot_since(txn.timestamp()).await?;
-        let (txn, snapshot) =
-            txn.prefetch_shared(self.expected_reads(at, directories, request), snapshot).await?;
-        Ok((txn, Locking::Optimistic { snapshot, began }))
-    }
-
-    fn expected_reads(&self, at: &BranchAddress, directories: &[&[u8]], request: &Request<'_>) -> Prefetch {
-        let Some(hint) = self.hints().of(&at.repository, &at.branch) else {
-            return Prefetch::keys([request.key(), record::repository::key(&at.repository)]);
-        };
-        Prefetch::keys(hint.branch_keys(&at.repository, &at.branch).into_iter().chain([request.key()]))
-            .scans([staged::start(&hint.open, 1)])
-            .scans(directories.iter().flat_map(|directory| hint.first_pages(directory)))
-    }
-
-    /// Makes one attempt, which may lose a race.
-    async fn try_restructure(
-        &self,
-        mut txn: Write,
-        locking: Locking,
-        at: &BranchAddress,
-        request: &Request<'_>,
-        plan: &dyn StructuralChange,
-    ) -> Result<Attempt<bool>> {
-        let branch = &at.branch;
-        if let Some(answer) = request.replay(self, locking.reads(&txn)).await? {
-            return Ok(Attempt::Done(changed_anything(&answer)));
-        }
-        plan.write_alongside(self, &mut *txn).await?;
-        let repository = load_writable(self, locking.reads(&txn), &at.repository).await?;
-        repository.protection.check(&repository.name, branch, DirectChange::Write)?;
-        let (fence, scene, decision) = if let Locking::Optimistic { snapshot, began } = locking {
-            let record = load_branch(&snapshot, &repository, branch).await?;
-            txn.lock(record::branch::key(&repository.id, branch));
-            let (fence, scene) = (record.open.fence(), self.scene(repository, record, snapshot).await?);
-            let (fence, decision) = join!(fence.exclusive_optimistic(&*txn), plan.decide(&scene));
-            let (fence, decision) = (fence?, decision?);
-            if self.now().since(began) > OLD {
-                return Ok(Attempt::LostRace(lost_race(branch.as_str())));
-            }
-            (fence, scene, decision)
-        } else {
-            let record = lock_branch(self, &mut *txn, &repository, branch).await?;
-            let fence = record.open.fence().exclusive(&mut *txn, self.settings.lock_wait).await?;
-            // The branch is locked, so this snapshot has all writes to it.
-            let snapshot = self.snapshot_since(txn.timestamp()).await?;
-            let scene = self.scene(repository, record, snapshot).await?;
-            let (answer, repository, decision) = join!(
-                request.replay(self, &txn),
-                load_writable(self, &txn, &scene.repository.name),
-                plan.decide(&scene)
-            );
-            // Another attempt of the same request may have held the branch until now.
-            if let Some(answer) = answer? {
-                return Ok(Attempt::Done(changed_anything(&answer)));
-            }
-            // It may have been protected or recreated before the branch was locked.
-            let repository = repository?;
-            if repository.id != scene.repository.id {
-                return Ok(Attempt::LostRace(lost_race(branch.as_str())));
-            }
-            repository.protection.check(&repository.name, branch, DirectChange::Write)?;
-            (fence, scene, decision?)
-        };
-        let exclusive =
-            ExclusiveBranch { txn, fence, repository: scene.repository.id, name: branch, request };
-        exclusive.commit(scene, decision).await
-    }
-
     async fn scene(
         &self,
         repository: RepositoryRecord,
@@ -264,118 +110,207 @@ impl Context {
     }
 }
 
-/// A transaction that is ready to be committed, and the branch after it.
-struct Ready {
-    txn: Write,
-    branch: BranchRecord,
-}
-
-impl ExclusiveBranch<'_> {
-    /// Carries out a decision, and returns whether it changed anything.
-    async fn commit(mut self, scene: BranchSnapshot<'_>, decision: Decision) -> Result<Attempt<bool>> {
-        let BranchSnapshot { context, repository, branch, .. } = scene;
-        let (name, changed) = (self.name, !matches!(decision, Decision::Nothing));
-        self.request.record(context, &mut self.txn, Answer::Existed(vec![changed]));
-        let ready = match decision {
-            Decision::Nothing => self.leave(branch),
-            Decision::Rewrite(entries) => self.rewrite(context, branch, entries).await?,
-            Decision::Push(layer) => self.push(context, &repository, branch, vec![layer]).await?,
-            Decision::Stack(entries, layers) => {
-                let puts = entries.into_iter().map(|(path, value)| (path, Some(value))).collect();
-                self.stage(context, &branch, puts).await?;
-                self.push(context, &repository, branch, layers).await?
-            }
+impl<'a> Group<'a> {
+    /// Gives at least one member its result. One member may cause the rejection of a transaction, and another may have
+    /// completed before the cause arose, so each is then tried alone.
+    async fn run(self) -> Results {
+        let error = match self.transact().await {
+            Ok(results) => return results,
+            Err(error) => error,
         };
-        let done = ready.txn.finish(name.as_str()).await?;
-        if done.is_done() {
-            context.hints().note(&repository, name, &ready.branch);
-            context.tails.wake(&repository.id);
+        if self.members.len() == 1 || error.may_have_happened() || error.is_retryable() {
+            return vec![Some(Err(error)); self.members.len()];
         }
-        Ok(done.map(|()| changed))
-    }
-
-    fn leave(mut self, branch: BranchRecord) -> Ready {
-        self.fence.keep_open(&mut *self.txn);
-        Ready { txn: self.txn, branch }
-    }
-
-    async fn rewrite(
-        mut self,
-        context: &Context,
-        branch: BranchRecord,
-        entries: Vec<(Bytes, Option<Value>)>,
-    ) -> Result<Ready> {
-        self.stage(context, &branch, entries).await?;
-        Ok(self.leave(branch))
-    }
-
-    /// Stages entries in the open layer, each with its row in the change log.
-    async fn stage(
-        &mut self,
-        context: &Context,
-        branch: &BranchRecord,
-        entries: Vec<(Bytes, Option<Value>)>,
-    ) -> Result<()> {
-        let token = branch.open.token;
-        let paths: Vec<Bytes> = entries.iter().map(|(path, _)| path.clone()).collect();
-        let before = staged_states(&self.txn, branch, &paths).await?;
-        let pass = self.fence.take_numbers(LANE, entries.len() as u64);
-        let mut changes = Vec::with_capacity(entries.len());
-        for ((path, value), old) in entries.into_iter().zip(before) {
-            let new = PathState::staged(value);
-            let row = new.encode_staged().expect("puts and deletes are staged");
-            self.txn.put(staged::key(&token, &path), row);
-            let (stamp, by) = (self.txn.timestamp(), self.request.by().clone());
-            changes.push(PathChange { stamp, time: context.now(), by, path, old, new, pending: None });
+        let mut results = Vec::with_capacity(self.members.len());
+        for members in self.members.chunks(1) {
+            let alone = Self { members, ..self }.transact().await;
+            results.push(alone.map_or_else(|error| Some(Err(error)), |mut results| results.remove(0)));
         }
-        log_paths(&mut self.txn, &self.repository, self.name, branch, pass, changes);
+        results
+    }
+
+    /// Makes attempts until one does not lose a race.
+    async fn transact(self) -> Result<Results> {
+        let Self { context, at, members } = self;
+        if context.is_optimistic(at) && members.iter().all(|member| member.change.directories().is_some()) {
+            match Box::pin(self.try_without_locks()).await? {
+                Attempt::Done(results) => return Ok(results),
+                Attempt::LostRace(_) => context.hints().note_lost(at, context.now()),
+            }
+        }
+        let (began, mut attempts) = (context.now(), Attempts::new(context));
+        let mut txn = join!(self.begin_locking(), Box::pin(self.look_ahead())).0?;
+        if context.now().since(began) > OLD {
+            txn = self.begin_locking().await?;
+        }
+        loop {
+            match Box::pin(self.try_with_locks(txn)).await? {
+                Attempt::Done(results) => return Ok(results),
+                Attempt::LostRace(lost) => attempts.again(context, lost).await?,
+            }
+            txn = self.begin_locking().await?;
+        }
+    }
+
+    /// Makes an attempt that reads everything from one snapshot, and loses to any other change of the branch.
+    async fn try_without_locks(self) -> Result<Attempt<Results>> {
+        let Self { context, at, .. } = self;
+        let (began, txn) = (context.now(), context.begin_write(Mode::Optimistic).await?);
+        let rows = match context.hints().of(&at.repository, &at.branch) {
+            Some(hint) => self.first_reads(&hint, self.result_keys()).scans([staged::start(&hint.open, 1)]),
+            None => self.opening_reads(),
+        };
+        let snapshot = context.snapshot_since(txn.timestamp()).await?;
+        let (mut txn, snapshot) = txn.prefetch_shared(rows, snapshot).await?;
+        let mut results = self.stored_results(&snapshot).await;
+        if is_complete(&results) {
+            return Ok(Attempt::Done(results));
+        }
+        self.write_alongside(&mut txn).await?;
+        let repository = self.writable_repository(&snapshot).await?;
+        let record = load_branch(&snapshot, &repository, &at.branch).await?;
+        txn.lock(record::branch::key(&repository.id, &at.branch));
+        let fence = record.open.fence();
+        let held = async { Ok(fence.exclusive_optimistic(&*txn).await?) };
+        let (held, scene) = try_join!(held, self.scene(repository, record, snapshot))?;
+        if self.members.len() > 1 {
+            self.try_out(&scene).await;
+        }
+        let draft = self.apply(Draft::new(txn, at, held, scene), &mut results).await;
+        if context.now().since(began) > OLD {
+            return Ok(Attempt::LostRace(lost_race(at.branch.as_str())));
+        }
+        Ok(draft.commit().await?.map(|()| results))
+    }
+
+    async fn begin_locking(self) -> Result<Write> {
+        self.context.begin_write(Mode::Pessimistic).await?.prefetch(self.opening_reads()).await
+    }
+
+    /// Makes an attempt that waits for the locks of the branch and of its fence.
+    async fn try_with_locks(self, mut txn: Write) -> Result<Attempt<Results>> {
+        let Self { context, at, .. } = self;
+        let results = self.stored_results(&txn).await;
+        if is_complete(&results) {
+            return Ok(Attempt::Done(results));
+        }
+        self.write_alongside(&mut txn).await?;
+        let expected = self.writable_repository(&txn).await?;
+        let record = lock_branch(context, &mut *txn, &expected, &at.branch).await?;
+        let held = record.open.fence().exclusive(&mut *txn, context.settings.lock_wait).await?;
+        let rows =
+            self.first_reads(&context.hints().note(&expected, &at.branch, &record), self.result_keys());
+        // The branch is locked, so this snapshot has all writes to it.
+        let snapshot = context.snapshot_since(txn.timestamp()).await?;
+        let snapshot = rows.scans([(staged::range(&record.open.token), 1)]).snapshot(snapshot).await?;
+        // Another attempt of the same request may have held the branch until now.
+        let mut results = self.stored_results(&snapshot).await;
+        if is_complete(&results) {
+            return Ok(Attempt::Done(results));
+        }
+        // It may have been protected or recreated before the branch was locked.
+        let repository = self.writable_repository(&snapshot).await?;
+        if repository.id != expected.id {
+            return Ok(Attempt::LostRace(lost_race(at.branch.as_str())));
+        }
+        let scene = self.scene(repository, record, snapshot).await?;
+        let draft = self.apply(Draft::new(txn, at, held, scene), &mut results).await;
+        Ok(draft.commit().await?.map(|()| results))
+    }
+
+    /// Applies the members that have no result yet, in order.
+    async fn apply(self, mut draft: Draft<'a>, results: &mut Results) -> Draft<'a> {
+        for (member, result) in self.members.iter().zip(results) {
+            if result.is_none() {
+                *result = draft.apply(member.request, member.change).await.transpose();
+            }
+        }
+        draft
+    }
+
+    async fn stored_results(self, reads: &dyn Reads) -> Results {
+        let mut results = Vec::with_capacity(self.members.len());
+        for member in self.members {
+            let stored = member.request.replay(self.context, reads).await.transpose();
+            results.push(stored.map(|answer| Ok(answer? != Answer::Existed(vec![false]))));
+        }
+        results
+    }
+
+    async fn write_alongside(self, txn: &mut Write) -> Result<()> {
+        for member in self.members {
+            member.change.write_alongside(self.context, &mut **txn).await?;
+        }
         Ok(())
     }
 
-    /// Pushes layers. An empty open layer stays open above them.
-    async fn push(
-        mut self,
-        context: &Context,
-        repository: &RepositoryRecord,
-        mut branch: BranchRecord,
-        layers: Vec<Layer>,
-    ) -> Result<Ready> {
-        if is_empty(&self.txn, &branch.open).await? {
-            self.fence.keep_open(&mut *self.txn);
-        } else {
-            if self.fence.numbers_given() >= context.settings.fold_entries {
-                context.hints().fold_queue().note(&BranchAddress::new(&repository.name, self.name));
-            }
-            branch = context.with_sealed_layer(branch);
-            self.fence.seal(&mut *self.txn);
+    async fn writable_repository(self, reads: &dyn Reads) -> Result<RepositoryRecord> {
+        let repository = load_writable(self.context, reads, &self.at.repository).await?;
+        repository.protection.check(&repository.name, &self.at.branch, DirectChange::Write)?;
+        Ok(repository)
+    }
+
+    /// Caches what the decisions read from the object store, before writers are blocked. Errors can be ignored: they recur
+    /// later, unless the requests have already completed.
+    async fn look_ahead(self) -> Result<()> {
+        let Self { context, at, .. } = self;
+        let mut snapshot = context.snapshot().await?;
+        if let Some(hint) = context.hints().of(&at.repository, &at.branch) {
+            let rows = self.first_reads(&hint, Vec::new()).scans([(staged::range(&hint.open.token), 1)]);
+            snapshot = rows.snapshot(snapshot).await?;
         }
-        branch.sealed.extend(layers.iter().map(|layer| context.new_layer(layer.clone())));
-        if branch.sealed.len() > limits::LAYERS {
-            context.hints().note_layers(repository, self.name, &branch);
-            return Err(too_many_layers(self.name));
+        let repository = load_writable(context, &snapshot, &at.repository).await?;
+        let record = load_branch(&snapshot, &repository, &at.branch).await?;
+        self.try_out(&self.scene(repository, record, snapshot).await?).await;
+        Ok(())
+    }
+
+    /// Makes all decisions concurrently and discards them, so that ranges are not fetched one after another.
+    async fn try_out(self, scene: &BranchSnapshot<'_>) {
+        let trials: Vec<_> = self.members.iter().map(|member| member.change.decide(scene)).collect();
+        join_all(trials).await;
+    }
+
+    /// Returns the state to decide on, with the staged rows that `snapshot` has not prefetched yet.
+    async fn scene(
+        self,
+        repository: RepositoryRecord,
+        branch: BranchRecord,
+        mut snapshot: Arc<dyn Snapshot>,
+    ) -> Result<BranchSnapshot<'a>> {
+        if snapshot.is_remote() {
+            let hint = self.context.hints().note(&repository, &self.at.branch, &branch);
+            snapshot = self.staged_reads(&hint, Vec::new()).snapshot(snapshot).await?;
         }
-        for (place, layer) in (0..).zip(layers) {
-            branch.last_layer += 1;
-            let what = RefMove {
-                layer_number: Some(branch.last_layer),
-                ..RefMove::restructured(self.name, branch.head, layer)
-            };
-            let change = RefChange { time: context.now(), by: self.request.by().clone(), what };
-            log_ref(context, &mut self.txn, &repository.id, place, &change);
-        }
-        self.txn.put(record::branch::key(&repository.id, self.name), branch.encode());
-        Ok(Ready { txn: self.txn, branch })
+        self.context.scene(repository, branch, snapshot).await
+    }
+
+    fn result_keys(self) -> Vec<Bytes> {
+        self.members.iter().map(|member| member.request.key()).collect()
+    }
+
+    fn opening_reads(self) -> Prefetch {
+        Prefetch::keys(self.result_keys().into_iter().chain([record::repository::key(&self.at.repository)]))
+    }
+
+    /// Returns `keys` and the branch, and the staged rows for a single change. Several changes first learn whether the open
+    /// layer is empty, which spares a scan for each directory.
+    fn first_reads(self, hint: &Hint, mut keys: Vec<Bytes>) -> Prefetch {
+        keys.extend(hint.branch_keys(&self.at.repository, &self.at.branch));
+        if self.members.len() == 1 { self.staged_reads(hint, keys) } else { Prefetch::keys(keys) }
+    }
+
+    /// Returns `keys`, and the staged rows that the decisions are expected to read.
+    fn staged_reads(self, hint: &Hint, mut keys: Vec<Bytes>) -> Prefetch {
+        let changes = || self.members.iter().map(|member| member.change);
+        let paths: BTreeSet<_> = changes().flat_map(StructuralChange::paths).collect();
+        let directories: BTreeSet<_> =
+            changes().filter_map(StructuralChange::directories).flatten().collect();
+        keys.extend(paths.iter().flat_map(|path| hint.staged_keys(path.as_bytes())));
+        Prefetch::keys(keys).scans(directories.into_iter().flat_map(|directory| hint.first_pages(directory)))
     }
 }
 
-fn changed_anything(answer: &Answer) -> bool {
-    *answer != Answer::Existed(vec![false])
-}
-
-fn too_many_layers(branch: &BranchName) -> Error {
-    let most = limits::LAYERS;
-    let message = format!(
-        "branch '{branch}' reached the limit of {most} uncommitted layers; commit it, or retry later"
-    );
-    Error::new(Code::Busy, branch.as_str(), message).with_reason(Reason::TooManyLayers)
+fn is_complete(results: &Results) -> bool {
+    results.iter().all(Option::is_some)
 }

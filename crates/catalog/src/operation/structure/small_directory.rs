@@ -4,7 +4,7 @@ use braid_tree::{ListQuery, Listed, Record, list_page};
 use braid_types::Result;
 use bytes::Bytes;
 
-use super::restructure::BranchSnapshot;
+use super::change::BranchSnapshot;
 use crate::view::View;
 
 /// The visible entries under a prefix.
@@ -37,7 +37,7 @@ impl BranchSnapshot<'_> {
 
     /// Reads a view's entries under `prefix`.
     pub(crate) async fn contents_of(&self, view: &View, prefix: &[u8]) -> Result<Contents> {
-        let mut cursor = view.cursor(&self.snapshot);
+        let mut cursor = view.cursor_under(&self.snapshot, prefix);
         let prefix = Bytes::copy_from_slice(prefix);
         let query =
             ListQuery { prefix, limit: self.context.settings.small_directory.max(1), ..ListQuery::default() };

@@ -18,8 +18,8 @@ use crate::load::{load_branch, load_repository};
 use crate::operation::heads::head_update::HeadUpdate;
 use crate::operation::heads::plan::{Plan, PlannedRow, ReaderView, StepContext};
 use crate::operation::heads::queue::BranchQueues;
+use crate::operation::structure::change::{BranchSnapshot, Decision, StructuralChange};
 use crate::operation::structure::graft::layer;
-use crate::operation::structure::restructure::{self, BranchSnapshot, Decision};
 use crate::paged_trees::is_paged;
 use crate::record::{BranchRecord, ImportRecord, ImportState, RepositoryRecord};
 use crate::request_context::RequestContext;
@@ -188,7 +188,7 @@ impl Gathered {
 }
 
 #[boxed]
-impl restructure::StructuralChange for Uncommitted<'_> {
+impl StructuralChange for Uncommitted<'_> {
     async fn decide(&self, _: &BranchSnapshot<'_>) -> Result<Decision> {
         let (beside, layers) = (self.gathered.beside.clone(), self.gathered.layers());
         Ok(match layers.is_empty() {

@@ -69,6 +69,7 @@ impl Restore {
                 base: commit.metarange,
                 sealed: Vec::new(),
                 last_layer: 0,
+                hot_paths: Vec::new(),
                 open: context.fresh_layer(),
                 hidden: self.supplement.hidden_branches.binary_search(&name.to_string()).is_ok(),
                 origin: None,

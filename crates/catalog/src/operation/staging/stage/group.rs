@@ -1,92 +1,32 @@
-//! Group commit: writes that arrive for a branch while a transaction is in flight are batched into the next
-//! one.
+//! [Group commit](crate::group_queue) of changes to staged entries.
 //!
-//! Within a process, a branch's transactions run sequentially in their own task, so a cancelled caller does
-//! not affect the others. A group closes before its transaction begins, so each job sees everything
-//! acknowledged before it arrived. Jobs are decided on top of each other in arrival order, and each gets its
-//! own result. An unknown outcome applies to the whole group.
+//! Jobs are decided on top of each other in arrival order, and each gets its own result. An unknown outcome applies to
+//! the whole group.
 
-use std::collections::{BTreeMap, VecDeque};
-use std::sync::Arc;
-use std::time::Duration;
+use std::collections::BTreeMap;
 
-use braid_memory_cache::{Cache, CacheBuilder};
-use braid_types::{BranchName, Code, Error, limits};
-use parking_lot::Mutex;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
-use tracing::{Instrument, Span};
+use futures::future::BoxFuture;
 
-use super::StagedOperation;
 use super::job::Job;
 use super::run::JobResult;
+use super::{Applied, StagedOperation};
 use crate::branch_address::BranchAddress;
 use crate::context::Context;
+use crate::group_queue::{GroupQueues, Grouped};
 
-/// Number of operations at which a group is full. A larger job runs alone.
-const GROUP_OPERATIONS: usize = 512;
-/// Size of paths and entries, in bytes, at which a group is full.
-const GROUP_BYTES: usize = 4 << 20;
 /// Estimated size of a moved or copied entry, which is unknown until it is read.
 const MOVED_ENTRY_BYTES: usize = 200;
-/// Maximum number of operations queued for one branch; further callers wait for room.
-const WAITING_OPERATIONS: usize = 2 * limits::TRANSACTION_OPERATIONS;
-
-/// Maximum number of yields to the runtime before a group closes.
-const SETTLING: usize = 16;
-
-/// The job queue of one branch.
-#[derive(Debug)]
-struct GroupCommit {
-    /// A permit for each operation that may wait. First come, first served.
-    room: Arc<Semaphore>,
-    waiting: Mutex<Waiting>,
-}
-
-#[derive(Debug, Default)]
-struct Waiting {
-    queue: VecDeque<Queued>,
-    /// Whether a task is draining the queue.
-    running: bool,
-    /// Number of jobs in the last group.
-    last: usize,
-}
-
-#[derive(Debug)]
-struct Queued {
-    job: Job,
-    answer: oneshot::Sender<JobResult>,
-    /// The caller's tracing span.
-    span: Span,
-    _room: OwnedSemaphorePermit,
-}
-
-impl Waiting {
-    fn is_settled(&self) -> bool {
-        self.queue.len() >= self.last
-    }
-}
-
-impl Default for GroupCommit {
-    fn default() -> Self {
-        Self { room: Arc::new(Semaphore::new(WAITING_OPERATIONS)), waiting: Mutex::default() }
-    }
-}
 
 /// The job queues of all branches. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct GroupCommits {
     context: Context,
-    groups: Cache<BranchAddress, Arc<GroupCommit>>,
+    queues: GroupQueues<Job>,
 }
 
 impl GroupCommits {
     pub(crate) fn new(context: Context) -> Self {
-        let idle = Duration::from_secs(600);
-        Self { context, groups: CacheBuilder::new(10_000).time_to_idle(idle).build() }
-    }
-
-    fn group(&self, branch: &BranchAddress) -> Arc<GroupCommit> {
-        self.groups.get_with(branch, Arc::default)
+        Self { context, queues: GroupQueues::new() }
     }
 
     /// Runs a job: in a group if it is on a single branch, alone if it is on several.
@@ -95,10 +35,8 @@ impl GroupCommits {
         if job.branches.len() > 1 {
             return self.context.run_jobs(&job.branches, &[&job]).await.remove(0);
         }
-        let group = self.group(&job.branches[0]);
-        let subject = job.branches[0].branch.clone();
-        let answer = group.enter(&self.context, vec![job]).await.remove(0);
-        answer.await.unwrap_or_else(|_| Err(broke_off(&subject)))
+        let at = job.branches[0].clone();
+        self.queues.run(&self.context, &at, job).await
     }
 
     /// Runs single-branch jobs independently, and returns the results in order. Jobs of the same branch are
@@ -115,101 +53,37 @@ impl GroupCommits {
         let mut answers = Vec::new();
         for (at, jobs) in of_branch {
             let (indexes, jobs): (Vec<_>, Vec<_>) = jobs.into_iter().unzip();
-            let lined_up = self.group(&at).enter(&self.context, jobs).await;
+            let lined_up = self.queues.enter(&self.context, &at, jobs).await;
             answers.extend(
                 indexes.into_iter().zip(lined_up).map(|(index, answer)| (index, at.branch.clone(), answer)),
             );
         }
         for (index, subject, answer) in answers {
-            ended[index] = Some(answer.await.unwrap_or_else(|_| Err(broke_off(&subject))));
+            ended[index] = Some(answer.result(&subject).await);
         }
         ended.into_iter().map(|ended| ended.expect("every job has ended")).collect()
     }
 }
 
-fn broke_off(subject: &BranchName) -> Error {
-    let message = format!("outcome unknown for '{subject}': its task stopped unexpectedly");
-    Error::new(Code::OutcomeUnknown, subject.as_str(), message)
-}
+impl Grouped for Job {
+    type Answer = Vec<Applied>;
 
-impl GroupCommit {
-    /// Queues jobs together, and starts a task if none is running. Their operations must fit within the
-    /// queue's limit.
-    async fn enter(self: &Arc<Self>, context: &Context, jobs: Vec<Job>) -> Vec<oneshot::Receiver<JobResult>> {
-        let permits: usize = jobs.iter().map(Job::size).sum();
-        let permits = u32::try_from(permits).expect("operations are limited");
-        let room = Arc::clone(&self.room).acquire_many_owned(permits).await;
-        let mut room = room.expect("the semaphore is never closed");
-        let mut answers = Vec::with_capacity(jobs.len());
-        let mut waiting = self.waiting.lock();
-        for job in jobs {
-            let (answer, answered) = oneshot::channel();
-            let of_job = room.split(job.size()).expect("there is room for every job");
-            waiting.queue.push_back(Queued { job, answer, span: Span::current(), _room: of_job });
-            answers.push(answered);
-        }
-        if !std::mem::replace(&mut waiting.running, true) {
-            tokio::spawn(run(context.clone(), Arc::clone(self)));
-        }
-        answers
+    const GROUP_OPERATIONS: usize = 512;
+
+    fn operations(&self) -> usize {
+        self.size()
     }
 
-    /// Waits briefly for the callers of the last group to return before the next group closes. A single
-    /// request is not delayed.
-    async fn settle(&self) {
-        for _ in 0..SETTLING {
-            if self.waiting.lock().is_settled() {
-                return;
-            }
-            tokio::task::yield_now().await;
-        }
+    fn bytes(&self) -> usize {
+        weight(self)
     }
 
-    /// Takes the next group. If the queue is empty, marks the task as ended and returns `None`.
-    fn next(&self) -> Option<Vec<Queued>> {
-        let mut waiting = self.waiting.lock();
-        let mut group = Vec::new();
-        let (mut operations, mut bytes) = (0, 0);
-        while let Some(next) = waiting.queue.front() {
-            operations += next.job.size();
-            bytes += weight(&next.job);
-            if !group.is_empty() && (operations > GROUP_OPERATIONS || bytes > GROUP_BYTES) {
-                break;
-            }
-            group.extend(waiting.queue.pop_front().filter(|queued| !queued.answer.is_closed()));
-        }
-        waiting.running = !group.is_empty();
-        if waiting.running {
-            waiting.last = group.len();
-        }
-        waiting.running.then_some(group)
-    }
-}
-
-/// Runs groups until the queue is empty.
-async fn run(context: Context, group: Arc<GroupCommit>) {
-    let ending = TaskGuard(group);
-    loop {
-        ending.0.settle().await;
-        let Some(queued) = ending.0.next() else { return };
-        let jobs: Vec<&Job> = queued.iter().map(|queued| &queued.job).collect();
-        let ended = context.run_jobs(&jobs[0].branches, &jobs).instrument(queued[0].span.clone()).await;
-        for (queued, ended) in queued.into_iter().zip(ended) {
-            // Sending fails if the caller is gone.
-            let _ = queued.answer.send(ended);
-        }
-    }
-}
-
-/// Lets the next job start a new task if this one stops unexpectedly. Waiting callers notice through their
-/// channels.
-struct TaskGuard(Arc<GroupCommit>);
-
-impl Drop for TaskGuard {
-    fn drop(&mut self) {
-        if std::thread::panicking() {
-            *self.0.waiting.lock() = Waiting::default();
-        }
+    fn run<'a>(
+        context: &'a Context,
+        at: &'a BranchAddress,
+        jobs: &'a [&'a Self],
+    ) -> BoxFuture<'a, Vec<JobResult>> {
+        Box::pin(context.run_jobs(std::slice::from_ref(at), jobs))
     }
 }
 

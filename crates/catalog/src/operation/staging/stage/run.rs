@@ -111,7 +111,7 @@ impl Context {
         if !running.writes {
             return Ok(Attempt::Done(ended));
         }
-        Ok(running.staging.finish(branches[0].branch.as_str()).await?.map(|()| ended))
+        Ok(running.staging.finish(self, branches[0].branch.as_str()).await?.map(|()| ended))
     }
 }
 
@@ -162,7 +162,7 @@ impl Running<'_> {
             self.staging.step(self.context, step, job.by());
         }
         for (on, path) in decision.relied {
-            self.staging.rely_on(on, &path);
+            self.staging.rely_on(on, path);
         }
         for key in committed.refs() {
             self.staging.txn.lock(key.clone());

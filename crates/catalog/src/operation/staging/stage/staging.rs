@@ -1,7 +1,8 @@
 //! Transactions that write to open layers. They pass the fences in their own lanes and write rows to the
 //! change log.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::sync::Arc;
 
 use braid_kv::{LaneGuard, Mode, Prefetch};
@@ -44,6 +45,10 @@ pub(crate) struct StagingBranch {
     pub(crate) record: BranchRecord,
     /// Held until the transaction has ended.
     lane: LaneGuard,
+    /// The numbers taken in that lane.
+    numbers: Range<u64>,
+    /// The paths that are locked because the transaction has read them. Those that it writes leave when it passes the fence.
+    read: BTreeSet<Bytes>,
 }
 
 impl Context {
@@ -56,7 +61,7 @@ impl Context {
     ) -> Result<Attempt<Staging>> {
         let hints = self.branch_hints(at).await?;
         // Take the lanes before the transaction begins: its snapshot must include the lanes' last writes.
-        let mut lanes = self.acquire_lanes(&hints).await;
+        let mut lanes = self.acquire_lanes(at, &hints).await;
         let rows = Prefetch::keys(ahead.keys(at, &hints, &lanes));
         let txn = self.begin_write(Mode::Optimistic).await?.prefetch(rows).await?;
         let seen = load_branches(self, &txn, at).await?;
@@ -69,7 +74,14 @@ impl Context {
                 return Ok(Attempt::LostRace(lost_race(at[index].branch.as_str())));
             }
             let lane = lanes.remove(&index).expect("every branch was given a lane");
-            branches.push(StagingBranch { at: at[index].clone(), repository, record, lane });
+            branches.push(StagingBranch {
+                at: at[index].clone(),
+                repository,
+                record,
+                lane,
+                numbers: 0..0,
+                read: BTreeSet::new(),
+            });
         }
         let log = branches.iter().map(|_| Vec::new()).collect();
         let (fold_queue, fold_entries) = (Arc::clone(self.hints().fold_queue()), self.settings.fold_entries);
@@ -89,14 +101,17 @@ impl Context {
         Ok(at.iter().zip(&seen).map(note).collect())
     }
 
-    /// Acquires a lane of each branch, keyed by index. Lanes are acquired in token order to avoid deadlocks.
-    async fn acquire_lanes(&self, branches: &[Arc<Hint>]) -> BTreeMap<usize, LaneGuard> {
+    /// Acquires a lane of each branch, keyed by index. Lanes are acquired in the order of the addresses to avoid deadlocks.
+    async fn acquire_lanes(
+        &self,
+        at: &[BranchAddress],
+        branches: &[Arc<Hint>],
+    ) -> BTreeMap<usize, LaneGuard> {
         let mut order: Vec<usize> = (0..branches.len()).collect();
-        order.sort_by_key(|&index| branches[index].open.token);
+        order.sort_by_key(|&index| &at[index]);
         let mut lanes = BTreeMap::new();
         for index in order {
-            let open = &branches[index].open;
-            lanes.insert(index, self.lanes(open.token.as_bytes(), open.lanes).acquire().await);
+            lanes.insert(index, self.branch_lanes(&at[index], branches[index].open).acquire().await);
         }
         lanes
     }
@@ -149,32 +164,62 @@ impl Staging {
 
     /// Makes the transaction conflict with any concurrent staging of a path. The layers below the open one
     /// change only under the fence.
-    pub(crate) fn rely_on(&mut self, branch: usize, path: &[u8]) {
-        self.txn.lock(staged::key(&self.branches[branch].record.open.token, path));
+    pub(crate) fn rely_on(&mut self, branch: usize, path: Bytes) {
+        let StagingBranch { record, read, .. } = &mut self.branches[branch];
+        if !record.shares(&path) {
+            self.txn.lock(staged::key(&record.open.token, &path));
+            read.insert(path);
+        }
     }
 
     /// Passes the fence of every branch in token order, writes the change log and commits. May lose a race.
-    pub(crate) async fn finish(mut self, subject: &str) -> Result<Attempt<()>> {
+    pub(crate) async fn finish(mut self, context: &Context, subject: &str) -> Result<Attempt<()>> {
+        let shared = self.written_shared_paths();
+        if !shared.is_empty() {
+            drop(self.txn);
+            for (index, paths) in shared {
+                Box::pin(context.unshare(&self.branches[index], &paths)).await?;
+            }
+            return Ok(Attempt::LostRace(lost_race(subject)));
+        }
         let mut order: Vec<usize> = (0..self.branches.len()).collect();
         order.sort_by_key(|&index| self.branches[index].record.open.token);
         for index in order {
             self.pass(index).await?;
         }
-        let ended = self.txn.finish(subject).await;
-        if matches!(ended, Ok(Attempt::LostRace(_))) {
-            self.branches.iter_mut().for_each(|branch| branch.lane.move_on());
+        let ended = self.txn.finish_with_conflict(subject).await;
+        for branch in &self.branches {
+            self.tails.wake(&branch.repository.id);
+            if let Ok((_, Some(key))) = &ended
+                && let Err(error) = Box::pin(branch.avoid_conflict(context, key)).await
+            {
+                tracing::debug!(branch = %branch.at.branch, %error, "the cause of a conflict remains");
+            }
         }
-        self.branches.iter().for_each(|branch| self.tails.wake(&branch.repository.id));
-        ended
+        ended.map(|(attempt, _)| attempt)
+    }
+
+    /// Returns the [shared paths](super::shared_paths) that the transaction would write, by the index of their branch.
+    fn written_shared_paths(&self) -> BTreeMap<usize, Vec<Bytes>> {
+        let mut shared: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for (index, (branch, rows)) in self.branches.iter().zip(&self.log).enumerate() {
+            for row in rows.iter().filter(|row| branch.record.shares(&row.path)) {
+                shared.entry(index).or_default().push(row.path.clone());
+            }
+        }
+        shared
     }
 
     /// Passes the fence of a branch, and gives its change log rows the numbers that the fence assigns.
     pub(crate) async fn pass(&mut self, index: usize) -> Result<()> {
-        let StagingBranch { at, repository, record: record @ BranchRecord { open, .. }, lane } =
-            &self.branches[index];
-        let rows = std::mem::take(&mut self.log[index]);
+        let StagingBranch { at, repository, record, lane, numbers, read } = &mut self.branches[index];
+        let (open, rows) = (record.open, std::mem::take(&mut self.log[index]));
+        for row in &rows {
+            read.remove(&row.path);
+        }
         let count = rows.len() as u64;
         let pass = open.fence().shared_many(&mut *self.txn, lane.lane(), count).await?;
+        *numbers = pass.number..pass.number + count;
         // One lane's share of the threshold, which determines when to check all lanes.
         let share = (self.fold_entries / u64::from(open.lanes)).max(1);
         if (pass.number + count) / share > pass.number / share {
@@ -182,6 +227,22 @@ impl Staging {
         }
         log_paths(&mut self.txn, &repository.id, &at.branch, record, pass, rows);
         Ok(())
+    }
+}
+
+impl StagingBranch {
+    /// Makes another conflict over `key` less likely, if it is this branch's lane or a path that was only read.
+    async fn avoid_conflict(&self, context: &Context, key: &Bytes) -> Result<()> {
+        let (open, lane) = (self.record.open, self.lane.lane());
+        if *key == open.fence().key(lane) {
+            return context
+                .avoid_other_writers(&self.repository, &self.at, open, (lane, self.numbers.clone()))
+                .await;
+        }
+        match staged::parse_key(&open.token, key) {
+            Ok(path) if self.read.contains(&path) => context.note_contended_read(self, &path).await,
+            _ => Ok(()),
+        }
     }
 }
 

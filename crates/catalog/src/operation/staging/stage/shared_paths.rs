@@ -1,0 +1,71 @@
+//! Shared locks on paths that many transactions read at once, such as the source of many copies.
+//!
+//! The store has only exclusive locks, so transactions that rely on one path conflict with each other. After repeated
+//! conflicts the path is listed in the branch's record as *shared*. Its readers then take no lock, and a writer must first
+//! end the sharing. Both changes hold the fence, so every transaction commits under the list that it read.
+//!
+//! A path is shared at most once in an open layer, which bounds the cost of one that is also written often.
+
+use std::sync::atomic::Ordering;
+
+use braid_types::Result;
+use bytes::Bytes;
+
+use super::staging::StagingBranch;
+use crate::attempt::{finish, repeatable};
+use crate::branch_state::lock_branch;
+use crate::context::Context;
+use crate::record::branch::HotPath;
+use crate::record::{self, staged};
+
+/// Maximum number of hot paths of a branch. Every read of the branch fetches them.
+const HOT_PATHS: usize = 16;
+
+impl Context {
+    /// Notes a conflict over a path that a transaction only read, and shares the path if it is not the first.
+    pub(super) async fn note_contended_read(&self, branch: &StagingBranch, path: &Bytes) -> Result<()> {
+        let key = staged::key(&branch.record.open.token, path);
+        if !self.contended_reads.contains_key(&key) {
+            self.contended_reads.insert(key, ());
+            return Ok(());
+        }
+        let has_room = |hot: &[HotPath]| hot.len() < HOT_PATHS && hot.iter().all(|hot| hot.path != path);
+        // Earlier releases refuse a branch that has a shared path.
+        if !has_room(&branch.record.hot_paths) || !self.has_newest_format.load(Ordering::Relaxed) {
+            return Ok(());
+        }
+        let share = |hot: &mut Vec<HotPath>| {
+            if has_room(hot) {
+                hot.push(HotPath { path: path.clone(), is_shared: true });
+            }
+        };
+        self.change_hot_paths(branch, &share).await
+    }
+
+    /// Ends the sharing of paths that are to be written.
+    pub(super) async fn unshare(&self, branch: &StagingBranch, paths: &[Bytes]) -> Result<()> {
+        let unshare = |hot: &mut Vec<HotPath>| {
+            hot.iter_mut().filter(|hot| paths.contains(&hot.path)).for_each(|hot| hot.is_shared = false);
+        };
+        self.change_hot_paths(branch, &unshare).await
+    }
+
+    /// Makes one attempt to change the list. The caller's next transaction reads whether it succeeded.
+    async fn change_hot_paths(
+        &self,
+        branch: &StagingBranch,
+        change: &(dyn Fn(&mut Vec<HotPath>) + Sync),
+    ) -> Result<()> {
+        let (repository, name) = (&branch.repository, &branch.at.branch);
+        let mut txn = self.begin_exclusive().await?;
+        let mut record = lock_branch(self, &mut *txn, repository, name).await?;
+        let before = record.hot_paths.clone();
+        change(&mut record.hot_paths);
+        if record.hot_paths == before {
+            return Ok(());
+        }
+        record.open.fence().exclusive(&mut *txn, self.settings.lock_wait).await?.keep_open(&mut *txn);
+        txn.put(record::branch::key(&repository.id, name), record.encode());
+        repeatable(finish(txn, name.as_str()).await).map(drop)
+    }
+}

@@ -1,0 +1,58 @@
+//! Structural changes, and the state that they are decided on.
+
+use std::sync::Arc;
+
+use braid_boxed::boxed;
+use braid_kv::{Snapshot, Transaction};
+use braid_tree::Value;
+use braid_types::Result;
+use bytes::Bytes;
+
+use crate::context::Context;
+use crate::record::{BranchRecord, Layer, RepositoryRecord};
+use crate::view::View;
+
+/// The state of a branch that a change is decided on.
+pub(crate) struct BranchSnapshot<'a> {
+    pub(crate) context: &'a Context,
+    pub(crate) repository: RepositoryRecord,
+    pub(crate) branch: BranchRecord,
+    pub(crate) view: View,
+    pub(crate) snapshot: Arc<dyn Snapshot>,
+}
+
+/// The effect of a structural change on the branch.
+#[derive(Debug)]
+pub(crate) enum Decision {
+    /// Nothing changes.
+    Nothing,
+    /// Sets or removes these paths.
+    Rewrite(Vec<(Bytes, Option<Value>)>),
+    /// Pushes this layer.
+    Push(Layer),
+    /// Sets these paths and pushes these layers, which cover none of them.
+    Stack(Vec<(Bytes, Value)>, Vec<Layer>),
+}
+
+/// A change of a branch's structure.
+#[boxed]
+pub(crate) trait StructuralChange: Send + Sync {
+    /// Decides what to do. Writes nothing; may be called again on another state.
+    async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<Decision>;
+
+    /// Returns the directories that `decide` lists, if the change can be tried without locks.
+    fn directories(&self) -> Option<Vec<&[u8]>> {
+        None
+    }
+
+    /// Returns the paths that `decide` looks up.
+    fn paths(&self) -> Vec<String> {
+        Vec::new()
+    }
+
+    /// Writes further rows in the transaction of the change. Called before the branch is read. A change that
+    /// takes locks here must return no [`directories`](Self::directories), and one that writes here must not be queued.
+    async fn write_alongside(&self, _catalog: &Context, _txn: &mut dyn Transaction) -> Result<()> {
+        Ok(())
+    }
+}

@@ -1,0 +1,125 @@
+//! [Group commit](crate::group_queue) of directory moves and deletions.
+//!
+//! A change that finds its branch full of layers leaves the queue, so that it delays no other, and returns after the fold.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use braid_memory_cache::Cache;
+use braid_types::{LayerId, Result, limits};
+use futures::future::BoxFuture;
+use tokio::time::Instant;
+
+use super::change::StructuralChange;
+use super::draft::lacked_room;
+use super::restructure::Member;
+use crate::branch_address::BranchAddress;
+use crate::context::Context;
+use crate::group_queue::{GroupQueues, Grouped};
+use crate::request_context::RequestContext;
+use crate::write::Request;
+
+/// Pause before each read of a full branch.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+/// The queues of all branches.
+pub(crate) struct StructureQueues {
+    context: Context,
+    changes: GroupQueues<QueuedChange>,
+    polls: GroupQueues<Poll>,
+    /// The time at which this process first found a branch full, by the branch's newest layer.
+    full_since: Cache<LayerId, Instant>,
+}
+
+#[derive(Clone)]
+struct QueuedChange {
+    change: Arc<dyn StructuralChange>,
+    by: RequestContext,
+    fingerprint: [u8; 32],
+}
+
+/// Asks for the newest layer of a branch that is still full. All waiting changes share one read.
+struct Poll;
+
+impl StructureQueues {
+    pub(crate) fn new(context: Context) -> Self {
+        Self {
+            context,
+            changes: GroupQueues::new(),
+            polls: GroupQueues::new(),
+            full_since: Cache::new(1_000),
+        }
+    }
+
+    /// Applies a change with the next group of its branch. Returns whether anything changed.
+    pub(crate) async fn run(
+        &self,
+        at: &BranchAddress,
+        request: &Request<'_>,
+        change: Arc<dyn StructuralChange>,
+    ) -> Result<bool> {
+        let queued = QueuedChange { change, by: request.by().clone(), fingerprint: request.fingerprint() };
+        let mut retries = 0..self.context.settings.attempts;
+        loop {
+            let result = self.changes.run(&self.context, at, queued.clone()).await;
+            if !lacked_room(&result) || retries.next().is_none() || !self.wait_for_room(at).await? {
+                return result;
+            }
+        }
+    }
+
+    /// Waits for the fold of a full branch. Returns `false` once the branch has been full for too long.
+    async fn wait_for_room(&self, at: &BranchAddress) -> Result<bool> {
+        while let Some(newest) = self.polls.run(&self.context, at, Poll).await? {
+            if self.full_since.get_with(&newest, Instant::now).elapsed() >= self.context.settings.fold_wait {
+                self.context.hints().fold_queue().note(at);
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+}
+
+impl Grouped for QueuedChange {
+    type Answer = bool;
+
+    const GROUP_OPERATIONS: usize = limits::LAYERS;
+
+    fn run<'a>(
+        context: &'a Context,
+        at: &'a BranchAddress,
+        jobs: &'a [&'a Self],
+    ) -> BoxFuture<'a, Vec<Result<bool>>> {
+        Box::pin(async move {
+            let requests: Vec<_> = jobs.iter().map(|job| job.by.with_fingerprint(job.fingerprint)).collect();
+            let members: Vec<_> = requests
+                .iter()
+                .zip(jobs)
+                .map(|(request, job)| Member { request, change: &*job.change })
+                .collect();
+            context.restructure_all(at, &members).await
+        })
+    }
+}
+
+impl Grouped for Poll {
+    type Answer = Option<LayerId>;
+
+    const GROUP_OPERATIONS: usize = usize::MAX;
+
+    fn run<'a>(
+        context: &'a Context,
+        at: &'a BranchAddress,
+        jobs: &'a [&'a Self],
+    ) -> BoxFuture<'a, Vec<Result<Option<LayerId>>>> {
+        Box::pin(async move {
+            tokio::time::sleep(POLL_INTERVAL).await;
+            let newest = context.newest_scene(&at.repository, &at.branch).await.map(|scene| {
+                // A change needs room for its own layer, and for the open one that it seals.
+                let sealed = scene.branch.sealed;
+                sealed.last().filter(|_| sealed.len() + 2 > limits::LAYERS).map(|layer| layer.id)
+            });
+            vec![newest; jobs.len()]
+        })
+    }
+}

@@ -1,0 +1,239 @@
+//! Concurrent moves and deletions of directories share transactions, and nothing else.
+
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use braid_types::{Code, EventKind, Random, Result, SeededRandom};
+use futures::FutureExt;
+use futures::future::{join, join_all};
+use tokio::task::unconstrained;
+
+use super::backend::Backend;
+use super::lake::*;
+use super::world::World;
+use crate::*;
+
+/// A move, or a deletion if it has no destination.
+struct Change {
+    from: String,
+    to: String,
+    by: RequestContext,
+}
+
+impl Lake {
+    fn directory_change(&self, from: &str, to: &str) -> Change {
+        Change { from: from.into(), to: to.into(), by: self.by() }
+    }
+
+    /// Returns the moves of the directories `FROM0/` and so on to `TO0/`.
+    fn moves(&self, from: &str, to: &str, count: usize) -> Vec<Change> {
+        (0..count).map(|at| self.directory_change(&format!("{from}{at}/"), &format!("{to}{at}/"))).collect()
+    }
+
+    /// Queues all changes before anything else runs. Returns whether each changed anything.
+    async fn change_at_once(&self, changes: &[Change]) -> Vec<Result<bool, Code>> {
+        let each = changes.iter().map(async |Change { from, to, by }| {
+            let result = match to.as_str() {
+                "" => self.catalog.delete_prefix(&repo(), &branch("main"), &prefix(from), by).await,
+                _ => self
+                    .catalog
+                    .move_directory(&repo(), &move_directory("main", from, to, false), by)
+                    .await
+                    .map(|()| true),
+            };
+            result.map_err(|error| error.code())
+        });
+        unconstrained(join_all(each)).await
+    }
+
+    async fn change_all(&self, changes: &[Change]) {
+        assert_eq!(self.change_at_once(changes).await, vec![Ok(true); changes.len()]);
+    }
+}
+
+const SMALL: usize = 1;
+const LARGE: usize = 2;
+
+/// `main` with committed directories `a0/` and so on, of these sizes.
+async fn directories(sizes: &[usize], is_optimistic: bool) -> Lake {
+    let mut world = World::new().await;
+    (world.small_directory, world.is_optimistic) = (SMALL, is_optimistic);
+    let lake = Lake::over(world).await;
+    for (at, size) in sizes.iter().enumerate() {
+        lake.fill("main", &format!("a{at}/"), *size).await;
+    }
+    lake.commit("main").await;
+    lake.commits();
+    lake
+}
+
+#[tokio::test]
+async fn sixteen_moves_take_one_transaction_and_the_reads_of_two() {
+    for (size, is_optimistic) in [(SMALL, true), (LARGE, true), (SMALL, false), (LARGE, false)] {
+        let mut reads = Vec::new();
+        for count in [2, 16] {
+            let lake = directories(&[size; 16], is_optimistic).await;
+            let counters = &lake.world.counters;
+            let take = || [&counters.gets, &counters.scans].map(|counter| counter.swap(0, Ordering::SeqCst));
+            take();
+            lake.change_all(&lake.moves("a", "b", count)).await;
+            assert_eq!(lake.commits(), 1);
+            reads.push(take());
+            assert_eq!(
+                lake.content("main").await.keys().filter(|path| path.starts_with('b')).count(),
+                count * size
+            );
+        }
+        assert_eq!(reads[0], reads[1], "{size} {is_optimistic}");
+    }
+}
+
+#[tokio::test]
+async fn each_change_is_decided_on_the_one_before_and_fails_alone() {
+    for (size, is_optimistic) in [(SMALL, true), (LARGE, true), (SMALL, false), (LARGE, false)] {
+        let lake = directories(&[size; 2], is_optimistic).await;
+        let steps = [
+            ("a0/", "b/", Ok(true)),
+            ("a0/", "c/", Err(Code::ObjectNotFound)),
+            ("a1/", "b/", Err(Code::DestinationExists)),
+            ("b/", "", Ok(true)),
+            ("b/", "", Ok(false)),
+            ("a1/", "b/", Ok(true)),
+            ("b/", "c/", Ok(true)),
+        ];
+        let changes = steps.map(|(from, to, _)| lake.directory_change(from, to));
+        assert_eq!(lake.change_at_once(&changes).await, steps.map(|(_, _, result)| result));
+        assert_eq!(lake.commits(), 1);
+        assert_eq!(lake.content("main").await.into_keys().collect::<Vec<_>>(), ["c/00", "c/01"][..size]);
+    }
+}
+
+#[tokio::test]
+async fn a_request_that_is_twice_in_a_group_is_done_once() {
+    let lake = directories(&[LARGE; 2], true).await;
+    let by = lake.by();
+    let changes = [("a0/", "b/"), ("a0/", "b/"), ("a1/", "c/")]
+        .map(|(from, to)| Change { by: by.clone(), ..lake.directory_change(from, to) });
+    assert_eq!(lake.change_at_once(&changes).await, [Ok(true), Ok(true), Err(Code::RequestIdReused)]);
+    assert_eq!(lake.record_of("main").await.sealed.len(), 1);
+}
+
+#[tokio::test]
+async fn a_completed_request_is_answered_in_a_group_that_is_refused() {
+    let lake = directories(&[LARGE; 2], true).await;
+    let moves = lake.moves("a", "b", 2);
+    lake.change_all(&moves[..1]).await;
+    lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
+    assert_eq!(lake.change_at_once(&moves).await, [Ok(true), Err(Code::RepositoryNotFound)]);
+}
+
+#[tokio::test]
+async fn a_group_that_crashes_at_any_step_is_done_once_by_its_retries() {
+    for is_optimistic in [true, false] {
+        for steps in 1.. {
+            let lake = directories(&[SMALL, LARGE, SMALL], is_optimistic).await;
+            let moves = lake.moves("a", "b", 3);
+            lake.world.fuse.set(steps);
+            let results = lake.change_at_once(&moves).await;
+            let (has_crashed, lake) = (lake.world.fuse.is_burnt(), lake.restarted());
+            for (change, result) in moves.iter().zip(results) {
+                let is_moved = lake.get("main", &format!("{}00", change.to)).await.is_some();
+                assert!(
+                    result == Err(Code::OutcomeUnknown) || is_moved == result.is_ok(),
+                    "{steps}: {result:?}"
+                );
+            }
+            lake.change_all(&moves).await;
+            assert_eq!(
+                lake.content("main").await,
+                content([("b0/00", "1"), ("b1/00", "1"), ("b1/01", "1"), ("b2/00", "1")])
+            );
+            if !has_crashed {
+                break;
+            }
+        }
+    }
+}
+
+/// Applies a change to plain content, in which it must be possible.
+fn apply(content: &mut Content, from: &str, to: &str) {
+    assert!(to.is_empty() || !content.keys().any(|path| path.starts_with(to)), "'{to}' is taken");
+    let taken: Vec<_> = content.extract_if(.., |path, _| path.starts_with(from)).collect();
+    assert!(!taken.is_empty(), "'{from}' is empty");
+    if !to.is_empty() {
+        content.extend(taken.into_iter().map(|(path, value)| (path.replacen(from, to, 1), value)));
+    }
+}
+
+#[tokio::test]
+async fn random_groups_of_two_nodes_equal_their_requests_in_the_order_of_the_feed() {
+    for seed in 0..Backend::cases(20) {
+        let (lake, random): (_, &dyn Random) =
+            (directories(&[SMALL, LARGE], seed % 2 == 0).await, &SeededRandom::new(seed.into()));
+        let pick =
+            |names: &[&'static str]| names[usize::from(u8::from_be_bytes(random.bytes())) % names.len()];
+        let (other, names) = (lake.restarted(), ["", "a0/", "a1/", "a0/x/", "b/", "b/x/", "c/"]);
+        for round in 0..3 {
+            for at in 0..3 {
+                lake.put("main", &format!("{}{round}-{at}", pick(&names)), "2").await;
+            }
+            let (mut model, seen) = (lake.content("main").await, lake.events().await.len());
+            let changes: Vec<_> =
+                (0..16).map(|_| lake.directory_change(pick(&names[1..]), pick(&names))).collect();
+            let results = join(lake.change_at_once(&changes[..8]), other.change_at_once(&changes[8..])).await;
+            let done =
+                changes.iter().zip([results.0, results.1].concat()).filter(|(_, result)| *result == Ok(true));
+            let mut done: Vec<_> = done.map(|(change, _)| change).collect();
+            for events in lake.events().await[seen..].chunk_by(|one, next| one.request_id == next.request_id)
+            {
+                let at = done.iter().position(|change| change.by.request.as_str() == events[0].request_id);
+                let Change { from, to, .. } = done.remove(at.expect("only acknowledged changes have events"));
+                for event in events.iter().filter(|event| event.kind == EventKind::ObjectDeleted) {
+                    assert_eq!(event.old.as_ref().map(|old| &old.checksum), model.get(&event.path));
+                }
+                apply(&mut model, from, to);
+            }
+            assert!(done.is_empty(), "seed {seed}: a change has no event");
+            assert_eq!(lake.content("main").await, model, "seed {seed}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn only_the_node_that_nearly_fills_a_branch_folds_it_at_once() {
+    let lake = directories(&[LARGE; 16], true).await;
+    // No delay passes between a note and its check. Other stores need a running clock.
+    if Backend::chosen() != Backend::Memory {
+        return;
+    }
+    tokio::time::pause();
+    for (from, to, count, folds) in [
+        ("a", "b", 16, false),
+        ("b", "a", 16, false),
+        ("a", "b", 16, false),
+        ("b", "a", 1, true),
+        ("a", "b", 1, false),
+    ] {
+        let node = lake.restarted_with(|settings| settings.compute_threads = 0);
+        node.change_all(&node.moves(from, to, count)).await;
+        assert_eq!(node.catalog.next_to_flatten().now_or_never().is_some(), folds);
+    }
+    lake.get("main", "b0/00").await;
+    assert_eq!(lake.catalog.next_to_flatten().await.branch, branch("main"), "a reader does it later");
+}
+
+#[tokio::test]
+async fn moves_wait_for_the_fold_of_a_full_branch_and_let_small_ones_pass() {
+    let lake = directories(&[LARGE; 32], true).await;
+    let lake = lake.restarted_with(|settings| settings.fold_wait = Duration::MAX);
+    lake.change_all(&lake.moves("a", "b", 32)).await;
+    lake.change_all(&lake.moves("b", "c", 32)).await;
+    lake.put("main", "small/1", "1").await;
+    let fold = async {
+        lake.rename("main", "small/", "moved/").await;
+        assert_eq!(lake.record_of("main").await.sealed.len(), 64);
+        assert!(lake.flatten("main").await);
+    };
+    Box::pin(join(lake.change_all(&lake.moves("c", "d", 32)), fold)).await;
+    assert_eq!(lake.content("main").await.keys().filter(|path| path.starts_with('d')).count(), 32 * LARGE);
+}
