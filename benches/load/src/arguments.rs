@@ -1,5 +1,6 @@
 //! The command line.
 
+use std::net::SocketAddr;
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -9,8 +10,8 @@ use clap::{Args, Parser, Subcommand};
 use crate::count;
 use crate::key::KeyFlag;
 use crate::process::ProcessFlag;
-use crate::target::Target;
-use crate::workload::Workload;
+use crate::target::{Target, is_address};
+use crate::workload::{ReadAt, Workload};
 
 /// Load-tests and compares servers of versioned data
 #[derive(Debug, Parser)]
@@ -26,6 +27,15 @@ pub(crate) enum Command {
     Run(Box<Run>),
     /// Fill a repository with a lake, without transferring data unless the target is S3. `run` also does this if there is no lake
     Load(TargetOptions),
+    /// Connect several generators for one run. Start each of them with `run --join`
+    Rendezvous {
+        /// Number of generators
+        #[arg(long, value_parser = clap::value_parser!(u16).range(1..=256))]
+        generators: u16,
+        /// Address to listen on. The port has no authentication, and carries only options and results
+        #[arg(long, value_name = "IP:PORT", default_value = "127.0.0.1:8010")]
+        listen: SocketAddr,
+    },
     /// Compare two runs saved with --json
     Compare {
         /// The earlier run
@@ -56,7 +66,8 @@ pub(crate) enum Command {
 /// Options that select the servers and the repository.
 #[derive(Debug, Args)]
 pub(crate) struct TargetOptions {
-    /// A server: grpc://HOST:PORT, lakefs+http://HOST:PORT or s3+http://HOST:PORT/BUCKET[/PREFIX], all without TLS. Several
+    /// A server: grpc://HOST:PORT, lakefs+http://HOST:PORT or s3+http://HOST:PORT/BUCKET[/PREFIX]. With TLS, they begin with
+    /// grpcs://, lakefs+https:// and s3+https://. Several
     /// are measured in turn and compared with the first. S3 takes only stat, put, cold and the lists
     #[arg(long = "target", value_name = "[NAME=]URL", required = true)]
     pub(crate) targets: Vec<Target>,
@@ -64,6 +75,9 @@ pub(crate) struct TargetOptions {
     /// NAME_SECRET_ACCESS_KEY
     #[arg(long = "key", value_name = "NAME=ID:SECRET")]
     pub(crate) keys: Vec<KeyFlag>,
+    /// Certificate authorities of targets and object stores, as PEM, in addition to the system's
+    #[arg(long, value_name = "FILE")]
+    pub(crate) ca_file: Option<PathBuf>,
     /// Number of objects in the lake
     #[arg(long, default_value = "10k", value_parser = count::parse)]
     pub(crate) objects: u64,
@@ -93,6 +107,20 @@ pub(crate) struct Run {
     /// scheduled time
     #[arg(long, value_parser = rate)]
     pub(crate) rate: Option<f64>,
+    /// The kind of ref at which stat, cold and the lists read [default: branch]
+    #[arg(long)]
+    pub(crate) at: Option<ReadAt>,
+    /// Number of branches among which the clients of the puts, rename, merge-train and the mixes are divided [default: 1]
+    #[arg(long)]
+    pub(crate) branches: Option<NonZeroUsize>,
+    /// Maximum calls of a client in a turn of branch, commit, merge or merge-train; the warm-up makes a quarter of them
+    /// [default: 32, 5, 400 and 50]
+    #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
+    pub(crate) calls: Option<u16>,
+    /// Run together with the other generators of this rendezvous. --clients, --connections and --rate count for each
+    /// generator, and each reports the results of all
+    #[arg(long, value_name = "HOST:PORT", value_parser = address, conflicts_with = "processes")]
+    pub(crate) join: Option<String>,
     /// Number of rounds; each target has one turn per round
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=1000))]
     pub(crate) rounds: u32,
@@ -127,6 +155,41 @@ pub(crate) struct Run {
     /// Write an HTML report with plots
     #[arg(long, value_name = "FILE")]
     pub(crate) html: Option<PathBuf>,
+}
+
+impl Run {
+    /// Describes the options that must be the same for all generators. Addresses, keys and files may differ.
+    pub(crate) fn common_options(&self) -> String {
+        let options = &self.target_options;
+        let targets: Vec<_> =
+            options.targets.iter().map(|target| (&target.name, target.api, &target.place)).collect();
+        let workloads: Vec<_> = self.workloads.iter().map(|workload| workload.name()).collect();
+        let common = serde_json::json!({
+            "version": env!("CARGO_PKG_VERSION"),
+            "workloads": workloads,
+            "targets": format!("{targets:?}"),
+            "objects": options.objects,
+            "repository": options.repository,
+            "clients": self.clients,
+            "connections": self.connections,
+            "rate": self.rate,
+            "at": self.at,
+            "branches": self.branches,
+            "calls": self.calls,
+            "rounds": self.rounds,
+            "seconds": self.seconds.as_secs_f64(),
+            "warm-up": self.warm_up.as_secs_f64(),
+            "changes": self.changes,
+            "bytes": self.bytes,
+            "import-from": self.import_from,
+            "seed": self.seed,
+        });
+        common.to_string()
+    }
+}
+
+fn address(text: &str) -> Result<String, &'static str> {
+    is_address(text).then(|| text.to_owned()).ok_or("expected HOST:PORT")
 }
 
 fn named(text: &str) -> Result<(String, String), &'static str> {
@@ -184,6 +247,10 @@ mod tests {
             (["--key", "braid=id"], "NAME=ID:SECRET"),
             (["--namespace", "braid"], "NAME=URI"),
             (["--target", "a:1"], "grpc://HOST:PORT"),
+            (["--branches", "0"], "zero"),
+            (["--calls", "0"], "not in 1"),
+            (["--join", "a"], "expected HOST:PORT"),
+            (["--join=a:1", "--process=braid=1"], "cannot be used with"),
             (["--seed", "x"], "invalid digit"),
         ] {
             let said = refused(&arguments);

@@ -82,6 +82,13 @@ pub(crate) enum Request {
     DeleteBranches {
         prefix: String,
     },
+    CreateTag {
+        name: String,
+        source: String,
+    },
+    DeleteTag {
+        name: String,
+    },
     Commit {
         branch: String,
     },

@@ -6,13 +6,13 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context;
 use futures::future::try_join_all;
+use serde::{Deserialize, Serialize};
 
 use crate::call::{Answer, Call, Failure};
-use crate::key::Key;
 use crate::pace::Pace;
-use crate::service::Caller;
+use crate::process::processor_time;
+use crate::service::{Caller, Endpoint};
 use crate::tally::Tally;
-use crate::target::Target;
 use crate::workload::Stream;
 
 /// Clients whose connections stay open between turns.
@@ -21,30 +21,35 @@ pub(crate) struct ClientPool {
 }
 
 /// The clients' results for one measured interval.
+#[derive(Default, Serialize, Deserialize)]
 pub(crate) struct TurnResult {
     pub(crate) tally: Tally,
     /// Time until the last response.
     pub(crate) time: Duration,
+    /// CPU time of the generator.
+    pub(crate) cpu: Duration,
+}
+
+impl TurnResult {
+    /// Adds the result of another generator, which began at the same moment.
+    pub(crate) fn merge(mut self, other: Self) -> Self {
+        self.tally.add(other.tally);
+        Self { tally: self.tally, time: self.time.max(other.time), cpu: self.cpu + other.cpu }
+    }
 }
 
 impl ClientPool {
     /// Creates clients with one connection each.
-    pub(crate) fn new(target: &Target, key: &Key, repository: &str, clients: usize) -> anyhow::Result<Self> {
-        Self::sharing(target, key, repository, clients, clients)
+    pub(crate) fn new(endpoint: &Endpoint, clients: usize) -> anyhow::Result<Self> {
+        Self::sharing(endpoint, clients, clients)
     }
 
     /// Creates clients that are spread over a number of connections, if their API can share one.
-    pub(crate) fn sharing(
-        target: &Target,
-        key: &Key,
-        repository: &str,
-        clients: usize,
-        connections: usize,
-    ) -> anyhow::Result<Self> {
+    pub(crate) fn sharing(endpoint: &Endpoint, clients: usize, connections: usize) -> anyhow::Result<Self> {
         let mut callers: Vec<Caller> = Vec::with_capacity(clients);
         for number in 0..clients {
             let shared = number.checked_sub(connections).and_then(|earlier| callers[earlier].share());
-            callers.push(shared.map_or_else(|| Caller::new(target, key, repository), Ok)?);
+            callers.push(shared.map_or_else(|| Caller::new(endpoint), Ok)?);
         }
         Ok(Self { callers })
     }
@@ -78,6 +83,7 @@ impl ClientPool {
         per_second: Option<f64>,
         longest: Duration,
     ) -> anyhow::Result<TurnResult> {
+        let cpu_before = processor_time(std::process::id())?;
         let pace = Pace::begin(per_second);
         let started = Instant::now();
         let until = started + longest;
@@ -92,7 +98,7 @@ impl ClientPool {
             self.callers.push(caller);
             tally.add(own);
         }
-        Ok(TurnResult { tally, time })
+        Ok(TurnResult { tally, time, cpu: processor_time(std::process::id())?.saturating_sub(cpu_before) })
     }
 }
 
@@ -136,4 +142,26 @@ async fn drive(
         }
     }
     Ok((caller, tally))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns a turn of equally slow calls, as another generator receives it.
+    fn received(calls: u32, millis: u64) -> TurnResult {
+        let latency = Duration::from_millis(millis);
+        let mut turn = TurnResult { tally: Tally::default(), time: latency * calls, cpu: latency };
+        (0..calls).for_each(|_| turn.tally.succeeded("stat", latency, 1));
+        turn.tally.failed(&Failure::error("busy"));
+        serde_json::from_str(&serde_json::to_string(&turn).unwrap()).unwrap()
+    }
+
+    #[test]
+    fn merged_quantiles_are_those_of_all_calls() {
+        let TurnResult { tally, time, cpu } = received(90, 1).merge(received(10, 20));
+        assert_eq!((tally.count(), tally.failed, time.as_millis(), cpu.as_millis()), (100, 2, 200, 21));
+        let millis = |quantile| tally.all().value_at_quantile(quantile) / 1_000_000;
+        assert_eq!([0.5, 0.89, 0.91].map(millis), [1, 1, 20]);
+    }
 }

@@ -105,8 +105,7 @@ mod tests {
         let rounds = calls.iter().map(round).collect();
         let series = Series { name: "braid".into(), url: "grpc://a:1".into(), rounds };
         let (workload, targets) = ("stat".to_owned(), vec![series]);
-        let measured =
-            Measured { workload, clients, connections: None, rate: None, syncs_per_s: Vec::new(), targets };
+        let measured = Measured { workload, clients, targets, ..Measured::default() };
         Results {
             format: FORMAT,
             started_at: String::new(),
@@ -171,6 +170,10 @@ mod tests {
         shared.workloads[0].connections = Some(1);
         let error = compare(&results(8, &[1]), &shared).unwrap_err().to_string();
         assert!(error.contains("then 1000 objects, 8 clients on 1 gRPC connection"), "{error}");
+        let mut divided = results(8, &[1]);
+        (divided.workloads[0].generators, divided.workloads[0].branches) = (Some(2), Some(4));
+        let error = compare(&results(8, &[1]), &divided).unwrap_err().to_string();
+        assert!(error.contains("8 clients, 2 generators, 4 branches"), "{error}");
     }
 
     #[test]

@@ -2,6 +2,7 @@
 //!
 //! A *target* is a server, a *workload* defines the requests, and a *round* gives each target one turn.
 //! `workload` generates requests without any I/O; a `client_pool` of clients sends them through `service`.
+//! Several *generators*, which are processes of this program, can share a run as a `group`.
 
 mod arguments;
 mod bench;
@@ -11,10 +12,12 @@ mod comparison;
 mod count;
 mod filling;
 mod floor;
+mod group;
 mod key;
 mod lake;
 mod pace;
 mod process;
+mod rendezvous;
 mod report;
 mod results;
 mod scaling;
@@ -23,6 +26,8 @@ mod statistics;
 mod table;
 mod tally;
 mod target;
+mod trust;
+mod validation;
 mod workload;
 mod zipf;
 
@@ -36,6 +41,7 @@ use clap::Parser;
 
 use arguments::{Arguments, Command, Run};
 use bench::Bench;
+use group::Group;
 use key::Variables;
 pub use process::processor_time;
 use results::{FORMAT, Results, Sizes};
@@ -53,7 +59,10 @@ pub async fn run<Argument: Into<OsString> + Clone>(
 ) -> anyhow::Result<()> {
     match Arguments::try_parse_from(arguments)?.command {
         Command::Run(run) => Box::pin(measure(&run, variable, out)).await,
-        Command::Load(target_options) => Box::pin(bench::load(&target_options, variable)).await,
+        Command::Load(options) => {
+            Box::pin(bench::load(&options, &bench::endpoints(&options, variable)?)).await
+        }
+        Command::Rendezvous { generators, listen } => rendezvous::serve(listen, generators.into(), out).await,
         Command::Compare { before, after } => {
             let compared = comparison::compare(&comparison::read(&before)?, &comparison::read(&after)?)?;
             Ok(out.write_all(compared.as_bytes())?)
@@ -69,10 +78,17 @@ pub async fn run<Argument: Into<OsString> + Clone>(
 }
 
 async fn measure(arguments: &Run, variable: Variables<'_>, out: &mut dyn Write) -> anyhow::Result<()> {
-    bench::check(arguments)?;
+    validation::check(arguments)?;
+    let endpoints = bench::endpoints(&arguments.target_options, variable)?;
+    let group = match &arguments.join {
+        Some(address) => Group::join(address).await?,
+        None => Group::alone(),
+    };
+    validation::check_branches(arguments, group.generators())?;
     let started_at = SystemClock.now();
-    let bench = Bench::new(arguments, variable, format!("bench-{:x}", started_at.seconds))?;
-    bench::load(&arguments.target_options, variable).await?;
+    let run = group.agree(&arguments.common_options(), format!("bench-{:x}", started_at.seconds)).await?;
+    group.once(Box::pin(bench::load(&arguments.target_options, &endpoints))).await?;
+    let bench = Bench { arguments, endpoints: &endpoints, group: &group, run };
     let mut workloads = Vec::with_capacity(arguments.workloads.len());
     for workload in &arguments.workloads {
         let measured = bench.measure(*workload).await?;
@@ -80,6 +96,7 @@ async fn measure(arguments: &Run, variable: Variables<'_>, out: &mut dyn Write) 
         out.flush()?;
         workloads.push(measured);
     }
+    group.leave().await?;
     if workloads.len() > 1 && arguments.rate.is_none() {
         out.write_all(table::summary(&workloads).as_bytes())?;
     }

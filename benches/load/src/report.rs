@@ -109,10 +109,10 @@ mod tests {
         let measured = Measured {
             workload: "stat".into(),
             clients: 4,
-            connections: None,
             rate: None,
             syncs_per_s: Vec::new(),
             targets: vec![series("a"), series("b")],
+            ..Measured::default()
         };
         Results {
             format: FORMAT,

@@ -5,6 +5,8 @@ use std::collections::BTreeMap;
 use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
 
+use crate::workload::ReadAt;
+
 /// Version of the format, incremented when it changes.
 pub(crate) const FORMAT: u32 = 1;
 
@@ -34,7 +36,7 @@ pub(crate) struct Sizes {
 }
 
 /// Results of a workload.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Measured {
     pub(crate) workload: String,
     pub(crate) clients: usize,
@@ -42,6 +44,18 @@ pub(crate) struct Measured {
     pub(crate) connections: Option<usize>,
     /// Scheduled calls per second; `None` for a closed loop.
     pub(crate) rate: Option<f64>,
+    /// Number of generators, if there are several. Clients, connections and the rate are their totals.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) generators: Option<usize>,
+    /// The kind of ref that was read, unless it is a branch.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) at: Option<ReadAt>,
+    /// Number of branches among which the clients were divided, if there are several.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) branches: Option<usize>,
+    /// The option `--calls`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) calls_per_client: Option<usize>,
     /// Pages appended to a file and synced per second, for each round.
     pub(crate) syncs_per_s: Vec<f64>,
     pub(crate) targets: Vec<Series>,
@@ -69,7 +83,7 @@ pub(crate) struct Round {
     pub(crate) kinds: BTreeMap<String, Kind>,
     /// No-op calls per second with the same number of clients.
     pub(crate) empty_per_s: Option<f64>,
-    /// CPU time of the server's processes, and of this process.
+    /// CPU time of the server's processes, and of the generators.
     pub(crate) server_seconds: Option<f64>,
     pub(crate) client_seconds: f64,
     pub(crate) server_bytes: Option<u64>,

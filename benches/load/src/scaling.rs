@@ -86,10 +86,10 @@ mod tests {
         let measured = Measured {
             workload,
             clients: 8,
-            connections: None,
             rate: None,
             syncs_per_s: Vec::new(),
             targets,
+            ..Measured::default()
         };
         Results {
             format: FORMAT,

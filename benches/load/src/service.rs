@@ -14,9 +14,18 @@ use bytes::Bytes;
 use crate::call::{Answer, Call, Expected, Failure, Request};
 use crate::key::Key;
 use crate::target::{Api, Target};
+use crate::trust::Trust;
 use grpc::Grpc;
 use lakefs::LakeFs;
 use s3::S3;
+
+/// All that a client needs to call a repository on a target.
+pub(crate) struct Endpoint {
+    pub(crate) target: Target,
+    pub(crate) key: Key,
+    pub(crate) trust: Arc<Trust>,
+    pub(crate) repository: String,
+}
 
 /// A client for one repository on one server.
 pub(crate) enum Caller {
@@ -27,13 +36,14 @@ pub(crate) enum Caller {
 
 impl Caller {
     /// Creates a client that connects on its first request.
-    pub(crate) fn new(target: &Target, key: &Key, repository: &str) -> anyhow::Result<Self> {
+    pub(crate) fn new(endpoint: &Endpoint) -> anyhow::Result<Self> {
+        let target = &endpoint.target;
         let caller = match target.api {
-            Api::Grpc => Grpc::new(&target.address, key, repository).map(|grpc| Self::Grpc(Box::new(grpc))),
-            Api::LakeFs => Ok(Self::LakeFs(Box::new(LakeFs::new(&target.address, key, repository)))),
+            Api::Grpc => Grpc::new(endpoint).map(|grpc| Self::Grpc(Box::new(grpc))),
+            Api::LakeFs => Ok(Self::LakeFs(Box::new(LakeFs::new(endpoint)))),
             Api::S3 => {
                 let place = target.place.clone().context("an S3 target needs a bucket")?;
-                Ok(Self::S3(Box::new(S3::new(&target.address, place, key, Arc::new(SystemClock)))))
+                Ok(Self::S3(Box::new(S3::new(endpoint, place, Arc::new(SystemClock)))))
             }
         };
         caller.with_context(|| format!("target '{}'", target.name))
@@ -53,6 +63,15 @@ impl Caller {
             Self::Grpc(grpc) => grpc.create_repository(namespace).await,
             Self::LakeFs(lakefs) => lakefs.create_repository(namespace).await,
             Self::S3(s3) => s3.create_bucket().await,
+        }
+    }
+
+    /// Returns the id of a branch's head.
+    pub(crate) async fn head(&mut self, branch: &str) -> Result<String, Failure> {
+        match self {
+            Self::Grpc(grpc) => grpc.head(branch).await,
+            Self::LakeFs(lakefs) => lakefs.head(branch).await,
+            Self::S3(_) => Err(Failure::error("the S3 API has no commits")),
         }
     }
 

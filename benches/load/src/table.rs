@@ -25,13 +25,15 @@ pub(crate) fn table(measured: &Measured) -> String {
     text
 }
 
-/// Formats a row per workload: each target's calls per second, and the ratio of the first target to each
-/// other one.
+/// Formats a row per workload: each target's calls per second, the ratio of the first target to each
+/// other one, and their CPU time per call if it is known.
 pub(crate) fn summary(workloads: &[Measured]) -> String {
     let Some(first) = workloads.first() else { return String::new() };
     let names = first.targets.iter().map(|series| series.name.clone());
     let others = first.targets[1..].iter().map(|other| format!("times {}", other.name));
-    let mut rows = vec![std::iter::once("calls/s".to_owned()).chain(names).chain(others).collect()];
+    let costs = first.targets.iter().map(|series| format!("CPU of {}", series.name));
+    let mut rows =
+        vec![std::iter::once("calls/s".to_owned()).chain(names).chain(others).chain(costs).collect()];
     for measured in workloads {
         let per_second = |series: &Series| series.rounds.iter().map(Round::per_second).collect::<Vec<_>>();
         let all: Vec<_> = measured.targets.iter().map(per_second).collect();
@@ -44,7 +46,7 @@ pub(crate) fn summary(workloads: &[Measured]) -> String {
         };
         let rates = all.iter().map(|rounds| number(median(rounds)));
         let row = std::iter::once(measured.workload.clone()).chain(rates).chain(all[1..].iter().map(ratio));
-        rows.push(row.collect());
+        rows.push(row.chain(measured.targets.iter().map(cpu_per_call)).collect());
     }
     format!("\n{}", aligned(&rows))
 }
@@ -57,8 +59,15 @@ pub(crate) fn load(measured: &Measured) -> String {
     let clients = counted(measured.clients, "client");
     let shared = |connections| format!(" on {}", counted(connections, "gRPC connection"));
     let connections = measured.connections.map_or_else(String::new, shared);
-    let rate = measured.rate.map_or_else(String::new, |rate| format!(", {} calls/s due", number(rate)));
-    format!("{clients}{connections}{rate}")
+    let parts = [
+        Some(format!("{clients}{connections}")),
+        measured.generators.map(|generators| counted(generators, "generator")),
+        measured.at.map(|at| format!("at a {}", at.noun())),
+        measured.branches.map(|branches| format!("{branches} branches")),
+        measured.calls_per_client.map(|calls| format!("up to {} each", counted(calls, "call"))),
+        measured.rate.map(|rate| format!("{} calls/s due", number(rate))),
+    ];
+    parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
 fn counted(count: usize, noun: &str) -> String {
@@ -86,10 +95,16 @@ fn row(series: &Series) -> Vec<String> {
         shown(median(&|round| Some(round.latency.at(0.5))), millis),
         shown(median(&|round| Some(round.latency.at(0.99))), millis),
         shown(median(&|round| Some(round.latency.at(0.999))), millis),
-        shown(median(&|round| Some(round.server_seconds? * 1e3 / round.calls as f64)), millis),
+        cpu_per_call(series),
         shown(median(&|round| round.server_bytes.map(|bytes| bytes as f64)), mebibytes),
         shown(median(&|round| Some(round.per_second() / round.empty_per_s?)), |part| format!("{part:.2}")),
     ]
+}
+
+fn cpu_per_call(series: &Series) -> String {
+    let times =
+        series.rounds.iter().filter_map(|round| Some(round.server_seconds? * 1e3 / round.calls as f64));
+    Spread::of(times).map_or_else(|| "-".to_owned(), |spread| millis(spread.median))
 }
 
 /// Returns a row for each kind of call, if there are several.
@@ -206,10 +221,10 @@ mod tests {
         Measured {
             workload: "stat".into(),
             clients: 32,
-            connections: None,
             rate: None,
             syncs_per_s: vec![100.0, 300.0, 200.0],
             targets: vec![series("braid", &[4000, 2000, 4400]), series("lakefs", &[2000, 1000, 2000])],
+            ..Measured::default()
         }
     }
 
@@ -231,9 +246,9 @@ mod tests {
             ..measured()
         };
         let expected = "\n\
-            calls/s  braid  lakefs         times lakefs\n\
-            stat     2,000   1,000  2.00 (2.00 to 2.20)\n\
-            merge     5.00    10.0  0.50 (0.50 to 0.50)\n";
+            calls/s  braid  lakefs         times lakefs  CPU of braid  CPU of lakefs\n\
+            stat     2,000   1,000  2.00 (2.00 to 2.20)        250 µs         500 µs\n\
+            merge     5.00    10.0  0.50 (0.50 to 0.50)        100 ms        50.0 ms\n";
         assert_eq!(summary(&[measured(), slower]), expected);
     }
 

@@ -1,9 +1,12 @@
 //! Client-side counters: latencies, items and errors.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use hdrhistogram::Histogram;
+use serde::de::Error;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use crate::call::Failure;
 
@@ -12,11 +15,14 @@ const DIGITS: u8 = 2;
 /// Number of distinct errors reported.
 const ERRORS: usize = 5;
 
+type Kinds = BTreeMap<Cow<'static, str>, Histogram<u64>>;
+
 /// The recorded latencies, items and errors.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Tally {
     /// Latencies of successful calls, in nanoseconds, by kind.
-    kinds: BTreeMap<&'static str, Histogram<u64>>,
+    #[serde(serialize_with = "write_buckets", deserialize_with = "read_buckets")]
+    kinds: Kinds,
     /// Number of items returned by listings and similar calls.
     pub(crate) items: u64,
     pub(crate) failed: u64,
@@ -29,11 +35,31 @@ fn histogram() -> Histogram<u64> {
     Histogram::new(DIGITS).expect("two digits are allowed")
 }
 
+/// Writes each histogram as pairs of a latency and its count.
+fn write_buckets<S: Serializer>(kinds: &Kinds, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.collect_map(kinds.iter().map(|(kind, times)| {
+        let buckets =
+            times.iter_recorded().map(|bucket| (bucket.value_iterated_to(), bucket.count_at_value()));
+        (kind, buckets.collect::<Vec<_>>())
+    }))
+}
+
+fn read_buckets<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Kinds, D::Error> {
+    let mut kinds = Kinds::new();
+    for (kind, buckets) in BTreeMap::<String, Vec<(u64, u64)>>::deserialize(deserializer)? {
+        let times = kinds.entry(kind.into()).or_insert_with(histogram);
+        for (nanos, count) in buckets {
+            times.record_n(nanos, count).map_err(D::Error::custom)?;
+        }
+    }
+    Ok(kinds)
+}
+
 impl Tally {
     pub(crate) fn succeeded(&mut self, kind: &'static str, time: Duration, items: u64) {
         let nanos = u64::try_from(time.as_nanos()).unwrap_or(u64::MAX);
         // `saturating_record` would not resize the histogram.
-        self.kinds.entry(kind).or_insert_with(histogram).record(nanos).expect("histograms grow");
+        self.kinds.entry(kind.into()).or_insert_with(histogram).record(nanos).expect("histograms grow");
         self.items += items;
     }
 
@@ -66,8 +92,8 @@ impl Tally {
     }
 
     /// Returns the latencies by kind.
-    pub(crate) fn kinds(&self) -> impl Iterator<Item = (&'static str, &Histogram<u64>)> {
-        self.kinds.iter().map(|(kind, times)| (*kind, times))
+    pub(crate) fn kinds(&self) -> impl Iterator<Item = (&str, &Histogram<u64>)> {
+        self.kinds.iter().map(|(kind, times)| (&**kind, times))
     }
 
     /// Returns the latencies of all calls.

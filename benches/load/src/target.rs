@@ -18,6 +18,7 @@ pub(crate) enum Api {
 pub(crate) struct Target {
     pub(crate) name: String,
     pub(crate) api: Api,
+    pub(crate) tls: bool,
     /// Host and port; for gRPC, a comma-separated list.
     pub(crate) address: String,
     /// For S3: the bucket and an optional key prefix.
@@ -36,7 +37,7 @@ pub(crate) struct Place {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum InvalidTarget {
     #[error(
-        "invalid target '{0}': expected grpc://HOST:PORT, lakefs+http://HOST:PORT or s3+http://HOST:PORT/BUCKET, optionally as NAME=URL"
+        "invalid target '{0}': expected grpc://HOST:PORT, lakefs+http://HOST:PORT or s3+http://HOST:PORT/BUCKET, optionally as NAME=URL; with TLS, grpcs://, lakefs+https:// or s3+https://"
     )]
     Scheme(String),
     #[error("'{0}' is not HOST:PORT")]
@@ -54,11 +55,14 @@ pub(crate) enum InvalidTarget {
 impl Api {
     const ALL: [Self; 3] = [Self::Grpc, Self::LakeFs, Self::S3];
 
-    fn scheme(self) -> &'static str {
-        match self {
-            Self::Grpc => "grpc://",
-            Self::LakeFs => "lakefs+http://",
-            Self::S3 => "s3+http://",
+    fn scheme(self, tls: bool) -> &'static str {
+        match (self, tls) {
+            (Self::Grpc, false) => "grpc://",
+            (Self::Grpc, true) => "grpcs://",
+            (Self::LakeFs, false) => "lakefs+http://",
+            (Self::LakeFs, true) => "lakefs+https://",
+            (Self::S3, false) => "s3+http://",
+            (Self::S3, true) => "s3+https://",
         }
     }
 
@@ -76,7 +80,12 @@ impl Target {
     /// Returns the URL as it was given.
     pub(crate) fn url(&self) -> String {
         let place = self.place.as_ref().map(|Place { bucket, prefix }| format!("/{bucket}/{prefix}"));
-        format!("{}{}{}", self.api.scheme(), self.address, place.unwrap_or_default().trim_end_matches('/'))
+        format!(
+            "{}{}{}",
+            self.api.scheme(self.tls),
+            self.address,
+            place.unwrap_or_default().trim_end_matches('/')
+        )
     }
 }
 
@@ -88,8 +97,9 @@ impl FromStr for Target {
             Some((name, url)) if !name.contains("://") => (Some(name), url),
             _ => (None, text),
         };
-        let found = Api::ALL.into_iter().find_map(|api| Some((api, url.strip_prefix(api.scheme())?)));
-        let (api, rest) = found.ok_or_else(|| InvalidTarget::Scheme(url.to_owned()))?;
+        let mut schemes = Api::ALL.into_iter().flat_map(|api| [(api, false), (api, true)]);
+        let found = schemes.find_map(|(api, tls)| Some((api, tls, url.strip_prefix(api.scheme(tls))?)));
+        let (api, tls, rest) = found.ok_or_else(|| InvalidTarget::Scheme(url.to_owned()))?;
         let name = name.unwrap_or_else(|| api.name());
         if name.is_empty() || !name.chars().all(|c| c.is_ascii_alphanumeric() || c == '-') {
             return Err(InvalidTarget::Name(name.to_owned()));
@@ -97,21 +107,23 @@ impl FromStr for Target {
         let (address, path) = rest.split_once('/').unwrap_or((rest, ""));
         check_address(api, address)?;
         let place = place(api, url, path)?;
-        Ok(Self { name: name.to_owned(), api, address: address.to_owned(), place })
+        Ok(Self { name: name.to_owned(), api, tls, address: address.to_owned(), place })
     }
+}
+
+/// Returns whether a text has the form `HOST:PORT`.
+pub(crate) fn is_address(text: &str) -> bool {
+    text.rsplit_once(':')
+        .is_some_and(|(host, port)| !host.is_empty() && port.parse::<u16>().is_ok_and(|port| port > 0))
 }
 
 fn check_address(api: Api, address: &str) -> Result<(), InvalidTarget> {
     if address.contains('@') {
         return Err(InvalidTarget::Key);
     }
-    let one = |address: &str| {
-        let (host, port) = address.rsplit_once(':')?;
-        (!host.is_empty() && port.parse::<u16>().is_ok_and(|port| port > 0)).then_some(())
-    };
     let valid = match api {
-        Api::Grpc => address.split(',').all(|address| one(address).is_some()),
-        Api::LakeFs | Api::S3 => !address.contains(',') && one(address).is_some(),
+        Api::Grpc => address.split(',').all(is_address),
+        Api::LakeFs | Api::S3 => !address.contains(',') && is_address(address),
     };
     valid.then_some(()).ok_or_else(|| InvalidTarget::Address(address.to_owned()))
 }
@@ -145,6 +157,14 @@ mod tests {
         let target: Target = "s3+http://localhost:9000/lake/main/a".parse().unwrap();
         assert_eq!(target.place, Some(Place { bucket: "lake".into(), prefix: "main/a/".into() }));
         assert_eq!(target.url(), "s3+http://localhost:9000/lake/main/a");
+    }
+
+    #[test]
+    fn each_api_has_a_scheme_with_tls() {
+        for url in ["grpcs://a:1,b:2", "lakefs+https://a:1", "s3+https://a:1/lake"] {
+            let target: Target = url.parse().unwrap();
+            assert_eq!((target.tls, target.url().as_str()), (true, url));
+        }
     }
 
     #[test]

@@ -8,10 +8,11 @@ mod reading;
 mod writing;
 
 use clap::ValueEnum;
+use serde::{Deserialize, Serialize};
 
 use crate::call::Call;
 use crate::target::Api;
-pub(crate) use params::TurnParams;
+pub(crate) use params::{MAIN, TurnParams};
 
 /// The available workloads.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -56,6 +57,25 @@ pub(crate) enum Workload {
     Lakefs,
 }
 
+/// The kind of ref by which reads name the lake.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum ReadAt {
+    Branch,
+    Tag,
+    Commit,
+}
+
+impl ReadAt {
+    pub(crate) fn noun(self) -> &'static str {
+        match self {
+            Self::Branch => "branch",
+            Self::Tag => "tag",
+            Self::Commit => "commit id",
+        }
+    }
+}
+
 /// The calls of one client, in order.
 pub(crate) type Stream = Box<dyn Iterator<Item = Call> + Send>;
 
@@ -72,7 +92,7 @@ pub(crate) struct Plan {
 /// Objects that a turn has written.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Written {
-    pub(crate) branch: String,
+    pub(crate) branches: Vec<String>,
     pub(crate) prefix: String,
 }
 
@@ -110,6 +130,24 @@ impl Workload {
     /// Returns whether the workload depends on `--changes`.
     pub(crate) fn uses_changes(self) -> bool {
         matches!(self, Self::Commit | Self::Merge | Self::Diff)
+    }
+
+    /// Returns whether the workload depends on `--at`.
+    pub(crate) fn uses_at(self) -> bool {
+        matches!(self, Self::Stat | Self::Cold | Self::List | Self::ListFull | Self::ListDirectories)
+    }
+
+    /// Returns whether the workload depends on `--branches`.
+    pub(crate) fn uses_branches(self) -> bool {
+        matches!(
+            self,
+            Self::Put | Self::PutPresigned | Self::Rename | Self::MergeTrain | Self::Spotify | Self::Lakefs
+        )
+    }
+
+    /// Returns whether the workload depends on `--calls`.
+    pub(crate) fn uses_calls(self) -> bool {
+        matches!(self, Self::Branch | Self::Commit | Self::Merge | Self::MergeTrain)
     }
 
     /// Returns whether this API supports all of the workload's requests.
@@ -155,8 +193,8 @@ impl Plan {
         Self { before, ..self }
     }
 
-    fn writing(self, branch: String, prefix: String) -> Self {
-        Self { written: Some(Written { branch, prefix }), ..self }
+    fn writing(self, branches: Vec<String>, prefix: String) -> Self {
+        Self { written: Some(Written { branches, prefix }), ..self }
     }
 }
 

@@ -1,6 +1,10 @@
 //! End-to-end tests of `braid-bench` against a server process.
 
+use std::io::{BufRead, BufReader};
+
+use braid_tls::testing::Authority;
 use braid_types::{BranchName, ObjectPath, RepositoryName};
+use futures::StreamExt;
 
 use super::server::{Key, Server};
 use crate::tcp_proxy::TcpProxy;
@@ -150,6 +154,84 @@ async fn wrong_answers_end_a_measurement() {
     assert!(refused.contains("wrong answer: expected Page { items: 300"), "{refused}");
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn reads_at_a_tag_or_a_commit_do_not_see_the_branch() {
+    let data = tempfile::tempdir().unwrap();
+    let (server, key) = Server::first(data.path()).await;
+    let (grpc, rest) = (format!("grpc://{}", server.grpc), format!("rest=lakefs+http://{}", server.http));
+    bench(&key, &["load", "--target", &grpc, "--objects", "300"]).await.unwrap();
+    let (repository, branch) = (RepositoryName::new("bench-300").unwrap(), BranchName::new("main").unwrap());
+    let lost = ObjectPath::new("lake/region-0000/table-0/2024/01/01/part-000.parquet").unwrap();
+    key.client(&server).delete_object(&repository, &branch, &lost).await.unwrap();
+
+    for at in ["tag", "commit"] {
+        let run = ["run", "stat,list-full", "--target", &grpc, "--target", &rest, "--at", at];
+        let printed = bench(&key, &[&run[..], &QUICK].concat()).await.unwrap();
+        assert!(
+            printed.contains(&format!("2 clients, at a {at}")) && !printed.contains("failed"),
+            "{printed}"
+        );
+    }
+    assert_eq!(key.client(&server).tags(&repository, "").count().await, 0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_api_is_measured_over_tls_if_its_authority_is_trusted() {
+    let (data, folder) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let authority = Authority::new(folder.path());
+    let (files, ca) = (authority.issue("server"), authority.file("ca.pem"));
+    let [chain, private, ca] = [&files.certificates, &files.key, &ca].map(|file| file.to_str().unwrap());
+    let tls =
+        ["--tls-cert", chain, "--tls-key", private, "--http-tls-cert", chain, "--http-tls-key", private];
+    let mut server = Server::start_with(data.path(), &tls, &[]).await;
+    let key = server.key().await;
+
+    for (workloads, target) in [
+        ("stat,put", format!("grpcs://{}", server.grpc)),
+        ("stat,put-presigned", format!("rest=lakefs+https://{}", server.http)),
+        ("stat,put", format!("s3+https://{}/bench-300/main", server.http)),
+    ] {
+        let run = [&["run", workloads, "--target", &target][..], &QUICK].concat();
+        let refused = bench(&key, &run).await.unwrap_err();
+        assert!(refused.contains("certificate"), "{target}: {refused}");
+        let printed = bench(&key, &[&run[..], &["--ca-file", ca]].concat()).await.unwrap();
+        assert!(printed.contains("stat: 2 clients") && !printed.contains("failed"), "{printed}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn generators_share_branches_and_report_the_same_totals() {
+    let data = tempfile::tempdir().unwrap();
+    let (server, key) = Server::first(data.path()).await;
+    let (output, mut out) = std::io::pipe().unwrap();
+    let rendezvous = async move {
+        let arguments = ["braid-bench", "rendezvous", "--generators=2", "--listen=127.0.0.1:0"];
+        braid_bench::run(arguments, &|_| None, &mut out).await
+    };
+    let generate = async |address: &str, name: &str| {
+        let (grpc, file) = (format!("grpc://{}", server.grpc), data.path().join(name));
+        let run = ["run", "commit,put,rename,merge-train,spotify", "--target", &grpc, "--join", address];
+        let options = ["--branches=2", "--calls=1", "--json", file.to_str().unwrap()];
+        let printed = bench(&key, &[&run[..], &options, &QUICK].concat()).await.unwrap();
+        assert!(
+            printed.contains("put: 4 clients, 2 generators, 2 branches") && !printed.contains("failed"),
+            "{printed}"
+        );
+        let results: serde_json::Value = serde_json::from_slice(&std::fs::read(file).unwrap()).unwrap();
+        results["workloads"][0]["targets"][0]["rounds"].clone()
+    };
+    let generators = async {
+        let line = tokio::task::spawn_blocking(|| BufReader::new(output).lines().next()).await;
+        let line = line.unwrap().unwrap().unwrap();
+        let address = line.rsplit(' ').next().unwrap();
+        tokio::join!(generate(address, "one.json"), generate(address, "other.json"))
+    };
+    let (served, (one, other)) = tokio::join!(rendezvous, generators);
+    served.unwrap();
+    assert_eq!(one, other);
+    assert_eq!(one[0]["calls"], 4);
+}
+
 #[tokio::test]
 async fn what_cannot_be_measured_is_refused_before_anything_is_called() {
     let key = Key { id: "id".to_owned(), secret: "secret".to_owned() };
@@ -161,6 +243,11 @@ async fn what_cannot_be_measured_is_refused_before_anything_is_called() {
         (&["stat", "--target", "grpc://a:1", "--process", "lakefs=1"], "there is no target 'lakefs'"),
         (&["stat", "--target", "lakefs+http://a:1"], "LAKEFS_ACCESS_KEY_ID"),
         (&["stats", "--target", "grpc://a:1"], "invalid value 'stats'"),
+        (&["put", "--target", "grpc://127.0.0.1:1", "--at", "tag"], "--at applies to none"),
+        (&["stat", "--target", "grpc://127.0.0.1:1", "--calls", "1"], "--calls applies to none"),
+        (&["put", "--target", "s3+http://127.0.0.1:1/lake", "--branches", "2"], "not apply to an S3 target"),
+        (&["put", "--target", "grpc://127.0.0.1:1", "--branches", "33"], "has only 32 clients"),
+        (&["stat", "--target", "grpcs://127.0.0.1:1", "--ca-file", "/dev/null"], "has no certificate"),
         (&["stat"], "--target"),
     ] {
         let refused = bench(&key, &[&["run"], arguments].concat()).await.unwrap_err();

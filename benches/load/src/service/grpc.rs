@@ -8,9 +8,8 @@ use std::sync::Arc;
 use braid_client::{Client, ClientConfig, CreateRepository, Credentials};
 use braid_types::{Code, Error, RepositoryName, SystemClock, SystemRandom};
 
-use super::data;
+use super::{Endpoint, data};
 use crate::call::{Answer, Failure, Request};
-use crate::key::Key;
 
 /// A client. Clones share its connection.
 #[derive(Clone)]
@@ -29,13 +28,17 @@ impl From<Error> for Failure {
 }
 
 impl Grpc {
-    pub(super) fn new(address: &str, key: &Key, repository: &str) -> anyhow::Result<Self> {
-        let endpoints: Vec<String> = address.split(',').map(|node| format!("http://{node}")).collect();
+    pub(super) fn new(endpoint: &Endpoint) -> anyhow::Result<Self> {
+        let Endpoint { target, key, trust, repository } = endpoint;
+        let scheme = if target.tls { "https" } else { "http" };
+        let endpoints: Vec<String> =
+            target.address.split(',').map(|node| format!("{scheme}://{node}")).collect();
         let credentials = Credentials::new(&key.id, &key.secret)?;
-        let config =
+        let mut config =
             ClientConfig { credentials: Some(credentials), ..ClientConfig::new(endpoints.join(",")) };
+        config.tls.ca_certificates.clone_from(&trust.pem);
         let client = Client::connect(&config, Arc::new(SystemRandom), Arc::new(SystemClock))?;
-        Ok(Self { client, repository: RepositoryName::new(repository)? })
+        Ok(Self { client, repository: RepositoryName::new(repository.as_str())? })
     }
 
     pub(super) async fn create_repository(&self, namespace: Option<&str>) -> Result<(), Failure> {
@@ -73,6 +76,8 @@ impl Grpc {
             Request::MoveDirectory { branch, from, to } => self.move_directory(branch, from, to).await,
             Request::CreateBranch { name, source } => self.create_branch(name, source).await,
             Request::DeleteBranches { prefix } => self.delete_branches(prefix).await,
+            Request::CreateTag { name, source } => self.create_tag(name, source).await,
+            Request::DeleteTag { name } => self.delete_tag(name).await,
             Request::Commit { branch } => self.commit(branch).await,
             Request::Merge { source, into } => self.merge(source, into).await,
             Request::Import { branch, from, to } => self.import(branch, from, to).await,

@@ -1,18 +1,28 @@
 //! A persistent HTTP/1.1 connection without the overhead of a full client.
 
+use std::io;
+use std::sync::Arc;
+
 use bytes::Bytes;
 use http::header::HOST;
+use http::uri::Authority;
 use http::{HeaderMap, HeaderValue, Method, Request, StatusCode};
 use http_body_util::{BodyExt, Full};
 use hyper::client::conn::http1::{SendRequest, handshake};
 use hyper_util::rt::TokioIo;
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 
+use super::Endpoint;
 use crate::call::Failure;
+use crate::trust::Trust;
 
 /// A connection to a server, opened on the first request and reopened after a failure.
 pub(super) struct Connection {
+    /// The host, with a port unless it is the default one.
     address: String,
+    tls: bool,
+    trust: Arc<Trust>,
     sender: Option<SendRequest<Full<Bytes>>>,
 }
 
@@ -39,8 +49,14 @@ impl Response {
 }
 
 impl Connection {
-    pub(super) fn new(address: &str) -> Self {
-        Self { address: address.to_owned(), sender: None }
+    pub(super) fn new(endpoint: &Endpoint) -> Self {
+        let Endpoint { target, trust, .. } = endpoint;
+        Self { address: target.address.clone(), tls: target.tls, trust: Arc::clone(trust), sender: None }
+    }
+
+    /// Returns a connection to another server, which trusts the same authorities.
+    pub(super) fn another(&self, address: &str, tls: bool) -> Self {
+        Self { address: address.to_owned(), tls, trust: Arc::clone(&self.trust), sender: None }
     }
 
     pub(super) fn address(&self) -> &str {
@@ -75,16 +91,33 @@ impl Connection {
         {
             return Ok(sender);
         }
-        let stream = TcpStream::connect(&self.address).await.map_err(|error| self.broken(&error))?;
-        stream.set_nodelay(true).map_err(Failure::error)?;
-        let (mut sender, connection) = handshake(TokioIo::new(stream)).await.map_err(Failure::error)?;
-        // The task ends when the sender is dropped; its errors surface in the sender's calls.
-        tokio::spawn(connection);
-        sender.ready().await.map_err(Failure::error)?;
-        Ok(sender)
+        Box::pin(self.open()).await.map_err(|error| self.broken(&error))
+    }
+
+    async fn open(&self) -> io::Result<SendRequest<Full<Bytes>>> {
+        let authority: Authority = self.address.parse().map_err(io::Error::other)?;
+        let host = authority.host().trim_matches(['[', ']']);
+        let port = authority.port_u16().unwrap_or(if self.tls { 443 } else { 80 });
+        let stream = TcpStream::connect((host, port)).await?;
+        stream.set_nodelay(true)?;
+        if self.tls {
+            begin_http(self.trust.connect(host, stream).await?).await
+        } else {
+            begin_http(stream).await
+        }
     }
 
     fn broken(&self, error: &dyn std::error::Error) -> Failure {
         Failure::Error(format!("{}: {error}", self.address))
     }
+}
+
+async fn begin_http(
+    stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
+) -> io::Result<SendRequest<Full<Bytes>>> {
+    let (mut sender, connection) = handshake(TokioIo::new(stream)).await.map_err(io::Error::other)?;
+    // The task ends when the sender is dropped; its errors surface in the sender's calls.
+    tokio::spawn(connection);
+    sender.ready().await.map_err(io::Error::other)?;
+    Ok(sender)
 }

@@ -14,10 +14,9 @@ use http::{HeaderMap, HeaderValue, Method, StatusCode};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::data;
 use super::http::{Connection, Response};
+use super::{Endpoint, data};
 use crate::call::{Answer, Failure, Request};
-use crate::key::Key;
 use views::Stats;
 
 /// A client with its own connection.
@@ -36,17 +35,18 @@ pub(crate) struct LakeFs {
 }
 
 impl LakeFs {
-    pub(super) fn new(address: &str, key: &Key, repository: &str) -> Self {
+    pub(super) fn new(endpoint: &Endpoint) -> Self {
+        let Endpoint { key, repository, .. } = endpoint;
         let pair = STANDARD.encode(format!("{}:{}", key.id, key.secret));
         let mut authorization = HeaderValue::try_from(format!("Basic {pair}"))
             .expect("base64 is made of characters that headers may hold");
         authorization.set_sensitive(true);
         Self {
-            connection: Connection::new(address),
+            connection: Connection::new(endpoint),
             store: None,
             authorization,
             repository: format!("/api/v1/repositories/{repository}"),
-            name: repository.to_owned(),
+            name: repository.clone(),
             sources: BTreeMap::new(),
             stages: true,
         }
@@ -98,6 +98,8 @@ impl LakeFs {
             Request::MoveDirectory { branch, from, to } => self.move_directory(branch, from, to).await,
             Request::CreateBranch { name, source } => self.create_branch(name, source).await,
             Request::DeleteBranches { prefix } => self.delete_branches(prefix).await,
+            Request::CreateTag { name, source } => self.create_tag(name, source).await,
+            Request::DeleteTag { name } => self.delete_tag(name).await,
             Request::Commit { branch } => self.commit(branch).await,
             Request::Merge { source, into } => self.merge(source, into).await,
             Request::Import { branch, from, to } => self.import(branch, from, to).await,

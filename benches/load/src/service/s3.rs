@@ -10,10 +10,9 @@ use bytes::Bytes;
 use http::header::{CONTENT_LENGTH, HeaderName};
 use http::{HeaderMap, HeaderValue, Method, StatusCode};
 
-use super::data;
 use super::http::{Connection, Response};
+use super::{Endpoint, data};
 use crate::call::{Answer, Failure, List, Request};
-use crate::key::Key;
 use crate::lake::{SEED_BYTES, SEEDS};
 use crate::target::Place;
 use listing::Listing;
@@ -35,8 +34,8 @@ pub(crate) struct S3 {
 }
 
 impl S3 {
-    pub(super) fn new(address: &str, place: Place, key: &Key, clock: Arc<dyn Clock>) -> Self {
-        Self { connection: Connection::new(address), place, signer: Signer::new(key), clock }
+    pub(super) fn new(endpoint: &Endpoint, place: Place, clock: Arc<dyn Clock>) -> Self {
+        Self { connection: Connection::new(endpoint), place, signer: Signer::new(&endpoint.key), clock }
     }
 
     /// Creates the bucket unless it exists. A gateway's bucket is an existing repository.

@@ -1,6 +1,6 @@
 //! Commit, merge, diff and log workloads.
 
-use super::params::{MAIN, TurnParams, branch, commit, copies};
+use super::params::{MAIN, TurnParams, branch, commit, copies, from_main};
 use super::{Call, Plan};
 use crate::call::{Expected, Request};
 use crate::lake;
@@ -28,22 +28,25 @@ pub(super) fn commits(params: &TurnParams) -> Plan {
 pub(super) fn merges(params: &TurnParams) -> Plan {
     let (sources, destinations) = ([params.branch("merge")], names(params, "into", MERGES));
     let mut before = changed(params, &sources);
-    before[0].extend(destinations.iter().map(|name| branch(name, MAIN)));
+    before[0].extend(from_main(&destinations));
     before.push(sources.iter().map(|name| commit(name)).collect());
     let merges = destinations.iter().map(|into| merge(&sources[0], into));
     Plan::of(params.each(merges.collect())).after(before)
 }
 
-/// Merges branches with one new object each into one branch.
+/// Merges branches with one new object each into the branch of their client.
 pub(super) fn train(params: &TurnParams) -> Plan {
-    let (sources, into) = (names(params, "train", TRAIN), params.branch("into"));
-    let mut before = vec![vec![branch(&into, MAIN)], Vec::new(), Vec::new()];
+    let (sources, into) = (names(params, "train", TRAIN), params.shared_branches("into"));
+    let mut before = vec![from_main(&into), Vec::new(), Vec::new()];
     for (number, name) in sources.iter().enumerate() {
         before[0].push(branch(name, MAIN));
         before[1].extend(copies(name, 0, &[format!("merged/{number:05}")]));
         before[2].push(commit(name));
     }
-    let merges = sources.iter().map(|source| merge(source, &into));
+    let merges = sources
+        .iter()
+        .zip((0..params.clients).cycle())
+        .map(|(source, client)| merge(source, &into[params.branch_of(client)]));
     Plan::of(params.each(merges.collect())).after(before).writing(into, "merged/".to_owned())
 }
 
@@ -85,14 +88,15 @@ fn merge(source: &str, into: &str) -> Call {
     Call::new("merge", request, Expected::Success)
 }
 
-/// Returns `each` branch names per client.
+/// Returns `each` branch names per client, unless the run has its own number.
 fn names(params: &TurnParams, kind: &str, each: usize) -> Vec<String> {
-    (0..params.clients * each).map(|number| params.branch(&format!("{kind}-{number}"))).collect()
+    (0..params.clients * params.calls.unwrap_or(each))
+        .map(|number| params.branch(&format!("{kind}-{number}")))
+        .collect()
 }
 
 /// Creates branches with uncommitted changes spread over the lake.
 fn changed(params: &TurnParams, names: &[String]) -> Vec<Vec<Call>> {
     let paths = params.changed();
-    let branches = names.iter().map(|name| branch(name, MAIN)).collect();
-    vec![branches, names.iter().flat_map(|name| copies(name, 1, &paths)).collect()]
+    vec![from_main(names), names.iter().flat_map(|name| copies(name, 1, &paths)).collect()]
 }

@@ -2,7 +2,7 @@
 
 use rand::{Rng, RngExt};
 
-use super::params::{MAIN, TurnParams, branch};
+use super::params::{MAIN, TurnParams, from_main};
 use super::reading::{PAGE, stat};
 use super::writing::FILL;
 use super::{Call, Plan};
@@ -55,14 +55,14 @@ pub(super) fn lakefs(params: &TurnParams) -> Plan {
 }
 
 fn mix(params: &TurnParams, shares: &'static [(Operation, u32)]) -> Plan {
-    let name = params.branch("mix");
+    let names = params.shared_branches("mix");
     let zipf = Zipf::new(params.lake.objects);
     let streams = params.streams(|client| {
         let mut random = params.random(client);
         let mut mixer = Mixer {
             lake: params.lake,
             zipf,
-            branch: name.clone(),
+            branch: names[params.branch_of(client)].clone(),
             home: format!("work/{}/client-{client}", params.round),
             bytes: params.bytes,
             made: 0,
@@ -73,7 +73,7 @@ fn mix(params: &TurnParams, shares: &'static [(Operation, u32)]) -> Plan {
             mixer.call(operation, &mut random)
         })
     });
-    Plan::of(streams).after(vec![vec![branch(&name, MAIN)]])
+    Plan::of(streams).after(vec![from_main(&names)])
 }
 
 /// Draws an operation according to the weights.

@@ -20,7 +20,14 @@ pub(crate) struct TurnParams {
     pub(crate) run: String,
     /// The round number; the warm-up is round 0.
     pub(crate) round: u32,
+    /// Number of clients of all generators.
     pub(crate) clients: usize,
+    /// The ref at which the lake is read.
+    pub(crate) at: String,
+    /// Number of branches among which the clients are divided; at most that of the clients.
+    pub(crate) branches: usize,
+    /// Calls per client, in place of a workload's own fixed number.
+    pub(crate) calls: Option<usize>,
     pub(crate) seed: u64,
     /// Number of changed objects in a commit, merge or diff.
     pub(crate) changes: u64,
@@ -34,6 +41,16 @@ impl TurnParams {
     /// Returns a branch name specific to this turn.
     pub(super) fn branch(&self, name: &str) -> String {
         format!("{}-{}-{name}", self.run, self.round)
+    }
+
+    /// Returns the names of the branches among which the clients are divided.
+    pub(super) fn shared_branches(&self, name: &str) -> Vec<String> {
+        (0..self.branches).map(|number| self.branch(&format!("{name}-{number}"))).collect()
+    }
+
+    /// Returns the number of a client's branch. Neighbors share one, so that it gets calls from several generators.
+    pub(super) fn branch_of(&self, client: usize) -> usize {
+        client * self.branches / self.clients
     }
 
     /// Returns the random number generator for one client.
@@ -64,6 +81,11 @@ impl TurnParams {
 /// Creates a branch.
 pub(super) fn branch(name: &str, source: &str) -> Call {
     Call::preparing(Request::CreateBranch { name: name.to_owned(), source: source.to_owned() })
+}
+
+/// Creates branches from `main`.
+pub(super) fn from_main(names: &[String]) -> Vec<Call> {
+    names.iter().map(|name| branch(name, MAIN)).collect()
 }
 
 /// Copies a seed object to these paths of a branch.

@@ -25,8 +25,8 @@ fn any(lake: Lake, random: &mut impl Rng) -> String {
 pub(super) fn committed(params: &TurnParams) -> Plan {
     let lake = params.lake;
     Plan::of(params.streams(|client| {
-        let mut random = params.random(client);
-        std::iter::repeat_with(move || stat(MAIN, any(lake, &mut random)))
+        let (mut random, at) = (params.random(client), params.at.clone());
+        std::iter::repeat_with(move || stat(&at, any(lake, &mut random)))
     }))
 }
 
@@ -59,46 +59,46 @@ fn reads_of_staged(params: &TurnParams, share: f64) -> Plan {
 pub(super) fn cold(params: &TurnParams) -> Plan {
     let directories = crate::zipf::Zipf::new(params.lake.directories());
     let first = |rank| params.lake.files(directories.place(rank)).start;
-    let calls = (0..params.lake.directories()).map(|rank| stat(MAIN, lake::path(first(rank))));
+    let calls = (0..params.lake.directories()).map(|rank| stat(&params.at, lake::path(first(rank))));
     Plan::of(params.each(calls.collect()))
 }
 
 pub(super) fn pages(params: &TurnParams) -> Plan {
     let lake = params.lake;
     Plan::of(params.streams(|client| {
-        let mut random = params.random(client);
-        std::iter::repeat_with(move || page(lake, random.random_range(0..lake.objects)))
+        let (mut random, at) = (params.random(client), params.at.clone());
+        std::iter::repeat_with(move || page(&at, lake, random.random_range(0..lake.objects)))
     }))
 }
 
 /// Returns a request for the page that starts at this object.
-fn page(lake: Lake, first: u64) -> Call {
+fn page(at: &str, lake: Lake, first: u64) -> Call {
     let items = u64::from(PAGE).min(lake.objects - first);
     let after = first.checked_sub(1).map(lake::path).unwrap_or_default();
-    let list = List { at: MAIN.to_owned(), prefix: ROOT.to_owned(), after, amount: PAGE, directories: false };
+    let list = List { at: at.to_owned(), prefix: ROOT.to_owned(), after, amount: PAGE, directories: false };
     let (first, last) = (lake::path(first), lake::path(first + items - 1));
     Call::new("list", Request::List(list), Expected::Page { items, first, last })
 }
 
 pub(super) fn all(params: &TurnParams) -> Plan {
-    let objects = params.lake.objects;
+    let (objects, at) = (params.lake.objects, params.at.clone());
     let call = move || {
-        let request = Request::ListAll { at: MAIN.to_owned(), prefix: ROOT.to_owned() };
+        let request = Request::ListAll { at: at.clone(), prefix: ROOT.to_owned() };
         let (first, last) = (lake::path(0), lake::path(objects - 1));
         Call::new("list", request, Expected::Page { items: objects, first, last })
     };
-    Plan::of(params.streams(|_| std::iter::repeat_with(call)))
+    Plan::of(params.streams(|_| std::iter::repeat_with(call.clone())))
 }
 
 pub(super) fn directories(params: &TurnParams) -> Plan {
     let lake = params.lake;
     Plan::of(params.streams(|client| {
-        let mut random = params.random(client);
+        let (mut random, at) = (params.random(client), params.at.clone());
         std::iter::repeat_with(move || {
             let (prefix, days) = lake.month(random.random_range(0..lake.directories()));
             let items = days.end - days.start;
             let (first, last) = (lake::directory(days.start), lake::directory(days.end - 1));
-            let (at, after) = (MAIN.to_owned(), String::new());
+            let (at, after) = (at.clone(), String::new());
             let list = List { at, prefix, after, amount: PAGE, directories: true };
             Call::new("list", Request::List(list), Expected::Page { items, first, last })
         })

@@ -16,6 +16,9 @@ fn params(round: u32) -> TurnParams {
         run: "bench-1".to_owned(),
         round,
         clients: 3,
+        at: MAIN.to_owned(),
+        branches: 1,
+        calls: None,
         seed: 7,
         changes: 20,
         bytes: 5,
@@ -112,7 +115,7 @@ fn a_mix_changes_only_what_its_client_has_made() {
 #[test]
 fn a_train_merges_every_branch_once_into_one() {
     let plan = Workload::MergeTrain.plan(&params(2));
-    let into = plan.written.unwrap().branch;
+    let into = plan.written.unwrap().branches.remove(0);
     let mut sources = Vec::new();
     for call in plan.streams.into_iter().flatten() {
         let Request::Merge { source, into: destination } = call.request else { panic!("only merges") };
@@ -128,4 +131,41 @@ fn a_train_merges_every_branch_once_into_one() {
 fn stores_are_not_asked_for_branches() {
     assert!(Workload::Stat.suits(Api::S3) && !Workload::Merge.suits(Api::S3));
     assert!(Workload::value_variants().iter().all(|workload| workload.suits(Api::LakeFs)));
+}
+
+#[test]
+fn an_option_changes_exactly_the_workloads_that_claim_it() {
+    for workload in Workload::value_variants() {
+        let changes = |params: TurnParams| {
+            let streams = workload.plan(&params).streams;
+            streams.into_iter().flat_map(|stream| stream.take(3)).ne(calls(*workload, 1, 3))
+        };
+        assert_eq!(changes(TurnParams { at: "v1".into(), ..params(1) }), workload.uses_at(), "{workload:?}");
+        assert_eq!(
+            changes(TurnParams { branches: 2, ..params(1) }),
+            workload.uses_branches(),
+            "{workload:?}"
+        );
+        assert_eq!(
+            changes(TurnParams { calls: Some(1), ..params(1) }),
+            workload.uses_calls(),
+            "{workload:?}"
+        );
+    }
+}
+
+#[test]
+fn renames_use_every_branch_and_no_directory_twice() {
+    for branches in 1..=11 {
+        let mut moved = BTreeMap::<String, Vec<String>>::new();
+        for mut stream in Workload::Rename.plan(&TurnParams { clients: 11, branches, ..params(1) }).streams {
+            let Request::MoveDirectory { branch, from, .. } = stream.next().unwrap().request else {
+                panic!("only renames")
+            };
+            let others = moved.entry(branch).or_default();
+            assert!(!others.contains(&from), "{from} with {branches} branches");
+            others.push(from);
+        }
+        assert_eq!(moved.len(), branches);
+    }
 }

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use braid_client::{
-    Apply, ApplyOperation, Body, CommitBranch, Copy, CreateBranch, ImportCommit, ImportSource,
+    Apply, ApplyOperation, Body, CommitBranch, Copy, CreateBranch, CreateTag, ImportCommit, ImportSource,
     ImportSourceKind, ImportStatus, Merge, MergeStrategy, MoveDirectory, MoveObject, Operation, StartImport,
     UploadOptions,
 };
-use braid_types::{BranchName, ObjectPath, PathPrefix, RefExpression, limits};
+use braid_types::{BranchName, ObjectPath, PathPrefix, RefExpression, TagName, limits};
 use bytes::Bytes;
 use futures::TryStreamExt;
 
@@ -103,6 +103,17 @@ impl Grpc {
             self.client.delete_branch(&self.repository, &branch.name).await?;
         }
         Ok(Answer::items(branches.len()))
+    }
+
+    pub(super) async fn create_tag(&self, name: &str, source: &str) -> Result<Answer, Failure> {
+        let (name, reference) = (TagName::new(name)?, RefExpression::parse(source)?);
+        self.client.create_tag(CreateTag { repository: self.repository.clone(), name, reference }).await?;
+        Ok(Answer::items(1))
+    }
+
+    pub(super) async fn delete_tag(&self, name: &str) -> Result<Answer, Failure> {
+        self.client.delete_tag(&self.repository, &TagName::new(name)?).await?;
+        Ok(Answer::items(1))
     }
 
     pub(super) async fn commit(&self, branch: &str) -> Result<Answer, Failure> {

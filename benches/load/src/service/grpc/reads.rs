@@ -8,6 +8,11 @@ use super::Grpc;
 use crate::call::{Answer, Failure, List};
 
 impl Grpc {
+    pub(crate) async fn head(&self, branch: &str) -> Result<String, Failure> {
+        let resolved = self.client.resolve_ref(&self.repository, &RefExpression::parse(branch)?).await?;
+        Ok(resolved.commit_id.to_string())
+    }
+
     pub(super) async fn stat(&self, at: &str, path: &str) -> Result<Answer, Failure> {
         let (reference, path) = (RefExpression::parse(at)?, ObjectPath::new(path)?);
         let object = self.client.stat_object(&self.repository, &reference, &path).await?;

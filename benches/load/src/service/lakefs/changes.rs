@@ -10,7 +10,6 @@ use serde_json::{Value, json};
 use super::views::{Id, Import, Location, Path, Stats};
 use super::{LakeFs, read};
 use crate::call::{Answer, Failure};
-use crate::service::http::Connection;
 
 /// Polling interval for an import's status.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
@@ -49,12 +48,15 @@ impl LakeFs {
 
     /// Uploads data to a presigned URL and returns the store's entity tag.
     async fn store(&mut self, url: &str, data: Bytes) -> Result<String, Failure> {
-        let rest =
-            url.strip_prefix("http://").ok_or_else(|| Failure::error("presigned URLs must use HTTP"))?;
+        let (tls, rest) = match url.split_once("://") {
+            Some(("http", rest)) => (false, rest),
+            Some(("https", rest)) => (true, rest),
+            _ => return Err(Failure::error("presigned URLs must use HTTP or HTTPS")),
+        };
         let start = rest.find('/').unwrap_or(rest.len());
         let (address, target) = rest.split_at(start);
         if self.store.as_ref().is_none_or(|store| store.address() != address) {
-            self.store = Some(Connection::new(address));
+            self.store = Some(self.connection.another(address, tls));
         }
         let store = self.store.as_mut().expect("it was just made");
         let answer = store.send(Method::PUT, target, HeaderMap::new(), data).await?;
@@ -162,6 +164,15 @@ impl LakeFs {
             self.done(Method::DELETE, &format!("{}/branches/{}", self.repository, branch.id), None).await?;
         }
         Ok(Answer::items(branches.len()))
+    }
+
+    pub(super) async fn create_tag(&mut self, name: &str, source: &str) -> Result<Answer, Failure> {
+        let target = format!("{}/tags", self.repository);
+        self.done(Method::POST, &target, Some(&json!({ "id": name, "ref": source }))).await
+    }
+
+    pub(super) async fn delete_tag(&mut self, name: &str) -> Result<Answer, Failure> {
+        self.done(Method::DELETE, &format!("{}/tags/{name}", self.repository), None).await
     }
 
     pub(super) async fn commit(&mut self, branch: &str) -> Result<Answer, Failure> {

@@ -10,6 +10,11 @@ use crate::call::{Answer, Failure, List};
 const PAGE: u32 = 1000;
 
 impl LakeFs {
+    pub(crate) async fn head(&mut self, branch: &str) -> Result<String, Failure> {
+        let commit: Id = self.get(&format!("{}/commits/{branch}", self.repository)).await?;
+        Ok(commit.id)
+    }
+
     pub(super) async fn stat(&mut self, at: &str, path: &str, presign: bool) -> Result<Answer, Failure> {
         let found = self.stats(at, path, presign).await?;
         Ok(Answer::object(found.path, found.size_bytes))
