@@ -12,8 +12,24 @@ RUN --mount=type=cache,target=/usr/local/cargo/registry --mount=type=cache,targe
 FROM scratch AS debug
 COPY --from=build /braid.debug /
 
+# The load generator has an image of its own, which `make image-bench` builds.
+FROM docker.io/library/rust:1.95-bookworm AS build-bench
+WORKDIR /src
+COPY . .
+RUN --mount=type=cache,target=/usr/local/cargo/registry --mount=type=cache,target=/src/target \
+    cargo build --release --locked --package braid --package braid-bench --bin braid-bench && \
+    cp target/release/braid-bench /braid-bench
+
 # The C library and certificates; no shell.
-FROM gcr.io/distroless/cc-debian12:nonroot
+FROM gcr.io/distroless/cc-debian12:nonroot AS base
+
+FROM base AS bench
+COPY --from=build-bench /braid-bench /usr/bin/braid-bench
+USER 65532:65532
+WORKDIR /tmp
+ENTRYPOINT ["/usr/bin/braid-bench"]
+
+FROM base
 ARG VERSION=dev
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="Braid" \

@@ -1,14 +1,16 @@
 # The image, the chart and the files of a release. The Makefile at the root includes this one.
 
-.PHONY: image chart dist dist-archive dist-chart dist-image dist-check optimized
+.PHONY: image image-bench chart dist dist-archive dist-chart dist-image dist-check optimized
 
 VERSION = $(shell sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml)
 IMAGE ?= localhost/braid:$(VERSION)
+BENCH_IMAGE ?= localhost/braid-bench:$(VERSION)
 ENGINE ?= $(firstword $(foreach engine,docker podman buildah,$(shell command -v $(engine))))
+require_engine = test -n "$(ENGINE)" || { echo "there is no docker, podman or buildah: install one, or name another with ENGINE" >&2; exit 2; }
 
 # In the place of the stage that compiles, the program is taken from a folder. Only Docker's format has health checks.
 image: ## the container image IMAGE, by docker, podman or buildah; PROGRAM=FILE takes a binary that is built already
-	@test -n "$(ENGINE)" || { echo "there is no docker, podman or buildah: install one, or name another with ENGINE" >&2; exit 2; }
+	@$(require_engine)
 	set -e; if [ -n "$(PROGRAM)" ]; then \
 	    out=$$(mktemp -d); trap 'rm -r "$$out"' EXIT; \
 	    objcopy --only-keep-debug "$(PROGRAM)" "$$out/braid.debug"; \
@@ -16,6 +18,10 @@ image: ## the container image IMAGE, by docker, podman or buildah; PROGRAM=FILE 
 	fi; \
 	BUILDAH_FORMAT=docker $(ENGINE) build $${out:+--build-context "build=$$out"} --tag "$(IMAGE)" --file Containerfile \
 	    --build-arg "VERSION=$(VERSION)" --build-arg "REVISION=$$(git rev-parse HEAD)" .
+
+image-bench: ## the container image BENCH_IMAGE, with the load generator
+	@$(require_engine)
+	$(ENGINE) build --target bench --tag "$(BENCH_IMAGE)" --file Containerfile .
 
 DIST ?= target/dist
 ARCHIVE_FILE = braid-$(VERSION)-linux-$(shell uname -m).tar.gz

@@ -73,6 +73,8 @@ for values in helm/braid/ci/*.yaml; do
   check "$name: no secret" has_no_secret "$work/$name.yaml"
   check "$name: restricted pods" is_restricted "$work/$name.yaml"
 done
+cp deploy/bench/jobs.yaml "$work/bench.yaml"
+check "load test: restricted pods" is_restricted "$work/bench.yaml"
 
 for version in "$oldest" "$newest"; do
   check "fields of Kubernetes $version" has_known_fields "$version"

@@ -37,7 +37,7 @@ elif [ -x "$scripts/cluster" ]; then
   }
   LOAD=load_archive
   clean_up() { "$scripts/cluster" down "$work/cluster"; }
-  base=$(sed -n 's/^FROM \(gcr.*\)/\1/p' Containerfile)
+  base=$(sed -n 's/^FROM \(gcr[^ ]*\).*/\1/p' Containerfile)
   buildah inspect "$base" >/dev/null 2>&1 || "$scripts/base-image" "$base" >/dev/null
   say "starting a cluster"
   "$scripts/cluster" node "$work/cluster"
