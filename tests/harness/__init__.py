@@ -12,11 +12,13 @@ from .lakefs import LakeFs
 from .network import LOOPBACK, listens, request
 from .oidc import Issuer
 from .processes import Key, Process, Server
+from .quota import CpuQuotas
 from .settings import counts, program, programs, setting
 
 __all__ = [
     "BUCKET",
     "Cluster",
+    "CpuQuotas",
     "EXPRESS_BUCKET",
     "Failure",
     "Issuer",

@@ -192,12 +192,12 @@ class Cluster:
         self.variables |= {"BRAID_S3_ENDPOINT": store.url, "BRAID_STORAGE": "s3://braid.local/braid"}
         return store
 
-    def node(self, *options: str, braid: str | None = None, like: Server | None = None) -> Server:
+    def node(self, *options: str, braid: str | None = None, like: Server | None = None, wait: bool = True) -> Server:
         """Starts a metadata node, or `braid up` without TiKV. `like` is a stopped node whose place it takes."""
         tuning = shlex.split(self._tuning("NODE_OPTIONS", braid or self.braid))
         role = "metadata" if "BRAID_KV" in self.variables else "up"
         name, grpc, http = (like.name, like.grpc, like.http) if like else (None, None, None)
-        return self.server(role, *options, *tuning, braid=braid, name=name, grpc=grpc, http=http)
+        return self.server(role, *options, *tuning, braid=braid, name=name, grpc=grpc, http=http, wait=wait)
 
     def workers(self, count: int) -> list[Server]:
         """Starts workers. Nodes that start later get them from the coordinators, or else as a list."""

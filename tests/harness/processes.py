@@ -5,6 +5,7 @@ import os
 import re
 import signal
 import subprocess
+import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
@@ -29,6 +30,18 @@ class Key:
 
     def variables(self) -> dict[str, str]:
         return {"BRAID_ACCESS_KEY_ID": self.id, "BRAID_SECRET_ACCESS_KEY": self.secret}
+
+
+@dataclass(frozen=True)
+class Metrics:
+    """The metrics of a server at one moment."""
+
+    text: str
+
+    def total(self, name: str, **labels: str) -> float:
+        wanted = {f'{label}="{value}"' for label, value in labels.items()}
+        series = re.findall(rf"^{re.escape(name)}(?:\{{(.*)\}})? (\S+)$", self.text, re.MULTILINE)
+        return sum(float(value) for found, value in series if wanted <= set(found.split(",")))
 
 
 class Process:
@@ -104,8 +117,8 @@ class Process:
     def cpu_seconds(self) -> float:
         """Returns the CPU time of all threads, those that have ended included."""
         self.check()
-        fields = Path(f"/proc/{self.pid}/stat").read_text().rsplit(")", 1)[1].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+        # This is the clock that clock_getcpuclockid(3) returns on Linux. /proc counts only in steps of 10 ms.
+        return time.clock_gettime(~self.pid << 3 | 2)
 
     def resident_bytes(self) -> int:
         self.check()
@@ -143,7 +156,7 @@ class Server(Process):
 
     def metric(self, name: str, **labels: str) -> float:
         """Returns the sum of a metric's series that have these labels; 0 if there is none."""
-        wanted = {f'{label}="{value}"' for label, value in labels.items()}
-        text = request(self.http, "GET", "/metrics")[1]
-        series = re.findall(rf"^{re.escape(name)}(?:\{{(.*)\}})? (\S+)$", text, re.MULTILINE)
-        return sum(float(value) for found, value in series if wanted <= set(found.split(",")))
+        return self.metrics().total(name, **labels)
+
+    def metrics(self) -> Metrics:
+        return Metrics(request(self.http, "GET", "/metrics")[1])
