@@ -30,6 +30,8 @@ use crate::observer::Observer;
 use crate::part_workers::PartWorkers;
 use crate::record::lease::Holder;
 use crate::record::{OpenLayer, RepositoryRecord};
+use crate::request_results::RequestResults;
+use crate::reservations::Reservations;
 use crate::restriction::ChangeGuard;
 use crate::role_lease::RoleLease;
 use crate::storage::{Folder, Storage};
@@ -69,7 +71,7 @@ pub struct Settings {
     pub attempts: u32,
     /// Maximum time that a seal waits for writers.
     pub lock_wait: Duration,
-    /// Time for which a request's result is kept for retries.
+    /// Minimum time for which a request's result is kept for retries.
     pub request_lifetime: Duration,
     /// Delay between dropping a staging token and destroying it. Must exceed the lifetime of any snapshot.
     pub destroy_delay: Duration,
@@ -226,6 +228,8 @@ pub struct Context {
     pub(crate) partitions: Cache<(RepositoryId, Partition), ()>,
     /// The time before which the clean-up leaves request records alone.
     pub(crate) next_request_pass: Arc<Mutex<Time>>,
+    pub(crate) results: Arc<RequestResults>,
+    pub(crate) reservations: Reservations,
     /// The last time that the object store confirmed.
     pub(crate) confirmed_time: Arc<Mutex<Option<Time>>>,
     pub(crate) role_lease: Arc<RoleLease>,
@@ -262,6 +266,8 @@ impl Context {
                 .build_async(),
             partitions: Cache::new(10_000),
             next_request_pass: Arc::default(),
+            results: Arc::new(RequestResults::new(Arc::clone(&parts.kv))),
+            reservations: Reservations::default(),
             confirmed_time: Arc::default(),
             role_lease: Arc::new(RoleLease::new(
                 Arc::clone(&parts.kv),
@@ -311,24 +317,24 @@ impl Context {
 
     /// Returns the latest snapshot of the store.
     pub(crate) async fn snapshot(&self) -> Result<Arc<dyn Snapshot>> {
-        Ok(self.parts.kv.snapshot().await?)
+        Ok(self.results.snapshot(self.parts.kv.snapshot().await?))
     }
 
     /// Returns a snapshot that includes everything up to `timestamp`, the read or commit timestamp of a
     /// recent transaction.
     pub(crate) async fn snapshot_since(&self, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>> {
-        Ok(self.parts.kv.snapshot_since(timestamp).await?)
+        Ok(self.results.snapshot(self.parts.kv.snapshot_since(timestamp).await?))
     }
 
     /// Begins an optimistic transaction for the catalog's own upkeep. A user's change needs
     /// [`begin_write`](Self::begin_write).
     pub(crate) async fn begin(&self) -> Result<Box<dyn Transaction>> {
-        Ok(self.parts.kv.begin(Mode::Optimistic).await?)
+        Ok(self.results.transaction(self.parts.kv.begin(Mode::Optimistic).await?))
     }
 
     /// Like [`begin`](Self::begin), for a transaction that can hold fences.
     pub(crate) async fn begin_exclusive(&self) -> Result<Box<dyn Transaction>> {
-        Ok(self.parts.kv.begin(Mode::Pessimistic).await?)
+        Ok(self.results.transaction(self.parts.kv.begin(Mode::Pessimistic).await?))
     }
 
     /// Returns whether to try without locks on a branch. That saves round trips, unless writers are in the way.

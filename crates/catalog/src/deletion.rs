@@ -18,6 +18,10 @@ use crate::context::Context;
 use crate::ownership::load_ownership;
 use crate::record::BackupRecord;
 
+/// A backup that began this many seconds before a file was published may still name it. Both clocks may be off, and the
+/// backup takes its snapshot a little after it begins.
+const BACKUP_MARGIN: i64 = 4 * CLOCK_SKEW;
+
 /// Describes who may have used some files. Times are Unix seconds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum FileUsage {
@@ -37,6 +41,11 @@ pub enum FileUsage {
 }
 
 impl FileUsage {
+    /// Returns the usage of a file that rows named between two times, by the clocks of their writers.
+    pub fn named_between(from: i64, until: i64) -> Self {
+        Self::Referenced { from: from.saturating_sub(BACKUP_MARGIN), until }
+    }
+
     /// Returns the usage of files of unknown age that have been garbage since `time`.
     pub(crate) fn garbage_since(time: i64) -> Self {
         Self::Referenced { from: i64::MIN, until: time }
@@ -107,7 +116,7 @@ impl<'a> DeletionGuard<'a> {
     }
 
     /// Returns the names of the backups that may need files of this usage.
-    pub(crate) async fn backups_needing(&self, usage: FileUsage) -> Result<Vec<&str>> {
+    pub async fn backups_needing(&self, usage: FileUsage) -> Result<Vec<&str>> {
         if !matches!(usage, FileUsage::Referenced { .. }) {
             return Ok(Vec::new());
         }

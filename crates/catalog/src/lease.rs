@@ -1,7 +1,7 @@
-//! Leases, which let one node at a time run a background task.
+//! Leases, which let one node at a time run a background task, or its work on one repository.
 //!
 //! A node takes a task's lease if it is free or expired, and gets a fencing number greater than all earlier
-//! ones. It renews the lease while it works and keeps it between runs, so the task stays on one node. Clocks
+//! ones. It renews the lease while it works, and keeps that of a whole task between runs. Clocks
 //! only decide which node works. Safety comes from the number: every transaction of the task
 //! [checks](Lease::check) it, so a paused holder that lost the lease cannot commit.
 //!
@@ -12,18 +12,20 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_kv::Transaction;
-use braid_types::{Code, Error, Result, Time};
+use braid_types::{Code, Error, RepositoryId, Result, Time};
+use bytes::Bytes;
 
 use crate::attempt::finish;
 use crate::clock::is_waiting;
 use crate::context::Context;
 use crate::record::lease::{self, Holder, LeaseRecord};
+use crate::view::scan_all;
 
 /// Lifetime of the lease of copies: acknowledged commits are at risk until another process takes it.
 const COPIES_LIFETIME: Duration = Duration::from_secs(5);
 
-/// A background task that one node runs at a time.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+/// A background task that runs under a lease.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Task {
     /// Destroying dropped data.
     CleanUp,
@@ -40,8 +42,8 @@ pub(crate) enum Task {
 }
 
 impl Task {
-    const ALL: [Self; 6] =
-        [Self::CleanUp, Self::OldVersions, Self::Copies, Self::Packs, Self::Events, Self::Collections];
+    /// The tasks that processes [share](crate::shared_tasks) by repository.
+    pub(crate) const SHARED: [Self; 3] = [Self::CleanUp, Self::Packs, Self::Events];
 
     pub(crate) fn name(self) -> &'static str {
         match self {
@@ -59,6 +61,7 @@ impl Task {
 #[derive(Debug, Clone)]
 pub(crate) struct Lease {
     task: Task,
+    key: Bytes,
     record: LeaseRecord,
     lifetime: Duration,
 }
@@ -66,33 +69,51 @@ pub(crate) struct Lease {
 impl Context {
     /// Takes the lease of a task; `None` while another node has it.
     pub(crate) async fn take_lease(&self, task: Task) -> Result<Option<Lease>> {
+        self.take_lease_for(task, None).await
+    }
+
+    /// Takes the lease of a task for one repository, or for all.
+    pub(crate) async fn take_lease_for(
+        &self,
+        task: Task,
+        repository: Option<RepositoryId>,
+    ) -> Result<Option<Lease>> {
         let lifetime = if task == Task::Copies { COPIES_LIFETIME } else { self.settings.lease_lifetime };
-        let key = lease::key(task.name());
+        let (key, name) = match repository {
+            Some(id) => (lease::repository_key(task.name(), &id), format!("{}/{id}", task.name())),
+            None => (lease::key(task.name()), task.name().to_owned()),
+        };
         let mut txn = self.begin().await?;
         let found = txn.get(&key).await?.map(|row| LeaseRecord::decode(&row)).transpose()?;
-        let stands_by = self.part_workers().is_some_and(|workers| workers.have_task(task.name()));
-        let (record, is_taken) = match next_turn(found, self.holder(), self.now(), lifetime, stands_by) {
+        let stands_by = self.part_workers().is_some_and(|workers| workers.have_task(&name));
+        let (mut record, is_taken) = match next_turn(found, self.holder(), self.now(), lifetime, stands_by) {
             LeaseAction::Wait => return Ok(None),
             LeaseAction::GiveBack(record) => (record, false),
             LeaseAction::Take(record) => (record, true),
         };
-        txn.put(key, record.encode());
+        if repository.is_some() {
+            record.fence = txn.timestamp().into();
+        }
+        txn.put(key.clone(), record.encode());
         // After a lost race, the winner holds the lease.
         let is_done = finish(txn, task.name()).await?.is_done();
-        Ok((is_done && is_taken).then_some(Lease { task, record, lifetime }))
+        Ok((is_done && is_taken).then_some(Lease { task, key, record, lifetime }))
     }
 
     /// Releases every lease that this process holds, so that other nodes need not wait for it to expire.
     #[boxed]
     pub async fn release_leases(&self) -> Result<()> {
-        for task in Task::ALL {
-            let key = lease::key(task.name());
+        let own = |key: &Bytes, row: &Bytes| {
+            // The table also has the floor of the queue of copies.
+            Ok(LeaseRecord::decode(row).is_ok_and(|found| found.holder == self.holder()).then(|| key.clone()))
+        };
+        for key in scan_all(&self.snapshot().await?, lease::range(), own).await?.into_iter().flatten() {
             let mut txn = self.begin().await?;
             let found = txn.get(&key).await?.map(|row| LeaseRecord::decode(&row)).transpose()?;
             if let Some(record) = found.filter(|record| record.holder == self.holder()) {
                 txn.put(key, LeaseRecord { expires: self.now(), ..record }.encode());
                 // A lost race means that another process holds the lease now.
-                let _ = finish(txn, task.name()).await?;
+                let _ = finish(txn, "lease").await?;
             }
         }
         Ok(())
@@ -105,12 +126,11 @@ impl Lease {
     /// # Errors
     /// [`Code::Conflict`] when it no longer is.
     pub(crate) async fn check(&self, txn: &mut dyn Transaction) -> Result<()> {
-        let key = lease::key(self.task.name());
-        let found = txn.get(&key).await?.map(|row| LeaseRecord::decode(&row)).transpose()?;
+        let found = txn.get(&self.key).await?.map(|row| LeaseRecord::decode(&row)).transpose()?;
         if found.is_none_or(|found| found.fence != self.record.fence) {
             return Err(self.lost());
         }
-        txn.lock(key);
+        txn.lock(self.key.clone());
         Ok(())
     }
 
@@ -126,12 +146,20 @@ impl Lease {
         let mut txn = context.begin().await?;
         self.check(&mut *txn).await?;
         let record = LeaseRecord { expires: now.plus(self.lifetime), ..self.record };
-        txn.put(lease::key(self.task.name()), record.encode());
+        txn.put(self.key.clone(), record.encode());
         if !finish(txn, self.task.name()).await?.is_done() {
             return Err(self.lost());
         }
         self.record = record;
         Ok(())
+    }
+
+    /// Ends the lease of a repository, so that any process can do its next job.
+    pub(crate) async fn end(self, context: &Context) -> Result<()> {
+        let mut txn = context.begin().await?;
+        self.check(&mut *txn).await?;
+        txn.delete(self.key);
+        finish(txn, self.task.name()).await.map(drop)
     }
 
     fn lost(&self) -> Error {
@@ -160,6 +188,7 @@ fn next_turn(
     stands_by: bool,
 ) -> LeaseAction {
     match found {
+        Some(LeaseRecord::DIVIDED) => LeaseAction::Wait,
         // It is unknown how long the task has waited, so start counting now.
         None if stands_by => LeaseAction::GiveBack(LeaseRecord { holder, fence: 0, expires: now }),
         Some(found) if stands_by && found.holder == holder && now < found.expires => {

@@ -27,7 +27,7 @@
 //! | `n` | storage namespace taken by a repository | [`repository`] |
 //! | `o` | what was set of a repository | [`setting`] |
 //! | `p` | change log of the staged entries of tokens that are gone | [`moved_change`] |
-//! | `q` | stored result of a request | [`request`] |
+//! | `q` | stored result of a request | [`request`], [`generation`] |
 //! | `r` | repository | [`repository`] |
 //! | `s` | what is under a staging token: fence (`0`) and staged entries (`1`) | [`staged`] |
 //! | `s` | change log of the staged entries (`2`) | [`path_change`] |
@@ -47,6 +47,7 @@ pub(crate) mod commit_job;
 pub(crate) mod feed;
 pub(crate) mod gc;
 pub(crate) mod gc_run;
+pub(crate) mod generation;
 pub(crate) mod import;
 mod key;
 mod layer;

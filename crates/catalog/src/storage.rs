@@ -32,6 +32,8 @@ pub enum Folder {
     Tables,
     /// Flat copies of paged trees, for lakeFS. They share their folder with the ranges.
     FlatCopies,
+    /// Segments of the audit log, which has a location of its own.
+    Audit,
 }
 
 impl Folder {
@@ -46,6 +48,7 @@ impl Folder {
             Self::Dumps => "_braid/dumps/",
             Self::Tables => "_braid/tables/",
             Self::FlatCopies => FileId::LAKEFS_FOLDER,
+            Self::Audit => "segments/",
             Self::GcExports => "_lakefs/retention/gc/",
         }
     }

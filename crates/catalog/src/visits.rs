@@ -13,7 +13,7 @@ use crate::attempt::{finish, repeatable, retry};
 use crate::clock::is_waiting;
 use crate::context::Context;
 use crate::lease::Task;
-use crate::load::{load_repositories, load_row};
+use crate::load::load_row;
 use crate::record::check::{self, CheckedRepository};
 use crate::record::visit::{self, VisitRecord};
 use crate::record::{self, RepositoryRecord, RepositoryState, Row};
@@ -29,6 +29,8 @@ const MARKED: usize = 1000;
 /// A repository to visit.
 pub(crate) struct Visit {
     pub(crate) repository: RepositoryRecord,
+    /// Whether its mark is due. Otherwise the round has come to it.
+    pub(crate) is_due: bool,
     mark: Option<Bytes>,
 }
 
@@ -67,30 +69,25 @@ impl Context {
         let marked: HashMap<_, _> = marks.iter().map(|(key, row, _)| (key, row)).collect();
 
         let next = advance_round(&mut txn, task, record::repository::range(""), ROUND).await?;
-        let decode =
-            |(key, row): &(Bytes, Bytes)| RepositoryRecord::decode(record::repository::parse_key(key)?, row);
-        let mut repositories = next.iter().map(decode).collect::<Result<Vec<_>>>()?;
-        repositories.retain(|repository| {
-            repository.state == RepositoryState::Active
-                && !due.contains_key(&visit::key(task, &repository.id))
-        });
+        let mut repositories: Vec<_> = next.iter().filter_map(|(key, row)| active(key, row)).collect();
+        repositories.retain(|repository| !due.contains_key(&visit::key(task, &repository.id)));
+        let of_round = repositories.len();
 
         if !due.is_empty() {
-            let all = load_repositories(&txn)
-                .await?
-                .into_iter()
-                .filter(|repository| repository.state == RepositoryState::Active);
-            repositories
-                .extend(all.filter(|repository| due.remove(&visit::key(task, &repository.id)).is_some()));
+            let all = scan_all(&txn, record::repository::range(""), |key, row| Ok(active(key, row))).await?;
+            let is_due =
+                |repository: &RepositoryRecord| due.remove(&visit::key(task, &repository.id)).is_some();
+            repositories.extend(all.into_iter().flatten().filter(is_due));
             due.into_keys().for_each(|of_no_active_repository| txn.delete(of_no_active_repository.clone()));
         }
         // After a lost race, the next run repeats this part of the round.
         let _ = finish(txn, task).await?;
-        let visit = |repository: RepositoryRecord| Visit {
+        let visit = |(index, repository): (usize, RepositoryRecord)| Visit {
+            is_due: index >= of_round,
             mark: marked.get(&visit::key(task, &repository.id)).map(|row| (*row).clone()),
             repository,
         };
-        Ok(repositories.into_iter().map(visit).collect())
+        Ok(repositories.into_iter().enumerate().map(visit).collect())
     }
 
     /// Returns the next repositories in a task's round of those that have checks.
@@ -122,6 +119,17 @@ impl Context {
         VisitRecord { due: due.seconds, nonce: u64::from_be_bytes(self.random().bytes()), last: Bytes::new() }
             .to_row()
     }
+}
+
+/// Returns the repository in a row, if it is active. A row that cannot be read must not stop the visits of the others.
+fn active(key: &Bytes, row: &Bytes) -> Option<RepositoryRecord> {
+    record::repository::parse_key(key)
+        .and_then(|name| RepositoryRecord::decode(name, row))
+        .inspect_err(
+            |error| tracing::warn!(key = %key.escape_ascii(), %error, "background tasks skip a repository"),
+        )
+        .ok()
+        .filter(|repository| repository.state == RepositoryState::Active)
 }
 
 /// Returns the next rows of a task's round through a range, and stores how far it has come.

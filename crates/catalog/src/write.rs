@@ -61,7 +61,8 @@ impl Context {
     /// Begins a write. Only a pessimistic one can wait for locks.
     pub(crate) async fn begin_write(&self, mode: Mode) -> Result<Write> {
         self.role_lease.check().await?;
-        Ok(Write { txn: self.parts.kv.begin(mode).await?, lease: Arc::clone(&self.role_lease) })
+        let txn = self.results.transaction(self.parts.kv.begin(mode).await?);
+        Ok(Write { txn, lease: Arc::clone(&self.role_lease) })
     }
 
     /// Applies a request to a repository at most once, retrying lost races, and returns its result. An error

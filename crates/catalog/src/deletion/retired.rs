@@ -12,7 +12,6 @@ use bytes::Bytes;
 use super::{FileUsage, Hold};
 use crate::attempt::{finish, repeatable, retry};
 use crate::backup_list::load_backups;
-use crate::clock::CLOCK_SKEW;
 use crate::context::Context;
 use crate::load::reload_repository;
 use crate::record::gc::{GcKey, UsePeriod};
@@ -22,10 +21,6 @@ use crate::view::scan_all;
 
 /// Maximum number of files that share a permit or a transaction.
 const BATCH: usize = 500;
-
-/// A backup that began this many seconds before a file was published may still name it. Both clocks may be off, and the
-/// backup takes its snapshot a little after it begins.
-const BACKUP_MARGIN: i64 = 4 * CLOCK_SKEW;
 
 fn key(repository: &RepositoryRecord, folder: Folder, name: &str) -> Bytes {
     GcKey::UsePeriod.key(&repository.id, [folder.key(), name].concat().as_bytes())
@@ -42,10 +37,7 @@ pub(crate) fn retirement(
 }
 
 fn usage(used: UsePeriod) -> FileUsage {
-    FileUsage::Referenced {
-        from: used.from.map_or(i64::MIN, |from| from - BACKUP_MARGIN),
-        until: used.until.unwrap_or(i64::MAX),
-    }
+    FileUsage::named_between(used.from.unwrap_or(i64::MIN), used.until.unwrap_or(i64::MAX))
 }
 
 impl Context {

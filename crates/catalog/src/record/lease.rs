@@ -1,8 +1,10 @@
-//! Leases: `l | task` → holder, fencing number and expiry.
+//! Leases: `l | task`, or `l | task | 0 | repository id` → holder, fencing number and expiry.
 //!
-//! The row stays when a lease ends, so that its number only grows.
+//! A task's row stays when its lease ends, so that its number only grows. A repository's row is deleted, so its number
+//! is a timestamp of the store.
 
-use braid_types::{Random, Result, Time};
+use braid_kv::KeyRange;
+use braid_types::{Random, RepositoryId, Result, Time};
 use bytes::Bytes;
 use prost::Message;
 
@@ -42,6 +44,11 @@ struct StoredLease {
 }
 
 impl LeaseRecord {
+    /// The lease of a task that is leased by repository. Earlier releases take it for one that never expires, and their
+    /// runs fail on its number.
+    pub(crate) const DIVIDED: Self =
+        Self { holder: Holder([0; 16]), fence: u64::MAX / 2, expires: Time::from_seconds(i64::MAX / 2) };
+
     pub(crate) fn encode(&self) -> Bytes {
         let (holder, expires) = (self.holder.0.to_vec(), Some(self.expires.into()));
         value::encode(&StoredLease { holder, fence: self.fence, expires })
@@ -61,4 +68,14 @@ impl LeaseRecord {
 /// Returns the key of a task's lease.
 pub(crate) fn key(task: &str) -> Bytes {
     key::key(Table::Lease, &[task.as_bytes()])
+}
+
+/// Returns the key of a task's lease for one repository.
+pub(crate) fn repository_key(task: &str, repository: &RepositoryId) -> Bytes {
+    key::key(Table::Lease, &[task.as_bytes(), &[0], repository.as_bytes()])
+}
+
+/// Returns the key range of all leases.
+pub(crate) fn range() -> KeyRange {
+    KeyRange::prefix(&key::key(Table::Lease, &[]))
 }

@@ -1,6 +1,6 @@
 //! Pending deletions: `i | t | token` and `i | r | repository id` → the time of the drop; `i | f | token` →
 //! the time at which the token's content was destroyed; `i | u | repository id` → a restore's last heartbeat.
-//! A token's record also holds its branch, and the progress of moving its change log.
+//! A token's record also holds its branch, and the progress of moving its change log. A fence's holds the branch.
 
 use braid_kv::KeyRange;
 use braid_types::{RepositoryId, Result, StagingToken, Time};

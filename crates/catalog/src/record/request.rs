@@ -61,7 +61,7 @@ pub(crate) struct RequestRecord {
     pub(crate) fingerprint: [u8; 32],
     /// The result.
     pub(crate) answer: Answer,
-    /// The record's expiry time.
+    /// The time from which its id may name another request.
     pub(crate) expires: Time,
 }
 
@@ -138,7 +138,7 @@ pub(crate) fn key(principal: &str, request: &RequestId) -> Bytes {
     key::key(Table::Request, &[principal.as_bytes(), &[0], request.as_str().as_bytes()])
 }
 
-/// Returns the key range of all request records.
+/// Returns the key range of the request records of [generation](super::generation) 0.
 pub(crate) fn range() -> KeyRange {
-    KeyRange::prefix(&key::key(Table::Request, &[]))
+    KeyRange::new(key::key(Table::Request, &[]), super::generation::key())
 }

@@ -72,7 +72,7 @@ async fn a_run_of_the_clean_up_keeps_its_lease() {
 #[tokio::test]
 async fn a_holder_that_was_paused_and_lost_its_lease_destroys_nothing_more() {
     let lake = with_rubbish().await;
-    let lease = lake.catalog.take_lease(Task::CleanUp).await.unwrap().unwrap();
+    let lease = lake.catalog.begin_run(Task::CleanUp).await.unwrap().unwrap();
     lake.world.clock.advance(lifetime());
     let other = lake.restarted();
     other.catalog.take_lease(Task::CleanUp).await.unwrap().unwrap();
@@ -84,7 +84,7 @@ async fn a_holder_that_was_paused_and_lost_its_lease_destroys_nothing_more() {
 #[tokio::test]
 async fn a_transaction_of_the_clean_up_does_not_outlive_its_lease() {
     let lake = with_rubbish().await;
-    let lease = lake.catalog.take_lease(Task::CleanUp).await.unwrap().unwrap();
+    let lease = lake.catalog.begin_run(Task::CleanUp).await.unwrap().unwrap();
     let other = lake.restarted();
     // The clean-up has read its lease, and is paused before its first transaction commits.
     lake.world.interrupt(move || async move {
@@ -145,9 +145,9 @@ async fn a_node_hands_its_tasks_to_workers_and_does_them_again_when_all_are_lost
     let workers = Arc::new(Others(AtomicBool::new(false)));
     let node = lake.catalog_with(|parts| parts.part_workers = Some(workers.clone()));
     let worker = lake.restarted();
-    let paused = node.take_lease(Task::CleanUp).await.unwrap().unwrap();
+    let paused = node.begin_run(Task::CleanUp).await.unwrap().unwrap();
     workers.0.store(true, Ordering::Relaxed);
-    assert_eq!(node.clean_up().await.unwrap(), None);
+    assert!(node.take_lease(Task::CleanUp).await.unwrap().is_none());
     worker.catalog.take_lease(Task::CleanUp).await.unwrap().expect("the node gave it back");
     assert_eq!(node.clean_up_under(paused).await.unwrap_err().code(), Code::Conflict);
     assert_eq!(commits(&lake).await, 2, "a run of the node that was paused does nothing more");

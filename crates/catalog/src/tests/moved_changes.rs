@@ -133,7 +133,7 @@ async fn a_run_that_lost_its_lease_moves_and_destroys_nothing_and_the_other_does
     lake.put("main", "a", "1").await;
     lake.commit("main").await;
     lake.pass_destroy_delay();
-    let lease = lake.catalog.take_lease(Task::CleanUp).await.unwrap().unwrap();
+    let lease = lake.catalog.begin_run(Task::CleanUp).await.unwrap().unwrap();
     let other = lake.restarted();
     // It has read the rows, and is paused before it commits.
     lake.world.interrupt(move || async move {

@@ -68,15 +68,16 @@ impl Request<'_> {
             return Ok(None);
         };
         let found = RequestRecord::decode(bytes)?;
+        // No clock is asked here, because a wrong one would let a retry do the work again.
+        if found.fingerprint == self.fingerprint {
+            return Ok(Some(found.answer));
+        }
         if found.expires <= context.now() {
             return Ok(None);
         }
-        if found.fingerprint != self.fingerprint {
-            let id = &self.by.request;
-            let message = format!("request id '{id}' was used before for another request");
-            return Err(Error::new(Code::RequestIdReused, id.as_str(), message));
-        }
-        Ok(Some(found.answer))
+        let id = &self.by.request;
+        let message = format!("request id '{id}' was used before for another request");
+        Err(Error::new(Code::RequestIdReused, id.as_str(), message))
     }
 
     /// Writes the result in the transaction that does the work. The put conflicts with any other attempt of
@@ -84,7 +85,7 @@ impl Request<'_> {
     pub(crate) fn record(&self, context: &Context, txn: &mut Write, answer: Answer) -> Bytes {
         let expires = context.now().plus(context.settings.request_lifetime);
         let row = RequestRecord { fingerprint: self.fingerprint, answer, expires }.encode();
-        txn.put(self.key(), row.clone());
+        context.results.put(&mut **txn, &self.key(), row.clone());
         row
     }
 
@@ -95,7 +96,7 @@ impl Request<'_> {
         log_ref(context, txn, repository, 0, &change);
     }
 
-    /// Returns the key of the stored result.
+    /// Returns the key by which the stored result is [read](crate::request_results). Only `record` may write it.
     pub(crate) fn key(&self) -> Bytes {
         request::key(&self.by.principal, &self.by.request)
     }

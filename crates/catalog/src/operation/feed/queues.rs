@@ -4,7 +4,7 @@
 //! contains it. Within one snapshot, stamp order therefore respects causality. A change that commits late
 //! appears in a later snapshot, and no earlier change depended on it.
 
-use braid_kv::{ScanOptions, Timestamp};
+use braid_kv::{KeyRange, ScanOptions, Timestamp};
 use braid_types::{BranchName, RepositoryId, Result};
 use bytes::Bytes;
 use futures::try_join;
@@ -33,17 +33,37 @@ pub(super) enum QueuedChange {
     Paths { pending: PendingChanges, first: Origin, changes: Vec<PathChange> },
 }
 
+/// The parts of both queues that are not read yet.
+pub(super) struct Unread {
+    refs: KeyRange,
+    paths: KeyRange,
+}
+
+impl Unread {
+    pub(super) fn since(id: &RepositoryId, floor: Timestamp) -> Self {
+        Self { refs: ref_change::since(id, floor), paths: pending_changes::since(id, floor) }
+    }
+
+    /// Moves past the rows with these keys, which are in the order of their queues.
+    pub(super) fn pass(&mut self, keys: &[Bytes]) {
+        for range in [&mut self.refs, &mut self.paths] {
+            if let Some(last) = keys.iter().rfind(|key| range.contains(key)) {
+                *range = range.after(last);
+            }
+        }
+    }
+}
+
 /// Returns the oldest rows of both queues with about `limit` changes, and whether those are all.
 pub(super) async fn read_queues(
     reads: &dyn Reads,
     id: &RepositoryId,
-    floor: Timestamp,
+    unread: &Unread,
     limit: usize,
 ) -> Result<(Vec<Queued>, bool)> {
-    let (refs, paths) = (ref_change::since(id, floor), pending_changes::since(id, floor));
     let (refs, paths) = try_join!(
-        reads.scan(&refs, ScanOptions::first(limit + 1)),
-        reads.scan(&paths, ScanOptions::first(limit + 1))
+        reads.scan(&unread.refs, ScanOptions::first(limit + 1)),
+        reads.scan(&unread.paths, ScanOptions::first(limit + 1))
     )?;
     let mut queued = Vec::with_capacity(refs.len() + paths.len());
     for (key, row) in paths {

@@ -8,11 +8,12 @@ use std::time::Duration;
 use braid_boxed::boxed;
 use braid_events::{Batch, Segment, SegmentFormat, encode_segment};
 use braid_kv::ScanOptions;
-use braid_types::{Result, Time};
+use braid_types::{RepositoryId, Result, Time};
 use bytes::Bytes;
 use tokio::task::yield_now;
 
 use super::read::BATCHES;
+use super::sequence::PIPELINED;
 use crate::attempt::finish;
 use crate::context::Context;
 use crate::deletion::retirement;
@@ -20,32 +21,78 @@ use crate::lease::{Lease, Task};
 use crate::load::{load_first, reload_repository};
 use crate::record::feed::{FeedKey, LayerEnd, SegmentRecord};
 use crate::record::{RepositoryRecord, Row, segment_intent};
+use crate::shared_tasks::Job;
 use crate::storage::Folder;
 use crate::view::scan_all;
+use crate::visits::Visit;
 
 /// Number of rows deleted in one transaction.
 const DELETED_ROWS: usize = 10_000;
 /// Number of sequencer transactions between two searches for a full segment. They hold nearly as many events as one.
-const TRANSACTIONS_PER_SEAL: u64 = 32;
+const TRANSACTIONS_PER_SEAL: u64 = 4 * PIPELINED;
 const DAY_SECONDS: u64 = 24 * 3600;
 
 impl Context {
-    /// Sequences, seals and expires the events of the repositories that need it. Returns `false` if another process has this task.
+    /// Sequences, seals and expires the events of the repositories that need it. Returns `false` if another run has some of them.
     ///
     /// # Errors
-    /// The last failure. The other repositories are still processed.
+    /// One failure. The other repositories are still processed.
     #[boxed]
     pub async fn seal_feeds(&self) -> Result<bool> {
         self.mark_changed().await?;
-        let Some(mut lease) = self.take_lease(Task::Events).await? else { return Ok(false) };
-        let mut result = Ok(true);
-        for visit in self.visits(Task::Events).await? {
-            lease.keep(self).await?;
-            let sealer = Sealer { context: self, repository: &visit.repository, lease: &mut lease };
-            result =
-                async { self.visited(Task::Events, &visit, sealer.run().await?).await }.await.and(result);
+        let Some(mut run) = self.begin_run(Task::Events).await? else { return Ok(false) };
+        let jobs: Vec<_> = self.visits(Task::Events).await?.into_iter().map(FeedJob).collect();
+        run.work(&jobs).await
+    }
+
+    /// Returns when the oldest events in the key-value store are due to be sealed.
+    async fn next_seal(&self, id: &RepositoryId) -> Result<Option<Time>> {
+        let first = load_first::<Batch>(&self.snapshot().await?, &FeedKey::Batch.range(id)).await?;
+        Ok(first.map(|first| first.time().plus(self.settings.segment_age)))
+    }
+
+    /// Returns the oldest segment, if it is past its retention at the time `now`.
+    async fn expired_segment(
+        &self,
+        repository: &RepositoryRecord,
+        now: Time,
+    ) -> Result<Option<SegmentRecord>> {
+        let retention = Duration::from_secs(repository.options.event_days().saturating_mul(DAY_SECONDS));
+        if retention.is_zero() {
+            return Ok(None);
         }
-        result
+        let segments = FeedKey::Segment.range(&repository.id);
+        let oldest = load_first::<SegmentRecord>(&self.snapshot().await?, &segments).await?;
+        Ok(oldest.filter(|segment| now.since(Time::from_seconds(segment.time)) > retention))
+    }
+}
+
+struct FeedJob(Visit);
+
+#[boxed]
+impl Job for FeedJob {
+    fn repository(&self) -> RepositoryId {
+        self.0.repository.id
+    }
+
+    async fn prepare(&self, context: &Context) -> Result<bool> {
+        let Visit { repository, is_due, .. } = &self.0;
+        if *is_due || context.sequence(repository).await?.stopped_at.is_some() {
+            return Ok(true);
+        }
+        let (next, now) = (context.next_seal(&repository.id).await?, context.now());
+        if next.is_some_and(|next| next <= now) || context.expired_segment(repository, now).await?.is_some() {
+            return Ok(true);
+        }
+        context.visited(Task::Events, &self.0, next).await.map(|()| false)
+    }
+
+    async fn run(&self, context: &Context, lease: &mut Lease) -> Result<()> {
+        let mut sealer = Sealer { context, repository: &self.0.repository, lease };
+        sealer.catch_up().await?;
+        sealer.seal_all(context.settings.segment_age).await?;
+        sealer.expire().await?;
+        context.visited(Task::Events, &self.0, context.next_seal(&self.repository()).await?).await
     }
 }
 
@@ -72,29 +119,19 @@ impl Due {
 }
 
 impl Sealer<'_> {
-    /// Returns when the events that are left are due to be sealed.
-    async fn run(mut self) -> Result<Option<Time>> {
-        let (context, batches) = (self.context, FeedKey::Batch.range(&self.repository.id));
-        self.catch_up().await?;
-        self.seal_all(context.settings.segment_age).await?;
-        self.expire().await?;
-        let first = load_first::<Batch>(&context.snapshot().await?, &batches).await?;
-        Ok(first.map(|first| first.time().plus(context.settings.segment_age)))
-    }
-
     /// Sequences all changes acknowledged before the call. A backlog may take longer than the lease lasts, and its batches
     /// would fill the key-value store, so full segments are sealed meanwhile. Sequencing goes on if that fails.
     async fn catch_up(&mut self) -> Result<()> {
-        let mut done = self.context.sequence(self.repository).await?;
-        let (begun, mut transactions, mut sealed) = (done.snapshot.timestamp(), 1_u64, Ok(()));
+        let mut done = self.context.sequence_up_to(self.repository, PIPELINED).await?;
+        let (begun, mut transactions, mut sealed) = (done.snapshot.timestamp(), PIPELINED, Ok(()));
         while done.is_behind(begun) {
             drop(done);
             self.lease.keep(self.context).await?;
             if sealed.is_ok() && transactions.is_multiple_of(TRANSACTIONS_PER_SEAL) {
                 sealed = self.seal_all(Duration::MAX).await;
             }
-            done = self.context.sequence(self.repository).await?;
-            transactions += 1;
+            done = self.context.sequence_up_to(self.repository, PIPELINED).await?;
+            transactions += PIPELINED;
         }
         sealed
     }
@@ -168,12 +205,8 @@ impl Sealer<'_> {
 
     async fn expire(&mut self) -> Result<()> {
         let (context, id, mut kept_from) = (self.context, &self.repository.id, None);
-        let retention = Duration::from_secs(self.repository.options.event_days().saturating_mul(DAY_SECONDS));
-        while !retention.is_zero()
-            && let Some(segment) =
-                load_first::<SegmentRecord>(&context.snapshot().await?, &FeedKey::Segment.range(id)).await?
-            && let now = context.now()
-            && now.since(Time::from_seconds(segment.time)) > retention
+        while let now = context.now()
+            && let Some(segment) = context.expired_segment(self.repository, now).await?
             && self.is_owner().await?
         {
             context.check_time(now).await?;

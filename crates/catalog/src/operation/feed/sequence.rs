@@ -8,11 +8,11 @@ use braid_events::Batch;
 use braid_kv::{Snapshot, Timestamp};
 use braid_types::{Code, Event, Result};
 use bytes::Bytes;
-use futures::{StreamExt, stream, try_join};
+use futures::{StreamExt, join, stream, try_join};
 
 use super::events::EventMaker;
 use super::layer_ends::layer_end;
-use super::queues::{BATCH_BYTES, Queued, QueuedChange, read_queues};
+use super::queues::{BATCH_BYTES, Queued, QueuedChange, Unread, read_queues};
 use crate::attempt::{Attempt, finish, lost_race, repeatable, retry};
 use crate::context::Context;
 use crate::load::{load_feed_head, reload_repository};
@@ -24,13 +24,15 @@ use crate::view::Reads;
 
 /// Number of queued rows whose entries are looked up concurrently.
 const LOOKUPS: usize = 16;
+/// Number of transactions of a backlog that are read from one snapshot.
+pub(super) const PIPELINED: u64 = 8;
 /// Bounds of the pause between two polls of the queues, which find the changes of other nodes.
 const SHORTEST_PAUSE: Duration = Duration::from_millis(1);
 const LONGEST_PAUSE: Duration = Duration::from_millis(100);
 /// Within these bounds, a pause is this many times shorter than the time since the last change.
 const POLLS_PER_SILENCE: u32 = 200;
 
-/// The result of one sequencer transaction.
+/// The result of the last sequencer transaction.
 pub(super) struct Sequenced {
     pub(super) newest: Newest,
     /// The snapshot that it read.
@@ -49,17 +51,26 @@ impl Sequenced {
 impl Context {
     /// Sequences all changes acknowledged before the call. Returns the feed's end.
     pub(crate) async fn catch_up(&self, repository: &RepositoryRecord) -> Result<u64> {
-        let mut done = self.sequence(repository).await?;
+        let mut done = self.sequence_up_to(repository, PIPELINED).await?;
         let begun = done.snapshot.timestamp();
         while done.is_behind(begun) {
-            done = self.sequence(repository).await?;
+            done = self.sequence_up_to(repository, PIPELINED).await?;
         }
         Ok(done.newest.end)
     }
 
     pub(super) async fn sequence(&self, repository: &RepositoryRecord) -> Result<Sequenced> {
+        self.sequence_up_to(repository, 1).await
+    }
+
+    /// Sequences the changes of one snapshot in at most this many transactions, and reads those of the next during each.
+    pub(super) async fn sequence_up_to(
+        &self,
+        repository: &RepositoryRecord,
+        transactions: u64,
+    ) -> Result<Sequenced> {
         retry(self, || async {
-            match Box::pin(self.try_sequence(repository)).await {
+            match Box::pin(self.try_sequence(repository, transactions)).await {
                 Err(lost) if lost.code() == Code::Conflict => Ok(Attempt::LostRace(lost)),
                 attempt => repeatable(attempt),
             }
@@ -67,30 +78,49 @@ impl Context {
         .await
     }
 
-    async fn try_sequence(&self, repository: &RepositoryRecord) -> Result<Attempt<Sequenced>> {
+    async fn try_sequence(
+        &self,
+        repository: &RepositoryRecord,
+        mut transactions: u64,
+    ) -> Result<Attempt<Sequenced>> {
         let (id, snapshot) = (&repository.id, self.snapshot().await?);
         let floor = match self.tails.floors.get(id) {
             Some(floor) => floor,
             None => load_feed_head(&snapshot, id).await?.floor.into(),
         };
-        let (_, head, (queued, is_all)) = try_join!(
+        let (mut unread, limit) = (Unread::since(id, floor), self.settings.feed_batch);
+        let (_, mut head, queued) = try_join!(
             reload_repository(&snapshot, repository),
             load_feed_head(&snapshot, id),
-            read_queues(&snapshot, id, floor, self.settings.feed_batch)
+            read_queues(&snapshot, id, &unread, limit)
         )?;
-        let first = self.restore_event(&head, !queued.is_empty()).await?;
-        let taken = self.take(repository, &snapshot, first, queued).await?;
-        let stopped_at = (!is_all || taken.bytes >= BATCH_BYTES).then_some(taken.stamp);
+        let first = self.restore_event(&head, !queued.0.is_empty()).await?;
+        let mut taken = self.take(repository, &snapshot, first, queued).await?;
         let settled = self.parts.kv.settled(snapshot.timestamp());
-        let floor = floor.max(stopped_at.map_or(settled, |stamp| stamp.min(settled)));
-        if !(taken.keys.is_empty() && taken.events.is_empty())
-            && let Attempt::LostRace(lost) = self.append(repository, &head, &taken, floor).await?
-        {
-            return Ok(Attempt::LostRace(lost));
+        loop {
+            let stopped_at = taken.has_more.then_some(taken.stamp);
+            let floor = floor.max(stopped_at.map_or(settled, |stamp| stamp.min(settled)));
+            transactions -= 1;
+            let read_next = async {
+                if !taken.has_more || transactions == 0 {
+                    return Ok(None);
+                }
+                unread.pass(&taken.keys);
+                let queued = read_queues(&snapshot, id, &unread, limit).await?;
+                self.take(repository, &snapshot, None, queued).await.map(Some)
+            };
+            let (appended, next) = join!(self.append(repository, &head, &taken, floor), read_next);
+            head = match appended? {
+                Attempt::Done(head) => head,
+                Attempt::LostRace(lost) => return Ok(Attempt::LostRace(lost)),
+            };
+            self.tails.floors.insert(*id, floor);
+            let Some(next) = next? else {
+                let newest = Newest { end: head.end, events: taken.events };
+                return Ok(Attempt::Done(Sequenced { newest, snapshot, stopped_at }));
+            };
+            taken = next;
         }
-        self.tails.floors.insert(*id, floor);
-        let newest = Newest { end: head.end + taken.events.len() as u64, events: taken.events };
-        Ok(Attempt::Done(Sequenced { newest, snapshot, stopped_at }))
     }
 
     /// Converts as many queued rows to events as fit in a transaction. They follow the event `first`.
@@ -99,7 +129,7 @@ impl Context {
         repository: &RepositoryRecord,
         reads: &dyn Reads,
         first: Option<Event>,
-        queued: Vec<Queued>,
+        (queued, is_all): (Vec<Queued>, bool),
     ) -> Result<Taken> {
         let maker = &EventMaker { context: self, repository, reads, ranges: self.ranges(repository).await? };
         let make = |Queued { stamp, keys, change }| async move {
@@ -126,17 +156,21 @@ impl Context {
             taken.stamp = stamp;
             taken.ref_changes += u64::from(is_ref);
         }
+        taken.has_more = !is_all || taken.bytes >= BATCH_BYTES;
         Ok(taken)
     }
 
-    /// Appends events if the feed still has this head.
+    /// Appends events if the feed still has this head, and returns the new one.
     async fn append(
         &self,
         repository: &RepositoryRecord,
         head: &FeedHead,
         taken: &Taken,
         floor: Timestamp,
-    ) -> Result<Attempt<()>> {
+    ) -> Result<Attempt<FeedHead>> {
+        if taken.keys.is_empty() && taken.events.is_empty() {
+            return Ok(Attempt::Done(head.clone()));
+        }
         let (id, mut txn) = (&repository.id, self.begin().await?);
         if try_join!(reload_repository(&txn, repository), load_feed_head(&txn, id))?.1 != *head {
             return Ok(Attempt::LostRace(lost_race(repository.name.as_str())));
@@ -159,7 +193,7 @@ impl Context {
             owes_restore_event: false,
         };
         txn.put(FeedKey::Head.key(id, "", 0), head.to_row());
-        finish(txn, repository.name.as_str()).await
+        Ok(finish(txn, repository.name.as_str()).await?.map(|()| head))
     }
 
     /// Keeps sequencing until a tail has no readers left.
@@ -192,6 +226,8 @@ struct Taken {
     stamp: Timestamp,
     ref_changes: u64,
     bytes: u64,
+    /// Whether more rows may be queued in the snapshot.
+    has_more: bool,
 }
 
 /// Returns the size of an event's potentially large fields.

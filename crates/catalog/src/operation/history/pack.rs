@@ -12,20 +12,22 @@ use braid_boxed::boxed;
 use braid_files::is_damage;
 use braid_kv::ScanOptions;
 use braid_packs::{Builder, Manifest, Packs, PathChange, PathSpan, Rank};
-use braid_types::{CommitId, PackProgress, RepositoryName, Result, Time};
+use braid_types::{CommitId, PackProgress, RepositoryId, RepositoryName, Result, Time};
 use futures::{Stream, StreamExt, TryStreamExt, stream};
 use parking_lot::Mutex;
 
 use super::changes::{CommitChanges, unpacked_commits};
 use crate::attempt::{Attempt, repeatable, retry};
 use crate::context::Context;
-use crate::lease::Task;
+use crate::lease::{Lease, Task};
 use crate::load::{load_feed_head, load_writable};
 use crate::packed::load_packs;
 use crate::progress::with_ticks;
 use crate::record::packs::PacksRecord;
 use crate::record::{self, RepositoryRecord};
+use crate::shared_tasks::Job;
 use crate::storage::Folder;
+use crate::visits::Visit;
 
 /// Number of commits whose trees are read concurrently.
 const READ_AHEAD: usize = 8;
@@ -50,31 +52,16 @@ impl Context {
         }
     }
 
-    /// Packs each repository that has changed enough. Returns `false` if another process has this task.
+    /// Packs each repository that has changed enough. Returns `false` if another run has some of them.
     ///
     /// # Errors
-    /// The last failure. The other repositories are still packed.
+    /// One failure. The other repositories are still packed.
     #[boxed]
     pub async fn pack_due(&self) -> Result<bool> {
         self.mark_changed().await?;
-        let Some(mut lease) = self.take_lease(Task::Packs).await? else { return Ok(false) };
-        let mut result = Ok(true);
-        for visit in self.visits(Task::Packs).await? {
-            let mut packed = Ok(());
-            if self.is_due(&visit.repository).await? {
-                let mut packing = pin!(self.pack(visit.repository.name.clone(), false));
-                while let Some(progress) = packing.next().await {
-                    lease.keep(self).await?;
-                    packed = progress.and(packed);
-                }
-            }
-            if packed.is_ok() {
-                self.visited(Task::Packs, &visit, None).await?;
-            }
-            let deleted = self.delete_retired_files(&visit.repository).await;
-            result = packed.and(deleted).and(result);
-        }
-        result
+        let Some(mut run) = self.begin_run(Task::Packs).await? else { return Ok(false) };
+        let jobs: Vec<_> = self.visits(Task::Packs).await?.into_iter().map(PackJob).collect();
+        run.work(&jobs).await
     }
 
     /// Rewrites the packs without the entries that only these collected commits have. Returns `false` if another
@@ -121,6 +108,34 @@ impl Context {
         };
         Ok(in_feed as usize + snapshot.scan(&others, ScanOptions::first(enough).keys_only()).await?.len()
             >= enough)
+    }
+}
+
+struct PackJob(Visit);
+
+#[boxed]
+impl Job for PackJob {
+    fn repository(&self) -> RepositoryId {
+        self.0.repository.id
+    }
+
+    async fn prepare(&self, context: &Context) -> Result<bool> {
+        if context.is_due(&self.0.repository).await? {
+            return Ok(true);
+        }
+        context.visited(Task::Packs, &self.0, None).await?;
+        context.delete_retired_files(&self.0.repository).await.map(|()| false)
+    }
+
+    async fn run(&self, context: &Context, lease: &mut Lease) -> Result<()> {
+        let pack = async {
+            let mut packing = pin!(context.pack(self.0.repository.name.clone(), false));
+            while packing.try_next().await?.is_some() {
+                lease.keep(context).await?;
+            }
+            context.visited(Task::Packs, &self.0, None).await
+        };
+        pack.await.and(context.delete_retired_files(&self.0.repository).await)
     }
 }
 

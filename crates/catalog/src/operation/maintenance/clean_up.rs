@@ -1,8 +1,8 @@
 //! Clean-up of dropped staging tokens, deleted repositories, interrupted restores and expired request
 //! records.
 //!
-//! Each step is idempotent and may stop anywhere: the next run finds what is left. One node at a time runs
-//! it, under a [lease](crate::lease) that each of its transactions checks.
+//! Each step is idempotent and may stop anywhere: the next run finds what is left. Nodes
+//! [share](crate::shared_tasks) the work by repository, under a lease that each of a job's transactions checks.
 //!
 //! A staging token is removed in steps. First its [change log](change_log) is moved out. Its staged entries
 //! are destroyed once no snapshot can see them. Before that, the store resolves all locks left by dead
@@ -11,18 +11,22 @@
 
 mod change_log;
 mod checks;
+mod due;
+mod generations;
 mod requests;
 
 use braid_boxed::boxed;
 use braid_kv::{KeyRange, ScanOptions, Transaction};
-use braid_types::{Code, RepositoryId, Result, StagingToken};
+use braid_types::{Code, RepositoryId, Result, StagingToken, Time};
 use bytes::Bytes;
+use parking_lot::Mutex;
 
 use crate::attempt::finish;
 use crate::context::Context;
 use crate::lease::{Lease, Task};
 use crate::record::pending_deletion::{self, DroppedToken, PendingDeletion};
 use crate::record::{self, BranchRecord, staged};
+use crate::shared_tasks::{Job, SharedRun};
 
 /// Number of rows read in one transaction or scan.
 const BATCH: usize = 1000;
@@ -41,105 +45,126 @@ pub struct CleanUpReport {
     pub fences: usize,
     /// Deleted repositories whose records were removed.
     pub repositories: usize,
-    /// Request records removed.
+    /// Request records removed one by one.
     pub requests: usize,
+    /// Generations of request records destroyed.
+    pub generations: usize,
 }
 
 impl Context {
-    /// Cleans up everything that is due. Where there are many request records, expired ones wait for up to an eighth of their
-    /// lifetime. Returns `None` if another node has this task.
+    /// Cleans up everything that is due. Returns `None` if other runs have all the work.
     ///
     /// # Errors
-    /// [`Code::Conflict`] if another node took over; nothing was done after that. [`Code::Unavailable`] if
-    /// the store could not destroy a range; the rest was cleaned up.
+    /// One failure; the other repositories were cleaned up. It is [`Code::Conflict`] if another node took over, and
+    /// [`Code::Unavailable`] if the store could not destroy a range.
     #[boxed]
     pub async fn clean_up(&self) -> Result<Option<CleanUpReport>> {
-        match self.take_lease(Task::CleanUp).await? {
-            Some(lease) => self.clean_up_under(lease).await.map(Some),
+        match self.begin_run(Task::CleanUp).await? {
+            Some(run) => self.clean_up_under(run).await,
             None => Ok(None),
         }
     }
 
-    /// Cleans up what is due while `lease` holds.
-    pub(crate) async fn clean_up_under(&self, lease: Lease) -> Result<CleanUpReport> {
-        let mut run = Run { context: self, lease };
-        let mut report = CleanUpReport::default();
-        let mut unreachable = None;
-        let mut range = pending_deletion::range();
-        loop {
-            let rows = self.snapshot().await?.scan(&range, ScanOptions::first(BATCH)).await?;
-            let Some((last, _)) = rows.last() else {
-                break;
-            };
-            range = range.after(last);
-            for (key, value) in &rows {
-                let dropped = PendingDeletion::parse_key(key)?;
-                let is_range = matches!(dropped, PendingDeletion::Token(_) | PendingDeletion::Fence(_));
-                if is_range && unreachable.is_some() {
-                    continue;
-                }
-                run.lease.keep(self).await?;
-                match run.clean_up(dropped, value, &mut report).await {
-                    // Destroying a range needs every part of the store; the rest of the clean-up does not.
-                    Err(error) if is_range && error.code() == Code::Unavailable => unreachable = Some(error),
-                    done => done?,
-                }
-            }
-        }
-        run.lease.keep(self).await?;
-        report.requests = run.expire_requests().await?;
-        run.expire_checks().await?;
-        unreachable.map_or(Ok(report), Err)
+    /// Cleans up what is due, in a run that has begun.
+    pub(crate) async fn clean_up_under(&self, mut run: SharedRun<'_>) -> Result<Option<CleanUpReport>> {
+        let report = &Mutex::default();
+        let (due, read) = self.due_deletions().await?;
+        let jobs: Vec<_> =
+            due.into_iter().map(|(repository, due)| CleanUpJob { repository, due, report }).collect();
+        let worked = run.work(&jobs).await;
+        let mut report: CleanUpReport = *report.lock();
+        let expired = self.expire_requests(&mut report).await.and(self.expire_checks().await);
+        let is_all = worked?;
+        read.and(expired).map(|()| (is_all || report != CleanUpReport::default()).then_some(report))
+    }
+
+    /// Returns whether a backup is reading a snapshot, which may be older than any other.
+    async fn has_running_backup(&self, now: Time) -> Result<bool> {
+        Ok(self.backup_records().await?.iter().any(|backup| backup.is_running(now)))
     }
 }
 
-/// A run of the clean-up, for as long as its lease holds.
-struct Run<'a> {
-    context: &'a Context,
-    lease: Lease,
+/// The deletions that are due in one repository.
+struct CleanUpJob<'a> {
+    repository: RepositoryId,
+    due: Vec<PendingDeletion>,
+    report: &'a Mutex<CleanUpReport>,
 }
 
-impl Run<'_> {
-    async fn clean_up(
-        &mut self,
-        dropped: PendingDeletion,
-        value: &[u8],
-        report: &mut CleanUpReport,
-    ) -> Result<()> {
-        let (settings, now, at) =
-            (&self.context.settings, self.context.now(), pending_deletion::decode(value)?);
+#[boxed]
+impl Job for CleanUpJob<'_> {
+    fn repository(&self) -> RepositoryId {
+        self.repository
+    }
+
+    async fn prepare(&self, _: &Context) -> Result<bool> {
+        Ok(true)
+    }
+
+    async fn run(&self, context: &Context, lease: &mut Lease) -> Result<()> {
+        let (mut cleaner, mut unreachable) = (Cleaner { context, lease }, None);
+        for dropped in &self.due {
+            let is_range = matches!(dropped, PendingDeletion::Token(_) | PendingDeletion::Fence(_));
+            if is_range && unreachable.is_some() {
+                continue;
+            }
+            cleaner.lease.keep(context).await?;
+            match cleaner.clean_up(*dropped, self.report).await {
+                // Destroying a range needs every part of the store; the rest of the clean-up does not.
+                Err(error) if is_range && error.code() == Code::Unavailable => unreachable = Some(error),
+                done => done?,
+            }
+        }
+        unreachable.map_or(Ok(()), Err)
+    }
+}
+
+/// Deletes for as long as its lease holds.
+struct Cleaner<'a> {
+    context: &'a Context,
+    lease: &'a mut Lease,
+}
+
+impl Cleaner<'_> {
+    async fn clean_up(&mut self, dropped: PendingDeletion, report: &Mutex<CleanUpReport>) -> Result<()> {
+        let Some(row) = self.context.snapshot().await?.get(&dropped.key()).await? else { return Ok(()) };
+        let (record, now) = (DroppedToken::decode(&row)?, self.context.now());
+        if !due::is_due(dropped, record.at, now, &self.context.settings) {
+            return Ok(());
+        }
         match dropped {
-            PendingDeletion::Token(token) if now >= at.plus(settings.destroy_delay) => {
+            PendingDeletion::Token(token) => {
                 self.context.check_time(now).await?;
                 // No snapshot is as old as the token's last writer, so all rows are visible.
-                report.changes += self.move_changes(token, DroppedToken::decode(value)?).await?;
+                let changes = self.move_changes(token, record.clone()).await?;
+                report.lock().changes += changes;
                 // That of a backup may be. A backup that begins after this check has the moved rows.
-                if !self.context.backup_records().await?.iter().any(|backup| backup.is_running(now)) {
-                    self.destroy_content(token).await?;
-                    report.tokens += 1;
+                if !self.context.has_running_backup(now).await? {
+                    self.destroy_content(token, record.branch).await?;
+                    report.lock().tokens += 1;
                 }
             }
-            PendingDeletion::Fence(token) if now >= at.plus(settings.fence_delay) => {
+            PendingDeletion::Fence(token) => {
                 self.context.check_time(now).await?;
                 self.destroy_fence(token).await?;
-                report.fences += 1;
+                report.lock().fences += 1;
             }
-            PendingDeletion::Token(_) | PendingDeletion::Fence(_) => {}
-            PendingDeletion::Restore(id) => self.context.clean_up_restore(id, &self.lease).await?,
+            PendingDeletion::Restore(id) => self.context.clean_up_restore(id, self.lease).await?,
             PendingDeletion::Repository(id) => {
                 self.remove_repository(&id).await?;
-                report.repositories += 1;
+                report.lock().repositories += 1;
             }
         }
         Ok(())
     }
 
     /// Destroys a token's staged entries, which no snapshot can see any more. Its fence stays.
-    async fn destroy_content(&self, token: StagingToken) -> Result<()> {
+    async fn destroy_content(&self, token: StagingToken, branch: Option<Bytes>) -> Result<()> {
         self.destroy(staged::content_range(&token)).await?;
         let mut txn = self.begin().await?;
         txn.delete(PendingDeletion::Token(token).key());
-        txn.put(PendingDeletion::Fence(token).key(), pending_deletion::encode(self.context.now()));
+        let fence = DroppedToken { at: self.context.now(), branch, moved: None };
+        txn.put(PendingDeletion::Fence(token).key(), fence.encode());
         self.commit(txn).await
     }
 
@@ -158,7 +183,7 @@ impl Run<'_> {
 
     /// Removes a deleted repository's refs and commits; the tokens of its branches are dropped in the transactions
     /// that remove the branches.
-    async fn remove_repository(&self, id: &RepositoryId) -> Result<()> {
+    async fn remove_repository(&mut self, id: &RepositoryId) -> Result<()> {
         let now = self.context.now();
         self.remove_rows(&record::branch::range(id, ""), |txn, value| {
             for token in BranchRecord::decode(value)?.tokens() {
@@ -192,6 +217,8 @@ impl Run<'_> {
             record::pending_changes::range(id),
             record::feed::range(id),
             record::moved_change::range(id),
+            KeyRange::prefix(&record::lease::repository_key(Task::Events.name(), id)),
+            KeyRange::prefix(&record::lease::repository_key(Task::Packs.name(), id)),
         ] {
             self.remove_rows(&range, |_, _| Ok(())).await?;
         }
@@ -199,11 +226,12 @@ impl Run<'_> {
     }
 
     async fn remove_rows(
-        &self,
+        &mut self,
         range: &KeyRange,
         also: impl Fn(&mut dyn Transaction, &Bytes) -> Result<()> + Send + Sync,
     ) -> Result<()> {
         loop {
+            self.lease.keep(self.context).await?;
             let mut txn = self.begin().await?;
             let rows = txn.scan(range, ScanOptions::first(BATCH)).await?;
             if rows.is_empty() {

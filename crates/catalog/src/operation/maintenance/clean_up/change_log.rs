@@ -11,7 +11,7 @@ use braid_kv::{ScanOptions, Transaction};
 use braid_types::{Result, StagingToken};
 use bytes::Bytes;
 
-use super::Run;
+use super::Cleaner;
 use crate::record::moved_change::{Origin, Owner};
 use crate::record::pending_deletion::{DroppedToken, PendingDeletion};
 use crate::record::{self, path_change};
@@ -21,7 +21,7 @@ const BATCH_ROWS: usize = 256;
 /// Size of the values, in bytes, at which a batch is full.
 const BATCH_BYTES: usize = 4 << 20;
 
-impl Run<'_> {
+impl Cleaner<'_> {
     /// Moves the rest of a token's change log. Returns the number of rows.
     pub(super) async fn move_changes(
         &mut self,

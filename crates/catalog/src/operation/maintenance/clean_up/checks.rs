@@ -1,4 +1,6 @@
 //! Removal of prepared commits, and of old runs of checks.
+//!
+//! It needs no lease: processes advance one round of the repositories, and a deletion conflicts with any change of its row.
 
 use std::time::Duration;
 
@@ -7,9 +9,10 @@ use braid_types::{Code, RepositoryId, RepositoryName, Result};
 use bytes::Bytes;
 use futures::future::BoxFuture;
 
-use super::{BATCH, Run};
+use super::BATCH;
 use crate::checker::run_keys;
 use crate::clock::is_waiting;
+use crate::context::Context;
 use crate::load::{load_repository, load_row};
 use crate::record::Row;
 use crate::record::check::{self, CheckKey, CheckRun, CheckedRepository, PreparedCommit, RUN_ID_BYTES};
@@ -22,24 +25,24 @@ const INTERVAL: Duration = Duration::from_secs(3600);
 /// Decides about one row, and returns the keys to delete.
 type Expired<'a> = dyn Fn(Bytes, Bytes) -> BoxFuture<'a, Result<Vec<Bytes>>> + Send + Sync + 'a;
 
-impl Run<'_> {
-    pub(super) async fn expire_checks(&mut self) -> Result<()> {
-        let (all, now) = (self.context.next_checked("checks").await?, self.context.now());
+impl Context {
+    pub(super) async fn expire_checks(&self) -> Result<()> {
+        let (all, now, mut result) = (self.next_checked("checks").await?, self.now(), Ok(()));
         for checked in
             all.into_iter().filter(|checked| !is_waiting(checked.next_clean_up, now.seconds, INTERVAL))
         {
-            self.lease.keep(self.context).await?;
-            match load_repository(&self.context.snapshot().await?, &RepositoryName::new(checked.name)?).await
-            {
-                Err(gone) if gone.code() == Code::RepositoryNotFound => {}
-                repository => Box::pin(self.expire_checks_of(repository?.id)).await?,
-            }
+            let name = RepositoryName::new(checked.name)?;
+            result = result.and(match load_repository(&self.snapshot().await?, &name).await {
+                Ok(repository) => Box::pin(self.expire_checks_of(repository.id)).await,
+                Err(gone) if gone.code() == Code::RepositoryNotFound => Ok(()),
+                Err(error) => Err(error),
+            });
         }
-        Ok(())
+        result
     }
 
     async fn expire_checks_of(&self, id: RepositoryId) -> Result<()> {
-        let (context, now) = (self.context, self.context.checked_now().await?);
+        let now = self.checked_now().await?;
         self.remove_expired(CheckKey::Prepared.range(&id, &[]), ScanOptions::first(BATCH), &|key, row| {
             Box::pin(async move {
                 Ok(Vec::from_iter((PreparedCommit::from_row(&row)?.expires <= now.seconds).then_some(key)))
@@ -51,7 +54,7 @@ impl Run<'_> {
         self.remove_expired(old, ScanOptions::first(BATCH).keys_only(), &|key, _| {
             Box::pin(async move {
                 let run = CheckKey::Run.key(&id, &[&key[key.len() - RUN_ID_BYTES..]]);
-                let run = load_row::<CheckRun>(&context.snapshot().await?, &run).await?;
+                let run = load_row::<CheckRun>(&self.snapshot().await?, &run).await?;
                 let keys = run.filter(|run| !run.has_landed).into_iter().flat_map(|run| run_keys(&id, &run));
                 Ok(keys.chain([key]).collect())
             })

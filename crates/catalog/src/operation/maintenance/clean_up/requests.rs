@@ -1,15 +1,19 @@
 //! Removal of expired request records.
 //!
-//! Their keys do not tell when they expire, so a pass reads all of them. The more remain, the later the next pass comes.
+//! A store that earlier releases can use has no [generations](super::generations), so a pass reads all records. The more
+//! remain, the later the next pass comes.
 
 use std::time::Duration;
 
 use braid_kv::ScanOptions;
 use braid_types::Result;
 
-use super::{Run, SUBJECT};
+use super::{CleanUpReport, SUBJECT};
 use crate::attempt::finish;
 use crate::clock::is_waiting;
+use crate::context::Context;
+use crate::load::load_row;
+use crate::record::generation;
 use crate::record::request::{self, RequestRecord};
 
 /// Number of records read at once. One of a large batch has hundreds of kilobytes.
@@ -19,13 +23,20 @@ const BYTES_PER_SECOND: u64 = 64 << 10;
 /// Minimum number of passes in the lifetime of a record.
 const PASSES: u32 = 8;
 
-impl Run<'_> {
+impl Context {
+    pub(super) async fn expire_requests(&self, report: &mut CleanUpReport) -> Result<()> {
+        let found = load_row(&self.snapshot().await?, &generation::key()).await?;
+        match found {
+            Some(found) => report.generations = self.advance_generation(found).await?,
+            None => report.requests = self.remove_expired_requests().await?,
+        }
+        Ok(())
+    }
+
     /// Makes a pass if one is due, and returns the number of records removed.
-    pub(super) async fn expire_requests(&self) -> Result<usize> {
-        let context = self.context;
-        let (next, longest_pause) =
-            (*context.next_request_pass.lock(), context.settings.request_lifetime / PASSES);
-        if is_waiting(next.seconds, context.now().seconds, longest_pause) {
+    async fn remove_expired_requests(&self) -> Result<usize> {
+        let (next, longest_pause) = (*self.next_request_pass.lock(), self.settings.request_lifetime / PASSES);
+        if is_waiting(next.seconds, self.now().seconds, longest_pause) {
             return Ok(0);
         }
         let (mut range, mut removed, mut remaining_bytes) = (request::range(), 0, 0);
@@ -34,10 +45,10 @@ impl Run<'_> {
             let rows = txn.scan(&range, ScanOptions::first(RECORDS)).await?;
             let Some((last, _)) = rows.last() else { break };
             range = range.after(last);
-            let (now, mut expired) = (context.now(), 0);
+            let (now, mut expired) = (self.now(), 0);
             for (key, value) in &rows {
                 if RequestRecord::decode(value)?.expires <= now {
-                    context.check_time(now).await?;
+                    self.check_time(now).await?;
                     txn.delete(key.clone());
                     expired += 1;
                 } else {
@@ -52,7 +63,7 @@ impl Run<'_> {
             tokio::task::yield_now().await;
         }
         let pause = Duration::from_secs(remaining_bytes / BYTES_PER_SECOND);
-        *context.next_request_pass.lock() = context.now().plus(pause.min(longest_pause));
+        *self.next_request_pass.lock() = self.now().plus(pause.min(longest_pause));
         Ok(removed)
     }
 }

@@ -1,0 +1,103 @@
+//! Where the results of requests are stored.
+//!
+//! Results go into *generations*, each a key range that is destroyed as a whole. A row in the store names the current one,
+//! so no clock decides where a result is. A generation takes two steps:
+//!
+//! | step | a request reads | it writes | it locks |
+//! |---|---|---|---|
+//! | `n` is open, for the lifetime of a result | `n`, `n - 1` | `n` | |
+//! | `n` is closing | `n + 1`, `n` | `n` | `n + 1` |
+//!
+//! Attempts in the same step or in adjacent ones see each other's results, and conflict on a key. The clean-up takes a step
+//! only once no transaction follows the one before the current, so a process may know the step a little late.
+//!
+//! Operations know only a result's plain key. The catalog's snapshots and transactions [translate](reader) it.
+
+mod reader;
+
+use std::sync::Arc;
+
+use braid_kv::{Kv, KvError, Snapshot, Timestamp, Transaction};
+use bytes::Bytes;
+use parking_lot::RwLock;
+
+use self::reader::Reader;
+use crate::record::Row;
+use crate::record::generation::{self, Generation, is_plain, record_key};
+use crate::view::Reads;
+
+type Values = Result<Vec<Option<Bytes>>, KvError>;
+
+/// What this process knows about the generations.
+pub(crate) struct RequestResults {
+    kv: Arc<dyn Kv>,
+    /// The step, and the latest timestamp at which it was read.
+    known: RwLock<(Generation, Timestamp)>,
+}
+
+impl RequestResults {
+    pub(crate) fn new(kv: Arc<dyn Kv>) -> Self {
+        Self { kv, known: RwLock::default() }
+    }
+
+    /// Returns a snapshot that finds results by their plain keys.
+    pub(crate) fn snapshot(self: &Arc<Self>, inner: Arc<dyn Snapshot>) -> Arc<dyn Snapshot> {
+        Arc::new(Reader { inner, results: Arc::clone(self) })
+    }
+
+    /// Returns a transaction that finds results by their plain keys.
+    pub(crate) fn transaction(self: &Arc<Self>, inner: Box<dyn Transaction>) -> Box<dyn Transaction> {
+        Box::new(Reader { inner, results: Arc::clone(self) })
+    }
+
+    /// Writes a result. It must have been looked for in the transaction's state, which keeps the step up to date.
+    pub(crate) fn put(&self, txn: &mut dyn Transaction, plain: &Bytes, row: Bytes) {
+        let (step, _) = *self.known.read();
+        txn.put(record_key(step.number, plain), row);
+        if step.is_closing {
+            txn.lock(record_key(step.number + 1, plain));
+        }
+    }
+
+    /// Reads keys, of which some are those of results, from the state at `timestamp`. It takes one round trip, and a second
+    /// if the generations to read have changed.
+    async fn get_many(&self, reads: &dyn Reads, timestamp: Timestamp, keys: &[Bytes]) -> Values {
+        let ((step, read_at), settled) = (*self.known.read(), self.kv.settled(timestamp));
+        let expected = step.newest_read();
+        if settled != Timestamp::default() && settled < read_at {
+            return read_generations(reads, keys, expected).await;
+        }
+        let mut values = read_generations(reads, &[keys, &[generation::key()]].concat(), expected).await?;
+        let newest = self.learn(values.pop().flatten(), timestamp)?.newest_read();
+        if newest == expected { Ok(values) } else { read_generations(reads, keys, newest).await }
+    }
+
+    /// Notes the row of the step as it was at `timestamp`, and returns the latest step known.
+    fn learn(&self, row: Option<Bytes>, timestamp: Timestamp) -> Result<Generation, KvError> {
+        let step = row.map(|row| Generation::from_row(&row)).transpose();
+        let step = step.map_err(|error| KvError::Corrupted { what: error.to_string() })?;
+        let mut known = self.known.write();
+        if known.1 <= timestamp {
+            *known = (step.unwrap_or_default(), timestamp);
+        }
+        Ok(known.0)
+    }
+}
+
+/// Reads keys, and looks for results in the generation `newest` and in the one before it.
+async fn read_generations(reads: &dyn Reads, keys: &[Bytes], newest: u64) -> Values {
+    if newest == 0 {
+        return reads.get_many(keys).await;
+    }
+    let (mut stored, mut results) = (keys.to_vec(), Vec::new());
+    for (index, key) in keys.iter().enumerate().filter(|(_, key)| is_plain(key)) {
+        stored[index] = record_key(newest, key);
+        stored.push(record_key(newest - 1, key));
+        results.push(index);
+    }
+    let mut values = reads.get_many(&stored).await?;
+    for (index, older) in results.into_iter().zip(values.split_off(keys.len())) {
+        values[index] = values[index].take().or(older);
+    }
+    Ok(values)
+}

@@ -1,0 +1,167 @@
+//! Results expire by generation, and a request is still done at most once.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use braid_kv::{KeyRange, Memory, MemorySettings, Mode, ScanOptions};
+use braid_types::{Code, ManualClock};
+
+use super::lake::*;
+use super::world::World;
+use crate::load::load_row;
+use crate::record::generation::{self, Generation};
+use crate::record::request::Answer;
+use crate::{Applied, Catalog, RequestContext, Strategy};
+
+const HOUR: Duration = Duration::from_secs(3600);
+
+/// The store is in memory, because the test's clock does not move the time of a cluster.
+async fn upgraded() -> Lake {
+    let mut world = World::new().await;
+    let memory = Arc::new(Memory::new(MemorySettings::default(), world.clock.clone()));
+    braid_kv::store_layout(&*memory, &crate::spread_layout()).await.unwrap();
+    world.kv = braid_kv::open_spread(memory).await.unwrap();
+    let lake = Lake::over(world).await;
+    lake.catalog.use_newest_format().await.unwrap();
+    lake
+}
+
+async fn step(lake: &Lake) -> (u64, bool) {
+    let snapshot = lake.catalog.snapshot().await.unwrap();
+    let found: Generation = load_row(&snapshot, &generation::key()).await.unwrap().unwrap();
+    (found.number, found.is_closing)
+}
+
+async fn pass(lake: &Lake, hours: u32) {
+    lake.world.clock.advance(hours * HOUR);
+    lake.clean_up().await;
+}
+
+/// Fails if the request is done a second time.
+async fn create(catalog: &Catalog, by: &RequestContext) -> Vec<Applied> {
+    catalog.stage(&repo(), &branch("main"), &[put_if_absent(by.request.as_str(), "1")], by).await.unwrap()
+}
+
+#[tokio::test]
+async fn each_result_lasts_a_day_and_goes_without_being_read() {
+    let (lake, mut done) = (upgraded().await, Vec::new());
+    let (other, counters) = (lake.restarted(), &lake.world.counters);
+    for _ in 0..3 * 26 {
+        let by = lake.by();
+        done.push((create(&lake.catalog, &by).await, by));
+        let before = counters.rows.load(Ordering::Relaxed);
+        pass(&lake, 1).await;
+        assert_eq!(counters.rows.load(Ordering::Relaxed), before);
+        for (answer, by) in done.iter().rev().take(24).step_by(23) {
+            assert_eq!(create(&other.catalog, by).await, *answer);
+        }
+    }
+    assert_eq!(step(&lake).await, (3, false));
+    let snapshot = lake.world.kv.snapshot().await.unwrap();
+    assert_eq!(snapshot.scan(&KeyRange::prefix(b"q"), ScanOptions::first(100)).await.unwrap().len(), 1 + 26);
+}
+
+#[tokio::test]
+async fn attempts_on_both_sides_of_a_step_conflict() {
+    let lake = upgraded().await;
+    for hours in [25, 1, 25, 1] {
+        lake.world.clock.advance(hours * HOUR);
+        let (by, before) = (lake.by(), step(&lake).await);
+        let attempt = async || {
+            let (node, request) = (lake.world.catalog(), by.of("test", &[]));
+            let mut txn = node.begin_write(Mode::Optimistic).await.unwrap();
+            assert_eq!(request.replay(&node, &txn).await, Ok(None));
+            request.record(&node, &mut txn, Answer::Done);
+            txn
+        };
+        let first = attempt().await;
+        lake.clean_up().await;
+        assert_ne!(step(&lake).await, before);
+        let second = attempt().await;
+        assert!(first.finish("first").await.unwrap().is_done());
+        assert!(!second.finish("second").await.unwrap().is_done(), "{before:?}");
+    }
+}
+
+#[tokio::test]
+async fn commits_merges_and_moves_are_replayed_in_each_step() {
+    let lake = upgraded().await;
+    for (round, hours) in [25, 1, 25, 1].into_iter().enumerate() {
+        let (side, ids) = (format!("side-{round}"), [lake.by(), lake.by(), lake.by()]);
+        lake.branch(&side, "main").await;
+        lake.put(&side, "new/a", "1").await;
+        let all = async |node: Catalog| {
+            let rename = move_directory(&side, "new/", &format!("{side}/"), false);
+            node.move_directory(&repo(), &rename, &ids[0]).await.unwrap();
+            let commit = node.commit(&repo(), &lake.commit_request(&side, "m"), &ids[1]).await.unwrap();
+            let merge = lake.merge_request(&side, "main", Strategy::Refuse);
+            (commit, node.merge(&repo(), &merge, &ids[2]).await.unwrap())
+        };
+        let first = all(lake.catalog.clone()).await;
+        pass(&lake, hours).await;
+        assert_eq!(all(lake.world.catalog()).await, first);
+    }
+}
+
+#[tokio::test]
+async fn a_wrong_clock_repeats_no_request_and_takes_no_step() {
+    let lake = upgraded().await;
+    for wrong in [lake.catalog.now().plus(9000 * HOUR), lake.catalog.now().minus(9000 * HOUR)] {
+        let wrong = lake.catalog_with(|parts| parts.clock = Arc::new(ManualClock::at(wrong)));
+        for (first, second) in [(&wrong, &lake.catalog), (&lake.catalog, &wrong)] {
+            let by = lake.by();
+            assert_eq!(create(first, &by).await, create(second, &by).await);
+        }
+        assert_eq!(wrong.clean_up().await.unwrap_err().subject(), "clock");
+        assert_eq!(step(&lake).await, (0, false));
+    }
+}
+
+#[tokio::test]
+async fn a_generation_is_destroyed_only_without_a_running_backup_and_again_after_a_failure() {
+    let lake = upgraded().await;
+    for hours in [25, 1, 25] {
+        pass(&lake, hours).await;
+    }
+    assert_eq!(lake.clean_up().await.generations, 0, "snapshots may still read it");
+    lake.world.clock.advance(HOUR);
+    let (backup, _) = lake.catalog.begin_backup("mem://backups", None).await.unwrap().unwrap();
+    assert_eq!(lake.clean_up().await.generations, 0);
+    lake.catalog.forget_backup(&backup.name).await.unwrap();
+    lake.world.destroys.store(false, Ordering::SeqCst);
+    assert_eq!(lake.catalog.clean_up().await.unwrap_err().code(), Code::Unavailable);
+    lake.world.destroys.store(true, Ordering::SeqCst);
+    assert_eq!(lake.clean_up().await.generations, 1);
+}
+
+#[tokio::test]
+async fn a_put_takes_as_many_reads_and_writes_in_each_step() {
+    let (lake, mut costs) = (upgraded().await, Vec::new());
+    let counters = &lake.world.counters;
+    let take =
+        || [&counters.gets, &counters.mutations, &counters.commits].map(|one| one.swap(0, Ordering::Relaxed));
+    for hours in [0, 25, 1] {
+        pass(&lake, hours).await;
+        create(&lake.catalog, &lake.by()).await;
+        take();
+        create(&lake.catalog, &lake.by()).await;
+        costs.push(take());
+    }
+    assert_eq!(costs, [costs[0]; 3]);
+}
+
+#[tokio::test]
+async fn on_a_cluster_a_step_waits_until_all_nodes_must_know_the_last() {
+    let mut world = World::new().await;
+    world.kv = super::backend::Backend::Tikv.open(world.clock.clone()).await;
+    let lake = Lake::over(world).await;
+    lake.catalog.use_newest_format().await.unwrap();
+    for _ in 0..2 {
+        let by = lake.by();
+        let first = create(&lake.catalog, &by).await;
+        pass(&lake, 25).await;
+        assert_eq!(step(&lake).await, (0, true));
+        assert_eq!(create(&lake.world.catalog(), &by).await, first);
+    }
+}

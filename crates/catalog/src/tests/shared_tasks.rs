@@ -1,0 +1,198 @@
+//! Background tasks that are leased by repository.
+
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use braid_boxed::boxed;
+use braid_kv::{KeyRange, ScanOptions};
+use braid_types::{Code, RepositoryId, RepositoryName, Result};
+use bytes::Bytes;
+use tokio::sync::Notify;
+
+use super::backend::Backend;
+use super::lake::*;
+use crate::attempt::finish;
+use crate::lease::{Lease, Task};
+use crate::record::feed::FeedKey;
+use crate::shared_tasks::Job;
+use crate::{Context, CreateRepository, record};
+
+const HOUR: Duration = Duration::from_secs(3600);
+
+/// Returns two repositories, each with this many commits that are an hour old.
+async fn two_repositories(commits: usize) -> (Lake, [RepositoryId; 2]) {
+    let (lake, pond) = (Lake::new().await, RepositoryName::new("pond").unwrap());
+    let (catalog, mut ids) = (&lake.catalog, Vec::new());
+    catalog.use_newest_format().await.unwrap();
+    let create = CreateRepository {
+        name: pond.clone(),
+        storage_namespace: "mem://pond".into(),
+        default_branch: branch("main"),
+    };
+    catalog.create_repository(create, &lake.by()).await.unwrap();
+    for name in [repo(), pond] {
+        for number in 0..commits {
+            catalog
+                .stage(&name, &branch("main"), &[put("a", &number.to_string())], &lake.by())
+                .await
+                .unwrap();
+            catalog.commit(&name, &lake.commit_request("main", "m"), &lake.by()).await.unwrap();
+        }
+        ids.push(catalog.repository(&name).await.unwrap().id);
+    }
+    lake.world.clock.advance(HOUR);
+    (lake, [ids[0], ids[1]])
+}
+
+async fn has_rows(lake: &Lake, range: KeyRange) -> bool {
+    !lake.world.kv.snapshot().await.unwrap().scan(&range, ScanOptions::first(1)).await.unwrap().is_empty()
+}
+
+async fn is_sealed_and_packed(lake: &Lake, id: &RepositoryId) -> [bool; 2] {
+    [
+        has_rows(lake, FeedKey::Segment.range(id)).await,
+        has_rows(lake, KeyRange::prefix(&record::packs::key(id))).await,
+    ]
+}
+
+/// Returns whether all feeds and packs were done, and the number of tokens destroyed.
+async fn run_all(lake: &Lake) -> (bool, bool, usize) {
+    (
+        lake.catalog.seal_feeds().await.unwrap(),
+        lake.catalog.pack_due().await.unwrap(),
+        lake.clean_up().await.tokens,
+    )
+}
+
+#[tokio::test]
+async fn a_node_does_the_repositories_that_no_other_has_and_idle_ones_cost_no_write() {
+    let (lake, [held, free]) = two_repositories(9).await;
+    let other = lake.restarted();
+    for task in Task::SHARED {
+        other.catalog.take_lease_for(task, Some(held)).await.unwrap().unwrap();
+    }
+    assert_eq!(run_all(&lake).await, (false, false, 9));
+    assert_eq!(is_sealed_and_packed(&lake, &held).await, [false; 2]);
+    assert_eq!(is_sealed_and_packed(&lake, &free).await, [true; 2]);
+    other.catalog.release_leases().await.unwrap();
+    assert_eq!(run_all(&lake).await, (true, true, 9));
+    assert_eq!(is_sealed_and_packed(&lake, &held).await, [true; 2]);
+
+    lake.world.counters.mutations.store(0, Ordering::Relaxed);
+    assert_eq!([run_all(&lake).await, run_all(&other).await], [(true, true, 0); 2]);
+    assert_eq!(lake.world.counters.mutations.load(Ordering::Relaxed), 0);
+}
+
+#[tokio::test]
+async fn a_broken_repository_holds_up_no_other() {
+    let (lake, [broken, sound]) = two_repositories(9).await;
+    let mut txn = lake.catalog.begin().await.unwrap();
+    for key in
+        [FeedKey::Head.key(&broken, "", 0), record::packs::key(&broken), "ia".into(), "rdamaged".into()]
+    {
+        txn.put(key, Bytes::new());
+    }
+    finish(txn, "damage").await.unwrap().into_result().unwrap();
+    assert_eq!(lake.catalog.seal_feeds().await.unwrap_err().code(), Code::Corrupt);
+    assert_eq!(lake.catalog.pack_due().await.unwrap_err().code(), Code::Corrupt);
+    assert_eq!(lake.catalog.clean_up().await.unwrap_err().code(), Code::Corrupt);
+    assert_eq!(is_sealed_and_packed(&lake, &sound).await, [true; 2]);
+    assert!(!has_rows(&lake, KeyRange::prefix(b"it")).await);
+}
+
+/// A job that tells when it has begun, and never ends.
+struct Stuck(RepositoryId, Notify);
+
+#[boxed]
+impl Job for Stuck {
+    fn repository(&self) -> RepositoryId {
+        self.0
+    }
+
+    async fn prepare(&self, _: &Context) -> Result<bool> {
+        Ok(true)
+    }
+
+    async fn run(&self, _: &Context, _: &mut Lease) -> Result<()> {
+        self.1.notify_one();
+        std::future::pending().await
+    }
+}
+
+#[tokio::test]
+async fn a_later_run_in_the_same_process_passes_a_slow_repository() {
+    let (lake, [slow, other]) = two_repositories(1).await;
+    let (mut run, jobs) =
+        (lake.catalog.begin_run(Task::Events).await.unwrap().unwrap(), [Stuck(slow, Notify::new())]);
+    let later = async {
+        jobs[0].1.notified().await;
+        lake.catalog.seal_feeds().await
+    };
+    tokio::select! {
+        biased;
+        ended = run.work(&jobs) => panic!("{ended:?}"),
+        sealed = later => assert_eq!(sealed, Ok(false)),
+    }
+    assert!(is_sealed_and_packed(&lake, &other).await[0] && !is_sealed_and_packed(&lake, &slow).await[0]);
+}
+
+#[tokio::test]
+async fn the_lease_of_an_earlier_release_is_respected_until_the_format_is_raised() {
+    let lake = Lake::new().await;
+    let old = lake.restarted().catalog;
+    let lease = old.take_lease(Task::Events).await.unwrap().unwrap();
+    assert_eq!(lake.catalog.seal_feeds().await, Ok(false));
+    let mut paused = old.begin().await.unwrap();
+    lease.check(&mut *paused).await.unwrap();
+    lake.catalog.use_newest_format().await.unwrap();
+    assert!(!finish(paused, "old").await.unwrap().is_done());
+    assert_eq!(lake.catalog.seal_feeds().await, Ok(true));
+    lake.world.clock.advance(HOUR);
+    assert!(old.take_lease(Task::Events).await.unwrap().is_none());
+}
+
+#[tokio::test]
+async fn a_lost_lease_stays_lost_after_its_row_was_deleted_and_written_again() {
+    let (lake, [id, _]) = two_repositories(0).await;
+    let take = async || lake.world.catalog().take_lease_for(Task::Events, Some(id)).await.unwrap().unwrap();
+    let paused = take().await;
+    lake.world.clock.advance(HOUR);
+    take().await.end(&lake.catalog).await.unwrap();
+    take().await;
+    assert_eq!(paused.end(&lake.catalog).await.unwrap_err().code(), Code::Conflict);
+}
+
+#[tokio::test]
+async fn a_crash_among_concurrent_jobs_repeats_no_event_and_loses_none() {
+    for step in (1..).step_by(if Backend::chosen() == Backend::Memory { 3 } else { 19 }) {
+        let (lake, ids) = two_repositories(2).await;
+        lake.world.fuse.set(step);
+        if lake.catalog.seal_feeds().await.is_ok() {
+            return assert!(step > 20);
+        }
+        let next = lake.restarted();
+        next.world.clock.advance(HOUR);
+        assert_eq!(next.catalog.seal_feeds().await, Ok(true));
+        let paths: Vec<_> = next.events().await.into_iter().map(|event| event.path).collect();
+        assert_eq!(paths, ["", "a", "", "a", ""], "step {step}");
+        for id in ids {
+            assert!(!has_rows(&next, FeedKey::Batch.range(&id)).await, "step {step}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn the_next_changes_are_read_while_the_first_are_appended() {
+    let lake = Lake::new().await;
+    for number in 0..8 {
+        lake.put("main", &number.to_string(), "1").await;
+    }
+    let (repository, counters) =
+        (lake.catalog.repository(&repo()).await.unwrap(), lake.world.counters.clone());
+    counters.scans.store(0, Ordering::Relaxed);
+    lake.world.interrupt(move || async move {
+        tokio::task::yield_now().await;
+        assert_eq!(counters.scans.load(Ordering::Relaxed), 4, "both queues are read twice");
+    });
+    assert_eq!(lake.catalog.catch_up(&repository).await, Ok(9));
+}
