@@ -18,14 +18,11 @@ const UNFINISHED_RESTORE: &str = "an unfinished restore of backup ";
 const KEY: &[u8] = b"v";
 const RECORD_FORMAT: u8 = 1;
 
-/// The data format of a store in which every access key may do everything.
-const UNRESTRICTED_FORMAT: u32 = 1;
-
 /// The data format of a store with restrictions.
 const RESTRICTED_FORMAT: u32 = 3;
 
-/// The newest data format that this version reads. Opening a store does not raise it to this format, so that nodes can be
-/// upgraded one at a time.
+/// The newest data format that this version reads, and that of a new store. Opening an older store does not raise it, so
+/// that nodes can be upgraded one at a time.
 const DATA_FORMAT: u32 = 4;
 
 /// The installation record of a store.
@@ -101,7 +98,7 @@ pub async fn claim(kv: &dyn Kv, home: &str) -> Result<(), InstallationError> {
             checked => return checked,
         }
         let mut txn = kv.begin(Mode::Optimistic).await?;
-        let record = Installation { data_format: UNRESTRICTED_FORMAT, home: home.to_owned() };
+        let record = Installation { data_format: DATA_FORMAT, home: home.to_owned() };
         txn.insert(Bytes::from_static(KEY), record.encode());
         match txn.commit().await {
             // Read the record again, regardless of which process wrote it. That also resolves an unknown
@@ -131,6 +128,14 @@ async fn written(txn: Box<dyn Transaction>) -> Result<(), Error> {
 }
 
 impl crate::Keys {
+    /// Returns whether the store has the newest data format, which older versions do not open.
+    #[boxed]
+    pub async fn has_newest_format(&self) -> Result<bool, Error> {
+        let record = self.kv.snapshot().await?.get(KEY).await?;
+        let record = record.and_then(|value| Installation::decode(&value, "").ok());
+        Ok(record.is_some_and(|record| record.data_format == DATA_FORMAT))
+    }
+
     /// Keeps older versions from serving, before something is stored that they would ignore.
     #[boxed]
     pub async fn require_this_version(&self) -> Result<(), Error> {
@@ -193,6 +198,14 @@ impl Installation {
     }
 }
 
+/// Writes the record that earlier releases give a new store.
+#[cfg(test)]
+pub(crate) async fn claim_in_format_1(kv: &dyn Kv, home: &str) -> Result<(), Error> {
+    let mut txn = kv.begin(Mode::Optimistic).await?;
+    txn.insert(Bytes::from_static(KEY), Installation { data_format: 1, home: home.to_owned() }.encode());
+    written(txn).await
+}
+
 #[cfg(test)]
 mod tests {
     use std::sync::Arc;
@@ -223,7 +236,7 @@ mod tests {
         assert_eq!((one, two), (Ok(()), Ok(())));
         assert_eq!(check(&*kv.snapshot().await.unwrap(), HOME).await, Ok(()));
         let value = kv.snapshot().await.unwrap().get(KEY).await.unwrap().unwrap();
-        assert_eq!(value, b"\x01\0\0\0\x01cluster 7".as_slice());
+        assert_eq!(value, b"\x01\0\0\0\x04cluster 7".as_slice());
     }
 
     #[tokio::test]

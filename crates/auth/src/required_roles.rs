@@ -146,7 +146,7 @@ mod tests {
     #[tokio::test]
     async fn no_user_has_or_gets_implicit_full_access_on_any_node() {
         let (fixture, keys, key) = Installation::with_users().await;
-        installation::claim(&*fixture.kv, "here").await.unwrap();
+        installation::claim_in_format_1(&*fixture.kv, "here").await.unwrap();
         let (other, kept) = (fixture.open().await.unwrap(), keys.create("ci").await.unwrap());
         let before = keys.unrestricted_users().await.unwrap();
         assert_eq!(before.names, ["ada", "ci", "root"]);

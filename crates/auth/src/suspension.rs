@@ -98,7 +98,7 @@ mod tests {
     #[tokio::test]
     async fn older_versions_cannot_read_a_suspended_user_and_the_last_administrator_stays() {
         let (fixture, keys, key) = Installation::with_users().await;
-        installation::claim(&*fixture.kv, "here").await.unwrap();
+        installation::claim_in_format_1(&*fixture.kv, "here").await.unwrap();
         keys.set_suspended("ada", true).await.unwrap();
         assert_eq!(fixture.get(b"v").await[4], 4);
         assert_eq!(fixture.get(&record::user("ada")).await[0], 3);

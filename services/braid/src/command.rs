@@ -50,7 +50,7 @@ pub enum Command {
     Config(config_command::Config),
     /// Check the storage of a server
     Storage(storage_check::Storage),
-    /// Check what a cluster's key-value store holds
+    /// Check a key-value store, or raise its data format
     Kv(kv_check::KvCommand),
     /// Check whether a server is running
     Health(health::Health),

@@ -318,7 +318,7 @@ mod tests {
         assert_eq!(added("braid key create", single).unwrap(), "--data=state --master-key-file=key");
         assert_eq!(added("braid key create --data other", single).unwrap(), "");
         let cluster = b"[metadata]\nkv = 'tikv://pd'";
-        for line in ["braid key reseal", "braid kv check"] {
+        for line in ["braid key reseal", "braid kv check", "braid kv upgrade"] {
             assert_eq!(added(line, cluster).unwrap(), "--kv=tikv://pd");
         }
         assert_eq!(added("braid key create --data other", cluster).unwrap(), "");

@@ -52,17 +52,17 @@ struct Create {
 }
 
 #[derive(Debug, Args)]
-struct Store {
+pub(crate) struct Store {
     /// Data folder; stop its server first
     #[arg(long, value_name = "DIR", default_value = "braid-data", env = "BRAID_DATA")]
-    data: PathBuf,
+    pub(crate) data: PathBuf,
 
     /// TiKV cluster, instead of a data folder; its servers may be running
     #[arg(long, value_name = "URI", env = "BRAID_KV")]
-    kv: Option<TikvUri>,
+    pub(crate) kv: Option<TikvUri>,
 
     #[command(flatten)]
-    master_key: MasterKeyOptions,
+    pub(crate) master_key: MasterKeyOptions,
 }
 
 impl Key {
@@ -118,7 +118,7 @@ async fn reseal(bootstrap: &Bootstrap, kv: &Arc<dyn Kv>) -> anyhow::Result<()> {
 }
 
 /// Opens the store, runs `work`, records that in the audit log, and closes the store.
-async fn with_store<T>(
+pub(crate) async fn with_store<T>(
     store: &Store,
     (operation, target): (&str, impl FnOnce(&T) -> Target),
     work: impl AsyncFnOnce(&Bootstrap, &Arc<dyn Kv>) -> anyhow::Result<T>,
@@ -131,8 +131,9 @@ async fn with_store<T>(
         None => {
             let folder = DataFolder::open_existing(&store.data).map_err(|error| match error {
                 DataFolderError::InUse { folder } => anyhow::anyhow!(
-                    "the server of data folder '{}' is running: stop it first, or use `braid user key create`",
-                    folder.display()
+                    "the server of data folder '{}' is running: stop it first{}",
+                    folder.display(),
+                    if operation == "key.create" { ", or use `braid user key create`" } else { "" }
                 ),
                 other => other.into(),
             })?;

@@ -1,5 +1,6 @@
-//! `braid kv`: a check that this version can use a cluster's records, to run before an upgrade.
+//! `braid kv`: a check that this version can use a cluster's records, to run before an upgrade, and the step that ends one.
 
+use braid_audit::Target;
 use braid_auth::MasterKey;
 use braid_auth::installation::{self, InstallationError};
 use braid_kv_tikv::TikvUri;
@@ -7,10 +8,11 @@ use clap::{Args, Subcommand};
 
 use crate::bootstrap::{Bootstrap, OpenKv};
 use crate::config::KvConfig;
+use crate::key::{Store, with_store};
 use crate::logging;
 use crate::options::MasterKeyOptions;
 
-/// Works with the key-value store of a cluster.
+/// Works with the key-value store.
 #[derive(Debug, Args)]
 pub struct KvCommand {
     #[command(subcommand)]
@@ -21,6 +23,13 @@ pub struct KvCommand {
 enum Action {
     /// Check that this version can use what a cluster holds: format and master key
     Check(Check),
+    /// Raise a store to the newest data format, once all servers run this version
+    #[command(
+        after_help = "Examples:\n  braid kv upgrade --kv tikv://pd1:2379 --master-key-file master.key\n  \
+        braid kv upgrade --data /srv/braid\n\n\
+        This cannot be undone: earlier releases refuse the store afterwards."
+    )]
+    Upgrade(Store),
 }
 
 /// Compares the records of a cluster with what this version knows. Nothing is changed, and servers may be running.
@@ -42,13 +51,31 @@ impl KvCommand {
     /// Runs the command.
     pub(crate) async fn run(self) -> anyhow::Result<()> {
         logging::start("braid", "warn");
-        let Action::Check(Check { kv, master_key }) = self.action;
-        match has_records(&kv, master_key.required()?).await? {
-            true => println!("This version can serve the records in {kv}."),
-            false => println!("{kv} has no records yet."),
+        match self.action {
+            Action::Check(Check { kv, master_key }) => {
+                match has_records(&kv, master_key.required()?).await? {
+                    true => println!("This version can serve the records in {kv}."),
+                    false => println!("{kv} has no records yet."),
+                }
+            }
+            Action::Upgrade(store) => upgrade(&store).await?,
         }
         Ok(())
     }
+}
+
+async fn upgrade(store: &Store) -> anyhow::Result<()> {
+    with_store(store, ("kv.upgrade", |_: &()| Target::default()), async |bootstrap, kv| {
+        let (keys, place) = (bootstrap.keys(kv).await?, bootstrap.kv_place());
+        if keys.has_newest_format().await? {
+            println!("{place} already has the newest data format.");
+        } else {
+            keys.require_this_version().await?;
+            println!("{place} now has the newest data format. Earlier releases refuse it.");
+        }
+        Ok(())
+    })
+    .await
 }
 
 /// Returns whether the cluster has records. Fails if this version cannot use them with this key.
@@ -72,6 +99,7 @@ mod tests {
     use bytes::Bytes;
 
     use super::*;
+    use crate::data_folder::DataFolder;
 
     fn key(digit: &str) -> MasterKey {
         digit.repeat(64).parse().unwrap()
@@ -84,6 +112,26 @@ mod tests {
         let kv = bootstrap.open_kv().await.unwrap().kv;
         bootstrap.keys(&kv).await.unwrap();
         kv
+    }
+
+    #[tokio::test]
+    async fn an_upgrade_raises_the_format_of_an_older_store() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("data");
+        let open =
+            || Bootstrap::open(Some(DataFolder::open(&path).unwrap()), &KvConfig::Embedded, None).unwrap();
+        {
+            let OpenKv { kv, home } = open().connect_kv().await.unwrap();
+            let mut txn = kv.begin(Mode::Optimistic).await.unwrap();
+            txn.put("v".into(), format!("\x01\0\0\0\x03{home}").into());
+            assert!(matches!(txn.commit().await, Outcome::Committed(_)));
+            kv.close().await;
+        }
+        upgrade(&Store { data: path.clone(), kv: None, master_key: MasterKeyOptions::default() })
+            .await
+            .unwrap();
+        let kv = open().open_kv().await.unwrap().kv;
+        assert_eq!(kv.snapshot().await.unwrap().get(b"v").await.unwrap().unwrap()[4], 4);
     }
 
     #[tokio::test]

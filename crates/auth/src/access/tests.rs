@@ -139,7 +139,7 @@ async fn two_administrators_cannot_remove_each_other() {
 async fn the_first_restriction_changes_the_formats_that_older_versions_check() {
     for way in 0..4 {
         let (fixture, keys, key) = Installation::with_users().await;
-        installation::claim(&*fixture.kv, "here").await.unwrap();
+        installation::claim_in_format_1(&*fixture.kv, "here").await.unwrap();
         apply(&keys, [CreateGroup("g".into(), String::new()), CreatePolicy("p".into(), deny("fs:*"))]).await;
         let formats = async |id: &str| (fixture.get(b"v").await[4], fixture.get(&record::key(id)).await[0]);
         assert_eq!(formats(&key.id).await, (1, 1));

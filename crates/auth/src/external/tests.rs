@@ -10,7 +10,7 @@ const SECOND: &str = "https://second";
 /// Returns an installation with the group `ml`, whose members read.
 async fn with_group() -> (Installation, Keys) {
     let (fixture, keys, _) = Installation::with_users().await;
-    installation::claim(&*fixture.kv, "here").await.unwrap();
+    installation::claim_in_format_1(&*fixture.kv, "here").await.unwrap();
     keys.change_access(&AccessChange::CreateGroup("ml".into(), String::new())).await.unwrap();
     let grant = AccessChange::Grant(Subject::Group("ml".into()), on_lake("reader", "", ""));
     keys.change_access(&grant).await.unwrap();

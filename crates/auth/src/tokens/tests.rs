@@ -156,7 +156,7 @@ async fn a_token_that_is_known_to_be_valid_needs_no_store() {
 #[tokio::test]
 async fn tokens_without_an_id_sign_out_alone_and_end_with_all_others() {
     let (fixture, keys, key) = Installation::with_users().await;
-    installation::claim(&*fixture.kv, "here").await.unwrap();
+    installation::claim_in_format_1(&*fixture.kv, "here").await.unwrap();
     let ada = owner(&keys, &key).await.unwrap();
     let first = keys.begin_session(&ada);
     fixture.clock.advance(Duration::from_secs(1));
