@@ -1,24 +1,28 @@
-//! Writing and expiring records.
+//! Writing records.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use braid_boxed::boxed;
-use braid_kv::{KeyRange, Kv, Mode, Outcome, ScanOptions};
-use braid_types::{Clock, Code, Error, Random, Time};
+use braid_kv::{Kv, Mode, Outcome, Transaction};
+use braid_types::{Clock, Code, Error, Random};
 use bytes::Bytes;
 use parking_lot::Mutex;
 use prost::Message;
 
+use crate::keys;
 use crate::record::{self, BATCH_MICROS, Record};
 
 /// Size at which a batch takes no more records, and number of targets in one record.
 const BATCH_BYTES: usize = 512 << 10;
 const RECORD_TARGETS: usize = 200;
 
-/// Number of batches written, or deleted, in one transaction.
+/// Number of batches written in one transaction.
 const WRITTEN_AT_ONCE: usize = 8;
-const DELETED_AT_ONCE: usize = 1000;
+
+/// Earlier releases take this for a batch in a newer format.
+const MARKER: &[u8] = &[2];
 
 /// Maximum number of records of unknown callers between two writes.
 const ANONYMOUS_RECORDS: usize = 100;
@@ -37,8 +41,9 @@ pub enum Priority {
 /// The audit log of an installation, and the records of this process that are not written yet.
 pub struct AuditLog {
     pub(crate) kv: Arc<dyn Kv>,
-    clock: Arc<dyn Clock>,
-    random: Arc<dyn Random>,
+    pub(crate) clock: Arc<dyn Clock>,
+    pub(crate) random: Arc<dyn Random>,
+    is_sharded: AtomicBool,
     pending: Mutex<Pending>,
     /// Batches that have their keys, so that writing one again adds nothing. Held while writing.
     unwritten: tokio::sync::Mutex<VecDeque<(Bytes, Bytes)>>,
@@ -54,7 +59,14 @@ struct Pending {
 impl AuditLog {
     /// Opens the log in `kv`.
     pub fn new(kv: Arc<dyn Kv>, clock: Arc<dyn Clock>, random: Arc<dyn Random>) -> Self {
-        Self { kv, clock, random, pending: Mutex::default(), unwritten: tokio::sync::Mutex::default() }
+        Self {
+            kv,
+            clock,
+            random,
+            is_sharded: AtomicBool::new(false),
+            pending: Mutex::default(),
+            unwritten: tokio::sync::Mutex::default(),
+        }
     }
 
     /// Adds a record with the present time. It is written by the next [`flush`](Self::flush).
@@ -91,29 +103,19 @@ impl AuditLog {
         self.write(&mut unwritten).await
     }
 
-    /// Returns whether there are records from before `time`.
+    /// Spreads this process's batches over shards from now on, and makes searches by earlier releases fail, since they
+    /// would miss records. Call it only for a store with data format 4.
     #[boxed]
-    pub async fn has_records_before(&self, time: Time) -> Result<bool, Error> {
-        let snapshot = self.kv.snapshot().await?;
-        Ok(!snapshot.scan(&range_before(time), ScanOptions::first(1).keys_only()).await?.is_empty())
-    }
-
-    /// Deletes the records from before `time`.
-    #[boxed]
-    pub async fn expire(&self, time: Time) -> Result<(), Error> {
-        let mut old = range_before(time);
-        loop {
-            let mut txn = self.kv.begin(Mode::Optimistic).await?;
-            let rows = txn.scan(&old, ScanOptions::first(DELETED_AT_ONCE).keys_only()).await?;
-            let Some((last, _)) = rows.last() else { return Ok(()) };
-            old = old.after(last);
-            rows.into_iter().for_each(|(key, _)| txn.delete(key));
-            match txn.commit().await {
-                // Another process is doing the same.
-                Outcome::Conflict(_) => return Ok(()),
-                outcome => written(outcome)?,
+    pub async fn use_newest_format(&self) -> Result<(), Error> {
+        let mut txn = self.kv.begin(Mode::Optimistic).await?;
+        for key in keys::markers() {
+            if txn.get(&key).await?.is_none() {
+                txn.put(key, MARKER.into());
             }
         }
+        commit_if_first(txn).await?;
+        self.is_sharded.store(true, Ordering::Relaxed);
+        Ok(())
     }
 
     fn batches(&self, mut records: Vec<Record>) -> VecDeque<(Bytes, Bytes)> {
@@ -127,7 +129,9 @@ impl AuditLog {
                 (bytes, newest) = (bytes + next.encoded_len(), next.micros);
                 batch.push(next);
             }
-            batches.push_back((record::key(newest, self.random.bytes()), record::encode(batch)));
+            let id = keys::batch_id(newest, u64::from_be_bytes(self.random.bytes()));
+            batches
+                .push_back((keys::batch(id, self.is_sharded.load(Ordering::Relaxed)), record::encode(batch)));
         }
         batches
     }
@@ -144,8 +148,12 @@ impl AuditLog {
     }
 }
 
-fn range_before(time: Time) -> KeyRange {
-    KeyRange::new(record::key(0, [0; 8]), record::key(record::micros(time), [0; 8]))
+/// Commits work that any process may do. Returns `false` if another came first.
+pub(crate) async fn commit_if_first(txn: Box<dyn Transaction>) -> Result<bool, Error> {
+    match txn.commit().await {
+        Outcome::Conflict(_) => Ok(false),
+        outcome => written(outcome).map(|()| true),
+    }
 }
 
 fn written(outcome: Outcome) -> Result<(), Error> {

@@ -1,7 +1,6 @@
 //! Records and their stored form.
 //!
-//! A batch has the key `A | time of its newest record (8, microseconds, big endian) | random (8)`. Its value is a format
-//! byte, then protobuf compressed with Snappy.
+//! A batch is a format byte, then protobuf compressed with Snappy.
 
 use braid_types::{Code, Error, Time};
 use bytes::Bytes;
@@ -103,10 +102,6 @@ pub(crate) fn micros(time: Time) -> u64 {
 struct Batch {
     #[prost(message, repeated, tag = "1")]
     records: Vec<Record>,
-}
-
-pub(crate) fn key(micros: u64, unique: [u8; 8]) -> Bytes {
-    [&b"A"[..], &micros.to_be_bytes(), &unique].concat().into()
 }
 
 pub(crate) fn encode(records: Vec<Record>) -> Bytes {

@@ -3,15 +3,15 @@
 use std::collections::HashSet;
 use std::sync::Arc;
 
-use braid_kv::{KeyRange, Kv, ScanOptions};
+use braid_boxed::boxed;
 use braid_types::{Error, Time};
 use futures::{Stream, TryStreamExt, stream};
 
+use crate::batches::Batches;
+use crate::keys::batch_id;
 use crate::log::AuditLog;
 use crate::record::{self, BATCH_MICROS, Record, STARTED, Target};
-
-/// Number of batches read per request.
-const PAGE: usize = 64;
+use crate::segment::SegmentStore;
 
 /// Selects records and their targets. An empty field selects all.
 #[derive(Debug, Clone, Default)]
@@ -60,10 +60,8 @@ impl Filter {
 }
 
 struct Search {
-    kv: Arc<dyn Kv>,
+    batches: Batches,
     filter: Filter,
-    /// `None` at the end.
-    rest: Option<KeyRange>,
     /// Records that one of an older batch may still precede.
     held: Vec<Record>,
     /// The pairs whose end was seen.
@@ -72,12 +70,15 @@ struct Search {
 
 impl AuditLog {
     /// Streams the written records that `filter` selects, the newest first.
-    pub fn search(&self, filter: Filter) -> impl Stream<Item = Result<Record, Error>> + Send + use<> {
+    pub fn search(
+        &self,
+        store: Arc<dyn SegmentStore>,
+        filter: Filter,
+    ) -> impl Stream<Item = Result<Record, Error>> + Send + use<> {
         let end = filter.until.map_or(u64::MAX, |until| record::micros(until).saturating_add(BATCH_MICROS));
         let start = filter.since.map_or(0, record::micros).min(end);
-        let rest = Some(KeyRange::new(record::key(start, [0; 8]), record::key(end, [0xff; 8])));
-        let search =
-            Search { kv: Arc::clone(&self.kv), filter, rest, held: Vec::new(), ended: HashSet::new() };
+        let batches = Batches::new(Arc::clone(&self.kv), store, batch_id(start, 0)..batch_id(end, u64::MAX));
+        let search = Search { batches, filter, held: Vec::new(), ended: HashSet::new() };
         let pages = stream::try_unfold(search, async |mut search| {
             Ok::<_, Error>(
                 search.next_page().await?.map(|page| (stream::iter(page.into_iter().map(Ok)), search)),
@@ -88,23 +89,21 @@ impl AuditLog {
 }
 
 impl Search {
+    #[boxed]
     async fn next_page(&mut self) -> Result<Option<Vec<Record>>, Error> {
-        let Some(rest) = self.rest.take() else { return Ok(None) };
-        // Reads of the embedded store never wait, so calls on this thread would.
+        // A segment has many batches, which come without waiting.
         tokio::task::yield_now().await;
-        let rows = self.kv.snapshot().await?.scan(&rest, ScanOptions::last(PAGE)).await?;
-        let mut complete_from = 0;
-        for (key, value) in &rows {
-            let records = record::decode(value)?;
-            complete_from = records.last().map_or(0, |newest| newest.micros);
-            let ends = records.iter().filter(|record| record.pair != 0 && record.result != STARTED);
-            self.ended.extend(ends.map(|record| record.pair));
-            self.held.extend(records.into_iter().rev().filter_map(|record| self.filter.select(record)));
-            self.rest = Some(rest.before(key));
-        }
+        let Some(batch) = self.batches.next().await? else {
+            return Ok((!self.held.is_empty()).then(|| std::mem::take(&mut self.held)));
+        };
+        let records = record::decode(&batch)?;
+        let complete_after = records.last().map_or(0, |newest| newest.micros);
+        let ends = records.iter().filter(|record| record.pair != 0 && record.result != STARTED);
+        self.ended.extend(ends.map(|record| record.pair));
+        self.held.extend(records.into_iter().rev().filter_map(|record| self.filter.select(record)));
         self.held.retain(|record| record.result != STARTED || !self.ended.contains(&record.pair));
         self.held.sort_by_key(|record| std::cmp::Reverse(record.micros));
-        let ready = self.held.partition_point(|record| record.micros >= complete_from);
+        let ready = self.held.partition_point(|record| record.micros > complete_after);
         Ok(Some(self.held.drain(..ready).collect()))
     }
 }

@@ -1,3 +1,5 @@
+mod sealing;
+
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -5,6 +7,7 @@ use braid_kv::{Kv, Memory, MemorySettings};
 use braid_types::{Clock, ManualClock, SeededRandom, Time};
 use futures::TryStreamExt;
 
+use self::sealing::Files;
 use crate::{AuditLog, Filter, Priority, Record, Target};
 
 fn nodes() -> (Arc<ManualClock>, [AuditLog; 2]) {
@@ -24,7 +27,7 @@ fn record(user: &str, paths: &[&str]) -> Record {
 }
 
 async fn paths(log: &AuditLog, filter: Filter) -> Vec<String> {
-    let records: Vec<Record> = log.search(filter).try_collect().await.unwrap();
+    let records: Vec<Record> = log.search(Arc::new(Files::default()), filter).try_collect().await.unwrap();
     records.into_iter().flat_map(|record| record.targets).map(|target| target.path).collect()
 }
 
@@ -93,8 +96,12 @@ async fn the_reader_of_one_repository_gets_no_detail_about_another() {
     log.flush().await.unwrap();
     for (is_confined, expected) in [(false, ["own", "shared", "split"]), (true, ["", "", "own"])] {
         let filter = Filter { repository: "lake".into(), is_confined, ..Filter::default() };
-        let mut details: Vec<_> =
-            log.search(filter).map_ok(|record| record.detail).try_collect().await.unwrap();
+        let mut details: Vec<_> = log
+            .search(Arc::new(Files::default()), filter)
+            .map_ok(|record| record.detail)
+            .try_collect()
+            .await
+            .unwrap();
         details.sort();
         assert_eq!(details, expected);
     }

@@ -1,11 +1,13 @@
 //! The background tasks of a node, whichever APIs it serves.
 
+mod audit_segments;
 pub(crate) mod backups;
 pub(crate) mod clean_up;
 pub(crate) mod durable_copies;
 pub(crate) mod flattening;
 pub(crate) mod gc;
 pub(crate) mod imports;
+mod newest_format;
 mod role;
 pub(crate) mod webhooks;
 

@@ -225,6 +225,7 @@ impl Metadata {
                 audit: Arc::new(audit),
                 issuers,
                 issuers_prepared: OnceCell::new(),
+                newest_format: OnceCell::new(),
                 imports: Imports::new(namespaces.clone()),
                 cluster: parts.cluster,
                 catalog,

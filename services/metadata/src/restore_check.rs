@@ -38,7 +38,8 @@ pub struct BackupFault {
     pub subject: String,
     /// What is wrong with it.
     pub what: String,
-    /// Whether objects or history are lost. That is not so for files of the change feed, and for packs that can be rebuilt.
+    /// Whether objects or history are lost. That is not so for files of the change feed and the audit log, and for packs
+    /// that can be rebuilt.
     pub is_data_loss: bool,
 }
 
@@ -90,6 +91,22 @@ impl Metadata {
             totals.objects = check.objects + check.table_files.checked;
         }
         Ok(totals)
+    }
+
+    /// Reads the files of the audit log, and returns their faults.
+    #[boxed]
+    pub async fn check_restored_audit_log(&self) -> Vec<BackupFault> {
+        let fault =
+            |subject: &str, what| BackupFault { subject: subject.to_owned(), what, is_data_loss: false };
+        match self.service.audit.check_segments(&*self.service.namespaces).await {
+            Ok(damaged) => damaged
+                .iter()
+                .map(|error| {
+                    fault(error.subject(), "this file of the audit log is missing or damaged".to_owned())
+                })
+                .collect(),
+            Err(error) => vec![fault("audit log", format!("it cannot be checked: {error}"))],
+        }
     }
 
     /// Returns the id of the installation that holds the storage namespaces of all repositories; `None` if they name none, or

@@ -108,6 +108,8 @@ pub struct State {
     pub(crate) issuers: Issuers,
     /// Set once the store is known to be prepared for them.
     pub(crate) issuers_prepared: OnceCell<()>,
+    /// Set once this process uses what needs the newest data format.
+    pub(crate) newest_format: OnceCell<()>,
     pub(crate) namespaces: Arc<Namespaces>,
     pub(crate) tables: Arc<TableFiles>,
     pub(crate) imports: Imports,

@@ -1,6 +1,7 @@
 //! Access to the storage namespaces of repositories.
 
 pub(crate) mod address;
+pub(crate) mod audit_files;
 mod backups;
 pub(crate) mod deletion;
 pub(crate) mod folder_files;

@@ -23,7 +23,7 @@ pub(super) enum CheckLevel {
     Metadata,
     /// Also the data of branches, tags and staged changes, with one request for each object
     Heads,
-    /// Also the trees and data of earlier commits
+    /// Also the trees and data of earlier commits, and the files of the audit log
     History,
 }
 
@@ -41,6 +41,7 @@ pub(super) struct Summary {
 
 #[derive(Serialize)]
 struct FaultLine<'a> {
+    /// Empty for a fault of the audit log.
     repository: &'a str,
     subject: String,
     fault: String,
@@ -56,6 +57,7 @@ pub(super) async fn check(
     output: OutputFormat,
 ) -> anyhow::Result<Summary> {
     let backup = source.name();
+    let has_audit_log = only.is_none() && level == CheckLevel::History;
     let mut repositories = match only {
         Some(name) => {
             vec![metadata.catalog().repository(&name).await.with_context(|| format!("backup {backup}"))?]
@@ -93,6 +95,12 @@ pub(super) async fn check(
         });
         summary.commits += totals.commits;
         summary.objects += totals.objects;
+    }
+    if has_audit_log {
+        for fault in metadata.check_restored_audit_log().await {
+            summary.faults += 1;
+            show(&FaultLine { repository: "", subject: fault.subject, fault: fault.what }, output);
+        }
     }
     show(&summary, output);
     Ok(summary)
@@ -137,6 +145,9 @@ impl fmt::Display for Summary {
 
 impl fmt::Display for FaultLine<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}: {}", self.repository, Plain(&self.subject), Plain(&self.fault))
+        if !self.repository.is_empty() {
+            write!(f, "{}: ", self.repository)?;
+        }
+        write!(f, "{}: {}", Plain(&self.subject), Plain(&self.fault))
     }
 }

@@ -1,18 +1,23 @@
 //! Periodic background tasks. Every process attempts them, and one runs each under a lease: the worker it is
-//! assigned to, if there is one. Each abandoned import is a separate task.
+//! assigned to, if there is one. The clean-up, packs and feeds have a lease for each repository, and imports for each import.
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use braid_types::Error;
+use futures::StreamExt;
+use futures::stream::FuturesUnordered;
 use tokio_util::sync::CancellationToken;
 
-use crate::background::imports;
+use crate::background::{audit_segments, imports};
 use crate::blocking::may_block;
 use crate::service::Service;
 
 /// Timeout for releasing leases at shutdown.
 const RELEASE: Duration = Duration::from_secs(2);
+
+/// Maximum number of runs of a shared task in one process. It exceeds the number of repositories that they work on at once.
+const OVERLAPPING_RUNS: usize = 5;
 
 /// A background task.
 #[derive(Clone, Copy)]
@@ -38,7 +43,18 @@ impl Task {
         }
     }
 
+    /// Returns whether it is leased by repository.
+    fn is_shared(self) -> bool {
+        matches!(self, Self::CleanUp | Self::Packs | Self::Events)
+    }
+
     async fn run(self, service: &Service) {
+        if !matches!(self, Self::Imports | Self::CommitJobs | Self::Webhooks) {
+            service.admission.yield_to_requests().await;
+        }
+        if self.is_shared() {
+            follow_data_format(service).await;
+        }
         match self {
             Self::CleanUp => clean_up(service).await,
             Self::OldVersions => collect_garbage(service).await,
@@ -76,9 +92,11 @@ pub(crate) async fn run(service: Arc<Service>, stop: CancellationToken) {
     ];
     let copies = stop.run_until_cancelled(Box::pin(crate::background::durable_copies::run(&service)));
     tokio::join!(
+        stop.run_until_cancelled(follow_data_format(&service)),
         first_report,
         stop.run_until_cancelled(service.report_unrestricted_users()),
         futures::future::join_all(each.map(|task| every(&service, task, &stop))),
+        stop.run_until_cancelled(audit_segments::run(&service)),
         copies
     );
     service.webhooks.deliveries.close();
@@ -91,20 +109,22 @@ pub(crate) async fn run(service: Arc<Service>, stop: CancellationToken) {
     }
 }
 
+/// Runs a task after each pause. A run of a shared task that is still busy with some repositories does not delay the next.
 async fn every(service: &Service, task: Task, stop: &CancellationToken) {
+    let (mut runs, most) = (FuturesUnordered::new(), if task.is_shared() { OVERLAPPING_RUNS } else { 1 });
     loop {
         let pause = jittered(task.interval(service), u16::from_be_bytes(service.random.bytes()));
-        let tick = async {
-            tokio::time::sleep(pause).await;
-            if !matches!(task, Task::Imports | Task::CommitJobs | Task::Webhooks) {
-                service.admission.yield_to_requests().await;
-            }
-            may_block(Box::pin(task.run(service))).await;
-        };
         tokio::select! {
             () = stop.cancelled() => return,
-            () = tick => {}
+            Some(()) = runs.next() => {}
+            () = tokio::time::sleep(pause), if runs.len() < most => runs.push(may_block(Box::pin(task.run(service)))),
         }
+    }
+}
+
+async fn follow_data_format(service: &Service) {
+    if let Err(error) = service.follow_data_format().await {
+        tracing::warn!(%error, "cannot check the data format of the store; the next run tries again");
     }
 }
 

@@ -11,6 +11,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::background::clean_up::count;
 use crate::service::Service;
+use crate::storage::audit_files::{is_in_audit_log, refuse_audit_log};
 use crate::storage::namespaces::{Namespaces, parse, split_address};
 use crate::storage::store_error::store_error;
 
@@ -88,6 +89,7 @@ pub(crate) async fn take_over(service: &Service) {
 impl ImportStore for Namespaces {
     fn check(&self, namespace: &str, source: &ImportSource) -> Result<()> {
         let (ImportSource::Prefix { uri, .. } | ImportSource::Object { uri, .. }) = source;
+        refuse_audit_log(uri)?;
         let refused = |rule: &str| {
             let message = format!("'{uri}' cannot be imported: {rule}");
             Error::new(Code::InvalidArgument, uri.clone(), message)
@@ -121,7 +123,8 @@ impl ImportStore for Namespaces {
         let mut after = after.and_then(|address| address.strip_prefix(bucket)).map(str::to_owned);
         loop {
             let page = store.list(prefix, after.as_deref(), MAX_PAGE).await;
-            let page = page.map_err(|error| source_error(&error, uri))?;
+            let mut page = page.map_err(|error| source_error(&error, uri))?;
+            page.items.retain(|object| !is_in_audit_log(&object.key));
             if page.items.is_empty() && page.next.is_some() {
                 after = page.next;
                 continue;
@@ -132,7 +135,8 @@ impl ImportStore for Namespaces {
 
     async fn list_all(&self, uri: &str) -> Result<Vec<Importable>> {
         let (store, prefix) = self.bucket_of(uri)?;
-        let objects = store.list_all(prefix).await.map_err(|error| source_error(&error, uri))?;
+        let mut objects = store.list_all(prefix).await.map_err(|error| source_error(&error, uri))?;
+        objects.retain(|object| !is_in_audit_log(&object.key));
         Ok(objects.into_iter().map(|object| importable(&uri[..uri.len() - prefix.len()], object)).collect())
     }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use braid_objects::{ObjectStore, Stores};
 use braid_types::{Code, Error};
 
+use crate::storage::audit_files::refuse_audit_log;
 use crate::storage::deletion::discard;
 
 /// Location of an object's data.
@@ -18,6 +19,7 @@ pub(crate) struct BucketLocation {
 impl BucketLocation {
     /// Resolves a physical address, which is a full URI.
     pub(crate) fn at(stores: &dyn Stores, address: &str) -> Result<Self, Error> {
+        refuse_audit_log(address)?;
         let out_of_reach = || {
             let message =
                 format!("physical address '{address}' is not in a storage that this server reaches");

@@ -23,8 +23,11 @@ impl Service {
             let limit = request.limit.map_or(usize::MAX, |limit| limit as usize);
             let filter = self.audit_filter(caller, request).await?;
             self.audit.flush().await?;
-            let rows =
-                self.audit.search(filter).map_ok(|record| stream::iter(rows(record)).map(Ok)).try_flatten();
+            let rows = self
+                .audit
+                .search(self.namespaces.clone(), filter)
+                .map_ok(|record| stream::iter(rows(record)).map(Ok))
+                .try_flatten();
             Ok(rows.take(limit))
         };
         self.stream(caller, call!("grpc.audit.read_audit").scan(), request, open)

@@ -12,6 +12,7 @@ use braid_types::{AddressType, Code, Entry, Error, Random, Result, Time};
 use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::refs_dump::{MANIFEST, decode_manifest, encode_manifest};
+use crate::storage::audit_files::refuse_audit_log;
 use crate::storage::folder_files::FolderFiles;
 use crate::storage::store_error::store_error;
 use crate::storage::store_time::store_time;
@@ -127,6 +128,7 @@ impl Namespaces {
         address: &str,
         address_type: AddressType,
     ) -> Result<Location> {
+        refuse_audit_log(address)?;
         let relative =
             if address_type.is_whole(address) { namespace.uri.relative(address) } else { Some(address) };
         if let Some(key) = relative {
@@ -188,6 +190,7 @@ pub(crate) fn upload_address_type(address: &str) -> AddressType {
 #[boxed]
 impl Storage for Namespaces {
     async fn claim(&self, namespace: &str) -> Result<()> {
+        refuse_audit_log(namespace)?;
         let store = Arc::clone(&self.open(namespace)?.store);
         let options = PutOptions { content_type: Some("text/plain".to_owned()), ..PutOptions::if_absent() };
         let claimed = match store.check_conditions("_braid/condition-").await {
@@ -215,6 +218,7 @@ impl Storage for Namespaces {
     }
 
     async fn take_over(&self, namespace: &str) -> Result<()> {
+        refuse_audit_log(namespace)?;
         let store = Arc::clone(&self.open(namespace)?.store);
         let options = PutOptions { content_type: Some("text/plain".to_owned()), ..PutOptions::default() };
         let put = store.put(MARKER, self.marker.clone().into(), options).await;
