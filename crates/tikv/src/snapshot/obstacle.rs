@@ -105,6 +105,15 @@ impl LockWaiter {
         Err(Error::Locked { key, holder: held.holder, waited: self.waited })
     }
 
+    /// Waits until the transactions of `locks` have ended, time runs out, or their state cannot be checked.
+    pub(crate) async fn await_end(&mut self, core: &Core, locks: &[EncounteredLock], budget: &mut RetryBudget) {
+        while !self.left().is_zero()
+            && let Ok(resolution) = core.resolver.resolve(locks.to_vec(), self.seeker, budget).await
+            && let Some(held) = resolution.held
+            && self.wait(held.left, budget).await
+        {}
+    }
+
     /// Waits for a lock that expires within `end`. Returns `false` if no time is left.
     async fn wait(&mut self, end: Duration, budget: &mut RetryBudget) -> bool {
         let began = Instant::now();

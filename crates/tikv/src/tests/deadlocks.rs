@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
+use futures::future::join_all;
 use tokio::time::{Instant, sleep};
 
 use super::support::{
     LONG, all, b, begin, begin_pessimistic, client_with, committed, conflict, pairs, settings, split_cluster,
 };
 use crate::testing::{Call, Effect, Filter};
-use crate::{Client, ConflictReason, Settings, Transaction};
+use crate::{Client, ConflictReason, Outcome, Settings, Transaction};
 
 const LOCK_WAIT: Duration = Duration::from_secs(2);
 
@@ -43,37 +44,63 @@ async fn of_two_commits_that_block_each_other_the_younger_wins_without_a_stall()
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_commit_does_not_stall_an_older_pessimistic_transaction() {
-    let cluster = split_cluster(&["m"]).await;
-    let client = client_with(&cluster, patient()).await;
-    let mut holder = begin_pessimistic(&client).await;
-    holder.lock_for_update(b"z", LONG).await.unwrap();
-    let optimistic = writing(&client, &["a", "z"], "optimistic").await;
-    let begun = Instant::now();
-    let locking = async {
-        while cluster.locks().len() < 2 {
-            sleep(Duration::from_millis(1)).await;
+async fn a_cycle_of_three_commits_ends_without_a_stall_in_either_direction() {
+    const REGIONS: [&str; 3] = ["a", "m", "t"];
+    for step in [1, 2] {
+        let cluster = split_cluster(&REGIONS[1..]).await;
+        let client = client_with(&cluster, patient()).await;
+        let mut commits = Vec::new();
+        for (index, own) in REGIONS.into_iter().enumerate() {
+            let next = REGIONS[(index + step) % REGIONS.len()];
+            let marker = format!("{next}-late");
+            let late = Filter::on(Call::KvPrewrite).with_key(marker.clone()).times(1);
+            cluster.inject(late, Effect::Delay(Duration::from_millis(30)));
+            commits.push(writing(&client, &[own, next, &marker], own).await.commit());
         }
-        holder.lock_for_update(b"a", LONG).await
-    };
-    let (lost, locked) = tokio::join!(conflict(optimistic), locking);
-    assert_eq!((lost, locked), ((b("z"), ConflictReason::Held), Ok(None)));
-    assert!(begun.elapsed() < LOCK_WAIT / 10, "{:?}", begun.elapsed());
+        let begun = Instant::now();
+        let mut outcomes: Vec<_> = join_all(commits).await.iter().map(Outcome::word).collect();
+        outcomes.sort_unstable();
+        assert_eq!(outcomes, ["committed", "conflict", "conflict"]);
+        assert!(begun.elapsed() < LOCK_WAIT / 10, "{:?}", begun.elapsed());
+    }
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_commit_waits_if_it_holds_nothing_or_the_holder_is_old() {
-    for (keys, age) in [(&["z"][..], Duration::ZERO), (&["a", "z"][..], LOCK_WAIT)] {
+async fn a_commit_does_not_stall_a_pessimistic_transaction_of_any_age() {
+    for (age, async_commit) in [(Duration::ZERO, false), (LOCK_WAIT, false), (LOCK_WAIT, true)] {
+        let cluster = split_cluster(&["m"]).await;
+        let client = client_with(&cluster, Settings { async_commit, ..patient() }).await;
+        let mut holder = begin_pessimistic(&client).await;
+        holder.lock_for_update(b"z", LONG).await.unwrap();
+        cluster.advance(age);
+        let optimistic = writing(&client, &["a", "z"], "optimistic").await;
+        let begun = Instant::now();
+        let locking = async {
+            while cluster.locks().len() < 2 {
+                sleep(Duration::from_millis(1)).await;
+            }
+            assert_eq!(holder.lock_for_update(b"a", LONG).await, Ok(None));
+            holder.put(b("a"), b("pessimistic"));
+            committed(holder).await
+        };
+        let (lost, _) = tokio::join!(conflict(optimistic), locking);
+        assert_eq!(lost, (b("z"), ConflictReason::Held));
+        assert!(begun.elapsed() < LOCK_WAIT / 10, "{:?}", begun.elapsed());
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_commit_waits_for_a_pessimistic_transaction_only_without_locks() {
+    for (keys, expected) in [(&["z"][..], "committed"), (&["a", "z"][..], "conflict")] {
         let cluster = split_cluster(&["m"]).await;
         let client = client_with(&cluster, patient()).await;
         let mut holder = begin_pessimistic(&client).await;
         holder.lock_for_update(b"z", LONG).await.unwrap();
-        cluster.advance(age);
-        let waiting = writing(&client, keys, "waited").await;
-        let releasing = async {
-            sleep(LOCK_WAIT / 2).await;
-            holder.rollback().await;
-        };
-        tokio::join!(committed(waiting), releasing);
+        cluster.advance(LOCK_WAIT);
+        let waiting = tokio::spawn(writing(&client, keys, "waited").await.commit());
+        sleep(LOCK_WAIT / 2).await;
+        assert_eq!((waiting.is_finished(), cluster.locks().len()), (false, 1));
+        holder.rollback().await;
+        assert_eq!(waiting.await.unwrap().word(), expected);
     }
 }

@@ -22,6 +22,7 @@ use super::holding::Holding;
 use super::prewrite::{Accepted, Prewrite, Stopped, held};
 use super::rollback;
 use crate::core::Core;
+use crate::locks::EncounteredLock;
 use crate::outcome::{Conflict, ConflictReason, Outcome};
 use crate::proto::kvrpcpb::{Mutation, Op};
 use crate::retry::RetryBudget;
@@ -134,6 +135,11 @@ impl Committer {
                 }
                 settled
             }
+            Err(Stopped::Yielded(conflict, locks)) => {
+                self.clean_up();
+                self.await_holders(&locks, budget).await;
+                Outcome::Conflict(conflict)
+            }
             Err(stopped) => {
                 if self.holding.is_some() || prewrite.marks.load(Ordering::Relaxed) > 0 {
                     self.clean_up();
@@ -141,6 +147,14 @@ impl Committer {
                 self.stopped(stopped)
             }
         }
+    }
+
+    /// Waits for the transactions to which this one has yielded, for as long as they had run before it began. The caller's
+    /// retries thereby back off, and outlast the locks of a dead holder.
+    async fn await_holders(&self, locks: &[EncounteredLock], budget: &mut RetryBudget) {
+        let age = locks.iter().map(|lock| self.start.since(lock.start)).min().unwrap_or_default();
+        let limit = age.min(self.core.settings.commit_lock_wait);
+        LockWaiter::of_writer(self.start, limit).await_end(&self.core, locks, budget).await;
     }
 
     /// Runs the checks that the prewrite does not, and prepares the prewrite.
@@ -336,7 +350,7 @@ impl Committer {
             Ok(Some(commit)) => Outcome::Committed(commit),
             Ok(None) => self.stopped(stopped),
             Err(error) => Outcome::Unknown(match stopped {
-                Stopped::Conflict(conflict) => format!("{error}; before that, {conflict}"),
+                Stopped::Conflict(conflict) | Stopped::Yielded(conflict, _) => format!("{error}; before that, {conflict}"),
                 Stopped::Refused(before) => format!("{error}; before that, {before}"),
             }),
         }
@@ -344,7 +358,7 @@ impl Committer {
 
     fn stopped(&self, stopped: Stopped) -> Outcome {
         match stopped {
-            Stopped::Conflict(conflict) => Outcome::Conflict(conflict),
+            Stopped::Conflict(conflict) | Stopped::Yielded(conflict, _) => Outcome::Conflict(conflict),
             Stopped::Refused(error) => Outcome::Refused(error),
         }
     }

@@ -21,8 +21,8 @@ use crate::store::Extras;
 use crate::{Error, Timestamp};
 
 const CALL: &str = "KvPrewrite";
-/// The shortest wait for a lock whose holder may be waiting for this transaction.
-const MIN_DEADLOCK_WAIT: Duration = Duration::from_millis(10);
+/// The longest wait for a lock whose holder may be waiting for this transaction.
+const DEADLOCK_WAIT: Duration = Duration::from_millis(10);
 
 /// The first phase of one transaction.
 pub(super) struct Prewrite<'a> {
@@ -60,6 +60,8 @@ pub(super) enum Accepted {
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Stopped {
     Conflict(Conflict),
+    /// A conflict with these locks, whose holders may be waiting for this transaction's.
+    Yielded(Conflict, Vec<EncounteredLock>),
     Refused(Error),
 }
 
@@ -115,20 +117,25 @@ impl Prewrite<'_> {
                 return Ok(decided.map_or(Accepted::Locked, Accepted::Decided));
             }
             let holds_locks = left.len() < mutations.len();
-            if holds_locks && let Some(limit) = self.deadlock_wait(&locks) {
-                obstacle.shorten(limit);
+            let suspects = if holds_locks { self.deadlock_suspects(&locks) } else { Vec::new() };
+            if !suspects.is_empty() {
+                obstacle.shorten(DEADLOCK_WAIT);
             }
-            obstacle.clear(self.core, locks, budget).await.map_err(held)?;
+            match obstacle.clear(self.core, locks, budget).await.map_err(held) {
+                Err(Stopped::Conflict(conflict)) if !suspects.is_empty() => {
+                    return Err(Stopped::Yielded(conflict, suspects));
+                }
+                cleared => cleared?,
+            }
         }
     }
 
-    /// Returns how long to wait for `locks` if waiting could be a deadlock, which TiKV does not detect for prewrites.
+    /// Returns the locks for which waiting could be a deadlock, which TiKV does not detect for prewrites.
     ///
-    /// Of two prewrites, the older one gives up. Any prewrite gives up for a pessimistic lock, whose holder waits
-    /// regardless of age. The wait grows with the holder's age, so that a caller's retries outlast a dead holder.
-    fn deadlock_wait(&self, locks: &[EncounteredLock]) -> Option<Duration> {
-        let suspects = locks.iter().filter(|lock| lock.pessimistic || lock.start > self.start);
-        suspects.map(|lock| self.start.since(lock.start).max(MIN_DEADLOCK_WAIT)).min()
+    /// Of two prewrites, the older one yields. Any prewrite yields to a pessimistic lock, whose holder waits
+    /// regardless of age. Every cycle of waits with a prewrite in it has one of these two cases.
+    fn deadlock_suspects(&self, locks: &[EncounteredLock]) -> Vec<EncounteredLock> {
+        locks.iter().filter(|lock| lock.pessimistic || lock.start > self.start).cloned().collect()
     }
 
     /// Sends one batch of the transaction's `count` mutations.
