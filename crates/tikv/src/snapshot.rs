@@ -62,7 +62,7 @@ impl Snapshot {
         self.core.check_open()?;
         let keys: Vec<Bytes> = keys.iter().map(|key| self.core.keyspace.enter(key)).collect();
         let values = get::batch_get(self, keys.clone()).await?;
-        Ok(keys.iter().map(|key| values.get(key).cloned()).collect())
+        Ok(keys.iter().map(|key| get::value_of(&values, key)).collect())
     }
 
     /// Returns the keys and values of a range, in order.

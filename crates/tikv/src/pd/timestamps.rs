@@ -82,6 +82,10 @@ async fn serve(
 ) {
     let mut batch = Vec::new();
     while asked.recv_many(&mut batch, BATCH).await > 0 {
+        // Tasks that are ready to run join this request, and need not wait for the next.
+        tokio::task::yield_now().await;
+        let room = BATCH - batch.len();
+        batch.extend(std::iter::from_fn(|| asked.try_recv().ok()).take(room));
         let mut budget = backoff.budget("timestamp", FOREVER);
         loop {
             batch.retain(|(_, asker): &TimestampSender| !asker.is_closed());

@@ -1,18 +1,19 @@
 //! Point reads that share a request: those of one moment, at one timestamp, in one region. A key that all of them need is read
 //! once.
 
-use std::collections::HashMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use dashmap::{DashMap, Entry};
 use futures::FutureExt;
-use futures::future::{BoxFuture, WeakShared};
+use futures::future::{BoxFuture, Shared, WeakShared};
 use parking_lot::Mutex;
 
-use super::get::{self, Answer};
+use super::get::{self, Answer, value_of};
 use crate::Timestamp;
 use crate::core::Core;
 use crate::failure::Failure;
+use crate::region::Region;
 use crate::retry::RetryBudget;
 use crate::send_by_region::Batch;
 use crate::store::Extras;
@@ -24,11 +25,10 @@ type Request = BoxFuture<'static, Result<Arc<Answer>, Failure>>;
 
 /// The requests that still take readers, by timestamp and region.
 #[derive(Debug, Default)]
-pub(crate) struct Gathering(Mutex<HashMap<(Timestamp, u64), Group>>);
+pub(crate) struct Gathering(DashMap<(Timestamp, u64), Group>);
 
 #[derive(Debug)]
 struct Group {
-    /// Empty once the request has taken them.
     keys: Arc<Mutex<Vec<Bytes>>>,
     request: WeakShared<Request>,
 }
@@ -45,44 +45,79 @@ pub(super) async fn get_batch(
         return get::get_batch(core, at, batch, budget, extras).await;
     }
     let own = batch.items.clone();
-    let request = {
-        let (place, mut groups) = ((at, batch.region.id), core.gathering.0.lock());
-        groups.retain(|_, group| group.request.upgrade().is_some() && !group.keys.lock().is_empty());
-        groups.get(&place).and_then(|group| group.join(&own, core.settings.get_batch)).unwrap_or_else(|| {
-            let keys = Arc::new(Mutex::new(own.clone()));
-            let request =
-                send(Arc::clone(core), at, batch, Arc::clone(&keys), (budget, extras)).boxed().shared();
-            groups.insert(place, Group { keys, request: request.downgrade().expect("it has not run") });
-            request
-        })
-    };
+    let request = join_or_open(core, at, batch, budget, extras);
     // The readers that got their timestamp together are ready to run. The first to go on sends the request.
     tokio::task::yield_now().await;
     Ok(part_of(&*request.await?, &own))
 }
 
+/// Returns the request that will read the keys of `batch`.
+fn join_or_open(
+    core: &Arc<Core>,
+    at: Timestamp,
+    batch: Batch<Bytes>,
+    budget: RetryBudget,
+    extras: Extras,
+) -> Shared<Request> {
+    let entry = core.gathering.0.entry((at, batch.region.id));
+    if let Entry::Occupied(group) = &entry
+        && let Some(request) = group.get().join(&batch.items, core.settings.get_batch)
+    {
+        return request;
+    }
+    let keys = Arc::new(Mutex::new(batch.items));
+    let open = OpenGroup { core: Arc::clone(core), at, region: batch.region, keys: Arc::clone(&keys) };
+    let request = send(open, budget, extras).boxed().shared();
+    entry.insert(Group { keys, request: request.downgrade().expect("it has not run") });
+    request
+}
+
 impl Group {
-    /// Adds keys to the request, unless it is sent or full.
-    fn join(&self, more: &[Bytes], limit: usize) -> Option<futures::future::Shared<Request>> {
-        let (request, mut keys) = (self.request.upgrade()?, self.keys.lock());
-        (!keys.is_empty() && keys.len() + more.len() <= limit).then(|| {
-            keys.extend_from_slice(more);
-            request
-        })
+    /// Adds keys to the request, unless it is full or all its readers have left.
+    fn join(&self, more: &[Bytes], limit: usize) -> Option<Shared<Request>> {
+        let mut keys = self.keys.lock();
+        if keys.len() + more.len() > limit {
+            return None;
+        }
+        // The request must not be dropped here: its `OpenGroup` would lock the map, which the caller holds.
+        let request = self.request.upgrade()?;
+        keys.extend_from_slice(more);
+        Some(request)
     }
 }
 
-async fn send(
+/// A group that takes readers until this is dropped.
+struct OpenGroup {
     core: Arc<Core>,
     at: Timestamp,
-    batch: Batch<Bytes>,
+    region: Arc<Region>,
     keys: Arc<Mutex<Vec<Bytes>>>,
-    (budget, extras): (RetryBudget, Extras),
-) -> Result<Arc<Answer>, Failure> {
-    let mut items = std::mem::take(&mut *keys.lock());
+}
+
+impl OpenGroup {
+    /// Returns the keys of all readers.
+    fn close(self) -> Vec<Bytes> {
+        let keys = Arc::clone(&self.keys);
+        drop(self);
+        std::mem::take(&mut *keys.lock())
+    }
+}
+
+impl Drop for OpenGroup {
+    fn drop(&mut self) {
+        self.core
+            .gathering
+            .0
+            .remove_if(&(self.at, self.region.id), |_, group| Arc::ptr_eq(&group.keys, &self.keys));
+    }
+}
+
+async fn send(group: OpenGroup, budget: RetryBudget, extras: Extras) -> Result<Arc<Answer>, Failure> {
+    let (core, at, region) = (Arc::clone(&group.core), group.at, Arc::clone(&group.region));
+    let mut items = group.close();
     items.sort_unstable();
     items.dedup();
-    match get::get_batch(&core, at, Batch { items: items.clone(), ..batch }, budget, extras).await {
+    match get::get_batch(&core, at, Batch { items: items.clone(), region }, budget, extras).await {
         // Each reader asks again by itself.
         Err(Failure::Transient(error)) if error.oversized => {
             Ok(Arc::new(Answer { unread: items, ..Answer::default() }))
@@ -93,7 +128,7 @@ async fn send(
 
 fn part_of(all: &Answer, keys: &[Bytes]) -> Answer {
     Answer {
-        values: keys.iter().filter_map(|key| Some((key.clone(), all.values.get(key)?.clone()))).collect(),
+        values: keys.iter().filter_map(|key| Some((key.clone(), value_of(&all.values, key)?))).collect(),
         unread: keys.iter().filter(|key| all.unread.contains(key)).cloned().collect(),
         locks: all.locks.iter().filter(|lock| keys.contains(&lock.key)).cloned().collect(),
     }

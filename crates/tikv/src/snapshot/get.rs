@@ -1,7 +1,5 @@
 //! Point reads.
 
-use std::collections::HashMap;
-
 use bytes::Bytes;
 
 use super::{LockWaiter, Snapshot, gathering};
@@ -38,15 +36,15 @@ pub(super) async fn get(core: &Core, at: Timestamp, key: Bytes) -> Result<Option
     }
 }
 
-/// Returns the values of the keys that exist.
+/// Returns the keys that exist with their values, in key order.
 pub(super) async fn batch_get(
     snapshot: &Snapshot,
     mut keys: Vec<Bytes>,
-) -> Result<HashMap<Bytes, Bytes>, Error> {
+) -> Result<Vec<(Bytes, Bytes)>, Error> {
     let (core, at, mut is_shared) = (&snapshot.core, snapshot.timestamp, snapshot.is_shared);
     let mut budget = core.read_budget("batch_get");
     let mut obstacle = LockWaiter::of_reader(at);
-    let mut values = HashMap::with_capacity(keys.len());
+    let mut values = Vec::with_capacity(keys.len());
     let batch_limits = BatchLimits::of_items(core.settings.get_batch, core.settings.concurrency);
     keys.sort_unstable();
     keys.dedup();
@@ -75,13 +73,20 @@ pub(super) async fn batch_get(
             obstacle.clear(core, locks, &mut budget).await?;
         }
     }
+    values.sort_unstable();
     Ok(values)
+}
+
+/// Looks a key up among pairs that are in key order.
+pub(super) fn value_of(pairs: &[(Bytes, Bytes)], key: &Bytes) -> Option<Bytes> {
+    pairs.binary_search_by(|(other, _)| other.cmp(key)).ok().map(|index| pairs[index].1.clone())
 }
 
 /// The result of one request.
 #[derive(Debug, Default)]
 pub(super) struct Answer {
-    pub(super) values: HashMap<Bytes, Bytes>,
+    /// In key order, if a store returned them.
+    pub(super) values: Vec<(Bytes, Bytes)>,
     /// Keys to request again once `locks` are resolved.
     pub(super) unread: Vec<Bytes>,
     pub(super) locks: Vec<EncounteredLock>,
@@ -109,12 +114,12 @@ fn read(reply: BatchGetResponse, asked: &[Bytes]) -> Result<Answer, Error> {
     const CALL: &str = "KvBatchGet";
     if let Some(error) = reply.error {
         let locks = locks_of(CALL, error)?;
-        return Ok(Answer { values: HashMap::new(), unread: asked.to_vec(), locks });
+        return Ok(Answer { values: Vec::new(), unread: asked.to_vec(), locks });
     }
-    let mut answer = Answer { values: HashMap::with_capacity(reply.pairs.len()), ..Answer::default() };
+    let mut answer = Answer { values: Vec::with_capacity(reply.pairs.len()), ..Answer::default() };
     for pair in reply.pairs {
         match pair.error {
-            None => _ = answer.values.insert(pair.key, pair.value),
+            None => answer.values.push((pair.key, pair.value)),
             Some(error) => {
                 let locks = locks_of(CALL, error)?;
                 answer.unread.extend(locks.first().map(|lock| lock.key.clone()));
@@ -122,6 +127,7 @@ fn read(reply: BatchGetResponse, asked: &[Bytes]) -> Result<Answer, Error> {
             }
         }
     }
+    answer.values.sort_unstable();
     Ok(answer)
 }
 

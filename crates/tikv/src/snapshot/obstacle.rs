@@ -106,7 +106,12 @@ impl LockWaiter {
     }
 
     /// Waits until the transactions of `locks` have ended, time runs out, or their state cannot be checked.
-    pub(crate) async fn await_end(&mut self, core: &Core, locks: &[EncounteredLock], budget: &mut RetryBudget) {
+    pub(crate) async fn await_end(
+        &mut self,
+        core: &Core,
+        locks: &[EncounteredLock],
+        budget: &mut RetryBudget,
+    ) {
         while !self.left().is_zero()
             && let Ok(resolution) = core.resolver.resolve(locks.to_vec(), self.seeker, budget).await
             && let Some(held) = resolution.held

@@ -55,3 +55,15 @@ async fn a_lock_or_a_cancelled_reader_delays_no_other_reader() {
     let ((), locked, free) = tokio::join!(cancelled, read(&reader, "locked"), free);
     assert_eq!((locked, free.unwrap()), (vec![None, Some(b("new"))], vec![None, None]));
 }
+
+#[tokio::test(start_paused = true)]
+async fn readers_that_find_a_request_full_or_abandoned_share_another() {
+    let cluster = small_cluster().await;
+    let client = client_with(&cluster, Settings { get_batch: 2, ..settings() }).await;
+    put(&client, &[("a", "1")]).await;
+    let (snapshot, keys) = (client.snapshot().await.unwrap(), [b("a")]);
+    assert!(futures::poll!(snapshot.batch_get(&keys)).is_pending());
+    let found = join_all((0..4).map(|_| snapshot.batch_get(&keys))).await;
+    assert_eq!(found, vec![Ok(vec![Some(b("1"))]); 4]);
+    assert_eq!(cluster.count(Call::KvBatchGet), 2);
+}
