@@ -13,7 +13,6 @@ import (
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/pingcap/log"
-	"github.com/tikv/client-go/v2/config"
 	"github.com/tikv/client-go/v2/kv"
 	"github.com/tikv/client-go/v2/tikv"
 	"github.com/tikv/client-go/v2/tikvrpc"
@@ -23,8 +22,6 @@ import (
 
 func TestMain(m *testing.M) {
 	log.SetLevel(zap.ErrorLevel)
-	// The test server has no BatchCommands.
-	config.UpdateGlobal(func(c *config.Config) { c.TiKVClient.MaxBatchSize = 0 })
 	os.Exit(m.Run())
 }
 

@@ -21,6 +21,15 @@ func reversed(pairs string) string {
 	return strings.Join(words, " ")
 }
 
+func TestTheirsUsesBatchCommands(t *testing.T) {
+	peer := startPeer(t)
+	peer.expect("0", "batches")
+	connect(t, peer).put(twoPhases, "a=1")
+	if peer.ask("batches") == "0" {
+		t.Fatal("no call came over a stream")
+	}
+}
+
 func TestWhatTheirsWritesOursReads(t *testing.T) {
 	for _, how := range ways {
 		for _, pairs := range writes {

@@ -3,10 +3,16 @@
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use braid_tikv::testing::{Options, TestCluster, TlsIdentity};
+use braid_tikv::testing::{Call, Effect, Filter, Options, TestCluster, TlsIdentity, Totals};
 use clap::Parser;
+use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
+use tokio::net::{TcpListener, TcpStream};
+
+/// Limits of one request for metrics.
+const SCRAPE_TIME: Duration = Duration::from_secs(5);
+const SCRAPE_BYTES: u64 = 16 << 10;
 
 #[derive(Debug, Parser)]
 struct Flags {
@@ -20,12 +26,24 @@ struct Flags {
     /// Number of stores.
     #[arg(long, default_value_t = 3)]
     stores: u64,
-    /// Start key of a region; may be given several times.
-    #[arg(long)]
-    split_at: Vec<String>,
+    /// Start key of a region, in which \xNN is a byte; may be given several times.
+    #[arg(long, value_parser = escaped_key)]
+    split_at: Vec<Box<[u8]>>,
     /// Split a region that holds more keys than this.
     #[arg(long)]
     split_above: Option<usize>,
+    /// Let the first three stores take turns in leading new regions. Otherwise the first leads all.
+    #[arg(long)]
+    balance_leaders: bool,
+    /// Delay each call to a store by this many milliseconds. The timer adds up to one more.
+    #[arg(long, default_value_t = 0)]
+    delay_ms: u64,
+    /// Delay each request for timestamps in the same way.
+    #[arg(long, default_value_t = 0)]
+    pd_delay_ms: u64,
+    /// Serve counts of calls, commits and conflicts for Prometheus at this address, which must be on loopback.
+    #[arg(long, value_parser = loopback)]
+    metrics_listen: Option<SocketAddr>,
     /// A keyspace, as "name=id"; may be given several times.
     #[arg(long, value_parser = keyspace)]
     keyspace: Vec<(String, u32)>,
@@ -62,6 +80,56 @@ fn keyspace(text: &str) -> Result<(String, u32), String> {
     Ok((name.to_owned(), id))
 }
 
+fn escaped_key(text: &str) -> Result<Box<[u8]>, &'static str> {
+    let mut parts = text.split("\\x");
+    let mut key = Vec::from(parts.next().unwrap_or_default());
+    for part in parts {
+        let byte = part.get(..2).and_then(|digits| u8::from_str_radix(digits, 16).ok());
+        key.push(byte.ok_or("\\x needs two hexadecimal digits")?);
+        key.extend(&part.as_bytes()[2..]);
+    }
+    Ok(key.into())
+}
+
+fn loopback(text: &str) -> Result<SocketAddr, &'static str> {
+    let address = text.parse::<SocketAddr>().ok();
+    address.filter(|address| address.ip().is_loopback()).ok_or("expected an address such as 127.0.0.1:9100")
+}
+
+fn delay(cluster: &TestCluster, calls: Filter, milliseconds: u64) {
+    if milliseconds > 0 {
+        cluster.inject(calls, Effect::Delay(Duration::from_millis(milliseconds)));
+    }
+}
+
+fn metrics(cluster: &TestCluster) -> String {
+    let Totals { batches, commits, conflicts } = cluster.totals();
+    let mut page = format!("tikv_mock_regions {}\n", cluster.regions().len());
+    for (name, count) in [("batches", batches), ("commits", commits), ("conflicts", conflicts)] {
+        page += &format!("tikv_mock_{name}_total {count}\n");
+    }
+    for (call, count) in cluster.counts().iter() {
+        page += &format!("tikv_mock_calls_total{{call=\"{call:?}\"}} {count}\n");
+    }
+    page
+}
+
+/// Answers every HTTP request with the metrics. Returns only if the listener fails.
+async fn serve_metrics(listener: Option<TcpListener>, cluster: &TestCluster) -> io::Result<()> {
+    let Some(listener) = listener else { return std::future::pending().await };
+    loop {
+        let (stream, _) = listener.accept().await?;
+        tokio::spawn(tokio::time::timeout(SCRAPE_TIME, respond(stream, metrics(cluster))));
+    }
+}
+
+async fn respond(mut stream: TcpStream, page: String) -> io::Result<()> {
+    let mut request = BufReader::new((&mut stream).take(SCRAPE_BYTES)).lines();
+    while request.next_line().await?.is_some_and(|line| !line.is_empty()) {}
+    let head = "HTTP/1.1 200 OK\r\nContent-Type: text/plain; version=0.0.4\r\nConnection: close";
+    stream.write_all(format!("{head}\r\nContent-Length: {}\r\n\r\n{page}", page.len()).as_bytes()).await
+}
+
 #[expect(clippy::disallowed_methods, reason = "here the machine's clock comes in")]
 fn now_ms() -> u64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
@@ -76,23 +144,33 @@ async fn main() -> io::Result<()> {
         return Err(io::Error::other(format!("'{}' {problem}", flags.listen)));
     }
     let tls = flags.tls()?;
+    let metrics_listener = match flags.metrics_listen {
+        Some(address) => Some(TcpListener::bind(address).await?),
+        None => None,
+    };
     let cluster = TestCluster::start(Options {
         tls,
         stores: flags.stores,
         pd_members: flags.pd_members,
         split_at: flags.split_at.into_iter().map(Into::into).collect(),
         split_above: flags.split_above,
+        balance_leaders: flags.balance_leaders,
         keyspaces: flags.keyspace,
         now_ms: now_ms(),
         listen: flags.listen,
         ..Options::default()
     })
     .await?;
+    delay(&cluster, Filter::on(Call::Tso), flags.pd_delay_ms);
     println!("PD: {}", cluster.endpoints().join(","));
     for id in cluster.store_ids() {
+        delay(&cluster, Filter::any().at_store(id), flags.delay_ms);
         println!("store {id}: {}", cluster.store_address(id).unwrap_or_default());
     }
-    tokio::signal::ctrl_c().await?;
+    tokio::select! {
+        interrupted = tokio::signal::ctrl_c() => interrupted?,
+        failed = serve_metrics(metrics_listener, &cluster) => failed?,
+    }
     cluster.shutdown().await;
     Ok(())
 }

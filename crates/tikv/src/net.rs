@@ -2,6 +2,8 @@
 
 mod address;
 mod channels;
+mod command_queue;
+mod command_stream;
 #[cfg(any(test, feature = "testing"))]
 mod dial;
 mod reason;
@@ -9,6 +11,7 @@ mod tls;
 
 pub(crate) use address::Address;
 pub(crate) use channels::{Channels, Connection};
+pub(crate) use command_stream::{MAX_COMMAND_BYTES, StreamKind, Unanswered};
 #[cfg(any(test, feature = "testing"))]
 pub(crate) use dial::{Dial, Dialer};
 pub(crate) use reason::reason;

@@ -25,6 +25,8 @@ pub struct Settings {
     pub pd_timeout: Duration,
     /// Maximum size of a response, in bytes.
     pub answer_bytes: usize,
+    /// Send the calls to a store over shared `BatchCommands` streams, which takes less CPU time than a gRPC call for each.
+    pub batch_commands: bool,
 
     /// Time limit of a read (get, batch get or scan), including retries, elections and lock waits.
     pub read_deadline: Duration,
@@ -89,6 +91,7 @@ impl Default for Settings {
             call_timeout: Duration::from_secs(5),
             pd_timeout: Duration::from_secs(3),
             answer_bytes: 64 << 20,
+            batch_commands: false,
             // With TiKV's defaults, an election after a store stops responding takes 10 to 21 seconds.
             // Noticing its end may take one more call timeout.
             read_deadline: Duration::from_secs(35),

@@ -3,5 +3,6 @@
 mod calls;
 mod reaction;
 mod sender;
+mod transport;
 
 pub(crate) use sender::{Extras, Sender};

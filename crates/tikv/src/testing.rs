@@ -39,7 +39,7 @@ mod wires;
 #[cfg(any(test, feature = "testing-tls"))]
 pub use authority::{Authority, Certified};
 pub use call::{Call, Counts};
-pub use cluster::{HeldLock, Record, RegionView, TestCluster};
+pub use cluster::{HeldLock, Record, RegionView, TestCluster, Totals};
 pub use fault::{Effect, Filter, RegionFault};
 pub use faults::Fault;
 pub use journal::{EndingCall, ResponseKind, Role};

@@ -2,6 +2,7 @@
 
 mod async_commits;
 mod bank;
+mod batch_commands;
 mod commits;
 mod deadlocks;
 mod events;

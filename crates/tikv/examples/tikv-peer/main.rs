@@ -88,6 +88,7 @@ impl Peer {
             "sweep" => self.sweep().await,
             "advance" => self.advance(rest),
             "locks" => Ok(words::join(self.cluster.locks().iter().map(|lock| &lock.key))),
+            "batches" => Ok(self.cluster.totals().batches.to_string()),
             "calls" => Ok(self.calls()),
             _ => Err(format!("'{command}' is no command").into()),
         }

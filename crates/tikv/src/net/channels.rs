@@ -1,12 +1,13 @@
 //! A pool with one connection per address, opened on demand and reopened after a failure.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use dashmap::DashMap;
 use tokio::sync::OnceCell;
 use tonic::transport::{Channel, Endpoint};
 
+use super::command_stream::{CommandStream, StreamKind};
 use super::reason::root_cause;
 use super::{Address, tls};
 use crate::Settings;
@@ -20,19 +21,33 @@ pub(crate) struct Channels {
     keep_alive_interval: Duration,
     keep_alive_timeout: Duration,
     pings_idle: bool,
-    open: DashMap<Address, Slot>,
+    open: DashMap<Address, Arc<Slot>>,
     #[cfg(any(test, feature = "testing"))]
     dialer: Option<super::Dialer>,
 }
 
-type Slot = Arc<OnceCell<Channel>>;
+#[derive(Debug, Default)]
+struct Slot {
+    channel: OnceCell<Channel>,
+    streams: [OnceLock<CommandStream>; StreamKind::COUNT],
+}
 
 /// An established connection.
 #[derive(Clone, Debug)]
 pub(crate) struct Connection {
     pub(crate) address: Address,
-    pub(crate) channel: Channel,
-    slot: Slot,
+    slot: Arc<Slot>,
+}
+
+impl Connection {
+    pub(crate) fn channel(&self) -> Channel {
+        self.slot.channel.get().expect("the connection is established").clone()
+    }
+
+    /// Returns a stream to the store, which the first call opens.
+    pub(crate) fn stream(&self, kind: StreamKind, answer_bytes: usize) -> &CommandStream {
+        self.slot.streams[kind as usize].get_or_init(|| CommandStream::open(self.channel(), answer_bytes))
+    }
 }
 
 impl Channels {
@@ -71,13 +86,15 @@ impl Channels {
     /// Returns the connection to an address; concurrent callers share one. An error means that nothing was
     /// sent.
     pub(crate) async fn get(&self, address: &Address) -> Result<Connection, String> {
-        let slot = Arc::clone(&self.open.entry(address.clone()).or_default());
-        let channel = slot.get_or_try_init(|| self.connect(address)).await?.clone();
-        Ok(Connection { address: address.clone(), channel, slot })
+        let known = self.open.get(address).map(|slot| Arc::clone(&slot));
+        let slot = known.unwrap_or_else(|| Arc::clone(&self.open.entry(address.clone()).or_default()));
+        // Boxed, so that the future of every call does not have the size of a handshake.
+        slot.channel.get_or_try_init(|| Box::pin(self.connect(address))).await?;
+        Ok(Connection { address: address.clone(), slot })
     }
 
     /// Discards a connection, unless it was already replaced. The next call reconnects and rereads the
-    /// certificates.
+    /// certificates. Calls in flight go on.
     pub(crate) fn forget(&self, connection: &Connection) {
         self.open.remove_if(&connection.address, |_, slot| Arc::ptr_eq(slot, &connection.slot));
     }

@@ -50,7 +50,7 @@ impl Leader {
     }
 
     pub(crate) fn channel(&self) -> Channel {
-        self.connection.channel.clone()
+        self.connection.channel()
     }
 
     pub(crate) fn address(&self) -> &Address {
@@ -103,7 +103,7 @@ impl Members {
 
     async fn ask(&self, address: &Address) -> Result<Arc<Leader>, Failure> {
         let connection = self.channels.get(address).await.map_err(Failure::transient)?;
-        let mut client = PdClient::new(connection.channel.clone());
+        let mut client = PdClient::new(connection.channel());
         let asking = tokio::time::timeout(self.timeout, client.get_members(GetMembersRequest::default()));
         let answer = match asking.await {
             Ok(Ok(answer)) => answer.into_inner(),

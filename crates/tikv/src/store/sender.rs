@@ -5,14 +5,15 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use tokio::time::Instant;
-use tonic::{Code, Request, Status};
+use tonic::{Code, Request};
 use tracing::{Instrument, debug_span};
 
 use super::calls::{RegionReply, RegionRequest};
 use super::reaction::{Reaction, RoutingHint, react};
+use super::transport::Transport;
 use crate::failure::{Failure, TransientError};
 use crate::keyspace::Keyspace;
-use crate::net::{Address, Channels, Connection, reason};
+use crate::net::{Address, Channels, Connection, Unanswered, reason};
 use crate::proto::errorpb;
 use crate::proto::kvrpcpb::{ApiVersion, Context, UnsafeDestroyRangeRequest};
 use crate::proto::tikvpb::tikv_client::TikvClient;
@@ -33,7 +34,7 @@ pub(crate) struct Sender {
     keyspace: Keyspace,
     cluster: u64,
     call_timeout: Duration,
-    answer_bytes: usize,
+    transport: Transport,
 }
 
 /// Request options other than the region.
@@ -57,8 +58,8 @@ impl Sender {
         cluster: u64,
         settings: &Settings,
     ) -> Self {
-        let (call_timeout, answer_bytes) = (settings.call_timeout, settings.answer_bytes);
-        Self { directory, channels, keyspace, cluster, call_timeout, answer_bytes }
+        let transport = Transport::new(Arc::clone(&channels), settings);
+        Self { directory, channels, keyspace, cluster, call_timeout: settings.call_timeout, transport }
     }
 
     /// Returns the id of the cluster.
@@ -101,24 +102,13 @@ impl Sender {
         let max_execution_duration_ms = u64::try_from(allowed.as_millis()).unwrap_or(u64::MAX);
         request.address(Context { max_execution_duration_ms, ..context });
         let connection = self.connect(region, allowed).await?;
-        let mut request = Request::new(request);
-        request.set_timeout(allowed);
-        let mut client =
-            TikvClient::new(connection.channel.clone()).max_decoding_message_size(self.answer_bytes);
         let began = Instant::now();
         let span = debug_span!("tikv.call", otel.name = R::CALL, otel.kind = "client", region = region.id);
-        let answer = tokio::time::timeout(allowed, R::send(request, &mut client).instrument(span)).await;
-        metrics::histogram!(meters::CALL_SECONDS, "call" => R::CALL).record(began.elapsed());
-        let mut reply = match answer {
-            Ok(Ok(reply)) => reply.into_inner(),
-            Ok(Err(status)) => return Err(self.lost(R::CALL, region, &connection, &status)),
-            Err(_) => {
-                let status = Status::deadline_exceeded(format!("no answer in {allowed:?}"));
-                return Err(self.lost(R::CALL, region, &connection, &status));
-            }
-        };
+        let answer = self.transport.call(&connection, request, allowed).instrument(span).await;
+        R::record_time(began.elapsed());
+        let mut reply = answer.map_err(|failure| self.lost(R::CALL, region, &connection, &failure))?;
         let Some(error) = reply.take_region_error() else {
-            meters::called(R::CALL, "answered");
+            R::count_answer();
             return Ok(reply);
         };
         meters::called(R::CALL, "region_error");
@@ -136,7 +126,7 @@ impl Sender {
             end_key: range.end.clone(),
         });
         request.set_timeout(DESTROYING);
-        let mut client = TikvClient::new(connection.channel.clone());
+        let mut client = TikvClient::new(connection.channel());
         let cause = match tokio::time::timeout(DESTROYING, client.unsafe_destroy_range(request)).await {
             Ok(Ok(reply)) => {
                 let reply = reply.into_inner();
@@ -188,21 +178,28 @@ impl Sender {
         connected
     }
 
-    /// Handles a call without a response. The request may have arrived.
-    fn lost(&self, call: &'static str, region: &Region, connection: &Connection, status: &Status) -> Failure {
+    /// Handles a call without a response.
+    fn lost(
+        &self,
+        call: &'static str,
+        region: &Region,
+        connection: &Connection,
+        failure: &Unanswered,
+    ) -> Failure {
+        let (status, unsure) = (&failure.status, failure.maybe_sent);
         meters::called(call, "failed");
         let cause = format!("{call} at '{}': {}", connection.address, reason(status));
         // The response was too large to read. (Stores do not use this code.)
         if status.code() == Code::OutOfRange {
             let error = TransientError::new(Pause::Growing, cause);
-            return Failure::Transient(TransientError { oversized: true, unsure: true, ..error });
+            return Failure::Transient(TransientError { oversized: true, unsure, ..error });
         }
         if status.code() == Code::Unimplemented {
             return Error::Refused { call, reason: status.message().to_owned() }.into();
         }
         self.channels.forget(connection);
         self.directory.pass_on(region);
-        Failure::Transient(TransientError { unsure: true, ..TransientError::new(Pause::None, cause) })
+        Failure::Transient(TransientError { unsure, ..TransientError::new(Pause::None, cause) })
     }
 
     /// Handles a region error.

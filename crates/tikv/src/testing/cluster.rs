@@ -73,6 +73,17 @@ pub struct RegionView {
     pub leader: Option<u64>,
 }
 
+/// What a cluster has done since its start.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Totals {
+    /// `BatchCommands` messages received. Their calls are [counted](TestCluster::counts) like all others.
+    pub batches: u64,
+    /// Transactions committed.
+    pub commits: u64,
+    /// Prewrites refused because of a newer write.
+    pub conflicts: u64,
+}
+
 impl TestCluster {
     /// Starts a cluster.
     ///
@@ -156,6 +167,12 @@ impl TestCluster {
     /// Returns the addresses of PD's members, "host:port", by index.
     pub fn endpoints(&self) -> Vec<String> {
         self.shared.state().pd.clone()
+    }
+
+    /// Returns what the cluster has done since its start.
+    pub fn totals(&self) -> Totals {
+        let state = self.shared.state();
+        Totals { batches: state.batches, commits: state.mvcc.commits, conflicts: state.conflicts }
     }
 
     /// Returns the ids of the stores.

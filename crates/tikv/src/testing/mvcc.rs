@@ -52,6 +52,8 @@ pub(crate) type Range<'a> = (&'a [u8], &'a [u8]);
 #[derive(Debug, Default)]
 pub(crate) struct Mvcc {
     rows: BTreeMap<Bytes, Row>,
+    /// Number of transactions whose primary was committed.
+    pub(crate) commits: u64,
 }
 
 impl Mvcc {

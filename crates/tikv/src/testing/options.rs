@@ -29,6 +29,8 @@ pub struct Options {
     pub split_at: Vec<Bytes>,
     /// A region that holds more keys than this after a commit is split in the middle.
     pub split_above: Option<usize>,
+    /// The stores take turns in leading the regions that `split_at` and `split_above` create. Otherwise the first leads all.
+    pub balance_leaders: bool,
     /// Keyspaces by name and id.
     pub keyspaces: Vec<(String, u32)>,
     /// Keyspaces have safe points of their own.
@@ -74,6 +76,7 @@ impl Default for Options {
             pd_members: 1,
             split_at: Vec::new(),
             split_above: None,
+            balance_leaders: false,
             keyspaces: Vec::new(),
             separate_gc: false,
             api_v1: false,

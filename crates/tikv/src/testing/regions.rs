@@ -84,6 +84,8 @@ pub(super) enum Misaddressed {
 #[derive(Clone, Debug)]
 pub(super) struct Regions {
     by_start: BTreeMap<Bytes, Region>,
+    /// The first key of each region, by its id.
+    starts: BTreeMap<u64, Bytes>,
     last_id: u64,
 }
 
@@ -91,7 +93,7 @@ impl Regions {
     /// Creates one region with a peer on each of `stores`, led by the first. Ids of regions and peers begin
     /// after `last_id`.
     pub(super) fn new(stores: &[u64], last_id: u64) -> Self {
-        let mut regions = Self { by_start: BTreeMap::new(), last_id };
+        let mut regions = Self { by_start: BTreeMap::new(), starts: BTreeMap::new(), last_id };
         let id = regions.fresh_id();
         let peers = stores.iter().map(|&store| Peer { id: regions.fresh_id(), store }).collect();
         let leader = stores.first().copied();
@@ -106,6 +108,7 @@ impl Regions {
     }
 
     fn put(&mut self, region: Region) {
+        self.starts.insert(region.id, region.start.clone());
         self.by_start.insert(region.start.clone(), region);
     }
 
@@ -114,7 +117,7 @@ impl Regions {
     }
 
     pub(super) fn by_id(&self, id: u64) -> Option<&Region> {
-        self.iter().find(|region| region.id == id)
+        self.by_start.get(self.starts.get(&id)?)
     }
 
     /// Returns the region that holds a key.
@@ -163,6 +166,7 @@ impl Regions {
             return false;
         }
         let right = self.by_start.remove(&end).expect("a region begins where another ends");
+        self.starts.remove(&right.id);
         self.change(key, |left| {
             left.end = right.end;
             left.version = left.version.max(right.version) + 1;

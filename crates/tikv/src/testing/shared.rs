@@ -74,11 +74,15 @@ impl Shared {
         self.state().tso.next(count, now)
     }
 
-    /// Splits the region if it has grown too large, then notifies all waiters of the change.
-    pub(super) fn changed(&self, region_start: &[u8], grown: bool) {
-        if let Some(most) = self.split_above.filter(|_| grown) {
-            self.state().split_above(most, region_start);
+    /// Splits the region of keys that were written, if it has grown too large.
+    pub(super) fn split_if_large(&self, written: &[Bytes]) {
+        if let (Some(most), Some(key)) = (self.split_above, written.first()) {
+            self.state().split_above(most, key, written.len());
         }
+    }
+
+    /// Notifies all waiters of a change.
+    pub(super) fn changed(&self) {
         self.changes.send_replace(());
     }
 

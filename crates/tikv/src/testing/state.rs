@@ -43,6 +43,13 @@ pub(super) struct State {
     pub(super) pd: Vec<String>,
     /// Index of PD's leader; none during an election.
     pub(super) pd_leader: Option<usize>,
+    /// Number of `BatchCommands` messages received.
+    pub(super) batches: u64,
+    /// Number of prewrites refused because of a newer write.
+    pub(super) conflicts: u64,
+    /// By region, how many more keys may be written before its keys are counted again.
+    room: BTreeMap<u64, usize>,
+    balance_leaders: bool,
 }
 
 impl State {
@@ -63,8 +70,7 @@ impl State {
     /// Creates a cluster without addresses.
     pub(super) fn new(options: &Options) -> Self {
         let ids: Vec<u64> = (1..=options.stores.max(1)).collect();
-        let mut regions = Regions::new(&ids[..ids.len().min(REPLICAS)], ids.len() as u64);
-        options.split_at.iter().for_each(|key| regions.split(key));
+        let regions = Regions::new(&ids[..ids.len().min(REPLICAS)], ids.len() as u64);
         let store = |id| Store {
             id,
             address: String::new(),
@@ -72,7 +78,7 @@ impl State {
             max_ts: 0,
             memory_locks: MemoryLocks::default(),
         };
-        Self {
+        let mut state = Self {
             release: options.release,
             mvcc: Mvcc::default(),
             regions,
@@ -83,7 +89,13 @@ impl State {
             waits: Waits::default(),
             pd: vec![String::new(); options.pd_members.max(1)],
             pd_leader: Some(0),
-        }
+            batches: 0,
+            conflicts: 0,
+            room: BTreeMap::new(),
+            balance_leaders: options.balance_leaders,
+        };
+        options.split_at.iter().for_each(|key| state.split(key));
+        state
     }
 
     /// Returns the regions as PD reports them.
@@ -134,12 +146,28 @@ impl State {
         }
     }
 
-    /// Splits a region in the middle if it holds more than `most` keys.
-    pub(super) fn split_above(&mut self, most: usize, start: &[u8]) {
-        let region = self.regions.of(start);
+    /// Splits the region of `key` in the middle if it holds more than `most` keys after a write of `written` keys. Counting
+    /// them is slow, so a region may first grow by another eighth.
+    pub(super) fn split_above(&mut self, most: usize, key: &[u8], written: usize) {
+        let region = self.regions.of(key);
+        let room = self.room.entry(region.id).or_default();
+        if let Some(left) = room.checked_sub(written) {
+            *room = left;
+            return;
+        }
         let (count, middle) = self.mvcc.middle((&region.start, &region.end));
+        *room = most.checked_sub(count).map_or(0, |left| left.max(most / 8));
         if let Some(middle) = middle.filter(|_| count > most) {
-            self.regions.split(&middle);
+            self.split(&middle);
+        }
+    }
+
+    fn split(&mut self, key: &[u8]) {
+        self.regions.split(key);
+        if self.balance_leaders {
+            let peers = &self.regions.of(key).peers;
+            let store = peers[(self.regions.iter().count() - 1) % peers.len()].store;
+            self.lead(key, Some(store));
         }
     }
 }
@@ -147,6 +175,20 @@ impl State {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn growing_regions_are_split_in_time_and_led_in_turn() {
+        let mut state = State::new(&Options { stores: 3, balance_leaders: true, ..Options::default() });
+        for key in (0..=200).map(|number| format!("{number:03}")) {
+            state.mvcc.write(key.clone().into(), "".into(), 1, 2);
+            state.split_above(80, key.as_bytes(), 1);
+            assert!(
+                state.regions.iter().all(|region| state.mvcc.middle((&region.start, &region.end)).0 <= 90)
+            );
+        }
+        let leaders: Vec<_> = state.regions.iter().filter_map(|region| region.leader).collect();
+        assert_eq!(leaders, [1, 2, 3, 1, 2]);
+    }
 
     #[test]
     fn the_regions_of_a_dead_store_are_led_by_those_that_live() {

@@ -1,18 +1,20 @@
 //! A store's gRPC service, which applies faults to each call and routes it to its region.
 
+mod batches;
 mod replication;
 mod waits;
 
 use std::sync::Arc;
 
 use bytes::Bytes;
-use tonic::{Request, Response, Status};
+use tokio_util::sync::CancellationToken;
+use tonic::{Request, Response, Status, Streaming};
 
 use super::api_version::misfit;
 use super::call::Call;
 use super::convert;
 use super::fault::RegionFault;
-use super::journal::ResponseKind;
+use super::journal::{Place, ResponseKind};
 use super::region_error;
 use super::regions::Address;
 use super::shared::{Shared, Visit, lost};
@@ -28,6 +30,7 @@ use crate::proto::kvrpcpb::{
     ResolveLockRequest, ResolveLockResponse, ScanLockRequest, ScanLockResponse, ScanRequest, ScanResponse,
     TxnHeartBeatRequest, TxnHeartBeatResponse, UnsafeDestroyRangeRequest, UnsafeDestroyRangeResponse,
 };
+use crate::proto::tikvpb::BatchCommandsRequest;
 use crate::proto::tikvpb::tikv_server::Tikv;
 
 /// Boxed because it is large and most responses have none.
@@ -38,11 +41,20 @@ type RegionError = Box<errorpb::Error>;
 pub(super) struct StoreService {
     shared: Arc<Shared>,
     id: u64,
+    /// Set for the calls of a `BatchCommands` stream.
+    stream_ended: Option<CancellationToken>,
 }
 
 impl StoreService {
     pub(super) fn new(shared: Arc<Shared>, id: u64) -> Self {
-        Self { shared, id }
+        Self { shared, id, stream_ended: None }
+    }
+
+    /// Records a response in the journal, unless it can no longer reach the caller.
+    fn record_answer(&self, entry: Option<Place>, kind: ResponseKind) {
+        if !self.stream_ended.as_ref().is_some_and(CancellationToken::is_cancelled) {
+            self.shared.journal.answer(entry, kind);
+        }
     }
 
     async fn serve<R: StoreCall>(&self, request: Request<R>) -> Result<Response<R::Answer>, Status> {
@@ -53,7 +65,7 @@ impl StoreService {
         let entry = request.ends().and_then(|(transaction, role)| journal.enter(transaction, role));
         let visit = self.arrive(R::CALL, &keys).await?;
         if let Some(error) = self.injected(&visit, address, &keys) {
-            journal.answer(entry, ResponseKind::by(&error));
+            self.record_answer(entry, ResponseKind::by(&error));
             return Ok(Response::new(R::Answer::refused(*error)));
         }
         if request.context().is_some_and(|context| ![0, self.shared.cluster_id].contains(&context.cluster_id))
@@ -80,11 +92,15 @@ impl StoreService {
             None => Ok(request.apply(site)),
         })?;
         drop(replicating);
-        let grown = R::CALL == Call::KvCommit || R::CALL == Call::KvPrewrite;
-        self.shared.changed(keys.first().map_or(&[], |key| &key[..]), grown);
+        if matches!(R::CALL, Call::KvCommit | Call::KvPrewrite) {
+            self.shared.split_if_large(&keys);
+        }
+        if !replication::is_read(R::CALL) {
+            self.shared.changed();
+        }
         let answer = self.undetermined(&visit, address, &keys).map_or(done, Err);
         visit.leave().await?;
-        journal.answer(
+        self.record_answer(
             entry,
             match &answer {
                 Ok(answer) if R::tells_the_end(answer) => ResponseKind::TheEnd,
@@ -151,7 +167,7 @@ impl StoreService {
             return Err(lost());
         }
         self.destroy_what_is_led(&request)?;
-        self.shared.changed(&[], false);
+        self.shared.changed();
         visit.leave().await?;
         Ok(UnsafeDestroyRangeResponse::default())
     }
@@ -172,6 +188,15 @@ type Reply<T> = Result<Response<T>, Status>;
 
 #[tonic::async_trait]
 impl Tikv for StoreService {
+    type BatchCommandsStream = batches::Responses;
+
+    async fn batch_commands(
+        &self,
+        request: Request<Streaming<BatchCommandsRequest>>,
+    ) -> Reply<batches::Responses> {
+        Ok(Response::new(self.serve_stream(request.into_inner()).await))
+    }
+
     async fn kv_get(&self, request: Request<GetRequest>) -> Reply<GetResponse> {
         self.serve(request).await
     }

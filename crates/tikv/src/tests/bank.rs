@@ -164,6 +164,7 @@ fn hasty(seed: u64) -> Settings {
         commit_lock_wait: Duration::from_millis(10),
         one_phase: !seed.is_multiple_of(3),
         async_commit: seed % 8 >= 4,
+        batch_commands: (8..24).contains(&(seed % 32)),
         ..settings()
     }
 }
@@ -359,7 +360,7 @@ fn no_money_is_made_or_lost() {
 
 #[test]
 fn a_seed_reproduces_its_run() {
-    for seed in 1000..1003 {
+    for seed in 998..1001 {
         assert_eq!(run_alone(seed), run_alone(seed), "seed {seed}");
     }
 }

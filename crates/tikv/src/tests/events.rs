@@ -112,9 +112,10 @@ struct Case {
     when: When,
     /// Whether the call is lost instead of resumed.
     lost: bool,
+    batch_commands: bool,
 }
 
-fn cases(event: Event) -> Vec<Case> {
+fn cases(event: Event, batch_commands: bool) -> Vec<Case> {
     let one = [(Call::KvGet, "a"), (Call::KvPrewrite, "a")];
     let two = [one[0], one[1], (Call::KvPrewrite, "z"), (Call::KvCommit, "a"), (Call::KvCommit, "z")];
     let steps = one.map(|step| (step, true)).into_iter().chain(two.map(|step| (step, false)));
@@ -126,7 +127,7 @@ fn cases(event: Event) -> Vec<Case> {
         }
         for when in [When::Before, When::After] {
             for lost in [false, true] {
-                cases.push(Case { event, one_phase, call, key, when, lost });
+                cases.push(Case { event, one_phase, call, key, when, lost, batch_commands });
             }
         }
     }
@@ -158,7 +159,10 @@ async fn run(case: &Case) -> &'static str {
     let split_at = if case.one_phase { Vec::new() } else { vec![b("m")] };
     let options = Options { stores: 4, pd_members: 2, split_at, ..memory() };
     let cluster = Arc::new(TestCluster::start(options).await.unwrap());
-    let (client, lifeline) = cluster.mortal_client(patient(), 1).await.unwrap();
+    let (client, lifeline) = cluster
+        .mortal_client(Settings { batch_commands: case.batch_commands, ..patient() }, 1)
+        .await
+        .unwrap();
     let mut stop = cluster.stop(Filter::on(case.call).with_key(case.key).times(1), case.when);
     let transaction = tokio::spawn({
         let client = client.clone();
@@ -191,10 +195,10 @@ async fn run(case: &Case) -> &'static str {
     }
 }
 
-async fn run_all(events: &[Event]) {
+async fn run_all(events: &[Event], batch_commands: bool) {
     for &event in events {
         let mut counts = BTreeMap::<_, u64>::new();
-        for case in cases(event) {
+        for case in cases(event, batch_commands) {
             *counts.entry(run(&case).await).or_default() += 1;
         }
         println!("{event:?}: {counts:?}");
@@ -203,10 +207,15 @@ async fn run_all(events: &[Event]) {
 
 #[tokio::test(start_paused = true)]
 async fn answers_are_true_whatever_happens_to_stores_and_regions() {
-    run_all(&Event::ALL[..9]).await;
+    run_all(&Event::ALL[..9], false).await;
 }
 
 #[tokio::test(start_paused = true)]
 async fn answers_are_true_whatever_happens_to_pd_or_the_client() {
-    run_all(&Event::ALL[9..]).await;
+    run_all(&Event::ALL[9..], false).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn answers_on_shared_streams_are_true_whatever_happens_to_stores_or_the_client() {
+    run_all(&[&Event::ALL[..4], &[Event::Split, Event::ClientDies]].concat(), true).await;
 }

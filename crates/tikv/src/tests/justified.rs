@@ -54,7 +54,12 @@ fn check(cluster: &TestCluster, doubted: UnknownCommit, settings: &Settings) -> 
     let UnknownCommit { start, began, told } = doubted;
     let calls = cluster.ending_calls(start.into());
     let fail = |what: &str| Err(format!("{what}: {calls:?}, told {told:?}"));
-    if calls.iter().any(|call| was_heard(call, told, settings)) {
+    // A call on a stream cannot be cancelled, so it may be answered after the commit's deadline.
+    let listened_until = |call: &EndingCall| match call.role {
+        Role::Decides => told.min(began + settings.commit_deadline),
+        Role::Settles => told,
+    };
+    if calls.iter().any(|call| was_heard(call, listened_until(call), settings)) {
         return fail("the client was told how the transaction ended");
     }
     let Some(doubt) = calls.iter().rfind(|call| leaves_in_doubt(call, began + settings.commit_deadline))
@@ -73,9 +78,9 @@ fn check(cluster: &TestCluster, doubted: UnknownCommit, settings: &Settings) -> 
 
 /// Returns whether the client received the response. One sent at the call's timeout or the client's deadline
 /// may be too late.
-fn was_heard(call: &EndingCall, told: Instant, settings: &Settings) -> bool {
+fn was_heard(call: &EndingCall, until: Instant, settings: &Settings) -> bool {
     match call.answered {
-        Some((when, ResponseKind::TheEnd)) => when < told && when < call.came + settings.call_timeout,
+        Some((when, ResponseKind::TheEnd)) => when < until && when < call.came + settings.call_timeout,
         _ => false,
     }
 }

@@ -350,7 +350,9 @@ impl Committer {
             Ok(Some(commit)) => Outcome::Committed(commit),
             Ok(None) => self.stopped(stopped),
             Err(error) => Outcome::Unknown(match stopped {
-                Stopped::Conflict(conflict) | Stopped::Yielded(conflict, _) => format!("{error}; before that, {conflict}"),
+                Stopped::Conflict(conflict) | Stopped::Yielded(conflict, _) => {
+                    format!("{error}; before that, {conflict}")
+                }
                 Stopped::Refused(before) => format!("{error}; before that, {before}"),
             }),
         }

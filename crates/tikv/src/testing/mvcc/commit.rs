@@ -54,6 +54,7 @@ impl Mvcc {
             && let Some(write) = Write::of(&lock)
         {
             row.commit(commit, write);
+            self.commits += u64::from(lock.primary == key);
         }
         self.prune(key);
     }

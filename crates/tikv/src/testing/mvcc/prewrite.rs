@@ -219,6 +219,7 @@ impl Mvcc {
                 (Some(commit), Some(write)) => {
                     row.lock = None;
                     row.commit(commit, write);
+                    self.commits += u64::from(lock.primary == key);
                 }
                 _ => row.lock = Some(lock),
             }

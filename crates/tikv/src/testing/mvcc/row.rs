@@ -100,6 +100,8 @@ pub(crate) enum KeyOutcome {
 pub(super) struct Row {
     pub(super) lock: Option<Lock>,
     pub(super) writes: BTreeMap<u64, Write>,
+    /// No put or delete is newer. Reads thereby skip the records of a key that is often locked and seldom written.
+    last_change: u64,
 }
 
 impl Row {
@@ -131,7 +133,8 @@ impl Row {
 
     /// Returns the newest put at or before `at` that no delete hides, with its commit timestamp.
     pub(super) fn version(&self, at: u64) -> Option<(u64, &Write)> {
-        let (&commit, write) = self.writes.range(..=at).rev().find(|(_, write)| write.is_data())?;
+        let (&commit, write) =
+            self.writes.range(..=at.min(self.last_change)).rev().find(|(_, write)| write.is_data())?;
         (write.kind == WriteKind::Put).then_some((commit, write))
     }
 
@@ -143,6 +146,9 @@ impl Row {
     /// Records a commit. Another transaction's rollback at the same timestamp is preserved.
     pub(super) fn commit(&mut self, commit: u64, mut write: Write) {
         write.overlapped_rollback = self.rolled_back(commit);
+        if write.is_data() {
+            self.last_change = self.last_change.max(commit);
+        }
         self.writes.insert(commit, write);
     }
 

@@ -66,7 +66,11 @@ impl StoreCall for PrewriteRequest {
                 one_pc_commit_ts: done.one_phase_commit,
                 ..Default::default()
             },
-            Err(refusals) => failed(refusals.iter().map(key_error).collect()),
+            Err(refusals) => {
+                let errors: Vec<_> = refusals.iter().map(key_error).collect();
+                site.state.conflicts += u64::from(errors.iter().any(|error| error.conflict.is_some()));
+                failed(errors)
+            }
         }
     }
 }
@@ -127,7 +131,9 @@ fn mutation(sent: &Sent, check: Check, asserts: bool) -> Result<Mutation, Abort>
         Assertion::NotExist if asserts => Some(false),
         _ => None,
     };
-    Ok(Mutation { kind, key: sent.key.clone(), value: sent.value.clone(), must_exist, check })
+    // A stored slice would keep the whole receive buffer alive.
+    let (key, value) = (Bytes::copy_from_slice(&sent.key), Bytes::copy_from_slice(&sent.value));
+    Ok(Mutation { kind, key, value, must_exist, check })
 }
 
 impl StoreCall for CommitRequest {

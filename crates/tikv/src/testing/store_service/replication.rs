@@ -65,6 +65,6 @@ impl Drop for Replicating<'_> {
         if let Some(store) = self.shared.state().store(self.store) {
             store.memory_locks.remove(self.start);
         }
-        self.shared.changed(&[], false);
+        self.shared.changed();
     }
 }

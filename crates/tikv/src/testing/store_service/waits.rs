@@ -38,7 +38,7 @@ impl StoreService {
                 Some(key) => Err(region_error::key_not_in_region(key, &site.region).into()),
                 None => Ok(attempt(&request, site)),
             })?;
-        self.shared.changed(&[], false);
+        self.shared.changed();
         let answer = match attempted {
             Ok(LockAttempt::Done(answer)) => Ok(answer),
             Ok(LockAttempt::Busy(wait, busy)) => {
@@ -61,7 +61,7 @@ impl StoreService {
         if let Err(chain) = begun {
             return convert::deadlock_error(&wait, &chain);
         }
-        self.shared.changed(&[], false);
+        self.shared.changed();
         let _waiting = Waiting { shared: &self.shared, waiter: wait.waiter };
         if tokio::time::timeout(time, self.released(&wait)).await.is_err() {
             return busy;
@@ -105,6 +105,6 @@ struct Waiting<'a> {
 impl Drop for Waiting<'_> {
     fn drop(&mut self) {
         self.shared.state().waits.end(self.waiter);
-        self.shared.changed(&[], false);
+        self.shared.changed();
     }
 }
