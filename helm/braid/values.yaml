@@ -26,6 +26,10 @@ kv:
   keyspace: ""
   # -- Beginning of all keys, so that several installations can share a TiKV cluster
   prefix: ""
+  # -- Whether a new or restored store spreads its hot keys over several regions. Servers refuse an existing store that is not spread
+  spread: false
+  # -- Whether calls to a TiKV store share `BatchCommands` streams, which saves CPU time
+  batchCommands: false
   # -- Hours for which TiKV keeps old versions; `off` if another program collects them
   retention: 24
   tls:

@@ -161,6 +161,11 @@ class Rendered(unittest.TestCase):
         blocks = [peer["ipBlock"]["cidr"] for rule in rules if rule["ports"] == [{"port": 80}] for peer in rule["to"]]
         self.assertEqual(blocks, ["169.254.170.23/32", "fd00:ec2::23/128"])
 
+    def test_switches_of_tikv_are_in_its_url_only_when_on(self):
+        for values, end in ("", ""), ("kv.spread=true", "&spread=on"), ("kv.batchCommands=true", "&batch-commands=on"):
+            url = Release("external-tikv", values).of("ConfigMap")["settings"]["data"]["BRAID_KV"]
+            self.assertEqual(url.partition("?")[2], f"keyspace=lake&prefix=one{end}")
+
     def test_gateways_get_the_retention_of_the_nodes(self):
         release = Release("external-tikv")
         settings = release.of("ConfigMap")["settings"]

@@ -2,6 +2,7 @@
 
 Variables:
     FIRST_SEED, SEEDS  the seeds to run. Odd ones use the embedded store, and even ones two nodes over the TiKV mock.
+    KV_OPTIONS         settings of the TiKV URL. Without it, seeds 4, 10, 16… use spread=on&batch-commands=on.
     STEPS              the steps of each seed
     WITHOUT            families or single steps to leave out, separated by spaces
     VERBOSE            1 prints each step when it has ended
@@ -77,6 +78,8 @@ def main():
             traceback.print_exc()
             failed.append(seed)
             command = f"FIRST_SEED={seed} SEEDS=1 STEPS={steps} WITHOUT='{without}' make test-model"
+            if options := os.environ.get("KV_OPTIONS"):
+                command = f"KV_OPTIONS='{options}' {command}"
             print(f"Seed {seed} failed in the last step above. To repeat it: {command}", flush=True)
         else:
             print(f"Seed {seed} passed {steps} steps in {cpu_seconds() - before:.0f} CPU seconds: {totals}", flush=True)

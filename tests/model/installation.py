@@ -46,7 +46,10 @@ class Installation:
 
     def __init__(self, cluster, clock, name, tikv):
         self.cluster, self.clock, self.name = cluster, clock, name
-        self.store = ["--kv", f"{tikv}?prefix={name}"] if tikv else ["--data", str(cluster.folder / name)]
+        if tikv:
+            self.store = ["--kv", f"{tikv}{'&' if '?' in tikv else '?'}prefix={name}"]
+        else:
+            self.store = ["--data", str(cluster.folder / name)]
         self.variables = Clock.SERVER | {"BRAID_AUDIT_RETENTION": "30d"}
         self.key = None
         self.nodes = []

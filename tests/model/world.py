@@ -44,6 +44,8 @@ class World:
         if self.node_count > 1:
             cluster.tikv("--stores", "1", prefix=Clock.TIKV)
         self._tikv = cluster.variables.pop("BRAID_KV", None)
+        if seed % 6 == 4 and "?" not in self._tikv:
+            self._tikv += "?spread=on&batch-commands=on"
         self.live = self.new_installation("original")
 
     def __enter__(self):

@@ -4,6 +4,7 @@
 //! The first process to open a store writes the record; all others check it. Its key is `v`; its value is
 //! `record format (1) | data format (4, big endian) | home (UTF-8)`.
 
+mod layout;
 mod restore;
 
 use braid_boxed::boxed;
@@ -11,6 +12,7 @@ use braid_kv::{Kv, KvError, Mode, Outcome, Snapshot, Transaction};
 use braid_types::{Code, Error};
 use bytes::{BufMut, Bytes, BytesMut};
 
+pub use self::layout::{check_layout, create_spread};
 pub use self::restore::{Restore, StoreContents, needs_other_key};
 
 /// The home of a store begins with this while it is being restored.
@@ -64,6 +66,17 @@ pub enum InstallationError {
         home: String,
         /// A description of the restore.
         restore: String,
+    },
+    /// The store has another layout than the one that was asked for.
+    #[error(
+        "{home} already holds an installation {} spread keys: remove 'spread' from the TiKV URL, or restore a backup into a new store",
+        if *is_spread { "with" } else { "without" }
+    )]
+    OtherLayout {
+        /// The store.
+        home: String,
+        /// Whether it is spread.
+        is_spread: bool,
     },
     /// The record is malformed.
     #[error("the record of the installation in {home} cannot be read")]

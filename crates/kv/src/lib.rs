@@ -26,5 +26,5 @@ pub use key::KeyRange;
 pub use memory::{Memory, MemorySettings};
 pub use pins::{Pin, Pins};
 pub use port::{Conflict, ConflictReason, Kv, Mode, Outcome, ScanOptions, Snapshot, Timestamp, Transaction};
-pub use spread::{Layout, open_spread, store_layout};
+pub use spread::{Layout, insert_layout, is_spread, open_spread, store_layout};
 pub use writes::Limits;

@@ -35,8 +35,20 @@ pub async fn open_spread(inner: Arc<dyn Kv>) -> Result<Arc<dyn Kv>, KvError> {
 /// [`KvError::Cluster`] if its tables have rows in another layout.
 #[boxed]
 pub async fn store_layout(kv: &dyn Kv, layout: &Layout) -> Result<(), KvError> {
-    let (mut txn, row) = (kv.begin(Mode::Optimistic).await?, layout.encode());
-    let found = txn.get(layout::KEY).await?;
+    let mut txn = kv.begin(Mode::Optimistic).await?;
+    insert_layout(&mut *txn, layout).await?;
+    match txn.commit().await {
+        Outcome::Committed(_) => Ok(()),
+        Outcome::Refused(error) => Err(error),
+        Outcome::Conflict(conflict) => Err(KvError::Cluster { cause: conflict.to_string() }),
+        Outcome::Unknown(cause) => Err(KvError::Unavailable { cause }),
+    }
+}
+
+/// Like [`store_layout`], as a part of a transaction.
+#[boxed]
+pub async fn insert_layout(txn: &mut dyn Transaction, layout: &Layout) -> Result<(), KvError> {
+    let (found, row) = (txn.get(layout::KEY).await?, layout.encode());
     if found.as_ref() == Some(&row) {
         return Ok(());
     }
@@ -46,12 +58,13 @@ pub async fn store_layout(kv: &dyn Kv, layout: &Layout) -> Result<(), KvError> {
         }
     }
     txn.insert(Bytes::from_static(layout::KEY), row);
-    match txn.commit().await {
-        Outcome::Committed(_) => Ok(()),
-        Outcome::Refused(error) => Err(error),
-        Outcome::Conflict(conflict) => Err(KvError::Cluster { cause: conflict.to_string() }),
-        Outcome::Unknown(cause) => Err(KvError::Unavailable { cause }),
-    }
+    Ok(())
+}
+
+/// Returns whether a store has a layout.
+#[boxed]
+pub async fn is_spread(snapshot: &dyn Snapshot) -> Result<bool, KvError> {
+    Ok(snapshot.get(layout::KEY).await?.is_some())
 }
 
 struct Spread<T> {

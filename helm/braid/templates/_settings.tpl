@@ -6,6 +6,8 @@
 {{- $query := list }}
 {{- with .keyspace }}{{ $query = append $query (printf "keyspace=%s" .) }}{{ end }}
 {{- with .prefix }}{{ $query = append $query (printf "prefix=%s" .) }}{{ end }}
+{{- if .spread }}{{ $query = append $query "spread=on" }}{{ end }}
+{{- if .batchCommands }}{{ $query = append $query "batch-commands=on" }}{{ end }}
 {{- if .tls.secretName }}
 {{- $query = append $query "ca=/etc/braid/kv/ca.crt" }}
 {{- if .tls.clientCertificate }}{{ $query = concat $query (list "cert=/etc/braid/kv/tls.crt" "key=/etc/braid/kv/tls.key") }}{{ end }}

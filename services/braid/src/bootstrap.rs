@@ -1,5 +1,8 @@
 //! The parts that every server process opens first: data folder, master key, key-value store.
 
+#[cfg(test)]
+mod tests;
+
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,6 +14,7 @@ use braid_auth::{Keys, MasterKey};
 use braid_kv::{Embedded, EmbeddedSettings, Kv};
 use braid_kv_tikv::{Tikv, TikvSettings, TikvUri};
 use braid_memory_budget::{CacheKind, budget};
+use braid_metadata::spread_layout;
 use braid_objects::LocalStore;
 use braid_types::{Clock, Random, SystemClock, SystemRandom};
 use tokio_util::sync::CancellationToken;
@@ -82,15 +86,34 @@ impl Bootstrap {
 
     /// Opens the key-value store and checks its installation record.
     pub(crate) async fn open_kv(&self) -> Result<OpenKv, InstallationError> {
-        let opened = self.connect_kv().await?;
-        installation::claim(&*opened.kv, &opened.home).await?;
-        Ok(opened)
+        let raw = self.connect_raw_kv().await?;
+        if self.wants_spread() == Some(true) {
+            installation::create_spread(&*raw.kv, &raw.home, &spread_layout()).await?;
+        }
+        // Until the record exists, another process may still choose the layout.
+        installation::claim(&*raw.kv, &raw.home).await?;
+        self.apply_layout(&raw).await
     }
 
-    /// Opens the key-value store without checking its contents.
+    /// Opens the key-value store, which need not have an installation.
     pub(crate) async fn connect_kv(&self) -> Result<OpenKv, InstallationError> {
-        let OpenKv { kv, home } = self.connect_raw_kv().await?;
-        Ok(OpenKv { kv: braid_kv::open_spread(kv).await?, home })
+        self.apply_layout(&self.connect_raw_kv().await?).await
+    }
+
+    /// Returns whether the store must be spread; `None` accepts either layout.
+    pub(crate) fn wants_spread(&self) -> Option<bool> {
+        match &self.kv {
+            KvPlace::File(_) => None,
+            KvPlace::Cluster(uri) => uri.spread(),
+        }
+    }
+
+    /// Returns the store in its stored layout. Fails if its URL asks for the other one.
+    pub(crate) async fn apply_layout(&self, raw: &OpenKv) -> Result<OpenKv, InstallationError> {
+        if let Some(wants_spread) = self.wants_spread() {
+            installation::check_layout(&*raw.kv.snapshot().await?, &raw.home, wants_spread).await?;
+        }
+        Ok(OpenKv { kv: braid_kv::open_spread(Arc::clone(&raw.kv)).await?, home: raw.home.clone() })
     }
 
     /// Opens the key-value store without applying its layout, so that all copies of spread rows are visible.

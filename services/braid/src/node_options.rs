@@ -10,7 +10,7 @@ use crate::options::{ClusterOptions, MasterKeyOptions, S3Options, WebhookOptions
 /// The stores that all nodes of a cluster use.
 #[derive(Debug, Args)]
 pub(crate) struct NodeOptions {
-    /// TiKV cluster: tikv://PD:PORT,PD:PORT…?keyspace=NAME&prefix=NAME&async-commit=on|off&ca=FILE&cert=FILE&key=FILE&server-name=NAME. The
+    /// TiKV cluster: tikv://PD:PORT,PD:PORT…?keyspace=NAME&prefix=NAME&async-commit=on|off&batch-commands=on|off&spread=on|off&ca=FILE&cert=FILE&key=FILE&server-name=NAME. The
     /// port (2379) and everything after the question mark are optional
     #[arg(long, value_name = "URI", env = "BRAID_KV")]
     kv: TikvUri,

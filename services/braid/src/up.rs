@@ -36,7 +36,7 @@ pub struct Up {
     data: PathBuf,
 
     /// Keep refs and uncommitted changes in this TiKV cluster instead of the data folder:
-    /// tikv://PD:PORT,PD:PORT…?keyspace=NAME&prefix=NAME&async-commit=on|off&ca=FILE&cert=FILE&key=FILE&server-name=NAME. The
+    /// tikv://PD:PORT,PD:PORT…?keyspace=NAME&prefix=NAME&async-commit=on|off&batch-commands=on|off&spread=on|off&ca=FILE&cert=FILE&key=FILE&server-name=NAME. The
     /// port (2379) and everything after the question mark are optional
     #[arg(long, value_name = "URI", env = "BRAID_KV")]
     kv: Option<TikvUri>,

@@ -81,6 +81,13 @@ async fn a_restore_has_every_record_and_only_one_installation_deletes() {
     assert!(rows(&*copy.snapshot().await.unwrap()).await.len() >= backed_up.len() + 14);
     assert_eq!(rows(&*braid_kv::open_spread(copy).await.unwrap().snapshot().await.unwrap()).await, backed_up);
 
+    let place = TestPlace::started(braid_tikv::testing::Options::default()).await;
+    let both = ["backup", "restore", location, "--spread", "--kv", &format!("{}?spread=off", place.uri())];
+    run(&[&both[..], &shared].concat(), &ground.environment()).refused(1, &["contradicts spread=off"]);
+    restore(["--kv", &format!("{}?spread=on", place.uri())]).ok();
+    let copy = place.open(TikvSettings::default(), Arc::new(SystemClock)).await;
+    assert_eq!(braid_kv::is_spread(&*copy.snapshot().await.unwrap()).await, Ok(true));
+
     let data = tempfile::tempdir().unwrap();
     restore(["--data", data.path().to_str().unwrap()]).ok();
     let options = [&shared[..], &["--storage", "s3://braid.local/lake"]].concat();

@@ -60,6 +60,7 @@ impl TikvSettings {
             limits,
             one_phase_in_real_time,
             async_commit: uri.async_commit(),
+            batch_commands: uri.batch_commands(),
             retention: self.retention.map(|retention| retention.max(self.max_snapshot_age * 2)),
             snapshot_age: self.max_snapshot_age,
             ..braid_tikv::Settings::default()

@@ -78,6 +78,13 @@ impl TestPlace {
         Self { uri, server: Some(Arc::new(server)) }
     }
 
+    /// Creates a place in a new protocol server, whose stores use `BatchCommands`.
+    #[cfg(test)]
+    pub(super) async fn batching() -> Self {
+        let place = Self::started(Options::default()).await;
+        Self { uri: format!("{}?batch-commands=on", place.uri).parse().unwrap(), ..place }
+    }
+
     fn real(hosts: &str) -> Self {
         let uri: TikvUri = format!("tikv://{hosts}").parse().expect("the variable names a cluster");
         Self { uri: apart(&uri), server: None }

@@ -16,23 +16,44 @@ fn clock() -> Arc<ManualClock> {
     Arc::new(ManualClock::at(Time::default()))
 }
 
+async fn subject_in(place: TestPlace) -> Subject {
+    let clock = clock();
+    let store = place.open(settings(), clock.clone()).await;
+    // TiKV's records of rollbacks and locks conflict as writes do.
+    let subject = Subject::new(Arc::new(store)).with_limits(settings().limits).that_leaves_marks();
+    subject.with_clock(move |by| {
+        // The server lives as long as the subject.
+        let _ = &place;
+        clock.advance(by);
+    })
+}
+
 mod conformance {
     use super::*;
 
     async fn subject() -> Subject {
-        let clock = clock();
-        let place = TestPlace::new().await;
-        let store = place.open(settings(), clock.clone()).await;
-        // TiKV's records of rollbacks and locks conflict as writes do.
-        let subject = Subject::new(Arc::new(store)).with_limits(settings().limits).that_leaves_marks();
-        subject.with_clock(move |by| {
-            // The server lives as long as the subject.
-            let _ = &place;
-            clock.advance(by);
-        })
+        subject_in(TestPlace::new().await).await
     }
 
     braid_kv::conformance_tests!(subject);
+}
+
+mod batched_conformance {
+    use super::*;
+
+    async fn subject() -> Subject {
+        subject_in(TestPlace::batching().await).await
+    }
+
+    braid_kv::conformance_tests!(subject);
+
+    #[tokio::test]
+    async fn the_uri_turns_streams_on() {
+        let place = TestPlace::batching().await;
+        let store = place.open(settings(), clock()).await;
+        assert_eq!(store.snapshot().await.unwrap().get(b"a").await, Ok(None));
+        assert_ne!(place.server().unwrap().totals().batches, 0);
+    }
 }
 
 #[tokio::test]

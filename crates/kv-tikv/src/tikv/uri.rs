@@ -16,7 +16,8 @@ const NAME_BYTES: usize = 64;
 /// tikv://HOST[:PORT][,HOST[:PORT]]…[?NAME=VALUE[&NAME=VALUE]…]
 /// ```
 ///
-/// The hosts are PD servers. The settings are `keyspace`; `prefix`, a name with which all keys begin; `async-commit`, `on` or `off`; and for
+/// The hosts are PD servers. The settings are `keyspace`; `prefix`, a name with which all keys begin; the switches
+/// `async-commit`, `batch-commands` and `spread`, each `on` or `off`; and for
 /// TLS `ca` (a PEM file of certificate authorities), `cert` and `key` (this process's certificate and key,
 /// PEM) and `server-name` (the name in the cluster's certificates, if it differs from the host). Values are
 /// taken literally, up to the next `&`.
@@ -26,6 +27,8 @@ pub struct TikvUri {
     keyspace: Option<String>,
     prefix: Option<String>,
     async_commit: Option<bool>,
+    batch_commands: Option<bool>,
+    spread: Option<bool>,
     tls: Option<TikvTls>,
 }
 
@@ -73,7 +76,7 @@ pub enum InvalidTikvUri {
     },
     /// There is no such setting.
     #[error(
-        "unknown cluster setting '{name}': expected keyspace, prefix, async-commit, ca, cert, key or server-name"
+        "unknown cluster setting '{name}': expected keyspace, prefix, async-commit, batch-commands, spread, ca, cert, key or server-name"
     )]
     UnknownSetting {
         /// Its name.
@@ -138,6 +141,17 @@ impl TikvUri {
         self.async_commit.unwrap_or(true)
     }
 
+    /// Returns whether the calls to a store share `BatchCommands` streams.
+    pub fn batch_commands(&self) -> bool {
+        self.batch_commands.unwrap_or(false)
+    }
+
+    /// Returns whether the store must have its hot keys spread; `None` accepts either layout. The layout is
+    /// [applied](braid_kv::open_spread) on top of this backend.
+    pub fn spread(&self) -> Option<bool> {
+        self.spread
+    }
+
     /// Returns the same URI with another prefix.
     #[cfg(any(test, feature = "testing"))]
     #[must_use]
@@ -162,15 +176,29 @@ impl FromStr for TikvUri {
         let endpoints = hosts.split(',').map(|host| endpoint(text, host)).collect::<Result<_, _>>()?;
         let settings = query.map_or(Ok(Query::default()), Query::parse)?;
         let (keyspace, prefix) = (settings.keyspace.clone(), settings.prefix.clone());
-        Ok(Self { endpoints, keyspace, prefix, async_commit: settings.async_commit()?, tls: settings.tls()? })
+        Ok(Self {
+            endpoints,
+            keyspace,
+            prefix,
+            async_commit: switch("async-commit", settings.async_commit.as_deref())?,
+            batch_commands: switch("batch-commands", settings.batch_commands.as_deref())?,
+            spread: switch("spread", settings.spread.as_deref())?,
+            tls: settings.tls()?,
+        })
     }
 }
 
 impl fmt::Display for TikvUri {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "tikv://{}", self.endpoints.join(","))?;
-        let settings = [("keyspace", &self.keyspace), ("prefix", &self.prefix)];
-        let given = settings.iter().filter_map(|(name, value)| Some((name, value.as_ref()?)));
+        let word = |switch: Option<bool>| switch.map(|is_on| if is_on { "on" } else { "off" });
+        let settings = [
+            ("keyspace", self.keyspace()),
+            ("prefix", self.prefix()),
+            ("batch-commands", word(self.batch_commands)),
+            ("spread", word(self.spread)),
+        ];
+        let given = settings.into_iter().filter_map(|(name, value)| Some((name, value?)));
         for (index, (name, value)) in given.enumerate() {
             write!(f, "{}{name}={value}", if index == 0 { '?' } else { '&' })?;
         }
@@ -213,6 +241,8 @@ struct Query {
     keyspace: Option<String>,
     prefix: Option<String>,
     async_commit: Option<String>,
+    batch_commands: Option<String>,
+    spread: Option<String>,
     ca: Option<String>,
     cert: Option<String>,
     key: Option<String>,
@@ -245,21 +275,14 @@ impl Query {
             "keyspace" => &mut self.keyspace,
             "prefix" => &mut self.prefix,
             "async-commit" => &mut self.async_commit,
+            "batch-commands" => &mut self.batch_commands,
+            "spread" => &mut self.spread,
             "ca" => &mut self.ca,
             "cert" => &mut self.cert,
             "key" => &mut self.key,
             "server-name" => &mut self.server_name,
             _ => return Err(InvalidTikvUri::UnknownSetting { name: name.to_owned() }),
         })
-    }
-
-    fn async_commit(&self) -> Result<Option<bool>, InvalidTikvUri> {
-        match self.async_commit.as_deref() {
-            None => Ok(None),
-            Some("on") => Ok(Some(true)),
-            Some("off") => Ok(Some(false)),
-            Some(value) => Err(InvalidTikvUri::Switch { name: "async-commit", value: value.to_owned() }),
-        }
     }
 
     fn tls(self) -> Result<Option<TikvTls>, InvalidTikvUri> {
@@ -279,6 +302,15 @@ impl Query {
             (None, None, Some(_)) => lacks("server-name", "ca"),
             (None, None, None) => Ok(None),
         }
+    }
+}
+
+fn switch(name: &'static str, value: Option<&str>) -> Result<Option<bool>, InvalidTikvUri> {
+    match value {
+        None => Ok(None),
+        Some("on") => Ok(Some(true)),
+        Some("off") => Ok(Some(false)),
+        Some(value) => Err(InvalidTikvUri::Switch { name, value: value.to_owned() }),
     }
 }
 
@@ -331,6 +363,19 @@ mod tests {
     }
 
     #[test]
+    fn batching_and_spreading_must_be_asked_for() {
+        for (query, expected) in [
+            ("", (false, None)),
+            ("?batch-commands=on&spread=off", (true, Some(false))),
+            ("?batch-commands=off&spread=on", (false, Some(true))),
+        ] {
+            let uri = parse(&format!("tikv://pd{query}")).unwrap();
+            assert_eq!((uri.batch_commands(), uri.spread()), expected);
+            assert_eq!(parse(&uri.to_string()), Ok(uri));
+        }
+    }
+
+    #[test]
     fn each_mistake_is_named() {
         for (text, said) in [
             ("pd:2379", "'pd:2379' does not start with 'tikv://'"),
@@ -352,6 +397,7 @@ mod tests {
             ("tikv://pd?ca=", "the setting 'ca' has no value"),
             ("tikv://pd?ca=a&ca=b", "the setting 'ca' is given twice"),
             ("tikv://pd?async-commit=1", "the setting 'async-commit' is '1': expected on or off"),
+            ("tikv://pd?spread=8", "the setting 'spread' is '8': expected on or off"),
             ("tikv://pd?keyspace=a.b", "'a.b' is not a valid keyspace name"),
             ("tikv://pd?prefix=a/b", "'a/b' is not a prefix"),
             ("tikv://pd?ca=a&cert=c", "the setting 'cert' requires the setting 'key'"),

@@ -6,7 +6,6 @@ use anyhow::Context;
 use braid_audit::Target;
 use braid_auth::installation;
 use braid_boxed::boxed;
-use braid_kv::open_spread;
 use braid_metadata::Metadata;
 use braid_types::RepositoryName;
 
@@ -24,7 +23,7 @@ impl Restore {
         source: &mut Source,
         name: &RepositoryName,
     ) -> anyhow::Result<()> {
-        let kv = open_spread(Arc::clone(&raw.kv)).await?;
+        let kv = bootstrap.apply_layout(raw).await?.kv;
         installation::check(&*kv.snapshot().await?, &raw.home)
             .await
             .context("--repository needs an existing installation")?;

@@ -104,6 +104,9 @@ impl Restore {
         raw: &OpenKv,
         source: &mut Source,
     ) -> anyhow::Result<()> {
+        if self.spread && bootstrap.wants_spread() == Some(false) {
+            bail!("--spread contradicts spread=off in the TiKV URL: remove one of them");
+        }
         let place = bootstrap.kv_place();
         let contents = self.refuse_used_store(&*raw.kv, &place).await?;
         let restore = begin(bootstrap, &*raw.kv, source).await?;
@@ -115,7 +118,7 @@ impl Restore {
             }
         }
         restore.clear(&*raw.kv).await?;
-        if self.spread {
+        if bootstrap.wants_spread().unwrap_or(self.spread) {
             store_layout(&*raw.kv, &spread_layout()).await?;
         }
         let kv = open_spread(Arc::clone(&raw.kv)).await?;
