@@ -28,6 +28,7 @@ use crate::hints::Hints;
 use crate::namespace_lease::NamespaceLeases;
 use crate::observer::Observer;
 use crate::part_workers::PartWorkers;
+use crate::read_lease::ReadLeases;
 use crate::record::lease::Holder;
 use crate::record::{OpenLayer, RepositoryRecord};
 use crate::request_results::RequestResults;
@@ -143,6 +144,9 @@ pub struct Settings {
     /// Time for which a process acknowledges writes after it found no take-over. It must be the same in an installation
     /// and in those restored from it.
     pub owner_lease: Duration,
+    /// Time for which readers of a remote store rely on a repository's row and on a commit not having expired. Deletion and expiry
+    /// wait for as long, so it must be the same in all processes of an installation. Zero turns both off.
+    pub read_lease: Duration,
     /// Overrides the tree format, for tests with small ranges. `None` uses that of the repository's format
     /// version.
     pub tree_format: Option<TreeFormat>,
@@ -204,6 +208,7 @@ impl Default for Settings {
             backup_place: None,
             owner_location: None,
             owner_lease: Duration::from_secs(5),
+            read_lease: Duration::ZERO,
             tree_format: None,
             compute_threads: std::thread::available_parallelism().map_or(1, usize::from),
         }
@@ -236,6 +241,7 @@ pub struct Context {
     pub(crate) namespace_leases: NamespaceLeases,
     /// Whether the store is known to have data format 4, so that no earlier release uses it.
     pub(crate) has_newest_format: Arc<AtomicBool>,
+    pub(crate) read_leases: ReadLeases,
     hints: Hints,
     holder: Holder,
     pool: Pool,
@@ -281,6 +287,11 @@ impl Context {
                 Arc::clone(&parts.clock),
                 settings.owner_lease,
             ),
+            read_leases: ReadLeases::new(if parts.kv.is_remote() {
+                settings.read_lease
+            } else {
+                Duration::ZERO
+            }),
             holder: Holder::random(&*parts.random),
             has_newest_format: Arc::default(),
             hints: Hints::new(settings.fold_layers),
@@ -318,6 +329,14 @@ impl Context {
     /// Returns the latest snapshot of the store.
     pub(crate) async fn snapshot(&self) -> Result<Arc<dyn Snapshot>> {
         Ok(self.results.snapshot(self.parts.kv.snapshot().await?))
+    }
+
+    /// Returns the `pinned` snapshot, or else the latest.
+    pub(crate) async fn or_newest(&self, pinned: Option<Arc<dyn Snapshot>>) -> Result<Arc<dyn Snapshot>> {
+        match pinned {
+            Some(pinned) => Ok(pinned),
+            None => self.snapshot().await,
+        }
     }
 
     /// Returns a snapshot that includes everything up to `timestamp`, the read or commit timestamp of a

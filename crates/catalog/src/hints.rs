@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use braid_kv::KeyRange;
 use braid_memory_cache::{Cache, CacheBuilder};
-use braid_types::{BranchName, RefExpression, RepositoryId, RepositoryName, Time, View};
+use braid_types::{BranchName, RepositoryId, RepositoryName, Time};
 use bytes::Bytes;
 
 use crate::branch_address::BranchAddress;
@@ -86,6 +86,16 @@ impl Hints {
         if self.repository(&repository.name).is_none_or(|known| *known != *repository) {
             self.repositories.insert(repository.name.clone(), Arc::new(repository.clone()));
         }
+        self.note_branch(repository, branch, record)
+    }
+
+    /// Caches only the branch.
+    pub(crate) fn note_branch(
+        &self,
+        repository: &RepositoryRecord,
+        branch: &BranchName,
+        record: &BranchRecord,
+    ) -> Arc<Hint> {
         self.note_layers(repository, branch, record);
         let hint = Hint { repository: repository.id, open: record.open, stack: Stack::staged(record) };
         if let Some(known) = self.of(&repository.name, branch).filter(|known| **known == hint) {
@@ -120,32 +130,6 @@ impl Hints {
                 Urgency::Eventually,
             );
         }
-    }
-
-    /// Returns the keys of the repository and the branch that `reference` names, if that is cached.
-    pub(crate) fn branch_keys(
-        &self,
-        repository: &RepositoryName,
-        reference: &RefExpression,
-    ) -> Option<[Bytes; 2]> {
-        let branch = BranchName::new(reference.base()).ok()?;
-        Some(self.of(repository, &branch)?.branch_keys(repository, &branch))
-    }
-
-    /// Returns the keys needed to read `path` at `reference`, if that names a cached branch.
-    pub(crate) fn reads(
-        &self,
-        repository: &RepositoryName,
-        reference: &RefExpression,
-        path: &str,
-    ) -> Option<Vec<Bytes>> {
-        let branch = BranchName::new(reference.base()).ok()?;
-        let hint = self.of(repository, &branch)?;
-        let mut keys = hint.branch_keys(repository, &branch).to_vec();
-        if reference.view() != View::Committed && reference.modifiers().is_empty() {
-            keys.extend(hint.staged_keys(path.as_bytes()));
-        }
-        Some(keys)
     }
 }
 

@@ -65,19 +65,42 @@ pub(crate) struct PageStart {
     unpinned: bool,
 }
 
-impl PageStart {
-    /// Opens the snapshot that a page is read from. `scope` identifies the list, so that a token of another
-    /// list is not accepted.
-    pub(crate) async fn open(context: &Context, request: &PageRequest, scope: &[&str]) -> Result<Self> {
+/// What a request says about the start of its page.
+pub(crate) struct PagePosition {
+    /// The snapshot of the earlier pages, if there are any.
+    pub(crate) pinned: Option<Arc<dyn Snapshot>>,
+    /// The last key of the previous page.
+    pub(crate) after: Option<Vec<u8>>,
+    scope: [u8; 8],
+    unpinned: bool,
+}
+
+impl PagePosition {
+    /// Reads a request's token. `scope` identifies the list, so that a token of another list is not accepted.
+    pub(crate) async fn of(context: &Context, request: &PageRequest, scope: &[&str]) -> Result<Self> {
         // In a restored installation, the timestamp in a token of the original would name another state.
         let salted = u64::from_be_bytes(hash_scope(scope)) ^ context.role_lease.token_salt().await?;
         let (scope, unpinned) = (salted.to_be_bytes(), request.unpinned);
         if request.token.is_empty() {
-            return Ok(Self { snapshot: context.snapshot().await?, after: None, scope, unpinned });
+            return Ok(Self { pinned: None, after: None, scope, unpinned });
         }
         let (timestamp, after) = parse(&request.token, scope)?;
-        let snapshot = context.parts.kv.snapshot_at(timestamp).await?;
-        Ok(Self { snapshot, after: Some(after), scope, unpinned })
+        let pinned = Some(context.parts.kv.snapshot_at(timestamp).await?);
+        Ok(Self { pinned, after: Some(after), scope, unpinned })
+    }
+
+    /// Returns the start of the page, which is read from `snapshot`.
+    pub(crate) fn start_in(self, snapshot: Arc<dyn Snapshot>) -> PageStart {
+        PageStart { snapshot, after: self.after, scope: self.scope, unpinned: self.unpinned }
+    }
+}
+
+impl PageStart {
+    /// Opens the snapshot that a page is read from. `scope` is that of [`PagePosition::of`].
+    pub(crate) async fn open(context: &Context, request: &PageRequest, scope: &[&str]) -> Result<Self> {
+        let mut position = PagePosition::of(context, request, scope).await?;
+        let snapshot = context.or_newest(position.pinned.take()).await?;
+        Ok(position.start_in(snapshot))
     }
 
     /// Returns the part of `all` that the page is read from. A first page starts after the key `name`, if a

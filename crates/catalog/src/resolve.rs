@@ -23,7 +23,7 @@ pub struct Resolved {
     /// The branch, if the expression is a branch without `~` and `^`.
     pub(crate) branch: Option<(BranchName, BranchRecord)>,
     /// Whether the base is a commit that was prepared for checks.
-    is_prepared: bool,
+    pub(crate) is_prepared: bool,
 }
 
 impl Resolved {
@@ -89,12 +89,15 @@ pub(crate) async fn resolve(
     Ok(Resolved { commit, kind, view: expression.view(), branch, is_prepared })
 }
 
+/// Returns the id that the base of an expression spells out in full.
+pub(crate) fn full_commit_id(base: &str) -> Option<CommitId> {
+    if base.len() == 2 * size_of::<CommitId>() { base.parse().ok() } else { None }
+}
+
 type Base = (RefKind, CommitId, Option<(BranchName, BranchRecord)>);
 
 async fn resolve_base(reads: &dyn Reads, repository: &RepositoryRecord, base: &str) -> Result<Option<Base>> {
-    if base.len() == 2 * size_of::<CommitId>()
-        && let Ok(id) = base.parse::<CommitId>()
-    {
+    if let Some(id) = full_commit_id(base) {
         if reads.get(&record::commit::key(&repository.id, &id)).await?.is_some() {
             return Ok(Some((RefKind::Commit, id, None)));
         }

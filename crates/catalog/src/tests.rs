@@ -41,6 +41,7 @@ mod packs;
 mod parts;
 mod pulls;
 mod queue;
+mod read_leases;
 mod references;
 mod refs_dump;
 mod relocations;

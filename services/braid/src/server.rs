@@ -295,6 +295,9 @@ pub(crate) fn watch(parts: &Parts) {
     }
 }
 
+/// Processes of different releases wait out each other's leases, so this must not change.
+const READ_LEASE: Duration = Duration::from_millis(500);
+
 pub(crate) fn settings(config: &ServerConfig) -> Settings {
     let mut defaults = braid_metadata::CatalogSettings::default();
     if std::env::var_os("BRAID_TEST_TINY_TREES").is_some_and(|value| value == "1") {
@@ -324,6 +327,7 @@ pub(crate) fn settings(config: &ServerConfig) -> Settings {
         catalog: braid_metadata::CatalogSettings {
             table_grace: config.operation.table_grace.unwrap_or(defaults.table_grace),
             owner_lease: config.operation.owner_lease.unwrap_or(defaults.owner_lease),
+            read_lease: READ_LEASE,
             fence_delay: config.mvcc_retention.unwrap_or(defaults.fence_delay),
             ..defaults
         },

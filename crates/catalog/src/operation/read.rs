@@ -6,6 +6,7 @@ mod digest;
 pub(crate) mod du;
 pub(crate) mod files;
 pub(crate) mod list_objects;
+mod open;
 pub(crate) mod search;
 pub(crate) mod staged_diff;
 pub(crate) mod stat;

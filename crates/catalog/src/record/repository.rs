@@ -53,6 +53,8 @@ pub struct RepositoryRecord {
     pub is_deleting_files: bool,
     /// Whether its storage namespace has a dump, with which another installation can take the namespace over.
     pub has_dump: bool,
+    /// A random id, set while a deletion waits for the leases of readers to end. No lease is granted meanwhile.
+    pub lease_suspension: Option<u64>,
     /// Its options.
     pub options: RepositoryOptions,
     /// Whether its changes are checked.
@@ -128,6 +130,8 @@ struct StoredRepository {
     /// Version 2 is stored as version 1 with this flag, as long as no tree differs between them.
     #[prost(bool, tag = "17")]
     allows_pages: bool,
+    #[prost(fixed64, optional, tag = "18")]
+    lease_suspension: Option<u64>,
 }
 
 impl RepositoryRecord {
@@ -153,6 +157,7 @@ impl RepositoryRecord {
             gc_epoch: self.gc_epoch,
             is_deleting_files: self.is_deleting_files,
             has_dump: self.has_dump,
+            lease_suspension: self.lease_suspension,
             inline_limit: self.options.inline_limit,
             event_retention_days: self.options.event_retention_days,
             checks_revision: self.checks.revision,
@@ -192,6 +197,7 @@ impl RepositoryRecord {
             gc_epoch: stored.gc_epoch,
             is_deleting_files: stored.is_deleting_files,
             has_dump: stored.has_dump,
+            lease_suspension: stored.lease_suspension,
             options: RepositoryOptions {
                 inline_limit: stored.inline_limit,
                 event_retention_days: stored.event_retention_days,

@@ -80,6 +80,7 @@ proptest! {
             state: if read_only { RepositoryState::ReadOnly } else { RepositoryState::Active },
             format_version: version % 4,
             has_pages: lanes % 7 < 3,
+            lease_suspension: (lanes % 5 < 2).then_some(u64::from(lanes)),
             fence_lanes: lanes,
             gc_epoch: u64::from(lanes % 3),
             is_deleting_files: lanes % 3 == 2,

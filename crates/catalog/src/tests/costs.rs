@@ -69,6 +69,18 @@ async fn many_paths_are_looked_up_in_one_read_of_the_staged_entries() {
 }
 
 #[tokio::test]
+async fn a_listing_reads_only_the_staged_entries_under_its_prefix_and_those_once() {
+    let lake = filled().await;
+    lake.stage("main", &[put("a/1", "1"), put("b/1", "1"), put("c/1", "1")]).await.unwrap();
+    take(&lake);
+    let list = ListRequest { prefix: prefix("b/"), ..ListRequest::default() };
+    let page =
+        lake.catalog.list_objects(&repo(), &expr("main"), &list, &PageRequest::default()).await.unwrap();
+    let cost = take(&lake);
+    assert_eq!((page.items.len(), cost.gets, cost.scans, cost.rows), (1, 1, 1, 1));
+}
+
+#[tokio::test]
 async fn the_check_before_an_upload_reads_the_repository_and_the_branch_together() {
     let lake = filled().await;
     take(&lake);

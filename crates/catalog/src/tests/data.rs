@@ -10,6 +10,7 @@ use parking_lot::Mutex;
 
 use super::deletion::back_up;
 use super::lake::*;
+use super::read_leases::leasing;
 use crate::*;
 
 /// Sizes of objects by their addresses. Listings have two objects per page. Only `data/old` predates its repository.
@@ -99,6 +100,16 @@ async fn all_of_a_repository_is_deleted_and_nothing_beside_it() {
     assert_eq!(objects.0.lock().keys().collect::<Vec<_>>(), [&format!("{namespace}-other/data/x")]);
     lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
     assert_eq!(lake.catalog.repository(&repo()).await.unwrap_err().code(), Code::RepositoryNotFound);
+}
+
+#[tokio::test]
+async fn no_lease_outlasts_the_data() {
+    let (lake, objects, _) = filled().await;
+    lake.put("main", "a", "1").await;
+    let (id, reader) = (lake.commit("main").await.to_hex(), leasing(&lake));
+    reader.try_content(&id).await.unwrap();
+    delete_data(&leasing(&lake), &objects).await.unwrap();
+    assert_eq!(reader.try_content(&id).await.unwrap_err().code(), Code::RepositoryNotFound);
 }
 
 #[tokio::test]

@@ -20,6 +20,7 @@ use futures::TryStreamExt;
 use self::bucket::{Bucket, DAY};
 use super::backend::Backend;
 use super::lake::{branch, expr, path, repo};
+use super::read_leases::leasing;
 use crate::{
     CommitText, Condition, CopySource, CreateRepository, Folder, ImportRequest, ImportSource, ImportStore,
     StagedOperation, Strategy,
@@ -51,6 +52,16 @@ async fn garbage_is_planned_then_quarantined_then_deleted() {
     bucket.listed.lock().clear();
     assert_eq!(bucket.collect(DAY).await.files_read, 0);
     assert!(bucket.listed.lock().is_empty());
+}
+
+#[tokio::test]
+async fn no_lease_outlasts_the_expiry_of_its_commit() {
+    let (bucket, old) = Bucket::with_garbage().await;
+    let (reader, collector) = (leasing(&bucket.lake), leasing(&bucket.lake));
+    bucket.start(DAY).await;
+    reader.try_content(&old).await.unwrap();
+    assert!(collector.catalog.run_gc(&repo(), &*bucket).await.unwrap());
+    assert_eq!(reader.try_content(&old).await.unwrap_err().code(), Code::DataNotFound);
 }
 
 #[tokio::test]

@@ -213,6 +213,7 @@ impl Context {
                 state: RepositoryState::Active,
                 format_version: FORMAT_VERSION,
                 has_pages: false,
+                lease_suspension: None,
                 fence_lanes: self.parts.kv.lanes(),
                 gc_epoch: 0,
                 is_deleting_files: false,

@@ -14,7 +14,8 @@ use crate::view::scan_all;
 const AT_ONCE: usize = 16;
 
 impl Job<'_> {
-    /// Ensures that every change decided earlier has either committed or never will.
+    /// Ensures that every change decided earlier has either committed or never will, and that every reader sees the
+    /// commits that have expired.
     pub(super) async fn barrier(&self, is_deleting_files: bool) -> Result<()> {
         self.next_epoch(is_deleting_files).await?;
         let branches = record::branch::range(&self.repository.id, "");
@@ -23,6 +24,7 @@ impl Job<'_> {
             try_join_all(branches.iter().map(|key| retry(self.context, || self.fence_branch(key)))).await?;
             self.step(0).await?;
         }
+        self.context.read_leases.wait_out().await;
         Ok(())
     }
 

@@ -123,6 +123,7 @@ impl Context {
             }
             unneeded?;
             mark.confirm().await?;
+            context.read_leases.wait_out().await;
             // Any later backup has the mark, so its restore never reads the data.
             let guard = context.deletion_guard(namespace);
             let mut after: Option<String> = None;

@@ -13,8 +13,8 @@ use braid_types::{PathPrefix, RefExpression, RepositoryName, Result};
 use futures::stream::{self, StreamExt, TryStreamExt};
 
 use super::list_objects::{ListRequest, Listing, ObjectCursor};
+use super::open::{OpenRef, RefRead};
 use crate::context::Context;
-use crate::load::load_repository;
 use crate::view::View;
 
 /// Number of directories listed at once, and number summed concurrently.
@@ -50,9 +50,8 @@ impl Context {
         reference: &RefExpression,
         prefix: &PathPrefix,
     ) -> Result<Usage> {
-        let snapshot = self.snapshot().await?;
-        let repository = load_repository(&snapshot, repository).await?;
-        let view = self.view(&snapshot, &repository, reference).await?;
+        let read = RefRead { repository, reference, paths: &[], listed: None };
+        let OpenRef { snapshot, view, .. } = self.open_ref(read, None).await?;
         view.visible_usage(&snapshot, prefix, &self.visible).await
     }
 
@@ -66,12 +65,12 @@ impl Context {
         prefix: &PathPrefix,
         delimiter: &str,
     ) -> Result<DirectoryUsages> {
-        let snapshot = self.stream_snapshot().await?;
+        let open =
+            self.open_streamed_ref(RefRead { repository, reference, paths: &[], listed: None }).await?;
         let list =
             ListRequest { prefix: prefix.clone(), delimiter: delimiter.to_owned(), after: String::new() };
-        let listing = self.cursor_in(Arc::clone(&snapshot), repository, reference, &list).await?;
-        let repository = load_repository(&snapshot, repository).await?;
-        let view = self.view(&snapshot, &repository, reference).await?;
+        let listing = self.cursor_of(&open, &list);
+        let OpenRef { snapshot, view, .. } = open;
         let prefix = prefix.clone();
         Ok(DirectoryUsages {
             prefix,

@@ -11,6 +11,7 @@ use braid_types::{Entry, FilePath, ObjectPath, RefExpression, RepositoryName, Re
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 
+use super::open::{OpenRef, RefRead};
 use crate::context::Context;
 use crate::file_rules::not_found;
 use crate::restriction::visible_only;
@@ -70,7 +71,8 @@ impl Context {
         reference: &RefExpression,
         path: &FilePath,
     ) -> Result<Files> {
-        let (snapshot, _, view) = self.view_of_path(repository, reference, path.as_str()).await?;
+        let read = RefRead { repository, reference, paths: &[path.as_str()], listed: None };
+        let OpenRef { snapshot, view, .. } = self.open_streamed_ref(read).await?;
         Ok(Files { snapshot, view, visible: self.visible.clone() })
     }
 

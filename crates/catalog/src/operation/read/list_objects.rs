@@ -3,14 +3,14 @@
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_kv::{Prefetch, Snapshot};
+use braid_kv::Snapshot;
 use braid_tree::{Cursor, EntryView, ListQuery, Listed, ListedItems, list_page};
 use braid_types::{ObjectPath, PathPrefix, RefExpression, RepositoryName, Result};
 use bytes::Bytes;
 
+use super::open::{OpenRef, RefRead};
 use crate::context::Context;
-use crate::load::load_repository;
-use crate::page::{Page, PageRequest, PageStart};
+use crate::page::{Page, PagePosition, PageRequest};
 use crate::restriction::visible_only;
 use crate::view::Object;
 
@@ -151,8 +151,13 @@ impl Context {
             &list.delimiter,
             &list.after,
         ];
-        let start = PageStart::open(self, page, &scope).await?;
-        let mut cursor = self.cursor_in(Arc::clone(&start.snapshot), repository, reference, list).await?;
+        let mut position = PagePosition::of(self, page, &scope).await?;
+        let listed = (list.after.is_empty() && position.after.is_none()).then_some(list.prefix.as_bytes());
+        let open = self
+            .open_ref(RefRead { repository, reference, paths: &[], listed }, position.pinned.take())
+            .await?;
+        let mut cursor = self.cursor_of(&open, list);
+        let start = position.start_in(open.snapshot);
         if let Some(after) = &start.after {
             cursor.query.after = Some(Bytes::copy_from_slice(after));
         }
@@ -172,24 +177,12 @@ impl Context {
         reference: &RefExpression,
         list: &ListRequest,
     ) -> Result<ObjectCursor> {
-        self.cursor_in(self.stream_snapshot().await?, repository, reference, list).await
+        let listed = list.after.is_empty().then_some(list.prefix.as_bytes());
+        let open = self.open_streamed_ref(RefRead { repository, reference, paths: &[], listed }).await?;
+        Ok(self.cursor_of(&open, list))
     }
 
-    pub(crate) async fn cursor_in(
-        &self,
-        snapshot: Arc<dyn Snapshot>,
-        repository: &RepositoryName,
-        reference: &RefExpression,
-        list: &ListRequest,
-    ) -> Result<ObjectCursor> {
-        let mut refs = Arc::clone(&snapshot);
-        if refs.is_remote()
-            && let Some(keys) = self.hints().branch_keys(repository, reference)
-        {
-            refs = Prefetch::keys(keys).snapshot(refs).await?;
-        }
-        let repository = load_repository(&refs, repository).await?;
-        let view = self.view(&refs, &repository, reference).await?;
+    pub(super) fn cursor_of(&self, open: &OpenRef, list: &ListRequest) -> ObjectCursor {
         let given = |text: &str| (!text.is_empty()).then(|| Bytes::copy_from_slice(text.as_bytes()));
         let query = ListQuery {
             prefix: Bytes::copy_from_slice(list.prefix.as_bytes()),
@@ -197,9 +190,10 @@ impl Context {
             after: given(&list.after),
             limit: 0,
         };
-        let cursor = visible_only(view.cursor(&snapshot), &self.visible);
-        let namespace = repository.storage_namespace;
-        Ok(ObjectCursor { cursor, query, namespace, done: false, _snapshot: snapshot })
+        let cursor =
+            visible_only(open.view.cursor_under(&open.snapshot, list.prefix.as_bytes()), &self.visible);
+        let namespace = Arc::clone(&open.repository.storage_namespace);
+        ObjectCursor { cursor, query, namespace, done: false, _snapshot: Arc::clone(&open.snapshot) }
     }
 }
 

@@ -9,6 +9,7 @@ use braid_types::{Code, Commit, CommitId, Error, ObjectPath, RefExpression, Repo
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 
+use super::open::{OpenRef, RefRead};
 use crate::commits::RepositoryCommits;
 use crate::context::Context;
 use crate::graph::Commits;
@@ -19,6 +20,21 @@ use crate::view::{Object, Reads, View};
 
 /// Maximum number of ranges read concurrently for one call.
 const PARALLEL_LOOKUPS: usize = 16;
+
+/// One state of a ref, in which objects are looked up.
+pub struct ObjectLookup {
+    open: OpenRef,
+    reference: RefExpression,
+}
+
+impl ObjectLookup {
+    /// As [`Context::stat`].
+    #[boxed]
+    pub async fn stat(&self, path: &ObjectPath) -> Result<Object> {
+        let record = find_record(&self.open, &self.reference, path).await?;
+        Object::from_record(&record, &self.open.repository.storage_namespace)
+    }
+}
 
 impl Context {
     /// Returns the object at `path`, in a commit or in a branch including its staged entries.
@@ -52,32 +68,26 @@ impl Context {
         reference: &RefExpression,
         path: &ObjectPath,
     ) -> Result<(Record, Arc<str>)> {
-        let (snapshot, repository, view) = self.view_of_path(repository, reference, path.as_str()).await?;
-        let found = view.get(&snapshot, path.as_bytes()).await?;
-        let record = found.ok_or_else(|| {
-            let message =
-                format!("there is no object '{path}' at '{reference}' of repository '{}'", repository.name);
-            Error::new(Code::ObjectNotFound, path.as_str(), message)
-        })?;
-        Ok((record, repository.storage_namespace))
+        let read = RefRead { repository, reference, paths: &[path.as_str()], listed: None };
+        let open = self.open_streamed_ref(read).await?;
+        Ok((find_record(&open, reference, path).await?, Arc::clone(&open.repository.storage_namespace)))
     }
 
-    /// Opens the view at `reference`, and prefetches what a lookup of `path` reads.
-    pub(super) async fn view_of_path(
+    /// Opens the newest state of a ref for lookups that succeed or fail alone, and reads the staged entries of `paths` together.
+    #[boxed]
+    pub async fn object_lookup(
         &self,
         repository: &RepositoryName,
         reference: &RefExpression,
-        path: &str,
-    ) -> Result<(Arc<dyn Snapshot>, RepositoryRecord, View)> {
-        let mut snapshot = self.stream_snapshot().await?;
-        if snapshot.is_remote()
-            && let Some(keys) = self.hints().reads(repository, reference, path)
-        {
-            snapshot = Prefetch::keys(keys).snapshot(snapshot).await?;
+        paths: &[&str],
+    ) -> Result<ObjectLookup> {
+        let mut open = self.open_ref(RefRead { repository, reference, paths, listed: None }, None).await?;
+        if open.snapshot.is_remote() && !open.view.stack.is_plain_tree() {
+            // This is a request only if the branch's layers were not the predicted ones.
+            let staged = Prefetch::keys(paths.iter().flat_map(|path| open.view.staged_keys(path.as_bytes())));
+            open.snapshot = staged.snapshot(open.snapshot).await?;
         }
-        let repository = load_repository(&snapshot, repository).await?;
-        let view = self.view(&snapshot, &repository, reference).await?;
-        Ok((snapshot, repository, view))
+        Ok(ObjectLookup { open, reference: reference.clone() })
     }
 
     /// Returns the objects at `paths`, in order and from one snapshot; `None` for a missing object.
@@ -90,10 +100,10 @@ impl Context {
         reference: &RefExpression,
         paths: &[ObjectPath],
     ) -> Result<Vec<Option<Object>>> {
-        let snapshot = self.snapshot().await?;
-        let repository = &load_repository(&snapshot, repository).await?;
-        let view = &self.view(&snapshot, repository, reference).await?;
-        objects_at(view, snapshot, repository, paths).await
+        let names: Vec<_> = paths.iter().map(ObjectPath::as_str).collect();
+        let open =
+            self.open_ref(RefRead { repository, reference, paths: &names, listed: None }, None).await?;
+        objects_at(&open.view, open.snapshot, &open.repository, paths).await
     }
 
     /// Returns the commit that `reference` names, and its id.
@@ -139,31 +149,14 @@ impl Context {
     ) -> Result<Arc<Commit>> {
         RepositoryCommits::new(self, reads, repository.id).commit(id).await
     }
+}
 
-    /// Returns the view for object reads at `reference`.
-    pub(crate) async fn view(
-        &self,
-        snapshot: &Arc<dyn Snapshot>,
-        repository: &RepositoryRecord,
-        reference: &RefExpression,
-    ) -> Result<View> {
-        let resolved = resolve(self, snapshot, repository, reference).await?;
-        match &resolved.branch {
-            Some((name, branch)) if snapshot.is_remote() => {
-                self.hints().note(repository, name, branch);
-            }
-            Some((name, branch)) => self.hints().note_layers(repository, name, branch),
-            None => {}
-        }
-        let ranges = self.ranges(repository).await?;
-        match resolved.staged_branch() {
-            Some(branch) => Ok(View::staged(branch, ranges)),
-            None => {
-                let tree = self.live_tree(snapshot, repository, &resolved.commit).await?;
-                Ok(View::committed(tree, ranges))
-            }
-        }
-    }
+async fn find_record(open: &OpenRef, reference: &RefExpression, path: &ObjectPath) -> Result<Record> {
+    open.view.get(&open.snapshot, path.as_bytes()).await?.ok_or_else(|| {
+        let message =
+            format!("there is no object '{path}' at '{reference}' of repository '{}'", open.repository.name);
+        Error::new(Code::ObjectNotFound, path.as_str(), message)
+    })
 }
 
 /// Looks up the objects at `paths` in a view.
@@ -174,7 +167,7 @@ pub(super) async fn objects_at(
     paths: &[ObjectPath],
 ) -> Result<Vec<Option<Object>>> {
     let staged = Prefetch::keys(paths.iter().flat_map(|path| view.staged_keys(path.as_bytes())));
-    let snapshot = &staged.snapshot(snapshot).await?;
+    let snapshot = &if view.stack.is_plain_tree() { snapshot } else { staged.snapshot(snapshot).await? };
     let mut lookups = Vec::with_capacity(paths.len());
     for path in paths {
         lookups.push(async move {

@@ -10,7 +10,7 @@ use braid_types::{
 };
 use bytes::Bytes;
 
-use crate::attempt::{Attempt, retry};
+use crate::attempt::{Attempt, repeatable, retry};
 use crate::context::{Context, FORMAT_VERSION};
 use crate::load::{load_any_repository, load_branch, load_repositories, load_repository, load_writable};
 use crate::page::{Names, Page, PageRequest, PageStart, page_of};
@@ -104,6 +104,7 @@ impl Context {
             state: RepositoryState::Active,
             format_version: FORMAT_VERSION,
             has_pages: false,
+            lease_suspension: None,
             fence_lanes: self.parts.kv.lanes(),
             gc_epoch: 0,
             is_deleting_files: false,
@@ -218,16 +219,43 @@ impl Context {
     }
 
     /// Deletes a repository. Its data stays in its storage namespace; its refs and commits are cleaned up later.
+    ///
+    /// It first suspends the leases of readers and waits them out, so no process serves the repository once it is deleted.
     #[boxed]
     pub async fn delete_repository(&self, name: &RepositoryName, by: &RequestContext) -> Result<()> {
+        let mut waited = None;
+        while let Some(suspension) = self.delete_or_suspend(name, by, waited).await? {
+            self.read_leases.wait_out().await;
+            waited = Some(suspension);
+        }
+        Ok(())
+    }
+
+    /// Deletes a repository if it still has the suspension of leases that the caller has `waited` out. Otherwise returns
+    /// the one to wait out.
+    async fn delete_or_suspend(
+        &self,
+        name: &RepositoryName,
+        by: &RequestContext,
+        waited: Option<u64>,
+    ) -> Result<Option<u64>> {
         let request = by.of("delete repository", &[name.as_str()]);
         retry(self, || async {
             let mut txn = self.begin_write(Mode::Pessimistic).await?;
             if request.replay(self, &txn).await?.is_some() {
-                return Ok(Attempt::Done(()));
+                return Ok(Attempt::Done(None));
             }
             txn.lock_for_update(&record::repository::key(name), self.settings.lock_wait).await?;
             let repository = load_any_repository(&txn, name).await?;
+            if self.read_leases.are_granted() && (waited.is_none() || repository.lease_suspension != waited) {
+                let lease_suspension =
+                    repository.lease_suspension.or_else(|| Some(u64::from_be_bytes(self.random().bytes())));
+                txn.put(
+                    record::repository::key(name),
+                    RepositoryRecord { lease_suspension, ..repository }.encode(),
+                );
+                return Ok(repeatable(txn.finish(name.as_str()).await)?.map(|()| lease_suspension));
+            }
             // Hold the fence exclusively, so that no more branches or tags are created.
             let held = repository.fence().exclusive(&mut *txn, self.settings.lock_wait).await?;
             held.seal(&mut *txn);
@@ -238,7 +266,7 @@ impl Context {
             self.hints().forget(name);
             let what = RefMove::new(RefEvent::RepositoryDeleted, name.as_str(), None, None);
             request.log(self, &mut txn, &repository.id, what);
-            request.finish(self, txn, Answer::Done, name.as_str()).await
+            Ok(request.finish(self, txn, Answer::Done, name.as_str()).await?.map(|()| None))
         })
         .await
     }

@@ -1,0 +1,223 @@
+//! Opening a ref for a read of its objects, in at most one round trip if this process has read it before.
+//!
+//! Under a [lease](crate::read_lease), a full commit id needs no request, and a branch or a tag needs no repository row.
+//! The rows of branches and tags always come from the reader's own snapshot.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use braid_boxed::boxed;
+use braid_kv::{Prefetch, Snapshot};
+use braid_tree::TreeId;
+use braid_types::{BranchName, CommitId, RefExpression, RefKind, RepositoryName, Result, TagName};
+use tokio::time::Instant;
+
+use crate::attempt::finish;
+use crate::context::Context;
+use crate::load::{load_repository, reload_repository};
+use crate::read_lease::{KnownRef, Moment, ReadLeases, Target};
+use crate::record::gc::GcKey;
+use crate::record::{self, RepositoryRecord};
+use crate::resolve::{Resolved, full_commit_id, resolve};
+use crate::view::View;
+
+/// A ref, and what will be read there first.
+#[derive(Clone, Copy)]
+pub(super) struct RefRead<'a> {
+    pub(super) repository: &'a RepositoryName,
+    pub(super) reference: &'a RefExpression,
+    /// The paths that will be looked up.
+    pub(super) paths: &'a [&'a str],
+    /// The prefix that will be listed from its start.
+    pub(super) listed: Option<&'a [u8]>,
+}
+
+/// One state of a ref.
+pub(super) struct OpenRef {
+    pub(super) snapshot: Arc<dyn Snapshot>,
+    pub(super) repository: Arc<RepositoryRecord>,
+    pub(super) view: View,
+    /// Whether the snapshot may be older than the request, and so must serve no other ref.
+    is_remembered: bool,
+}
+
+/// An open ref, and what it resolved to. That is `None` for a prepared commit, which expires by itself, and for the prefix of an
+/// id, which a new ref or commit can take.
+type Opened = (OpenRef, Option<Target>);
+
+impl Context {
+    /// Opens a ref in the `pinned` state, or else in the newest.
+    #[boxed]
+    pub(super) async fn open_ref(
+        &self,
+        read: RefRead<'_>,
+        pinned: Option<Arc<dyn Snapshot>>,
+    ) -> Result<OpenRef> {
+        if !self.parts.kv.is_remote() {
+            return Ok(self.open_in(self.or_newest(pinned).await?, read, None, false).await?.0);
+        }
+        let key = ReadLeases::key(read.repository, read.reference);
+        let began = pinned.is_none().then(|| Moment { monotonic: Instant::now(), wall: self.now() });
+        let known = self.read_leases.get(&key, began);
+        if let Some(known) = &known
+            && let Some((snapshot, tree)) = remembered_commit(known, pinned.as_ref())
+        {
+            let repository = Arc::clone(&known.target.repository);
+            let view = View::committed(tree, self.ranges(&repository).await?);
+            return Ok(OpenRef { snapshot, repository, view, is_remembered: true });
+        }
+        let (snapshot, last) = (self.or_newest(pinned).await?, known.as_ref().map(|known| &known.target));
+        if known.as_ref().is_some_and(|known| self.can_skip_repository(known, read.reference)) {
+            match self.open_in(Arc::clone(&snapshot), read, last, true).await {
+                Ok((open, Some(_))) => return Ok(open),
+                Err(error) if error.is_retryable() => return Err(error),
+                // A restore replaces an empty repository without a wait, but deletes its only ref.
+                _ => {}
+            }
+        }
+        let opened = self.open_in(Arc::clone(&snapshot), read, last, false).await;
+        match &opened {
+            Ok((open, Some(target))) => {
+                let is_abandoned = self.read_leases.note(&key, target.clone(), snapshot, began);
+                if is_abandoned && let Err(error) = self.resume_leases(&open.repository).await {
+                    tracing::debug!(%error, "read leases stay suspended");
+                }
+            }
+            Err(error) if error.is_retryable() => {}
+            _ => self.read_leases.forget(&key),
+        }
+        Ok(opened?.0)
+    }
+
+    /// Like [`open_ref`](Self::open_ref), for a read that may be streamed.
+    pub(super) async fn open_streamed_ref(&self, read: RefRead<'_>) -> Result<OpenRef> {
+        let open = self.open_ref(read, self.chosen_snapshot().await?).await?;
+        self.note_stream_snapshot(open.snapshot.timestamp(), !open.is_remembered).await?;
+        Ok(open)
+    }
+
+    /// Returns the view for object reads at `reference`.
+    pub(crate) async fn view(
+        &self,
+        snapshot: &Arc<dyn Snapshot>,
+        repository: &RepositoryRecord,
+        reference: &RefExpression,
+    ) -> Result<View> {
+        let resolved = resolve(self, snapshot, repository, reference).await?;
+        self.view_of(snapshot, repository, &resolved, None).await
+    }
+
+    /// An older process deletes a repository without a wait. A commit id then still names the same objects, but a branch
+    /// would hide the writes to a new repository of that name.
+    fn can_skip_repository(&self, known: &KnownRef, reference: &RefExpression) -> bool {
+        known.leased.is_some()
+            && full_commit_id(reference.base()).is_none()
+            && self.has_newest_format.load(Ordering::Relaxed)
+    }
+
+    /// Resolves a ref in a snapshot. What it resolved to `last` predicts the rows, and saves some of them if it `is_leased`.
+    async fn open_in(
+        &self,
+        mut snapshot: Arc<dyn Snapshot>,
+        read: RefRead<'_>,
+        last: Option<&Target>,
+        is_leased: bool,
+    ) -> Result<Opened> {
+        if snapshot.is_remote()
+            && let Some(rows) = self.predict_rows(read, last, is_leased)
+        {
+            snapshot = rows.snapshot(snapshot).await?;
+        }
+        let leased = last.filter(|_| is_leased);
+        let repository = match leased {
+            Some(leased) => Arc::clone(&leased.repository),
+            None => Arc::new(load_repository(&snapshot, read.repository).await?),
+        };
+        let resolved = resolve(self, &snapshot, &repository, read.reference).await?;
+        let view = self.view_of(&snapshot, &repository, &resolved, leased).await?;
+        let is_prefix = resolved.kind == RefKind::Commit && full_commit_id(read.reference.base()).is_none();
+        let target = (!is_prefix && !resolved.is_prepared).then(|| Target {
+            repository: Arc::clone(&repository),
+            kind: resolved.kind,
+            commit: resolved.staged_branch().is_none().then_some((resolved.commit, view.stack.base)),
+        });
+        Ok((OpenRef { snapshot, repository, view, is_remembered: false }, target))
+    }
+
+    async fn view_of(
+        &self,
+        snapshot: &Arc<dyn Snapshot>,
+        repository: &RepositoryRecord,
+        resolved: &Resolved,
+        leased: Option<&Target>,
+    ) -> Result<View> {
+        match &resolved.branch {
+            // A leased row must not replace a newer one in the hints.
+            Some((name, branch)) if leased.is_some() => {
+                self.hints().note_branch(repository, name, branch);
+            }
+            Some((name, branch)) if snapshot.is_remote() => drop(self.hints().note(repository, name, branch)),
+            Some((name, branch)) => self.hints().note_layers(repository, name, branch),
+            None => {}
+        }
+        let ranges = self.ranges(repository).await?;
+        if let Some(branch) = resolved.staged_branch() {
+            return Ok(View::staged(branch, ranges));
+        }
+        let tree = match leased.and_then(|leased| leased.commit) {
+            Some((id, tree)) if id == resolved.commit => tree,
+            _ => self.live_tree(snapshot, repository, &resolved.commit).await?,
+        };
+        Ok(View::committed(tree, ranges))
+    }
+
+    /// Returns the rows that a read will probably need, if its repository is known.
+    fn predict_rows(&self, read: RefRead<'_>, last: Option<&Target>, is_leased: bool) -> Option<Prefetch> {
+        let repository = last.map(|last| Arc::clone(&last.repository));
+        let repository = repository.or_else(|| self.known_repository(read.repository))?;
+        let (id, base, commit) = (&repository.id, read.reference.base(), last.and_then(|last| last.commit));
+        let mut keys = Vec::with_capacity(read.paths.len() + 3);
+        if !is_leased {
+            let expiry = |(commit, _): (CommitId, TreeId)| GcKey::Expiry.key(id, commit.as_bytes());
+            keys.push(record::repository::key(read.repository));
+            keys.extend(commit.filter(|_| repository.gc_epoch > 0).map(expiry));
+        }
+        keys.extend(full_commit_id(base).map(|commit| record::commit::key(id, &commit)));
+        match last.map(|last| last.kind) {
+            Some(RefKind::Commit) => return Some(Prefetch::keys(keys)),
+            Some(RefKind::Tag) => keys.extend(TagName::new(base).map(|tag| record::tag::key(id, &tag))),
+            _ => {}
+        }
+        // A branch takes precedence over a tag, so a tag needs this row too.
+        let branch = BranchName::new(base).ok();
+        keys.extend(branch.iter().map(|branch| record::branch::key(id, branch)));
+        let hint =
+            branch.filter(|_| commit.is_none()).and_then(|branch| self.hints().of(read.repository, &branch));
+        let Some(hint) = hint else { return Some(Prefetch::keys(keys)) };
+        keys.extend(read.paths.iter().flat_map(|path| hint.staged_keys(path.as_bytes())));
+        Some(Prefetch::keys(keys).scans(read.listed.into_iter().flat_map(|prefix| hint.first_pages(prefix))))
+    }
+
+    /// Ends a suspension of leases. That is safe at any time: a deletion that still runs then suspends them again.
+    #[boxed]
+    async fn resume_leases(&self, repository: &RepositoryRecord) -> Result<()> {
+        let mut txn = self.begin().await?;
+        let resumed =
+            RepositoryRecord { lease_suspension: None, ..reload_repository(&txn, repository).await? };
+        txn.put(record::repository::key(&repository.name), resumed.encode());
+        finish(txn, repository.name.as_str()).await?.into_result()
+    }
+}
+
+/// Returns the tree of a full commit id and a state that has it, if both are known without a request.
+///
+/// The empty tree is left out, because a restore replaces an empty repository without a wait.
+fn remembered_commit(
+    known: &KnownRef,
+    pinned: Option<&Arc<dyn Snapshot>>,
+) -> Option<(Arc<dyn Snapshot>, TreeId)> {
+    let (_, tree) =
+        known.target.commit.filter(|(_, tree)| known.target.kind == RefKind::Commit && tree.is_some())?;
+    let pinned = pinned.filter(|pinned| known.found_in.contains(&pinned.timestamp()));
+    Some((Arc::clone(pinned.or(known.leased.as_ref())?), tree))
+}

@@ -1,0 +1,205 @@
+//! Reads under a lease: what they save, and what they never show.
+
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use braid_types::{Code, TagName};
+use tokio::time::{Instant, sleep, timeout};
+
+use super::backend::Backend;
+use super::lake::*;
+use super::refs_dump::{dumped, made_again, request, restored};
+use super::world::World;
+use crate::attempt::finish;
+use crate::{Catalog, ListRequest, PageRequest, RepositoryRecord, Settings, record, with_stream_snapshot};
+
+const LEASE: Duration = Duration::from_secs(1);
+
+/// Returns another process, which holds leases and waits for them.
+pub(super) fn leasing(lake: &Lake) -> Lake {
+    let Lake { catalog, world } = lake.restarted();
+    let settings = Settings { read_lease: LEASE, compute_threads: 0, ..(*catalog.settings).clone() };
+    let catalog = Catalog::new(catalog.parts.clone(), settings);
+    catalog.has_newest_format.store(true, Ordering::Relaxed);
+    Lake { catalog, world }
+}
+
+/// Returns a lake with `a` and `b` in a commit, which has the tag `v1`, and the id of that commit.
+async fn committed() -> (Lake, String) {
+    let mut world = World::new().await;
+    // The other stores need a running clock.
+    world.kv = Backend::Memory.open(world.clock.clone()).await;
+    let lake = leasing(&Lake::over(world).await);
+    lake.stage("main", &[put("a", "1"), put("b", "1")]).await.unwrap();
+    let id = lake.commit("main").await.to_hex();
+    tag(&lake, "v1").await;
+    (lake, id)
+}
+
+async fn tag(lake: &Lake, name: &str) {
+    lake.catalog.create_tag(&repo(), &TagName::new(name).unwrap(), &expr("main"), &lake.by()).await.unwrap();
+}
+
+async fn read(lake: &Lake, at: &str) -> Result<(), Code> {
+    lake.catalog.stat(&repo(), &expr(at), &path("a")).await.map(drop).map_err(|error| error.code())
+}
+
+/// Returns the number of requests for rows that one read makes.
+async fn gets(lake: &Lake, at: &str) -> u64 {
+    lake.world.counters.gets.store(0, Ordering::Relaxed);
+    read(lake, at).await.unwrap();
+    lake.world.counters.gets.load(Ordering::Relaxed)
+}
+
+async fn rewrite_row(lake: &Lake, change: impl FnOnce(&mut RepositoryRecord)) {
+    let mut row = lake.catalog.repository(&repo()).await.unwrap();
+    change(&mut row);
+    let mut txn = lake.catalog.begin().await.unwrap();
+    txn.put(record::repository::key(&repo()), row.encode());
+    assert!(finish(txn, "test").await.unwrap().is_done());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_warm_read_makes_one_request_at_most_also_after_a_collection() {
+    let (lake, id) = committed().await;
+    rewrite_row(&lake, |row| row.gc_epoch = 1).await;
+    for (at, leased) in [("main", 1), ("main@", 1), ("v1", 1), (&id, 0)] {
+        read(&lake, at).await.unwrap();
+        assert_eq!(gets(&lake, at).await, leased, "{at}");
+        sleep(LEASE / 2).await;
+        assert_eq!([gets(&lake, at).await, gets(&lake, at).await], [1, leased], "{at}");
+        lake.world.clock.advance(LEASE);
+        assert_eq!(gets(&lake, at).await, 1, "{at}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_commit_is_read_and_paged_without_the_store_until_the_lease_ends() {
+    let (lake, id) = committed().await;
+    let (at, list) = (expr(&id), ListRequest::default());
+    read(&lake, &id).await.unwrap();
+    // The first reader in the second half of the lease tries to renew it.
+    sleep(LEASE / 2).await;
+    lake.world.fuse.set(0);
+    assert_eq!(read(&lake, &id).await, Err(Code::Unavailable));
+    lake.world.fuse.off();
+    let page = async |token| {
+        let page = PageRequest { token, size: 1, unpinned: false };
+        lake.catalog.list_objects(&repo(), &at, &list, &page).await.unwrap()
+    };
+    lake.world.counters.gets.store(0, Ordering::Relaxed);
+    let first = page(String::new()).await;
+    let second = page(first.next_token).await;
+    assert!(second.items.len() == 1 && second.items != first.items && second.next_token.is_empty());
+    assert_eq!(lake.world.counters.gets.load(Ordering::Relaxed), 0);
+    lake.world.fuse.set(0);
+    assert!(lake.catalog.object_lookup(&repo(), &at, &["a"]).await.is_ok(), "it needs no timestamp");
+    sleep(LEASE / 2).await;
+    assert!(lake.catalog.object_lookup(&repo(), &at, &["a"]).await.is_err());
+}
+
+#[tokio::test(start_paused = true)]
+async fn changes_of_branches_and_tags_are_seen_at_once_whatever_their_names() {
+    let (lake, id) = committed().await;
+    let (reader, like_id, short_id) = (leasing(&lake), "a".repeat(64), &id[..8]);
+    tag(&lake, "v2").await;
+    lake.branch(&like_id, "main").await;
+    let refs = ["main", "v1", "v2", &like_id, short_id];
+    for at in refs {
+        read(&reader, at).await.unwrap();
+    }
+    lake.delete("main", "a").await;
+    lake.delete(&like_id, "a").await;
+    let commit = lake.commit_request("main", "without a");
+    lake.catalog.commit(&repo(), &commit, &lake.by()).await.unwrap();
+    for name in ["v1", "v2"] {
+        lake.catalog.delete_tag(&repo(), &TagName::new(name).unwrap(), &lake.by()).await.unwrap();
+    }
+    tag(&lake, "v1").await;
+    lake.branch("v2", "main").await;
+    lake.branch(short_id, "main").await;
+    for at in refs {
+        assert_eq!(read(&reader, at).await, Err(Code::ObjectNotFound), "{at}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_stream_reads_no_branch_in_the_snapshot_of_a_lease() {
+    let (lake, id) = committed().await;
+    read(&lake, &id).await.unwrap();
+    lake.delete("main", "a").await;
+    assert!(with_stream_snapshot(None, read(&lake, &id)).await.1.is_some());
+    let both = async { [read(&lake, &id).await, read(&lake, "main").await] };
+    assert_eq!(with_stream_snapshot(None, both).await.0, [Ok(()), Err(Code::ObjectNotFound)]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn no_process_reads_a_deleted_repository_even_if_its_suspension_was_lost() {
+    for is_lost in [false, true] {
+        let (lake, id) = committed().await;
+        let (reader, refs) = (leasing(&lake), ["main", "v1", &id]);
+        let reads = async {
+            sleep(LEASE * 9 / 10).await;
+            if is_lost {
+                rewrite_row(&reader, |row| row.lease_suspension = None).await;
+            }
+            for at in refs {
+                read(&reader, at).await.unwrap();
+            }
+        };
+        tokio::join!(made_again(&lake), reads);
+        for (at, code) in refs.into_iter().zip([Code::ObjectNotFound, Code::RefNotFound, Code::RefNotFound]) {
+            assert_eq!(read(&reader, at).await, Err(code), "{at}");
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_repeated_deletion_waits_again_unless_it_has_completed() {
+    let (lake, id) = committed().await;
+    let (reader, name, by) = (leasing(&lake), repo(), lake.by());
+    read(&reader, &id).await.unwrap();
+    timeout(LEASE / 10, lake.catalog.delete_repository(&name, &by)).await.unwrap_err();
+    lake.catalog.delete_repository(&name, &by).await.unwrap();
+    assert_eq!(read(&reader, &id).await, Err(Code::RepositoryNotFound));
+
+    let (successor, began) = (Lake::over(lake.world.clone()).await, Instant::now());
+    lake.catalog.delete_repository(&name, &by).await.unwrap();
+    assert_eq!(began.elapsed(), Duration::ZERO);
+    assert_eq!(successor.catalog.repository(&name).await.unwrap().lease_suspension, None);
+}
+
+#[tokio::test(start_paused = true)]
+async fn leases_resume_after_an_abandoned_deletion() {
+    let (lake, id) = committed().await;
+    timeout(LEASE / 10, lake.catalog.delete_repository(&repo(), &lake.by())).await.unwrap_err();
+    for expected in [1, 0] {
+        read(&lake, &id).await.unwrap();
+        assert_eq!([gets(&lake, &id).await, gets(&lake, &id).await], [1, expected]);
+        sleep(Duration::from_secs(60)).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_branch_needs_the_repository_row_only_beside_processes_that_do_not_wait() {
+    for (has_newest_format, expected) in [(false, Err(Code::RepositoryNotFound)), (true, Ok(()))] {
+        let (lake, _) = committed().await;
+        lake.catalog.has_newest_format.store(has_newest_format, Ordering::Relaxed);
+        read(&lake, "main").await.unwrap();
+        lake.restarted().catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
+        assert_eq!(read(&lake, "main").await, expected);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_restore_into_an_empty_repository_is_seen_at_once() {
+    let (lake, _) = committed().await;
+    dumped(&lake).await;
+    made_again(&lake).await;
+    let (reader, first) = (leasing(&lake), lake.branch_head("main").await.to_hex());
+    for at in ["main", &first] {
+        assert_eq!(read(&reader, at).await, Err(Code::ObjectNotFound));
+    }
+    restored(&lake, request(None)).await.unwrap();
+    assert_eq!([read(&reader, "main").await, read(&reader, &first).await], [Ok(()), Err(Code::RefNotFound)]);
+}
