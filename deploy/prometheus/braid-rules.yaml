@@ -47,7 +47,7 @@ groups:
       - alert: BraidReadsSlow
         expr: |
           histogram_quantile(0.95, sum by (api, le) (
-            rate(braid_request_seconds_bucket{operation=~"(?i)StatObject|GetBranch|ListBranches|HeadObject|GetFileStatus"}[5m]))) > 1
+            rate(braid_request_seconds_bucket{operation=~"(?i)StatObjects?|GetBranch|ListBranches|HeadObject|GetFileStatus"}[5m]))) > 1
         for: 10m
         labels: {severity: warning}
         annotations:

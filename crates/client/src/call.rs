@@ -35,6 +35,18 @@ impl Client {
         )
     }
 
+    /// Like `read`, without retries.
+    pub(crate) async fn read_once<M: Message, A: Message + Default>(
+        &self,
+        message: M,
+        method: Unary<M, A>,
+    ) -> Result<A, Error> {
+        decode(
+            self.send_once(encode(method.path, &message, Call::Read), self.timeouts().call).await?,
+            Call::Read,
+        )
+    }
+
     /// Like `read`, for a call whose work grows with the branch.
     pub(crate) async fn read_long<M: Message, A: Message + Default>(
         &self,

@@ -1,128 +1,159 @@
-//! Batching of a program's concurrent links into one call, in which each succeeds or fails independently.
+//! Batching of a program's concurrent calls into one request, in which each succeeds or fails independently.
 //!
-//! A link is sent at once while few calls are in flight. Otherwise it waits briefly for one of them to
-//! finish, and is then sent with all other waiting links. So a program that links one object at a time has no
-//! added latency, and one that links many makes few calls.
+//! A call is sent at once while few requests are in flight. Otherwise it waits briefly for one of them to
+//! finish, and is then sent with all other waiting calls. So a program that makes one call at a time has no
+//! added latency, and one that makes many sends few requests. No call joins a request that was already sent, so each sees
+//! what was acknowledged before it began.
 
+mod links;
+mod lookups;
 #[cfg(test)]
 mod tests;
 
-use std::collections::VecDeque;
+use std::collections::{HashMap, VecDeque};
+use std::fmt::Debug;
+use std::hash::Hash;
 use std::time::Duration;
 
-use braid_types::{Code, Error, limits};
-use braid_wire::rpc::object_service;
-use braid_wire::{LinkAnswer, Object, encoded_link_bytes, proto};
+use braid_wire::proto;
+use futures::future::BoxFuture;
 use parking_lot::Mutex;
 use tokio::runtime::Handle;
 use tokio::sync::oneshot;
+use tokio::time::Instant;
 use tracing::{Instrument, Span};
 
-use crate::call::{as_many, done};
 use crate::client::Client;
 
-/// Maximum number of calls in flight, unless one of them is slow.
+/// Maximum number of requests of one queue in flight, unless one of them is slow.
 const LANES: usize = 2;
-/// Maximum time that a link waits for a call in flight to finish.
+/// Maximum time that a call waits for a request in flight to finish.
 const MAX_WAIT: Duration = Duration::from_millis(5);
-/// Maximum size in bytes of a call with several links.
-const CALL_BYTES: usize = 1 << 20;
+/// Maximum size in bytes of a request with several calls.
+const REQUEST_BYTES: usize = 1 << 20;
 
-/// The queue of links to batch.
-#[derive(Debug, Default)]
-pub(crate) struct Gather {
-    state: Mutex<State>,
+/// A kind of call that can be batched.
+trait Batched: Debug + Send + Sized + 'static {
+    /// Calls with equal keys can share a request.
+    type Key: Clone + Debug + Eq + Hash + Send + Sync;
+    type Answer: Debug + Send;
+
+    /// Maximum number of calls in one request.
+    const MAX_CALLS: usize;
+
+    fn queues(gather: &Gather) -> &Queues<Self>;
+
+    /// Returns its size in a request.
+    fn bytes(&self) -> usize;
+
+    /// Sends calls in one attempt, and returns their answers in the same order.
+    fn send<'a>(client: &'a Client, key: &'a Self::Key, calls: Vec<Self>)
+    -> BoxFuture<'a, Vec<Self::Answer>>;
 }
 
+/// The calls that the clones of a client have queued.
 #[derive(Debug, Default)]
-struct State {
+pub(crate) struct Gather {
+    links: Queues<proto::LinkUploadRequest>,
+    lookups: Queues<proto::Lookup>,
+    /// The time at which a server last turned out to know no batches of lookups.
+    met_older_server: Mutex<Option<Instant>>,
+}
+
+/// The queues that are in use.
+type Queues<C> = Mutex<HashMap<<C as Batched>::Key, Queue<C>>>;
+
+#[derive(Debug)]
+struct Queue<C: Batched> {
     under_way: usize,
-    waiting: VecDeque<Waiting>,
-    /// Total number of links that have left the queue.
+    waiting: VecDeque<Waiting<C>>,
+    /// Total number of calls that have left the queue.
     gone: u64,
 }
 
-/// A queued link and the channel for its result.
+/// A queued call and the channel for its answer.
 #[derive(Debug)]
-struct Waiting {
-    call: proto::LinkUploadRequest,
-    answer: oneshot::Sender<Result<Object, Error>>,
+struct Waiting<C: Batched> {
+    call: C,
+    answer: oneshot::Sender<C::Answer>,
     /// The caller's span.
     span: Span,
 }
 
-/// A permit for one call in flight.
-struct Lane(Client);
+/// A permit for one request in flight. It must not be dropped while the queues are locked.
+struct Lane<C: Batched> {
+    client: Client,
+    key: C::Key,
+    /// A runtime that is shutting down drops new tasks at once, so an unused lane starts no other.
+    is_used: bool,
+}
 
 impl Client {
-    /// Stages an uploaded object in one attempt, possibly batched with others.
-    pub(crate) async fn link_together(&self, call: &proto::LinkUploadRequest) -> Result<Object, Error> {
-        let (number, mut answer) = self.line_up(call.clone());
-        let ended = match tokio::time::timeout(MAX_WAIT, &mut answer).await {
-            Ok(ended) => ended,
-            Err(_) => {
-                self.hurry(number);
-                answer.await
-            }
-        };
-        ended.unwrap_or_else(|_| {
-            let message = "outcome unknown for the link of an object: its task stopped unexpectedly";
-            Err(Error::new(Code::OutcomeUnknown, "link", message))
-        })
-    }
-
-    /// Enqueues a link. Returns its sequence number and the receiver of its result.
-    fn line_up(&self, call: proto::LinkUploadRequest) -> (u64, oneshot::Receiver<Result<Object, Error>>) {
-        let (answer, answered) = oneshot::channel();
-        let mut state = self.gather().state.lock();
-        let number = state.gone + state.waiting.len() as u64;
-        state.waiting.push_back(Waiting { call, answer, span: Span::current() });
-        if state.under_way < LANES {
-            state.under_way += 1;
-            tokio::spawn(run(Lane(self.clone())));
+    /// Makes one attempt of a call, possibly batched with others. Returns `None` if the task that sent it has stopped.
+    async fn together<C: Batched>(&self, key: &C::Key, call: C) -> Option<C::Answer> {
+        let (answer, mut answered) = oneshot::channel();
+        let mut number = 0;
+        self.start_lane_if(key, |queue| {
+            number = queue.gone + queue.waiting.len() as u64;
+            queue.waiting.push_back(Waiting { call, answer, span: Span::current() });
+            queue.under_way < LANES
+        });
+        if let Ok(ended) = tokio::time::timeout(MAX_WAIT, &mut answered).await {
+            return ended.ok();
         }
-        (number, answered)
+        self.start_lane_if::<C>(key, |queue| number >= queue.gone);
+        answered.await.ok()
     }
 
-    /// If the link with this number is still queued, sends the queue in an extra call.
-    fn hurry(&self, number: u64) {
-        let mut state = self.gather().state.lock();
-        if number >= state.gone {
-            state.under_way += 1;
-            tokio::spawn(run(Lane(self.clone())));
+    /// Returns a lane for a call that its caller sends itself, if no other is in flight.
+    fn idle_lane<C: Batched>(&self, key: &C::Key) -> Option<Lane<C>> {
+        let mut lane = self.lane_if::<C>(key, |queue| queue.under_way == 0)?;
+        lane.is_used = true;
+        Some(lane)
+    }
+
+    fn start_lane_if<C: Batched>(&self, key: &C::Key, is_needed: impl FnOnce(&mut Queue<C>) -> bool) {
+        // Without a runtime, no caller is waiting for a response any more.
+        if let Some(lane) = self.lane_if(key, is_needed)
+            && let Ok(runtime) = Handle::try_current()
+        {
+            runtime.spawn(lane.run());
         }
     }
 
-    /// Stages an uploaded object in a call of its own.
-    pub(crate) async fn link_alone(&self, call: &proto::LinkUploadRequest) -> Result<Object, Error> {
-        done(self.once(call.clone(), object_service::LINK_UPLOAD).await?)
+    fn lane_if<C: Batched>(
+        &self,
+        key: &C::Key,
+        is_needed: impl FnOnce(&mut Queue<C>) -> bool,
+    ) -> Option<Lane<C>> {
+        let is_taken = self.with_queue(key, |queue| {
+            let is_taken = is_needed(queue);
+            queue.under_way += usize::from(is_taken);
+            is_taken
+        });
+        is_taken.then(|| Lane { client: self.clone(), key: key.clone(), is_used: false })
     }
 
-    /// Sends independent links in one call. Returns one result per link.
-    async fn link_all(&self, calls: Vec<proto::LinkUploadRequest>) -> Vec<Result<Object, Error>> {
-        if let [only] = &calls[..] {
-            return vec![self.link_alone(only).await];
+    /// Changes a queue, which exists only while it is in use.
+    fn with_queue<C: Batched, T>(&self, key: &C::Key, change: impl FnOnce(&mut Queue<C>) -> T) -> T {
+        let mut queues = C::queues(self.gather()).lock();
+        let queue =
+            queues.entry(key.clone()).or_insert(Queue { under_way: 0, waiting: VecDeque::new(), gone: 0 });
+        let result = change(queue);
+        if queue.under_way == 0 && queue.waiting.is_empty() {
+            queues.remove(key);
         }
-        let asked = calls.len();
-        let message = proto::LinkEachRequest { calls };
-        let answered = self.once(message, object_service::LINK_EACH).await;
-        let answers = answered.and_then(done::<_, Vec<LinkAnswer>>);
-        let answers =
-            answers.and_then(|answers| as_many(asked, answers).map_err(Error::that_may_have_happened));
-        match answers {
-            Ok(answers) => answers.into_iter().map(|LinkAnswer(ended)| ended).collect(),
-            Err(error) => vec![Err(error); asked],
-        }
+        result
     }
 }
 
-impl State {
-    /// Takes the next batch, or `None` if the queue is empty. Links whose callers are gone are dropped.
-    fn batch(&mut self) -> Option<Vec<Waiting>> {
+impl<C: Batched> Queue<C> {
+    /// Takes the next batch, or `None` if the queue is empty. Calls whose callers are gone are dropped.
+    fn batch(&mut self) -> Option<Vec<Waiting<C>>> {
         let (mut batch, mut bytes) = (Vec::new(), 0);
         while let Some(next) = self.waiting.front() {
-            bytes += encoded_link_bytes(&next.call);
-            if !batch.is_empty() && (batch.len() == limits::LINK_EACH_CALLS || bytes > CALL_BYTES) {
+            bytes += next.call.bytes();
+            if !batch.is_empty() && (batch.len() == C::MAX_CALLS || bytes > REQUEST_BYTES) {
                 break;
             }
             self.gone += 1;
@@ -132,54 +163,48 @@ impl State {
     }
 }
 
-impl Drop for Lane {
+impl<C: Batched> Drop for Lane<C> {
     fn drop(&mut self) {
-        let mut state = self.0.gather().state.lock();
-        state.under_way -= 1;
-        if state.waiting.is_empty() || state.under_way >= LANES {
-            return;
-        }
-        // Without a runtime, no caller is waiting for a response any more.
-        if let Ok(runtime) = Handle::try_current() {
-            state.under_way += 1;
-            drop(state);
-            runtime.spawn(run(Self(self.0.clone())));
-        }
+        self.client.start_lane_if::<C>(&self.key, |queue| {
+            queue.under_way -= 1;
+            self.is_used && !queue.waiting.is_empty() && queue.under_way < LANES
+        });
     }
 }
 
-/// Sends batches until the queue is empty. A lane beyond the limit ends after its call.
-async fn run(lane: Lane) {
-    let client = &lane.0;
-    loop {
-        // Callers of one batch wake together: yield so that all of them can enqueue before the next call.
-        tokio::task::yield_now().await;
-        let next = client.gather().state.lock().batch();
-        let Some(batch) = next else { return };
-        send(client, batch).await;
-        if client.gather().state.lock().under_way > LANES {
-            return;
+impl<C: Batched> Lane<C> {
+    /// Sends batches until the queue is empty. A lane beyond the limit ends after its request.
+    async fn run(mut self) {
+        self.is_used = true;
+        loop {
+            // Callers of one batch wake together: yield so that all of them can enqueue before the next request.
+            tokio::task::yield_now().await;
+            let Some(batch) = self.client.with_queue(&self.key, Queue::<C>::batch) else { return };
+            self.send(batch).await;
+            if self.client.with_queue::<C, _>(&self.key, |queue| queue.under_way > LANES) {
+                return;
+            }
         }
     }
-}
 
-/// Sends links in one call, and passes each caller its result. The call is cancelled if all callers are gone.
-async fn send(client: &Client, batch: Vec<Waiting>) {
-    let span = batch[0].span.clone();
-    let (calls, mut callers): (Vec<_>, Vec<_>) =
-        batch.into_iter().map(|waiting| (waiting.call, waiting.answer)).unzip();
-    let all_gone = async {
-        for caller in &mut callers {
-            caller.closed().await;
+    /// Sends one request, and passes each caller its answer. The request is cancelled if all callers are gone.
+    async fn send(&self, batch: Vec<Waiting<C>>) {
+        let span = batch[0].span.clone();
+        let (calls, mut callers): (Vec<_>, Vec<_>) =
+            batch.into_iter().map(|waiting| (waiting.call, waiting.answer)).unzip();
+        let all_gone = async {
+            for caller in &mut callers {
+                caller.closed().await;
+            }
+        };
+        let ended = tokio::select! {
+            biased;
+            ended = C::send(&self.client, &self.key, calls).instrument(span) => ended,
+            () = all_gone => return,
+        };
+        for (caller, ended) in callers.into_iter().zip(ended) {
+            // The caller may be gone.
+            let _ = caller.send(ended);
         }
-    };
-    let ended = tokio::select! {
-        biased;
-        ended = client.link_all(calls).instrument(span) => ended,
-        () = all_gone => return,
-    };
-    for (caller, ended) in callers.into_iter().zip(ended) {
-        // The caller may be gone.
-        let _ = caller.send(ended);
     }
 }

@@ -3,20 +3,21 @@
 use std::collections::BTreeMap;
 
 use braid_types::{BranchName, Error, ObjectPath, RefExpression, RepositoryName};
+use braid_wire::proto::lookup_result::Result as Found;
 use braid_wire::rpc::object_service;
 use braid_wire::{
     Apply, ApplyResult, CopyObject, CreateUpload, CreateUploads, DeleteObject, DeleteObjects, DeletePrefix,
-    Download, EncodedListItem, GetDownloadUrl, GetUsage, Link, LinkObject, LinkUpload, LinkUploads, ListItem,
-    ListObjects, ListPage, MoveDirectory, MoveObject, Object, Page, PrefixUsage, SetObjectMetadata,
-    StatObject, StreamDownloads, StreamObjects, StreamUsage, Upload, UploadTarget, Usage, Warm, Warmed,
-    gather_pages, page_items, proto,
+    Download, EncodedListItem, GetUsage, Link, LinkObject, LinkUpload, LinkUploads, ListItem, ListObjects,
+    ListPage, MoveDirectory, MoveObject, Object, Page, PrefixUsage, SetObjectMetadata, StreamDownloads,
+    StreamObjects, StreamUsage, Upload, UploadTarget, Usage, Warm, Warmed, gather_pages, page_items, proto,
 };
 
-use crate::call::{Entries, answer, as_many, done};
+use crate::call::{Entries, answer, as_many, done, malformed};
 use crate::client::Client;
 
 impl Client {
-    /// Returns the object at a path.
+    /// Returns the object at a path. Concurrent lookups at one ref may be batched into one call; each succeeds or fails
+    /// independently.
     ///
     /// # Errors
     /// `object_not_found`.
@@ -26,9 +27,10 @@ impl Client {
         reference: &RefExpression,
         path: &ObjectPath,
     ) -> Result<Object, Error> {
-        let (repository, reference) = (repository.clone(), reference.clone());
-        let request = StatObject { repository, reference, path: path.clone() };
-        answer(self.read(proto::StatObjectRequest::from(request), object_service::STAT_OBJECT).await?)
+        match self.look_up(repository, reference, path, false).await? {
+            Found::Object(object) => answer(object),
+            _ => Err(malformed("the result of a lookup is not an object")),
+        }
     }
 
     /// Lists a page of objects, ordered by path.
@@ -179,7 +181,8 @@ impl Client {
         done(self.mutate(proto::LinkObjectRequest::from(request), object_service::LINK_OBJECT).await?)
     }
 
-    /// Returns the download URL of an object. [`Client::download`] performs the whole download.
+    /// Returns the download URL of an object. [`Client::download`] performs the whole download. Concurrent calls are
+    /// batched like those of [`stat_object`](Self::stat_object).
     ///
     /// # Errors
     /// `object_not_found`.
@@ -189,11 +192,10 @@ impl Client {
         reference: &RefExpression,
         path: &ObjectPath,
     ) -> Result<Download, Error> {
-        let (repository, reference) = (repository.clone(), reference.clone());
-        let request = GetDownloadUrl { repository, reference, path: path.clone() };
-        answer(
-            self.read(proto::GetDownloadUrlRequest::from(request), object_service::GET_DOWNLOAD_URL).await?,
-        )
+        match self.look_up(repository, reference, path, true).await? {
+            Found::Download(download) => answer(download),
+            _ => Err(malformed("the result of a lookup is not a download")),
+        }
     }
 
     /// Streams the download URLs of all objects under a prefix from one snapshot, ordered by path.

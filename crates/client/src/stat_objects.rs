@@ -26,7 +26,9 @@ impl Client {
             .await
         {
             Ok(found) => answer::<_, Vec<ObjectSummary>>(found)?,
-            Err(error) if error.code() == Code::Unimplemented => return self.stat_each(&request).await,
+            Err(error) if error.code() == Code::Unimplemented => {
+                return self.without_lookup_batching().stat_each(&request).await;
+            }
             Err(error) => return Err(error),
         };
         let found = as_many(request.paths.len(), found)?.into_iter();

@@ -23,7 +23,7 @@ impl Warnings {
 
 impl Client {
     /// Returns a client that adds the server's warnings to `warnings`. Other clients drop them. Concurrent
-    /// uploads by clones of one client can share a call, whose warnings only one of them gets.
+    /// uploads or lookups by clones of one client can share a call, whose warnings only one of them gets.
     #[must_use]
     pub fn collecting_warnings(mut self, warnings: &Warnings) -> Self {
         self.warnings = Some(warnings.clone());

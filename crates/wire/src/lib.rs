@@ -32,6 +32,7 @@ mod list_batch;
 mod list_item;
 mod list_page;
 mod login;
+mod lookup;
 mod merge;
 mod methods;
 mod multipart;
@@ -133,6 +134,7 @@ pub use login::{
     CreateToken, DeviceLogin, DeviceLoginState, ExchangeToken, Login, PollDeviceLogin, StartDeviceLogin,
     TemporaryCredentials,
 };
+pub use lookup::MAX_LOOKUPS;
 pub use merge::{CherryPick, ListMergeConflicts, Merge, MergeConflict, MergeStrategy, Revert};
 pub use methods::methods;
 pub use multipart::{

@@ -27,6 +27,6 @@ pub struct ObjectSummary {
     pub checksum: String,
 }
 
-message!(StatObjects = StatObjectsRequest { repository, reference, paths });
+message!(StatObjects = StatObjectsRequest { repository, reference, paths; lookups });
 message!(ObjectSummary = ObjectSummary { generation, size, checksum });
-batch!(ObjectSummary = StatObjectsResponse.objects);
+batch!(ObjectSummary = StatObjectsResponse.objects; results);

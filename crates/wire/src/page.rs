@@ -47,7 +47,7 @@ pub(crate) use page;
 
 /// Implements both conversions between several items and the generated response that holds only them.
 macro_rules! batch {
-    ($item:ident = $proto:ident.$field:ident) => {
+    ($item:ident = $proto:ident.$field:ident $(; $other:ident)?) => {
         impl TryFrom<crate::proto::$proto> for Vec<$item> {
             type Error = braid_types::Error;
 
@@ -58,7 +58,7 @@ macro_rules! batch {
 
         impl From<Vec<$item>> for crate::proto::$proto {
             fn from(items: Vec<$item>) -> Self {
-                Self { $field: crate::field::Field::write(items) }
+                Self { $field: crate::field::Field::write(items), $($other: Default::default())? }
             }
         }
     };

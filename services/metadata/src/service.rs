@@ -26,6 +26,7 @@ mod grants;
 mod history;
 mod imports;
 mod login;
+pub(crate) mod lookups;
 mod multipart;
 mod objects;
 mod publish;

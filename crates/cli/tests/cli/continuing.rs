@@ -75,7 +75,10 @@ async fn objects_that_come_meanwhile_cost_few_calls_and_are_skipped() {
     let (_folder, files) = many(300);
     put(&lake, &files, "--if-absent").await;
     let nothing = vec![proto::ObjectSummary::default(); 300];
-    lake.on("ObjectService/StatObjects", Reply::ok(&proto::StatObjectsResponse { objects: nothing }));
+    lake.on(
+        "ObjectService/StatObjects",
+        Reply::ok(&proto::StatObjectsResponse { objects: nothing, results: Vec::new() }),
+    );
     let before = lake.calls();
     let again = put(&lake, &files, "--if-absent").await;
     assert_eq!((again.exit, again.stderr.as_str()), (Exit::Done, ""));

@@ -238,12 +238,22 @@ impl Kept {
                 self.object(&decode::<proto::StatObjectRequest>(message).path).map(|o| Reply::ok(&o))
             }
             "ObjectService/StatObjects" => {
-                let found = decode::<proto::StatObjectsRequest>(message).paths.into_iter().map(|path| {
+                let request = decode::<proto::StatObjectsRequest>(message);
+                let results = request.lookups.iter().map(|lookup| {
+                    proto::LookupResult::new(self.object(&lookup.path).map(|object| match lookup.with_url {
+                        true => proto::lookup_result::Result::Download(download_of(lake, object)),
+                        false => proto::lookup_result::Result::Object(object),
+                    }))
+                });
+                let found = request.paths.into_iter().map(|path| {
                     let object = self.objects.get(&path).cloned().unwrap_or_default();
                     let proto::Object { generation, size, checksum, .. } = object;
                     proto::ObjectSummary { generation, size, checksum }
                 });
-                Ok(Reply::ok(&proto::StatObjectsResponse { objects: found.collect() }))
+                Ok(Reply::ok(&proto::StatObjectsResponse {
+                    objects: found.collect(),
+                    results: results.collect(),
+                }))
             }
             "ObjectService/StreamObjects" => Ok(self.list(&decode(message))),
             "ObjectService/GetDownloadUrl" => {

@@ -19,7 +19,7 @@ async fn link(client: &Client) -> Result<Object, Error> {
     client.link_upload(&repository, &BranchName::new("main").unwrap(), routes::link()).await
 }
 
-fn object(path: &str) -> proto::Object {
+pub(super) fn object(path: &str) -> proto::Object {
     let mtime = Some(prost_types::Timestamp { seconds: 5, nanos: 0 });
     proto::Object { path: path.into(), physical_address: "s3://b/k".into(), mtime, ..Default::default() }
 }
@@ -119,7 +119,7 @@ async fn the_right_to_go_comes_back() {
     for _ in 0..1_000 {
         tokio::task::yield_now().await;
     }
-    assert_eq!(client.gather().state.lock().under_way, 0);
+    assert!(client.gather().links.lock().is_empty());
 }
 
 #[tokio::test]

@@ -4,8 +4,8 @@
 use braid_wire::{proto, rpc};
 use tonic::Response;
 
-use super::parse::{download, link_each, parse, search, write};
-use super::render::{batches, batches_with_warning, empty, fitted, message, messages};
+use super::parse::{download, link_each, parse, search, stat_batch, write};
+use super::render::{batches, batches_with_warning, empty, fitted, message, messages, stat_results};
 use super::router::{Method, streaming, unary};
 use crate::service::Service;
 
@@ -74,7 +74,7 @@ fn object_service() -> Vec<Method> {
     use rpc::object_service::*;
     vec![
         unary(STAT_OBJECT, parse, Service::stat_object, message),
-        unary(STAT_OBJECTS, parse, Service::stat_objects, message),
+        unary(STAT_OBJECTS, stat_batch, Service::stat_batch, stat_results),
         unary(LIST_OBJECTS, parse, Service::list_objects, message),
         streaming(STREAM_OBJECTS, parse, Service::stream_objects, messages),
         unary(GET_USAGE, parse, Service::get_usage, message),

@@ -1,7 +1,7 @@
 //! Conversion of a gRPC request to its caller and its typed request.
 
 use braid_auth::Principal;
-use braid_types::Error;
+use braid_types::{Code, Error};
 use braid_wire::{GetDownloadUrl, Mutation, Search, proto};
 use http::HeaderMap;
 use http::header::USER_AGENT;
@@ -9,8 +9,10 @@ use tonic::Request;
 
 use crate::caller::{Caller, MessageSize, Remote};
 use crate::deadline::Deadline;
+use crate::service::lookups::{Lookup, StatBatch};
 use crate::service::requests::{GetServerInfo, LinkEach, ListCoordinators, ListGrants, ListWorkers, WhoAmI};
 use crate::service::requests::{ListBackups, ListUnrestrictedUsers, StartBackup, TakeOver};
+use crate::uploads::check_count;
 
 /// The header of a caller that takes messages of [`proto::MAX_MESSAGE_BYTES`].
 const ACCEPT_LARGE: &str = "braid-accept-large";
@@ -57,6 +59,35 @@ pub(super) fn link_each(request: Request<proto::LinkEachRequest>) -> Result<(Cal
         Ok((call.try_into()?, id))
     };
     Ok((caller, LinkEach(message.calls.into_iter().map(link).collect())))
+}
+
+/// Parses either form of `StatObjects`. A lookup that is invalid fails alone.
+pub(super) fn stat_batch(request: Request<proto::StatObjectsRequest>) -> Result<(Caller, StatBatch), Error> {
+    let (caller, message) = split(request);
+    if message.lookups.is_empty() {
+        return Ok((caller, StatBatch::Summaries(message.try_into()?)));
+    }
+    let proto::StatObjectsRequest { repository, reference, paths, lookups } = message;
+    if !paths.is_empty() {
+        return Err(Error::new(
+            Code::InvalidArgument,
+            "lookups",
+            "only one of 'paths' and 'lookups' may be given",
+        ));
+    }
+    check_count("lookups", lookups.len(), braid_wire::MAX_LOOKUPS)?;
+    // The names are checked first, because each lookup gets a copy of them.
+    let names = proto::StatObjectsRequest { repository, reference, ..Default::default() };
+    braid_wire::StatObjects::try_from(names.clone())?;
+    let lookup = |proto::Lookup { path, with_url }| {
+        let single = proto::StatObjectRequest {
+            repository: names.repository.clone(),
+            reference: names.reference.clone(),
+            path,
+        };
+        Ok(Lookup { object: single.try_into()?, with_url })
+    };
+    Ok((caller, StatBatch::Lookups(lookups.into_iter().map(lookup).collect())))
 }
 
 /// Returns the size of the messages that a caller from the network takes.

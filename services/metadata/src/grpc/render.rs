@@ -1,12 +1,14 @@
 //! Conversion of the service's responses to those of gRPC.
 
-use braid_wire::status_from_error;
+use braid_wire::{proto, status_from_error};
 use futures::stream::BoxStream;
 use futures::{FutureExt, StreamExt, TryStreamExt, stream};
+use prost::Message;
 use tonic::{Response, Status};
 
 use super::batch_responses::Abridge;
 use crate::caller::Caller;
+use crate::service::lookups::{Found, StatResults};
 use crate::stream::{Batches, Messages};
 
 /// The result of a call.
@@ -21,6 +23,30 @@ pub(super) fn message<T, W: From<T>>(_: &Caller, response: T) -> Answer<W> {
 
 pub(super) fn empty<W: Default>(_: &Caller, (): ()) -> Answer<W> {
     Ok(Response::new(W::default()))
+}
+
+/// Renders either form of `StatObjects`. The results of lookups that do not fit stay empty.
+pub(super) fn stat_results(caller: &Caller, results: StatResults) -> Answer<proto::StatObjectsResponse> {
+    /// Below the 4 MiB that gRPC clients take by default.
+    const RESULTS_BYTES: usize = 3 << 20;
+
+    let results = match results {
+        StatResults::Summaries(summaries) => return message(caller, summaries),
+        StatResults::Lookups(results) => results,
+    };
+    let mut room = RESULTS_BYTES;
+    let results = results.into_iter().map(|found| {
+        let result = proto::LookupResult::new(found.map(|found| match found {
+            Found::Object(object) => proto::lookup_result::Result::Object(object.into()),
+            Found::Download(download) => proto::lookup_result::Result::Download(download.into()),
+        }));
+        let Some(left) = room.checked_sub(result.encoded_len()) else {
+            return proto::LookupResult::default();
+        };
+        room = left;
+        result
+    });
+    Ok(Response::new(proto::StatObjectsResponse { objects: Vec::new(), results: results.collect() }))
 }
 
 /// Renders the results of a batch of writes, abridged if the caller would refuse them.

@@ -11,7 +11,7 @@ use super::support::*;
 use braid_metadata::{AuditSettings, Settings};
 
 /// Returns the records, oldest first.
-async fn records(client: &Client, select: impl FnOnce(&mut ReadAudit)) -> Vec<String> {
+pub(super) async fn records(client: &Client, select: impl FnOnce(&mut ReadAudit)) -> Vec<String> {
     let mut request = ReadAudit::default();
     select(&mut request);
     let all: Vec<_> = client.read_audit(request).try_collect().await.unwrap();

@@ -23,6 +23,7 @@ mod installation;
 mod lifecycle;
 mod link_each;
 mod list_options;
+mod lookups;
 mod main_path;
 mod manual;
 mod merge_costs;

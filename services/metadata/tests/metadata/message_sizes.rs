@@ -231,3 +231,13 @@ async fn too_many_upload_addresses_for_one_answer_are_refused_with_the_way_out()
     assert_eq!(refused.code(), Code::LimitExceeded);
     assert!(refused.message().ends_with("ask for fewer uploads"), "{refused}");
 }
+
+#[tokio::test]
+async fn lookups_that_do_not_fit_are_left_without_a_result() {
+    let (node, client) = Node::with_lake().await;
+    let mut objects = ObjectServiceClient::new(stock(&node));
+    objects.link_uploads(node.request(linking(heavy_links(&node, &client).await))).await.unwrap();
+    let request = node.request(super::lookups::lookups(&["79"; COUNT]));
+    let results = objects.stat_objects(request).await.unwrap().into_inner().results;
+    assert!(results.len() == COUNT && results[0].result.is_some() && results[COUNT - 1].result.is_none());
+}

@@ -20,7 +20,8 @@ fn sample(contract: &Contract, method: &Method) -> Vec<u8> {
             Type::String => string::encode(tag, &text(message, field.name()), encoded),
             _ => {}
         }
-        usize::from(field.r#type() == Type::Message)
+        // `lookups` cannot be combined with `paths`.
+        usize::from(field.r#type() == Type::Message && field.name() != "lookups")
     })
 }
 
