@@ -94,6 +94,11 @@ impl Caller {
     }
 }
 
+/// Returns the message of a commit. With one message, equal changes of two branches would be one commit, and conflict on its row.
+fn commit_message(branch: &str) -> String {
+    format!("braid-bench on {branch}")
+}
+
 /// Returns the data of an object.
 fn data(bytes: usize, fill: u8) -> Bytes {
     vec![fill; bytes].into()

@@ -14,6 +14,7 @@ use futures::TryStreamExt;
 
 use super::Grpc;
 use crate::call::{Answer, Failure};
+use crate::service::commit_message;
 
 /// Polling interval for an import's status.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
@@ -117,7 +118,8 @@ impl Grpc {
     }
 
     pub(super) async fn commit(&self, branch: &str) -> Result<Answer, Failure> {
-        let request = CommitBranch::new(self.repository.clone(), BranchName::new(branch)?, "braid-bench");
+        let request =
+            CommitBranch::new(self.repository.clone(), BranchName::new(branch)?, commit_message(branch));
         self.client.commit(request).await?;
         Ok(Answer::items(1))
     }

@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use super::views::{Id, Import, Location, Path, Stats};
 use super::{LakeFs, read};
 use crate::call::{Answer, Failure};
+use crate::service::commit_message;
 
 /// Polling interval for an import's status.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
@@ -177,7 +178,7 @@ impl LakeFs {
 
     pub(super) async fn commit(&mut self, branch: &str) -> Result<Answer, Failure> {
         let target = format!("{}/branches/{branch}/commits", self.repository);
-        self.done(Method::POST, &target, Some(&json!({ "message": "braid-bench" }))).await
+        self.done(Method::POST, &target, Some(&json!({ "message": commit_message(branch) }))).await
     }
 
     pub(super) async fn merge(&mut self, source: &str, into: &str) -> Result<Answer, Failure> {
