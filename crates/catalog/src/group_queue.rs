@@ -11,7 +11,8 @@ use braid_memory_cache::{Cache, CacheBuilder};
 use braid_types::{BranchName, Code, Error, Result, limits};
 use futures::future::BoxFuture;
 use parking_lot::Mutex;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
+use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, oneshot};
+use tokio::time::{Instant, timeout_at};
 use tracing::{Instrument, Span};
 
 use crate::branch_address::BranchAddress;
@@ -31,6 +32,10 @@ pub(crate) trait Grouped: Sized + Send + Sync + 'static {
 
     /// Number of operations at which a group is full. A larger job runs alone.
     const GROUP_OPERATIONS: usize;
+
+    /// Maximum time for which the next group waits for the callers of the last one. It also waits no longer than a quarter
+    /// of the time that the last one took.
+    const LINGER: Duration = Duration::ZERO;
 
     /// Returns the job's number of operations.
     fn operations(&self) -> usize {
@@ -58,6 +63,7 @@ struct GroupQueue<J: Grouped> {
     /// A permit for each operation that may wait. First come, first served.
     room: Arc<Semaphore>,
     waiting: Mutex<Waiting<J>>,
+    arrived: Notify,
 }
 
 struct Waiting<J: Grouped> {
@@ -139,13 +145,18 @@ impl<J: Grouped> GroupQueues<J> {
         if !std::mem::replace(&mut waiting.running, true) {
             tokio::spawn(drain(context.clone(), at.clone(), Arc::clone(&group)));
         }
+        group.arrived.notify_one();
         answers
     }
 }
 
 impl<J: Grouped> GroupQueue<J> {
     fn new() -> Self {
-        Self { room: Arc::new(Semaphore::new(WAITING_OPERATIONS)), waiting: Mutex::new(Waiting::new()) }
+        Self {
+            room: Arc::new(Semaphore::new(WAITING_OPERATIONS)),
+            waiting: Mutex::new(Waiting::new()),
+            arrived: Notify::new(),
+        }
     }
 
     /// Waits briefly for the callers of the last group to return before the next group closes. A single
@@ -157,6 +168,12 @@ impl<J: Grouped> GroupQueue<J> {
             }
             tokio::task::yield_now().await;
         }
+    }
+
+    /// Waits for this many jobs. Busy callers would otherwise stay split into two groups that take turns.
+    async fn linger(&self, jobs: usize, longest: Duration) {
+        let (end, is_complete) = (Instant::now() + longest, || self.waiting.lock().queue.len() >= jobs);
+        while !is_complete() && timeout_at(end, self.arrived.notified()).await.is_ok() {}
     }
 
     /// Takes the next group. If the queue is empty, marks the task as ended and returns `None`.
@@ -187,10 +204,17 @@ async fn drain<J: Grouped>(context: Context, at: BranchAddress, group: Arc<Group
         ending.0.settle().await;
         let Some(queued) = ending.0.next() else { return };
         let jobs: Vec<&J> = queued.iter().map(|queued| &queued.job).collect();
+        let began = Instant::now();
         let ended = J::run(&context, &at, &jobs).instrument(queued[0].span.clone()).await;
+        let callers = queued.len() + ending.0.waiting.lock().queue.len();
         for (queued, ended) in queued.into_iter().zip(ended) {
             // Sending fails if the caller is gone.
             let _ = queued.answer.send(ended);
+        }
+        let longest = J::LINGER.min(began.elapsed() / 4);
+        // Timers are no finer than this.
+        if callers > 1 && longest >= Duration::from_millis(1) {
+            ending.0.linger(callers.min(J::GROUP_OPERATIONS), longest).await;
         }
     }
 }

@@ -237,3 +237,20 @@ async fn moves_wait_for_the_fold_of_a_full_branch_and_let_small_ones_pass() {
     Box::pin(join(lake.change_all(&lake.moves("c", "d", 32)), fold)).await;
     assert_eq!(lake.content("main").await.keys().filter(|path| path.starts_with('d')).count(), 32 * LARGE);
 }
+
+#[tokio::test(start_paused = true)]
+async fn busy_callers_that_began_apart_join_one_group() {
+    let mut world = World::on(Backend::Memory).await;
+    world.commit_delay = Duration::from_millis(40);
+    let lake = Lake::over(world).await;
+    lake.stage("main", &[put("0/0/x", "1"), put("1/0/x", "1")]).await.unwrap();
+    lake.commits();
+    join_all([0, 1].map(async |caller| {
+        for round in 0..10 {
+            tokio::time::sleep(Duration::from_millis(1 + 3 * caller)).await;
+            lake.rename("main", &format!("{caller}/{round}/"), &format!("{caller}/{}/", round + 1)).await;
+        }
+    }))
+    .await;
+    assert_eq!(lake.commits(), 11);
+}

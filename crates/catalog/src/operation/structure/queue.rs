@@ -84,6 +84,8 @@ impl Grouped for QueuedChange {
     type Answer = bool;
 
     const GROUP_OPERATIONS: usize = limits::LAYERS;
+    // All nodes take turns on the branch, so its throughput depends on the size of the groups.
+    const LINGER: Duration = Duration::from_millis(20);
 
     fn run<'a>(
         context: &'a Context,
@@ -106,6 +108,7 @@ impl Grouped for Poll {
     type Answer = Option<LayerId>;
 
     const GROUP_OPERATIONS: usize = usize::MAX;
+    const LINGER: Duration = POLL_INTERVAL;
 
     fn run<'a>(
         context: &'a Context,
