@@ -93,11 +93,12 @@ def test_a_marker_is_the_same_however_it_was_made(fs, root, main, block):
 
 
 def test_a_recursive_removal_brings_no_hidden_directory_back(fs, root, main):
-    for path in ["a", "a/old", "b", "b/old"]:
+    for path in ["a", "a/old", "b", "b/old", "c/d", "c/d/deep"]:
         main.write(path, b"1")
     fs.rm(f"{root}/a", recursive=True)
     fs.rm(f"{root}/b")
-    assert contents(main) == {"b/old": b"1"}
+    fs.rm(f"{root}/c", recursive=True, maxdepth=1)
+    assert contents(main) == {"b/old": b"1", "c/d/deep": b"1"}
 
 
 def test_a_directory_with_a_marker_moves_to_the_root(fs, root, main):

@@ -4,6 +4,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from braid._http import Http
+from braid._lookups import Lookups
 from braid._rpc import Headers, Rpc
 from braid._settings import Settings
 
@@ -21,6 +22,7 @@ class Connection:
         self.cached = cached
         self.zone = zone
         self.rpc = Rpc(settings, attempts)
+        self.lookups = Lookups(self.rpc)
         self.http = Http(settings.authorities)
 
     def cache_headers(self, cached: bool | None = None) -> Headers:

@@ -7,12 +7,13 @@ to its last is also held to its checksum, before the last bytes are handed out.
 
 import base64
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from braid._check import Check
 from braid._connection import INLINE, INLINE_PREFIX, Place
 from braid._http import BrokenError, Response
 from braid._integrity import Origin, Verdict, judge
+from braid._lookups import Answer, Kind
 from braid._retries import Retries
 from braid._rpc import Headers
 from braid._store import StaleUrlError, Tag, broken, refusal
@@ -36,9 +37,9 @@ class Download:
         self._origin: Origin | None = None
 
     @staticmethod
-    def of(place: Place, path: str) -> "Download":
-        """Returns the version that is at the path now."""
-        found = request_url(place, path, INLINE + place.connection.cache_headers())
+    def of(place: Place, path: str, answer: Answer | None = None) -> "Download":
+        """Returns the version that is at the path now, or the one that a bulk lookup has found."""
+        found = answer() if answer else request_url(place, path, INLINE + place.connection.cache_headers())
         return Download(place, found.object, found.url, found.expires_at.seconds)
 
     def read(self, start: int = 0, end: int | None = None) -> bytes:
@@ -176,8 +177,13 @@ class _MismatchError(CorruptError):
 
 
 def request_url(place: Place, path: str, headers: Headers) -> object_pb2.Download:
-    request = object_pb2.GetDownloadUrlRequest(repository=place.repository, reference=place.reference, path=path)
-    return place.connection.rpc.call(request, object_pb2.Download, headers)
+    kind = Kind(place.repository, place.reference, True, headers)
+    found: object_pb2.Download = place.connection.lookups.one(kind, path)
+    return found
+
+
+def request_urls(place: Place, paths: Sequence[str], headers: Headers) -> list[Answer]:
+    return place.connection.lookups.each(Kind(place.repository, place.reference, True, headers), paths)
 
 
 def stream_urls(place: Place, prefix: str, headers: Headers) -> Iterator[object_pb2.Download]:

@@ -1,8 +1,9 @@
 """Lists and searches of a ref, as messages."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from braid._connection import Place
+from braid._lookups import Answer, Kind
 from braid._rpc import Headers
 from braid.errors import PermissionDeniedError
 from braid.v1 import object_pb2, ref_pb2, search_pb2
@@ -14,8 +15,12 @@ def resolve(place: Place) -> ref_pb2.ResolvedRef:
 
 
 def stat(place: Place, path: str) -> object_pb2.Object:
-    request = object_pb2.StatObjectRequest(repository=place.repository, reference=place.reference, path=path)
-    return place.connection.rpc.call(request, object_pb2.Object)
+    found: object_pb2.Object = place.connection.lookups.one(Kind(place.repository, place.reference), path)
+    return found
+
+
+def stat_each(place: Place, paths: Sequence[str]) -> list[Answer]:
+    return place.connection.lookups.each(Kind(place.repository, place.reference), paths)
 
 
 def first_path(place: Place, prefix: str, after: str = "") -> str | None:

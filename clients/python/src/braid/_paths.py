@@ -10,8 +10,9 @@ from itertools import accumulate
 from typing import Any, NamedTuple
 
 from braid import _listing
-from braid._connection import Place
-from braid._download import Download, LocalCopy, request_url
+from braid._connection import INLINE, Place
+from braid._download import Download, LocalCopy, request_url, request_urls
+from braid._lookups import BATCH_PATHS, Answer
 from braid._pending import PendingPaths, Stored, Uploaded
 from braid._records import time_of
 from braid._transaction import Transaction
@@ -51,6 +52,9 @@ class Location(NamedTuple):
     # It was written with a slash at its end, and so never means a file.
     has_slash: bool = False
     transaction: Transaction | None = None
+    # What `looked_up` has found.
+    known_entry: Answer | None = None
+    known_url: Answer | None = None
 
     @property
     def name(self) -> str:
@@ -67,7 +71,7 @@ class Location(NamedTuple):
 
     def at(self, path: str) -> "Location":
         """Returns another path of the same ref."""
-        return self._replace(path=path, has_slash=False)
+        return Location(self.place, path, transaction=self.transaction)
 
     def child(self, name: str) -> "Location":
         return self.at(self.prefix + name)
@@ -77,7 +81,7 @@ class Location(NamedTuple):
         source = self._origin()
         if isinstance(source, Stored):
             with suppress(NotFoundError), needing_ref():
-                return _listing.stat(*source)
+                return self.known_entry() if self.known_entry else _listing.stat(*source)
         return source.entry if isinstance(source, Uploaded) else None
 
     def info(self) -> Info:
@@ -193,14 +197,14 @@ class Location(NamedTuple):
         if kind == "file" and self.is_visible_directory() and self.kind() != "file":
             raise AlreadyExistsError(f"the directory '{self.path}' exists", subject=self.path)
         names = self.path.split("/")
-        for path in accumulate(names[:-1] if kind == "file" else names, "{}/{}".format):
-            # A directory in which the transaction has put something was checked then.
-            if _has_invalid_name(path) or not path or self.pending.existing(path + "/"):
-                continue
+        around = accumulate(names[:-1] if kind == "file" else names, "{}/{}".format)
+        # A directory in which the transaction has put something was checked then.
+        unchecked = [path for path in around if path and not self.pending.existing(path + "/")]
+        for at in looked_up([self.at(path) for path in unchecked if not _has_invalid_name(path)]):
             with suppress(PermissionDeniedError):
-                if self.at(path).entry():
-                    message = f"'{self.path}' cannot be made: '{path}' is a file"
-                    raise PreconditionFailedError(message, subject=path, reason="parent_not_directory")
+                if at.entry():
+                    message = f"'{self.path}' cannot be made: '{at.path}' is a file"
+                    raise PreconditionFailedError(message, subject=at.path, reason="parent_not_directory")
 
     def file_path(self) -> str:
         """Returns the path for a file that is written."""
@@ -221,13 +225,13 @@ class Location(NamedTuple):
     def _download(self) -> Download:
         source = self._origin()
         if isinstance(source, Stored):
-            return Download.of(*source)
+            return Download.of(*source, self.known_url)
         if source and self.transaction:
             return LocalCopy(self.place, source.entry, self.transaction.read(source))
         raise self.not_found()
 
     def _entries(self, paths: Sequence[str]) -> Iterator[tuple[str, object_pb2.Object]]:
-        return ((path, entry) for path in paths if (entry := self.at(path).entry()))
+        return ((at.path, entry) for at in looked_up([self.at(path) for path in paths]) if (entry := at.entry()))
 
     def _unchanged(self, delimiter: str = "") -> Iterator[object_pb2.ListItem]:
         pending = self.pending
@@ -239,6 +243,23 @@ class Location(NamedTuple):
     def _below(self) -> Iterator[tuple[str, object_pb2.Object]]:
         unchanged = ((item.object.path, item.object) for item in self._unchanged())
         return merge(unchanged, self._entries(self.pending.existing(self.prefix)), key=lambda found: found[0])
+
+
+def looked_up(locations: Sequence[Location], with_urls: bool = False) -> Iterator[Location]:
+    """Yields the locations with their entries or URLs, which are fetched a batch at a time."""
+    for start in range(0, len(locations), BATCH_PATHS):
+        batch = list(locations[start : start + BATCH_PATHS])
+        wanted: dict[Place, dict[int, str]] = {}
+        for index, at in enumerate(batch):
+            if at.path and not at.has_slash and isinstance(source := at._origin(), Stored):
+                wanted.setdefault(source.place, {})[index] = source.path
+        for place, by_index in wanted.items():
+            paths, headers = list(by_index.values()), INLINE + place.connection.cache_headers()
+            answers = request_urls(place, paths, headers) if with_urls else _listing.stat_each(place, paths)
+            for index, answer in zip(by_index, answers, strict=True):
+                at = batch[index]
+                batch[index] = at._replace(known_url=answer) if with_urls else at._replace(known_entry=answer)
+        yield from batch
 
 
 def _has_invalid_name(path: str) -> bool:

@@ -8,8 +8,9 @@ from typing import NamedTuple
 
 from braid import _listing, _ranks
 from braid._connection import INLINE, Place
-from braid._download import Download, request_url, stream_urls
+from braid._download import Download, request_urls, stream_urls
 from braid._listing import resolve
+from braid._lookups import BATCH_PATHS
 from braid._order import Run, Slot
 from braid._parallel import in_order
 from braid._rpc import Headers
@@ -66,7 +67,7 @@ class Selection:
         return in_order(_sample_of, downloads, parallel)
 
     def _urls(self, paths: Sequence[str]) -> list[object_pb2.Download]:
-        urls = [request_url(self.place, path, self._headers()) for path in paths]
+        urls = [answer() for answer in request_urls(self.place, paths, self._headers())]
         self._check_commit()
         return urls
 
@@ -75,22 +76,25 @@ class Selection:
 
     def _downloads(self, runs: Sequence[Run], window: list[Slot]) -> Iterator[Download]:
         signed: dict[int, tuple[list[Found], float]] = {}
+        singles = [number for number, _ in window if runs[number].objects == 1]
+        passed = 0
         for number, index in window:
-            urls, renew_at = signed.get(number) or ([], 0.0)
-            if (now := time.time()) >= renew_at:
-                urls = self._sign(runs[number])
-                # Inline objects have no URL that could end.
-                lifetime = min((found.expires_at.seconds for found in urls if found.url), default=float("inf")) - now
-                signed[number] = urls, now + max(lifetime * _RENEW_AT, _SHORTEST_USE_SECONDS)
-            found = urls[index]
+            is_single, now = runs[number].objects == 1, time.time()
+            if number not in signed or now >= signed[number][1]:
+                if is_single:
+                    numbers = singles[passed : passed + BATCH_PATHS]
+                    for each, url in zip(numbers, self._urls([runs[each].prefix for each in numbers]), strict=True):
+                        signed[each] = _with_renewal([url], now)
+                else:
+                    signed[number] = _with_renewal(self._sign(runs[number]), now)
+            passed += is_single
+            found = signed[number][0][index]
             yield Download(self.place, found.object, found.url, found.expires_at.seconds)
 
     def _sign(self, run: Run) -> list[Found]:
         headers = self._headers()
         listed: Iterable[Found]
-        if run.objects == 1:
-            listed = [request_url(self.place, run.prefix, headers)]
-        elif self.query is None:
+        if self.query is None:
             listed = stream_urls(self.place, run.prefix, headers)
         else:
             listed = _listing.hits(self.place, run.prefix, self.query, presign=True, headers=headers)
@@ -150,6 +154,12 @@ def _branch_of(place: Place, resolved: ref_pb2.ResolvedRef) -> str | None:
     """Returns the name of the branch, if the ref shows its uncommitted changes."""
     name = place.reference.removesuffix("$")
     return name if resolved.kind == ref_pb2.REF_KIND_BRANCH and not set(name) & set("@~^") else None
+
+
+def _with_renewal(urls: list[Found], now: float) -> tuple[list[Found], float]:
+    """Adds the time at which URLs are renewed. Inline objects have no URL that could end."""
+    lifetime = min((found.expires_at.seconds for found in urls if found.url), default=float("inf")) - now
+    return urls, now + max(lifetime * _RENEW_AT, _SHORTEST_USE_SECONDS)
 
 
 def _is_sample(entry: object_pb2.Object) -> bool:

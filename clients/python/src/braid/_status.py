@@ -35,6 +35,11 @@ _BY_CODE: dict[str, type[errors.BraidError]] = {
 
 _BY_REASON: dict[str, type[errors.BraidError]] = {"unexpected_state": errors.UnexpectedStateError}
 
+_OF_LOOKUPS: dict[str, type[errors.BraidError]] = {
+    "object_not_found": errors.NotFoundError,
+    "permission_denied": errors.PermissionDeniedError,
+}
+
 # The number of `details` in `google.rpc.Status`.
 _DETAILS_FIELD = 3
 
@@ -45,6 +50,16 @@ def error_of(failure: grpc.RpcError, endpoint: str, is_write: bool) -> errors.Br
     detail = _detail(failure)
     if detail is None:
         return _error_on_the_way(kind, failure, endpoint, is_write)
+    return _error_of_detail(kind, detail)
+
+
+def error_of_lookup(detail: ErrorDetail) -> errors.BraidError | None:
+    """Returns the exception for a usual failure in a batch. Others need a status or retries, as a single call has."""
+    kind = _OF_LOOKUPS.get(detail.code)
+    return _error_of_detail(kind, detail) if kind else None
+
+
+def _error_of_detail(kind: type[errors.BraidError], detail: ErrorDetail) -> errors.BraidError:
     return _BY_REASON.get(detail.reason, _BY_CODE.get(detail.code, kind))(
         detail.message,
         code=detail.code,

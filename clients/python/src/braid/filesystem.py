@@ -4,6 +4,7 @@ Only a missing name counts as missing. The defaults of fsspec would take any fai
 """
 
 import io
+import itertools
 import os
 import re
 import shutil
@@ -29,7 +30,8 @@ from braid._branch import Branch
 from braid._client import Client
 from braid._connection import Place
 from braid._download import Download, changed
-from braid._paths import Info, Location, directory_info, file_info, needing_ref
+from braid._parallel import in_order
+from braid._paths import Info, Location, directory_info, file_info, looked_up, needing_ref
 from braid._pending import Spool
 from braid._records import time_of
 from braid._ref import check_text_options
@@ -46,6 +48,7 @@ from braid.errors import (
 # What fsspec and its users pass to every file system. There is no cache of listings that they could tune.
 _COMMON_OPTIONS = {"use_listings_cache", "listings_expiry_time", "max_paths", "asynchronous", "loop"}
 _BUFFER_OPTIONS = {"block_size", "cache_type", "cache_options", "size", "batch_size"}
+_PARALLEL_READS = 16
 _TEXT_OPTIONS = ("encoding", "errors", "newline")
 
 # The transactions that the running code is inside of. asyncio passes them on to its tasks and their threads.
@@ -220,9 +223,45 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
         return self._locate(path).url()
 
     def cat_file(self, path: str, start: int | None = None, end: int | None = None, **_: Any) -> bytes:
-        download = self._locate(path).download()
-        start, end, _step = slice(start, end).indices(download.entry.size)
-        return download.read(start, end)
+        return _read(self._locate(path), start, end)
+
+    def cat(self, path: Any, recursive: bool = False, on_error: str = "raise", **options: Any) -> Any:
+        names = self.expand_path(path, recursive, options.get("maxdepth"))
+        if len(names) == 1 and not isinstance(path, list) and names[0] == self._strip_protocol(path):
+            return self.cat_file(names[0], **options)
+        handling = "raise" if on_error == "raise" else "return"
+        read = self.cat_ranges(names, options.get("start"), options.get("end"), on_error=handling)
+        found = zip(names, read, strict=True)
+        return {name: data for name, data in found if on_error == "return" or not isinstance(data, Exception)}
+
+    def cat_ranges(
+        self, paths: list[str], starts: Any, ends: Any, max_gap: int | None = None, on_error: str = "return", **_: Any
+    ) -> list[Any]:
+        def read(job: tuple[str, Location | None, int | None, int | None]) -> bytes | Exception:
+            path, at, start, end = job
+            try:
+                return _read(at or self._locate(path), start, end)
+            except Exception as error:
+                if on_error != "return":
+                    raise
+                return error
+
+        if max_gap is not None:
+            raise UnsupportedError("ranges are not merged: give no max_gap")
+        if not isinstance(paths, list):
+            raise TypeError("paths must be a list")
+        starts, ends = (each if isinstance(each, list) else [each] * len(paths) for each in (starts, ends))
+        jobs = zip(paths, self._look_up(paths, with_urls=True), starts, ends, strict=True)
+        return list(in_order(read, jobs, _PARALLEL_READS))
+
+    def sizes(self, paths: Any) -> list[int]:
+        names = _as_list(paths)
+        found = zip(names, self._look_up(names), strict=True)
+        return [(at.info() if at else self.info(name))["size"] for name, at in found]
+
+    def du(self, path: str, total: bool = True, maxdepth: int | None = None, withdirs: bool = False, **_: Any) -> Any:
+        sizes = {name: info["size"] for name, info in self.find(path, maxdepth, withdirs, detail=True).items()}
+        return sum(sizes.values()) if total else sizes
 
     def get(
         self,
@@ -239,21 +278,21 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
             for name, file in zip(names, files, strict=True):
                 if inside := file[len(lpath.rstrip("/")) + 1 :].removesuffix("/"):
                     _folders.file_in(Path(lpath), inside, name)
-        super().get(names, files, callback=callback, **options)
+        callback.set_size(len(files))
+        for name, at, file in callback.wrap(zip(names, self._look_up(names, with_urls=True), files, strict=True)):
+            with callback.branched(name, file) as child:
+                if at and isinstance(file, str | os.PathLike):
+                    _save(at, Path(file), child)
+                else:
+                    self.get_file(name, file, child, **options)
 
     def get_file(
         self, rpath: str, lpath: Any = None, callback: Any = DEFAULT_CALLBACK, outfile: Any = None, **options: Any
     ) -> None:
         if outfile is not None or not isinstance(lpath, str | os.PathLike):
             super().get_file(rpath, lpath, callback, outfile, **options)
-            return
-        try:
-            download = self._locate(rpath).download()
-        except IsADirectoryError:
-            os.makedirs(lpath, exist_ok=True)
-            return
-        callback.set_size(download.entry.size)
-        _folders.save_through(download, Path(lpath), callback.relative_update)
+        else:
+            _save(self._locate(rpath), Path(lpath), callback)
 
     def pipe(self, path: Any, value: Any = None, **options: Any) -> None:
         for name, content in (path if isinstance(path, Mapping) else {path: value}).items():
@@ -312,10 +351,10 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
     def rm(self, path: Any, recursive: bool = False, maxdepth: int | None = None) -> None:
         """Removes atomically. A directory that is named alone may have any size."""
         if maxdepth is not None:
-            names = [name for name in self.expand_path(path, recursive, maxdepth) if not self.isdir(name)]
+            names = self._without_directories(self.expand_path(path, recursive, maxdepth))
         else:
             names = [name for each in _as_list(path) for name in self._matches(each, recursive)]
-        self._remove([self._locate(name) for name in names], recursive)
+        self._remove([self._locate(name) for name in names], recursive and maxdepth is None)
 
     def mkdir(self, path: str, create_parents: bool = True, **_: Any) -> None:
         """Stages the empty object `DIRECTORY/`. A directory that is there already is accepted with `create_parents`."""
@@ -430,6 +469,16 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
             raise InvalidArgumentError(f"'{path}' names no ref: write braid://REPOSITORY/REF/PATH", subject=str(path))
         return Location(Place(self.client._connection, repository, reference), inside, _has_slash(path), self._changes)
 
+    def _look_up(self, paths: list[str], with_urls: bool = False) -> Iterator[Location | None]:
+        """Yields each path's location from a bulk lookup, or nothing if it is not inside a ref."""
+        are_inside = [bool(re.match("[^/]+/[^/]+/", self._strip_protocol(path))) for path in paths]
+        found = looked_up([self._locate(path) for path in itertools.compress(paths, are_inside)], with_urls)
+        return (next(found) if is_inside else None for is_inside in are_inside)
+
+    def _without_directories(self, paths: list[str]) -> list[str]:
+        found = zip(paths, self._look_up(paths), strict=True)
+        return [path for path, at in found if (at.kind() if at else self._type(path)) != "directory"]
+
     def _branch(self, at: Location) -> Branch:
         branch = Branch(at.place)
         branch._transaction = at.transaction
@@ -482,7 +531,7 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
             return names, other_paths(names, destination, flatten=True)
         source = os.fspath(source)
         if not recursive or maxdepth is not None:
-            names = [name for name in names if not (_has_slash(name) or self.isdir(name))]
+            names = self._without_directories([name for name in names if not _has_slash(name)])
         if not names:
             return [], []
         if self._is_pattern(source):
@@ -528,7 +577,7 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
 
     def _remove(self, locations: list[Location], recursive: bool) -> None:
         changes = self._changes or Transaction(self.client._connection)
-        kinds = [(at, at.kind()) for at in locations]
+        kinds = [(at, at.kind()) for at in looked_up(locations)]
         for at, kind in kinds:
             if kind is None:
                 raise at.not_found()
@@ -548,6 +597,22 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
                 changes.delete(at.place, at.path)
         if not self._changes:
             changes.apply()
+
+
+def _read(at: Location, start: int | None, end: int | None) -> bytes:
+    download = at.download()
+    start, end, _step = slice(start, end).indices(download.entry.size)
+    return download.read(start, end)
+
+
+def _save(at: Location, file: Path, callback: Any) -> None:
+    try:
+        download = at.download()
+    except IsADirectoryError:
+        os.makedirs(file, exist_ok=True)
+        return
+    callback.set_size(download.entry.size)
+    _folders.save_through(download, file, callback.relative_update)
 
 
 def _target(

@@ -45,20 +45,42 @@ class StatObjectRequest(_message.Message):
     def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., path: _Optional[str] = ...) -> None: ...
 
 class StatObjectsRequest(_message.Message):
-    __slots__ = ("repository", "reference", "paths")
+    __slots__ = ("repository", "reference", "paths", "lookups")
     REPOSITORY_FIELD_NUMBER: _ClassVar[int]
     REFERENCE_FIELD_NUMBER: _ClassVar[int]
     PATHS_FIELD_NUMBER: _ClassVar[int]
+    LOOKUPS_FIELD_NUMBER: _ClassVar[int]
     repository: str
     reference: str
     paths: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., paths: _Optional[_Iterable[str]] = ...) -> None: ...
+    lookups: _containers.RepeatedCompositeFieldContainer[Lookup]
+    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., paths: _Optional[_Iterable[str]] = ..., lookups: _Optional[_Iterable[_Union[Lookup, _Mapping]]] = ...) -> None: ...
 
 class StatObjectsResponse(_message.Message):
-    __slots__ = ("objects",)
+    __slots__ = ("objects", "results")
     OBJECTS_FIELD_NUMBER: _ClassVar[int]
+    RESULTS_FIELD_NUMBER: _ClassVar[int]
     objects: _containers.RepeatedCompositeFieldContainer[ObjectSummary]
-    def __init__(self, objects: _Optional[_Iterable[_Union[ObjectSummary, _Mapping]]] = ...) -> None: ...
+    results: _containers.RepeatedCompositeFieldContainer[LookupResult]
+    def __init__(self, objects: _Optional[_Iterable[_Union[ObjectSummary, _Mapping]]] = ..., results: _Optional[_Iterable[_Union[LookupResult, _Mapping]]] = ...) -> None: ...
+
+class Lookup(_message.Message):
+    __slots__ = ("path", "with_url")
+    PATH_FIELD_NUMBER: _ClassVar[int]
+    WITH_URL_FIELD_NUMBER: _ClassVar[int]
+    path: str
+    with_url: bool
+    def __init__(self, path: _Optional[str] = ..., with_url: bool = ...) -> None: ...
+
+class LookupResult(_message.Message):
+    __slots__ = ("object", "download", "failure")
+    OBJECT_FIELD_NUMBER: _ClassVar[int]
+    DOWNLOAD_FIELD_NUMBER: _ClassVar[int]
+    FAILURE_FIELD_NUMBER: _ClassVar[int]
+    object: Object
+    download: Download
+    failure: _errors_pb2.ErrorDetail
+    def __init__(self, object: _Optional[_Union[Object, _Mapping]] = ..., download: _Optional[_Union[Download, _Mapping]] = ..., failure: _Optional[_Union[_errors_pb2.ErrorDetail, _Mapping]] = ...) -> None: ...
 
 class ObjectSummary(_message.Message):
     __slots__ = ("generation", "size", "checksum")
