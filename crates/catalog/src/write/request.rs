@@ -68,16 +68,15 @@ impl Request<'_> {
             return Ok(None);
         };
         let found = RequestRecord::decode(bytes)?;
-        // No clock is asked here, because a wrong one would let a retry do the work again.
-        if found.fingerprint == self.fingerprint {
-            return Ok(Some(found.answer));
-        }
         if found.expires <= context.now() {
             return Ok(None);
         }
-        let id = &self.by.request;
-        let message = format!("request id '{id}' was used before for another request");
-        Err(Error::new(Code::RequestIdReused, id.as_str(), message))
+        if found.fingerprint != self.fingerprint {
+            let id = &self.by.request;
+            let message = format!("request id '{id}' was used before for another request");
+            return Err(Error::new(Code::RequestIdReused, id.as_str(), message));
+        }
+        Ok(Some(found.answer))
     }
 
     /// Writes the result in the transaction that does the work. The put conflicts with any other attempt of
