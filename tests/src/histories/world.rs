@@ -145,7 +145,9 @@ impl World {
         };
         let mut format = TreeFormat::version(2).expect("version 2 exists");
         (format.min_bytes, format.max_bytes, format.break_one_in) = (400, 2_000, 3);
+        let has_newest_format = self.flaw.is_none() && self.async_commit.is_none() && mixed % 7 < 4;
         let settings = Settings {
+            read_lease: if has_newest_format { Duration::from_millis(500) } else { Duration::ZERO },
             tree_format: Some(format),
             has_owners,
             // The flaws tell sealers from writers by their locks.
@@ -170,6 +172,10 @@ impl World {
             parts.part_workers = Some(Arc::new(Worker { catalog, tasks: AtomicU64::new(seed) }));
         }
         let catalog = Catalog::new(parts, settings);
+        if has_newest_format {
+            // A fault leaves only the rows for background tasks unwritten, as it can when a server starts.
+            catalog.use_newest_format().await.ok();
+        }
         Some(Node { catalog, dead: CancellationToken::new(), lifeline })
     }
 
