@@ -54,12 +54,15 @@ async fn a_load_is_measured_by_every_api_and_compared() {
     let targets = ["--target", &grpc, "--target", &rest, "--json", file];
     let workloads = "stat,stat-staged,stat-mixed,put,put-presigned,list,list-full,list-directories,branch,commit,merge,merge-train,diff,rename,log,spotify,lakefs";
     let printed = bench(&key, &[&["run", workloads], &targets[..], &QUICK].concat()).await.unwrap();
-    for part in
-        ["stat: 2 clients, medians of 2 rounds", "braid", "rest", "times the calls of rest", "list directory"]
-    {
+    for part in ["stat: 2 clients, medians of 2 rounds", "braid", "rest", "times the calls of rest"] {
         assert!(printed.contains(part), "'{part}' is missing: {printed}");
     }
     assert!(!printed.contains("failed"), "{printed}");
+
+    // On a slow machine, each client makes only one call in a turn. It takes many to draw several kinds.
+    let mix = ["run", "spotify", "--target", &grpc, "--objects", "300", "--clients", "64"];
+    let printed = bench(&key, &[&mix, &QUICK[4..]].concat()).await.unwrap();
+    assert!(printed.contains("list directory") && !printed.contains("failed"), "{printed}");
 
     let gateway = format!("s3+http://{}/bench-300/main", server.http);
     let targets = ["--target", &gateway];
