@@ -50,6 +50,10 @@ class DuckDb:
     """DuckDB with the extensions of its packages. It downloads none, and keeps no file that it has read."""
 
     def __init__(self):
+        self.url = self.connection = None
+
+    def connect(self, url):
+        self.url = url
         self.connection = duckdb.connect(config={"autoinstall_known_extensions": False})
         for name in ("httpfs", "avro", "iceberg"):
             folder = files(f"duckdb_extension_{name}") / "extensions" / f"v{duckdb.__version__}"
@@ -58,6 +62,9 @@ class DuckDb:
 
     def attach(self, lake, ref="main"):
         """Makes a ref the database `lake`."""
+        # DuckDB may reuse the HTTP client of a detached catalog, which still calls that catalog's server.
+        if lake.url != self.url:
+            self.connect(lake.url)
         self.sql("DETACH DATABASE IF EXISTS lake")
         login = f"CLIENT_ID '{lake.key.id}', CLIENT_SECRET '{lake.key.secret}'"
         self.sql(f"ATTACH '{lake.name}/{ref}' AS lake (TYPE iceberg, ENDPOINT '{lake.url}/iceberg', {login})")
