@@ -4,7 +4,7 @@ import multiprocessing
 import signal
 import threading
 from concurrent.futures import ThreadPoolExecutor
-from queue import SimpleQueue
+from queue import Empty, SimpleQueue
 
 import pytest
 
@@ -166,3 +166,18 @@ def test_an_old_server_is_offered_a_batch_once_a_minute(server, error):
         server.now = now
         assert [answer().path for answer in server.lookups.each(MAIN, ["a", "b"])] == ["a", "b"]
     assert server.requests == [["a", "b"], *"abab", ["a", "b"], *"ab"]
+
+
+def test_lookups_over_the_rate_limit_are_repeated_in_turn_and_delay_no_other(server):
+    other, *limited = server.lookups.each(MAIN, ["large", "limited", "limited"])
+    server.held["limited"] = threading.Event()
+    with ThreadPoolExecutor(2) as threads:
+        futures = [threads.submit(answer) for answer in limited]
+        try:
+            server.arrived.get(timeout=SECONDS)
+            assert other().path == "large"
+            with pytest.raises(Empty):
+                server.arrived.get(timeout=0.2)
+        finally:
+            server.held["limited"].set()
+    assert paths(futures) == ["limited", "limited"]

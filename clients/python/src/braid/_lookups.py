@@ -10,6 +10,7 @@ import os
 import threading
 import time
 from collections.abc import Callable, Sequence
+from contextlib import nullcontext
 from functools import partial
 from typing import Any, NamedTuple
 
@@ -90,6 +91,10 @@ class _Queue:
                     batch.close()
 
 
+def _was_refused_as_busy(result: object_pb2.LookupResult | BraidError | None) -> bool:
+    return isinstance(result, object_pb2.LookupResult) and result.failure.code == "busy"
+
+
 class Lookups:
     """The lookups of one client."""
 
@@ -122,7 +127,14 @@ class Lookups:
         results: _Results = {}
         for start in range(0, len(paths), BATCH_PATHS):
             results |= self._send(kind, paths[start : start + BATCH_PATHS])
-        return [partial(self._answer, kind, path, results) for path in paths]
+        in_turn = threading.Lock()
+
+        def answer(path: str) -> Any:
+            # Threads that compete for a rate limit would use up each other's attempts.
+            with in_turn if _was_refused_as_busy(results.get(path)) else nullcontext():
+                return self._answer(kind, path, results)
+
+        return [partial(answer, path) for path in paths]
 
     def _send(self, kind: Kind, paths: Sequence[str]) -> _Results:
         if len(paths) == 1 or self._clock() < self._single_until:
