@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 
+use super::error::is_write_conflict;
 use crate::ObjectError;
 
 /// The metadata entry that identifies the request that wrote an object.
@@ -30,8 +31,8 @@ pub(super) trait Creation: Sync {
 }
 
 /// Writes an object in at most `attempts` attempts, with a [`Backoff`].
-/// Looks up the object only if an attempt with an unknown outcome is followed by one that finds the key
-/// taken. Returns the entity tag.
+/// Looks up the object only after a conflict with another writer, or if an attempt with an unknown outcome is followed by
+/// one that finds the key taken. Returns the entity tag.
 pub(super) async fn write(
     key: &str,
     writer: &str,
@@ -51,8 +52,14 @@ pub(super) async fn write(
         if error.may_have_happened() {
             doubt = Some(error.clone());
         }
-        if !backoff.wait(&error, || creation.may_retry()).await {
+        // Commits with equal content write the same files. That is no sign of overload, so it needs no retry budget.
+        let is_conflict = is_write_conflict(&error);
+        if !backoff.wait(&error, || is_conflict || creation.may_retry()).await {
             return Err(doubt.unwrap_or(error));
+        }
+        // Another attempt would send the body again, and could conflict with those of the other losers.
+        if is_conflict && let found @ Ok(_) = creation.look().await {
+            return own_or_not(key, writer, ObjectError::AlreadyExists { key: key.to_owned() }, found);
         }
     }
 }
@@ -113,8 +120,12 @@ mod tests {
         ObjectError::Unavailable { key: "k".into(), reason: "slow down".into() }
     }
 
-    /// Scripted results of the attempts, in reverse order, and of the lookup.
-    struct Script(Mutex<Vec<Attempt>>, Mutex<Option<Found>>);
+    fn conflict() -> ObjectError {
+        ObjectError::Unavailable { key: "k".into(), reason: "ConditionalRequestConflict".into() }
+    }
+
+    /// Scripted results of the attempts, in reverse order, and of the lookup; and whether there is a retry budget.
+    struct Script(Mutex<Vec<Attempt>>, Mutex<Option<Found>>, bool);
 
     #[boxed]
     impl Creation for Script {
@@ -127,13 +138,13 @@ mod tests {
         }
 
         fn may_retry(&self) -> bool {
-            true
+            self.2
         }
     }
 
     /// Runs the script. Also returns the number of unused attempts.
     async fn run(attempts: Vec<Attempt>, found: Option<Found>) -> (Attempt, usize) {
-        let script = Script(Mutex::new(attempts), Mutex::new(found));
+        let script = Script(Mutex::new(attempts), Mutex::new(found), true);
         let answer = write("k", "me", 3, Duration::ZERO, &script).await;
         (answer, script.0.into_inner().len())
     }
@@ -166,6 +177,23 @@ mod tests {
         assert!(busy_after.may_have_happened());
         let denied = ObjectError::Denied { key: "k".into(), reason: "no".into() };
         assert!(run(vec![Err(denied), Err(lost())], None).await.0.unwrap_err().may_have_happened());
+    }
+
+    #[tokio::test]
+    async fn the_body_is_not_sent_again_if_the_winner_of_a_conflict_has_written() {
+        let by = |writer: &str| Some(Ok(("etag".to_owned(), Some(writer.to_owned()))));
+        assert_eq!(run(vec![Err(conflict())], by("other")).await.0, Err(exists()));
+        assert_eq!(run(vec![Err(conflict()), Err(lost())], by("me")).await.0, Ok("etag".to_owned()));
+    }
+
+    #[tokio::test]
+    async fn only_a_conflict_is_retried_without_a_budget() {
+        let written: Attempt = Ok("etag".to_owned());
+        for (first, expected) in [(conflict(), written.clone()), (busy(), Err(busy()))] {
+            let absent = Some(Err(ObjectError::NotFound { key: "k".into() }));
+            let script = Script(Mutex::new(vec![written.clone(), Err(first)]), Mutex::new(absent), false);
+            assert_eq!(write("k", "me", 3, Duration::ZERO, &script).await, expected);
+        }
     }
 
     #[test]
