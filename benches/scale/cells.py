@@ -70,6 +70,7 @@ CURVES = {
     "list": ("lists of 1,000", "list"),
     "put": ("puts, one branch", "put"),
     "spotify": ("Spotify mix, one branch", "spotify"),
+    "branch": ("new branches", "branch"),
     "commit-many": ("commits, many branches", "commit --changes 10 --calls {calls}"),
     "merge-many": ("merges, many branches", "merge-train --branches {clients} --calls {calls}"),
     "rename-many": ("renames, many branches", "rename --branches {clients}"),

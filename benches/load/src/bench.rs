@@ -155,9 +155,8 @@ impl Bench<'_> {
         if !steps.is_empty() {
             let mut preparing = ClientPool::new(endpoint, PREPARING)?;
             for step in steps {
-                // Many nodes that create branches at once conflict on the repository's fence.
-                let in_turn = step.iter().any(|call| matches!(call.request, Request::CreateBranch { .. }));
-                self.group.each(in_turn, preparing.each(self.group.share(step))).await?;
+                preparing.each(self.group.share(step)).await?;
+                self.group.exchange(Step::Ready, ()).await?;
             }
         }
         let processes: Vec<u32> = self.arguments.processes.iter().map(|flag| flag.id).collect();

@@ -91,23 +91,6 @@ impl Group {
         Ok(self.exchange(Step::Ready, own).await?.swap_remove(0))
     }
 
-    /// Does some work on each generator, at once or in turn, and waits until all have done theirs.
-    pub(crate) async fn each<T>(
-        &self,
-        in_turn: bool,
-        work: impl Future<Output = anyhow::Result<T>>,
-    ) -> anyhow::Result<T> {
-        let (own, turns) = if in_turn { (self.rank.number, self.rank.generators) } else { (0, 1) };
-        for _ in 0..own {
-            self.exchange(Step::Ready, ()).await?;
-        }
-        let result = work.await?;
-        for _ in own..turns {
-            self.exchange(Step::Ready, ()).await?;
-        }
-        Ok(result)
-    }
-
     /// Waits until all generators are at this step, and returns their values in order.
     pub(crate) async fn exchange<T: Serialize + DeserializeOwned>(
         &self,
@@ -164,14 +147,6 @@ mod tests {
         assert_eq!(all.unwrap(), (vec![1, 2], vec![1, 2]));
         try_join!(first.leave(), second.leave()).unwrap();
         rendezvous.await.unwrap().unwrap();
-    }
-
-    #[tokio::test]
-    async fn work_in_turn_follows_the_ranks() {
-        let ([first, second], _) = pair().await;
-        let last = std::cell::Cell::new(0);
-        let work = async |name| anyhow::Ok(last.replace(name));
-        assert_eq!(try_join!(second.each(true, work(2)), first.each(true, work(1))).unwrap(), (1, 0));
     }
 
     #[tokio::test]

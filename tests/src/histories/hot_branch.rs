@@ -95,6 +95,20 @@ async fn two_nodes_put_as_fast_as_one() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn nodes_that_create_branches_from_it_do_not_slow_each_other_down() {
+    let (_world, nodes) = prepared(6, true).await;
+    let create = async |number: usize, turn: &str| {
+        let kind = format!("{turn}-{number}");
+        let request = |name: &str| Ask::CreateBranch { name: format!("{kind}-{name}"), source: TRUNK.into() };
+        times(&nodes[number..=number], &kind, request).await.iter().sum::<Duration>().as_secs_f64()
+    };
+    let alone = create(0, "alone").await;
+    let together = join_all((0..6).map(|number| create(number, "together"))).await.iter().sum::<f64>() / 6.0;
+    println!("{alone} s alone, {together} s together");
+    assert!(together < 1.5 * alone);
+}
+
+#[tokio::test(start_paused = true)]
 async fn the_others_go_on_when_any_node_dies() {
     for dying in 0..2 {
         let (_world, nodes) = prepared(2, true).await;

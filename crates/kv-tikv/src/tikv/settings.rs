@@ -22,8 +22,8 @@ pub struct TikvSettings {
     pub retention: Option<Duration>,
     /// Number of states whose local creation time is remembered.
     pub pins: usize,
-    /// See [`Kv::lanes`](braid_kv::Kv::lanes). On a busy branch, sealing takes one round trip per lane. Writers
-    /// conflict if there are fewer lanes than nodes that write to one branch.
+    /// See [`Kv::lanes`](braid_kv::Kv::lanes). Each creation of a branch or tag that is in flight on any node needs
+    /// its own lane of the repository's fence. Only rare work, such as GC, locks all of them.
     pub lanes: u16,
 }
 
@@ -32,7 +32,7 @@ impl Default for TikvSettings {
         // TiKV accepts keys of up to 8 KiB as stored; the encoding takes nine bytes for every eight.
         let limits = Limits { key_length: 6 << 10, ..Limits::default() };
         let (max_snapshot_age, retention) = (Duration::from_secs(600), Some(Duration::from_secs(24 * 3600)));
-        Self { limits, max_snapshot_age, retention, pins: 1024, lanes: 16 }
+        Self { limits, max_snapshot_age, retention, pins: 1024, lanes: 512 }
     }
 }
 
