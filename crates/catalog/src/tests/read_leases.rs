@@ -170,6 +170,17 @@ async fn a_repeated_deletion_waits_again_unless_it_has_completed() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_deletion_that_waits_spares_a_new_repository_with_the_name() {
+    let (lake, _) = committed().await;
+    let late = async {
+        sleep(LEASE / 2).await;
+        leasing(&lake).catalog.delete_repository(&repo(), &lake.by()).await
+    };
+    assert_eq!(tokio::join!(made_again(&lake), late).1.unwrap_err().code(), Code::RepositoryNotFound);
+    assert_eq!(lake.catalog.repository(&repo()).await.unwrap().lease_suspension, None);
+}
+
+#[tokio::test(start_paused = true)]
 async fn leases_resume_after_an_abandoned_deletion() {
     let (lake, id) = committed().await;
     timeout(LEASE / 10, lake.catalog.delete_repository(&repo(), &lake.by())).await.unwrap_err();

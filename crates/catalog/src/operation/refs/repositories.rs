@@ -12,7 +12,9 @@ use bytes::Bytes;
 
 use crate::attempt::{Attempt, repeatable, retry};
 use crate::context::{Context, FORMAT_VERSION};
-use crate::load::{load_any_repository, load_branch, load_repositories, load_repository, load_writable};
+use crate::load::{
+    load_any_repository, load_branch, load_repositories, load_repository, load_writable, no_repository,
+};
 use crate::page::{Names, Page, PageRequest, PageStart, page_of};
 use crate::protection::{DirectChange, Protection};
 use crate::record::gc::{Deadline, GcKey};
@@ -232,13 +234,13 @@ impl Context {
     }
 
     /// Deletes a repository if it still has the suspension of leases that the caller has `waited` out. Otherwise returns
-    /// the one to wait out.
+    /// the repository's id and the suspension to wait out.
     async fn delete_or_suspend(
         &self,
         name: &RepositoryName,
         by: &RequestContext,
-        waited: Option<u64>,
-    ) -> Result<Option<u64>> {
+        waited: Option<(RepositoryId, u64)>,
+    ) -> Result<Option<(RepositoryId, u64)>> {
         let request = by.of("delete repository", &[name.as_str()]);
         retry(self, || async {
             let mut txn = self.begin_write(Mode::Pessimistic).await?;
@@ -247,14 +249,21 @@ impl Context {
             }
             txn.lock_for_update(&record::repository::key(name), self.settings.lock_wait).await?;
             let repository = load_any_repository(&txn, name).await?;
-            if self.read_leases.are_granted() && (waited.is_none() || repository.lease_suspension != waited) {
-                let lease_suspension =
-                    repository.lease_suspension.or_else(|| Some(u64::from_be_bytes(self.random().bytes())));
+            let id = repository.id;
+            // Another request has deleted it during the wait, and this is a new repository with its name.
+            if waited.is_some_and(|(suspended, _)| suspended != id) {
+                return Err(no_repository(name));
+            }
+            let has_waited =
+                waited.is_some_and(|(_, suspension)| repository.lease_suspension == Some(suspension));
+            if self.read_leases.are_granted() && !has_waited {
+                let suspension =
+                    repository.lease_suspension.unwrap_or_else(|| u64::from_be_bytes(self.random().bytes()));
                 txn.put(
                     record::repository::key(name),
-                    RepositoryRecord { lease_suspension, ..repository }.encode(),
+                    RepositoryRecord { lease_suspension: Some(suspension), ..repository }.encode(),
                 );
-                return Ok(repeatable(txn.finish(name.as_str()).await)?.map(|()| lease_suspension));
+                return Ok(repeatable(txn.finish(name.as_str()).await)?.map(|()| Some((id, suspension))));
             }
             // Hold the fence exclusively, so that no more branches or tags are created.
             let held = repository.fence().exclusive(&mut *txn, self.settings.lock_wait).await?;
