@@ -200,3 +200,11 @@ async fn a_tree_is_grafted_at_a_directory() {
     lake.commit("main").await;
     assert_eq!(lake.get("main@", "c").await, None);
 }
+
+#[tokio::test]
+async fn a_branch_that_is_gone_needs_no_fold() {
+    let lake = Lake::new().await;
+    assert!(!lake.catalog.fold_if_needed(&repo(), &branch("gone")).await.unwrap());
+    lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
+    assert!(!lake.catalog.fold_if_needed(&repo(), &branch("main")).await.unwrap());
+}

@@ -15,7 +15,7 @@ use futures::{StreamExt, TryStreamExt};
 use crate::branch_state::lock_branch;
 use crate::context::Context;
 use crate::gc_guards::Admission;
-use crate::record::{self, BranchRecord, Layer, OpenLayer, RepositoryRecord, SealedLayer};
+use crate::record::{self, BranchRecord, Layer, RepositoryRecord, SealedLayer};
 use crate::sealed_rows::Renewal;
 use crate::view::{Stack, View, staged_changes};
 
@@ -136,7 +136,7 @@ async fn tier(
 ) -> Result<Range<usize>> {
     let (mut tier, mut entries) = (first..first, 0);
     while let Some(token) = branch.sealed.get(tier.end).and_then(|sealed| sealed.layer.token()) {
-        entries += OpenLayer { token, ..branch.open }.fence().numbers_given(rows).await?;
+        entries += record::branch::writes(rows, token).await?;
         tier.end += 1;
     }
     while let Some(below) = branch.sealed[..tier.start].last().filter(|sealed| sealed.layer.is_delta()) {

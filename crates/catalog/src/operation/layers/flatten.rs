@@ -11,7 +11,7 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use braid_kv::{Snapshot, Transaction};
 use braid_tree::TreeId;
-use braid_types::{BranchName, LayerId, PathPrefix, RepositoryName, Result};
+use braid_types::{BranchName, Code, LayerId, PathPrefix, RepositoryName, Result};
 
 use crate::attempt::finish;
 use crate::branch_address::BranchAddress;
@@ -21,7 +21,7 @@ use crate::fold_queue::Urgency;
 use crate::gc_guards::Admission;
 use crate::load::{load_branch, load_row, load_writable};
 use crate::record::commit_job::{self, JobRecord};
-use crate::record::{self, BranchRecord, Layer, OpenLayer, RepositoryRecord, SealedLayer};
+use crate::record::{self, BranchRecord, Layer, RepositoryRecord, SealedLayer};
 use crate::view::Stack;
 
 impl Context {
@@ -34,12 +34,21 @@ impl Context {
 
     /// Flattens or compacts a branch's uncommitted changes if it has more layers than
     /// [`fold_layers`](crate::Settings::fold_layers), or about as many staged entries as
-    /// [`fold_entries`](crate::Settings::fold_entries). Returns whether it did.
+    /// [`fold_entries`](crate::Settings::fold_entries). Returns whether it did. A deleted branch needs nothing.
     ///
     /// # Errors
     /// Store errors. The content that readers see never changes.
     #[boxed]
     pub async fn fold_if_needed(&self, repository: &RepositoryName, branch: &BranchName) -> Result<bool> {
+        match self.fold_existing(repository, branch).await {
+            Err(error) if matches!(error.code(), Code::BranchNotFound | Code::RepositoryNotFound) => {
+                Ok(false)
+            }
+            folded => folded,
+        }
+    }
+
+    async fn fold_existing(&self, repository: &RepositoryName, branch: &BranchName) -> Result<bool> {
         let snapshot = self.snapshot().await?;
         let repository = load_writable(self, &snapshot, repository).await?;
         let record = load_branch(&snapshot, &repository, branch).await?;
@@ -69,8 +78,7 @@ impl Context {
             let Some(token) = layer.layer.token() else {
                 continue;
             };
-            let fence = OpenLayer { token, ..branch.open }.fence();
-            if fence.numbers_given(&**snapshot).await? >= self.settings.fold_entries {
+            if record::branch::writes(&**snapshot, token).await? >= self.settings.fold_entries {
                 return Ok(true);
             }
         }

@@ -14,7 +14,7 @@ use futures::TryStreamExt;
 use futures::future::try_join_all;
 
 use crate::context::Context;
-use crate::record::{BranchRecord, OpenLayer, path_change};
+use crate::record::{self, BranchRecord, path_change};
 use crate::view::{PathInterval, View};
 
 /// Number of paths sampled for each part.
@@ -86,8 +86,7 @@ async fn sample(lanes: &[Lane], view: &View, snapshot: &Arc<dyn Snapshot>, count
 async fn lanes(branch: &BranchRecord, snapshot: &Arc<dyn Snapshot>) -> Result<Vec<Lane>> {
     let tokens = branch.sealed.iter().filter_map(|layer| layer.layer.token());
     let lanes = tokens.map(async |token| {
-        let fence = OpenLayer { token, ..branch.open }.fence();
-        let given = fence.numbers_by_lane(&**snapshot).await?;
+        let given = record::branch::writes_by_lane(&**snapshot, token).await?;
         Ok::<_, braid_types::Error>(given.into_iter().map(move |(lane, rows)| Lane { token, lane, rows }))
     });
     Ok(try_join_all(lanes).await?.into_iter().flatten().collect())
