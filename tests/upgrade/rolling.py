@@ -89,6 +89,18 @@ def upgrade_and_go_back(old: str, new: str) -> None:
     print("ok: nothing acknowledged was lost or made twice, and fsck is clean")
 
 
+def has_permissions(braid: str) -> bool:
+    return subprocess.run([braid, "help", "grant"], capture_output=True).returncode == 0
+
+
+def refuses_format(cluster: Cluster, node: Server, key: Key) -> bool:
+    try:
+        cluster.command(node, key, "repo", "list")
+    except Failure as failure:
+        return "format" in str(failure)
+    return False
+
+
 def old_program_refuses(old: str, new: str, what: str, *command: str) -> None:
     with Cluster(old) as cluster:
         key = install(cluster)
@@ -96,6 +108,8 @@ def old_program_refuses(old: str, new: str, what: str, *command: str) -> None:
         running = cluster.node()
         cluster.command(upgraded, key, *command, braid=new)
         running.wait_until(f"is no longer ready after {what}", lambda: not running.ready())
+        if has_permissions(old):
+            wait_until("the old node refuses callers", lambda: refuses_format(cluster, running, key))
         starting = cluster.server("metadata", wait=False)
         wait_until("the old program has ended or is ready", lambda: not starting.runs() or starting.ready())
         if starting.runs() or starting.child.returncode <= 0 or "format" not in starting.last_lines():
@@ -108,7 +122,7 @@ def main() -> None:
     old, new = program("BEFORE"), program("BRAID")
     upgrade_and_go_back(old, new)
     old_program_refuses(old, new, "a backup", "backup")
-    if subprocess.run([old, "help", "grant"], capture_output=True).returncode != 0:
+    if not has_permissions(old):
         old_program_refuses(old, new, "a restricted user", "user", "create", "ada", "--role", "none")
 
 

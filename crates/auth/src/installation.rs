@@ -14,6 +14,7 @@ use bytes::{BufMut, Bytes, BytesMut};
 
 pub use self::layout::{check_layout, create_spread};
 pub use self::restore::{Restore, StoreContents, needs_other_key};
+use crate::record::StoredRevision;
 
 /// The home of a store begins with this while it is being restored.
 const UNFINISHED_RESTORE: &str = "an unfinished restore of backup ";
@@ -172,6 +173,10 @@ async fn raise_format(txn: &mut dyn Transaction, data_format: u32) -> Result<(),
     let record = txn.get(KEY).await?.and_then(|value| Installation::decode(&value, "").ok());
     if let Some(record) = record.filter(|record| record.data_format < data_format) {
         txn.put(Bytes::from_static(KEY), Installation { data_format, ..record }.encode());
+        if data_format == DATA_FORMAT {
+            // A running process of the previous release would only become unready, and still answer those who reach it.
+            StoredRevision::use_newest_format(txn).await?;
+        }
     }
     Ok(())
 }

@@ -23,7 +23,8 @@
 //! | `a f` | id of the first administrator's key: who wrote it first has been given that key |
 //!
 //! A value is a format byte, then protobuf. The format is 2 for a restricted user, for its keys and for a key that expires,
-//! and 3 for a suspended user, so that a running process of an older version refuses them.
+//! and 3 for a suspended user and for the revision of an upgraded store, so that a running process of an older version
+//! refuses them.
 
 mod access;
 mod sign_in;
@@ -44,7 +45,7 @@ use crate::AuthError;
 
 const FORMAT: u8 = 1;
 const RESTRICTED_FORMAT: u8 = 2;
-const SUSPENDED_FORMAT: u8 = 3;
+const NEWEST_FORMAT: u8 = 3;
 
 /// The value of a row that says all by its key.
 pub(crate) const NOTHING: &[u8] = &[FORMAT];
@@ -229,11 +230,7 @@ impl StoredUser {
     }
 
     pub(crate) fn encode_value(&self) -> Bytes {
-        if self.is_suspended {
-            encode_as(SUSPENDED_FORMAT, self)
-        } else {
-            encode(self, self.rights.is_some())
-        }
+        if self.is_suspended { encode_as(NEWEST_FORMAT, self) } else { encode(self, self.rights.is_some()) }
     }
 
     /// Decodes the record of the user with this name.
@@ -304,11 +301,11 @@ fn encode_as(format: u8, message: &impl Message) -> Bytes {
 pub(crate) fn decode<M: Message + Default>(record: &str, value: &[u8]) -> Result<M, AuthError> {
     let corrupt = |reason| AuthError::Corrupt { record: record.to_owned(), reason };
     match value.split_first() {
-        Some((&(FORMAT..=SUSPENDED_FORMAT), message)) => {
+        Some((&(FORMAT..=NEWEST_FORMAT), message)) => {
             M::decode(message).map_err(|error| corrupt(error.to_string()))
         }
         Some((&found, _)) => {
-            Err(AuthError::Format { record: record.to_owned(), found, supported: SUSPENDED_FORMAT })
+            Err(AuthError::Format { record: record.to_owned(), found, supported: NEWEST_FORMAT })
         }
         None => Err(corrupt("it is empty".to_owned())),
     }

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_kv::{Mode, Transaction};
-use bytes::Bytes;
 use parking_lot::Mutex;
 
 use crate::change::{Change, carry_out};
@@ -82,7 +81,7 @@ impl<E: Edit> Change for Revise<'_, E> {
         revision.number += 1;
         revision.changes.insert(0, self.id);
         revision.changes.truncate(REMEMBERED);
-        txn.put(Bytes::from_static(record::REVISION), record::encode(&revision, false));
+        revision.save(txn).await?;
         Ok(revision.number)
     }
 }

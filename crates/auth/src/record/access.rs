@@ -1,8 +1,11 @@
 //! The stored form of groups, policies and grants.
 
+use braid_kv::{KvError, Transaction};
 use braid_policy::{BUILT_IN_GROUPS, Grant, Role, built_in_policy};
 use braid_types::Error;
 use prost::Message;
+
+use super::{FORMAT, NEWEST_FORMAT, REVISION, encode_as};
 
 /// A reference to a group or a policy. It is void once that is deleted, also if another takes the name.
 #[derive(Clone, PartialEq, Message)]
@@ -120,5 +123,19 @@ pub(crate) struct StoredRevision {
 impl StoredRevision {
     pub(crate) fn decode_value(value: Option<&[u8]>) -> Result<Self, crate::AuthError> {
         value.map_or_else(|| Ok(Self::default()), |value| super::decode("revision", value))
+    }
+
+    /// Writes the revision in the format that its row has.
+    pub(crate) async fn save(&self, txn: &mut dyn Transaction) -> Result<(), KvError> {
+        let format = txn.get(REVISION).await?.and_then(|row| row.first().copied());
+        txn.put(REVISION.into(), encode_as(format.unwrap_or(FORMAT), self));
+        Ok(())
+    }
+
+    /// Gives the revision a format that older versions refuse. They read it to authenticate any caller.
+    pub(crate) async fn use_newest_format(txn: &mut dyn Transaction) -> Result<(), KvError> {
+        let row = txn.get(REVISION).await?.unwrap_or_default();
+        txn.put(REVISION.into(), [&[NEWEST_FORMAT], row.get(1..).unwrap_or_default()].concat().into());
+        Ok(())
     }
 }

@@ -178,6 +178,26 @@ async fn tokens_without_an_id_sign_out_alone_and_end_with_all_others() {
 }
 
 #[tokio::test]
+async fn raising_the_data_format_keeps_older_versions_from_authenticating_anyone() {
+    for is_by_revocation in [false, true] {
+        let (fixture, keys, key) = Installation::with_users().await;
+        installation::claim_in_format_1(&*fixture.kv, "here").await.unwrap();
+        let format_after_a_change = async || {
+            let session = keys.issue_session(&owner(&keys, &key).await.unwrap()).await.unwrap().0;
+            keys.sign_out(&session.token).await.unwrap().unwrap();
+            fixture.get(record::REVISION).await[0]
+        };
+        assert_eq!(format_after_a_change().await, 1);
+        match is_by_revocation {
+            true => keys.revoke_all_tokens("ada").await.unwrap(),
+            false => keys.require_this_version().await.unwrap(),
+        }
+        assert_eq!(fixture.get(record::REVISION).await[0], 3);
+        assert_eq!(format_after_a_change().await, 3);
+    }
+}
+
+#[tokio::test]
 async fn a_session_that_begins_after_all_were_revoked_works_on_nodes_that_do_not_know_that_yet() {
     let (fixture, keys, key) = Installation::with_users().await;
     let (issuing, serving) = (fixture.open().await.unwrap(), fixture.open().await.unwrap());
