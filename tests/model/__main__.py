@@ -3,6 +3,7 @@
 Variables:
     FIRST_SEED, SEEDS  the seeds to run. Odd ones use the embedded store, and even ones two nodes over the TiKV mock.
     KV_OPTIONS         settings of the TiKV URL. Without it, seeds 4, 10, 16… use spread=on&batch-commands=on.
+    PD                 HOST:PORT of a real TiKV to use instead. It keeps its own clock and its old versions.
     STEPS              the steps of each seed
     WITHOUT            families or single steps to leave out, separated by spaces
     VERBOSE            1 prints each step when it has ended

@@ -18,6 +18,15 @@ def poll(what, result):
     return found
 
 
+def with_settings(url, settings):
+    return f"{url}{'&' if '?' in url else '?'}{settings}"
+
+
+def with_prefix(url, name):
+    """On a real TiKV, the URL already has the prefix of this run."""
+    return url.replace("prefix=", f"prefix={name}-") if "prefix=" in url else with_settings(url, f"prefix={name}")
+
+
 class Node:
     def __init__(self, server, key, clock):
         self.server, self.key = server, key
@@ -42,12 +51,12 @@ class Node:
 
 
 class Installation:
-    """A new, empty store: a prefix in the TiKV mock at `tikv`, or else a folder. `store` has its options."""
+    """A new, empty store: a prefix in the TiKV at `tikv`, or else a folder. `store` has its options."""
 
     def __init__(self, cluster, clock, name, tikv):
         self.cluster, self.clock, self.name = cluster, clock, name
         if tikv:
-            self.store = ["--kv", f"{tikv}{'&' if '?' in tikv else '?'}prefix={name}"]
+            self.store = ["--kv", with_prefix(tikv, name)]
         else:
             self.store = ["--data", str(cluster.folder / name)]
         self.variables = Clock.SERVER | {"BRAID_AUDIT_RETENTION": "30d"}

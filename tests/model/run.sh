@@ -10,8 +10,6 @@ use_binary BRAID braid
 use_binary TIKV_TEST_SERVER tikv-test-server
 use_python model "$here/requirements.txt"
 
-# A real TiKV would not follow the model's clock.
-unset PD
 # gRPC's handlers for fork would stall calls whenever a server is started.
 export GRPC_ENABLE_FORK_SUPPORT=0 GRPC_VERBOSITY=ERROR
 exec "$venv/bin/python" -m model

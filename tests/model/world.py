@@ -1,6 +1,7 @@
 """What a step works with: the product, the model of it, and seeded choices."""
 
 import itertools
+import os
 import random
 import time
 from collections import Counter
@@ -11,7 +12,7 @@ from harness.cluster import S3_LOGIN
 from harness.connection import S3, Connection
 
 from . import trees
-from .installation import Installation, poll
+from .installation import Installation, with_settings, poll
 from .state import Branch, Repository, State
 
 # There are few paths, so that steps often meet at one.
@@ -44,8 +45,8 @@ class World:
         if self.node_count > 1:
             cluster.tikv("--stores", "1", prefix=Clock.TIKV)
         self._tikv = cluster.variables.pop("BRAID_KV", None)
-        if seed % 6 == 4 and "?" not in self._tikv:
-            self._tikv += "?spread=on&batch-commands=on"
+        if seed % 6 == 4 and not os.environ.get("KV_OPTIONS"):
+            self._tikv = with_settings(self._tikv, "spread=on&batch-commands=on")
         self.live = self.new_installation("original")
 
     def __enter__(self):
