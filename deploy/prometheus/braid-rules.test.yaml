@@ -110,3 +110,21 @@ tests:
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="BraidBackupFails"})', eval_time: 150m, exp_samples: [{labels: "{}", value: 2}]}
       - {expr: ALERTS, eval_time: 170m, exp_samples: []}
+
+  - name: folds that keep failing alert, though none is waiting; a short outage does not
+    interval: 1m
+    input_series:
+      - {series: 'braid_background_folds_total{instance="broken", result="failed"}', values: 0+6x40}
+      - {series: 'braid_background_folds_total{instance="recovered", result="failed"}', values: 0+6x8 48x32}
+      - {series: 'braid_branches_to_fold{instance="broken"}', values: 0x40}
+    alert_rule_test:
+      - alertname: BraidFoldingBehind
+        eval_time: 15m
+        exp_alerts: []
+      - alertname: BraidFoldingBehind
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: broken}
+            exp_annotations:
+              summary: broken does not keep up with folding branches, or keeps failing at it
+              runbook_url: docs/operations/alerts.md#braidfoldingbehind

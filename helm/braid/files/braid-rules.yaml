@@ -93,11 +93,16 @@ groups:
           runbook_url: docs/operations/alerts.md#braidexpressbehind
 
       - alert: BraidFoldingBehind
-        expr: min_over_time(braid_branches_to_fold[30m]) > 0
+        expr: |
+          min_over_time(braid_branches_to_fold[30m]) > 0
+          or sum without (result) (
+            increase(braid_background_folds_total{result="failed"}[10m]) > 0
+            and increase(braid_background_folds_total{result="failed"}[10m] offset 20m) > 0
+          )
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has {{ $value }} branches or more waiting to be folded"
+          summary: "{{ $labels.instance }} does not keep up with folding branches, or keeps failing at it"
           runbook_url: docs/operations/alerts.md#braidfoldingbehind
 
       - alert: BraidBackgroundTaskFails
