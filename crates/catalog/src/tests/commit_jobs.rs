@@ -6,8 +6,10 @@ use braid_types::{Code, Reason, ResetScope};
 use futures::future::join;
 use tokio::sync::watch;
 
+use super::backend::Backend;
 use super::commit_sets;
 use super::lake::*;
+use super::world::World;
 use crate::record::commit_job;
 use crate::view::scan_all;
 use crate::*;
@@ -57,7 +59,11 @@ impl Lake {
 
 /// A branch with the committed `a` and `c`, and the uncommitted `b`.
 async fn changed() -> Lake {
-    let lake = Lake::new().await;
+    changed_on(Backend::chosen()).await
+}
+
+async fn changed_on(backend: Backend) -> Lake {
+    let lake = Lake::over(World::on(backend).await).await;
     lake.stage("main", &[put("a", "1"), put("c", "1")]).await.unwrap();
     lake.commit("main").await;
     assert_eq!(lake.job_rows().await, 0);
@@ -68,7 +74,8 @@ async fn changed() -> Lake {
 #[tokio::test]
 async fn every_kind_of_commit_lands_after_its_snapshot_has_expired() {
     for kind in ["commit", "paths", "set"] {
-        let lake = changed().await;
+        // On a remote store, the hours could pass in the middle of one read.
+        let lake = changed_on(Backend::Memory).await;
         let (held, by) = (lake.hold_ranges(), lake.by());
         let paths = CommitPaths { commit: lake.commit_request("main", "m"), paths: vec![prefix("b")] };
         let commit = async {

@@ -26,10 +26,8 @@ pub(super) fn leasing(lake: &Lake) -> Lake {
 
 /// Returns a lake with `a` and `b` in a commit, which has the tag `v1`, and the id of that commit.
 async fn committed() -> (Lake, String) {
-    let mut world = World::new().await;
     // The other stores need a running clock.
-    world.kv = Backend::Memory.open(world.clock.clone()).await;
-    let lake = leasing(&Lake::over(world).await);
+    let lake = leasing(&Lake::over(World::on(Backend::Memory).await).await);
     lake.stage("main", &[put("a", "1"), put("b", "1")]).await.unwrap();
     let id = lake.commit("main").await.to_hex();
     tag(&lake, "v1").await;

@@ -31,9 +31,11 @@ pub async fn a_large_range_is_destroyed(subject: Subject) {
     }
     commit(txn).await;
     put(kv, "c", "1").await;
-    // A commit may still be in progress on most of its keys. Reading them completes it; a range is destroyed
-    // long after that.
     assert_eq!(all(kv).await.len(), 10_001);
+    // A range is destroyed long after its last commit. This one may still be in progress, and only a writer waits for it.
+    let mut txn = optimistic(kv).await;
+    (0..10_000).for_each(|key| txn.lock(b(format!("b{key:05}"))));
+    commit(txn).await;
     kv.destroy(KeyRange::prefix(b"b")).await.unwrap();
     assert_eq!(all(kv).await, pairs(&[("c", "1")]));
 }
