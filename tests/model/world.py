@@ -12,7 +12,7 @@ from harness.cluster import S3_LOGIN
 from harness.connection import S3, Connection
 
 from . import trees
-from .installation import Installation, with_settings, poll
+from .installation import Installation, poll, with_settings
 from .state import Branch, Repository, State
 
 # There are few paths, so that steps often meet at one.
