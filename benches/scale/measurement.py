@@ -9,6 +9,7 @@ from pathlib import Path
 
 from cells import Cell, Settings
 from harness import Cluster, CpuQuotas, Failure, Process, Server, program, setting
+from harness.cluster import with_settings
 from rendezvous import Rendezvous
 from results import Result
 
@@ -75,7 +76,7 @@ def start(
     tikv, s3 = cluster.tikv(*options), cluster.s3(latency_ms=settings.s3_latency_ms)
     address = cluster.variables["BRAID_KV"]
     if cell.variant == "batch-commands" and "batch-commands=on" not in address:
-        cluster.variables["BRAID_KV"] += f"{'&' if '?' in address else '?'}batch-commands=on"
+        cluster.variables["BRAID_KV"] = with_settings(address, "batch-commands=on")
     # The first node sets up the store.
     nodes = [cluster.node()]
     nodes += [cluster.node(wait=False) for _ in range(cell.nodes - 1)]

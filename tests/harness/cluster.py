@@ -39,6 +39,11 @@ EXPRESS_BUCKET = "ranges--use1-az4--x-s3"
 S3_LOGIN = {"AWS_ACCESS_KEY_ID": "dev-s3", "AWS_SECRET_ACCESS_KEY": "dev-s3-secret", "AWS_REGION": "us-east-1"}
 
 
+def with_settings(url: str, settings: str) -> str:
+    """Adds settings to a TiKV URL."""
+    return f"{url}{'&' if '?' in url else '?'}{settings}"
+
+
 class Cluster:
     """The processes of one installation, which end with the `with` block.
 

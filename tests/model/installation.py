@@ -5,6 +5,7 @@ import time
 from harness import Failure
 from harness.client import CALL_SECONDS, Client
 from harness.clock import Clock
+from harness.cluster import with_settings
 from harness.connection import S3, Connection
 
 
@@ -16,10 +17,6 @@ def poll(what, result):
             raise Failure(f"waited {CALL_SECONDS} s in vain until {what}")
         time.sleep(min(0.01 + waited / 4, 1))
     return found
-
-
-def with_settings(url, settings):
-    return f"{url}{'&' if '?' in url else '?'}{settings}"
 
 
 def with_prefix(url, name):

@@ -8,11 +8,11 @@ from collections import Counter
 
 from harness import Key
 from harness.clock import MINUTE, Clock
-from harness.cluster import S3_LOGIN
+from harness.cluster import S3_LOGIN, with_settings
 from harness.connection import S3, Connection
 
 from . import trees
-from .installation import Installation, poll, with_settings
+from .installation import Installation, poll
 from .state import Branch, Repository, State
 
 # There are few paths, so that steps often meet at one.
