@@ -1,6 +1,6 @@
 //! Branches: `b | repository id | name` → the branch.
 
-use braid_kv::{Fence, KeyRange, Snapshot};
+use braid_kv::{Fence, KeyRange};
 use braid_types::{
     BranchName, CommitId, Incarnation, MetarangeId, RepositoryId, Result, StagingToken, limits,
 };
@@ -91,15 +91,9 @@ impl OpenLayer {
     }
 }
 
-/// Returns the number of writes that each used lane of a layer has staged.
-pub(crate) async fn writes_by_lane(snapshot: &dyn Snapshot, token: StagingToken) -> Result<Vec<(u16, u64)>> {
-    // A sealed layer's record does not say how wide its fence is.
-    Ok(OpenLayer { token, lanes: u16::MAX }.fence().numbers_by_lane(snapshot).await?)
-}
-
-/// Returns the number of writes that a layer has staged.
-pub(crate) async fn writes(snapshot: &dyn Snapshot, token: StagingToken) -> Result<u64> {
-    Ok(writes_by_lane(snapshot, token).await?.iter().map(|(_, writes)| writes).sum())
+/// Returns a fence for counting the writes of a layer. It has all possible lanes, because a sealed layer's record does not say how many it had.
+pub(crate) fn widest_fence(token: StagingToken) -> Fence {
+    OpenLayer { token, lanes: u16::MAX }.fence()
 }
 
 #[derive(Clone, PartialEq, Message)]

@@ -78,7 +78,8 @@ impl Context {
             let Some(token) = layer.layer.token() else {
                 continue;
             };
-            if record::branch::writes(&**snapshot, token).await? >= self.settings.fold_entries {
+            let writes = record::branch::widest_fence(token).numbers_given(&**snapshot).await?;
+            if writes >= self.settings.fold_entries {
                 return Ok(true);
             }
         }
