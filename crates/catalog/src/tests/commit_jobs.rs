@@ -75,7 +75,10 @@ async fn changed_on(backend: Backend) -> Lake {
 async fn every_kind_of_commit_lands_after_its_snapshot_has_expired() {
     for kind in ["commit", "paths", "set"] {
         // On a remote store, the hours could pass in the middle of one read.
-        let lake = changed_on(Backend::Memory).await;
+        let lake = match Backend::chosen() {
+            Backend::Tikv => changed_on(Backend::Memory).await,
+            local => changed_on(local).await,
+        };
         let (held, by) = (lake.hold_ranges(), lake.by());
         let paths = CommitPaths { commit: lake.commit_request("main", "m"), paths: vec![prefix("b")] };
         let commit = async {
