@@ -1,15 +1,21 @@
 //! The lines in which two texts differ.
 
-use std::time::Duration;
+mod inline;
 
-use similar::ChangeTag;
+use std::ops::Range;
+use std::time::{Duration, Instant};
 
-use crate::table::cell;
+use similar::{Algorithm, DiffTag, capture_diff_slices_deadline, group_diff_ops};
+
+pub use self::inline::{Span, excerpts};
+use crate::text::{MIXED, common_end, line_end, lines};
 
 /// Maximum number of lines in a diff.
 const LINES: usize = 1000;
 /// Number of equal lines around a change.
 const CONTEXT: usize = 3;
+/// Number of lines among which the other version of a line is sought.
+const PARTNERS: usize = 16;
 /// After this time, the diff is right but not the shortest.
 const SEARCH: Duration = Duration::from_secs(1);
 
@@ -22,7 +28,7 @@ pub struct TextDiff {
     pub added: usize,
     /// The number of all removed lines.
     pub removed: usize,
-    /// Whether there are more lines than `hunks` has.
+    /// Whether `hunks` leaves out changed lines, or changed parts of a line.
     pub is_cut: bool,
 }
 
@@ -36,7 +42,9 @@ pub struct Line {
     /// Its number in the new text.
     pub new: Option<usize>,
     /// Its text, without the line end.
-    pub text: String,
+    pub spans: Vec<Span>,
+    /// The name of its line end, if the other version of the line has another.
+    pub end: Option<&'static str>,
 }
 
 /// What happened to a line.
@@ -50,52 +58,164 @@ pub enum LineKind {
     Removed,
 }
 
-/// Compares two texts line by line.
+/// Compares two texts line by line. If all line ends changed in the same way, which [`crate::Text::changes`] tells, that
+/// does not make the lines differ.
 pub fn diff(old: &str, new: &str) -> TextDiff {
-    let compared = similar::TextDiff::configure().timeout(SEARCH).diff_lines(old, new);
-    let (mut diff, mut room) = (TextDiff::default(), LINES);
-    for group in compared.grouped_ops(CONTEXT) {
+    let sides = [lines(old), lines(new)];
+    let compares_ends = sides.iter().any(|side| common_end(side.iter().copied()) == MIXED);
+    let [old, new] =
+        sides.map(|side| side.into_iter().map(|line| split_end(line, compares_ends)).collect::<Vec<_>>());
+    let operations =
+        capture_diff_slices_deadline(Algorithm::Myers, &old, &new, Some(Instant::now() + SEARCH));
+    let mut hunks =
+        Hunks { old, new, room: LINES, deadline: Instant::now() + SEARCH, diff: TextDiff::default() };
+    for group in group_diff_ops(operations, CONTEXT) {
         let mut hunk = Vec::new();
-        for change in group.iter().flat_map(|operation| compared.iter_changes(operation)) {
-            let kind = match change.tag() {
-                ChangeTag::Equal => LineKind::Same,
-                ChangeTag::Insert => LineKind::Added,
-                ChangeTag::Delete => LineKind::Removed,
-            };
-            diff.added += usize::from(kind == LineKind::Added);
-            diff.removed += usize::from(kind == LineKind::Removed);
-            diff.is_cut |= room == 0;
-            if room > 0 {
-                let [old, new] =
-                    [change.old_index(), change.new_index()].map(|index| index.map(|index| index + 1));
-                hunk.push(Line { kind, old, new, text: cell(change.value().trim_end_matches(['\r', '\n'])) });
-                room -= 1;
+        for operation in group {
+            hunk.extend(match operation.as_tag_tuple() {
+                (DiffTag::Equal, old, new) => hunks.same(old, new),
+                (_, old, new) => hunks.changed(old, new),
+            });
+        }
+        hunks.diff.hunks.extend((!hunk.is_empty()).then_some(hunk));
+    }
+    hunks.diff
+}
+
+/// The text of a line, and the name of its end.
+type Split<'a> = (&'a str, &'static str);
+
+fn split_end(line: &str, compares_ends: bool) -> Split<'_> {
+    let end = match line_end(line) {
+        "" => "no line end",
+        name if compares_ends => name,
+        _ => "line end",
+    };
+    (line.trim_end_matches(['\r', '\n']), end)
+}
+
+struct Hunks<'a> {
+    old: Vec<Split<'a>>,
+    new: Vec<Split<'a>>,
+    /// The number of lines that may still be shown.
+    room: usize,
+    deadline: Instant,
+    diff: TextDiff,
+}
+
+impl Hunks<'_> {
+    fn same(&mut self, old: Range<usize>, new: Range<usize>) -> Vec<Line> {
+        let line = |(old, new): (usize, usize)| Line {
+            kind: LineKind::Same,
+            old: Some(old + 1),
+            new: Some(new + 1),
+            spans: inline::context(self.old[old].0),
+            end: None,
+        };
+        let lines: Vec<_> = old.zip(new).take(self.room).map(line).collect();
+        self.room -= lines.len();
+        lines
+    }
+
+    /// Returns the removed lines and then the added ones. If not all fit, both kinds share the room.
+    fn changed(&mut self, old: Range<usize>, new: Range<usize>) -> Vec<Line> {
+        let share = |other: usize| self.room.div_ceil(2).max(self.room.saturating_sub(other));
+        let line = |kind, old, new, text| Line { kind, old, new, spans: inline::whole(text), end: None };
+        let removed = old.clone().take(share(new.len()));
+        let mut removed: Vec<_> =
+            removed.map(|at| line(LineKind::Removed, Some(at + 1), None, self.old[at].0)).collect();
+        let added = new.clone().take(share(old.len()));
+        let mut added: Vec<_> =
+            added.map(|at| line(LineKind::Added, None, Some(at + 1), self.new[at].0)).collect();
+        let (before, after) = (&self.old[old], &self.new[new]);
+        for (left, right) in partners(&before[..removed.len()], &after[..added.len()]) {
+            let ((old, old_end), (new, new_end)) = (before[left], after[right]);
+            [removed[left].spans, added[right].spans] = inline::marked(old, new, self.deadline);
+            if old_end != new_end {
+                (removed[left].end, added[right].end) = (Some(old_end), Some(new_end));
             }
         }
-        diff.hunks.extend((!hunk.is_empty()).then_some(hunk));
+        let lines: Vec<_> = removed.into_iter().chain(added).collect();
+        self.diff.removed += before.len();
+        self.diff.added += after.len();
+        self.diff.is_cut |= lines.len() < before.len() + after.len()
+            || lines.iter().flat_map(|line| &line.spans).any(|span| matches!(span, Span::Cut(_)));
+        self.room = self.room.saturating_sub(lines.len());
+        lines
     }
-    diff
+}
+
+/// Pairs each line of the shorter side with the most similar one of the longer, in their order.
+fn partners(old: &[Split<'_>], new: &[Split<'_>]) -> Vec<(usize, usize)> {
+    if old.len() > new.len() {
+        return partners(new, old).into_iter().map(|(new, old)| (old, new)).collect();
+    }
+    let (mut pairs, mut next) = (Vec::new(), 0);
+    for (at, (text, _)) in old.iter().enumerate() {
+        let last = (at + new.len() - old.len()).min(next + PARTNERS);
+        let shared = |other: &usize| inline::common_ends(text, new[*other].0).iter().sum::<usize>();
+        let best = (next..=last).rev().max_by_key(shared).unwrap_or(next);
+        pairs.push((at, best));
+        next = best + 1;
+    }
+    pairs
 }
 
 #[cfg(test)]
 mod tests {
+    use proptest::prelude::*;
+
     use super::*;
+
+    fn drawn(old: &str, new: &str) -> Vec<String> {
+        let span = |span: &Span| match span {
+            Span::Plain(text) => text.clone(),
+            Span::Marked(text) => format!("[{text}]"),
+            Span::Skipped(_) => "…".to_owned(),
+            Span::Cut(_) => "[…]".to_owned(),
+        };
+        let line =
+            |line: &Line| line.spans.iter().map(span).chain(line.end.map(|end| format!("<{end}>"))).collect();
+        diff(old, new).hunks.iter().flatten().map(line).collect()
+    }
 
     #[test]
     fn changed_lines_have_their_numbers() {
         let found = diff("a\nb\n", "a\nc\nd\n");
-        let lines: Vec<_> =
-            found.hunks[0].iter().map(|line| (line.old, line.new, line.text.as_str())).collect();
-        assert_eq!(
-            lines,
-            [(Some(1), Some(1), "a"), (Some(2), None, "b"), (None, Some(2), "c"), (None, Some(3), "d")]
-        );
+        let lines: Vec<_> = found.hunks[0].iter().map(|line| (line.old, line.new)).collect();
+        assert_eq!(lines, [(Some(1), Some(1)), (Some(2), None), (None, Some(2)), (None, Some(3))]);
         assert_eq!((found.added, found.removed, found.is_cut), (2, 1, false));
     }
 
     #[test]
-    fn a_long_diff_is_cut_and_still_counted() {
-        let found = diff("", &"a\n".repeat(3000));
-        assert_eq!((found.hunks[0].len(), found.added, found.is_cut), (LINES, 3000, true));
+    fn a_long_diff_shows_both_sides_and_counts_all_lines() {
+        let found = diff(&"a\n".repeat(1200), &"a,b\n".repeat(1200));
+        let added = found.hunks[0].iter().filter(|line| line.kind == LineKind::Added).count();
+        assert_eq!((found.hunks[0].len(), added, found.added, found.is_cut), (LINES, LINES / 2, 1200, true));
+        assert_eq!(diff("", &"a\n".repeat(3000)).hunks[0].len(), LINES);
+    }
+
+    #[test]
+    fn a_change_is_marked_in_a_long_line_behind_a_new_one() {
+        let line = |label| format!("{0}{label} {0}\n", "wörd ".repeat(5000));
+        let found = drawn(&line("safe"), &format!("new\n{}", line("toxic")));
+        assert!(found[0].contains("wörd [safe] wörd") && found[2].contains("wörd [toxic] wörd"), "{found:?}");
+        assert!(found[2].len() < 1000);
+    }
+
+    #[test]
+    fn line_ends_are_shown_unless_all_changed_alike() {
+        assert_eq!(drawn("a\nb 1\n", "a\r\nb 2\r\n"), ["a", "b [1]", "b [2]"]);
+        assert_eq!(drawn("a\nb\n", "a\nb\r\n"), ["a", "b<LF>", "b<CRLF>"]);
+        assert_eq!(drawn("a\n", "a"), ["a<line end>", "a<no line end>"]);
+    }
+
+    proptest! {
+        #[test]
+        fn different_texts_have_a_hunk_or_a_reason(old in "\u{feff}?[äö \r\n]{0,4}", new in "\u{feff}?[äö \r\n]{0,4}") {
+            let [before, after] = [&old, &new].map(|text| crate::decode(text.as_bytes(), false, None).unwrap());
+            let is_silent = diff(&before.text, &after.text).hunks.is_empty() && before.changes(&after).is_empty();
+            prop_assert_eq!(is_silent, old == new);
+        }
     }
 }
