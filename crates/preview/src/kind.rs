@@ -21,6 +21,8 @@ pub enum Kind {
     Markdown,
     /// One JSON document.
     Json,
+    /// One JSON value on each line.
+    JsonLines,
     /// Values that are separated by commas, semicolons, tabs or bars.
     Csv,
     /// A Parquet file.
@@ -32,9 +34,17 @@ pub enum Kind {
 impl Kind {
     /// Returns the kind by the path's ending, or else by the content type.
     pub fn of(path: &str, content_type: &str) -> Self {
-        let ending = path.rsplit_once('.').map_or("", |(_, ending)| ending).to_ascii_lowercase();
+        let (ending, is_gzipped) = ending(path);
         let content_type = content_type.split(';').next().unwrap_or_default().trim().to_ascii_lowercase();
-        Self::named(&ending).or_else(|| Self::named(&content_type)).unwrap_or(Self::Other)
+        match Self::named(&ending).or_else(|| Self::named(&content_type)) {
+            Some(kind) if kind.has_rows() || !is_gzipped => kind,
+            _ => Self::Other,
+        }
+    }
+
+    /// Returns whether such a file is read as rows.
+    pub fn has_rows(self) -> bool {
+        matches!(self, Self::Csv | Self::JsonLines | Self::Parquet)
     }
 
     fn named(name: &str) -> Option<Self> {
@@ -43,10 +53,17 @@ impl Kind {
             "json" | "geojson" | "ipynb" | "application/json" => Self::Json,
             "csv" | "tsv" | "tab" | "text/csv" | "text/tab-separated-values" => Self::Csv,
             "parquet" | "parq" | "pq" | "application/vnd.apache.parquet" => Self::Parquet,
-            "jsonl" | "ndjson" => Self::Other,
+            "jsonl" | "ndjson" | "application/jsonl" | "application/x-ndjson" => Self::JsonLines,
             _ => Self::Picture(PICTURES.iter().find(|(ending, mime)| [*ending, *mime].contains(&name))?.1),
         })
     }
+}
+
+/// Returns a path's ending in lower case, and whether `.gz` follows it.
+pub(crate) fn ending(path: &str) -> (String, bool) {
+    let path = path.to_ascii_lowercase();
+    let plain = path.strip_suffix(".gz");
+    (plain.unwrap_or(&path).rsplit_once('.').map_or("", |(_, ending)| ending).to_owned(), plain.is_some())
 }
 
 #[cfg(test)]
@@ -57,7 +74,9 @@ mod tests {
     fn the_ending_decides_before_the_content_type() {
         assert_eq!(Kind::of("a/IMG.JPG", "text/html"), Kind::Picture("image/jpeg"));
         assert_eq!(Kind::of("a.csv/part-0", "Text/CSV; charset=utf-8"), Kind::Csv);
-        assert_eq!(Kind::of("a.jsonl", "application/json"), Kind::Other);
+        assert_eq!(Kind::of("a.jsonl", "application/json"), Kind::JsonLines);
+        assert_eq!(Kind::of("a.TSV.gz", "application/gzip"), Kind::Csv);
+        assert_eq!(Kind::of("a.svg.gz", "application/gzip"), Kind::Other);
         assert_eq!(Kind::of("a.html", "text/html"), Kind::Other);
     }
 }

@@ -1,6 +1,7 @@
 //! Previews of users' files. Each takes bounded time and memory, whatever the file holds.
 
 mod csv;
+mod dialect;
 mod diff;
 mod html;
 mod json;
@@ -11,7 +12,8 @@ mod table;
 mod text;
 
 pub use self::csv::csv;
-pub use self::diff::{Line, LineKind, TextDiff, diff};
+pub use self::dialect::{CsvOptions, DIALECT_SAMPLE_BYTES, Dialect};
+pub use self::diff::{Line, LineKind, Span, TextDiff, diff, excerpts};
 pub use self::html::{escape, one_line};
 pub use self::json::indent;
 pub use self::kind::Kind;
