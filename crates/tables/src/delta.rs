@@ -13,6 +13,7 @@ mod merge;
 mod new_versions;
 mod protocol;
 mod removals;
+mod scan;
 mod sides;
 mod state;
 mod upkeep;

@@ -8,6 +8,7 @@ mod error;
 pub mod iceberg;
 mod name;
 mod plan;
+pub mod scan;
 mod stamp;
 mod summary;
 #[cfg(any(test, feature = "testing"))]

@@ -51,7 +51,7 @@ fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }
 
-fn type_name(kind: &Value) -> String {
+pub(super) fn type_name(kind: &Value) -> String {
     match text(&kind["type"]) {
         "struct" => {
             let field = |field: &Value| format!("{}: {}", text(&field["name"]), type_name(&field["type"]));

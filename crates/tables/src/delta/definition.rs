@@ -10,7 +10,7 @@ use super::state::Definition;
 use crate::error::conflict;
 use crate::plan::{merge_maps, three_way};
 
-const MAPPING_MODE: &str = "delta.columnMapping.mode";
+pub(super) const MAPPING_MODE: &str = "delta.columnMapping.mode";
 const MAX_COLUMN_ID: &str = "delta.columnMapping.maxColumnId";
 pub(super) const COLUMN_ID: &str = "delta.columnMapping.id";
 const PHYSICAL_NAME: &str = "delta.columnMapping.physicalName";

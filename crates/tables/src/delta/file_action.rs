@@ -56,13 +56,18 @@ impl FileAction {
 /// Decodes the name of a deletion vector's file: a directory, and a UUID in Z85.
 fn vector_path(name: &str) -> Option<String> {
     let (directory, encoded) = name.split_at_checked(name.len().checked_sub(20)?)?;
-    let mut id = [0; 16];
-    for (digits, bytes) in encoded.as_bytes().chunks(5).zip(id.chunks_mut(4)) {
+    let id = decode_z85(encoded)?.try_into().ok()?;
+    let slash = if directory.is_empty() { "" } else { "/" };
+    Some(format!("{directory}{slash}deletion_vector_{}.bin", format_uuid(id)))
+}
+
+pub(super) fn decode_z85(text: &str) -> Option<Vec<u8>> {
+    let mut bytes = Vec::new();
+    for digits in text.as_bytes().chunks(5) {
         let number = digits.iter().try_fold(0_u32, |number, digit| {
             number.checked_mul(85)?.checked_add(Z85.iter().position(|known| known == digit)? as u32)
         })?;
-        bytes.copy_from_slice(&number.to_be_bytes());
+        bytes.extend(number.to_be_bytes());
     }
-    let slash = if directory.is_empty() { "" } else { "/" };
-    Some(format!("{directory}{slash}deletion_vector_{}.bin", format_uuid(id)))
+    text.len().is_multiple_of(5).then_some(bytes)
 }

@@ -12,7 +12,7 @@ use super::table::TableMetadata;
 use crate::summary::recorded;
 
 /// Maximum size of the manifests that are read of one version, after decompression.
-const MANIFEST_BYTES: usize = 256 << 20;
+pub(super) const MANIFEST_BYTES: usize = 256 << 20;
 
 /// The data and delete files of a table.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

@@ -44,7 +44,7 @@ pub(crate) struct SortOrder {
 #[serde(rename_all = "kebab-case")]
 pub(crate) struct Term {
     pub(crate) source_id: i32,
-    transform: String,
+    pub(super) transform: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) field_id: Option<i32>,
     #[serde(flatten)]
@@ -79,6 +79,12 @@ impl Layout {
             .iter()
             .find(|spec| spec.spec_id == id)
             .ok_or_else(|| missing("partition spec", id))
+    }
+
+    /// Returns the fields of a partition spec; none if there is no such spec.
+    pub(super) fn terms(&self, spec_id: i64) -> &[Term] {
+        let spec = self.partition_specs.iter().find(|spec| i64::from(spec.spec_id) == spec_id);
+        spec.map_or(&[], |spec| &spec.fields)
     }
 
     pub(crate) fn add_schema(&mut self, schema: &Schema) -> i32 {

@@ -14,12 +14,12 @@ const SNAPSHOT_ID: &[i64] = &[1];
 const SEQUENCE_NUMBER: &[i64] = &[3];
 const FILE_SEQUENCE_NUMBER: &[i64] = &[4];
 const PATH: &[i64] = &[2, 100];
-const PARTITION: &[i64] = &[2, 102];
+pub(super) const PARTITION: &[i64] = &[2, 102];
 const ROWS: &[i64] = &[2, 103];
-const BYTES: &[i64] = &[2, 104];
+pub(super) const BYTES: &[i64] = &[2, 104];
 const CONTENT: &[i64] = &[2, 134];
 const FIRST_ROW_ID: &[i64] = &[2, 142];
-const VECTOR_OFFSET: &[i64] = &[2, 144];
+pub(super) const VECTOR_OFFSET: &[i64] = &[2, 144];
 const VECTOR_BYTES: &[i64] = &[2, 145];
 
 const EQUALITY_DELETES: i64 = 2;
@@ -118,6 +118,11 @@ impl Manifest {
             let snapshot = get(SNAPSHOT_ID).unwrap_or(listed.added_snapshot_id);
             Ok((file, Numbers { snapshot, sequence, file_sequence, first_row_id }))
         })
+    }
+
+    /// Returns the field of a file's entry that a path of ids leads to.
+    pub(super) fn field<'f, 'a>(&self, file: &'f DataFile<'a>, ids: &[i64]) -> &'f Value<'a> {
+        self.0.header.schema.get(&file.record, ids)
     }
 
     /// Deletion vectors share a file, so their ids have their offsets too.

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use crate::error::invalid;
+use crate::scan;
 use crate::summary::Column;
 
 /// Maximum nesting of types.
@@ -189,8 +190,45 @@ impl Schema {
         self.fields.iter().map(column).collect()
     }
 
+    pub(super) fn scan_fields(&self) -> Vec<scan::Field> {
+        self.fields.iter().map(scan_field).collect()
+    }
+
+    /// Returns the names of the identifier fields; none if one of them is nested.
+    pub(super) fn key(&self) -> Vec<String> {
+        let fields = self.fields.iter().filter(|field| self.identifier_field_ids.contains(&field.id));
+        let names: Vec<_> = fields.map(|field| field.name.clone()).collect();
+        if names.len() == self.identifier_field_ids.len() { names } else { Vec::new() }
+    }
+
     pub(crate) fn name_of(&self, id: i32) -> Option<&str> {
         self.members().into_iter().find(|member| member.id == id).map(|member| member.name)
+    }
+}
+
+fn scan_field(field: &Field) -> scan::Field {
+    let default = field.other.get("initial-default").filter(|value| !value.is_null());
+    let default = default.map(|value| value.as_str().map_or_else(|| value.to_string(), str::to_owned));
+    scan::Field { default, ..scan_member(field.id, &field.name, &field.kind) }
+}
+
+fn scan_member(id: i32, name: &str, kind: &Type) -> scan::Field {
+    let children = match kind {
+        Type::Primitive(_) => Vec::new(),
+        Type::Nested(nested) => match &**nested {
+            Nested::Struct { fields } => fields.iter().map(scan_field).collect(),
+            Nested::List { element_id, element, .. } => vec![scan_member(*element_id, "element", element)],
+            Nested::Map { key_id, key, value_id, value, .. } => {
+                vec![scan_member(*key_id, "key", key), scan_member(*value_id, "value", value)]
+            }
+        },
+    };
+    scan::Field {
+        name: name.to_owned(),
+        kind: kind.to_string(),
+        id: Some(id),
+        children,
+        ..Default::default()
     }
 }
 

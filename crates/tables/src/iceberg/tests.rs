@@ -4,6 +4,7 @@ mod combining;
 mod commits;
 mod contents;
 mod damage;
+mod scans;
 mod upkeep;
 mod writer;
 

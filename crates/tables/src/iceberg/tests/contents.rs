@@ -14,7 +14,7 @@ fn difference(lake: &Lake, old: &Metadata, new: &Metadata) -> Difference {
 }
 
 /// Returns the next version, which has a delete file of three records. `content` is 1 for positions and 2 for equality.
-fn with_deletes(lake: &Lake, table: &Metadata, content: i64) -> Metadata {
+pub(super) fn with_deletes(lake: &Lake, table: &Metadata, content: i64) -> Metadata {
     let next = lake.append(table, &[]);
     let file = [field(100, "string"), field(103, "long"), field(104, "long"), field(134, "int")];
     let fields = [field(0, "int"), field(2, json!({"type": "record", "name": "r2", "fields": file}))];

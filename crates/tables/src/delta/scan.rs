@@ -1,0 +1,105 @@
+//! The files and columns that a reader of rows needs.
+
+use std::collections::BTreeMap;
+
+use braid_types::Result;
+use serde_json::Value;
+
+use super::contents::type_name;
+use super::definition::{COLUMN_ID, MAPPING_MODE, fields, physical_name};
+use super::file_action::{FileAction, decode_z85};
+use super::protocol;
+use super::state::{Definition, State};
+use crate::error::invalid;
+use crate::scan::{DataFile, Delete, Field, FileRef, OUTSIDE, Scan};
+
+impl State {
+    /// Returns its columns and data files. Fails if its readers need a feature that is not known here.
+    pub fn scan(&self) -> Result<Scan> {
+        let definition = &self.definition;
+        protocol::check_readable(&definition.protocol)?;
+        let mapping = definition.property(MAPPING_MODE).filter(|mode| !mode.eq_ignore_ascii_case("none"));
+        Ok(Scan {
+            fields: children(&definition.schema(), mapping.is_some()),
+            files: self.files.values().map(data_file).collect::<Result<_>>()?,
+            settings: settings(definition),
+            ..Scan::default()
+        })
+    }
+}
+
+fn children(kind: &Value, is_mapped: bool) -> Vec<Field> {
+    let plain = |name: &str, kind: &Value| Field {
+        name: name.to_owned(),
+        kind: type_name(kind),
+        children: children(kind, is_mapped),
+        ..Field::default()
+    };
+    let members = fields(kind).iter().map(|field| Field {
+        id: field["metadata"][COLUMN_ID].as_i64().filter(|_| is_mapped).and_then(|id| id.try_into().ok()),
+        physical_name: is_mapped.then(|| physical_name(field).to_owned()),
+        ..plain(field["name"].as_str().unwrap_or_default(), &field["type"])
+    });
+    let elements = ["element", "key", "value"].into_iter();
+    members.chain(elements.filter_map(|name| Some(plain(name, kind.get(format!("{name}Type"))?)))).collect()
+}
+
+fn data_file(action: &FileAction) -> Result<DataFile> {
+    let mut files = action.paths().into_iter().map(|path| match path {
+        Ok(path) => FileRef { path, size: 0, obstacle: None },
+        Err(path) => FileRef { path, size: 0, obstacle: Some(OUTSIDE) },
+    });
+    let (file, action) = (files.next().expect("the data file comes first"), action.fields());
+    let vector = &action["deletionVector"];
+    let deletes = match (files.next(), vector["pathOrInlineDv"].as_str()) {
+        // The first byte of a file is its version.
+        (Some(stored), _) => vec![Delete::Vector(stored, vector["offset"].as_u64().unwrap_or(1))],
+        (None, Some(inline)) => {
+            let mut bytes = decode_z85(inline)
+                .ok_or_else(|| invalid(format_args!("the deletion vector of '{}' is damaged", file.path)))?;
+            bytes.truncate(vector["sizeInBytes"].as_u64().unwrap_or(u64::MAX) as usize);
+            vec![Delete::InlineVector(bytes)]
+        }
+        (None, None) => Vec::new(),
+    };
+    let text = |value: &Value| value.as_str().filter(|text| !text.is_empty()).map(str::to_owned);
+    let values = action["partitionValues"].as_object().into_iter().flatten();
+    let mut partition: Vec<_> = values.map(|(name, value)| (name.clone(), text(value))).collect();
+    partition.sort();
+    Ok(DataFile { file, partition, deletes })
+}
+
+fn settings(Definition { protocol, metadata }: &Definition) -> BTreeMap<String, String> {
+    let parts =
+        [("id", &metadata["id"]), ("partitioning", &metadata["partitionColumns"]), ("protocol", protocol)];
+    let properties = metadata["configuration"].as_object().into_iter().flatten();
+    let properties = properties.map(|(name, value)| (format!("property '{name}'"), value.to_string()));
+    properties.chain(parts.map(|(name, value)| (name.to_owned(), value.to_string()))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_file_has_its_partition_values_and_its_deletion_vector() {
+        let vector = json!({"storageType": "i", "pathOrInlineDv": "HelloWorld", "sizeInBytes": 6});
+        let action =
+            json!({"path": "a%20b", "partitionValues": {"x": "1", "y": ""}, "deletionVector": vector});
+        let found = data_file(&FileAction::new(&action).unwrap().1).unwrap();
+        assert_eq!(found.file.path, "a b");
+        assert_eq!(found.partition, [("x".to_owned(), Some("1".to_owned())), ("y".to_owned(), None)]);
+        assert_eq!(found.deletes, [Delete::InlineVector(vec![0x86, 0x4f, 0xd2, 0x6f, 0xb5, 0x59])]);
+    }
+
+    #[test]
+    fn an_unknown_feature_for_readers_is_refused() {
+        let mut state = State::default();
+        state.definition.protocol = json!({"minReaderVersion": 3, "writerFeatures": ["future"]});
+        assert!(state.scan().is_ok());
+        state.definition.protocol["readerFeatures"] = json!(["future"]);
+        assert!(state.scan().unwrap_err().message().contains("'future'"));
+    }
+}
