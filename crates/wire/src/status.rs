@@ -2,7 +2,11 @@
 //!
 //! A status that Braid sends carries a `google.rpc.Status` in `grpc-status-details-bin`, with one
 //! [`ErrorDetail`] in it. A status without one comes from an intermediary or from the local transport.
+//!
+//! gRPC's libraries accept 8 KiB of trailers, and report a longer status as `RESOURCE_EXHAUSTED`, which invites a retry. So long
+//! texts are cut here.
 
+use braid_types::limits::MOVED_PATH_BYTES;
 use braid_types::{Code, Error, Reason};
 use prost::Message;
 use tonic::Status;
@@ -11,6 +15,13 @@ use crate::proto::ErrorDetail;
 
 /// Type URL of [`ErrorDetail`] in an `Any`.
 const DETAIL_TYPE: &str = "type.googleapis.com/braid.v1.ErrorDetail";
+
+/// Size of the message and the details of a status as they are sent. The rest of 8 KiB is for other headers, also a proxy's.
+const STATUS_BYTES: usize = 7 << 10;
+/// What is left of a long subject where a message that does not fit quotes it.
+const QUOTED_BYTES: usize = 100;
+/// The most of a message that is logged. It can quote a request, which may have many MiB.
+const LOGGED_BYTES: usize = 64 << 10;
 
 /// `google.rpc.Status`, from gRPC's richer error model.
 #[derive(Clone, PartialEq, Message)]
@@ -32,15 +43,60 @@ pub enum Call {
     Write,
 }
 
-/// Converts `error` to a status without losing information.
+/// Converts `error` to a status that any client accepts. Only its message is cut, and a subject that is longer than any path.
 pub fn status_from_error(error: &Error) -> Status {
     // A client that goes by the status alone must not take lost data for a path that does not exist.
     let is_lost = error.reason() == Some(Reason::DataLost);
     let code = if is_lost { Code::Corrupt } else { error.code() }.grpc() as i32;
-    let detail = detail_of(error).encode_to_vec();
-    let any = prost_types::Any { type_url: DETAIL_TYPE.to_owned(), value: detail };
-    let rich = RpcStatus { code, message: error.message().to_owned(), details: vec![any] };
-    Status::with_details(tonic::Code::from(code), error.message(), rich.encode_to_vec().into())
+    let subject = cut(error.subject(), MOVED_PATH_BYTES, "");
+    let status_with = |message: &str| {
+        let value = detail_with(error, &subject, message).encode_to_vec();
+        let any = prost_types::Any { type_url: DETAIL_TYPE.to_owned(), value };
+        let rich = RpcStatus { code, message: message.to_owned(), details: vec![any] };
+        Status::with_details(tonic::Code::from(code), message, rich.encode_to_vec().into())
+    };
+    let fitting = |message: &str| {
+        let status = (message.len() <= STATUS_BYTES).then(|| status_with(message));
+        status.filter(|status| sent_bytes(status) <= STATUS_BYTES)
+    };
+    fitting(error.message()).unwrap_or_else(|| shortened(error, fitting))
+}
+
+/// Shortens a message until it is `fitting`: first its quotes of the subject, then its middle.
+fn shortened(error: &Error, fitting: impl Fn(&str) -> Option<Status>) -> Status {
+    let quote = cut(error.subject(), QUOTED_BYTES, "; see the error's subject");
+    let message = error.message().replace(error.subject(), &quote);
+    if let Some(status) = fitting(&message) {
+        return status;
+    }
+    let rest = if error.reason() == Some(Reason::CheckFailed) {
+        "; see the run's log"
+    } else {
+        let text = cut(error.message(), LOGGED_BYTES, "");
+        tracing::info!(code = error.code().name(), ?text, "an error was cut for gRPC");
+        "; see the server's log"
+    };
+    let mut lengths = std::iter::successors(Some(STATUS_BYTES / 3), |kept| (*kept > 0).then(|| kept * 7 / 8));
+    lengths
+        .find_map(|kept| fitting(&cut(&message, kept, rest)))
+        .expect("the longest subject leaves room for a note")
+}
+
+/// Keeps at most `kept` bytes of a text, from both ends: a message begins with what failed, and ends with the way out.
+fn cut(text: &str, kept: usize, rest: &str) -> String {
+    if text.len() <= kept {
+        return text.to_owned();
+    }
+    let (from, to) =
+        (text.floor_char_boundary(kept - kept / 3), text.ceil_char_boundary(text.len() - kept / 3));
+    format!("{}[{} bytes cut{rest}]{}", &text[..from], to - from, &text[to..])
+}
+
+/// Returns a bound on the size of the percent-encoded message and of the details in base64.
+fn sent_bytes(status: &Status) -> usize {
+    let is_plain = |byte: &u8| byte.is_ascii_alphanumeric() || b"-_./:;,='".contains(byte);
+    let escaped = status.message().bytes().filter(|byte| !is_plain(byte)).count();
+    status.message().len() + 2 * escaped + status.details().len().div_ceil(3) * 4
 }
 
 /// Converts the `status` of a `call` to an error.
@@ -59,10 +115,14 @@ fn detail(status: &Status) -> Option<ErrorDetail> {
 
 /// Converts `error` to a detail message.
 pub(crate) fn detail_of(error: &Error) -> ErrorDetail {
+    detail_with(error, error.subject(), error.message())
+}
+
+fn detail_with(error: &Error, subject: &str, message: &str) -> ErrorDetail {
     ErrorDetail {
         code: error.code().name().to_owned(),
-        subject: error.subject().to_owned(),
-        message: error.message().to_owned(),
+        subject: subject.to_owned(),
+        message: message.to_owned(),
         retryable: error.is_retryable(),
         may_have_happened: error.may_have_happened(),
         reason: error.reason().map(Reason::name).unwrap_or_default().to_owned(),

@@ -96,12 +96,13 @@ async fn what_the_server_says_may_succeed_is_tried_again() {
 }
 
 #[tokio::test]
-async fn failures_that_name_long_paths_arrive_whole() {
+async fn the_longest_path_arrives_whole_as_the_subject_of_a_failure() {
     let fake = Fake::start().await;
     let long = "é".repeat(2048);
     let refusal = Error::new(Code::ObjectNotFound, long.clone(), format!("there is no object at '{long}'"));
     fake.on(GET, Reply::error(&refusal));
-    assert_eq!(fake.client().get_repository(&name("abc")).await.unwrap_err(), refusal);
+    let error = fake.client().get_repository(&name("abc")).await.unwrap_err();
+    assert_eq!((error.code(), error.subject()), (Code::ObjectNotFound, long.as_str()));
 }
 
 #[tokio::test]

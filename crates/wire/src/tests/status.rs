@@ -1,4 +1,4 @@
-use braid_types::{Code, Error};
+use braid_types::{Code, Error, Reason};
 use proptest::prelude::*;
 use prost::Message;
 use tonic::{ConnectError, Status};
@@ -21,7 +21,36 @@ fn renamed(code: Code, name: &str) -> Status {
     Status::with_details(status.code(), status.message(), details.into())
 }
 
+/// Returns a text of up to 40 KB, of any order of magnitude and any share of characters that are escaped.
+fn long_text() -> impl Strategy<Value = String> {
+    ("[a-z]|[ -~]{1,2}|(?s).{1,2}", 0..5000_usize, 0..6_u32)
+        .prop_map(|(part, count, shift)| part.repeat(count >> shift))
+}
+
 proptest! {
+    #[test]
+    fn every_error_fits_a_stock_client_and_keeps_its_facts(
+        code in proptest::sample::select(Code::ALL),
+        subject in long_text(),
+        text in long_text(),
+        quotes in 0..3_usize,
+    ) {
+        let message = format!("FAILED {}{text} RETRY", subject.repeat(quotes));
+        let error = Error::new(code, &subject, &message).with_reason(Reason::RightsChanged).that_may_have_happened();
+        let sent = status_from_error(&error).into_http::<()>();
+        // HTTP/2 counts 32 bytes for each header. Some room is left for those that the server and proxies add.
+        let bytes: usize = sent.headers().iter().map(|(name, value)| 32 + name.as_str().len() + value.len()).sum();
+        prop_assert!(bytes <= 8192 - 512, "{}", bytes);
+        let status = Status::from_header_map(sent.headers()).unwrap();
+        let received = error_from_status(&status, Call::Read);
+        prop_assert_eq!((received.code(), received.reason(), received.may_have_happened()), (code, error.reason(), true));
+        prop_assert_eq!(received.subject() == subject, subject.len() <= 4096);
+        let said = received.message();
+        prop_assert_eq!(status.message(), said);
+        prop_assert!(said.starts_with("FAILED") && said.ends_with("RETRY"));
+        prop_assert!(said == message || said.contains(" bytes cut; see the "));
+    }
+
     #[test]
     fn every_error_survives_the_wire(
         code in proptest::sample::select(Code::ALL),
@@ -100,7 +129,21 @@ fn a_write_that_never_arrived_or_was_turned_away_did_not_happen() {
 
 #[test]
 fn lost_data_does_not_have_the_status_of_a_missing_path() {
-    let lost = Error::new(Code::DataNotFound, "a", "it is gone").with_reason(braid_types::Reason::DataLost);
+    let lost = Error::new(Code::DataNotFound, "a", "it is gone").with_reason(Reason::DataLost);
     let status = status_from_error(&lost);
     assert_eq!((status.code(), error_from_status(&status, Call::Read)), (tonic::Code::DataLoss, lost));
+}
+
+#[test]
+fn a_cut_message_says_where_the_rest_is() {
+    let path = "p".repeat(2000);
+    let missing = status_from_error(&Error::new(Code::ObjectNotFound, &path, format!("no '{path}' here")));
+    let expected =
+        format!("no '{}[1900 bytes cut; see the error's subject]{}' here", &path[..67], &path[..33]);
+    assert_eq!(missing.message(), expected);
+    let long = Error::new(Code::PreconditionFailed, "", "text ".repeat(2000));
+    assert!(status_from_error(&long).message().contains("see the server's log"));
+    assert!(
+        status_from_error(&long.with_reason(Reason::CheckFailed)).message().contains("see the run's log")
+    );
 }
