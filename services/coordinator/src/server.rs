@@ -14,6 +14,7 @@ use futures::future::BoxFuture;
 use tokio::net::TcpListener;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 use tokio_util::sync::CancellationToken;
+use tonic::codec::CompressionEncoding::Gzip;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport;
 use tonic::{Request, Status};
@@ -87,7 +88,9 @@ impl Coordinator {
             key.check(request.metadata(), "coordinator").map(|()| request)
         };
         let service = Service { core: Arc::clone(&core), stop: stop.clone() };
+        let service = CoordinatorServiceServer::new(service).accept_compressed(Gzip);
         let consensus = ConsensusServiceServer::new(Consensus(Arc::clone(&core)))
+            .accept_compressed(Gzip)
             .max_decoding_message_size(MAX_MESSAGE_BYTES);
         let mut failure = None;
         let server = core.coordinators.key.server();
@@ -101,7 +104,7 @@ impl Coordinator {
             stop.cancel();
         };
         let served = server
-            .add_service(InterceptedService::new(CoordinatorServiceServer::new(service), check.clone()))
+            .add_service(InterceptedService::new(service, check.clone()))
             .add_service(InterceptedService::new(consensus, check))
             .serve_with_incoming_shutdown(core.coordinators.key.incoming(listener), end)
             .await;

@@ -20,6 +20,7 @@ use futures::future::OptionFuture;
 use tokio::net::TcpListener;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
+use tonic::codec::CompressionEncoding::Gzip;
 use tonic::service::interceptor::InterceptedService;
 use tonic::transport;
 use tonic::{Request, Response, Status};
@@ -114,6 +115,7 @@ impl WorkerServer {
     ) -> Result<(), ServeError> {
         let core = Arc::clone(&self.0);
         let service = WorkerServiceServer::new(self)
+            .accept_compressed(Gzip)
             .max_decoding_message_size(MAX_MESSAGE_BYTES)
             .max_encoding_message_size(MAX_MESSAGE_BYTES);
         let key = core.key.clone();
@@ -122,7 +124,8 @@ impl WorkerServer {
         let service = InterceptedService::new(service, check.clone());
         let stop = CancellationToken::new();
         let data_service = DataService::new(data.as_ref(), core.key.clone(), stop.clone());
-        let data_service = DataCacheServiceServer::with_interceptor(data_service, check);
+        let data_service =
+            InterceptedService::new(DataCacheServiceServer::new(data_service).accept_compressed(Gzip), check);
         let incoming = core.key.incoming(listener);
         let server = core.key.server().layer(GrpcCalls::new("worker", braid_wire::methods()));
         let server = server.http2_adaptive_window(Some(true)).add_service(service).add_service(data_service);

@@ -23,7 +23,10 @@ const OPEN: [&str; 3] = [
 ];
 
 /// Path prefix of the calls with which callers get credentials.
-const LOGIN: &str = "/braid.v1.LoginService/";
+pub(super) const LOGIN: &str = "/braid.v1.LoginService/";
+
+/// Largest request of a call that needs no key. With gzip, a request takes a thousand times the memory of the bytes sent.
+pub(super) const ANONYMOUS_MESSAGE_BYTES: usize = 1 << 20;
 
 /// Wraps the services in [`Authenticated`].
 #[derive(Clone)]

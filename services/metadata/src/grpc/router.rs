@@ -16,14 +16,15 @@ use braid_wire::proto::{MAX_MESSAGE_BYTES, SNAPSHOT};
 use braid_wire::{rpc, status_from_error};
 use bytes::{Buf, Bytes};
 use futures::future::BoxFuture;
-use futures::{StreamExt, TryStreamExt, stream};
+use futures::{StreamExt, TryFutureExt, TryStreamExt, stream};
 use prost::Message;
 use tonic::body::Body;
-use tonic::codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
+use tonic::codec::{Codec, CompressionEncoding, DecodeBuf, Decoder, EncodeBuf, Encoder};
 use tonic::server::Grpc;
 use tonic::service::Routes;
 use tonic::{Request, Status};
 
+use super::authentication::{ANONYMOUS_MESSAGE_BYTES, LOGIN};
 use super::render::{Answer, Answers, with_warning};
 use crate::caller::Caller;
 use crate::service::{Reply, Service};
@@ -165,13 +166,27 @@ impl tower::Service<http::Request<Body>> for Router {
 
     fn call(&mut self, request: http::Request<Body>) -> Self::Future {
         let Some(handler) = self.methods.get(request.uri().path()).cloned() else {
-            return Box::pin(self.others.call(request));
+            return Box::pin(self.others.call(request).map_ok(with_final_size_error));
         };
         let service = Arc::clone(&self.service);
         let method = tower::service_fn(move |request| handler(Arc::clone(&service), request));
-        let limit = Some(MAX_MESSAGE_BYTES);
-        let mut grpc = Grpc::new(AnyMessage).apply_max_message_size_config(limit, limit);
-        Box::pin(async move { Ok(grpc.server_streaming(method, request).await) })
+        let limit =
+            if request.uri().path().starts_with(LOGIN) { ANONYMOUS_MESSAGE_BYTES } else { MAX_MESSAGE_BYTES };
+        let mut grpc = Grpc::new(AnyMessage)
+            .accept_compressed(CompressionEncoding::Gzip)
+            .apply_max_message_size_config(Some(limit), Some(MAX_MESSAGE_BYTES));
+        Box::pin(async move { Ok(with_final_size_error(grpc.server_streaming(method, request).await)) })
+    }
+}
+
+/// Gives a request that is too large once decompressed the status of any other that is too large. The library's own status for it,
+/// `RESOURCE_EXHAUSTED`, would be retried. Braid's errors with that status have details.
+fn with_final_size_error(response: http::Response<Body>) -> http::Response<Body> {
+    match Status::from_header_map(response.headers()) {
+        Some(status) if status.code() == tonic::Code::ResourceExhausted && status.details().is_empty() => {
+            Status::out_of_range(status.message()).into_http()
+        }
+        _ => response,
     }
 }
 

@@ -8,13 +8,14 @@ use braid_meters::GrpcCalls;
 use braid_wire::proto::{MAX_HEADER_BYTES, public_descriptors};
 use futures::future::BoxFuture;
 use tokio::net::TcpListener;
+use tonic::codec::CompressionEncoding::Gzip;
 use tonic::service::Routes;
 use tonic::transport::{self, Server};
 use tonic_health::ServingStatus;
 use tonic_health::server::HealthReporter;
 use tower::layer::util::{Identity, Stack};
 
-use super::authentication::AuthenticationLayer;
+use super::authentication::{ANONYMOUS_MESSAGE_BYTES, AuthenticationLayer};
 use super::handlers::methods;
 use super::in_process::InProcess;
 use super::router::Router;
@@ -131,9 +132,14 @@ impl Metadata {
                 .register_encoded_file_descriptor_set(&descriptors)
                 .register_encoded_file_descriptor_set(tonic_health::pb::FILE_DESCRIPTOR_SET)
         };
-        // Python's library knows only the older version.
-        let reflection = Routes::new(reflection().build_v1()?).add_service(reflection().build_v1alpha()?);
-        let router = Router::new(self.service(), methods(), reflection.add_service(health_service));
+        let limit = ANONYMOUS_MESSAGE_BYTES;
+        let others = Routes::new(health_service.accept_compressed(Gzip).max_decoding_message_size(limit))
+            .add_service(reflection().build_v1()?.accept_compressed(Gzip).max_decoding_message_size(limit))
+            // Python's library knows only the older version.
+            .add_service(
+                reflection().build_v1alpha()?.accept_compressed(Gzip).max_decoding_message_size(limit),
+            );
+        let router = Router::new(self.service(), methods(), others);
         for name in router.services() {
             health.set_service_status(name, ServingStatus::Serving).await;
         }

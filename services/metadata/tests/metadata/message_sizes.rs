@@ -7,12 +7,16 @@ use braid_types::Code;
 use braid_wire::proto;
 use braid_wire::proto::attribute_service_client::AttributeServiceClient;
 use braid_wire::proto::commit_service_client::CommitServiceClient;
+use braid_wire::proto::login_service_client::LoginServiceClient;
 use braid_wire::proto::multipart_service_client::MultipartServiceClient;
 use braid_wire::proto::object_service_client::ObjectServiceClient;
 use braid_wire::proto::pull_request_service_client::PullRequestServiceClient;
 use braid_wire::proto::search_service_client::SearchServiceClient;
 use futures::TryStreamExt;
+use tonic::codec::CompressionEncoding::Gzip;
 use tonic::transport::{Channel, Endpoint};
+use tonic_health::pb::HealthCheckRequest;
+use tonic_health::pb::health_client::HealthClient;
 
 use super::support::*;
 
@@ -240,4 +244,24 @@ async fn lookups_that_do_not_fit_are_left_without_a_result() {
     let request = node.request(super::lookups::lookups(&["79"; COUNT]));
     let results = objects.stat_objects(request).await.unwrap().into_inner().results;
     assert!(results.len() == COUNT && results[0].result.is_some() && results[COUNT - 1].result.is_none());
+}
+
+#[tokio::test]
+async fn gzip_requests_are_accepted_up_to_their_decompressed_size() {
+    let (node, _) = Node::with_lake().await;
+    let mut repositories = node.repository_service().send_compressed(Gzip);
+    let request = |repository| node.request(proto::GetRepositoryRequest { repository });
+    assert_eq!(repositories.get_repository(request("lake".to_owned())).await.unwrap().get_ref().name, "lake");
+    let refused =
+        repositories.get_repository(request("a".repeat(proto::MAX_MESSAGE_BYTES))).await.unwrap_err();
+    assert_eq!(told(&refused).code(), Code::LimitExceeded);
+
+    let mut login = LoginServiceClient::new(node.channel()).send_compressed(Gzip);
+    let request = proto::ExchangeTokenRequest { token: "a".repeat(1 << 20) };
+    assert_eq!(login.exchange_token(request).await.unwrap_err().code(), tonic::Code::OutOfRange);
+
+    let mut health = HealthClient::new(node.channel()).send_compressed(Gzip);
+    health.check(HealthCheckRequest::default()).await.unwrap();
+    let refused = health.check(HealthCheckRequest { service: "a".repeat(1 << 20) }).await.unwrap_err();
+    assert_eq!(refused.code(), tonic::Code::OutOfRange);
 }
