@@ -11,6 +11,7 @@ mod attributes;
 mod auth;
 mod buckets;
 mod checksums;
+mod conditions;
 mod copy;
 mod counting;
 mod delete;

@@ -54,9 +54,9 @@ async fn conditional_writes_leave_what_is_there() {
     let other = put("main/a").if_match("\"other\"").send().await;
     assert_eq!(refusal(other), refused(412, "PreconditionFailed"));
     assert_eq!(refusal(put("main/b").if_match("\"other\"").send().await), refused(404, "NoSuchKey"));
-    let odd = put("main/a").if_none_match("\"tag\"").send().await;
-    assert_eq!(refusal(odd), refused(501, "NotImplemented"));
     let etag = lake.s3.head_object().bucket("lake").key("main/a").send().await.unwrap();
+    let same = put("main/a").if_none_match(etag.e_tag().unwrap()).send().await;
+    assert_eq!(refusal(same), refused(412, "PreconditionFailed"));
     put("main/a").if_match(etag.e_tag().unwrap()).send().await.unwrap();
     put("main/a").if_match("*").send().await.unwrap();
     assert_eq!(lake.stored(), stored + 3, "what was refused left no data");

@@ -34,14 +34,14 @@ impl ReadConditions {
     pub fn check(&self, etag: &str, modified: i64) -> S3Result<()> {
         let unmodified = |since: &Timestamp| clamped(modified) <= seconds(since);
         let unwanted_change = match &self.if_match {
-            Some(condition) => !matches(condition, etag),
+            Some(condition) => !matches_tag(condition, etag),
             None => self.if_unmodified_since.as_ref().is_some_and(|since| !unmodified(since)),
         };
         if unwanted_change {
             return Err(s3_error!(PreconditionFailed, "the object does not match the precondition"));
         }
         let known = match &self.if_none_match {
-            Some(condition) => matches(condition, etag),
+            Some(condition) => matches_tag(condition, etag),
             None => self.if_modified_since.as_ref().is_some_and(unmodified),
         };
         if known { Err(not_modified(etag, modified)) } else { Ok(()) }
@@ -105,7 +105,8 @@ impl From<&UploadPartCopyInput> for ReadConditions {
     }
 }
 
-fn matches(condition: &ETagCondition, etag: &str) -> bool {
+/// Returns whether a condition names this entity tag, as responses show it.
+pub fn matches_tag(condition: &ETagCondition, etag: &str) -> bool {
     match condition {
         ETagCondition::Any => true,
         ETagCondition::ETag(wanted) => wanted.value() == printable(etag),

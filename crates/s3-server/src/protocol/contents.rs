@@ -18,8 +18,8 @@ const PLACEHOLDER: &str = "<Contents></Contents>";
 /// Usual size of an object's XML without its key and entity tag, in bytes.
 const OBJECT_BYTES: usize = 180;
 
-/// The owner of all objects: they belong to the installation, not to accounts.
-const OWNER: &str = "<Owner><DisplayName>braid</DisplayName><ID>braid</ID></Owner>";
+/// The owner of all objects and uploads: they belong to the installation, not to accounts.
+pub(super) const OWNER: &str = "braid";
 
 /// Marks a response whose objects are to name their owner.
 #[derive(Debug, Clone, Copy)]
@@ -57,7 +57,10 @@ impl Contents {
     /// Returns a page with these objects in place of its placeholder. `owner` is an element, or empty.
     fn put_into(&self, page: &str, owner: &str) -> String {
         let (before, after) = page.split_once(PLACEHOLDER).expect("a page has its placeholder");
-        let sizes = self.objects.iter().map(|object| OBJECT_BYTES + object.key.len() + object.etag.len());
+        let sizes = self
+            .objects
+            .iter()
+            .map(|object| OBJECT_BYTES + owner.len() + object.key.len() + object.etag.len());
         let mut xml = String::with_capacity(page.len() + sizes.sum::<usize>());
         xml.push_str(before);
         for ListEntry { key, size, etag, modified } in &self.objects {
@@ -85,9 +88,12 @@ pub(super) fn placeholder() -> Vec<Object> {
 pub(super) async fn with_contents(mut response: Response<Body>) -> Response<Body> {
     let Some(contents) = response.extensions_mut().remove::<Contents>() else { return response };
     let (parts, body) = response.into_parts();
-    let owner = if parts.extensions.get::<WithOwners>().is_some() { OWNER } else { "" };
+    let owner = match parts.extensions.get::<WithOwners>() {
+        Some(_) => format!("<Owner><DisplayName>{OWNER}</DisplayName><ID>{OWNER}</ID></Owner>"),
+        None => String::new(),
+    };
     let page = body.collect().await.expect("the library does not stream listings").to_bytes();
-    Response::from_parts(parts, contents.put_into(&String::from_utf8_lossy(&page), owner).into())
+    Response::from_parts(parts, contents.put_into(&String::from_utf8_lossy(&page), &owner).into())
 }
 
 #[cfg(test)]

@@ -39,7 +39,9 @@ impl ListingPage {
             encoding_type: input.encoding_type,
             request_charged: None,
         };
-        response(page, self.contents)
+        let mut response = response(page, self.contents);
+        response.extensions.insert(WithOwners);
+        response
     }
 
     /// Builds a version 2 response.

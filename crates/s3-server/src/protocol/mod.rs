@@ -25,7 +25,7 @@ mod version_2;
 
 pub use algorithm::Algorithm;
 pub use checksum::{Expected, checksum_headers};
-pub use conditions::{ReadConditions, header_condition, write_condition};
+pub use conditions::{ReadConditions, header_condition, matches_tag, write_condition};
 pub use contents::{Contents, ListEntry};
 pub use dates::{http_date, timestamp};
 pub use described::description;

@@ -1,12 +1,13 @@
 //! Requests and responses of multipart uploads.
 
 use s3s::dto::{
-    Checksum, CompletedMultipartUpload, CopyObjectOutput, CopyObjectResult, CopyPartResult,
+    Checksum, CompletedMultipartUpload, CopyObjectOutput, CopyObjectResult, CopyPartResult, Initiator,
     ListMultipartUploadsInput, ListMultipartUploadsOutput, ListPartsInput, ListPartsOutput, MultipartUpload,
-    Part, PutObjectOutput, StorageClass, UploadPartCopyOutput, UploadPartOutput,
+    Owner, Part, PutObjectOutput, StorageClass, UploadPartCopyOutput, UploadPartOutput,
 };
 use s3s::{S3Result, s3_error as refuse};
 
+use super::contents::OWNER;
 use super::{Names, etag, page_limit, part_number, timestamp, xml_etag, xml_text};
 
 /// Returns the parts (number and entity tag) listed in a completion request. There must be at least one.
@@ -95,10 +96,21 @@ pub fn listed_upload(key: String, upload: String, started: i64) -> MultipartUplo
     MultipartUpload {
         key: Some(key),
         upload_id: Some(upload),
+        initiator: Some(initiator()),
+        owner: Some(owner()),
         initiated: Some(timestamp(started)),
         storage_class: Some(StorageClass::from_static(StorageClass::STANDARD)),
         ..MultipartUpload::default()
     }
+}
+
+fn owner() -> Owner {
+    Owner { display_name: Some(OWNER.to_owned()), id: Some(OWNER.to_owned()) }
+}
+
+fn initiator() -> Initiator {
+    let Owner { display_name, id } = owner();
+    Initiator { display_name, id }
 }
 
 /// Returns the part number after which a listing continues.
@@ -116,6 +128,8 @@ pub fn part_marker(input: &ListPartsInput) -> S3Result<u16> {
 /// `InvalidArgument`.
 pub fn parts_output(input: ListPartsInput, parts: Vec<Part>, more: bool) -> S3Result<ListPartsOutput> {
     Ok(ListPartsOutput {
+        initiator: Some(initiator()),
+        owner: Some(owner()),
         is_truncated: Some(more),
         max_parts: i32::try_from(page_limit(input.max_parts)?).ok(),
         part_number_marker: Some(part_marker(&input)?.into()),

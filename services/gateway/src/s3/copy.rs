@@ -10,9 +10,10 @@ use s3s::{S3Error, S3Request, S3Response, S3Result, s3_error as refuse};
 
 use super::address::{WriteAddress, write_address};
 use super::checksums::{self, Kept, Method, set_checksums};
+use super::conditions::Conditions;
 use super::error::{data_error, write_error};
 use super::read::{Found, find};
-use super::write::{Described, begin, check_condition, condition_in, condition_of, stage};
+use super::write::{Described, begin, stage};
 use super::{LakeS3, metadata, tags};
 use crate::bound_service::BoundService;
 
@@ -30,7 +31,8 @@ impl LakeS3 {
         for _ in 0..ATTEMPTS {
             let source = source(&service, &input.copy_source, &ReadConditions::from(&input)).await?;
             let described = described(&input, &headers, &source.data.object.entry)?;
-            check_condition(&service, &at, &described.condition).await?;
+            described.conditions.check(&service, &at).await?;
+            check_change(&input, &source, &at)?;
             let kept = checksums_of_copy(&input, &source).await?;
             if source.repository != at.repository {
                 let tag = copy_data(&service, &at, &source, described, &kept).await?;
@@ -46,6 +48,40 @@ impl LakeS3 {
         }
         Err(refuse!(SlowDown, "the source or the destination of the copy keeps being replaced: try again"))
     }
+}
+
+/// Refuses a copy of an object onto itself that asks for no change, as S3 does: a rename by copy and delete would lose the object.
+fn check_change(input: &CopyObjectInput, source: &Found, at: &WriteAddress) -> S3Result<()> {
+    let is_itself = source.repository == at.repository
+        && source.reference.text() == at.branch.as_str()
+        && source.data.object.path == at.path;
+    let asks_for_change = replaces_metadata(input)
+        || replaces_tags(input)
+        || input.checksum_algorithm.is_some()
+        || input.storage_class.is_some()
+        || input.server_side_encryption.is_some();
+    if is_itself && !asks_for_change {
+        return Err(refuse!(
+            InvalidRequest,
+            "a copy of \"{}\" onto itself must change something: to replace its metadata, send x-amz-metadata-directive: REPLACE",
+            input.key
+        ));
+    }
+    Ok(())
+}
+
+fn replaces_metadata(input: &CopyObjectInput) -> bool {
+    input
+        .metadata_directive
+        .as_ref()
+        .is_some_and(|said| said.as_str().eq_ignore_ascii_case(MetadataDirective::REPLACE))
+}
+
+fn replaces_tags(input: &CopyObjectInput) -> bool {
+    input
+        .tagging_directive
+        .as_ref()
+        .is_some_and(|said| said.as_str().eq_ignore_ascii_case(TaggingDirective::REPLACE))
 }
 
 /// Returns the checksums of the source, unless the request asks for another: then its data is read.
@@ -80,7 +116,7 @@ async fn share_data(
     described: Described,
     kept: &Kept,
 ) -> Result<Entry, Error> {
-    let (if_absent, if_etag) = condition_of(service, at, described.condition).await?;
+    let (if_absent, if_etag) = described.conditions.for_staging(service, at).await?;
     let copy = CopyObject {
         repository: at.repository.clone(),
         reference: source.reference.clone(),
@@ -101,26 +137,18 @@ async fn share_data(
 
 /// Returns the properties of a copy: those of the source, or those of the request where its directives say so.
 fn described(input: &CopyObjectInput, headers: &HeaderMap, source: &Entry) -> S3Result<Described> {
-    let condition = condition_in(headers)?;
-    let replaces = input
-        .metadata_directive
-        .as_ref()
-        .is_some_and(|said| said.as_str().eq_ignore_ascii_case(MetadataDirective::REPLACE));
-    let (content_type, mut metadata) = match replaces {
+    let conditions = Conditions::of_write(headers)?;
+    let (content_type, mut metadata) = match replaces_metadata(input) {
         true => {
             (input.content_type.clone().unwrap_or_default(), metadata::kept(input.metadata.clone(), headers)?)
         }
         false => (source.content_type.clone(), source.metadata.clone()),
     };
-    match input
-        .tagging_directive
-        .as_ref()
-        .is_some_and(|said| said.as_str().eq_ignore_ascii_case(TaggingDirective::REPLACE))
-    {
+    match replaces_tags(input) {
         true => tags::copy(&tags::in_headers(headers)?, &mut metadata),
         false => tags::copy(&source.metadata, &mut metadata),
     }
-    Ok(Described { content_type, metadata, condition })
+    Ok(Described { content_type, metadata, conditions })
 }
 
 fn response(tag: &str, modified: i64, kept: &Kept) -> S3Response<CopyObjectOutput> {

@@ -4,20 +4,19 @@
 use std::collections::BTreeMap;
 
 use braid_metadata::Service;
-use braid_s3_server::protocol::{WriteCondition, write_condition};
 use braid_types::{BranchName, Code, ObjectPath, RepositoryName};
 use braid_wire::{DeleteObject, DeleteObjects, GetRepository};
 use s3s::dto::{
     DeleteObjectInput, DeleteObjectOutput, DeleteObjectsInput, DeleteObjectsOutput, DeletedObject,
-    Error as Failed, ObjectIdentifier,
+    ETagCondition, Error as Failed, ObjectIdentifier,
 };
 use s3s::{S3Error, S3ErrorCode, S3Request, S3Response, S3Result, s3_error as refuse};
 
 use super::LakeS3;
 use super::address::{WriteAddress, repository, write_address};
+use super::conditions::Conditions;
 use super::error::{s3_error, write_error};
 use super::read::find;
-use super::write::{check_condition, condition_of};
 use crate::bound_service::BoundService;
 
 /// Maximum number of objects that one request deletes, as in S3.
@@ -33,11 +32,13 @@ impl LakeS3 {
     ) -> S3Result<S3Response<DeleteObjectOutput>> {
         let service = self.service(&request);
         let input = request.input;
-        if input.if_match_size.is_some() || input.if_match_last_modified_time.is_some() {
-            return Err(refuse!(NotImplemented, "a delete supports only the If-Match condition"));
-        }
-        let condition = write_condition(input.if_match, None)?;
-        remove(&service, &input.bucket, &input.key, condition).await?;
+        let conditions = Conditions {
+            if_match: input.if_match,
+            if_none_match: None,
+            size: input.if_match_size,
+            modified: input.if_match_last_modified_time,
+        };
+        remove(&service, &input.bucket, &input.key, &conditions).await?;
         Ok(S3Response::new(DeleteObjectOutput::default()))
     }
 
@@ -115,44 +116,50 @@ impl LakeS3 {
         object: ObjectIdentifier,
         plain: &mut OfBranch,
     ) -> S3Result<bool> {
-        if object.version_id.is_some_and(|id| id != "null")
-            || object.size.is_some()
-            || object.last_modified_time.is_some()
-        {
-            return Err(refuse!(NotImplemented, "a delete supports only an etag as its condition"));
+        if object.version_id.is_some_and(|id| id != "null") {
+            return Err(refuse!(
+                NotImplemented,
+                "objects have no versions to delete: leave out the version id"
+            ));
         }
-        let condition = object.e_tag.map(|tag| WriteCondition::Matches(tag.into_value()));
-        match (write_address(bucket, &object.key), condition) {
-            (Ok(at), None) => {
+        let conditions = Conditions {
+            if_match: object.e_tag.map(ETagCondition::ETag),
+            if_none_match: None,
+            size: object.size,
+            modified: object.last_modified_time,
+        };
+        match write_address(bucket, &object.key) {
+            Ok(at) if conditions.is_empty() => {
                 plain.entry((at.repository, at.branch)).or_default().push((object.key, at.path));
                 Ok(false)
             }
-            (_, condition) => {
-                let condition = condition.unwrap_or(WriteCondition::None);
-                remove(service, bucket, &object.key, condition).await.map(|()| true)
-            }
+            _ => remove(service, bucket, &object.key, &conditions).await.map(|()| true),
         }
     }
 }
 
-/// Removes the object at a key, if the condition holds.
-async fn remove(service: &BoundService, bucket: &str, key: &str, condition: WriteCondition) -> S3Result<()> {
-    let is_plain = condition == WriteCondition::None;
+/// Removes the object at a key, if the conditions hold.
+async fn remove(service: &BoundService, bucket: &str, key: &str, conditions: &Conditions) -> S3Result<()> {
     let removed = match write_address(bucket, key) {
-        Ok(at) => remove_at(service, &at, condition).await,
+        Ok(at) => remove_at(service, &at, conditions).await,
         Err(error) => Err(error),
     };
     match removed {
-        Err(error) if is_plain => unless_absent(service, bucket, key, error).await,
+        Err(error) if conditions.if_match.is_none() => unless_absent(service, bucket, key, error).await,
         other => other,
     }
 }
 
-async fn remove_at(service: &BoundService, at: &WriteAddress, condition: WriteCondition) -> S3Result<()> {
-    check_condition(service, at, &condition).await?;
-    let (_, if_etag) = condition_of(service, at, condition).await.map_err(|error| write_error(&error))?;
+async fn remove_at(service: &BoundService, at: &WriteAddress, conditions: &Conditions) -> S3Result<()> {
+    let tested = conditions.check(service, at).await?;
+    let (if_etag, if_generation) = if conditions.size.is_some() || conditions.modified.is_some() {
+        // Generation 0 stands for no object.
+        (None, Some(tested.map_or(0, |object| object.generation)))
+    } else {
+        (tested.map(|object| object.entry.checksum), None)
+    };
     let (repository, branch, path) = (at.repository.clone(), at.branch.clone(), at.path.clone());
-    let request = DeleteObject { repository, branch, path, if_etag, if_generation: None };
+    let request = DeleteObject { repository, branch, path, if_etag, if_generation };
     let removed = service.call(Service::delete_object, request).await.map(drop);
     removed.map_err(|error| write_error(&error))
 }

@@ -1,7 +1,7 @@
 //! Multipart uploads: creating, completing and aborting.
 
 use braid_metadata::{Service, UploadedParts, WithChecksums};
-use braid_s3_server::protocol::{asked_parts, etag, write_condition, xml_text};
+use braid_s3_server::protocol::{asked_parts, etag, xml_text};
 use braid_types::{IdentityHasher, RequestId};
 use braid_wire::{
     AbortMultipartUpload, CompleteMultipartUpload, CompletedPart, CreateMultipartUpload, UploadAddress,
@@ -15,9 +15,9 @@ use s3s::{S3Request, S3Response, S3Result, s3_error as refuse};
 use super::LakeS3;
 use super::address::write_address;
 use super::checksums::{self, Kept, Method, SentPart, Stated, set_checksums, stated_checksums};
+use super::conditions::Conditions;
 use super::error::write_error;
 use super::metadata;
-use super::write::condition_of;
 use crate::bound_service::BoundService;
 
 impl LakeS3 {
@@ -62,9 +62,9 @@ impl LakeS3 {
         let upload = upload_address(&input.bucket, &input.key, &input.upload_id)?;
         let parts = ascending_parts(&input)?;
         let kept = checksums_of(&service, &upload, &parts, &input).await?;
-        let condition = write_condition(input.if_match, input.if_none_match)?;
+        let conditions = Conditions::of_write(&request.headers)?;
         let (if_absent, if_etag) =
-            condition_of(&service, &at, condition).await.map_err(|error| write_error(&error))?;
+            conditions.for_staging(&service, &at).await.map_err(|error| write_error(&error))?;
         let complete = CompleteMultipartUpload {
             upload,
             parts,
@@ -75,7 +75,10 @@ impl LakeS3 {
             if_generation: None,
         };
         let (mut service, complete) = (service, WithChecksums(complete, kept.encode()));
-        service.caller.request_id = Some(completion_id(&input.upload_id));
+        // Other conditions depend on the current object, so a repetition is another request. The upload's record answers it.
+        if conditions.direct().is_some() {
+            service.caller.request_id = Some(completion_id(&input.upload_id));
+        }
         // A fully received request runs to completion, even if the caller disconnects.
         let completing = tokio::spawn(async move {
             service.call(Service::complete_multipart_upload_with_checksums, complete).await

@@ -3,15 +3,15 @@
 use std::collections::BTreeMap;
 
 use braid_metadata::{BeginUpload, FileAddress, PendingUpload, Service, Staging};
-use braid_s3_server::protocol::{WriteCondition, etag, header_condition, put_output, write_condition};
-use braid_types::{BranchName, Code, Error, FilePath, RefExpression};
-use braid_wire::{GetBranch, StatObject, UploadTarget};
-use http::HeaderMap;
+use braid_s3_server::protocol::{etag, put_output};
+use braid_types::{BranchName, Code, FilePath};
+use braid_wire::{GetBranch, UploadTarget};
 use s3s::dto::{PutObjectInput, PutObjectOutput};
 use s3s::{S3Request, S3Response, S3Result, s3_error as refuse};
 
 use super::address::{WriteAddress, repository, write_address};
 use super::checksums::Kept;
+use super::conditions::Conditions;
 use super::error::{data_error, write_error};
 use super::incoming::Incoming;
 use super::{LakeS3, metadata};
@@ -24,7 +24,7 @@ const EMPTY_MD5: &str = "d41d8cd98f00b204e9800998ecf8427e";
 pub(super) struct Described {
     pub(super) content_type: String,
     pub(super) metadata: BTreeMap<String, String>,
-    pub(super) condition: WriteCondition,
+    pub(super) conditions: Conditions,
 }
 
 impl LakeS3 {
@@ -43,12 +43,12 @@ impl LakeS3 {
         let described = Described {
             content_type: input.content_type.unwrap_or_default(),
             metadata: metadata::kept(input.metadata, &headers)?,
-            condition: write_condition(input.if_match, input.if_none_match)?,
+            conditions: Conditions::of_write(&headers)?,
         };
         if input.content_length == Some(0) && Box::pin(is_needless_marker(&service, &at, &described)).await? {
             return Ok(empty_object());
         }
-        check_condition(&service, &at, &described.condition).await?;
+        described.conditions.check(&service, &at).await?;
 
         let incoming = Incoming::new(input.body, input.content_length, headers, trailers);
         let (source, outcome) = incoming.into_source(None)?;
@@ -108,7 +108,7 @@ async fn is_needless_marker(
     at: &WriteAddress,
     described: &Described,
 ) -> S3Result<bool> {
-    let is_plain = described.metadata.is_empty() && described.condition == WriteCondition::None;
+    let is_plain = described.metadata.is_empty() && described.conditions.is_empty();
     let directory =
         FilePath::new(at.path.as_str()).ok().filter(|path| is_plain && path.prefix() == at.path.as_str());
     let Some(path) = directory else { return Ok(false) };
@@ -129,75 +129,8 @@ pub(super) async fn stage(
     kept: &Kept,
 ) -> S3Result<String> {
     let (if_absent, if_etag) =
-        condition_of(service, at, described.condition).await.map_err(|error| write_error(&error))?;
+        described.conditions.for_staging(service, at).await.map_err(|error| write_error(&error))?;
     let staging = Staging { metadata: described.metadata, if_absent, if_etag, checksums: kept.encode() };
     let staged = service.finish_upload(upload, staging).await;
     Ok(staged.map_err(|error| write_error(&error))?.entry.checksum)
-}
-
-/// Converts a condition for the services. They have no "any object" condition, so that becomes a match on the
-/// current object.
-pub(super) async fn condition_of(
-    service: &BoundService,
-    at: &WriteAddress,
-    condition: WriteCondition,
-) -> Result<(bool, Option<String>), Error> {
-    match condition {
-        WriteCondition::None => Ok((false, None)),
-        WriteCondition::Absent => Ok((true, None)),
-        WriteCondition::Matches(etag) => Ok((false, Some(etag))),
-        WriteCondition::Present => {
-            let found = current(service, at).await?;
-            let missing = || {
-                let message = format!("there is no object at '{}' to be replaced", at.path);
-                Error::new(Code::PreconditionFailed, at.path.as_str(), message)
-            };
-            Ok((false, Some(found.ok_or_else(missing)?)))
-        }
-    }
-}
-
-/// Checks a write's condition before any data is accepted. Staging checks it again.
-pub(super) async fn check_condition(
-    service: &BoundService,
-    at: &WriteAddress,
-    condition: &WriteCondition,
-) -> S3Result<()> {
-    if *condition == WriteCondition::None {
-        return Ok(());
-    }
-    let found = current(service, at).await.map_err(|error| write_error(&error))?;
-    match (condition, found) {
-        (WriteCondition::Absent, Some(_)) => {
-            Err(refuse!(PreconditionFailed, "there is an object at \"{}\"", at.path))
-        }
-        (WriteCondition::Present | WriteCondition::Matches(_), None) => {
-            Err(refuse!(NoSuchKey, "there is no object at \"{}\"", at.path))
-        }
-        (WriteCondition::Matches(etag), Some(found)) if *etag != found => {
-            Err(refuse!(PreconditionFailed, "the object at \"{}\" has etag \"{found}\"", at.path))
-        }
-        _ => Ok(()),
-    }
-}
-
-/// Returns the checksum of the object at a path of a branch.
-async fn current(service: &BoundService, at: &WriteAddress) -> Result<Option<String>, Error> {
-    let reference = RefExpression::parse(at.branch.as_str())?;
-    match service
-        .call(
-            Service::stat_object,
-            StatObject { repository: at.repository.clone(), reference, path: at.path.clone() },
-        )
-        .await
-    {
-        Ok(object) => Ok(Some(object.entry.checksum)),
-        Err(error) if error.code() == Code::ObjectNotFound => Ok(None),
-        Err(error) => Err(error),
-    }
-}
-
-/// Parses the condition from a request's headers, for operations whose input lacks them.
-pub(super) fn condition_in(headers: &HeaderMap) -> S3Result<WriteCondition> {
-    write_condition(header_condition(headers, "if-match")?, header_condition(headers, "if-none-match")?)
 }
