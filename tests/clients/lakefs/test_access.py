@@ -72,6 +72,7 @@ def test_a_session_is_as_good_as_a_key(server):
 def test_the_setup_is_over(server):
     status, _, body = send(server, "GET", "/api/v1/setup_lakefs")
     assert (status, json.loads(body)["state"]) == (200, "initialized")
+    assert json.loads(body)["login_config"]["RBAC"] == "internal"
     status, _, body = send(server, "POST", "/api/v1/setup_lakefs", {"username": "eve"})
     assert (status, json.loads(body)["message"]) == (409, "lakeFS already initialized")
 

@@ -78,3 +78,25 @@ async fn a_plain_upload_url_of_the_local_store_can_be_repeated_but_replaces_noth
     assert_eq!(crate::lake::read(&served.client, "main", "a").await, "101");
     served.server.stop().await.unwrap();
 }
+
+#[tokio::test]
+async fn a_malformed_abort_or_completion_is_a_bad_request() {
+    let folder = tempfile::tempdir().unwrap();
+    let served = serve(folder.path()).await;
+    for (repository, path, address, status) in [
+        ("lake", "a", "", 400),
+        ("lake", "a", "nowhere", 400),
+        ("lake", "", "s3://bucket/a", 400),
+        ("", "a", "s3://bucket/a", 400),
+        ("lake", "a", "s3://bucket/a", 404),
+        ("pond", "a", "nowhere", 404),
+    ] {
+        let upload = format!("/repositories/{repository}/branches/main/staging/pmpu/unknown?path={path}");
+        let body = json!({ "physical_address": address, "parts": [{ "part_number": 1, "etag": "tag" }] });
+        for method in [Method::DELETE, Method::PUT] {
+            let (found, said) = json(served.send(method, &upload, &body)).await;
+            assert_eq!(found.as_u16(), status, "{upload} '{address}': {said}");
+        }
+    }
+    served.server.stop().await.unwrap();
+}

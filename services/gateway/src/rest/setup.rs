@@ -55,7 +55,8 @@ async fn state(State(app): State<App>) -> Result<Json<SetupState>, ApiError> {
         state,
         comm_prefs_missing: false,
         login_config: json!({
-            "RBAC": "none",
+            // This tells lakeFS's programs that the server itself has users, groups and policies.
+            "RBAC": "internal",
             "username_ui_placeholder": "Access Key ID",
             "password_ui_placeholder": "Secret Access Key",
             "login_url": "",

@@ -90,20 +90,21 @@ pub(crate) struct Believed {
 
 impl Believed {
     /// Rejects a request that names one upload by its id and another by its address. An upload that is over is left for the
-    /// request itself to report.
+    /// request itself to report, unless the address is malformed too.
     pub(super) async fn check(&self, service: &BoundService, upload: &UploadAddress) -> Result<(), ApiError> {
-        let Some(believed) = self.physical_address.as_deref().filter(|address| !address.is_empty()) else {
-            return Ok(());
-        };
+        let Some(believed) = self.physical_address.as_deref() else { return Ok(()) };
         match service.call(Service::get_multipart_upload, GetMultipartUpload { upload: upload.clone() }).await
         {
-            Ok(found) if found.physical_address != believed => {
+            Ok(found) if !believed.is_empty() && found.physical_address != believed => {
                 let (id, address) = (found.upload_id, found.physical_address);
                 Err(ApiError::bad_request(format!(
                     "the upload '{id}' has the physical address '{address}', not '{believed}'"
                 )))
             }
             Err(error) if error.code() != Code::UploadNotFound => Err(error.into()),
+            Err(_) if !believed.contains("://") => Err(ApiError::bad_request(format!(
+                "'{believed}' is not a physical address: send the one that was returned with the upload's id"
+            ))),
             _ => Ok(()),
         }
     }
