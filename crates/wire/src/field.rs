@@ -230,6 +230,8 @@ macro_rules! message {
 pub(crate) use message;
 
 /// Defines a struct that can get more fields, with its conversions. It has a constructor or derives `Default`.
+///
+/// The fields after `with new and` are not arguments of the constructor.
 macro_rules! record {
     ($(#[$meta:meta])* $name:ident = $proto:ident {
         $($(#[$doc:meta])* $field:ident: $type:ty $(as $kind:ident)?,)*
@@ -264,13 +266,18 @@ macro_rules! record {
     };
     ($(#[$meta:meta])* $name:ident = $proto:ident {
         $($(#[$doc:meta])* $field:ident: $type:ty $(as $kind:ident)?,)*
-    } with new) => {
-        crate::field::record! { $(#[$meta])* $name = $proto { $($(#[$doc])* $field: $type $(as $kind)?,)* } }
+    } with new $(and {
+        $($(#[$unset_doc:meta])* $unset:ident: $unset_type:ty $(as $unset_kind:ident)?,)*
+    })?) => {
+        crate::field::record! { $(#[$meta])* $name = $proto {
+            $($(#[$doc])* $field: $type $(as $kind)?,)*
+            $($($(#[$unset_doc])* $unset: $unset_type $(as $unset_kind)?,)*)?
+        } }
 
         impl $name {
             /// Creates it from its fields.
             pub fn new($($field: impl Into<$type>),*) -> Self {
-                Self { $($field: $field.into()),* }
+                Self { $($field: $field.into(),)* $($($unset: Default::default(),)*)? }
             }
         }
     };

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use braid_types::{BranchName, FilePath, RefExpression, RenameMode, RepositoryName, Time};
 
-use crate::Link;
 use crate::field::{enumeration, record};
 use crate::page::batch;
+use crate::{Link, Object};
 
 record! {
     /// A file or a directory.
@@ -22,7 +22,10 @@ record! {
         modified_at: Time as required,
         /// Its attributes.
         attributes: BTreeMap<String, String>,
-    } with new
+    } with new and {
+        /// The object of a file, if it was asked for.
+        object: Option<Object> as optional,
+    }
 }
 batch!(FileStatus = ListDirectoryResponse.entries);
 
@@ -35,7 +38,10 @@ record! {
         reference: RefExpression,
         /// The file or directory.
         path: FilePath,
-    } with new
+    } with new and {
+        /// Whether a file comes with its object. Earlier servers ignore it.
+        with_objects: bool,
+    }
 }
 
 record! {
@@ -49,7 +55,12 @@ record! {
         path: FilePath,
         /// Only names after this one, which need not exist.
         after: String,
-    } with new
+    } with new and {
+        /// The most entries; 0 for all. Earlier servers ignore it.
+        limit: u32,
+        /// Whether a file comes with its object. Earlier servers ignore it.
+        with_objects: bool,
+    }
 }
 
 record! {

@@ -40,7 +40,7 @@ impl Weigh for Object {
 
 impl Weigh for braid_wire::FileStatus {
     fn weight(&self) -> usize {
-        32 + self.path.len() + self.attributes.weight()
+        32 + self.path.len() + self.attributes.weight() + self.object.as_ref().map_or(0, Weigh::weight)
     }
 }
 

@@ -9,14 +9,16 @@ use braid_catalog::{
 };
 use braid_objects::Source;
 use braid_policy::{Action, PathFilter, Resource};
-use braid_types::{AttributeEdit, BranchName, Code, Entry, Error, FilePath, RefExpression, RepositoryName};
+use braid_types::{
+    AttributeEdit, BranchName, Code, Entry, Error, FilePath, ObjectPath, RefExpression, RepositoryName,
+};
 use braid_wire as wire;
-use futures::{TryStreamExt, stream};
+use futures::{StreamExt, TryStreamExt, stream};
 
 use super::Service;
 use super::call::{Reply, call};
 use crate::caller::Caller;
-use crate::permissions::{authorize, to_move_hooks};
+use crate::permissions::{authorize, to_move_hooks, withhold};
 use crate::stream::{Batches, items_of};
 use crate::uploads::{Route, mismatch, staged};
 
@@ -94,9 +96,10 @@ impl Service {
         request: wire::GetFileStatus,
     ) -> Reply<'a, wire::FileStatus> {
         let call = call!("grpc.file_system.get_file_status", request.repository);
-        let handle = move |wire::GetFileStatus { repository, reference, path, .. }| async move {
+        let handle = move |wire::GetFileStatus { repository, reference, path, with_objects, .. }| async move {
             let catalog = self.catalog.showing(visible(caller, &repository, &reference, &path));
-            catalog.file_status(&repository, &reference, &path).await.map(status)
+            let readable = with_objects.then(|| readable(caller, &repository, &reference, &path));
+            shown(catalog.file_status(&repository, &reference, &path).await?, readable.as_ref())
         };
         self.read(caller, call, request, handle)
     }
@@ -108,14 +111,26 @@ impl Service {
         request: wire::ListDirectory,
     ) -> Reply<'a, Batches<wire::FileStatus>> {
         let call = call!("grpc.file_system.list_directory", request.repository).scan();
-        let open = move |wire::ListDirectory { repository, reference, path, after, .. }| async move {
+        let open = move |wire::ListDirectory {
+                             repository,
+                             reference,
+                             path,
+                             after,
+                             limit,
+                             with_objects,
+                             ..
+                         }| async move {
             let catalog = self.catalog.showing(visible(caller, &repository, &reference, &path));
             let cursor = catalog.list_directory(&repository, &reference, &path, &after).await?;
             let pages = items_of(cursor, async |mut cursor| {
                 let entries = cursor.next_entries().await?;
                 Ok(if entries.is_empty() { None } else { Some((entries, cursor)) })
             });
-            Ok(pages.map_ok(|entries| stream::iter(entries.into_iter().map(status).map(Ok))).try_flatten())
+            let readable = with_objects.then(|| readable(caller, &repository, &reference, &path));
+            let entries =
+                pages.map_ok(|entries| stream::iter(entries.into_iter().map(Ok::<_, Error>))).try_flatten();
+            let limit = if limit == 0 { usize::MAX } else { limit as usize };
+            Ok(entries.take(limit).map(move |found| shown(found?, readable.as_ref())))
         };
         self.stream(caller, call, request, open)
     }
@@ -330,7 +345,28 @@ fn visible(
     caller.principal.rights.paths(Action::ListObjects, repository.as_str(), reference.base(), path.as_str())
 }
 
-fn status(FileStatus { path, is_directory, entry }: FileStatus) -> wire::FileStatus {
+fn readable(
+    caller: &Caller,
+    repository: &RepositoryName,
+    reference: &RefExpression,
+    path: &FilePath,
+) -> PathFilter {
+    caller.principal.rights.paths(Action::ReadObject, repository.as_str(), reference.base(), path.as_str())
+}
+
+/// Converts a status. Given the paths whose inline content may be read, it adds the object of a file.
+fn shown(found: FileStatus, readable: Option<&PathFilter>) -> Result<wire::FileStatus, Error> {
+    let (Some(readable), Some(entry), false) = (readable, &found.entry, found.is_directory) else {
+        return Ok(status(found));
+    };
+    let object =
+        wire::Object::resolved(ObjectPath::existing(found.path.as_str())?, entry.clone(), &found.namespace);
+    let mut shown = status(found);
+    shown.object = Some(withhold(object, |path| readable.contains(path)));
+    Ok(shown)
+}
+
+fn status(FileStatus { path, is_directory, entry, .. }: FileStatus) -> wire::FileStatus {
     let (size, time, attributes) =
         entry.map(|entry| (entry.size, entry.mtime, entry.metadata)).unwrap_or_default();
     wire::FileStatus::new(path, is_directory, if is_directory { 0 } else { size }, time, attributes)

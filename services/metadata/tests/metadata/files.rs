@@ -56,6 +56,22 @@ async fn files_and_directories_are_made_listed_renamed_and_deleted() {
 }
 
 #[tokio::test]
+async fn a_directory_is_listed_up_to_a_limit_and_with_the_objects_of_its_files() {
+    let (node, client) = Node::with_lake().await;
+    for at in ["a/", "a.txt", "b"] {
+        node.write(&client, &main_branch(), at, "data").await;
+    }
+    let object = client.stat_object(&lake(), &reference("main"), &path("a.txt")).await.unwrap();
+    for with_objects in [false, true] {
+        let mut request = ListDirectory::new(lake(), reference("main"), file(""), "");
+        (request.limit, request.with_objects) = (2, with_objects);
+        let listed: Vec<_> =
+            client.list_directory(request).map_ok(|entry| entry.object).try_collect().await.unwrap();
+        assert_eq!(listed, [None, with_objects.then(|| object.clone())]);
+    }
+}
+
+#[tokio::test]
 async fn only_the_new_bytes_of_a_large_file_pass_through_and_markers_share_one_write() {
     let installation = Installation::new();
     let store = Counted::new(installation.objects.clone());

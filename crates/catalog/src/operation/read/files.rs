@@ -31,6 +31,8 @@ pub struct FileStatus {
     pub is_directory: bool,
     /// The entry of a file, or the marker of a directory that has one.
     pub entry: Option<Entry>,
+    /// The storage namespace that the entry's address can be relative to.
+    pub namespace: Arc<str>,
 }
 
 /// The sum of a file, or of a directory with all that is in it.
@@ -49,6 +51,7 @@ struct Files {
     snapshot: Arc<dyn Snapshot>,
     view: View,
     visible: PathFilter,
+    namespace: Arc<str>,
 }
 
 /// The entries of a directory in the order of their names, from one snapshot. For a file, the file itself.
@@ -72,8 +75,13 @@ impl Context {
         path: &FilePath,
     ) -> Result<Files> {
         let read = RefRead { repository, reference, paths: &[path.as_str()], listed: None };
-        let OpenRef { snapshot, view, .. } = self.open_streamed_ref(read).await?;
-        Ok(Files { snapshot, view, visible: self.visible.clone() })
+        let OpenRef { snapshot, view, repository, .. } = self.open_streamed_ref(read).await?;
+        Ok(Files {
+            snapshot,
+            view,
+            visible: self.visible.clone(),
+            namespace: Arc::clone(&repository.storage_namespace),
+        })
     }
 
     /// Returns the file or the directory at a path.
@@ -157,6 +165,7 @@ impl Files {
             Ok(FileStatus {
                 path: path.to_string(),
                 is_directory,
+                namespace: Arc::clone(&self.namespace),
                 entry: record.as_ref().map(Record::entry).transpose()?,
             })
         };
@@ -244,6 +253,13 @@ impl DirectoryCursor {
         }
         self.query = page.next_after.map(|after| ListQuery { after: Some(after), ..query });
         let named = found.into_iter().filter(|(path, _)| FilePath::is_name(&path[start..]));
-        Ok(named.map(|(path, entry)| FileStatus { path, is_directory: entry.is_none(), entry }).collect())
+        Ok(named
+            .map(|(path, entry)| FileStatus {
+                path,
+                is_directory: entry.is_none(),
+                entry,
+                namespace: Arc::clone(&self.files.namespace),
+            })
+            .collect())
     }
 }
