@@ -23,7 +23,7 @@ const AHEAD_AT_ONCE: usize = 32;
 pub(crate) struct Blocks {
     source: Source,
     memory: AsyncCache<Key, Bytes, Error>,
-    disk: Arc<DiskCache>,
+    pub(crate) disk: Arc<DiskCache>,
     fetching: Semaphore,
     ahead: Arc<Semaphore>,
     disk_failed: Once,

@@ -58,6 +58,11 @@ impl DiskCache {
         Ok(Self { file: tempfile::tempfile_in(folder)?, capacity, ring: RwLock::default() })
     }
 
+    /// Returns its size, and how much of that has not been used yet.
+    pub(crate) fn space(&self) -> (u64, u64) {
+        (self.capacity, self.capacity.saturating_sub(self.ring.read().end))
+    }
+
     /// Returns whether it has a block. It says no instead of waiting for a write.
     pub(crate) fn has(&self, key: &Key) -> bool {
         self.ring.try_read().is_some_and(|ring| ring.blocks.contains_key(key))

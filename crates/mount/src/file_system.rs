@@ -1,46 +1,28 @@
 //! The answers to the kernel. One thread takes its requests, and tasks answer those that may wait.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::ffi::OsStr;
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::{Duration, UNIX_EPOCH};
 
-use braid_types::{Code, Error, Time};
-use bytes::Bytes;
 use fuser::{
-    Errno, FileAttr, FileHandle, FileType, Filesystem, FopenFlags, Generation, INodeNo, InitFlags,
-    IoctlFlags, KernelConfig, LockOwner, OpenFlags, ReplyAttr, ReplyData, ReplyDirectory, ReplyDirectoryPlus,
-    ReplyEmpty, ReplyEntry, ReplyIoctl, ReplyOpen, ReplyXattr, Request,
+    Errno, FileHandle, FileType, Filesystem, FopenFlags, Generation, INodeNo, InitFlags, IoctlFlags,
+    KernelConfig, LockOwner, OpenFlags, ReplyAttr, ReplyData, ReplyDirectory, ReplyDirectoryPlus, ReplyEmpty,
+    ReplyEntry, ReplyIoctl, ReplyOpen, ReplyStatfs, ReplyXattr, Request,
 };
+use futures::FutureExt;
 use parking_lot::Mutex;
 use tokio::runtime::Handle;
 
-use crate::blocks::Blocks;
-use crate::inodes::{self, Inode, Inodes};
-use crate::listing::{Item, Listings, Page, Position};
-use crate::read_ahead;
-use crate::source::Version;
+use crate::inodes::{self, Inode};
+use crate::listing::Item;
+use crate::state::{Answer, Cursor, DOTS, State};
 
-/// The longest name of an extended attribute.
-const XATTR_NAME_BYTES: usize = 255;
-/// Offsets 1 and 2 of a directory follow `.` and `..`.
-const DOTS: [&str; 2] = [".", ".."];
-
-type Answer<T> = Result<T, Errno>;
-
-/// What all requests share.
-pub(crate) struct State {
-    pub(crate) version: Mutex<Version>,
-    pub(crate) listings: Listings,
-    pub(crate) blocks: Arc<Blocks>,
-    pub(crate) inodes: Mutex<Inodes>,
-    /// Time for which the kernel may keep a name or its absence.
-    pub(crate) lifetime: Duration,
-    pub(crate) follows: bool,
-    pub(crate) owner: (u32, u32),
-}
+/// The unit of the sizes in `statfs`.
+const SPACE_UNIT: u32 = 4096;
+/// The longest name that every kernel passes on.
+const NAME_BYTES: u32 = 1024;
 
 pub(crate) struct FileSystem {
     state: Arc<State>,
@@ -51,148 +33,6 @@ pub(crate) struct FileSystem {
     opens_alone: bool,
 }
 
-/// An open directory. It stays at one commit until it is rewound.
-struct Cursor {
-    directory: Arc<str>,
-    version: Version,
-    /// The current page, and the number of items before it.
-    page: Option<(Arc<Page>, usize)>,
-}
-
-fn errno(error: &Error) -> Errno {
-    tracing::warn!("a read of the mount has failed: {error}");
-    match error.code() {
-        Code::PermissionDenied | Code::Unauthenticated => Errno::EACCES,
-        Code::InvalidPath => Errno::ENAMETOOLONG,
-        _ => Errno::EIO,
-    }
-}
-
-impl State {
-    fn inode(&self, number: INodeNo) -> Answer<Inode> {
-        self.inodes.lock().get(number.0).ok_or(Errno::ESTALE)
-    }
-
-    fn directory(&self, number: INodeNo) -> Answer<Arc<str>> {
-        match self.inode(number)?.item {
-            Item::Directory(path) => Ok(path),
-            Item::File(_) => Err(Errno::ENOTDIR),
-        }
-    }
-
-    fn attributes(&self, number: u64, item: &Item) -> FileAttr {
-        let (kind, perm, size, time) = match item {
-            Item::File(object) => (FileType::RegularFile, 0o444, object.entry.size, object.entry.mtime),
-            Item::Directory(_) => (FileType::Directory, 0o555, 0, self.version.lock().time),
-        };
-        let (time, (uid, gid)) = (UNIX_EPOCH + time.since(Time::default()), self.owner);
-        let (ino, blocks, blksize) = (INodeNo(number), size.div_ceil(512), 1 << 17);
-        // One link tells `find` that the number of subdirectories is not known.
-        FileAttr {
-            ino,
-            size,
-            blocks,
-            atime: time,
-            mtime: time,
-            ctime: time,
-            crtime: time,
-            kind,
-            perm,
-            nlink: 1,
-            uid,
-            gid,
-            rdev: 0,
-            blksize,
-            flags: 0,
-        }
-    }
-
-    async fn look_up(&self, parent: INodeNo, name: Option<String>) -> Answer<FileAttr> {
-        let (directory, commit) = (self.directory(parent)?, self.version.lock().commit);
-        let found = self.listings.find(commit, &directory, &name.ok_or(Errno::ENOENT)?).await;
-        Ok(match found.map_err(|error| errno(&error))? {
-            Some((item, page)) => {
-                let number = self.inodes.lock().add(Inode::new(item.clone(), commit, page.as_ref()));
-                self.attributes(number, &item)
-            }
-            // With inode 0, the kernel keeps that the name is absent.
-            None => self.attributes(0, &Item::Directory(directory)),
-        })
-    }
-
-    /// Moves a cursor to the page that has the item after `offset`, and returns the rest of that page with their offsets.
-    async fn seek(&self, cursor: &mut Cursor, offset: u64) -> Answer<Vec<(u64, Inode)>> {
-        let index = (offset as usize).saturating_sub(DOTS.len());
-        if offset == 0 {
-            (cursor.version, cursor.page) = (*self.version.lock(), None);
-        }
-        loop {
-            let (position, before) = match cursor.page.as_ref().filter(|(_, before)| *before <= index) {
-                None => (Position::default(), 0),
-                Some((page, before)) => {
-                    match page.next.clone().filter(|_| index >= before + page.items.len()) {
-                        Some(next) => (next, before + page.items.len()),
-                        None => {
-                            let inode =
-                                |item: &Item| Inode::new(item.clone(), cursor.version.commit, Some(page));
-                            let first = (index + DOTS.len() + 1) as u64;
-                            return Ok((first..)
-                                .zip(page.items.iter().skip(index - before).map(inode))
-                                .collect());
-                        }
-                    }
-                }
-            };
-            let page = self.listings.page(cursor.version.commit, &cursor.directory, position).await;
-            cursor.page = Some((page.map_err(|error| errno(&error))?, before));
-        }
-    }
-
-    async fn read(&self, number: INodeNo, offset: u64, length: u32) -> Answer<Bytes> {
-        let Inode { item: Item::File(object), commit, page } = self.inode(number)? else {
-            return Err(Errno::EISDIR);
-        };
-        let range = offset..object.entry.size.min(offset.saturating_add(length.into()));
-        if range.is_empty() {
-            return Ok(Bytes::new());
-        }
-        read_ahead::blocks(&range, object.entry.size)
-            .for_each(|block| self.blocks.fetch_ahead(commit, &object, block));
-        if let Some(page) = page.upgrade().filter(|_| offset == 0)
-            && let Some(index) = page.find(object.path.as_str())
-        {
-            for item in page.streak.after(index).filter_map(|index| page.items.get(index)) {
-                if let Item::File(next) = item {
-                    self.blocks.fetch_ahead(commit, next, 0);
-                }
-            }
-        }
-        self.blocks.read(commit, &object, range).await.map_err(|error| errno(&error))
-    }
-
-    async fn extended_attributes(&self, number: INodeNo) -> Answer<BTreeMap<String, String>> {
-        let commit = self.version.lock().commit;
-        let (own, given) = match self.inode(number)?.item {
-            Item::File(object) => {
-                (Some(("checksum", object.entry.checksum.clone())), object.entry.metadata.clone())
-            }
-            Item::Directory(path) => {
-                let page = self
-                    .listings
-                    .page(commit, &path, Position::default())
-                    .await
-                    .map_err(|error| errno(&error))?;
-                let given =
-                    page.marker.as_ref().map(|marker| marker.entry.metadata.clone()).unwrap_or_default();
-                ((number.0 == inodes::ROOT).then(|| ("commit", commit.to_hex())), given)
-            }
-        };
-        let all = given.into_iter().chain(own.map(|(name, value)| (format!("braid.{name}"), value)));
-        let named = all.map(|(name, value)| (format!("user.{name}"), value));
-        Ok(named.filter(|(name, _)| name.len() <= XATTR_NAME_BYTES && !name.contains('\0')).collect())
-    }
-}
-
 impl FileSystem {
     pub(crate) fn new(state: Arc<State>) -> Self {
         let (directories, handles) = Default::default();
@@ -201,6 +41,14 @@ impl FileSystem {
 
     fn spawn<F: Future<Output = ()> + Send + 'static>(&self, work: impl FnOnce(Arc<State>) -> F) {
         self.runtime.spawn(work(Arc::clone(&self.state)));
+    }
+
+    /// Like [`spawn`](Self::spawn), but saves the switch of threads if the work does not have to wait.
+    fn run<F: Future<Output = ()> + Send + 'static>(&self, work: impl FnOnce(Arc<State>) -> F) {
+        let (_entered, mut work) = (self.runtime.enter(), Box::pin(work(Arc::clone(&self.state))));
+        if work.as_mut().now_or_never().is_none() {
+            self.runtime.spawn(work);
+        }
     }
 
     /// Returns the entries after an offset.
@@ -239,9 +87,14 @@ impl Filesystem for FileSystem {
 
     fn lookup(&self, _: &Request, parent: INodeNo, name: &OsStr, reply: ReplyEntry) {
         let name = name.to_str().map(str::to_owned);
-        self.spawn(|state| async move {
+        self.run(|state| async move {
             match state.look_up(parent, name).await {
-                Ok(attributes) => reply.entry(&state.lifetime, &attributes, Generation(0)),
+                Ok(attributes) => reply.entry_with_ttls(
+                    &state.attribute_lifetime,
+                    &state.name_lifetime,
+                    &attributes,
+                    Generation(0),
+                ),
                 Err(errno) => reply.error(errno),
             }
         });
@@ -253,7 +106,9 @@ impl Filesystem for FileSystem {
 
     fn getattr(&self, _: &Request, number: INodeNo, _: Option<FileHandle>, reply: ReplyAttr) {
         match self.state.inode(number) {
-            Ok(inode) => reply.attr(&self.state.lifetime, &self.state.attributes(number.0, &inode.item)),
+            Ok(inode) => {
+                reply.attr(&self.state.attribute_lifetime, &self.state.attributes(number.0, &inode.item));
+            }
             Err(errno) => reply.error(errno),
         }
     }
@@ -278,12 +133,31 @@ impl Filesystem for FileSystem {
         _: Option<LockOwner>,
         reply: ReplyData,
     ) {
+        let range = offset..offset.saturating_add(length.into());
+        // Only this thread sees the reads in the kernel's order.
+        let ahead = self.state.inodes.lock().note_read(number.0, &range);
         self.spawn(|state| async move {
-            match state.read(number, offset, length).await {
+            match state.read(number, range, ahead).await {
                 Ok(data) => reply.data(&data),
                 Err(errno) => reply.error(errno),
             }
         });
+    }
+
+    /// Reports the space of the cache. The size of the commit would take a scan of all its files.
+    fn statfs(&self, _: &Request, _: INodeNo, reply: ReplyStatfs) {
+        let ((size, free), unit) = (self.state.blocks.disk.space(), u64::from(SPACE_UNIT));
+        // `df` leaves out a file system without blocks.
+        reply.statfs(
+            (size / unit).max(1),
+            free / unit,
+            free / unit,
+            0,
+            0,
+            SPACE_UNIT,
+            NAME_BYTES,
+            SPACE_UNIT,
+        );
     }
 
     fn flush(&self, _: &Request, _: INodeNo, _: FileHandle, _: LockOwner, reply: ReplyEmpty) {
@@ -310,7 +184,7 @@ impl Filesystem for FileSystem {
             Err(errno) => return reply.error(errno),
         };
         let (cursor, handle) = (
-            Cursor { directory, version: *self.state.version.lock(), page: None },
+            Cursor::new(directory, *self.state.version.lock()),
             self.handles.fetch_add(1, Ordering::Relaxed),
         );
         self.directories.lock().insert(handle, Arc::new(cursor.into()));
@@ -365,7 +239,7 @@ impl Filesystem for FileSystem {
                     INodeNo(number),
                     next,
                     name,
-                    &state.lifetime,
+                    &state.name_lifetime,
                     &state.attributes(number, item),
                     Generation(0),
                 )

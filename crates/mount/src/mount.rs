@@ -12,16 +12,18 @@ use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
 use crate::blocks::Blocks;
+use crate::directories::Directories;
 use crate::disk_cache::DiskCache;
-use crate::file_system::{FileSystem, State};
+use crate::file_system::FileSystem;
 use crate::inodes::{Inode, Inodes};
-use crate::listing::{Item, Listings, Position};
+use crate::listing::{Item, Listings};
 use crate::source::Source;
+use crate::state::State;
 use crate::unmount::is_dead;
 
 /// What the table of mounts has after `fuse.`.
 pub(crate) const SUBTYPE: &str = "braid";
-/// Time between two looks at a branch that is followed, and for which the kernel then keeps names.
+/// Time between two looks at a branch that is followed, and for which the kernel then keeps attributes.
 const FOLLOW: Duration = Duration::from_secs(1);
 const FOR_EVER: Duration = Duration::from_secs(365 * 86_400);
 
@@ -59,12 +61,14 @@ impl Mount {
             check_branch(&source).await?;
         }
         let (version, root) = (source.head().await?, Arc::<str>::from(source.directory.as_str()));
-        let listings = Listings::new(source.clone());
-        let first = listings.page(version.commit, &root, Position::default()).await?;
-        if first.items.is_empty() && first.marker.is_none() && !root.is_empty() && !options.follows {
+        let directories = Directories::new(source.clone());
+        if !directories.open_root(version.commit).await? && !options.follows {
             let message = format!("there is no directory '{root}' in the commit of '{}'", source.reference);
             return Err(Error::new(Code::ObjectNotFound, &*root, message));
         }
+        let listings = Listings::new(directories);
+        // A user who may not list is told before anything is mounted.
+        listings.page(version.commit, &root, "").await?;
         let disk = DiskCache::create(&options.cache_folder, options.cache_bytes)
             .map_err(|error| local(&options.cache_folder, "keep a cache in", &error))?;
         let state = Arc::new(State {
@@ -72,7 +76,9 @@ impl Mount {
             listings,
             blocks: Arc::new(Blocks::new(source.clone(), disk)),
             inodes: Mutex::new(Inodes::new(Inode::new(Item::Directory(root), version.commit, None))),
-            lifetime: if options.follows { FOLLOW } else { FOR_EVER },
+            // Names that the kernel keeps would expire one by one. Without them, replacing `version` switches all at once.
+            name_lifetime: if options.follows { Duration::ZERO } else { FOR_EVER },
+            attribute_lifetime: if options.follows { FOLLOW } else { FOR_EVER },
             follows: options.follows,
             owner: (rustix::process::getuid().as_raw(), rustix::process::getgid().as_raw()),
         });

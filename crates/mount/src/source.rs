@@ -3,10 +3,8 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use braid_client::{Client, ListItem, ListObjects, Object, Page, TransferError};
-use braid_types::{
-    Code, CommitId, Error, ObjectPath, PathPrefix, RefExpression, RepositoryName, Result, Time,
-};
+use braid_client::{Client, Object, TransferError};
+use braid_types::{Code, CommitId, Error, PathPrefix, RefExpression, RepositoryName, Result, Time};
 use bytes::Bytes;
 use tokio::time::Instant;
 
@@ -36,11 +34,11 @@ pub(crate) struct Version {
     pub(crate) time: Time,
 }
 
-fn reference(commit: CommitId) -> RefExpression {
+pub(crate) fn reference(commit: CommitId) -> RefExpression {
     RefExpression::parse(&commit.to_hex()).expect("an id is a ref expression")
 }
 
-async fn patiently<T, F: Future<Output = Result<T>>>(attempt: impl Fn() -> F) -> Result<T> {
+pub(crate) async fn patiently<T, F: Future<Output = Result<T>>>(attempt: impl Fn() -> F) -> Result<T> {
     let (deadline, mut repeats) = (Instant::now() + PATIENCE, 0..CORRUPT_REPEATS);
     loop {
         match attempt().await {
@@ -60,46 +58,18 @@ impl Source {
         Ok(Version { commit: found.id, time: found.commit.time })
     }
 
-    pub(crate) async fn list(
-        &self,
-        commit: CommitId,
-        directory: &str,
-        after: &str,
-        count: u32,
-    ) -> Result<Page<ListItem>> {
-        let request = ListObjects {
-            repository: self.repository.clone(),
-            reference: reference(commit),
-            prefix: PathPrefix::new(directory)?,
-            delimiter: Some("/".to_owned()),
-            after: Some(PathPrefix::new(after)?).filter(|after| !after.is_empty()),
-            page_size: Some(count),
-            page_token: None,
-        };
-        patiently(|| self.client.list_objects(request.clone())).await
-    }
-
-    pub(crate) async fn stat(&self, commit: CommitId, path: &str) -> Result<Option<Object>> {
-        let (reference, path) = (reference(commit), ObjectPath::existing(path)?);
-        match patiently(|| self.client.stat_object(&self.repository, &reference, &path)).await {
-            Err(error) if error.code() == Code::ObjectNotFound => Ok(None),
-            // Permissions that begin at a directory do not cover an object of its name. A listing has what the user may see.
-            Err(error) if error.code() == Code::PermissionDenied => {
-                let listed = Box::pin(self.list(commit, path.as_str(), "", 1)).await?;
-                Ok(match listed.items.into_iter().next() {
-                    Some(ListItem::Object(object)) if object.path == path => Some(object),
-                    _ => None,
-                })
-            }
-            found => found.map(Some),
-        }
-    }
-
     /// Returns verified data of an object of the commit.
     pub(crate) async fn read(&self, commit: CommitId, object: &Object, range: Range<u64>) -> Result<Bytes> {
         let reference = reference(commit);
         let attempt = || async {
             let download = self.client.get_download_url(&self.repository, &reference, &object.path).await?;
+            let (found, path) = (&download.object.entry, object.path.as_str());
+            // The data is verified against the download, but cached as that of `object`.
+            if (found.size, &found.checksum) != (object.entry.size, &object.entry.checksum) {
+                let message =
+                    format!("commit {reference} has another version of '{path}' than the one that is open");
+                return Err(Error::new(Code::PreconditionFailed, path, message));
+            }
             if range != (0..object.entry.size) {
                 return self.client.get_range(&self.repository, &reference, download, range.clone()).await;
             }

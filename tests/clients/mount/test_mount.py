@@ -12,6 +12,7 @@ import threading
 import time
 import urllib.request
 from contextlib import contextmanager
+from functools import partial
 
 import pytest
 
@@ -156,6 +157,81 @@ def test_only_what_is_read_is_fetched_and_only_once(lake):
         for number in range(200, 210):
             (folder / f"many/{number:04}").read_bytes()
         eventually(lambda: lake.gets() - before > 3 + 2 + 30)
+
+
+def test_random_reads_fetch_one_block_each_and_sequential_reads_fetch_ahead(lake):
+    data = random.Random(2).randbytes(48 * MIB)
+    lake.run("repo", "create", "records")
+    lake.commit("records/main", {"all": data})
+    with lake.mount("records/main/") as folder, (folder / "all").open("rb", buffering=0) as file:
+        before = lake.gets()
+        for offset in (34 * MIB, 18 * MIB, 42 * MIB, 26 * MIB):
+            assert os.pread(file.fileno(), 4096, offset) == data[offset : offset + 4096]
+        # Without TLS, each block is fetched twice.
+        assert lake.gets() - before == 2 * 4
+        assert b"".join(file.read(MIB) for _ in range(3)) == data[: 3 * MIB]
+        eventually(lambda: lake.gets() - before >= 2 * (4 + 3))
+
+
+def test_all_names_switch_at_once(lake):
+    lake.run("repo", "create", "pairs")
+    lake.commit("pairs/main", {"a": b"0", "d/b": b"0", "0/c": b""})
+    with lake.mount("pairs/main/", "--follow") as folder:
+
+        def has_reached(number):
+            signs = [int((folder / name).read_bytes()) == number for name in ("a", "d/b")]
+            signs += [(folder / str(number)).exists(), not (folder / str(number - 1)).exists()]
+            signs += [str(number) in os.listdir(folder), int((folder / "a").read_bytes()) == number]
+            assert signs == sorted(signs), "the old commit was seen after the new one"
+            return all(signs)
+
+        for number in range(1, 5):
+            lake.run("rm", f"braid://pairs/main/{number - 1}/c")
+            assert not has_reached(number)
+            lake.commit("pairs/main", {"a": b"%d" % number, "d/b": b"%d" % number, f"{number}/c": b""})
+            eventually(partial(has_reached, number))
+
+
+def test_a_missing_ref_is_not_a_missing_file(lake):
+    lake.run("repo", "create", "brief")
+    lake.commit("brief/main", {"d/a": b"1", "e/a": b"2", "unread": b"3"})
+    lake.run("branch", "create", "braid://brief/job")
+    with lake.mount("brief/job/", "--follow") as folder, (folder / "unread").open("rb") as opened:
+        lake.run("branch", "delete", "braid://brief/job", "--yes")
+        assert (folder / "d/a").read_bytes() == b"1"
+        lake.run("repo", "delete", "brief", "--yes")
+        for read in ((folder / "e/a").stat, partial(os.listdir, folder / "e"), opened.read):
+            with pytest.raises(OSError) as failure:
+                read()
+            assert failure.value.errno == errno.EIO
+
+
+def test_a_file_hides_a_directory_which_can_still_be_mounted(lake):
+    lake.run("branch", "create", "braid://lake/hidden")
+    # Pages of 1,000 paths end between "0998.x" and "0998/", and those of 1,024 before "0998a/".
+    for name in ["0998.x", "0998/hidden", "0998a/shown", *(f"0998a.{number}" for number in range(25))]:
+        lake.run("cp", "braid://lake/hidden/a.txt", f"braid://lake/hidden/many/{name}")
+    lake.run("commit", "braid://lake/hidden", "-m", "Names around the ends of pages")
+    names = [*os.listdir(lake.folder / "got/many"), "0998.x", "0998a", *(f"0998a.{number}" for number in range(25))]
+    lake.commit("lake/hidden", {"many": b"a file"})
+    with lake.mount("lake/hidden/") as folder:
+        assert os.listdir(folder).count("many") == 1 and (folder / "many").is_file()
+    for ref in ["hidden~1", "hidden"]:
+        with lake.mount(f"lake/{ref}/many/") as folder:
+            assert (folder / "0998").is_file() and (folder / "1099").is_file() and not (folder / "109").exists()
+            assert os.listdir(folder / "0998a") == ["shown"]
+            assert os.listdir(folder) == sorted(names)
+
+
+def test_a_program_runs_and_df_shows_the_cache(lake):
+    lake.run("repo", "create", "tools")
+    lake.commit("tools/main", {"program": b"#!/bin/sh\necho ran", "text": b""})
+    lake.run("attr", "set", "braid://tools/main/program", "hdfs.permission=755")
+    lake.run("commit", "braid://tools/main", "-m", "Mode")
+    with lake.mount("tools/main/", "--cache-size", "8MiB") as folder:
+        assert shell("./program", folder) == b"ran\n"
+        assert not os.access(folder / "text", os.X_OK)
+        assert shell("df -k --output=size,used .", folder).split()[-2:] == [b"8192", b"16"]
 
 
 def test_a_mount_stays_at_its_commit_unless_it_follows_and_open_files_keep_their_version(lake):
