@@ -5,6 +5,7 @@
 //! leaves the queue.
 
 mod ancestry;
+mod between;
 mod known_ancestors;
 mod merge_base;
 mod queue;
@@ -18,6 +19,7 @@ use braid_boxed::boxed;
 use braid_types::{Commit, CommitId, Result};
 
 pub(crate) use ancestry::{Ancestry, rank};
+pub(crate) use between::between;
 pub(crate) use known_ancestors::KnownAncestors;
 pub(crate) use merge_base::{merge_base, merge_base_while};
 pub(crate) use walk::Walk;

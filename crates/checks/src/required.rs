@@ -374,6 +374,11 @@ impl Required {
         if keys.is_empty() { Err("'require' is missing or empty".to_owned()) } else { Ok(Self(keys)) }
     }
 
+    /// Returns the keys, in order.
+    pub fn keys(&self) -> Vec<&str> {
+        self.0.keys().map(String::as_str).collect()
+    }
+
     /// Returns what is wrong with the first key that is not as required.
     pub fn lacks<'a>(&self, value_of: impl Fn(&str) -> Option<&'a str>) -> Option<String> {
         self.0.iter().find_map(|(key, pattern)| {

@@ -67,6 +67,7 @@ mod multipart;
 mod nodes;
 mod objects;
 mod publish;
+mod pull_reviews;
 mod pulls;
 mod references;
 mod repositories;
@@ -121,6 +122,10 @@ pub use braid_wire::{
     SubjectGrant, Tag, TakeOverReport, TemporaryCredentials, TryChecks, UndoGc, UpdateOptions, UpdatePolicy,
     UpdatePullRequest, UpdateRepositoryMetadata, Upload, UploadAddress, UploadTarget, Usage, User, Users,
     Warm, Warmed, Watch, WebhookSecret, WorkerFigures, WorkerState, cloud_event, gather_pages,
+};
+pub use braid_wire::{
+    AddComment, Comment, DeleteComment, ListComments, ListPullRequestChecks, ListPullRequestCommits,
+    PullRequestCheck, PullRequestChecks, PullRequestCommits,
 };
 pub use braid_wire::{
     BindGroup, GroupBinding, GroupBindings, ListGroupBindings, RebindUser, UnbindGroup, UnbindUser,

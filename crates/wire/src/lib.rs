@@ -45,6 +45,7 @@ pub mod proto;
 mod protobuf;
 mod publish;
 mod pull;
+mod pull_review;
 mod reference;
 mod refs_dump;
 pub mod remote_exception;
@@ -157,6 +158,10 @@ pub use publish::{
 pub use pull::{
     CreatePullRequest, GetPullRequest, ListPullRequests, MergePullRequest, PullRequest, PullRequestFilter,
     PullRequestStatus, UpdatePullRequest,
+};
+pub use pull_review::{
+    AddComment, Comment, DeleteComment, ListComments, ListPullRequestChecks, ListPullRequestCommits,
+    PullRequestCheck, PullRequestChecks, PullRequestCommits,
 };
 pub use reference::{
     Branch, CreateBranch, CreateTag, DeleteBranch, DeleteTag, FindMergeBase, GetBranch, GetTag,

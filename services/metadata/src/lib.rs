@@ -47,7 +47,7 @@ pub use audit::AuditSettings;
 pub use background::backups::Schedule;
 pub use braid_cache::{CacheHost, EXTENT_BYTES};
 pub use braid_catalog::{
-    Comment, InstallationRole, Settings as CatalogSettings, StoreUsage, spread_layout, table_of_log_file,
+    InstallationRole, Settings as CatalogSettings, StoreUsage, spread_layout, table_of_log_file,
 };
 pub use braid_checks::HookSettings;
 pub use caller::{Caller, Warnings};
@@ -57,13 +57,12 @@ pub use data::{DataError, ObjectData, OpenMultipartUpload, PendingUpload, Stagin
 pub use grpc::{InProcess, ServeError};
 pub use metadata::{Metadata, Parts, Settings};
 pub use part_workers::PartComputer;
-pub use permissions::is_creator;
 pub use restore_check::{BackupFault, CheckScope, CheckTotals};
 pub use service::files::{EditFile, FileAddress, ReadVersion, Rewrite, WriteFile};
 pub use service::requests::{
-    AddComment, BeginUpload, CopyData, DeleteComment, FinishBrowserLogin, GetOwnUser, GetServerInfo,
-    ListComments, ListCoordinators, ListDownloads, ListGrants, ListUnrestrictedUsers, ListWorkers, LogIn,
-    ReadTreeFile, ResetPaths, StartBrowserLogin, UploadedPart, UploadedParts, WhoAmI, WithChecksums,
+    BeginUpload, CopyData, FinishBrowserLogin, GetOwnUser, GetServerInfo, ListCoordinators, ListDownloads,
+    ListGrants, ListUnrestrictedUsers, ListWorkers, LogIn, ReadTreeFile, ResetPaths, StartBrowserLogin,
+    UploadedPart, UploadedParts, WhoAmI, WithChecksums,
 };
 pub use service::{BrowserLogin, BrowserRedirect, ListedDownload, Reply, Service};
 pub use stream::{Batches, Messages};

@@ -13,7 +13,7 @@ use braid_checks::ACTIONS_DIRECTORY;
 use braid_policy::{Action, Permission, Resource};
 use braid_types::{Code, Error, Reason, RepositoryName};
 
-pub use creators::is_creator;
+pub(crate) use creators::is_creator;
 pub(crate) use creators::{user_hasher, user_id};
 pub(crate) use of_requests::{Permissions, everywhere, storage};
 pub(crate) use paths::{Sight, VisibleEvents, withhold};

@@ -30,6 +30,8 @@ pub(crate) mod lookups;
 mod multipart;
 mod objects;
 mod publish;
+mod pull_checks;
+mod pull_commits;
 mod pulls;
 mod references;
 mod repositories;

@@ -182,6 +182,12 @@ impl Weigh for PullRequest {
     }
 }
 
+impl Weigh for braid_wire::Comment {
+    fn weight(&self) -> usize {
+        64 + self.user.len() + self.text.len()
+    }
+}
+
 impl Weigh for Import {
     fn weight(&self) -> usize {
         let error = self.error_message.as_ref().map_or(0, String::len);

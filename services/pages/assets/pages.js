@@ -2,6 +2,7 @@
 
 const REPEAT_MILLISECONDS = 2000;
 const UNREACHABLE = 'The server does not answer.';
+const TOO_LARGE = 'A proxy has refused the form because of its size. Its limit must be raised: in nginx, client_max_body_size.';
 
 /** @param {Response} response */
 async function parse(response) {
@@ -103,11 +104,21 @@ async function send(form, button) {
     document.querySelector('main')?.replaceWith(warned);
     return scrollTo(0, 0);
   }
-  const alert = problem(page, `${UNREACHABLE} The change may have been made: look before you try again.`);
+  const unknown = `${UNREACHABLE} The change may have been made: look before you try again.`;
+  const alert = problem(page, response?.status === 413 ? TOO_LARGE : unknown);
+  if (page) await refresh();
   form.append(alert);
   for (const each of buttons) each.disabled = false;
   button?.focus();
   alert.scrollIntoView({ block: 'nearest' });
+}
+
+/** Loads the slots again that a refusal can change. */
+async function refresh() {
+  for (const slot of document.querySelectorAll('[data-refresh]')) {
+    const page = await fetch(slot.getAttribute('data-refresh') ?? '').then(parse).catch(() => null);
+    if (page) fill(page, slot.getAttribute('data-slot') ?? '');
+  }
 }
 
 /** @param {HTMLFormElement} form */

@@ -19,9 +19,7 @@ struct Problem {
 
 /// Returns the message of an error as a sentence.
 pub(crate) fn sentence(error: &Error) -> String {
-    let mut characters = error.message().chars();
-    let mut text: String =
-        characters.next().into_iter().flat_map(char::to_uppercase).chain(characters).collect();
+    let mut text = capitalized(&in_page_terms(error.message()));
     if !text.ends_with('.') {
         text.push('.');
     }
@@ -29,6 +27,29 @@ pub(crate) fn sentence(error: &Error) -> String {
         text.push_str(" The change may have been made: look before you try again.");
     }
     text
+}
+
+pub(crate) fn capitalized(text: &str) -> String {
+    let mut characters = text.chars();
+    characters.next().into_iter().flat_map(char::to_uppercase).chain(characters).collect()
+}
+
+/// Rewords a refusal by checks, which begins as lakeFS's clients expect and ends with a command. Other messages stay as they are.
+pub(crate) fn in_page_terms(message: &str) -> String {
+    let parts = || {
+        let (event, rest) = message.split_once(" hook aborted, run id '")?;
+        Some((event, rest.split_once("': ")?.1.rsplit_once("; `braid check show ")?.0))
+    };
+    let Some((event, failures)) = parts() else { return message.to_owned() };
+    let result = match event {
+        "pre-merge" => "merged",
+        "pre-commit" | "prepare-commit" => "committed",
+        _ => "changed",
+    };
+    format!("Nothing was {result}; {failures}")
+        .replace("; check '", ".\nThe check '")
+        .replace("; hook '", ".\nThe hook '")
+        .replace("`braid pr create` opens one", "open one from the Compare tab")
 }
 
 /// Turns the lasting failure of a part of a page into words, so that the rest is shown.
@@ -63,4 +84,19 @@ pub(crate) fn page(frame: Frame, error: &Error, repository: Option<&RepositoryNa
         _ => None,
     };
     frame.around(status, title, &Problem { title, message: sentence(error), way })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_refusal_by_checks_names_no_run_and_no_command() {
+        let message = "pre-merge hook aborted, run id 'r': check 'a' failed: 'x': no; hook 'b' of action 'c' failed: 500; \
+                       `braid check show braid://lake/r` prints the log";
+        assert_eq!(
+            sentence(&Error::new(Code::PreconditionFailed, "r", message)),
+            "Nothing was merged.\nThe check 'a' failed: 'x': no.\nThe hook 'b' of action 'c' failed: 500."
+        );
+    }
 }

@@ -161,6 +161,12 @@ pub struct CheckRun {
     /// Tells the user from others that had the name.
     #[prost(fixed64, optional, tag = "11")]
     pub user_id: Option<u64>,
+    /// The pull request that was to be merged; empty for any other change.
+    #[prost(string, tag = "12")]
+    pub pull: String,
+    /// The head of that pull request's source, in hexadecimal.
+    #[prost(string, tag = "13")]
+    pub pull_head: String,
 }
 
 impl CheckRun {

@@ -52,6 +52,11 @@ pub struct PullRecord {
     pub created: Time,
     /// Its state.
     pub state: PullState,
+    /// The head of the source when it was closed or merged. `None` while it is open, if the branch was gone, or if an earlier
+    /// release wrote the record.
+    pub source_head: Option<CommitId>,
+    /// The head of the destination when it was closed without a merge; `None` in the same cases.
+    pub destination_head: Option<CommitId>,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -76,6 +81,10 @@ struct StoredPull {
     merged: Vec<u8>,
     #[prost(fixed64, optional, tag = "9")]
     author_id: Option<u64>,
+    #[prost(bytes = "vec", optional, tag = "10")]
+    source_head: Option<Vec<u8>>,
+    #[prost(bytes = "vec", optional, tag = "11")]
+    destination_head: Option<Vec<u8>>,
 }
 
 impl PullRecord {
@@ -100,6 +109,8 @@ impl PullRecord {
             created: Some(self.created.into()),
             closed: closed.map(Into::into),
             merged,
+            source_head: self.source_head.map(|id| id.as_bytes().to_vec()),
+            destination_head: self.destination_head.map(|id| id.as_bytes().to_vec()),
         })
     }
 
@@ -122,6 +133,8 @@ impl PullRecord {
             destination: BranchName::new(stored.destination)?,
             created: value::time(stored.created),
             state,
+            source_head: stored.source_head.map(|id| value::commit_id(&id, WHAT)).transpose()?,
+            destination_head: stored.destination_head.map(|id| value::commit_id(&id, WHAT)).transpose()?,
         })
     }
 }
@@ -170,6 +183,8 @@ mod tests {
                 destination: BranchName::new("main").unwrap(),
                 created: at,
                 state: [PullState::Open, PullState::Closed { at }, PullState::Merged { at, commit }][state],
+                source_head: (state > 0).then_some(commit),
+                destination_head: (state == 1).then_some(commit),
             };
             prop_assert_eq!(PullRecord::decode(id, &record.encode()).unwrap(), record);
             let key = key(&repository, id);

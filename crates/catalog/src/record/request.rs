@@ -25,6 +25,8 @@ pub(crate) enum Answer {
     Commits(Vec<CommitId>),
     /// The pull request that it created.
     Pull(PullId),
+    /// The id of the comment that it created.
+    Comment([u8; 12]),
     /// For each operation of a batch, whether its path existed.
     Existed(Vec<bool>),
     /// The result of a batch with copies.
@@ -50,6 +52,14 @@ impl Answer {
         match self {
             Self::Pull(id) => Ok(*id),
             _ => Err(value::corrupt(WHAT, "it names no pull request")),
+        }
+    }
+
+    /// Returns the result of a request that creates a comment.
+    pub(crate) fn comment(&self) -> Result<[u8; 12]> {
+        match self {
+            Self::Comment(id) => Ok(*id),
+            _ => Err(value::corrupt(WHAT, "it names no comment")),
         }
     }
 }
@@ -81,6 +91,8 @@ struct StoredRequest {
     copies: Vec<Bytes>,
     #[prost(bytes = "vec", tag = "8")]
     pull: Vec<u8>,
+    #[prost(bytes = "vec", tag = "9")]
+    comment: Vec<u8>,
 }
 
 impl RequestRecord {
@@ -95,6 +107,7 @@ impl RequestRecord {
             Answer::Commit(id) => stored.commit = id.as_bytes().to_vec(),
             Answer::Commits(ids) => stored.commits = ids.iter().map(|id| id.as_bytes().to_vec()).collect(),
             Answer::Pull(id) => stored.pull = id.as_bytes().to_vec(),
+            Answer::Comment(id) => stored.comment = id.to_vec(),
             Answer::Existed(existed) => stored.existed.clone_from(existed),
             Answer::Copied { existed, copies } => {
                 stored.existed.clone_from(existed);
@@ -119,6 +132,8 @@ impl RequestRecord {
             Answer::Copied { existed: stored.existed, copies }
         } else if let Some(id) = stored.pull.first_chunk() {
             Answer::Pull(PullId::from_bytes(*id))
+        } else if let Some(id) = stored.comment.first_chunk() {
+            Answer::Comment(*id)
         } else if !stored.existed.is_empty() {
             Answer::Existed(stored.existed)
         } else {

@@ -120,6 +120,7 @@ proptest! {
     fn requests_round_trip(fingerprint: [u8; 32], commit: [u8; 32], existed: Vec<bool>, expires in time()) {
         let mut answers = vec![Answer::Done, Answer::Commit(CommitId::from_bytes(commit))];
         answers.push(Answer::Commits(vec![CommitId::from_bytes(commit), CommitId::from_bytes(fingerprint)]));
+        answers.push(Answer::Comment(*fingerprint.first_chunk().unwrap()));
         answers.push(Answer::Pull(PullId::from_bytes(*fingerprint.first_chunk().unwrap())));
         if !existed.is_empty() {
             answers.push(Answer::Existed(existed.clone()));

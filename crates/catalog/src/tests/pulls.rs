@@ -343,9 +343,22 @@ async fn none_is_made_in_a_repository_that_is_deleted_meanwhile() {
 async fn a_comment_is_not_deleted_by_another_user_with_its_authors_name() {
     let (lake, pull) = proposed().await;
     let by = |number| RequestContext { user_id: Some(UserId { number, ..UserId::default() }), ..lake.by() };
-    lake.catalog.add_comment(&repo(), pull.id, "fine", &by(1)).await.unwrap();
-    let id = lake.catalog.comments(&repo(), pull.id).await.unwrap().remove(0).id;
+    let id = lake.catalog.add_comment(&repo(), pull.id, "fine", &by(1)).await.unwrap().id;
     let refusal = lake.catalog.delete_comment(&repo(), pull.id, &id, &by(2)).await.unwrap_err();
     assert_eq!(refusal.code(), Code::InvalidArgument);
     lake.catalog.delete_comment(&repo(), pull.id, &id, &by(1)).await.unwrap();
+}
+
+#[tokio::test]
+async fn a_comment_that_is_sent_again_is_added_once() {
+    let (lake, pull) = proposed().await;
+    let by = lake.by();
+    let first = lake.catalog.add_comment(&repo(), pull.id, "fine", &by).await.unwrap();
+    assert_eq!(first.time, lake.catalog.now().seconds);
+    lake.world.clock.advance(Duration::from_secs(1));
+    assert_eq!(lake.catalog.add_comment(&repo(), pull.id, "fine", &by).await.unwrap(), first);
+    assert_eq!(
+        lake.catalog.comments(&repo(), pull.id, &PageRequest::default()).await.unwrap().items,
+        [first]
+    );
 }

@@ -1,5 +1,7 @@
 //! `pr`: pull requests.
 
+mod review;
+
 use braid_client::{
     ApprovePullRequest, Client, CommitInfo, CompareRefs, CreatePullRequest, HeadChange, ListApprovals,
     ListConflicts, Merge, MergePullRequest, MergePullRequestWithChoices, MergeWithChoices, Publish,
@@ -70,12 +72,41 @@ enum Action {
   braid pr diff braid://lake/55nrd5vrpb7k5sac9p0g
 
 It names the commit whose changes it lists. To approve or merge only that commit, give it to --commit or --expect-source. For a
-merged pull request, it shows the changes of the merge commit.")]
+merged pull request, it shows the changes of the merge commit, and for a closed one those that it had then.")]
     Diff {
         /// braid://repository/id
         pull_request: PullAddress,
         #[command(flatten)]
         listing: Listing,
+    },
+    /// List the commits of a pull request, newest first
+    #[command(after_help = "Example:
+  braid pr commits braid://lake/55nrd5vrpb7k5sac9p0g")]
+    Commits {
+        /// braid://repository/id
+        pull_request: PullAddress,
+    },
+    /// Show the state of each check that a pull request must pass
+    #[command(after_help = "Example:
+  braid pr checks braid://lake/55nrd5vrpb7k5sac9p0g
+
+A state is passed, waiting, failed, or at_merge if only the merge decides it. The exit code does not depend on the states. To run
+all checks without merging, use `braid check run --pr`.")]
+    Checks {
+        /// braid://repository/id
+        pull_request: PullAddress,
+    },
+    /// Comment on a pull request, or delete a comment of yours
+    #[command(after_help = "Examples:
+  braid pr comment braid://lake/55nrd5vrpb7k5sac9p0g -m 'Why is run 12 missing?'
+  braid pr comment braid://lake/55nrd5vrpb7k5sac9p0g --delete 06hcaklq3n1g5o8tb2m0")]
+    Comment(review::Commenting),
+    /// List the comments on a pull request, oldest first
+    #[command(after_help = "Example:
+  braid pr comments braid://lake/55nrd5vrpb7k5sac9p0g")]
+    Comments {
+        /// braid://repository/id
+        pull_request: PullAddress,
     },
     /// Change the title or description of a pull request
     #[command(after_help = "Example:
@@ -175,6 +206,10 @@ impl Pr {
             Action::List { repository, status } => list(&repository, status.into(), session).await,
             Action::Show { pull_request } => show(&pull_request, session).await,
             Action::Diff { pull_request, listing } => Box::pin(diff(pull_request, listing, session)).await,
+            Action::Commits { pull_request } => Box::pin(review::commits(pull_request, session)).await,
+            Action::Checks { pull_request } => Box::pin(review::checks(pull_request, session)).await,
+            Action::Comment(commenting) => Box::pin(commenting.run(session)).await,
+            Action::Comments { pull_request } => Box::pin(review::comments(pull_request, session)).await,
             Action::Edit { pull_request, title, description } => {
                 update(UpdatePullRequest { title, description, ..nothing(pull_request) }, session).await
             }
@@ -256,12 +291,17 @@ async fn proposal(
 async fn diff(at: PullAddress, listing: Listing, session: Session<'_>) -> Result<Exit, Failure> {
     let (client, repository) = (&session.client, at.repository);
     let pull = client.get_pull_request(&repository, at.reference).await?;
-    let (reference, changed) = match pull.merged_commit_id {
-        Some(merged) => {
+    let closed = Box::pin(review::heads_at_closing(client, &repository, &pull)).await?;
+    let (reference, changed) = match (pull.merged_commit_id, closed) {
+        (Some(merged), _) => {
             session.console.note(format_args!("it was merged in commit {merged}"));
             (RefExpression::parse(&format!("{merged}~1"))?, merged)
         }
-        None => {
+        (None, Some([onto, head])) => {
+            session.console.note(format_args!("it was closed at commit {head}"));
+            (expression(&onto)?, head)
+        }
+        (None, None) => {
             let head = client.get_branch(&repository, &pull.source).await?.commit_id;
             let onto = client.get_branch(&repository, &pull.destination).await?.commit_id;
             session.console.note(format_args!("'{}' is at commit {head}", pull.source));

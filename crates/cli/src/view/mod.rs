@@ -43,7 +43,7 @@ pub(crate) use import::ImportView;
 pub(crate) use login::{HadoopTokenView, LoginView, RevokedView, TokenLine, TokenView};
 pub(crate) use object::{ListLine, ObjectJson, ObjectView};
 pub(crate) use protection::ProtectionView;
-pub(crate) use pull::{PullLine, PullView};
+pub(crate) use pull::{CommentView, PullCheckLine, PullLine, PullView};
 pub(crate) use reference::{DeletedView, MergeBaseView, RefLine, RefView};
 pub(crate) use refs_dump::{DumpView, RefsProgressView, RestoreView};
 pub(crate) use repository::{RepositoryLine, RepositoryView};

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use braid_client::{Approval, PullRequest, PullRequestStatus};
+use braid_client::{Approval, Comment, PullRequest, PullRequestCheck, PullRequestStatus};
 use braid_types::CommitId;
 use serde::Serialize;
 
@@ -120,5 +120,58 @@ impl fmt::Display for PullLine {
         let Self(pull) = self;
         let (source, destination) = (&pull.source, &pull.destination);
         write!(f, "{}  {:<6}  {source} into {destination}  {}", pull.id, pull.status, Plain(&pull.title))
+    }
+}
+
+/// A comment on a pull request.
+#[derive(Serialize)]
+pub(crate) struct CommentView {
+    id: String,
+    user: String,
+    text: String,
+    created_at: String,
+    is_own: bool,
+}
+
+impl From<Comment> for CommentView {
+    fn from(Comment { id, user, text, created_at, is_own, .. }: Comment) -> Self {
+        Self { id, user, text, created_at: created_at.to_string(), is_own }
+    }
+}
+
+impl fmt::Display for CommentView {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}  {}  {}", self.id, self.created_at, Plain(&self.user))?;
+        self.text.lines().try_for_each(|line| write!(f, "\n    {}", Plain(line)))
+    }
+}
+
+/// The state of a check before the merge.
+#[derive(Serialize)]
+pub(crate) struct PullCheckLine {
+    name: String,
+    state: String,
+    detail: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    run_id: Option<String>,
+    source_commit_id: String,
+}
+
+impl PullCheckLine {
+    pub(crate) fn new(
+        PullRequestCheck { name, state, detail, run_id, .. }: PullRequestCheck,
+        head: CommitId,
+    ) -> Self {
+        Self { name, state, detail, run_id, source_commit_id: head.to_hex() }
+    }
+}
+
+impl fmt::Display for PullCheckLine {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:<8}  {}", self.state, Plain(&self.name))?;
+        if !self.detail.is_empty() {
+            write!(f, ": {}", Plain(&self.detail))?;
+        }
+        self.run_id.iter().try_for_each(|run| write!(f, " (run {run})"))
     }
 }

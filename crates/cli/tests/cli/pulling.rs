@@ -138,3 +138,22 @@ async fn merging_says_with_which_commit_or_lists_all_conflicts() {
     };
     assert_eq!((asked.source.as_str(), asked.destination.as_str()), ("side", "main"));
 }
+
+#[tokio::test]
+async fn a_comment_is_sent_as_typed_and_shown_as_text() {
+    let (lake, address) = (Lake::start().await, format!("braid://lake/{ID}"));
+    let comment = proto::Comment {
+        id: "c1".into(),
+        user: "ada".into(),
+        text: "- one\n\u{1b}two".into(),
+        created_at: Some(prost_types::Timestamp::default()),
+        is_own: true,
+    };
+    lake.on("PullRequestService/AddComment", Reply::ok(&comment));
+    let shown = ran(&lake, &["pr", "comment", &address, "-m", &comment.text]).await;
+    assert_eq!(shown.lines(), ["c1  1970-01-01T00:00:00Z  ada", "    - one", "    \\u{1b}two"]);
+    let asked: proto::AddCommentRequest = lake.asked("PullRequestService/AddComment").remove(0);
+    assert_eq!((asked.pull_request_id.as_str(), asked.text), (ID, comment.text));
+    assert!(Cli::try_parse_from(["braid", "pr", "comment", &address]).is_err());
+    assert!(Cli::try_parse_from(["braid", "pr", "comment", &address, "-m", "a", "--delete", "c1"]).is_err());
+}

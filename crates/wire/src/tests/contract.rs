@@ -6,6 +6,7 @@ use crate::proto::FILE_DESCRIPTOR_SET;
 
 /// RPCs that change something; each of their requests needs a request id.
 const MUTATIONS: &[&str] = &[
+    "AddComment",
     "Apply",
     "ApplyWithAttributes",
     "ApprovePullRequest",
@@ -24,6 +25,7 @@ const MUTATIONS: &[&str] = &[
     "CreateTag",
     "CreateWebhook",
     "DeleteBranch",
+    "DeleteComment",
     "DeleteConsumer",
     "DeleteObject",
     "DeleteObjects",

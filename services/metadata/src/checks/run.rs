@@ -106,6 +106,8 @@ impl<'a> Run<'a> {
             ended,
             results,
             has_landed: false,
+            pull: self.change.pull.map(|id| id.to_string()).unwrap_or_default(),
+            pull_head: self.change.pull.and(self.change.merged).map(|id| id.to_hex()).unwrap_or_default(),
         };
         let run = Some(run).filter(|run| !run.results.is_empty());
         if let Some(run) = run.as_ref().filter(|_| !self.event.is_trial) {

@@ -233,6 +233,11 @@ fn pull_request_service() -> Vec<Method> {
         unary(LIST_PULL_REQUESTS, parse, Service::list_pull_requests, message),
         unary(UPDATE_PULL_REQUEST, write, Service::update_pull_request, message),
         unary(MERGE_PULL_REQUEST, write, Service::merge_pull_request, message),
+        unary(LIST_PULL_REQUEST_COMMITS, parse, Service::list_pull_request_commits, message),
+        unary(LIST_PULL_REQUEST_CHECKS, parse, Service::list_pull_request_checks, message),
+        unary(ADD_COMMENT, write, Service::add_comment, message),
+        unary(LIST_COMMENTS, parse, Service::list_comments, message),
+        unary(DELETE_COMMENT, write, Service::delete_comment, empty),
     ]
 }
 

@@ -13,7 +13,7 @@ pub(crate) fn user_id(principal: &Principal) -> Option<UserId> {
 }
 
 /// Returns whether a caller is the user who created a record, and not only has its name.
-pub fn is_creator(principal: &Principal, creator: Creator<'_>) -> bool {
+pub(crate) fn is_creator(principal: &Principal, creator: Creator<'_>) -> bool {
     creator.is(&principal.user, user_id(principal))
 }
 

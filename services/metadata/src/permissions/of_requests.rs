@@ -187,9 +187,12 @@ fixed! {
     wire::ListPullRequests => [ListPullRequests: Repository(repository)];
     wire::GetPullRequest => [ReadPullRequest: Repository(repository)];
     wire::CreatePullRequest => [WritePullRequest: Repository(repository)];
-    local::AddComment => [ReviewPullRequest: Repository(repository)];
-    local::DeleteComment => [ReviewPullRequest: Repository(repository)];
-    local::ListComments => [ReadPullRequest: Repository(repository)];
+    wire::AddComment => [ReviewPullRequest: Repository(repository)];
+    wire::DeleteComment => [ReviewPullRequest: Repository(repository)];
+    // These two also need both branches, once they are known.
+    wire::ListPullRequestCommits => [ReadPullRequest: Repository(repository)];
+    wire::ListPullRequestChecks => [ReadPullRequest: Repository(repository), GetBranchProtectionRules: Repository(repository)];
+    wire::ListComments => [ReadPullRequest: Repository(repository)];
     wire::UpdatePullRequest => [WritePullRequest: Repository(repository)];
     // It is checked again once the destination is known.
     wire::MergePullRequest => [WritePullRequest: Repository(repository), MergeBranch: SomeRef(repository)];

@@ -230,7 +230,11 @@ fn invalid(field: &str, message: String) -> Error {
 
 /// Returns a run if the caller may see its ref. Reasons and logs can have paths and content, so they are for those who may
 /// read all of that ref, and for the run's own user unless the check has read more than that user may.
-fn visible_run(caller: &Caller, repository: &RepositoryName, run: CheckRun) -> Option<wire::CheckRun> {
+pub(super) fn visible_run(
+    caller: &Caller,
+    repository: &RepositoryName,
+    run: CheckRun,
+) -> Option<wire::CheckRun> {
     let (principal, repository, name) =
         (&caller.principal, repository.as_str(), [&*run.branch, &run.tag].concat());
     if !principal.rights.allows(&Action::ReadCommit.on(Resource::Ref(repository, &name))) {

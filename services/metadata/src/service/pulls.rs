@@ -195,6 +195,17 @@ pub(super) fn sight_of_pull(caller: &Caller, repository: &RepositoryName, pull: 
     Sight::new(&caller.principal.rights, repository, &[pull.source.as_str(), pull.destination.as_str()], "")
 }
 
+/// Refuses a caller who may not do this on both branches of a pull request.
+pub(super) fn authorize_branches(
+    caller: &Caller,
+    action: Action,
+    repository: &RepositoryName,
+    pull: &PullRecord,
+) -> Result<(), Error> {
+    let branches = [pull.source.as_str(), pull.destination.as_str()];
+    authorize(&caller.principal, &branches.map(|name| action.on(Resource::Ref(repository.as_str(), name))))
+}
+
 fn filter(filter: PullRequestFilter) -> PullFilter {
     match filter {
         PullRequestFilter::All => PullFilter::All,

@@ -1,6 +1,6 @@
 //! Requests that the gRPC contract has no type for.
 
-use braid_types::{BranchName, Error, ObjectPath, PullId, RepositoryName, RequestId};
+use braid_types::{BranchName, Error, ObjectPath, RepositoryName, RequestId};
 use braid_wire::{
     CompletedPart, CopyObject, Grant, LinkUpload, ListObjects, Secret, Subject, UploadAddress, UploadTarget,
 };
@@ -149,37 +149,6 @@ pub struct ReadTreeFile {
     pub repository: RepositoryName,
     /// The file's id, in hexadecimal.
     pub id: String,
-}
-
-/// Adds a comment to a pull request.
-#[derive(Debug, Clone)]
-pub struct AddComment {
-    /// The repository.
-    pub repository: RepositoryName,
-    /// The pull request.
-    pub pull: PullId,
-    /// The text, in Markdown.
-    pub text: String,
-}
-
-/// Deletes one of the caller's own comments.
-#[derive(Debug, Clone)]
-pub struct DeleteComment {
-    /// The repository.
-    pub repository: RepositoryName,
-    /// The pull request.
-    pub pull: PullId,
-    /// The comment.
-    pub id: String,
-}
-
-/// Asks for the comments on a pull request.
-#[derive(Debug, Clone)]
-pub struct ListComments {
-    /// The repository.
-    pub repository: RepositoryName,
-    /// The pull request.
-    pub pull: PullId,
 }
 
 /// Drops the uncommitted changes of several objects, all or none.

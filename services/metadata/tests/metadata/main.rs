@@ -34,6 +34,7 @@ mod over_disk;
 mod parts;
 mod permissions;
 mod publishing;
+mod pull_reviews;
 mod pulls;
 mod ref_guards;
 mod refs_dump;

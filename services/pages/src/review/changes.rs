@@ -340,6 +340,11 @@ impl ChangeList {
         Self { is_selectable, ..self }
     }
 
+    /// Gives its root folder another title.
+    pub(super) fn rename(&mut self, title: &str) {
+        title.clone_into(self.crumbs.above.first_mut().map_or(&mut self.crumbs.last, |(root, _)| root));
+    }
+
     /// Returns whether it lists the root folder.
     pub(crate) fn is_of_root(&self) -> bool {
         self.crumbs.above.is_empty()

@@ -1,24 +1,28 @@
-//! The page of a pull request: its changes, comments, approvals and checks.
+//! The page of a pull request: its commits, changes, comments, approvals and checks.
+
+mod commits;
+mod conversation;
+mod required;
+mod scope;
 
 use askama::Template;
-use braid_metadata::{AddComment, Comment, DeleteComment, ListComments, Service, is_creator};
+use braid_metadata::Service;
 use braid_policy::Action;
-use braid_types::{CommitId, DiffMode, RefExpression, Result, Time};
+use braid_types::{CommitId, Result};
 use braid_wire::{
-    Approval, ApprovePullRequest, GetCommit, GetPullRequest, GetRepository, ListApprovals, PullRequest,
-    PullRequestStatus, UpdatePullRequest,
+    AddComment, Approval, ApprovePullRequest, DeleteComment, GetPullRequest, GetRepository, ListApprovals,
+    PullRequest, PullRequestStatus, UpdatePullRequest,
 };
 
+use self::conversation::{Post, posts};
+use self::required::RequiredChecks;
+use self::scope::Scope;
 use super::changes::ChangeList;
 use super::checks::Verdicts;
 use super::merge::{MergeForm, Proposal};
-use super::pinned::Pinned;
-use super::{commit, pulls};
-use crate::browse::preview::compute;
+use super::pulls;
 use crate::fields::invalid;
-use crate::format::When;
 use crate::link::Link;
-use crate::place::by_id;
 use crate::problem::in_words;
 use crate::visit::{Answer, Visit, redirect};
 
@@ -47,19 +51,11 @@ struct Page<'a> {
 }
 
 struct Review {
-    /// `None` once it is merged.
-    pinned: Option<Pinned>,
+    scope: Scope,
     changes: ChangeList,
+    /// `None` unless it is open.
+    required: Option<RequiredChecks>,
     verdicts: Verdicts,
-}
-
-struct Post {
-    user: String,
-    when: When,
-    /// HTML that is safe.
-    html: String,
-    /// The id of a comment that the user may delete.
-    own: Option<String>,
 }
 
 pub(crate) async fn show(visit: &Visit) -> Answer {
@@ -71,10 +67,11 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         .await?
         .read_only;
     let approvals = visit.call(Service::list_approvals, ListApprovals::new(repository.clone(), id)).await?;
-    let review = in_words(review(visit, pull).await)?;
+    let approved = approvals.iter().find(|approval| approval.user == visit.user()).map(|own| own.commit_id);
+    let review = in_words(review(visit, pull, approved).await)?;
     let may_write = !is_read_only && visit.may_in_repository(Action::WritePullRequest);
     let may_review = !is_read_only && visit.may_in_repository(Action::ReviewPullRequest);
-    let pinned = review.as_ref().ok().and_then(|review| review.pinned.as_ref());
+    let pinned = review.as_ref().ok().and_then(|review| review.scope.pinned.as_ref());
     let shown = pinned.map(|pinned| pinned.commit.to_hex()).unwrap_or_default();
     let head = pinned.filter(|pinned| pinned.is_newest()).map(|pinned| pinned.commit);
     let proposal =
@@ -90,9 +87,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         posts: posts(visit, pull, may_review).await?,
         approvable: head.filter(|_| may_review && pull.author != visit.user()),
         is_counted: approvals.iter().any(|approval| approval.current && approval.user == visit.user()),
-        has_approved: approvals
-            .iter()
-            .any(|approval| Some(approval.commit_id) == head && approval.user == visit.user()),
+        has_approved: approved.is_some() && approved == head,
         merge: proposal.map(|head| {
             Proposal { source, destination: pull.destination.clone(), head, pull: Some(id) }.form(visit)
         }),
@@ -105,81 +100,30 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     visit.page(&pull.title, &page)
 }
 
-/// Returns what the source would change, or what its merge has changed.
-async fn review(visit: &Visit, pull: &PullRequest) -> Result<Review> {
-    let page = visit.link("pull").with("id", pull.id);
-    let (pinned, sides, root) = match pull.merged_commit_id {
-        Some(id) => {
-            let asked = GetCommit { repository: visit.repository().clone(), reference: by_id(id) };
-            let merged = visit.call(Service::get_commit, asked).await?;
-            (None, commit::sides(&merged).ok_or_else(|| invalid("the merge has no parent"))?, page)
-        }
-        None if pull.status == PullRequestStatus::Closed => {
-            return Err(invalid("the pull request is closed, and its branch may have changed since"));
-        }
-        None => {
-            let source: RefExpression = pull.source.as_str().parse()?;
-            let destination: RefExpression = pull.destination.as_str().parse()?;
-            let (onto, newest) = (visit.head(&destination).await?, visit.head(&source).await?);
-            let pinned = Pinned::new(visit, &source, newest, visit.query.optional("head")?, &page);
-            let (sides, root) = (pinned.sides(onto, DiffMode::ThreeDot), page.with("head", pinned.commit));
-            (Some(pinned), sides, root)
-        }
+/// `approved` is the commit that the user has approved.
+async fn review(visit: &Visit, pull: &PullRequest, approved: Option<CommitId>) -> Result<Review> {
+    let scope = Box::pin(Scope::of(visit, pull, approved)).await?;
+    let required = match &scope.pinned {
+        Some(pinned) => Some(RequiredChecks::of(visit, pull, pinned.commit).await?),
+        None => None,
     };
-    let verdicts = Verdicts::of(visit, &sides.right).await?;
-    let changes = ChangeList::of(visit, &sides, root).await?;
-    Ok(Review { pinned, changes, verdicts })
-}
-
-async fn posts(visit: &Visit, pull: &PullRequest, may_review: bool) -> Result<Vec<Post>> {
-    let comments = visit
-        .call(Service::list_comments, ListComments { repository: visit.repository().clone(), pull: pull.id })
-        .await?;
-    let first = Comment {
-        id: String::new(),
-        user: pull.author.clone(),
-        user_id: None,
-        text: pull.description.clone(),
-        time: pull.created_at.seconds,
-    };
-    let rendered = compute(|| {
-        [first]
-            .into_iter()
-            .chain(comments)
-            .map(|comment| (render(&comment.text), comment))
-            .collect::<Vec<_>>()
-    });
-    let post = |(html, comment): (_, Comment)| {
-        let is_own = is_creator(&visit.service.caller.principal, comment.creator());
-        let Comment { id, user, time, .. } = comment;
-        let own = (may_review && !id.is_empty() && is_own).then_some(id);
-        Post { user, when: visit.when(Time::from_seconds(time)), html, own }
-    };
-    Ok(rendered.await?.into_iter().map(post).collect())
-}
-
-fn render(text: &str) -> String {
-    let page = |target, address: &str| {
-        Link::given(address).filter(|_| target == braid_preview::Target::Link).map(|link| link.to_string())
-    };
-    braid_preview::markdown(text, &page)
-        .unwrap_or_else(|| "<p>This text is too complex to be shown.</p>".to_owned())
+    let verdicts = Verdicts::of(visit, &scope.sides.right).await?;
+    let mut changes = ChangeList::of(visit, &scope.sides, scope.root.clone()).await?;
+    if scope.since.as_ref().is_some_and(|since| since.is_shown) {
+        changes.rename("Changes since your approval");
+    }
+    Ok(Review { scope, changes, required, verdicts })
 }
 
 pub(crate) async fn change(visit: &Visit) -> Answer {
     let (repository, id, form) = (visit.repository().clone(), visit.query.parsed("id")?, &visit.form);
     match form.get("do") {
         "comment" => {
-            visit
-                .call(Service::add_comment, AddComment { repository, pull: id, text: form.text("text") })
-                .await?;
+            visit.call(Service::add_comment, AddComment::new(repository, id, form.text("text"))).await?;
         }
         "delete-comment" => {
             visit
-                .call(
-                    Service::delete_comment,
-                    DeleteComment { repository, pull: id, id: form.text("comment") },
-                )
+                .call(Service::delete_comment, DeleteComment::new(repository, id, form.text("comment")))
                 .await?;
         }
         action @ ("approve" | "withdraw") => {

@@ -12,7 +12,7 @@ use braid_types::{Commit, CommitId, ObjectPath, PathPrefix, RefExpression, Repos
 use self::candidates::{Candidates, Verdict};
 use crate::commits::RepositoryCommits;
 use crate::context::Context;
-use crate::graph::Walk;
+use crate::graph::{Walk, between};
 use crate::load::load_repository;
 use crate::record::RepositoryRecord;
 use crate::resolve::resolve;
@@ -50,6 +50,18 @@ pub struct History {
 }
 
 impl Context {
+    /// Returns up to `limit` commits that the second commit reaches and the first does not, each before its parents.
+    #[boxed]
+    pub async fn commits_between(
+        &self,
+        repository: &RepositoryRecord,
+        ends: [CommitId; 2],
+        limit: usize,
+    ) -> Result<Vec<(CommitId, Arc<Commit>)>> {
+        let snapshot = self.stream_snapshot().await?;
+        between(&RepositoryCommits::new(self, &snapshot, repository.id), ends, limit).await
+    }
+
     /// Returns the history that `request` selects.
     #[boxed]
     pub async fn log(&self, repository: &RepositoryName, request: LogRequest) -> Result<History> {

@@ -9,7 +9,7 @@ mod merge;
 use braid_boxed::boxed;
 use braid_kv::{Mode, ScanOptions};
 use braid_types::{
-    BranchName, Code, Error, IdentityHasher, PullId, RefExpression, RepositoryName, Result, limits,
+    BranchName, Code, CommitId, Error, IdentityHasher, PullId, RefExpression, RepositoryName, Result, limits,
 };
 
 pub use merge::MergePull;
@@ -171,7 +171,15 @@ impl Context {
                 let repository = load_repository(&txn, repository).await?;
                 return load_pull(&txn, &repository, id).await.map(Attempt::Done);
             };
-            let changed = update.apply(load_pull(&txn, &repository, id).await?, self)?;
+            let found = load_pull(&txn, &repository, id).await?;
+            let was_open = found.state == PullState::Open;
+            let mut changed = update.apply(found, self)?;
+            if changed.state == PullState::Open {
+                (changed.source_head, changed.destination_head) = (None, None);
+            } else if was_open {
+                changed.source_head = head_of(&txn, &repository, &changed.source).await?;
+                changed.destination_head = head_of(&txn, &repository, &changed.destination).await?;
+            }
             txn.put(pull::key(&repository.id, id), changed.encode());
             Ok(self.finish_pull(txn, &repository, &request, Answer::Done).await?.map(|()| changed))
         })
@@ -215,6 +223,8 @@ impl CreatePull {
             destination: self.destination.clone(),
             created: context.now(),
             state: PullState::Open,
+            source_head: None,
+            destination_head: None,
         }
     }
 }
@@ -266,6 +276,18 @@ pub(crate) async fn load_pull(
 ) -> Result<PullRecord> {
     let row = reads.get(&pull::key(&repository.id, id)).await?;
     PullRecord::decode(id, &row.ok_or_else(|| no_pull(repository, id))?)
+}
+
+/// Returns the head of a branch; `None` if it was deleted.
+async fn head_of(
+    reads: &dyn Reads,
+    repository: &RepositoryRecord,
+    branch: &BranchName,
+) -> Result<Option<CommitId>> {
+    match load_branch(reads, repository, branch).await {
+        Err(deleted) if deleted.code() == Code::BranchNotFound => Ok(None),
+        found => Ok(Some(found?.head)),
+    }
 }
 
 fn check_texts(title: &str, description: &str) -> Result<()> {

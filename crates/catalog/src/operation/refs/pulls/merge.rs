@@ -102,10 +102,10 @@ impl HeadUpdate for PullStep {
             return Err(not_open(&record));
         }
         // A tag may have taken the name of a deleted branch.
-        load_branch(&plan.draft, repository, &record.source).await?;
+        let source_head = Some(load_branch(&plan.draft, repository, &record.source).await?.head);
         let commit = self.merge.request(&self.source, &record).plan(plan, step).await?;
         let state = PullState::Merged { at: plan.context.now(), commit };
-        let merged = PullRecord { state, ..record }.encode();
+        let merged = PullRecord { state, source_head, ..record }.encode();
         plan.draft.put(key.clone(), merged.clone());
         let row =
             PlannedRow::new(id.to_string(), move |current| (current == Some(&found)).then(|| merged.clone()));
