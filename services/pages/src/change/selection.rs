@@ -176,6 +176,7 @@ fn move_operations(from: &str, to: &str, paths: &[String]) -> Result<Vec<Operati
 
 /// Returns where paths go. One is renamed, unless it is an object and the answer is a folder.
 fn destinations(paths: &[String], answer: &str) -> Result<Vec<String>> {
+    let answer = &with_line_ends(paths.first().map_or("", |path| parent(path)), answer);
     let (typed, folder) = (answer.trim().trim_start_matches('/'), typed_folder(answer)?);
     let destinations: Vec<String> = match paths {
         [only] if only.ends_with('/') && !folder.is_empty() => vec![folder.to_string()],
@@ -189,6 +190,12 @@ fn destinations(paths: &[String], answer: &str) -> Result<Vec<String>> {
     }
 }
 
+/// Browsers drop the line ends from a field. This gives them back to the folder that it began with.
+fn with_line_ends(folder: &str, answer: &str) -> String {
+    let rest = answer.strip_prefix(&folder.replace(['\r', '\n'], ""));
+    rest.map_or_else(|| answer.to_owned(), |rest| format!("{folder}{rest}"))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -200,6 +207,7 @@ mod tests {
         };
         assert_eq!(to(&["a/x"], " /b/y ").unwrap(), ["b/y"]);
         assert_eq!(to(&["a/x"], "b/").unwrap(), ["b/x"]);
+        assert_eq!(to(&["a\nb/x"], "ab/y").unwrap(), ["a\nb/y"]);
         assert_eq!(to(&["a/d/"], "b").unwrap(), ["b/"]);
         assert_eq!(to(&["a/x", "a/d/"], "b").unwrap(), ["b/x", "b/d/"]);
         assert_eq!(to(&["a/x", "a/d/"], "/").unwrap(), ["x", "d/"]);
