@@ -16,6 +16,8 @@ pub(crate) struct Question {
     pub(crate) paths: Vec<String>,
     /// The label of the field `answer`, and its first value.
     pub(crate) field: Option<(&'static str, String)>,
+    /// Whether it asks for the metadata of a commit.
+    pub(crate) takes_metadata: bool,
     pub(crate) button: &'static str,
     pub(crate) is_dangerous: bool,
     pub(crate) back: Link,
@@ -38,6 +40,7 @@ impl Question {
             text: text.into(),
             paths: Vec::new(),
             field: None,
+            takes_metadata: false,
             button,
             is_dangerous: true,
             back: back.clone(),

@@ -1,5 +1,6 @@
 //! The fields of a query or a form.
 
+use std::collections::BTreeMap;
 use std::str::FromStr;
 
 use braid_types::{Code, Error, PathPrefix, Result};
@@ -56,6 +57,23 @@ impl Fields {
         PathPrefix::new(self.get(key))
     }
 
+    /// Returns the metadata for a commit, which is typed as `key=value`, one pair on a line.
+    pub(crate) fn metadata(&self) -> Result<BTreeMap<String, String>> {
+        let mut metadata = BTreeMap::new();
+        for line in self.get("metadata").lines().map(str::trim).filter(|line| !line.is_empty()) {
+            let Some((key, value)) = line.split_once('=').filter(|(key, _)| !key.is_empty()) else {
+                return Err(invalid(format!(
+                    "write each line of the metadata as key=value, not as '{line}'"
+                )));
+            };
+            let key = key.trim_end();
+            if metadata.insert(key.to_owned(), value.trim_start().to_owned()).is_some() {
+                return Err(invalid(format!("the metadata has the key '{key}' twice: remove one")));
+            }
+        }
+        Ok(metadata)
+    }
+
     /// Returns the name after which a list goes on.
     pub(crate) fn after(&self) -> Result<Option<PathPrefix>> {
         Ok(Some(self.prefix("after")?).filter(|after| !after.is_empty()))
@@ -81,4 +99,20 @@ pub(crate) fn decoded(text: &str) -> Result<String> {
         .decode_utf8()
         .map_err(|_| invalid("a path in the form is not UTF-8"))?
         .into_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_line_of_metadata_is_taken_or_refused() {
+        let typed = |text: &str| Fields(vec![("metadata".to_owned(), text.to_owned())]).metadata();
+        let pairs = [("a b", "1"), ("empty", ""), ("url", "x?y=z")]
+            .map(|(key, value)| (key.to_owned(), value.to_owned()));
+        assert_eq!(typed(" a b = 1 \r\n\r\nurl=x?y=z\nempty=").unwrap(), BTreeMap::from(pairs));
+        for (text, words) in [("a: 1", "'a: 1'"), (" =1", "'=1'"), ("a=1\na =2", "'a' twice")] {
+            assert!(typed(text).unwrap_err().message().contains(words), "{text}");
+        }
+    }
 }

@@ -70,6 +70,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
 pub(crate) async fn start(visit: &Visit) -> Answer {
     let uri = format!("{}/", visit.form.text("source").trim_end_matches('/'));
     let message = visit.form.optional_text("message").unwrap_or_else(|| format!("Import {uri}"));
+    let metadata = visit.form.metadata()?;
     let (place, prefix) = (visit.place().await?, typed_folder(visit.form.get("folder"))?);
     let usage = GetUsage {
         repository: visit.repository().clone(),
@@ -83,7 +84,7 @@ pub(crate) async fn start(visit: &Visit) -> Answer {
         return Question::new(title, text, "Replace and import", &visit.here_without(&[])).ask(visit);
     }
     let source = ImportSource { kind: ImportSourceKind::Prefix, uri, destination: prefix.to_string() };
-    let commit = Some(ImportCommit { message, metadata: [].into() });
+    let commit = Some(ImportCommit { message, metadata });
     let start = StartImport {
         repository: visit.repository().clone(),
         branch: visit.query.parsed("ref")?,

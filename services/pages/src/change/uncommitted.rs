@@ -148,7 +148,8 @@ pub(crate) async fn commit(visit: &Visit) -> Answer {
             "the form does not say which changes it has listed: open the uncommitted changes again",
         ));
     }
-    let commit = CommitBranch::new(visit.repository().clone(), branch.clone(), message);
+    let mut commit = CommitBranch::new(visit.repository().clone(), branch.clone(), message);
+    commit.metadata = visit.form.metadata()?;
     let (change, changes_digest) = if visit.form.has("all") {
         (HeadChange::Commit(commit), visit.query.optional_text("state"))
     } else {

@@ -104,6 +104,7 @@ pub(crate) async fn trial(visit: &Visit) -> Answer {
     let proposal = Proposal::asked(&visit.query)?;
     let mut asked = TryChecks::new(visit.repository().clone(), proposal.destination.clone());
     (asked.pull_request_id, asked.message) = (proposal.pull, visit.form.text("message"));
+    asked.metadata = visit.form.metadata()?;
     asked.source = proposal.pull.is_none().then(|| proposal.source.clone());
     // A trial reads its source by name, which checks and hooks are told.
     check_unmoved(visit, &proposal).await?;

@@ -97,7 +97,7 @@ pub(crate) async fn revert(visit: &Visit) -> Answer {
         parent_number: (commit.parents.len() > 1).then_some(1),
         allow_empty: false,
         message: Some(format!("Revert “{}”\n\nThis undoes {id}.", summary(&commit.message))),
-        metadata: [].into(),
+        metadata: visit.form.metadata()?,
     };
     let change = HeadChange::Revert(RevertWithOptions { revert, options: PickOptions::default() });
     let expected = ExpectedState::new(onto, None::<CommitId>, None::<String>);
@@ -127,6 +127,11 @@ async fn ask_to_revert(visit: &Visit, id: CommitId, message: &str) -> Answer {
     let at = |page: &str| visit.link(page).with("id", id).with("branch", &branch);
     let question = Question::new(format!("Revert {}?", short(&id)), text, "Revert", &at("commit"));
     let action = at("revert").with("onto", onto.map(|onto| onto.to_hex()).unwrap_or_default());
-    Question { field: Some(("On the branch", branch.to_string())), is_dangerous: false, ..question }
-        .ask_for(visit, action)
+    Question {
+        field: Some(("On the branch", branch.to_string())),
+        takes_metadata: true,
+        is_dangerous: false,
+        ..question
+    }
+    .ask_for(visit, action)
 }

@@ -45,6 +45,7 @@ struct Page {
     /// Why the choices that were sent give no result.
     failure: Option<String>,
     message: String,
+    metadata: String,
     squashes: bool,
     combines: bool,
     has_tables: bool,
@@ -112,6 +113,7 @@ pub(super) async fn page(visit: &Visit, failure: Option<&Error>) -> Answer {
         sees_all: visit.sees_all(destination.base()) && visit.sees_all(proposal.source.base()),
         failure: failure.map(explained),
         message: typed.text("message"),
+        metadata: typed.text("metadata"),
         squashes: typed.has("squash"),
         combines: typed.has("combine"),
         has_tables: is_cut || rows.iter().any(|row| row.is_table),

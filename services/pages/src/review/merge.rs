@@ -72,8 +72,8 @@ impl Proposal {
     /// Returns the merge that the request's form asks for.
     pub(super) fn change(&self, visit: &Visit) -> Result<HeadChange> {
         let (form, repository, strategy) = (&visit.form, visit.repository().clone(), MergeStrategy::Refuse);
-        let metadata: BTreeMap<String, String> =
-            form.has("combine").then(|| (TABLES_KEY.to_owned(), "combine".to_owned())).into_iter().collect();
+        let mut metadata = form.metadata()?;
+        metadata.extend(form.has("combine").then(|| (TABLES_KEY.to_owned(), "combine".to_owned())));
         let (message, squash, choices) = (form.optional_text("message"), form.has("squash"), choices(form)?);
         if let Some(id) = self.pull {
             let merge = MergePullRequest { repository, id, strategy, message, metadata, squash };
@@ -138,7 +138,10 @@ pub(crate) async fn merge(visit: &Visit) -> Answer {
                 && !visit.query.has("onto") =>
         {
             let page = proposal.link(visit, "conflicts").with("squash", form.get("squash"));
-            done(&page.with("message", form.text("message")), "conflicts")
+            done(
+                &page.with("message", form.text("message")).with("metadata", form.text("metadata")),
+                "conflicts",
+            )
         }
         Err(error) => Err(error),
     }
