@@ -1,5 +1,7 @@
 //! Markdown as HTML that runs nothing and loads nothing from elsewhere, so it needs no sanitiser.
 
+use std::collections::HashMap;
+
 use pulldown_cmark::{
     Alignment, CodeBlockKind, CowStr, Event, HeadingLevel, LinkType, Options, Parser, Tag, TagEnd,
 };
@@ -8,6 +10,9 @@ use crate::html::visible;
 
 /// Maximum number of elements and texts. Tables and references let a small file have very many.
 const EVENTS: usize = 100_000;
+
+/// What the ids of headings begin with, so that a text cannot take an id of the page around it.
+const ANCHOR: &str = "heading-";
 
 /// What a relative address is used for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -66,9 +71,43 @@ pub fn markdown(text: &str, resolve: &dyn Fn(Target, &str) -> Option<String>) ->
             return None;
         }
     }
+    name_headings(&mut events);
     let mut html = String::new();
     pulldown_cmark::html::push_html(&mut html, events.into_iter());
     Some(html)
+}
+
+/// Gives each heading the name that links use on GitHub: its words in lower case with hyphens, and a number if it is repeated.
+fn name_headings(events: &mut [Event<'_>]) {
+    let mut counts = HashMap::<String, usize>::new();
+    for start in 0..events.len() {
+        let [Event::Start(Tag::Heading { id, .. }), rest @ ..] = &mut events[start..] else { continue };
+        let mut name = ANCHOR.to_owned();
+        for event in rest.iter().take_while(|event| !matches!(event, Event::End(TagEnd::Heading(_)))) {
+            if let Event::Text(text) | Event::Code(text) = event {
+                name.push_str(&text.to_lowercase().replace(' ', "-"));
+            }
+        }
+        name.retain(|character| character.is_alphanumeric() || "-_".contains(character));
+        let count = counts.entry(name.clone()).or_default();
+        *id = Some(if *count == 0 { name } else { format!("{name}-{count}") }.into());
+        *count += 1;
+    }
+}
+
+/// Returns the URL for a relative address, which can name a heading of this text or of another.
+fn relative(
+    target: Target,
+    address: &str,
+    resolve: &dyn Fn(Target, &str) -> Option<String>,
+) -> Option<String> {
+    let Some((path, heading)) = address.split_once('#').filter(|_| target == Target::Link) else {
+        return resolve(target, address);
+    };
+    let page = if path.is_empty() { String::new() } else { resolve(target, path)? };
+    // The address of a heading can also have been copied from the browser.
+    let anchor = if heading.is_empty() || path.contains('?') { "" } else { ANCHOR };
+    Some(format!("{page}#{anchor}{}", heading.to_lowercase()))
 }
 
 /// The page has the only heading of the first level.
@@ -96,7 +135,7 @@ fn resolved<'a>(mut tag: Tag<'a>, resolve: &dyn Fn(Target, &str) -> Option<Strin
     let scheme = url.split_once(':').map(|(scheme, _)| scheme.to_ascii_lowercase());
     match scheme.as_deref().filter(|scheme| !scheme.contains(['/', '?', '#'])) {
         Some("http" | "https" | "mailto") if target == Target::Link => {}
-        None if !url.starts_with("//") => *url = resolve(target, url)?.into(),
+        None if !url.starts_with("//") => *url = relative(target, url, resolve)?.into(),
         _ => return None,
     }
     Some(tag)
@@ -125,11 +164,26 @@ mod tests {
                 "[a](b.csv) ![c](d.png)",
                 "<p><a href=\"/Link/b.csv\">a</a> <img src=\"/Picture/d.png\" alt=\"c\" /></p>\n",
             ),
-            ("---\nlicense: mit\n---\n# a\u{202e}", "<h2>a⟨U+202E⟩</h2>\n"),
+            ("---\nlicense: mit\n---\n# a\u{202e}", "<h2 id=\"heading-au202e\">a⟨U+202E⟩</h2>\n"),
         ] {
             assert_eq!(render(text), html);
         }
         assert!(!render("|a|\n|-:|\n|1|").contains("style"));
+    }
+
+    #[test]
+    fn links_lead_to_headings() {
+        let html =
+            render("[a](#Whats-in-raw_data) [b](b.md#use)\n# What's *in* `raw_data`?\n# Größe\n# Größe");
+        for part in [
+            "href=\"#heading-whats-in-raw_data\"",
+            "href=\"/Link/b.md#heading-use\"",
+            "id=\"heading-whats-in-raw_data\"",
+            "id=\"heading-größe\"",
+            "id=\"heading-größe-1\"",
+        ] {
+            assert!(html.contains(part), "{html} lacks {part}");
+        }
     }
 
     #[test]
