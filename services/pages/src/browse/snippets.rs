@@ -1,6 +1,16 @@
-//! The lines of Python, Spark and shell that read an object.
+//! The lines of Python, Spark and shell that read an object. They take the access key from the variables that `braid up` prints,
+//! and name in a first comment what they need beside Braid. `tests/snippets` runs them.
 
 use braid_preview::{Kind, one_line};
+
+/// What Spark 3.5 needs for objects, and for tables of the catalog.
+const S3A_PACKAGES: &str = "org.apache.hadoop:hadoop-aws:3.3.4";
+const ICEBERG_PACKAGES: &str =
+    "org.apache.iceberg:iceberg-spark-runtime-3.5_2.12:1.12.0,org.apache.iceberg:iceberg-aws-bundle:1.12.0";
+
+/// The access key, in Python.
+const KEY_ID: &str = r#"os.environ["BRAID_ACCESS_KEY_ID"]"#;
+const SECRET: &str = r#"os.environ["BRAID_SECRET_ACCESS_KEY"]"#;
 
 /// An object, and what its preview has found out.
 pub(super) struct Source<'a> {
@@ -22,17 +32,27 @@ impl Source<'_> {
     pub(super) fn table_snippets(&self, name: &str) -> [(&'static str, String); 3] {
         let (uri, warehouse) =
             (format!("{}/iceberg", self.origin), format!("{}/{}", self.repository, self.reference));
-        let [quoted_uri, quoted_warehouse, table, in_spark] =
-            [&uri, &warehouse, name, &format!("lake.{name}")].map(literal);
+        let parts: Vec<_> = name.split('.').map(|part| format!("`{}`", part.replace('`', "``"))).collect();
+        // Spark keeps the first settings of a catalog, so each ref gets one of its own.
+        let catalog = warehouse.replace(['.', '`'], "/");
+        let [uri, quoted_warehouse, table, in_spark] =
+            [&uri, &warehouse, name, &format!("`{catalog}`.{}", parts.join("."))].map(literal);
+        let credential = format!("{KEY_ID} + \":\" + {SECRET}");
         let python = format!(
-            "from pyiceberg.catalog import load_catalog\n\n\
-             catalog = load_catalog(\"lake\", uri={quoted_uri}, warehouse={quoted_warehouse}, credential=\"KEY_ID:SECRET\")\n\
+            "# Needs: pip install 'pyiceberg[pyarrow]'\nimport os\nfrom pyiceberg.catalog import load_catalog\n\n\
+             key = {credential}\n\
+             catalog = load_catalog(\"lake\", uri={uri}, warehouse={quoted_warehouse}, credential=key)\n\
              table = catalog.load_table({table}).scan().to_arrow()"
         );
-        let spark = format!(
-            "# With spark.sql.catalog.lake=org.apache.iceberg.spark.SparkCatalog, and below that name\n\
-             # type=rest, uri={uri}, warehouse={warehouse} and credential=KEY_ID:SECRET\nframe = spark.table({in_spark})"
-        );
+        let settings = [
+            ("", "\"org.apache.iceberg.spark.SparkCatalog\""),
+            (".type", "\"rest\""),
+            (".uri", uri.as_str()),
+            (".warehouse", quoted_warehouse.as_str()),
+            (".credential", credential.as_str()),
+        ];
+        let session = spark_session(ICEBERG_PACKAGES, &format!("spark.sql.catalog.{catalog}"), &settings);
+        let spark = format!("{session}frame = spark.table({in_spark})");
         let shell = format!("braid table show {} {}", quoted(&format!("braid://{warehouse}")), quoted(name));
         [("Python", python), ("Spark", spark), ("Shell", shell)]
     }
@@ -52,21 +72,22 @@ impl Source<'_> {
     }
 
     fn python(&self) -> String {
-        let (imports, last) = match self.kind {
+        let (imports, read) = match self.kind {
             Kind::Csv => (
-                "io, boto3, pandas",
-                format!("\ntable = pandas.read_csv(io.BytesIO(data){})", self.csv_options()),
+                "# Needs: pip install pandas\nimport braid, pandas",
+                format!("table = pandas.read_csv(file{})", self.csv_options()),
             ),
-            Kind::Parquet => {
-                ("io, boto3, pandas", "\ntable = pandas.read_parquet(io.BytesIO(data))".to_owned())
-            }
-            Kind::Json => ("json, boto3", "\nvalue = json.loads(data)".to_owned()),
-            _ => ("boto3", String::new()),
+            Kind::Parquet => (
+                "# Needs: pip install pandas pyarrow\nimport braid, pandas",
+                "table = pandas.read_parquet(file)".to_owned(),
+            ),
+            Kind::Json => ("import braid, json", "value = json.load(file)".to_owned()),
+            _ => ("import braid", "data = file.read()".to_owned()),
         };
-        let [origin, bucket, key] = [self.origin, self.repository, &self.key()].map(literal);
+        let [repository, reference, path] = [self.repository, self.reference, self.path].map(literal);
         format!(
-            "import {imports}\n\ns3 = boto3.client(\"s3\", endpoint_url={origin})\n\
-             data = s3.get_object(Bucket={bucket}, Key={key})[\"Body\"].read(){last}"
+            "{imports}\n\nref = braid.Client().repository({repository}).ref({reference})\n\
+             with ref.open({path}) as file:\n    {read}"
         )
     }
 
@@ -80,20 +101,39 @@ impl Source<'_> {
             self.key().chars().flat_map(escaped).collect::<String>()
         ));
         let read = match self.kind {
-            Kind::Csv => format!("csv({url}, header=True{})", self.csv_options()),
+            Kind::Csv => {
+                format!("csv({url}, multiLine=True, escape='\"', header=True{})", self.csv_options())
+            }
             Kind::Parquet => format!("parquet({url})"),
             Kind::Json => format!("json({url}, multiLine=True)"),
             _ => format!("format(\"binaryFile\").load({url})"),
         };
-        format!(
-            "# With fs.s3a.endpoint={} and fs.s3a.path.style.access=true\nframe = spark.read.{read}",
-            self.origin
-        )
+        let endpoint = literal(self.origin);
+        let settings = [
+            (".endpoint", endpoint.as_str()),
+            (".path.style.access", "\"true\""),
+            (".access.key", KEY_ID),
+            (".secret.key", SECRET),
+        ];
+        let session = spark_session(S3A_PACKAGES, &format!("fs.s3a.bucket.{}", self.repository), &settings);
+        format!("{session}frame = spark.read.{read}")
     }
 
     fn shell(&self) -> String {
         format!("braid get {} .", quoted(&format!("braid://{}/{}", self.repository, self.key())))
     }
+}
+
+/// Returns the lines that get a session and give it settings, whose names follow `prefix` and whose values are Python.
+fn spark_session(packages: &str, prefix: &str, settings: &[(&str, &str)]) -> String {
+    let mut lines = format!(
+        "# Start Spark 3.5 with: pyspark --packages {packages}\nimport os\nfrom pyspark.sql import SparkSession\n\n\
+         spark = SparkSession.builder.getOrCreate()\n"
+    );
+    for (name, value) in settings {
+        lines.push_str(&format!("spark.conf.set({}, {value})\n", literal(&format!("{prefix}{name}"))));
+    }
+    lines
 }
 
 /// Returns a word of the shell.
@@ -129,11 +169,11 @@ mod tests {
             delimiter,
             encoding: None,
         };
-        assert!(source.python().contains(r#"Key="main/it's \"$(a)\"\u000a*.csv")"#));
+        assert!(source.python().contains(r#"open("it's \"$(a)\"\u000a*.csv")"#));
         assert!(
             source
                 .spark()
-                .ends_with(r#"csv("s3a://lake/main/it's \"$(a)\"\u000a\\*.csv", header=True, sep=";")"#)
+                .ends_with(r#"csv("s3a://lake/main/it's \"$(a)\"\u000a\\*.csv", multiLine=True, escape='"', header=True, sep=";")"#)
         );
         assert_eq!(source.shell(), "braid get 'braid://lake/main/it'\\''s \"$(a)\"\n*.csv' .");
     }
