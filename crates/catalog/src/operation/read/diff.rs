@@ -10,12 +10,14 @@ use bytes::Bytes;
 
 use super::differences::Compared;
 use super::differences::{ChangeSummary, Changed, DiffItem, DiffQuery, Differences, Source};
+use super::open::OpenRef;
+use super::stat::ObjectLookup;
 use crate::context::Context;
 use crate::load::{load_branch, load_repository};
 use crate::page::{Page, PageRequest, PageStart};
 use crate::record::RepositoryRecord;
 use crate::resolve::{Resolved, resolve};
-use crate::view::Stack;
+use crate::view::{Stack, View};
 
 /// A request to compare two refs.
 #[derive(Debug, Clone)]
@@ -113,15 +115,47 @@ impl Context {
         query: &DirectoryQuery,
     ) -> Result<Differences> {
         let repository = load_repository(&snapshot, repository).await?;
-        let left = resolve(self, &snapshot, &repository, &request.left).await?.committed(&request.left)?;
-        let right = resolve(self, &snapshot, &repository, &request.right).await?;
-        let left_tree = self.live_tree(&snapshot, &repository, &left.commit).await?;
-        let base = match request.mode {
+        let sides =
+            self.diff_sides(&snapshot, &repository, [&request.left, &request.right], request.mode).await?;
+        self.differences(snapshot, repository, sides, query).await
+    }
+
+    /// Opens the states from and to which the changes of a diff lead, in one snapshot.
+    #[boxed]
+    pub async fn diff_lookups(
+        &self,
+        repository: &RepositoryName,
+        refs: [&RefExpression; 2],
+        mode: DiffMode,
+    ) -> Result<[ObjectLookup; 2]> {
+        let snapshot = self.snapshot().await?;
+        let repository = Arc::new(load_repository(&snapshot, repository).await?);
+        let sides = self.diff_sides(&snapshot, &repository, refs, mode).await?;
+        let ranges = self.ranges(&repository).await?;
+        Ok([(Stack::committed(sides.base), refs[0]), (sides.right, refs[1])].map(|(stack, reference)| {
+            let (snapshot, repository) = (Arc::clone(&snapshot), Arc::clone(&repository));
+            let view = View { stack, ranges: Arc::clone(&ranges) };
+            let open = OpenRef { snapshot, repository, view, is_remembered: false };
+            ObjectLookup { open, reference: reference.clone() }
+        }))
+    }
+
+    async fn diff_sides(
+        &self,
+        snapshot: &Arc<dyn Snapshot>,
+        repository: &RepositoryRecord,
+        [left, right]: [&RefExpression; 2],
+        mode: DiffMode,
+    ) -> Result<DiffSides> {
+        let left = resolve(self, snapshot, repository, left).await?.committed(left)?;
+        let right = resolve(self, snapshot, repository, right).await?;
+        let left_tree = self.live_tree(snapshot, repository, &left.commit).await?;
+        let base = match mode {
             DiffMode::TwoDot => left_tree,
-            DiffMode::ThreeDot => self.base_tree(&snapshot, &repository, left.commit, right.commit).await?.1,
+            DiffMode::ThreeDot => self.base_tree(snapshot, repository, left.commit, right.commit).await?.1,
         };
-        let right = self.right_side(&snapshot, &repository, &right).await?;
-        self.differences(snapshot, repository, DiffSides { base, left: left_tree, right }, query).await
+        let right = self.right_side(snapshot, repository, &right).await?;
+        Ok(DiffSides { base, left: left_tree, right })
     }
 
     async fn differences(

@@ -9,6 +9,7 @@ use braid_types::{ObjectPath, PathPrefix, RefExpression, RepositoryName, Result}
 use bytes::Bytes;
 
 use super::open::{OpenRef, RefRead};
+use super::stat::ObjectLookup;
 use crate::context::Context;
 use crate::page::{Page, PagePosition, PageRequest};
 use crate::restriction::visible_only;
@@ -180,6 +181,11 @@ impl Context {
         let listed = list.after.is_empty().then_some(list.prefix.as_bytes());
         let open = self.open_streamed_ref(RefRead { repository, reference, paths: &[], listed }).await?;
         Ok(self.cursor_of(&open, list))
+    }
+
+    /// Returns a cursor over the objects of a state that is already open.
+    pub fn object_cursor_in(&self, lookup: &ObjectLookup, list: &ListRequest) -> ObjectCursor {
+        self.cursor_of(&lookup.open, list)
     }
 
     pub(super) fn cursor_of(&self, open: &OpenRef, list: &ListRequest) -> ObjectCursor {

@@ -38,7 +38,7 @@ pub(super) struct OpenRef {
     pub(super) repository: Arc<RepositoryRecord>,
     pub(super) view: View,
     /// Whether the snapshot may be older than the request, and so must serve no other ref.
-    is_remembered: bool,
+    pub(super) is_remembered: bool,
 }
 
 /// An open ref, and what it resolved to. That is `None` for a prepared commit, which expires by itself, and for the prefix of an

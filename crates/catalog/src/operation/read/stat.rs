@@ -23,11 +23,16 @@ const PARALLEL_LOOKUPS: usize = 16;
 
 /// One state of a ref, in which objects are looked up.
 pub struct ObjectLookup {
-    open: OpenRef,
-    reference: RefExpression,
+    pub(super) open: OpenRef,
+    pub(super) reference: RefExpression,
 }
 
 impl ObjectLookup {
+    /// Returns the storage namespace of its objects.
+    pub fn namespace(&self) -> Arc<str> {
+        Arc::clone(&self.open.repository.storage_namespace)
+    }
+
     /// As [`Context::stat`].
     #[boxed]
     pub async fn stat(&self, path: &ObjectPath) -> Result<Object> {
