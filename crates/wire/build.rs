@@ -10,7 +10,7 @@ use prost::Message;
 use prost_types::FileDescriptorSet;
 use prost_types::field_descriptor_proto::Type;
 
-const CONTRACTS: [&str; 27] = [
+const CONTRACTS: [&str; 28] = [
     "braid/v1/access.proto",
     "braid/v1/attributes.proto",
     "braid/v1/audit.proto",
@@ -34,6 +34,7 @@ const CONTRACTS: [&str; 27] = [
     "braid/v1/pull.proto",
     "braid/v1/ref.proto",
     "braid/v1/repository.proto",
+    "braid/v1/rows.proto",
     "braid/v1/search.proto",
     "braid/v1/server.proto",
     "braid/v1/settings.proto",

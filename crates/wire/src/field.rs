@@ -160,7 +160,7 @@ macro_rules! plain {
     )*};
 }
 
-plain!(bool, i32, u32, u64, Option<u64>, BTreeMap<String, String>);
+plain!(bool, i32, u32, u64, Option<bool>, Option<u64>, BTreeMap<String, String>);
 
 impl Field for Time {
     type Wire = prost_types::Timestamp;

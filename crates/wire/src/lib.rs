@@ -52,6 +52,7 @@ pub mod remote_exception;
 mod repository;
 mod request_ids;
 mod retry;
+mod rows;
 pub mod rpc;
 mod search;
 mod secret;
@@ -176,6 +177,9 @@ pub use repository::{
 };
 pub use request_ids::RequestIds;
 pub use retry::{Retries, RetryPolicy};
+pub use rows::{
+    ColumnDiff, ColumnSummary, DiffRows, ReadOptions, Row, RowChange, RowDiff, RowDiffProgress, RowSource,
+};
 pub use search::{Search, SearchHit, SearchResults};
 pub use secret::Secret;
 pub use server::{Identity, Limits, ServerInfo};

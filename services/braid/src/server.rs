@@ -138,11 +138,8 @@ impl Server {
             if let Some(local) = &local_cluster {
                 local.jobs.compute_with(&metadata);
             }
-            let pages = braid_pages::Pages::new(braid_pages::Parts {
-                service,
-                clock: Arc::clone(&parts.clock),
-                program: config.operation.hooks.program.clone(),
-            });
+            let pages =
+                braid_pages::Pages::new(braid_pages::Parts { service, clock: Arc::clone(&parts.clock) });
             let protocols = over(&metadata, parts, settings, &config);
             let script_api = protocols.for_scripts();
             metadata.set_rest_api(&script_api);

@@ -26,6 +26,7 @@ mod part_workers;
 mod permissions;
 mod refs_dump;
 mod restore_check;
+mod rows;
 mod service;
 mod storage;
 mod stored_items;
@@ -58,6 +59,7 @@ pub use grpc::{InProcess, ServeError};
 pub use metadata::{Metadata, Parts, Settings};
 pub use part_workers::PartComputer;
 pub use restore_check::{BackupFault, CheckScope, CheckTotals};
+pub use rows::ReadRows;
 pub use service::files::{EditFile, FileAddress, ReadVersion, Rewrite, WriteFile};
 pub use service::requests::{
     BeginUpload, CopyData, FinishBrowserLogin, GetOwnUser, GetServerInfo, ListCoordinators, ListDownloads,

@@ -28,6 +28,7 @@ use crate::cluster::Cluster;
 use crate::data::StorageHistories;
 use crate::intent::Intents;
 use crate::part_workers::RemoteParts;
+use crate::rows::Decoders;
 use crate::service::call::Shutdown;
 use crate::service::{Service, State};
 use crate::storage::address::Addresses;
@@ -114,7 +115,8 @@ pub struct Settings {
     pub load: LoadSettings,
     /// When backups and collections start by themselves.
     pub schedule: Schedule,
-    /// Limits on hooks. Without them, this process runs no checks, and makes no change that has some.
+    /// Limits on hooks. Without them, this process runs no checks, and makes no change that has some. Their program also
+    /// decodes rows.
     pub hooks: Option<HookSettings>,
     /// Settings of the audit log.
     pub audit: AuditSettings,
@@ -220,6 +222,9 @@ impl Metadata {
         let service = Arc::new_cyclic(|service| {
             Service::new(State {
                 checks: Checks::new(service.clone(), settings.hooks.clone()),
+                decoders: Arc::new(Decoders::new(
+                    settings.hooks.as_ref().and_then(|hooks| hooks.program.clone()),
+                )),
                 keys: parts.keys,
                 admission: Arc::new(admission),
                 audit: Arc::new(audit),

@@ -4,6 +4,7 @@ mod creators;
 mod of_access_requests;
 mod of_file_requests;
 mod of_requests;
+mod of_row_requests;
 mod of_table_requests;
 mod paths;
 mod ref_facts;

@@ -38,6 +38,7 @@ mod repositories;
 pub(crate) mod requests;
 mod required_roles;
 mod reviews;
+mod rows;
 mod search;
 mod server;
 mod settings;
@@ -74,6 +75,7 @@ use crate::cluster::Cluster;
 use crate::data::StorageHistories;
 use crate::intent::Intents;
 use crate::metadata::Settings;
+use crate::rows::Decoders;
 use crate::storage::address::Addresses;
 use crate::storage::inline_copies::InlineCopies;
 use crate::storage::markers::Markers;
@@ -108,6 +110,7 @@ pub struct State {
     pub(crate) audit: Arc<AuditLog>,
     pub(crate) admission: Arc<Admission>,
     pub(crate) checks: Checks,
+    pub(crate) decoders: Arc<Decoders>,
     pub(crate) issuers: Issuers,
     /// Set once the store is known to be prepared for them.
     pub(crate) issuers_prepared: OnceCell<()>,

@@ -3,7 +3,6 @@
 pub(crate) mod archive;
 pub(crate) mod blame;
 pub(crate) mod catalog;
-mod decoders;
 pub(crate) mod folder;
 pub(crate) mod object;
 pub(crate) mod picker;
@@ -11,5 +10,3 @@ pub(crate) mod preview;
 pub(crate) mod repositories;
 pub(crate) mod search;
 mod snippets;
-
-pub(crate) use decoders::Decoders;

@@ -1,6 +1,5 @@
 //! What every request for a page passes: its route, the check of its origin, its session, and the headers of the response.
 
-use std::path::PathBuf;
 use std::sync::Arc;
 
 use axum::body::{Body, to_bytes};
@@ -16,7 +15,6 @@ use http::header::{
 };
 use http::{HeaderMap, HeaderValue, Method, Request, Uri};
 
-use crate::browse::Decoders;
 use crate::fields::{Fields, invalid};
 use crate::frame::{Frame, with_warnings};
 use crate::link::{Link, ROOT};
@@ -34,8 +32,6 @@ pub struct Parts {
     pub service: Arc<Service>,
     /// The clock.
     pub clock: Arc<dyn Clock>,
-    /// The program that decodes Parquet when it is given [`braid_preview::PARQUET_ARGUMENT`].
-    pub program: Option<PathBuf>,
 }
 
 /// The pages. Clones share their caches.
@@ -45,7 +41,6 @@ pub struct Pages(Arc<App>);
 pub(crate) struct App {
     pub(crate) service: Arc<Service>,
     pub(crate) clock: Arc<dyn Clock>,
-    pub(crate) decoders: Decoders,
     operations: Operations,
 }
 
@@ -62,9 +57,9 @@ pub fn unavailable(message: &str) -> Response {
 
 impl Pages {
     /// Creates the pages.
-    pub fn new(Parts { service, clock, program }: Parts) -> Self {
+    pub fn new(Parts { service, clock }: Parts) -> Self {
         let operations = Operations::new("pages", routes::ALL.iter().map(|route| (route.key(), route.key())));
-        Self(Arc::new(App { service, clock, decoders: Decoders::new(program), operations }))
+        Self(Arc::new(App { service, clock, operations }))
     }
 
     /// Answers a request that the pages [serve](serves).

@@ -18,6 +18,7 @@ pub(super) fn methods() -> impl Iterator<Item = Method> {
         multipart_service(),
         commit_service(),
         history_service(),
+        row_service(),
         search_service(),
         attribute_service(),
         file_system_service(),
@@ -157,6 +158,10 @@ fn history_service() -> Vec<Method> {
         streaming(LIST_COMMITS_CONTAINING, parse, Service::list_commits_containing, batches),
         streaming(PACK, parse, Service::pack, batches),
     ]
+}
+
+fn row_service() -> Vec<Method> {
+    vec![streaming(rpc::row_service::DIFF_ROWS, parse, Service::diff_rows, batches)]
 }
 
 fn search_service() -> Vec<Method> {

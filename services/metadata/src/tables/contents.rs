@@ -1,8 +1,9 @@
-//! What checks ask about the rows and the size of Iceberg tables.
+//! What checks and diffs ask about the rows and the size of Iceberg tables.
 
 use braid_boxed::boxed;
 use braid_catalog::Object;
 use braid_tables::iceberg::{self, Difference, Metadata, Size, TableMetadata};
+use braid_tables::scan::Scan;
 use braid_tables::{ENTRIES, Kind};
 use braid_types::{Code, Error, Result};
 use bytes::Bytes;
@@ -50,6 +51,22 @@ impl TableFiles {
             difference.loss = difference.loss.or(Some("has other attributes"));
         }
         Ok(difference)
+    }
+
+    /// Returns the columns and data files of a table, as [`iceberg::scan`] does.
+    pub(crate) async fn scan(
+        &self,
+        table: &Object,
+        other: Option<&Object>,
+        most_files: usize,
+    ) -> Result<Scan> {
+        let version = self.metadata(&table.namespace, Kind::Table, &table.entry).await?;
+        let other = match other {
+            Some(other) => Some(self.metadata(&other.namespace, Kind::Table, &other.entry).await?),
+            None => None,
+        };
+        let files = Stored { files: self, namespace: &table.namespace };
+        iceberg::scan(&files, table_in(&version), other.as_ref().map(table_in), most_files).await
     }
 
     pub(crate) async fn rows(&self, table: &Object) -> Result<u64> {

@@ -1,6 +1,7 @@
 //! Reading and writing the files of tables.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::sync::Arc;
 
 use braid_cache::{StoredData, VerifiedBytes};
@@ -12,6 +13,7 @@ use braid_tables::{FILE_BYTES, Kind, Stamp};
 use braid_types::integrity::{Recorded, StorageHistory};
 use braid_types::{AddressType, Clock, Code, Entry, Error, Random, Result, inline};
 use bytes::Bytes;
+use futures::TryStreamExt;
 use md5::{Digest, Md5};
 
 use super::folder::TableFolder;
@@ -83,6 +85,24 @@ impl TableFiles {
         file.ok_or_else(|| too_large(address))
     }
 
+    /// Reads a range of a data file from the store. The file must have the size that its manifest records.
+    pub(crate) async fn fetch_range(
+        &self,
+        namespace: &str,
+        (uri, size): (&str, u64),
+        range: Range<u64>,
+    ) -> Result<Bytes> {
+        let Location { store, key } = self.locate(namespace, uri)?;
+        let part = (range != (0..size)).then(|| range.into());
+        let (found, body) =
+            StoredData::stream_file(store, &key, part).await.map_err(|error| error.about(uri))?;
+        if found.size != size {
+            let message = format!("'{uri}' has {} bytes, but its table records {size}", found.size);
+            return Err(Error::new(Code::Corrupt, uri, message));
+        }
+        Ok(body.try_collect::<Vec<_>>().await.map_err(|error| error.about(uri))?.concat().into())
+    }
+
     /// Reads a file that has no entry from memory or the store.
     pub(super) async fn read(&self, namespace: &str, uri: &str) -> Result<Bytes> {
         if let Some(file) = self.cached.get(uri) {
@@ -104,7 +124,7 @@ impl TableFiles {
     }
 
     /// Reads the data of any entry.
-    pub(super) async fn read_object(
+    pub(crate) async fn read_object(
         &self,
         namespace: &str,
         history: StorageHistory,

@@ -1,0 +1,61 @@
+//! How a file is read: by what the caller says, or else by its name.
+
+use braid_preview::{CsvOptions, Format, Kind};
+use braid_types::Result;
+use braid_wire::ReadOptions;
+
+use super::invalid;
+
+/// Returns the format of a file; `None` if only its first bytes can tell. An option that does not apply is refused.
+pub(super) fn format_of(path: &str, content_type: &str, options: &ReadOptions) -> Result<Option<Format>> {
+    let text = text_options(options)?;
+    let has_csv_options = CsvOptions { encoding: None, ..text.clone() } != CsvOptions::default();
+    let kind = match options.format.as_deref() {
+        None => Kind::of(path, content_type),
+        Some("csv") => Kind::Csv,
+        Some("jsonl") => Kind::JsonLines,
+        Some("parquet") => Kind::Parquet,
+        Some(other) => {
+            return Err(invalid(
+                "format",
+                format!("'{other}' is not a format of rows: use csv, jsonl or parquet"),
+            ));
+        }
+    };
+    match kind {
+        Kind::Parquet if text == CsvOptions::default() => Ok(Some(Format::Parquet)),
+        Kind::Parquet => Err(invalid(path, format!("'{path}' is Parquet: leave out the options for text"))),
+        Kind::JsonLines if has_csv_options => {
+            Err(invalid(path, format!("'{path}' is JSON Lines: leave out the options for CSV")))
+        }
+        Kind::JsonLines => Ok(Some(Format::JsonLines(text))),
+        _ if kind == Kind::Csv || has_csv_options => Ok(Some(Format::Csv(text))),
+        _ => Ok(None),
+    }
+}
+
+/// Refuses options that are not for Parquet.
+pub(super) fn check_for_parquet(path: &str, options: &ReadOptions) -> Result<()> {
+    let is_parquet = options.format.as_deref().is_none_or(|format| format == "parquet");
+    if is_parquet && text_options(options)? == CsvOptions::default() {
+        return Ok(());
+    }
+    Err(invalid(
+        path,
+        format!("'{path}' is read as Parquet: the options for text apply only to a single text file"),
+    ))
+}
+
+fn text_options(options: &ReadOptions) -> Result<CsvOptions> {
+    let delimiter = options.delimiter.as_deref().map(|text| match text.as_bytes() {
+        [byte] => Ok(*byte),
+        _ => Err(invalid("delimiter", format!("the delimiter must be one ASCII character, not '{text}'"))),
+    });
+    Ok(CsvOptions {
+        delimiter: delimiter.transpose()?,
+        header: options.header,
+        encoding: options.encoding.clone(),
+        quoting: options.quoting,
+        skip_lines: options.skip_lines.map(|lines| lines as usize),
+    })
+}
