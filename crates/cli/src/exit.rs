@@ -11,9 +11,9 @@ pub enum Exit {
     Refused,
     /// 2: invalid usage; no request was sent.
     Usage,
-    /// 3: some files of a folder were not transferred; they were listed.
+    /// 3: some files of a folder were not transferred, or some rows not compared; they were listed.
     Partial,
-    /// 4: a check found faults; they were listed.
+    /// 4: a check found faults, or rows differ; they were listed.
     Faulty,
     /// 130: interrupted by the user, as shells report it.
     Interrupted,

@@ -74,6 +74,7 @@ mod repositories;
 mod restart;
 mod resume;
 mod rotation;
+mod rows;
 mod search;
 mod server;
 mod settings;
@@ -133,6 +134,9 @@ pub use braid_wire::{
 pub use braid_wire::{
     ChangesDigest, CompareRefs, Comparison, ExpectedState, GetChangesDigest, HeadChange, Preview, Publish,
     PublishSet,
+};
+pub use braid_wire::{
+    ColumnDiff, ColumnSummary, DiffRows, ReadOptions, Row, RowChange, RowDiff, RowDiffProgress, RowSource,
 };
 pub use braid_wire::{
     ListRepositoryGrants, ListTokens, RequireRoles, ResumeUser, RevokeAllTokens, RevokeToken, RoleChanges,

@@ -1,5 +1,6 @@
 //! `diff`: the changes of a merge, the differences between two refs, or uncommitted changes.
 
+mod rows;
 mod tables;
 
 use std::fmt;
@@ -12,9 +13,10 @@ use clap::Args;
 use futures::StreamExt;
 use serde::Serialize;
 
+use self::rows::RowOptions;
 use self::tables::TableFacts;
 use super::combining::Tables;
-use crate::address::RefAddress;
+use crate::address::{RefAddress, TreeAddress};
 use crate::arguments::reference;
 use crate::console::Console;
 use crate::exit::Exit;
@@ -26,6 +28,9 @@ use crate::view::{ChangeView, SummaryView};
 /// The arguments that have no meaning for a digest.
 const OF_LISTINGS: [&str; 5] = ["right", "two_dot", "prefix", "summary", "directories"];
 
+/// The arguments that have no meaning for rows.
+const OF_PATHS: [&str; 6] = ["tables", "prefix", "summary", "directories", "digest", "paths"];
+
 /// Arguments of `diff`.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
@@ -35,15 +40,21 @@ const OF_LISTINGS: [&str; 5] = ["right", "two_dot", "prefix", "summary", "direct
   braid diff braid://lake/main --prefix data/ --summary
   braid diff braid://lake/main v1.0 --prefix data/ --directories
   braid diff braid://lake/main --digest         for the option --expect-changes of a commit
+  braid diff braid://lake/main/prices.parquet experiment --rows --key id
 
 `+` means added, `-` removed and `~` changed, seen from left to right. `!` means that a merge
 would conflict. With --directories, changes are counted per directory. The exit code is 0
 whether or not there are differences. A table of the Iceberg catalog is one path, with the change
 in its rows, files and columns. For a Delta table, that stands beside the first version that
-differs. A table that the merge would combine has no `!`.")]
+differs. A table that the merge would combine has no `!`.
+
+With --rows, the address has a path: a file of CSV, JSON Lines or Parquet, a folder of Parquet
+files or a Delta table with its final `/`, or an Iceberg table as _tables/NAMESPACE/NAME. The exit
+code is then 0 for the same rows and columns, 4 if they differ, 3 if not all was compared, and 1
+for an error.")]
 pub struct Diff {
     /// Left side: braid://repository/ref; without a right side, a branch whose uncommitted changes are shown
-    left: RefAddress,
+    left: TreeAddress,
 
     /// Right side: a ref of the same repository; `main$` includes uncommitted changes
     #[arg(value_parser = reference)]
@@ -68,6 +79,13 @@ pub struct Diff {
     #[arg(long = "path", value_name = "PATH", value_parser = prefix, allow_hyphen_values = true)]
     #[arg(requires = "digest", conflicts_with_all = OF_LISTINGS)]
     paths: Vec<PathPrefix>,
+
+    /// Compare the rows and cells of the file, folder or table at braid://repository/ref/path
+    #[arg(long, conflicts_with_all = OF_PATHS)]
+    rows: bool,
+
+    #[command(flatten)]
+    row_options: RowOptions,
 }
 
 /// Options for how changes are listed.
@@ -94,17 +112,32 @@ impl Diff {
     /// Returns the command that shows what a merge of `right` into `left` would change.
     pub(super) fn of_merge(left: RefAddress, right: RefExpression, listing: Listing) -> Self {
         Self {
-            left,
+            left: TreeAddress {
+                repository: left.repository,
+                reference: left.reference,
+                path: PathPrefix::default(),
+            },
             right: Some(right),
             two_dot: false,
             tables: None,
             listing,
             digest: false,
             paths: Vec::new(),
+            rows: false,
+            row_options: RowOptions::default(),
         }
     }
 
     pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
+        if self.rows {
+            return Box::pin(self.show_rows(session)).await;
+        }
+        if !self.left.path.is_empty() {
+            let path = &self.left.path;
+            return Err(Failure::Usage(format!(
+                "no path is allowed here without --rows, but '{path}' was given: see also --prefix"
+            )));
+        }
         if self.digest {
             return Box::pin(self.show_digest(session)).await;
         }

@@ -1,0 +1,107 @@
+//! `diff --rows`: how the rows and cells of a file, a folder or a table differ.
+
+use braid_client::{DiffMode, DiffRows, ReadOptions, RowDiffProgress};
+use braid_types::{BranchName, Code, Error, RefExpression};
+use clap::Args;
+
+use super::{Diff, no_branch};
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::session::Session;
+use crate::spinner::Spinner;
+use crate::text::{Count, Size};
+use crate::view::RowDiffView;
+
+/// The options of `--rows`.
+#[derive(Debug, Default, Args)]
+#[command(next_help_heading = "Rows")]
+#[group(requires = "rows", multiple = true, conflicts_with_all = super::OF_PATHS)]
+pub(super) struct RowOptions {
+    /// Column that identifies a row (repeatable) [default: an Iceberg table's identifier fields]
+    #[arg(long, value_name = "COLUMN", allow_hyphen_values = true)]
+    key: Vec<String>,
+
+    /// Rows to show of each kind of change, up to 1000 [default: 20]
+    #[arg(long, value_name = "N")]
+    examples: Option<u64>,
+
+    /// Format of a file whose name does not tell it
+    #[arg(long, value_parser = ["csv", "jsonl", "parquet"], allow_hyphen_values = true)]
+    format: Option<String>,
+
+    /// Character between the fields of CSV, or `tab` [default: detected]
+    #[arg(long, value_name = "CHARACTER", allow_hyphen_values = true)]
+    delimiter: Option<String>,
+
+    /// Whether the first record of CSV names the columns [default: detected]
+    #[arg(long, value_name = "BOOL")]
+    header: Option<bool>,
+
+    /// Whether quotation marks enclose fields of CSV [default: detected]
+    #[arg(long, value_name = "BOOL")]
+    quoting: Option<bool>,
+
+    /// Lines above the table in CSV [default: detected]
+    #[arg(long, value_name = "N")]
+    skip_lines: Option<u64>,
+
+    /// Encoding of text, such as shift_jis [default: detected]
+    #[arg(long, allow_hyphen_values = true)]
+    encoding: Option<String>,
+
+    /// End with a partial result after this time, up to 3600 [default: 600]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
+    max_seconds: Option<u32>,
+
+    /// End with a partial result before reading more than this [default: no limit]
+    #[arg(long, value_name = "N")]
+    max_bytes: Option<u64>,
+}
+
+impl Diff {
+    pub(super) async fn show_rows(self, session: Session<'_>) -> Result<Exit, Failure> {
+        let request = self.request_for_rows()?;
+        let spinner = Spinner::start(session.console);
+        let show = |found: &RowDiffProgress| {
+            let (pass, rows, bytes) =
+                (found.pass_number.max(1), Count(found.rows, "row"), Size(found.bytes_read));
+            spinner.set_message(&format_args!("pass {pass}: {rows}, {bytes} read"));
+        };
+        let diff = session.client.diff_rows(request, show).await;
+        session.console.bar.finish_and_clear();
+        let diff = diff.map_err(|error| match error.code() {
+            Code::Unimplemented => {
+                Error::new(error.code(), "", "this server cannot compare rows: upgrade it")
+            }
+            _ => error,
+        })?;
+        session.console.show(&RowDiffView(&diff)).await?;
+        Ok(match (diff.not_compared.is_empty(), diff.differs) {
+            (false, _) => Exit::Partial,
+            (true, true) => Exit::Faulty,
+            (true, false) => Exit::Done,
+        })
+    }
+
+    fn request_for_rows(self) -> Result<DiffRows, Failure> {
+        let (left, given) = (self.left.reference, self.row_options);
+        let mode = if self.two_dot || self.right.is_none() { DiffMode::TwoDot } else { DiffMode::ThreeDot };
+        let right = match self.right {
+            Some(right) => right,
+            None => {
+                let branch = BranchName::new(left.text()).map_err(|_| no_branch(&left))?;
+                RefExpression::parse(&format!("{branch}$"))?
+            }
+        };
+        let mut options = ReadOptions::default();
+        options.delimiter =
+            given.delimiter.map(|text| if text == "tab" || text == "\\t" { "\t".to_owned() } else { text });
+        (options.format, options.encoding) = (given.format, given.encoding);
+        (options.header, options.quoting, options.skip_lines) =
+            (given.header, given.quoting, given.skip_lines);
+        let mut request = DiffRows::new(self.left.repository, left, right, mode, self.left.path);
+        (request.key, request.options, request.examples) = (given.key, Some(options), given.examples);
+        (request.max_seconds, request.max_bytes) = (given.max_seconds, given.max_bytes);
+        Ok(request)
+    }
+}
