@@ -138,16 +138,28 @@ impl TreeCursor {
     /// Returns the record with this key. Nearby keys that are looked up in ascending order are read as in a
     /// scan.
     pub(crate) async fn find(&mut self, key: &Bytes) -> Result<Option<Record>, TreeError> {
-        while !self.leaf.as_ref().is_some_and(|leaf| leaf.has(key)) {
-            self.leave_leaf(key.clone());
-            self.fetch().await?;
-        }
+        self.open_leaf_of(key).await?;
         if self.metarange().covering(key).is_none() {
             return Ok(None);
         }
         self.go(key.clone(), true)?;
         let found = self.next().await?;
         Ok(found.filter(|record| record.key == key))
+    }
+
+    /// Returns the first range that does not end before `key`, without reading it. Seek before reading on.
+    pub(crate) async fn range_from(&mut self, key: &Bytes) -> Result<Option<&RangeDescriptor>, TreeError> {
+        self.open_leaf_of(key).await?;
+        let leaf = self.metarange();
+        Ok(leaf.range(leaf.position(key)))
+    }
+
+    async fn open_leaf_of(&mut self, key: &Bytes) -> Result<(), TreeError> {
+        while !self.leaf.as_ref().is_some_and(|leaf| leaf.has(key)) {
+            self.leave_leaf(key.clone());
+            self.fetch().await?;
+        }
+        Ok(())
     }
 
     /// Moves to just before the first record at or after `key`. Read-ahead is not reset if that record is in

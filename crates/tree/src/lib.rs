@@ -25,7 +25,9 @@ mod merge;
 mod merge_address;
 mod merge_entries;
 mod merge_lookup;
+mod merge_markers;
 mod metarange;
+mod name_clashes;
 mod open_range;
 mod opener;
 mod pages;
@@ -71,7 +73,9 @@ pub use lookup::lookup;
 pub use merge::{Choices, Conflict, Merge, MergeResult, Side, Strategy, merge};
 pub use merge_address::at_address_of;
 pub use merge_lookup::MergeLookup;
+pub use merge_markers::is_resolved_marker;
 pub use metarange::Metarange;
+pub use name_clashes::{NameClashes, hides_directory};
 pub use pages::{
     MetarangeKind, Ranges, Unshared, flatten, ranges_within, unflatten, unshared_ranges, write_tree,
 };

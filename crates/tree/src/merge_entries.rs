@@ -3,9 +3,13 @@
 use braid_types::{Entry, check_metadata, merge_attributes};
 
 use crate::Value;
+use crate::merge_markers::merge_markers;
 
 /// Returns the destination's entry with the attributes of both sides, if they have the same data and no attribute conflicts.
-pub(crate) fn merge_entries(base: Option<&Value>, dest: &Value, source: &Value) -> Option<Value> {
+pub(crate) fn merge_entries(key: &[u8], base: Option<&Value>, dest: &Value, source: &Value) -> Option<Value> {
+    if let Some(marker) = merge_markers(key, base, dest, source) {
+        return Some(marker);
+    }
     let (ours, theirs) = (dest.entry().ok()?, source.entry().ok()?);
     if !ours.has_data_of(&theirs) {
         return None;
@@ -54,7 +58,7 @@ mod tests {
             (("ours", "d"), ("theirs", "s"), ("ours", "d")),
         ] {
             let (ours, theirs) = (value(dest.0, &["a"], dest.1), value(source.0, &["b"], source.1));
-            let merged = merge_entries(Some(&base), &ours, &theirs)
+            let merged = merge_entries(b"a", Some(&base), &ours, &theirs)
                 .map(|merged| with_merged_address(merged, Some(&base), ours, theirs));
             assert_eq!(merged, Some(value(address, &["a", "b"], checksums)), "{dest:?} {source:?}");
         }

@@ -6,6 +6,7 @@ use braid_boxed::boxed;
 use bytes::Bytes;
 
 use crate::merge_entries::merge_entries;
+use crate::merge_markers::drops_marker;
 use crate::record::same_content;
 
 use crate::{Difference, RangeStore, Record, TreeCursor, TreeError, TreeId};
@@ -37,8 +38,13 @@ impl MergeLookup {
         let base = self.base.find(key).await?;
         let is = |side: &Option<Record>| same_content(base.as_ref(), side.as_ref());
         let (source_changed, dest_changed) = (!is(&difference.right), !is(&difference.left));
+        let values = [&base, &difference.left, &difference.right].map(|side| Some(&side.as_ref()?.value));
+        if drops_marker(key, values) {
+            return Ok(difference.right.is_none().then_some(difference));
+        }
         let merged = || {
             merge_entries(
+                key,
                 base.as_ref().map(|base| &base.value),
                 &difference.left.as_ref()?.value,
                 &difference.right.as_ref()?.value,

@@ -5,6 +5,7 @@ mod corruption;
 mod cost;
 mod cursor;
 mod diff;
+mod directories;
 mod directory_diff;
 mod fold;
 mod history;

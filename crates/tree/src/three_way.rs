@@ -5,6 +5,7 @@ use std::cmp::Ordering;
 use crate::intervals::Interval;
 use crate::merge_address::with_merged_address;
 use crate::merge_entries::merge_entries;
+use crate::merge_markers::drops_marker;
 use crate::run::{Run, skip_equal, skip_equal_records};
 use crate::{DifferenceKind, TreeError, Value};
 
@@ -25,7 +26,7 @@ pub(crate) fn in_order<T>(base: T, dest: T, source: T) -> [T; 3] {
 pub(crate) enum Outcome {
     /// The destination did not change the path, so it gets the source's content.
     TakeSource,
-    /// The two sides changed only attributes, and different ones. The path gets [`Sides::merged`].
+    /// The two sides changed only attributes, and different ones, or a directory's marker. The path gets [`Sides::merged`].
     Combine,
     /// The destination changed it to something else.
     Conflict,
@@ -58,7 +59,7 @@ impl Sides<'_> {
 
     /// Returns the entry with the attributes of both sides, if they can be combined.
     pub(crate) fn merged(&self) -> Option<Value> {
-        merge_entries(self.value(BASE).as_ref(), &self.value(DEST)?, &self.value(SOURCE)?)
+        merge_entries(self.any().key()?, self.value(BASE).as_ref(), &self.value(DEST)?, &self.value(SOURCE)?)
     }
 
     /// Returns the value for a path that gets the content of `winner`, with the address that the merge keeps.
@@ -74,6 +75,11 @@ impl Sides<'_> {
     /// Returns whether the destination has the base's record, address included.
     pub(crate) fn is_dest_untouched(&self) -> bool {
         self.same_record(DEST, BASE)
+    }
+
+    fn drops_marker(&self) -> bool {
+        let Some(key) = self.any().key().filter(|key| key.ends_with(b"/")) else { return false };
+        drops_marker(key, [BASE, DEST, SOURCE].map(|side| self.value(side)).each_ref().map(Option::as_ref))
     }
 
     fn value(&self, side: usize) -> Option<Value> {
@@ -95,7 +101,7 @@ impl Sides<'_> {
         }
         match self.same(DEST, BASE) {
             true => Some(Outcome::TakeSource),
-            false if self.merged().is_some() => Some(Outcome::Combine),
+            false if self.merged().is_some() || self.drops_marker() => Some(Outcome::Combine),
             false => Some(Outcome::Conflict),
         }
     }
