@@ -6,6 +6,7 @@ use regex::Regex;
 
 use crate::condition::Condition;
 use crate::hook::Hook;
+use crate::script::Dialect;
 use crate::yaml::{self, Fields, Node};
 
 /// The directory whose objects are actions.
@@ -128,7 +129,8 @@ impl ActionHook {
         let condition =
             fields.normalized("if")?.map_or(Ok(Condition::default()), |text| Condition::parse(&text))?;
         let kind = fields.required("type")?;
-        let hook = Hook::parse(&kind, &mut Fields::of(fields.take("properties"), "'properties'")?)?;
+        let hook =
+            Hook::parse(&kind, &mut Fields::of(fields.take("properties"), "'properties'")?, Dialect::LakeFs)?;
         Ok(Self {
             id,
             condition,

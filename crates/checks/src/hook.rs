@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use serde_json::{Map, Value};
 
+use crate::script::Dialect;
 use crate::yaml::Fields;
 
 /// A hook's time unless it says otherwise.
@@ -20,7 +21,7 @@ pub struct Hook {
 pub(crate) enum Kind {
     Webhook(Webhook),
     Airflow(Airflow),
-    Lua { source: Source, arguments: Map<String, Value> },
+    Lua { source: Source, arguments: Map<String, Value>, dialect: Dialect },
 }
 
 #[derive(Debug, Clone, PartialEq)]
@@ -51,7 +52,11 @@ pub enum Source {
 
 impl Hook {
     /// Returns `None` for an unknown type.
-    pub(crate) fn parse(kind: &str, properties: &mut Fields) -> Result<Option<Self>, String> {
+    pub(crate) fn parse(
+        kind: &str,
+        properties: &mut Fields,
+        dialect: Dialect,
+    ) -> Result<Option<Self>, String> {
         let kind = match kind {
             "webhook" => Kind::Webhook(Webhook {
                 url: properties.required("url")?,
@@ -70,7 +75,7 @@ impl Hook {
                 let (text, path) = (properties.text("script")?, properties.text("script_path")?);
                 let source = text.map(|text| Source::Text(text.into_bytes())).or(path.map(Source::Path));
                 let source = source.ok_or("'script' or 'script_path' is missing")?;
-                Kind::Lua { source, arguments: properties.data("args")? }
+                Kind::Lua { source, arguments: properties.data("args")?, dialect }
             }
             _ => return Ok(None),
         };

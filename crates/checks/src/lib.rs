@@ -30,4 +30,4 @@ pub use required::{
     parse_stored_required,
 };
 pub use runner::{HookSettings, Outcome, Runner, VARIABLE_PREFIX};
-pub use script::{SCRIPT_ARGUMENT, check_syntax, serve_script};
+pub use script::{Dialect, SCRIPT_ARGUMENT, script_warnings, serve_script, validate_script};

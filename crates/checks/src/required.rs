@@ -9,6 +9,7 @@ use regex::{Regex, RegexBuilder};
 
 use crate::action::refuse_repeated_names;
 use crate::hook::{Airflow, Hook, Kind, Source, Webhook};
+use crate::script::Dialect;
 use crate::yaml::{self, Fields, Node};
 
 /// Maximum size of the document.
@@ -241,7 +242,7 @@ impl Rule {
             },
             kind => {
                 let mut properties = Fields::of(fields.take("properties"), "'properties'")?;
-                let mut hook = Hook::parse(kind, &mut properties)?
+                let mut hook = Hook::parse(kind, &mut properties, Dialect::Standard)?
                     .ok_or_else(|| format!("the type '{kind}' is not {TYPES}"))?;
                 if let Some(Source::Path(_)) = hook.source() {
                     return Err("a change could replace the file of 'script_path': give the 'script' itself"

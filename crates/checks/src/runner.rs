@@ -103,11 +103,18 @@ impl Runner {
             Kind::Webhook(webhook) => within(time, web::call_webhook(&mut job, webhook)).await,
             Kind::Airflow(airflow) => within(time, web::run_dag(&mut job, airflow)).await,
             Kind::Lua { source: Source::Path(path), .. } => Err(format!("the script '{path}' was not read")),
-            Kind::Lua { source: Source::Text(text), arguments } => {
+            Kind::Lua { source: Source::Text(text), arguments, dialect } => {
                 let _place = if is_nested { None } else { self.processes.acquire().await.ok() };
                 within(
                     time,
-                    Box::pin(script::run(&mut job, text, Value::Object(arguments.clone()), time, is_nested)),
+                    Box::pin(script::run(
+                        &mut job,
+                        text,
+                        *dialect,
+                        Value::Object(arguments.clone()),
+                        time,
+                        is_nested,
+                    )),
                 )
                 .await
             }

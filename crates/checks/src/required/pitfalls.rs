@@ -4,6 +4,8 @@ use braid_types::{BranchName, PathPattern};
 
 use super::{RequiredCheck, Rule, TABLES};
 use crate::action::is_name;
+use crate::hook::{Hook, Kind, Source};
+use crate::script::script_warnings;
 
 impl RequiredCheck {
     /// Refuses a check that is about to be set. One that is stored still runs.
@@ -87,6 +89,9 @@ impl RequiredCheck {
             }
             Rule::Attributes(_, required) | Rule::CommitMetadata(required) => {
                 required.0.keys().filter(is_joined).map(|key| read_as_one("require", key)).collect()
+            }
+            Rule::Hook(Hook { kind: Kind::Lua { source: Source::Text(script), dialect, .. }, .. }) => {
+                script_warnings(script, *dialect)
             }
             _ => Vec::new(),
         }

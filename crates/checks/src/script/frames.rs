@@ -9,14 +9,17 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
+use super::runtime::Settings;
+
 /// Maximum size of the JSON and of the body that a script sends.
 pub(super) const SENT_BYTES: usize = 16 << 20;
 
 /// The server's first message. Its body is the script.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Start {
-    pub(super) globals: Value,
-    pub(super) memory: usize,
+    /// A JSON object, as text so that its floats arrive exactly.
+    pub(super) globals: String,
+    pub(super) settings: Settings,
     pub(super) seconds: u64,
 }
 
@@ -54,17 +57,17 @@ pub(super) fn write(to: &mut impl Write, message: &impl Serialize, body: &[u8]) 
     to.flush()
 }
 
-/// Reads a message of the server.
-pub(super) fn read<M: DeserializeOwned>(from: &mut impl Read) -> io::Result<(M, Vec<u8>)> {
-    let mut chunk = |into: &mut Vec<u8>| {
+/// Reads a message of the server, and writes its body to `body`.
+pub(super) fn read<M: DeserializeOwned>(from: &mut impl Read, body: &mut dyn Write) -> io::Result<M> {
+    let mut chunk = |into: &mut dyn Write| {
         let mut length = [0; 8];
         from.read_exact(&mut length)?;
-        from.by_ref().take(u64::from_be_bytes(length)).read_to_end(into)
+        io::copy(&mut from.by_ref().take(u64::from_be_bytes(length)), into)
     };
-    let (mut message, mut body) = (Vec::new(), Vec::new());
+    let mut message = Vec::new();
     chunk(&mut message)?;
-    while chunk(&mut body)? > 0 {}
-    Ok((serde_json::from_slice(&message)?, body))
+    while chunk(body)? > 0 {}
+    Ok(serde_json::from_slice(&message)?)
 }
 
 pub(super) async fn send_chunk(to: &mut (impl AsyncWrite + Unpin), chunk: &[u8]) -> io::Result<()> {

@@ -1,15 +1,46 @@
 //! The modules that a script can require, with the functions that they have in lakeFS.
 
+mod bit32;
 mod encoding;
-mod text;
+mod json;
+mod path;
+mod regexp;
+mod strings;
+mod time;
+mod url;
+mod yaml;
 
-use mlua::{Error, FromLuaMulti, IntoLuaMulti, Lua, LuaString, Result, Table, Variadic};
+use mlua::{Error, FromLuaMulti, IntoLuaMulti, Lua, Result, Table, Variadic};
 
+pub(super) use self::json::parse_json;
 use super::child::call_server;
-use super::values::to_json;
+use super::go;
+use super::values::{Text, to_json};
 
-const NAMES: &str = "lakefs, hook, strings, regexp, path, time, uuid, net/url, net/http, encoding/json, encoding/yaml, \
-    encoding/parquet, encoding/base64, encoding/hex, crypto/sha256 and crypto/hmac";
+type Fill = fn(&Module<'_>) -> Result<()>;
+
+const MODULES: &[(&str, Fill)] = &[
+    ("lakefs", lakefs),
+    ("hook", hook),
+    ("strings", strings::open),
+    ("regexp", regexp::open),
+    ("path", path::open),
+    ("time", time::open),
+    ("uuid", |module| module.add_remote("uuid", "new")),
+    ("bit32", bit32::open),
+    ("net/url", url::open),
+    ("net/http", |module| module.add("request", request)),
+    ("encoding/json", json::open),
+    ("encoding/yaml", yaml::open),
+    ("encoding/parquet", encoding::parquet),
+    ("encoding/base64", encoding::base64),
+    ("encoding/hex", encoding::hex),
+    ("encoding/z85enc", encoding::z85),
+    ("crypto/sha256", encoding::sha256),
+    ("crypto/hmac", encoding::hmac),
+];
+/// The libraries that are there without `require`.
+const GLOBAL: [&str; 4] = ["_G", "string", "table", "math"];
 
 struct Module<'a> {
     lua: &'a Lua,
@@ -36,37 +67,36 @@ impl Module<'_> {
     }
 }
 
+pub(super) fn exists(name: &str) -> bool {
+    GLOBAL.contains(&name) || MODULES.iter().any(|(known, _)| *known == name)
+}
+
 pub(super) fn open(lua: &Lua, name: &str) -> Result<Table> {
+    if GLOBAL.contains(&name) {
+        return lua.globals().get(name);
+    }
+    let Some((_, fill)) = MODULES.iter().find(|(known, _)| *known == name) else {
+        let names: Vec<_> = MODULES.iter().map(|(name, _)| *name).collect();
+        return Err(Error::runtime(format!("Braid has no Lua module '{name}'; it has {}", names.join(", "))));
+    };
     let module = Module { lua, table: lua.create_table()? };
-    match name {
-        "lakefs" => module.add_remote(
-            name,
-            "list_objects get_object stat_object diff_refs diff_branch create_tag update_object_user_metadata",
-        ),
-        "time" => module.add_remote(name, "now since add sleep format format_iso parse parse_iso"),
-        "uuid" => module.add_remote(name, "new"),
-        "net/http" => module.add("request", request),
-        "hook" => module.add("fail", |_, message: String| Err::<(), _>(Error::runtime(message))),
-        "bit32" => bits(&module),
-        "strings" => text::strings(&module),
-        "regexp" => text::regexp(&module),
-        "path" => text::path(&module),
-        "net/url" => text::url(&module),
-        "encoding/json" => encoding::json(&module),
-        "encoding/yaml" => encoding::yaml(&module),
-        "encoding/parquet" => encoding::parquet(&module),
-        "encoding/base64" => encoding::base64(&module),
-        "encoding/hex" => encoding::hex(&module),
-        "crypto/sha256" => encoding::sha256(&module),
-        "crypto/hmac" => encoding::hmac(&module),
-        "string" | "table" | "math" => return lua.globals().get(name),
-        _ => Err(Error::runtime(format!("Braid has no Lua module '{name}'; it has {NAMES}"))),
-    }?;
+    fill(&module)?;
     Ok(module.table)
 }
 
+fn lakefs(module: &Module<'_>) -> Result<()> {
+    module.add_remote(
+        "lakefs",
+        "list_objects get_object stat_object diff_refs diff_branch create_tag update_object_user_metadata",
+    )
+}
+
+fn hook(module: &Module<'_>) -> Result<()> {
+    module.add("fail", |_, message: Text| Err::<(), _>(Error::runtime(go::lossy(&message))))
+}
+
 /// Takes a URL and a body, or a table with `url`, `method`, `headers` and `body`.
-fn request(lua: &Lua, (first, body): (mlua::Value, Option<LuaString>)) -> Result<mlua::MultiValue> {
+fn request(lua: &Lua, (first, body): (mlua::Value, Option<Text>)) -> Result<mlua::MultiValue> {
     let (url, method, headers, body) = match first {
         mlua::Value::Table(given) => {
             (given.get("url")?, given.get("method")?, given.get("headers")?, given.get("body")?)
@@ -74,24 +104,6 @@ fn request(lua: &Lua, (first, body): (mlua::Value, Option<LuaString>)) -> Result
         url => (url, None::<String>, mlua::Nil, body),
     };
     let method = method.unwrap_or_else(|| if body.is_some() { "POST" } else { "GET" }.to_owned());
-    let body = body.map(|body| body.as_bytes().to_vec()).unwrap_or_default();
+    let body = body.map(|body| body.to_vec()).unwrap_or_default();
     call_server(lua, "net/http.request", vec![method.into(), to_json(&url)?, to_json(&headers)?], &body)
-}
-
-fn bits(module: &Module<'_>) -> Result<()> {
-    type Operation = fn(u32, u32) -> u32;
-    let folds: [(_, _, Operation); 3] =
-        [("band", u32::MAX, |a, b| a & b), ("bor", 0, |a, b| a | b), ("bxor", 0, |a, b| a ^ b)];
-    for (name, start, apply) in folds {
-        module.add(name, move |_, numbers: Variadic<i64>| {
-            Ok(numbers.iter().map(|number| *number as u32).fold(start, apply))
-        })?;
-    }
-    let shift = |number: i64, left: i64| match u32::try_from(left.unsigned_abs()).unwrap_or(u32::MAX) {
-        by if left < 0 => (number as u32).unbounded_shr(by),
-        by => (number as u32).unbounded_shl(by),
-    };
-    module.add("bnot", |_, number: i64| Ok(!(number as u32)))?;
-    module.add("lshift", move |_, (number, by)| Ok(shift(number, by)))?;
-    module.add("rshift", move |_, (number, by): (i64, i64)| Ok(shift(number, by.saturating_neg())))
 }

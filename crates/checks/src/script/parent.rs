@@ -13,6 +13,8 @@ use tokio::process::{ChildStdin, ChildStdout, Command};
 use super::SCRIPT_ARGUMENT;
 use super::calls::{Body, call, no_body};
 use super::frames::{FromScript, Reply, SENT_BYTES, Start, receive, send_chunk};
+use super::lint::reads_schemas;
+use super::runtime::{Dialect, Settings, out_of_memory};
 use crate::child_memory::{ChildMemory, Outgrown};
 use crate::runner::Job;
 
@@ -22,6 +24,7 @@ const PROCESS_BYTES: usize = 128 << 20;
 pub(crate) async fn run(
     job: &mut Job<'_>,
     script: &[u8],
+    dialect: Dialect,
     mut arguments: Value,
     time: Duration,
     is_nested: bool,
@@ -39,11 +42,12 @@ pub(crate) async fn run(
     let pipes = child.stdin.take().zip(child.stdout.take()).expect("both are pipes");
     let globals =
         json!({"args": arguments, "username": job.event.user, "action": job.event.table(job.names)});
-    let start = Start { globals, memory, seconds: time.as_secs() + 2 };
+    let settings = Settings { dialect, memory, reads_schemas: reads_schemas(script) };
+    let start = Start { globals: globals.to_string(), settings, seconds: time.as_secs() + 2 };
     tokio::select! {
         ended = converse(job, pipes, &start, script) => ended,
         cause = reserved.outgrown(child.id().unwrap_or_default(), 2 * memory + PROCESS_BYTES) => Err(match cause {
-            Outgrown::Limit => super::child::out_of_memory(memory),
+            Outgrown::Limit => out_of_memory(memory),
             Outgrown::Budget(exhausted) => exhausted.to_string(),
         }),
     }
@@ -70,7 +74,9 @@ async fn converse(
                         Ok((results, body)) => (Ok(results), body),
                         Err(error) => (Err(format!("{function}: {error}")), no_body()),
                     };
-                send(&mut to, &reply, limited(body, start.memory)).await?;
+                let is_any_size = start.settings.takes_footer_from(&function);
+                let body = if is_any_size { body } else { limited(body, start.settings.memory) };
+                send(&mut to, &reply, body).await?;
             }
         }
     }
@@ -81,7 +87,7 @@ fn limited(body: Body, memory: usize) -> Body {
     let mut length = 0;
     Box::pin(body.and_then(move |chunk| {
         length += chunk.len();
-        std::future::ready(if length > memory { Err(super::child::out_of_memory(memory)) } else { Ok(chunk) })
+        std::future::ready(if length > memory { Err(out_of_memory(memory)) } else { Ok(chunk) })
     }))
 }
 
