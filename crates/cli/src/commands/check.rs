@@ -7,7 +7,7 @@ use braid_types::{BranchName, Code, Error, PullId, Reason, RefExpression, parse_
 use clap::{Args, Subcommand};
 use futures::{StreamExt, TryStreamExt};
 
-use super::check_files::validate;
+use super::check_files::{address, validate};
 use crate::address::{BranchAddress, RefAddress, RepositoryAddress};
 use crate::arguments::{Pair, map, pair, reference};
 use crate::console::Console;
@@ -94,14 +94,16 @@ status, webhook, airflow and lua. docs/guides/checks.md has their keys.")]
         /// braid://repository/run
         run: RefAddress,
     },
-    /// Check files of actions, of required checks or of Lua, without a server
-    #[command(after_help = "Example:
+    /// Check files of actions, of required checks or of Lua
+    #[command(after_help = "Examples:
   braid check validate _lakefs_actions/ checks.yaml
+  braid check validate braid://lake/main
 
 In a folder, each file must be an action, as in _lakefs_actions/. The exit code is 1 if a file is invalid.
-What is valid but probably a mistake gets a warning.")]
+A script that requires a missing module is invalid. What is valid but probably a mistake gets a warning.
+Local files need no server.")]
     Validate {
-        /// Files or folders
+        /// Files, folders, or braid://repository/ref for the actions of a ref
         #[arg(required = true)]
         paths: Vec<PathBuf>,
     },
@@ -169,7 +171,10 @@ impl Check {
     /// Runs a command that needs no server; `None` for the others.
     pub(crate) async fn run_without_server(&self, console: &mut Console) -> Option<Result<Exit, Failure>> {
         let Action::Validate { paths } = &self.action else { return None };
-        Some(validate(paths, console).await)
+        if paths.iter().any(|path| address(path).is_some()) {
+            return None;
+        }
+        Some(validate(paths, None, console).await)
     }
 
     pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
@@ -212,7 +217,9 @@ impl Check {
                     .await?;
                 session.console.show(&RunView::from(run)).await?;
             }
-            Action::Validate { paths } => return validate(&paths, session.console).await,
+            Action::Validate { paths } => {
+                return validate(&paths, Some(&session.client), session.console).await;
+            }
             Action::Run(trial) => trial.run(&mut session).await?,
             Action::Report { at, name, state, description } => {
                 let mut request = ReportStatus::new(at.repository, at.reference, name, state);

@@ -52,7 +52,7 @@ impl Run<'_> {
             if is_commit && is_own {
                 let changed = changed_actions(&files, &earlier);
                 if !changed.is_empty() {
-                    Box::pin(self.warn_of_actions(changed, warnings)).await;
+                    Box::pin(self.warn_of_actions(at, changed, warnings)).await;
                 }
             } else if is_commit {
                 earlier.extend(files.iter().map(|file| file.content.clone()));
@@ -163,7 +163,7 @@ impl Run<'_> {
         try_join_all(objects.map(load).collect::<Vec<_>>()).await
     }
 
-    async fn content(&self, object: &Object) -> Result<Bytes> {
+    pub(super) async fn content(&self, object: &Object) -> Result<Bytes> {
         let (Object { path, entry, namespace }, files) = (object, &self.service.checks.files);
         if entry.size > ACTION_BYTES {
             let message = format!("'{path}' has {} bytes; the limit is {ACTION_BYTES}", entry.size);

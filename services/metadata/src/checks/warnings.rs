@@ -5,10 +5,10 @@
 use std::collections::BTreeSet;
 
 use braid_catalog::{CommitFiles, Names, PageRequest};
-use braid_checks::RequiredCheck;
+use braid_checks::{Dialect, RequiredCheck, Source, script_warnings};
 use braid_policy::{Action, EVERY_REF, Resource, Rights};
 use braid_tables::ENTRIES;
-use braid_types::{Code, Error, PathPattern, Reason, RepositoryName, Result};
+use braid_types::{Code, Error, ObjectPath, PathPattern, Reason, RefExpression, RepositoryName, Result};
 
 use super::run::Run;
 use crate::caller::{Caller, Warnings};
@@ -131,20 +131,18 @@ impl Service {
 }
 
 impl Run<'_> {
-    /// Warns of branch patterns that match nothing, in those of the action files that the caller may read.
+    /// Warns of branch patterns that match nothing and of doubtful scripts, in those files of the ref `at` that the caller may read.
     pub(super) async fn warn_of_actions(
         &self,
+        at: &str,
         actions: Vec<(&str, &braid_checks::Action)>,
         response: &Warnings,
     ) {
         let (rights, repository) = (&self.principal.rights, &self.change.repository.name);
         let (mut warnings, mut seen) = (Vec::new(), BTreeSet::new());
+        let mut scripts = BTreeSet::new();
         for (path, action) in actions {
-            if !rights.allows(&Action::ReadObject.on(Resource::Object(
-                repository.as_str(),
-                &self.change.name,
-                path,
-            ))) {
+            if !self.caller_may_read(path) {
                 continue;
             }
             let mut found = action.warnings.clone();
@@ -156,9 +154,38 @@ impl Run<'_> {
                     found.extend(unmatched.await.unwrap_or_default());
                 }
             }
+            for step in &action.hooks {
+                match step.hook.clone().source() {
+                    Some(Source::Text(script)) => {
+                        let doubts = script_warnings(script, Dialect::LakeFs);
+                        found.extend(
+                            doubts.iter().map(|doubt| format!("the script of '{}': {doubt}", step.id)),
+                        );
+                    }
+                    Some(Source::Path(script)) if self.caller_may_read(script) => {
+                        scripts.insert(script.clone());
+                    }
+                    _ => {}
+                }
+            }
             warnings.extend(found.iter().map(|warning| format!("{path}: {warning}")));
         }
+        for path in scripts.iter().take(LOOKUPS) {
+            let doubts = self.doubts_of_script(at, path).await.unwrap_or_default();
+            warnings.extend(doubts.iter().map(|doubt| format!("{path}: {doubt}")));
+        }
         pass_on(response, &warnings);
+    }
+
+    fn caller_may_read(&self, path: &str) -> bool {
+        let object = Resource::Object(self.change.repository.name.as_str(), &self.change.name, path);
+        self.principal.rights.allows(&Action::ReadObject.on(object))
+    }
+
+    async fn doubts_of_script(&self, at: &str, path: &str) -> Result<Vec<String>> {
+        let (at, path) = (RefExpression::parse(at)?, ObjectPath::existing(path)?);
+        let object = self.service.catalog.stat(&self.change.repository.name, &at, &path).await?;
+        Ok(script_warnings(&self.content(&object).await?, Dialect::LakeFs))
     }
 }
 
