@@ -107,6 +107,7 @@ pub use operation::heads::commit_paths::CommitPaths;
 pub use operation::heads::commit_set::{SetAction, SetMember};
 pub use operation::heads::commit_tree::CommitTree;
 pub use operation::heads::conflicts::{MergeConflict, MergeConflicts};
+pub use operation::heads::hidden_directories::HIDES_DIRECTORIES_KEY;
 pub use operation::heads::merge::MergeRequest;
 pub use operation::heads::pick::PickRequest;
 pub use operation::heads::tags::TagInfo;

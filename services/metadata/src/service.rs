@@ -23,6 +23,7 @@ mod file_data;
 pub(crate) mod files;
 mod gc;
 mod grants;
+mod hidden_directories;
 mod history;
 mod imports;
 mod login;

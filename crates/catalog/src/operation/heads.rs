@@ -8,6 +8,7 @@ pub(crate) mod commit_tree;
 pub(crate) mod conflicts;
 pub(crate) mod hard_reset;
 pub(crate) mod head_update;
+pub(crate) mod hidden_directories;
 mod limits;
 pub(crate) mod merge;
 mod own_layers;

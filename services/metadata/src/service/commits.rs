@@ -2,7 +2,7 @@
 
 use braid_catalog::{
     ChangeSummary, CommitPaths, CommitTree, DiffRequest, LogRequest, MergeConflicts, RequestContext,
-    SetMember,
+    SetAction, SetMember,
 };
 use braid_policy::{Action, Resource};
 use braid_types::ObjectPath;
@@ -207,12 +207,12 @@ impl Service {
             .revocable()
             .about(format!("from '{}'", request.merge.source));
         let handle = move |request: wire::MergeWithChoices, by: RequestContext| async move {
-            let repository = request.merge.repository.clone();
+            let (repository, branch) = (request.merge.repository.clone(), request.merge.destination.clone());
             let id = self
                 .guarded(caller)
                 .merge(&repository, &convert::merge_request(request, &by.principal), &by)
                 .await?;
-            self.made(&repository, id).await
+            self.merged(caller, &repository, &branch, id).await
         };
         self.write(caller, call, request, handle)
     }
@@ -278,12 +278,12 @@ impl Service {
             .revocable()
             .about(format!("of '{}'", request.revert.reference));
         let handle = move |request: wire::RevertWithOptions, by: RequestContext| async move {
-            let repository = request.revert.repository.clone();
+            let (repository, branch) = (request.revert.repository.clone(), request.revert.branch.clone());
             let id = self
                 .guarded(caller)
                 .revert(&repository, &convert::revert(request, &by.principal), &by)
                 .await?;
-            self.made(&repository, id).await
+            self.merged(caller, &repository, &branch, id).await
         };
         self.write(caller, call, request, handle)
     }
@@ -296,12 +296,12 @@ impl Service {
     ) -> Reply<'a, wire::CommitInfo> {
         let call = call!("grpc.commit.cherry_pick", request.repository()).long().revocable();
         let handle = move |request: wire::CherryPickWithOptions, by: RequestContext| async move {
-            let repository = request.pick.repository.clone();
+            let (repository, branch) = (request.pick.repository.clone(), request.pick.branch.clone());
             let id = self
                 .guarded(caller)
                 .cherry_pick(&repository, &convert::cherry_pick(request, &by.principal), &by)
                 .await?;
-            self.made(&repository, id).await
+            self.merged(caller, &repository, &branch, id).await
         };
         self.write(caller, call, request, handle)
     }
@@ -319,7 +319,12 @@ impl Service {
             let made = self.guarded(caller).commit_set(&members, &by).await?;
             let mut commits = Vec::with_capacity(made.len());
             for (member, id) in members.iter().zip(made) {
-                commits.push(self.made(&member.repository, id).await?);
+                commits.push(match &member.action {
+                    SetAction::Merge(merge) => {
+                        self.merged(caller, &member.repository, &merge.destination, id).await?
+                    }
+                    _ => self.made(&member.repository, id).await?,
+                });
             }
             Ok(commits)
         };

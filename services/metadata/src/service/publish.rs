@@ -66,9 +66,16 @@ impl Service {
                 }
                 _ => return Err(unknown_change()),
             };
+            let branch = match &change {
+                Preview::Merge(merge) => merge.destination.clone(),
+                Preview::Revert(pick) | Preview::CherryPick(pick) => pick.branch.clone(),
+                Preview::MergePull(merge) => self.catalog.pull(&repository, merge.id).await?.destination,
+            };
             let catalog = self.guarded(&expecting(caller, request.expected.into_iter().collect()));
             let id = catalog.preview(&repository, change, &by).await?;
-            Ok(convert::commit(id, &*self.catalog.created_commit(&repository, id).await?))
+            let commit = convert::commit(id, &*self.catalog.created_commit(&repository, id).await?);
+            self.warn_of_hidden_directories(caller, &repository, &branch, &commit).await;
+            Ok(commit)
         };
         self.read(caller, call, request, handle)
     }

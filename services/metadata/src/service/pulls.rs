@@ -116,7 +116,9 @@ impl Service {
             let merge = self.allowed_merge(caller, request, &by.principal).await?;
             let made = self.guarded(caller).merge_pull(&repository, &merge, &by).await?;
             let made = self.made(&repository, made).await?;
-            Ok((shown(self.catalog.pull(&repository, merge.id).await?), made))
+            let pull = self.catalog.pull(&repository, merge.id).await?;
+            self.warn_of_hidden_directories(caller, &repository, &pull.destination, &made).await;
+            Ok((shown(pull), made))
         };
         self.write(caller, call, request, handle)
     }

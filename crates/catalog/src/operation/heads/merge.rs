@@ -7,6 +7,7 @@ use futures::{StreamExt, stream};
 
 use super::conflicts::conflict_error;
 use super::head_update::HeadUpdate;
+use super::hidden_directories::note_hidden_directories;
 use super::limits::hidden_conflict;
 use super::pick::Direction;
 use super::plan::{Plan, ReaderView, StepContext};
@@ -240,6 +241,7 @@ impl Plan<'_> {
                         .tree;
                 }
                 tables.outcomes.note(text);
+                note_hidden_directories(&ranges, [sides.destination, tree], &tables.clashes, text).await?;
                 Ok(tree)
             }
             MergeResult::Conflicts(conflicts) => {

@@ -15,6 +15,7 @@ mod site;
 use braid_boxed::boxed;
 use braid_tree::{Conflict, Side, Strategy};
 use braid_types::{BranchName, Code, Entry, Error, Result};
+use bytes::Bytes;
 use futures::future::try_join_all;
 
 use self::discovery::{ChangedRanges, Found, changed_on_both_sides};
@@ -36,6 +37,8 @@ const AT_ONCE: usize = 4;
 #[derive(Debug, Default)]
 pub(crate) struct TableDecisions {
     pub(crate) outcomes: Outcomes,
+    /// The names that may be a file on one side and a directory on the other.
+    pub(crate) clashes: Vec<Bytes>,
     taken: Vec<(String, Side)>,
     refused: Vec<Refusal>,
     /// Whether the destination has changed nothing. Then it cannot be chosen: a check with `up_to_date` relies on such a merge
@@ -99,7 +102,10 @@ impl TableDecisions {
         );
         let (mut merged, mut others) = (Vec::new(), Vec::new());
         if let Some(store) = store {
-            (merged, others) = decider.merge_all(store, Found::new(&merge, &changed).await?).await?;
+            let source_may_win = rules.strategy == Strategy::SourceWins || !rules.choices.is_empty();
+            let mut found = Found::new(&merge, &changed, source_may_win).await?;
+            decider.decisions.clashes.extend(std::mem::take(&mut found.clashes));
+            (merged, others) = decider.merge_all(store, found).await?;
         }
         let chooses = rules.strategy != Strategy::Refuse || !rules.choices.is_empty();
         if (chooses || store.is_none() || !others.is_empty()) && changed.may_share_a_log() {

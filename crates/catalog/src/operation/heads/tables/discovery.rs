@@ -1,9 +1,12 @@
-//! Finding the tables that a merge changes, in as few ranges as possible.
+//! Finding the tables that a merge changes, in as few ranges as possible. The same pass notes where a file may
+//! [hide a directory](crate::operation::heads::hidden_directories).
 
 use std::collections::BTreeSet;
 
 use braid_boxed::boxed;
-use braid_tree::{Cursor, Diff, RangeDescriptor, Wanted, key_after, prefix_end, unshared_ranges};
+use braid_tree::{
+    Cursor, Diff, NameClashes, RangeDescriptor, Wanted, key_after, prefix_end, unshared_ranges,
+};
 use braid_types::{RangeId, Result};
 use bytes::Bytes;
 use futures::future::try_join_all;
@@ -36,6 +39,10 @@ pub(super) struct Found {
     pub(super) delta: BTreeSet<String>,
     /// The directories that may have a Delta log in the destination.
     candidates: BTreeSet<String>,
+    /// The names that may be a file on one side and a directory on the other.
+    pub(super) clashes: BTreeSet<Bytes>,
+    /// Whether the source can win a conflict, and so bring back a path that the destination deleted.
+    source_may_win: bool,
 }
 
 /// The ranges that only the base has, and those that only a side has.
@@ -92,6 +99,21 @@ fn around_data_file(path: &str) -> impl Iterator<Item = &str> {
     ends.take_while(move |_| is_data).map(|end| &path[..end])
 }
 
+/// Returns the names at which an unread range of the source may clash with the destination's changes, which are all outside of it.
+/// Every key from a file `a` to a path in `a/` is `a`, or goes on with a byte up to `/`. So one edge of the range is such a key.
+fn clashes_across_edges((first, last): &Span, ours: &[Span]) -> Vec<Bytes> {
+    let names = |key: &Bytes| -> Vec<Bytes> {
+        let ends = (1..=key.len())
+            .filter(|end| key[end - 1] != b'/' && key.get(*end).is_none_or(|next| *next <= b'/'));
+        ends.map(|end| key.slice(..end)).collect()
+    };
+    let our_files = names(first).into_iter().filter(|name| meets(ours, name, name));
+    let our_directories = names(last).into_iter().filter(|name| {
+        name >= first && meets(ours, &[&name[..], b"/"].concat(), &[&name[..], b"/\xff"].concat())
+    });
+    our_files.chain(our_directories).collect()
+}
+
 impl ChangedRanges {
     pub(super) async fn new(merge: &TableMerge<'_>) -> Result<Self> {
         let [base, destination, source] = merge.trees;
@@ -139,8 +161,12 @@ impl Found {
     ///
     /// A large merge takes most ranges without reading them. If the source's branch went on from the base, so did its Delta logs, and
     /// only those matter that the destination changed too.
-    pub(super) async fn new(merge: &TableMerge<'_>, changed: &ChangedRanges) -> Result<Self> {
-        let (mut found, [old, new]) = (Self::default(), &changed.of_source);
+    pub(super) async fn new(
+        merge: &TableMerge<'_>,
+        changed: &ChangedRanges,
+        source_may_win: bool,
+    ) -> Result<Self> {
+        let (mut found, [old, new]) = (Self { source_may_win, ..Self::default() }, &changed.of_source);
         let (ours, theirs) = (joined(changed.of_destination.concat()), joined(changed.of_source.concat()));
         if old.len() + new.len() <= FEW_RANGES {
             found.scan(merge, &[(Bytes::new(), None)]).await?;
@@ -163,6 +189,9 @@ impl Found {
         let runs: Vec<_> =
             runs.map(|run| (run[0].0.clone(), Some(key_after(&run[run.len() - 1].1)))).collect();
         found.scan(merge, &runs).await?;
+        for span in new.iter().filter(|span| !is_read(span)) {
+            found.clashes.extend(clashes_across_edges(span, &ours));
+        }
         // Any other table reaches across the edge of a range.
         let edges = |spans: &[Vec<Span>; 2]| -> Vec<String> {
             let keys = spans.iter().flatten().flat_map(|(first, last)| [first, last]);
@@ -187,9 +216,14 @@ impl Found {
     async fn scan(&mut self, merge: &TableMerge<'_>, intervals: &[(Bytes, Option<Bytes>)]) -> Result<()> {
         // A directory that is a candidate with all around it. Its other files can tell nothing new.
         let mut settled = None::<Bytes>;
+        let mut clashes =
+            NameClashes::new(merge.ranges, merge.pool, merge.trees[MergedTree::Destination as usize]);
         for (from, until) in intervals {
             let mut diff = merge.diff(MergedTree::Source).between(from.clone(), until.clone());
             while let Some(difference) = diff.next().await? {
+                if difference.left.is_none() || self.source_may_win && difference.right.is_some() {
+                    clashes.add(difference.key.clone()).await?;
+                }
                 let directory_end =
                     difference.key.iter().rposition(|byte| *byte == b'/').map_or(0, |slash| slash + 1);
                 if settled.as_deref() == Some(&difference.key[..directory_end]) {
@@ -210,6 +244,7 @@ impl Found {
                 }
             }
         }
+        self.clashes.extend(clashes.finish().await?);
         Ok(())
     }
 
@@ -277,4 +312,24 @@ async fn next_from(diff: &mut Diff, from: &[u8]) -> Result<Option<String>> {
         next = diff.next().await?;
     }
     Ok(next.map(|next| String::from_utf8_lossy(&next.key).into_owned()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_unread_range_clashes_only_with_changes_at_the_names_of_its_edges() {
+        let span = |(first, last): (&'static str, &'static str)| (Bytes::from(first), Bytes::from(last));
+        for (unread, ours, expected) in [
+            (("t/a/1", "t/a/9"), ("t/0", "t/a"), &["t/a"][..]),
+            (("t/a.csv", "t/b"), ("t/0", "t/a"), &["t/a"]),
+            (("t/0", "t/a"), ("t/a/1", "t/b"), &["t/a"]),
+            (("t/0", "t/a-1"), ("t/a/1", "t/b"), &["t/a"]),
+            (("t/0", "t/a"), ("t/a1", "t/b"), &[]),
+            (("t/b/1", "t/b/9"), ("t/0", "t/a"), &[]),
+        ] {
+            assert_eq!(clashes_across_edges(&span(unread), &[span(ours)]), expected, "{unread:?}");
+        }
+    }
 }

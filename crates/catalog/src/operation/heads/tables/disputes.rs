@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use braid_tree::{Conflict, Diff, Record, lookup};
+use braid_tree::{Conflict, Diff, Record, is_resolved_marker, lookup};
 use braid_types::Result;
 
 use crate::table::Table;
@@ -39,7 +39,11 @@ impl TableMerge<'_> {
             (self.diff(MergedTree::Source).under(table.directory.as_bytes()), Vec::new());
         while let Some(theirs) = diff.next().await? {
             let dest = lookup(&**self.ranges, self.trees[1], &theirs.key).await?;
-            if differ(dest.as_ref(), theirs.left.as_ref()) && differ(dest.as_ref(), theirs.right.as_ref()) {
+            let values = [&theirs.left, &dest, &theirs.right].map(|side| Some(&side.as_ref()?.value));
+            if differ(dest.as_ref(), theirs.left.as_ref())
+                && differ(dest.as_ref(), theirs.right.as_ref())
+                && !is_resolved_marker(&theirs.key, values)
+            {
                 found.push(Conflict { key: theirs.key, base: theirs.left, dest, source: theirs.right });
             }
         }
