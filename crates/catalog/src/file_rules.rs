@@ -4,6 +4,7 @@
 //!
 //! Changes of single entries run beside each other, and so only ever add directories. One that adds a directory *claims* its
 //! name, and conflicts with the creation of a file there. Directories are moved and removed with the branch held exclusively.
+//! A transaction of objects can be held to the rule for names too, but leaves no markers.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::fmt::Debug;
@@ -52,6 +53,8 @@ pub enum FileOperation {
         destination: FilePath,
         /// What to do if that exists.
         mode: RenameMode,
+        /// Whether the new parent may be missing, and the old one gets no marker.
+        implied_parents: bool,
     },
     /// Deletes a file or a directory, if it exists.
     Delete {
@@ -91,18 +94,14 @@ pub(crate) enum Effect {
     /// Nothing: there is no such file or directory.
     Missing,
     /// Sets or removes objects.
-    Entries {
-        writes: Vec<(String, Option<Value>)>,
-        claims: Vec<String>,
-    },
+    Entries { writes: Vec<(String, Option<Value>)>, claims: Vec<String> },
     /// Moves a directory to a name that is free, or that it may replace if that directory is empty.
-    MoveDirectory {
-        source: FilePath,
-        target: FilePath,
-    },
+    MoveDirectory { source: FilePath, target: FilePath, keeps_parent: bool },
     DeleteDirectory {
         path: FilePath,
         recursive: bool,
+        /// The writes that remove a file which hides it.
+        file_removal: Vec<(String, Option<Value>)>,
     },
 }
 
@@ -120,7 +119,7 @@ impl FileOperation {
             | Self::MakeDirectory { path, .. }
             | Self::Edit { path, .. }
             | Self::Delete { path, .. } => vec![path.clone()],
-            Self::Rename { source, destination, mode } => {
+            Self::Rename { source, destination, mode, .. } => {
                 let inside =
                     destination.child(source.name()).ok().filter(|_| *mode == RenameMode::IntoDirectory);
                 [source.clone(), destination.clone()].into_iter().chain(inside).collect()
@@ -137,6 +136,15 @@ impl FileOperation {
         }
         keys.remove("");
         keys
+    }
+
+    /// Takes a file out of the `objects` that spare the search for directories, if one that it hides matters.
+    pub(crate) fn look_behind_file(&self, objects: &mut HashSet<String>) {
+        if let Self::Delete { path, recursive: true } = self
+            && objects.remove(path.as_str())
+        {
+            objects.insert(path.parent().prefix());
+        }
     }
 
     /// Adds its content to the fingerprint of a request.
@@ -159,7 +167,8 @@ impl FileOperation {
                     false,
                 )
             }
-            Self::Rename { source, destination, mode } => {
+            // Earlier releases ignore `implied_parents`, and may get the retry of a request.
+            Self::Rename { source, destination, mode, .. } => {
                 hasher.strings(&["rename", source.as_str(), destination.as_str()]).int64(*mode as i64)
             }
             Self::Delete { path, recursive } => {
@@ -177,6 +186,31 @@ impl Existing<'_> {
         }
         let directory = || self.directories.contains(path.as_str()).then_some(Kind::Directory);
         (self.object)(path.as_str()).map(Kind::File).or_else(directory)
+    }
+
+    /// Refuses a new file that would hide something or be hidden. Returns the directories that it adds.
+    pub(crate) fn room_for_file(
+        &self,
+        path: &FilePath,
+        overwrite: bool,
+        parents: bool,
+    ) -> Result<Vec<String>> {
+        let claims = self.missing_parents(path, parents)?;
+        match self.kind(path) {
+            Some(found) if found == Kind::Directory || !overwrite => Err(exists(path, &found)),
+            _ => Ok(claims),
+        }
+    }
+
+    /// Refuses a directory that a file would hide. Returns the directories that it adds, with itself as the last.
+    pub(crate) fn room_for_directory(&self, path: &FilePath) -> Result<Vec<String>> {
+        let mut claims = self.missing_parents(path, true)?;
+        match self.kind(path) {
+            Some(Kind::Directory) => return Ok(Vec::new()),
+            Some(file) => return Err(exists(path, &file)),
+            None => claims.push(path.to_string()),
+        }
+        Ok(claims)
     }
 
     /// Returns the directories around a path that do not exist yet.
@@ -203,28 +237,33 @@ impl FileChange {
     pub(crate) fn decide(&self, existing: &Existing<'_>) -> Result<Effect> {
         match &self.operation {
             FileOperation::Create { path, overwrite, parents } => {
-                let claims = existing.missing_parents(path, *parents)?;
-                match existing.kind(path) {
-                    Some(found) if found == Kind::Directory || !overwrite => Err(exists(path, &found)),
-                    _ => Ok(Effect::Entries { writes: Vec::new(), claims }),
-                }
+                let claims = existing.room_for_file(path, *overwrite, *parents)?;
+                Ok(Effect::Entries { writes: Vec::new(), claims })
             }
             FileOperation::MakeDirectory { path, attributes } => {
                 self.make_directory(existing, path, attributes)
             }
             FileOperation::Edit { path, edit, expects } => self.edit(existing, path, edit, expects.as_ref()),
-            FileOperation::Rename { source, destination, mode } => {
-                self.rename(existing, source, destination, *mode)
+            FileOperation::Rename { source, destination, mode, implied_parents } => {
+                self.rename(existing, source, destination, *mode, *implied_parents)
             }
-            FileOperation::Delete { path, recursive } => {
-                let Some(kind) = existing.kind(path) else { return Ok(Effect::Missing) };
-                self.allow(Action::DeleteObject, path, &kind)?;
-                Ok(match kind {
-                    Kind::File(_) => written(self.removal(existing, path)),
-                    Kind::Directory => Effect::DeleteDirectory { path: path.clone(), recursive: *recursive },
-                })
-            }
+            FileOperation::Delete { path, recursive } => self.delete(existing, path, *recursive),
         }
+    }
+
+    /// A recursive deletion frees the name, so it also takes a directory that the file hides.
+    fn delete(&self, existing: &Existing<'_>, path: &FilePath, recursive: bool) -> Result<Effect> {
+        let Some(kind) = existing.kind(path) else { return Ok(Effect::Missing) };
+        self.allow(Action::DeleteObject, path, &kind)?;
+        let mut file_removal = Vec::new();
+        if kind != Kind::Directory {
+            file_removal = self.removal(existing, path);
+            if !recursive || !existing.directories.contains(path.as_str()) {
+                return Ok(written(file_removal));
+            }
+            self.allow(Action::DeleteObject, path, &Kind::Directory)?;
+        }
+        Ok(Effect::DeleteDirectory { path: path.clone(), recursive, file_removal })
     }
 
     fn make_directory(
@@ -233,19 +272,15 @@ impl FileChange {
         path: &FilePath,
         attributes: &BTreeMap<String, String>,
     ) -> Result<Effect> {
-        let mut claims = existing.missing_parents(path, true)?;
-        match existing.kind(path) {
-            Some(Kind::Directory) => Ok(written(Vec::new())),
-            Some(file) => Err(exists(path, &file)),
-            None => {
-                let key = String::from(ObjectPath::new(path.prefix())?);
-                self.check(Action::WriteObject, &key, false)?;
-                check_metadata(&key, attributes)?;
-                claims.push(path.to_string());
-                let marker = Value::of(&Entry { metadata: attributes.clone(), ..self.marker.clone() });
-                Ok(Effect::Entries { writes: vec![(key, Some(marker))], claims })
-            }
+        let claims = existing.room_for_directory(path)?;
+        if claims.is_empty() {
+            return Ok(written(Vec::new()));
         }
+        let key = String::from(ObjectPath::new(path.prefix())?);
+        self.check(Action::WriteObject, &key, false)?;
+        check_metadata(&key, attributes)?;
+        let marker = Value::of(&Entry { metadata: attributes.clone(), ..self.marker.clone() });
+        Ok(Effect::Entries { writes: vec![(key, Some(marker))], claims })
     }
 
     fn edit(
@@ -287,8 +322,9 @@ impl FileChange {
         source: &FilePath,
         destination: &FilePath,
         mode: RenameMode,
+        implied_parents: bool,
     ) -> Result<Effect> {
-        existing.missing_parents(destination, true)?;
+        let claims = existing.missing_parents(destination, true)?;
         let kind = existing.kind(source).ok_or_else(|| not_found(source))?;
         let is_into = mode == RenameMode::IntoDirectory;
         let target = match existing.kind(destination) {
@@ -303,7 +339,7 @@ impl FileChange {
         self.allow(Action::DeleteObject, source, &kind)?;
         self.allow(Action::WriteObject, &target, &kind)?;
         match existing.kind(&target) {
-            None => drop(existing.missing_parents(&target, false)?),
+            None => drop(existing.missing_parents(&target, implied_parents)?),
             Some(_) if is_into && target == *source => return Ok(written(Vec::new())),
             Some(found) if !is_into && (found == Kind::Directory) != (kind == Kind::Directory) => {
                 let message =
@@ -317,10 +353,13 @@ impl FileChange {
             Some(_) => {}
         }
         let Kind::File(value) = kind else {
-            return Ok(Effect::MoveDirectory { source: source.clone(), target });
+            let keeps_parent = !implied_parents && target.parent() != source.parent();
+            return Ok(Effect::MoveDirectory { source: source.clone(), target, keeps_parent });
         };
         let put = (ObjectPath::new(target.as_str())?.into(), Some(value));
-        Ok(written([vec![put], self.removal(existing, source)].concat()))
+        let removal =
+            if implied_parents { vec![(source.to_string(), None)] } else { self.removal(existing, source) };
+        Ok(Effect::Entries { writes: [vec![put], removal].concat(), claims })
     }
 
     /// Returns the writes that remove a file. Its directory gets a marker even beside other entries, which may be removed at the same time.

@@ -3,11 +3,11 @@
 use braid_types::Error;
 use braid_wire::rpc::file_system_service;
 use braid_wire::{
-    CountFiles, CreateFile, DeletePath, FileCounts, FileStatus, GetFileStatus, ListDirectory, MakeDirectory,
-    Object, RenamePath, proto,
+    ApplyFiles, ApplyResult, CountFiles, CreateFile, DeletePath, Download, FileCounts, FileStatus,
+    GetFileStatus, Link, ListDirectory, MakeDirectory, Object, PrepareAppend, PresignFile, RenamePath, proto,
 };
 
-use crate::call::{Entries, answer};
+use crate::call::{Entries, answer, as_many, done};
 use crate::client::Client;
 
 impl Client {
@@ -52,6 +52,31 @@ impl Client {
     /// `object_not_found`, `destination_exists`, `into_itself`, `busy`; `precondition_failed` with its reason.
     pub async fn rename_path(&self, request: RenamePath) -> Result<(), Error> {
         self.mutate(proto::RenamePathRequest::from(request), file_system_service::RENAME_PATH).await.map(drop)
+    }
+
+    /// Like [`apply`](Self::apply), unless a written path would hide a directory or be below a file.
+    ///
+    /// # Errors
+    /// Also `destination_exists` and `invalid_path`.
+    pub async fn apply_files(&self, request: ApplyFiles) -> Result<Vec<ApplyResult>, Error> {
+        let asked = request.operations.len();
+        let results = done(
+            self.mutate(proto::ApplyFilesRequest::from(request), file_system_service::APPLY_FILES).await?,
+        )?;
+        as_many(asked, results).map_err(Error::that_may_have_happened)
+    }
+
+    /// Makes a new upload from a file and an upload that follows it. Its link requires the file's present generation.
+    pub async fn prepare_append(&self, request: PrepareAppend) -> Result<Link, Error> {
+        answer(
+            self.read_long(proto::PrepareAppendRequest::from(request), file_system_service::PREPARE_APPEND)
+                .await?,
+        )
+    }
+
+    /// Returns a URL of the object store for a file, or for an upload that is not staged yet.
+    pub async fn presign_file(&self, request: PresignFile) -> Result<Download, Error> {
+        answer(self.read(proto::PresignFileRequest::from(request), file_system_service::PRESIGN_FILE).await?)
     }
 
     /// Deletes a file or a directory. Returns whether it existed.

@@ -128,6 +128,7 @@ pub use braid_wire::{
     AddComment, Comment, DeleteComment, ListComments, ListPullRequestChecks, ListPullRequestCommits,
     PullRequestCheck, PullRequestChecks, PullRequestCommits,
 };
+pub use braid_wire::{ApplyFiles, AssembleMultipartUpload, PrepareAppend, PresignFile};
 pub use braid_wire::{
     BindGroup, GroupBinding, GroupBindings, ListGroupBindings, RebindUser, UnbindGroup, UnbindUser,
 };

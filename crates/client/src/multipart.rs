@@ -3,9 +3,9 @@
 use braid_types::{Error, RequestId};
 use braid_wire::rpc::multipart_service;
 use braid_wire::{
-    AbortMultipartUpload, CompleteMultipartUpload, CreateMultipartUpload, GetMultipartUpload,
-    ListMultipartUploads, ListParts, MultipartUpload, MultipartUploads, Object, PartTarget, PartUpload,
-    Parts, PresignParts, UploadAddress, proto,
+    AbortMultipartUpload, AssembleMultipartUpload, CompleteMultipartUpload, CreateMultipartUpload,
+    GetMultipartUpload, Link, ListMultipartUploads, ListParts, MultipartUpload, MultipartUploads, Object,
+    PartTarget, PartUpload, Parts, PresignParts, UploadAddress, proto,
 };
 
 use crate::call::as_many;
@@ -110,6 +110,12 @@ impl Client {
     ) -> Result<Object, Error> {
         let request = proto::CompleteMultipartUploadRequest::from(request);
         done(self.mutate_long_as(id, request, multipart_service::COMPLETE_MULTIPART_UPLOAD).await?)
+    }
+
+    /// Assembles the parts of an upload, and returns the link that stages it, for example in [`apply`](Self::apply).
+    pub async fn assemble_multipart_upload(&self, request: AssembleMultipartUpload) -> Result<Link, Error> {
+        let request = proto::AssembleMultipartUploadRequest::from(request);
+        answer(self.read_long(request, multipart_service::ASSEMBLE_MULTIPART_UPLOAD).await?)
     }
 
     /// Aborts an upload and removes its parts.

@@ -130,7 +130,9 @@ record! {
         destination: FilePath,
         /// What to do if that exists.
         mode: RenameMode,
-    } mutation, new(repository: RepositoryName, branch: BranchName, source: FilePath, destination: FilePath, mode: RenameMode) without
+        /// Whether the new parent may be missing, and the old one gets no marker.
+        implied_parents: bool,
+    } mutation, new(repository: RepositoryName, branch: BranchName, source: FilePath, destination: FilePath, mode: RenameMode) without implied_parents
 }
 
 record! {

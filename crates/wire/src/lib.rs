@@ -21,6 +21,7 @@ mod diff_batch;
 mod feed;
 mod field;
 mod file_system;
+mod file_uploads;
 mod fsck;
 mod gather_pages;
 mod gc;
@@ -119,6 +120,7 @@ pub use file_system::{
     CountFiles, CreateFile, DeletePath, FileCounts, FileStatus, GetFileStatus, ListDirectory, MakeDirectory,
     RenamePath,
 };
+pub use file_uploads::{ApplyFiles, AssembleMultipartUpload, PrepareAppend, PresignFile};
 pub use fsck::{FaultSubject, Fsck, FsckEvent, FsckFault};
 pub use gather_pages::gather_pages;
 pub use gc::{ExportGcRoots, GcExport, GetGcStatus, PauseGc, PlanGc, RestoredCommits, StartGc, UndoGc};

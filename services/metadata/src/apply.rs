@@ -34,6 +34,29 @@ impl Service {
         asked: wire::ApplyWithAttributes,
         by: &RequestContext,
     ) -> Result<Vec<ApplyResult>, Error> {
+        let (request, opened) = self.check_steps(asked, by).await?;
+        let applied = self.catalog.apply(&request, by).await?;
+        Ok(results(caller, request, &applied, &opened))
+    }
+
+    /// The same under the file system's rule for names.
+    pub(crate) async fn apply_all_files(
+        &self,
+        caller: &Caller,
+        wire::ApplyFiles { preconditions, operations, .. }: wire::ApplyFiles,
+        by: &RequestContext,
+    ) -> Result<Vec<ApplyResult>, Error> {
+        let (request, opened) =
+            self.check_steps(wire::Apply { preconditions, operations }.into(), by).await?;
+        let applied = self.catalog.apply_files(&request, by).await?;
+        Ok(results(caller, request, &applied, &opened))
+    }
+
+    async fn check_steps(
+        &self,
+        asked: wire::ApplyWithAttributes,
+        by: &RequestContext,
+    ) -> Result<(ApplyRequest, Repositories), Error> {
         check_count("operations", asked.steps.len(), limits::TRANSACTION_OPERATIONS)?;
         let opened = self.open_repositories(&asked.steps, by).await?;
         let mut known = Vec::with_capacity(asked.steps.len());
@@ -56,10 +79,7 @@ impl Service {
             .map(Ok)
             .chain(asked.conditions.into_iter().map(query_condition))
             .collect::<Result<_, _>>()?;
-        let request = ApplyRequest { preconditions, operations };
-        let applied = self.catalog.apply(&request, by).await?;
-        let results = request.operations.into_iter().zip(applied);
-        Ok(results.map(|(operation, applied)| result(caller, operation, &applied, &opened)).collect())
+        Ok((ApplyRequest { preconditions, operations }, opened))
     }
 
     /// Looks up each repository that objects are put in, once.
@@ -146,6 +166,20 @@ fn precondition(asked: wire::Precondition) -> Precondition {
     };
     let at = BranchAddress { repository: asked.repository, branch: asked.branch };
     Precondition { at, path: asked.path, condition }
+}
+
+fn results(
+    caller: &Caller,
+    request: ApplyRequest,
+    applied: &[Applied],
+    opened: &Repositories,
+) -> Vec<ApplyResult> {
+    request
+        .operations
+        .into_iter()
+        .zip(applied)
+        .map(|(done, applied)| result(caller, done, applied, opened))
+        .collect()
 }
 
 fn result(caller: &Caller, done: ApplyOperation, applied: &Applied, opened: &Repositories) -> ApplyResult {

@@ -135,6 +135,11 @@ impl Downloads {
         Self { reader, ..self }
     }
 
+    /// Makes URLs of the object store with this lifetime.
+    pub(crate) fn lasting(self, ttl: Duration) -> Self {
+        Self { ttl, cache: None, ..self }
+    }
+
     pub(crate) async fn download(&self, object: braid_catalog::Object) -> Result<Download, Error> {
         if let Some((principal, repository, reference)) = &self.reader {
             let needed = [Action::ReadObject.on(Resource::Object(

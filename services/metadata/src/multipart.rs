@@ -1,6 +1,8 @@
 //! Multipart uploads: created in the object store, recorded in the catalog, then assembled and staged, or
 //! aborted if never completed.
 
+use std::collections::BTreeMap;
+
 use braid_catalog::{
     CompletedUpload, Condition, FileUsage, ListUploads, RepositoryRecord, RequestContext, StagedOperation,
     UploadPlace, UploadRecord,
@@ -9,12 +11,13 @@ use braid_objects::{MAX_PAGE, ObjectError, PartMeta, PartPlace};
 use braid_policy::PathFilter;
 use braid_types::{BranchName, Code, Entry, Error, IdentityHasher, ObjectPath, Time, limits};
 use braid_wire::{
-    CompleteMultipartUpload, CompletedPart, CreateMultipartUpload, ListMultipartUploads, ListParts,
-    MultipartUpload, MultipartUploads, Object, Part, PartUpload, Parts, PresignParts, UploadAddress,
-    page_items,
+    AssembleMultipartUpload, CompleteMultipartUpload, CompletedPart, CreateMultipartUpload, Link,
+    ListMultipartUploads, ListParts, MultipartUpload, MultipartUploads, Object, Part, PartUpload, Parts,
+    PresignParts, UploadAddress, page_items,
 };
 use bytes::Bytes;
 
+use crate::intent::{Intent, Place};
 use crate::service::Service;
 use crate::storage::deletion::{abort_abandoned, abort_upload};
 use crate::storage::namespaces::{Location, upload_address_type};
@@ -200,20 +203,11 @@ impl Service {
         check_count("parts", asked.parts.len(), limits::UPLOAD_PARTS)?;
         let mut found = self.find(asked.upload.clone()).await?;
         self.catalog.repository_for_request(&asked.upload.repository, by).await?;
-        let expires = self.expiry(&found.record);
-        if expires < self.clock.now() {
-            return Err(found.over(&format!("expired at {expires}")));
-        }
         let (if_etag, if_generation) = (asked.if_etag.as_deref(), asked.if_generation);
         let condition = write_condition(&found.place.path, asked.if_absent, if_etag, if_generation)?;
-        let completed = match found.record.completed.clone() {
-            Some(completed) => completed,
-            None => self.put_together(&mut found, &asked, &condition).await?,
-        };
-        match completed.parts {
-            Some(parts) if parts == hash(&asked.parts) => {}
-            Some(_) => return Err(found.over("was completed with other parts")),
-            None => return self.completed_without_note(&found, &asked.upload).await,
+        let completed = self.completed(&mut found, &asked, &condition).await?;
+        if completed.parts.is_none() {
+            return self.completed_without_note(&found, &asked.upload).await;
         }
         let entry = found.entry(asked, &completed);
         let path = found.place.path.clone();
@@ -221,13 +215,76 @@ impl Service {
             path,
             entry,
             checksums,
-            expires: Some(expires),
+            expires: Some(self.expiry(&found.record)),
             restores: false,
             condition,
         };
         let operations = [operation.clone()];
         self.catalog.stage_in(&found.repository, &found.place.branch, &operations, by).await?;
         Ok(staged(operation, &found.repository.storage_namespace).expect("what was put is an object"))
+    }
+
+    /// Assembles the parts and returns their link. It expires with the upload, whose record keeps the data from GC until then.
+    pub(crate) async fn assemble_multipart(
+        &self,
+        AssembleMultipartUpload { upload, parts, .. }: AssembleMultipartUpload,
+    ) -> Result<Link, Error> {
+        check_count("parts", parts.len(), limits::UPLOAD_PARTS)?;
+        self.catalog.check_upload(&upload.repository, &upload.branch).await?;
+        let mut found = self.find(upload.clone()).await?;
+        let (if_absent, if_generation, metadata) = (false, None, BTreeMap::new());
+        let asked = CompleteMultipartUpload {
+            upload,
+            parts,
+            content_type: None,
+            metadata,
+            if_absent,
+            if_etag: None,
+            if_generation,
+        };
+        let CompletedUpload { etag: checksum, size, parts: Some(_), .. } =
+            self.completed(&mut found, &asked, &Condition::Always).await?
+        else {
+            return Err(found.over("was completed"));
+        };
+        let expires = self.expiry(&found.record).whole_seconds();
+        let UploadPlace { repository, branch, path, .. } = found.place;
+        let UploadRecord { address, content_type, metadata, .. } = found.record;
+        let place = Place { repository, branch, path: path.clone() };
+        let intent =
+            self.intents.sign(&Intent { place, address, content_type: String::new(), expires, upload: None });
+        Ok(Link {
+            path,
+            intent,
+            checksum,
+            size,
+            content_type,
+            metadata,
+            if_absent,
+            if_etag: None,
+            if_generation,
+        })
+    }
+
+    /// Returns the object that the parts make, and assembles them unless an earlier call has.
+    async fn completed(
+        &self,
+        found: &mut Found,
+        asked: &CompleteMultipartUpload,
+        condition: &Condition,
+    ) -> Result<CompletedUpload, Error> {
+        let expires = self.expiry(&found.record);
+        if expires < self.clock.now() {
+            return Err(found.over(&format!("expired at {expires}")));
+        }
+        let completed = match found.record.completed.clone() {
+            Some(completed) => completed,
+            None => self.put_together(found, asked, condition).await?,
+        };
+        if completed.parts.is_some_and(|parts| parts != hash(&asked.parts)) {
+            return Err(found.over("was completed with other parts"));
+        }
+        Ok(completed)
     }
 
     /// Answers for an upload of which it is not known whether it was staged. Nothing is written.

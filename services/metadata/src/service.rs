@@ -20,6 +20,7 @@ mod data;
 mod data_cache;
 mod feed;
 mod file_data;
+mod file_uploads;
 pub(crate) mod files;
 mod gc;
 mod grants;

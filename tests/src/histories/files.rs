@@ -45,7 +45,7 @@ pub(super) async fn carry_out(
         }
         FileAsk::Rename { from, to, into } => {
             let mode = if *into { RenameMode::IntoDirectory } else { RenameMode::NoReplace };
-            FileOperation::Rename { source: file(from), destination: file(to), mode }
+            FileOperation::Rename { source: file(from), destination: file(to), mode, implied_parents: false }
         }
         FileAsk::Delete { path, recursive } => {
             FileOperation::Delete { path: file(path), recursive: *recursive }

@@ -6,7 +6,7 @@ use braid_types::{BranchName, ObjectPath, RepositoryName, Result};
 use super::Catalog;
 use crate::hook_files::is_hook_path;
 use crate::operation::staging::apply::ApplyRequest;
-use crate::operation::staging::stage::{Applied, StagedChange, StagedOperation};
+use crate::operation::staging::stage::{Applied, Job, StagedChange, StagedOperation};
 use crate::record::RepositoryRecord;
 use crate::request_context::RequestContext;
 
@@ -76,7 +76,17 @@ impl Catalog {
     /// does not hold.
     #[boxed]
     pub async fn apply(&self, request: &ApplyRequest, by: &RequestContext) -> Result<Vec<Applied>> {
-        let applied = self.staging.run_job(request.job(by)?).await?;
+        self.run_apply(request, request.job(by)?).await
+    }
+
+    /// Like [`apply`](Self::apply), but refuses a result in which a written path hides a directory or is below a file.
+    #[boxed]
+    pub async fn apply_files(&self, request: &ApplyRequest, by: &RequestContext) -> Result<Vec<Applied>> {
+        self.run_apply(request, request.job(by)?.with_file_names()?).await
+    }
+
+    async fn run_apply(&self, request: &ApplyRequest, job: Job) -> Result<Vec<Applied>> {
+        let applied = self.staging.run_job(job).await?;
         if let Some(write) = request.operations.iter().find(|write| writes_hook_file(&write.operation)) {
             self.note_hook_files(&write.at.repository);
         }

@@ -6,7 +6,9 @@ use std::sync::atomic::Ordering;
 use braid_types::{Code, FilePath, Reason, RenameMode, Result};
 
 use super::lake::*;
-use crate::{FileChange, FileCounts, FileOperation, RequestContext};
+use crate::{
+    ApplyOperation, ApplyRequest, BranchAddress, FileChange, FileCounts, FileOperation, RequestContext,
+};
 
 fn file(text: &str) -> FilePath {
     FilePath::new(text).unwrap()
@@ -21,7 +23,12 @@ fn mkdir(path: &str) -> FileOperation {
 }
 
 fn rename(source: &str, destination: &str, mode: RenameMode) -> FileOperation {
-    FileOperation::Rename { source: file(source), destination: file(destination), mode }
+    FileOperation::Rename {
+        source: file(source),
+        destination: file(destination),
+        mode,
+        implied_parents: false,
+    }
 }
 
 fn remove(path: &str, recursive: bool) -> FileOperation {
@@ -43,6 +50,18 @@ impl Lake {
 
     async fn change(&self, operation: FileOperation) -> Result<bool> {
         self.change_by(operation, &self.by()).await
+    }
+
+    /// Applies puts, and deletions of the paths that begin with `-`, under the rule for names.
+    async fn apply_names(&self, paths: &str) -> Result<()> {
+        let operation = |path: &str| ApplyOperation {
+            at: BranchAddress { repository: repo(), branch: branch("main") },
+            repository_id: None,
+            operation: path.strip_prefix('-').map_or_else(|| put(path, "2"), delete),
+        };
+        let request =
+            ApplyRequest { preconditions: Vec::new(), operations: paths.split(' ').map(operation).collect() };
+        self.catalog.apply_files(&request, &self.by()).await.map(drop)
     }
 
     async fn paths(&self) -> String {
@@ -253,4 +272,83 @@ async fn directories_that_leave_a_parent_in_one_transaction_leave_its_marker() {
     assert_eq!(tokio::task::unconstrained(futures::future::join_all(each)).await, [true, true, false]);
     assert_eq!(lake.commits(), 1);
     assert_eq!(lake.paths().await, "p/ q/1");
+}
+
+#[tokio::test]
+async fn a_recursive_deletion_of_a_file_takes_the_directory_that_it_hides() {
+    for lake in [Lake::new().await, Lake::with_layers().await] {
+        lake.stage("main", &["p/a", "p/a/1", "p/a/2", "q", "q/1"].map(|path| put(path, "1"))).await.unwrap();
+        lake.change(remove("p/a", true)).await.unwrap();
+        lake.change(remove("q", false)).await.unwrap();
+        assert_eq!(lake.paths().await, "p/ q/1");
+    }
+}
+
+#[tokio::test]
+async fn a_rename_with_implied_parents_needs_none_and_leaves_none() {
+    let lake = Lake::new().await;
+    lake.stage("main", &["p/d/1", "q/f"].map(|path| put(path, "1"))).await.unwrap();
+    let rename = |from, to| {
+        let (source, destination) = (file(from), file(to));
+        lake.change(FileOperation::Rename {
+            source,
+            destination,
+            mode: RenameMode::NoReplace,
+            implied_parents: true,
+        })
+    };
+    assert_eq!(rename("p/d", "q/f/d").await.unwrap_err().reason(), Some(Reason::ParentNotDirectory));
+    rename("p/d", "x/d").await.unwrap();
+    rename("q/f", "y/f").await.unwrap();
+    assert_eq!(lake.paths().await, "x/d/1 y/f");
+}
+
+#[tokio::test]
+async fn the_result_of_a_transaction_follows_the_rule_for_names() {
+    const BEFORE: &str = "f p/d/1 p/d/2";
+    for (changes, expected) in [
+        ("f n/ n/x p/d/", "f n/ n/x p/d/ p/d/1 p/d/2"),
+        ("p/d -p/d/1 -p/d/2", "f p/d"),
+        ("-f f/x", "f/x p/d/1 p/d/2"),
+        ("p -p", BEFORE),
+        ("x p", "destination_exists"),
+        ("-p/d/1 p/d", "destination_exists"),
+        ("f/", "destination_exists"),
+        ("f/x/y", "parent_not_directory"),
+        ("n/x n", "parent_not_directory"),
+        ("t//p", "invalid_path"),
+    ] {
+        for is_committed in [false, true] {
+            let lake = Lake::new().await;
+            lake.apply_names(BEFORE).await.unwrap();
+            if is_committed {
+                lake.commit("main").await;
+            }
+            let found = match lake.apply_names(changes).await {
+                Ok(()) => lake.paths().await,
+                Err(error) => {
+                    assert_eq!(lake.paths().await, BEFORE);
+                    error.reason().map_or(error.code().name(), Reason::name).to_owned()
+                }
+            };
+            assert_eq!(found, expected, "{changes}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn of_two_transactions_that_make_a_file_and_a_directory_of_one_name_one_fails() {
+    for (one, other) in [("a", "a/b/c"), ("a", "a/"), ("-d/1 d", "d/2")] {
+        for (first, second) in [(one, other), (other, one)] {
+            let lake = Lake::new().await;
+            lake.apply_names("d/1").await.unwrap();
+            let rival = lake.restarted();
+            lake.world.interrupt(move || async move { rival.apply_names(first).await.unwrap() });
+            let refused = lake.apply_names(second).await.unwrap_err();
+            assert!(
+                matches!(refused.code(), Code::DestinationExists | Code::PreconditionFailed),
+                "{refused}"
+            );
+        }
+    }
 }

@@ -8,6 +8,7 @@ use crate::proto::FILE_DESCRIPTOR_SET;
 const MUTATIONS: &[&str] = &[
     "AddComment",
     "Apply",
+    "ApplyFiles",
     "ApplyWithAttributes",
     "ApprovePullRequest",
     "CancelImport",

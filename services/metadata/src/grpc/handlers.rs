@@ -118,6 +118,7 @@ fn multipart_service() -> Vec<Method> {
         }),
         unary(LIST_PARTS, parse, Service::list_parts, message),
         unary(COMPLETE_MULTIPART_UPLOAD, write, Service::complete_multipart_upload, message),
+        unary(ASSEMBLE_MULTIPART_UPLOAD, parse, Service::assemble_multipart_upload, message),
         unary(ABORT_MULTIPART_UPLOAD, parse, Service::abort_multipart_upload, empty),
     ]
 }
@@ -177,6 +178,9 @@ fn file_system_service() -> Vec<Method> {
         unary(COUNT_FILES, parse, Service::count_files, message),
         unary(CREATE_FILE, write, Service::create_file, message),
         unary(MAKE_DIRECTORY, write, Service::make_directory, empty),
+        unary(APPLY_FILES, write, Service::apply_files, fitted),
+        unary(PREPARE_APPEND, parse, Service::prepare_append, message),
+        unary(PRESIGN_FILE, parse, Service::presign_file, message),
         unary(RENAME_PATH, write, Service::rename_path, empty),
         unary(DELETE_PATH, write, Service::delete_path, |_, existed| {
             Ok(Response::new(proto::DeletePathResponse { existed }))

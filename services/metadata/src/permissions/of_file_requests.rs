@@ -26,6 +26,11 @@ fixed! {
         DeleteObject: Within(repository, branch, source),
         WriteObject: Within(repository, branch, destination)
     ];
+    wire::PresignFile => [ReadObject: Object(repository, reference, path)];
+    wire::PrepareAppend => [
+        ReadObject: Object(repository, branch, link.path),
+        WriteObject: Object(repository, branch, link.path)
+    ];
     FileAddress => [WriteObject: Within(repository, branch, path)];
     EditFile => [WriteObject: Within(at.repository, at.branch, at.path)];
     WriteFile => [WriteObject: Object(at.repository, at.branch, at.path)];

@@ -218,6 +218,7 @@ forwarded! {
     wire::PresignParts => upload;
     wire::ListParts => upload;
     wire::CompleteMultipartUpload => upload;
+    wire::AssembleMultipartUpload => upload;
     wire::AbortMultipartUpload => upload;
     local::UploadedPart => upload;
     local::UploadedParts => upload;
@@ -454,6 +455,12 @@ impl Permissions for wire::ApplyOperation {
 }
 
 impl Permissions for wire::Apply {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        [all(&self.operations), all(&self.preconditions)].concat()
+    }
+}
+
+impl Permissions for wire::ApplyFiles {
     fn permissions(&self) -> Vec<Permission<'_>> {
         [all(&self.operations), all(&self.preconditions)].concat()
     }

@@ -238,7 +238,7 @@ impl Service {
             .await
     }
 
-    async fn begin_file(
+    pub(super) async fn begin_file(
         &self,
         caller: &Caller,
         at: &FileAddress,

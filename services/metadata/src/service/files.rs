@@ -22,7 +22,7 @@ use crate::permissions::{authorize, to_move_hooks, withhold};
 use crate::stream::{Batches, items_of};
 use crate::uploads::{Route, mismatch, staged};
 
-/// The content type of S3A's markers. With another, both would conflict in a merge.
+/// The content type of S3A's markers.
 const MARKER_TYPE: &str = "application/x-directory";
 
 /// A path on a branch.
@@ -188,11 +188,14 @@ impl Service {
     /// Renames a file or a directory.
     pub fn rename_path<'a>(&'a self, caller: &'a Caller, request: wire::RenamePath) -> Reply<'a, ()> {
         let call = call!("grpc.file_system.rename_path", request.repository);
-        let handle = move |wire::RenamePath { repository, branch, source, destination, mode, .. },
-                           by: RequestContext| async move {
-            let operation = FileOperation::Rename { source, destination, mode };
-            self.change_files(caller, &repository, &branch, operation, &by).await.map(drop)
-        };
+        let handle =
+            move |wire::RenamePath {
+                      repository, branch, source, destination, mode, implied_parents, ..
+                  },
+                  by: RequestContext| async move {
+                let operation = FileOperation::Rename { source, destination, mode, implied_parents };
+                self.change_files(caller, &repository, &branch, operation, &by).await.map(drop)
+            };
         self.write(caller, call, request, handle)
     }
 

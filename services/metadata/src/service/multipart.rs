@@ -82,6 +82,16 @@ impl Service {
         self.complete_multipart_upload_with_checksums(caller, WithChecksums(request, Bytes::new()))
     }
 
+    /// Assembles the parts, and returns the link that stages the object.
+    pub fn assemble_multipart_upload<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::AssembleMultipartUpload,
+    ) -> Reply<'a, wire::Link> {
+        let call = call!("grpc.multipart.assemble_multipart_upload", request.upload.repository).long();
+        self.read(caller, call, request, move |request| self.assemble_multipart(request))
+    }
+
     /// Aborts a multipart upload.
     pub fn abort_multipart_upload<'a>(
         &'a self,

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use braid_client::{
     CountFiles, CreateFile, DeletePath, FileCounts, GetFileStatus, Link, ListDirectory, MakeDirectory,
-    RenamePath,
+    PrepareAppend, PresignFile, RenamePath,
 };
 use braid_objects::{Counted, SingleStore};
 use braid_types::{Code, FilePath, Reason, RenameMode};
@@ -69,6 +69,36 @@ async fn a_directory_is_listed_up_to_a_limit_and_with_the_objects_of_its_files()
             client.list_directory(request).map_ok(|entry| entry.object).try_collect().await.unwrap();
         assert_eq!(listed, [None, with_objects.then(|| object.clone())]);
     }
+}
+
+#[tokio::test]
+async fn an_unstaged_upload_is_read_only_under_its_own_path() {
+    let (node, client) = Node::with_lake().await;
+    let link = node.uploaded(&client, &main_branch(), "secret", "data").await;
+    let presign = |at, seconds| {
+        let mut request = PresignFile::new(lake(), reference("main"), path(at));
+        (request.upload, request.lifetime_seconds) = (Some(link.clone()), Some(seconds));
+        client.presign_file(request)
+    };
+    assert_eq!(presign("secret", 900).await.unwrap().object.entry.size, 4);
+    assert_eq!(code(presign("secret", 901).await), Code::LimitExceeded);
+    assert_eq!(code(presign("public", 900).await), Code::InvalidIntent);
+}
+
+#[tokio::test]
+async fn a_prepared_append_replaces_only_the_version_that_it_extends() {
+    let (node, client) = Node::with_lake().await;
+    node.write(&client, &main_branch(), "log", "old").await;
+    let tail = node.uploaded(&client, &main_branch(), "log", "er").await;
+    let prepare = |link: Link| client.prepare_append(PrepareAppend::new(lake(), main_branch(), link));
+    assert_eq!(
+        code(prepare(Link { if_generation: Some(1), ..tail.clone() }).await),
+        Code::PreconditionFailed
+    );
+    let (first, second) = (prepare(tail.clone()).await.unwrap(), prepare(tail).await.unwrap());
+    let stage = |link| client.create_file(CreateFile::new(lake(), main_branch(), link, true));
+    assert_eq!(stage(first).await.unwrap().entry.size, 5);
+    assert_eq!(code(stage(second).await), Code::PreconditionFailed);
 }
 
 #[tokio::test]

@@ -2,8 +2,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use braid_client::{
-    Client, CompleteMultipartUpload, CompletedPart, CreateMultipartUpload, ListMultipartUploads, ListParts,
-    MultipartUpload, PartTarget, SetBranchProtection, UploadAddress,
+    AssembleMultipartUpload, Client, CompleteMultipartUpload, CompletedPart, CreateFile,
+    CreateMultipartUpload, ListMultipartUploads, ListParts, MultipartUpload, PartTarget, SetBranchProtection,
+    UploadAddress,
 };
 use braid_objects::{ObjectStore, PartPlace, Transfers};
 use braid_types::{Code, RequestId, Time};
@@ -264,4 +265,19 @@ async fn what_nobody_completes_is_given_up_after_a_week() {
     node.installation.clock.advance(Duration::from_secs(7 * 24 * 3600));
     assert_eq!(service.end_old_multiparts().await.unwrap(), 1);
     assert_eq!(kept(&node).await, (0, 1), "the object stays");
+}
+
+#[tokio::test]
+async fn an_assembled_upload_is_staged_by_its_link_and_only_once() {
+    let (node, client) = Node::with_lake().await;
+    let (upload, address) = begin(&client, "big").await;
+    let parts = vec![put_part(&node, &upload, 1, "data").await];
+    let assemble =
+        || client.assemble_multipart_upload(AssembleMultipartUpload::new(address.clone(), parts.clone()));
+    let link = assemble().await.unwrap();
+    assert_eq!((assemble().await.unwrap(), paths(&client, "main").await), (link.clone(), Vec::new()));
+    let staged = client.create_file(CreateFile::new(lake(), main_branch(), link, true)).await.unwrap().entry;
+    assert_eq!((staged.size, &*staged.content_type, &*staged.metadata["color"]), (4, "text/plain", "red"));
+    node.write(&client, &main_branch(), "big", "later").await;
+    assert_eq!(code(client.complete_multipart_upload(complete(address, parts)).await), Code::UploadNotFound);
 }

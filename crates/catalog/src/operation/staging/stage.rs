@@ -2,6 +2,7 @@
 
 mod condition;
 mod decide;
+mod file_names;
 mod files;
 mod group;
 mod job;

@@ -30,8 +30,8 @@ pub(crate) enum Decision {
     Rewrite(Vec<(Bytes, Option<Value>)>),
     /// Pushes this layer.
     Push(Layer),
-    /// Sets these paths and pushes these layers, which cover none of them.
-    Stack(Vec<(Bytes, Value)>, Vec<Layer>),
+    /// Sets or removes these paths and pushes these layers, which cover none of them.
+    Stack(Vec<(Bytes, Option<Value>)>, Vec<Layer>),
 }
 
 /// A change of a branch's structure.

@@ -179,9 +179,7 @@ fn effects(decision: Decision) -> (Entries, Vec<Layer>) {
         Decision::Nothing => (Vec::new(), Vec::new()),
         Decision::Rewrite(entries) => (entries, Vec::new()),
         Decision::Push(layer) => (Vec::new(), vec![layer]),
-        Decision::Stack(puts, layers) => {
-            (puts.into_iter().map(|(path, value)| (path, Some(value))).collect(), layers)
-        }
+        Decision::Stack(entries, layers) => (entries, layers),
     }
 }
 

@@ -46,12 +46,17 @@ impl ChangeFiles {
         {
             return Ok(decision);
         }
-        let marker = Value::of(&self.change.marker);
-        Ok(match decision {
-            Decision::Rewrite(entries) => Decision::Rewrite([entries, vec![(prefix, Some(marker))]].concat()),
-            Decision::Push(layer) => Decision::Stack(vec![(prefix, marker)], vec![layer]),
-            other => other,
-        })
+        Ok(with_writes(decision, vec![(gone.parent().prefix(), Some(Value::of(&self.change.marker)))]))
+    }
+}
+
+fn with_writes(decision: Decision, writes: Vec<(String, Option<Value>)>) -> Decision {
+    let writes: Vec<_> = writes.into_iter().map(|(path, value)| (Bytes::from(path), value)).collect();
+    match decision {
+        Decision::Nothing => Decision::Rewrite(writes),
+        Decision::Rewrite(entries) => Decision::Rewrite([entries, writes].concat()),
+        Decision::Push(layer) => Decision::Stack(writes, vec![layer]),
+        Decision::Stack(entries, layers) => Decision::Stack([entries, writes].concat(), layers),
     }
 }
 
@@ -71,10 +76,8 @@ impl StructuralChange for ChangeFiles {
         }
         match scene.effect_of(&self.change).await? {
             Effect::Missing => Ok(Decision::Nothing),
-            Effect::Entries { writes, .. } => {
-                Ok(Decision::Rewrite(writes.into_iter().map(|(path, value)| (path.into(), value)).collect()))
-            }
-            Effect::MoveDirectory { source, target } => {
+            Effect::Entries { writes, .. } => Ok(with_writes(Decision::Nothing, writes)),
+            Effect::MoveDirectory { source, target, keeps_parent } => {
                 scene.require_empty(&target).await?;
                 let (from, to) = (PathPrefix::new(source.prefix())?, PathPrefix::new(target.prefix())?);
                 let what = MoveDirectory {
@@ -84,16 +87,19 @@ impl StructuralChange for ChangeFiles {
                     overwrite: true,
                 };
                 let decision = what.decide(scene).await?;
-                if target.parent() == source.parent() {
+                if !keeps_parent {
                     return Ok(decision);
                 }
                 self.keeping_parent(scene, &source, decision).await
             }
-            Effect::DeleteDirectory { path, recursive } => {
+            Effect::DeleteDirectory { path, recursive, file_removal } => {
                 if !recursive {
                     scene.require_empty(&path).await?;
                 }
                 let decision = Erase(PathPrefix::new(path.prefix())?).decide(scene).await?;
+                if !file_removal.is_empty() {
+                    return Ok(with_writes(decision, file_removal));
+                }
                 self.keeping_parent(scene, &path, decision).await
             }
         }
@@ -111,7 +117,8 @@ impl BranchSnapshot<'_> {
         let found = try_join_all(lookups).await?;
         let objects: HashMap<_, _> =
             keys.into_iter().zip(found).filter_map(|(key, found)| Some((key, found?.value))).collect();
-        let paths: HashSet<_> = objects.keys().cloned().collect();
+        let mut paths: HashSet<_> = objects.keys().cloned().collect();
+        change.operation.look_behind_file(&mut paths);
         let directories = self.view.directories(&self.snapshot, &change.operation.names(), &paths).await?;
         change.decide(&Existing { object: &|path| objects.get(path).cloned(), directories: &directories })
     }

@@ -190,9 +190,10 @@ impl Gathered {
 #[boxed]
 impl StructuralChange for Uncommitted<'_> {
     async fn decide(&self, _: &BranchSnapshot<'_>) -> Result<Decision> {
-        let (beside, layers) = (self.gathered.beside.clone(), self.gathered.layers());
+        let beside = self.gathered.beside.iter().cloned().map(|(path, value)| (path, Some(value))).collect();
+        let layers = self.gathered.layers();
         Ok(match layers.is_empty() {
-            true => Decision::Rewrite(beside.into_iter().map(|(path, value)| (path, Some(value))).collect()),
+            true => Decision::Rewrite(beside),
             false => Decision::Stack(beside, layers),
         })
     }

@@ -26,8 +26,9 @@ pub(super) async fn read_directories(
 ) -> Result<(Staging, HashSet<String>)> {
     let operations = || jobs.iter().filter_map(|job| job.file.as_ref()).map(|file| &file.operation);
     let names: Vec<_> = operations().flat_map(FileOperation::names).collect();
-    let objects =
+    let mut objects =
         operations().flat_map(FileOperation::keys).filter(|key| states.current(key).is_some()).collect();
+    operations().for_each(|operation| operation.look_behind_file(&mut objects));
     let view =
         View::staged(&staging.branches[0].record, context.ranges(&staging.branches[0].repository).await?);
     let state = Arc::new(TransactionState(staging.txn));

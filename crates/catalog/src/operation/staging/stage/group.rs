@@ -29,10 +29,10 @@ impl GroupCommits {
         Self { context, queues: GroupQueues::new() }
     }
 
-    /// Runs a job: in a group if it is on a single branch, alone if it is on several.
+    /// Runs a job: in a group if it is on a single branch, alone if it is on several or has [names](super::file_names) to check.
     pub(crate) async fn run_job(&self, mut job: Job) -> JobResult {
         self.context.place_sources(&mut job).await?;
-        if job.branches.len() > 1 {
+        if job.branches.len() > 1 || !job.file_names.is_empty() {
             return self.context.run_jobs(&job.branches, &[&job]).await.remove(0);
         }
         let at = job.branches[0].clone();

@@ -6,6 +6,7 @@ use braid_tree::Value;
 use braid_types::{Code, Error, IdentityHasher, ObjectPath, RepositoryId, Result, check_metadata, limits};
 use bytes::Bytes;
 
+use super::file_names::FileNames;
 use super::sources::Source;
 use super::{Applied, Condition, StagedOperation};
 use crate::branch_address::BranchAddress;
@@ -39,6 +40,8 @@ pub(crate) struct Job {
     pub(crate) operations: Vec<OnBranch<StagedOperation>>,
     /// The change of files that decides whether the operations may be applied, and has effects of its own.
     pub(crate) file: Option<FileChange>,
+    /// What must follow the rule for names, by the index of its branch.
+    pub(super) file_names: BTreeMap<usize, FileNames>,
     /// Source locations of the copies that name a ref, by operation index.
     pub(super) sources: BTreeMap<usize, Source>,
     by: RequestContext,
@@ -84,6 +87,7 @@ impl Job {
             preconditions: Vec::new(),
             operations: link.into_iter().map(|what| OnBranch { on: 0, what }).collect(),
             file: Some(file),
+            file_names: BTreeMap::new(),
             sources: BTreeMap::new(),
             by: by.clone(),
             fingerprint,
@@ -115,6 +119,7 @@ impl Job {
             preconditions: Vec::new(),
             operations,
             file: None,
+            file_names: BTreeMap::new(),
             sources: BTreeMap::new(),
             by: by.clone(),
             fingerprint: hasher.finish(),
@@ -147,7 +152,17 @@ impl Job {
             .fold(hasher, |hasher, placed| operation_identity(on(hasher, placed.on), &placed.what));
         let fingerprint = hasher.finish();
         let (sources, by) = (BTreeMap::new(), by.clone());
-        Ok(Self { branches, pins, preconditions, operations, file: None, sources, by, fingerprint })
+        Ok(Self {
+            branches,
+            pins,
+            preconditions,
+            operations,
+            file: None,
+            file_names: BTreeMap::new(),
+            sources,
+            by,
+            fingerprint,
+        })
     }
 
     pub(crate) fn request(&self) -> Request<'_> {

@@ -104,6 +104,9 @@ pub(super) fn asked(branches: usize, jobs: &[&Job]) -> Vec<ReadSet> {
         for key in job.file.iter().flat_map(|file| file.operation.keys()) {
             asked[0].path(key.as_bytes(), true);
         }
+        for (on, names) in &job.file_names {
+            names.keys().for_each(|key| asked[*on].path(key.as_bytes(), true));
+        }
         for placed in &job.preconditions {
             asked[placed.on].path(placed.what.path.as_bytes(), true);
         }

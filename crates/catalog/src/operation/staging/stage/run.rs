@@ -7,6 +7,7 @@ use bytes::Bytes;
 
 use super::Applied;
 use super::decide::decide;
+use super::file_names::{KeptDirectories, read_kept_directories};
 use super::files::{add_effect, decide_file, read_directories};
 use super::job::Job;
 use super::path_states::{PathStates, asked, read_path_states};
@@ -35,6 +36,7 @@ struct Running<'a> {
     rows: HashMap<Bytes, Bytes>,
     /// The directories that changes of files ask for, if there are any such changes.
     directories: Option<HashSet<String>>,
+    kept: KeptDirectories,
     writes: bool,
 }
 
@@ -105,7 +107,14 @@ impl Context {
         } else {
             (staging, None)
         };
-        let mut running = Running { context: self, staging, path_states, rows, directories, writes: false };
+        let (staging, kept) = match jobs {
+            [job] if !job.file_names.is_empty() => {
+                Box::pin(read_kept_directories(self, staging, &path_states, job)).await?
+            }
+            _ => (staging, KeptDirectories::new()),
+        };
+        let mut running =
+            Running { context: self, staging, path_states, rows, directories, kept, writes: false };
         let ended: Vec<JobResult> =
             jobs.iter().zip(&committed).map(|(job, committed)| running.job(job, committed)).collect();
         if !running.writes {
@@ -140,6 +149,12 @@ impl Running<'_> {
                 if decision.steps.is_empty() {
                     return Ok(decision.applied);
                 }
+            }
+        }
+        for (&on, names) in &job.file_names {
+            names.check(on, &mut decision, &self.path_states[on], &self.kept[&on])?;
+            if names.replaces_directory() {
+                self.staging.exclude_writers(on);
             }
         }
         for step in &decision.steps {

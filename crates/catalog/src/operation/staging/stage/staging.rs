@@ -172,6 +172,15 @@ impl Staging {
         }
     }
 
+    /// Makes the transaction conflict with every concurrent writer of a branch.
+    pub(super) fn exclude_writers(&mut self, branch: usize) {
+        let StagingBranch { record, lane, .. } = &self.branches[branch];
+        let fence = record.open.fence();
+        for other in (0..fence.lanes()).filter(|other| *other != lane.lane()) {
+            self.txn.lock(fence.key(other));
+        }
+    }
+
     /// Passes the fence of every branch in token order, writes the change log and commits. May lose a race.
     pub(crate) async fn finish(mut self, context: &Context, subject: &str) -> Result<Attempt<()>> {
         let shared = self.written_shared_paths();

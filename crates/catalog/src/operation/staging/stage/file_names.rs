@@ -1,0 +1,186 @@
+//! Transactions of objects under the [rule for names](crate::file_rules): nothing that they write hides a directory or is hidden.
+//!
+//! The rule holds for their result, so one transaction can replace a directory with a file. Such a job is not grouped with others.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::sync::Arc;
+
+use braid_kv::Snapshot;
+use braid_tree::{Cursor, Wanted, prefix_end};
+use braid_types::{FilePath, Result};
+use bytes::Bytes;
+use futures::{StreamExt, TryStreamExt, stream};
+
+use super::StagedOperation;
+use super::decide::Decision;
+use super::job::Job;
+use super::path_states::PathStates;
+use super::staging::Staging;
+use crate::context::Context;
+use crate::file_rules::Existing;
+use crate::view::View;
+use crate::write::TransactionState;
+
+/// Number of directories that are looked for concurrently.
+const AT_ONCE: usize = 32;
+
+/// What a job leaves on one branch.
+#[derive(Debug, Default)]
+pub(crate) struct FileNames {
+    /// The files and markers that it writes, each with its name.
+    written: BTreeMap<String, FilePath>,
+    deleted: BTreeSet<String>,
+}
+
+/// For each branch, the directories that keep an entry, among those that the job asks for.
+pub(super) type KeptDirectories = BTreeMap<usize, HashSet<String>>;
+
+impl Job {
+    /// Holds the job to the rule. A path that no file can have is refused, except as a copy of another such path.
+    pub(crate) fn with_file_names(mut self) -> Result<Self> {
+        for placed in &self.operations {
+            let names = self.file_names.entry(placed.on).or_default();
+            match &placed.what {
+                StagedOperation::Delete { path, .. } => names.delete(path.as_str()),
+                StagedOperation::Put { path, .. }
+                | StagedOperation::Link { path, .. }
+                | StagedOperation::Edit { path, .. } => names.write(path.as_str(), "")?,
+                StagedOperation::Copy { source, path, .. }
+                | StagedOperation::CopyData { source, path, .. } => {
+                    names.write(path.as_str(), source.path.as_str())?;
+                }
+                StagedOperation::Move { source, destination, .. } => {
+                    names.write(destination.as_str(), source.as_str())?;
+                    names.delete(source.as_str());
+                }
+            }
+        }
+        self.file_names.retain(|_, names| !names.written.is_empty());
+        Ok(self)
+    }
+}
+
+impl FileNames {
+    fn write(&mut self, path: &str, source: &str) -> Result<()> {
+        self.deleted.remove(path);
+        if FilePath::new(source).is_ok() || FilePath::new(path).is_ok() {
+            self.written.insert(path.to_owned(), FilePath::new(path)?);
+        }
+        Ok(())
+    }
+
+    fn delete(&mut self, path: &str) {
+        self.written.remove(path);
+        self.deleted.insert(path.to_owned());
+    }
+
+    fn ancestors(&self) -> BTreeSet<&str> {
+        self.written.values().flat_map(FilePath::ancestors).collect()
+    }
+
+    /// Returns the paths whose objects decide.
+    pub(super) fn keys(&self) -> impl Iterator<Item = &str> {
+        self.ancestors().into_iter().chain(self.written.values().map(FilePath::as_str))
+    }
+
+    fn deletes_under(&self, prefix: &str) -> bool {
+        self.deleted.range(prefix.to_owned()..).next().is_some_and(|path| path.starts_with(prefix))
+    }
+
+    /// Returns whether a file takes the place of a directory. Other writers rely on a directory without claiming it.
+    pub(super) fn replaces_directory(&self) -> bool {
+        self.written.iter().any(|(path, name)| !path.ends_with('/') && self.deletes_under(&name.prefix()))
+    }
+
+    /// Returns the written names that can be directories, given the ancestors that are.
+    fn undecided(&self, kept: &HashSet<String>, states: &PathStates) -> BTreeSet<&str> {
+        let has_parent =
+            |name: &&FilePath| name.ancestors().last().is_none_or(|parent| kept.contains(parent));
+        self.written
+            .values()
+            .filter(has_parent)
+            .map(FilePath::as_str)
+            .filter(|name| states.current(name).is_none())
+            .collect()
+    }
+
+    async fn kept(
+        &self,
+        view: &View,
+        snapshot: &Arc<dyn Snapshot>,
+        names: BTreeSet<&str>,
+    ) -> Result<HashSet<String>> {
+        let mut looks = Vec::with_capacity(names.len());
+        for name in names {
+            looks.push(async move {
+                let prefix = format!("{name}/");
+                let mut cursor = view.cursor_under(snapshot, prefix.as_bytes());
+                self.keeps_any(&mut *cursor, &prefix).await.map(|is_kept| is_kept.then(|| name.to_owned()))
+            });
+        }
+        let found: Vec<_> = stream::iter(looks).buffered(AT_ONCE).try_collect().await?;
+        Ok(found.into_iter().flatten().collect())
+    }
+
+    async fn keeps_any(&self, cursor: &mut dyn Cursor, prefix: &str) -> Result<bool> {
+        let most = (!self.deletes_under(prefix)).then_some(1);
+        cursor.expect(Wanted { most, ..Wanted::one_before(prefix_end(prefix.as_bytes())) });
+        cursor.seek(prefix.as_bytes()).await?;
+        while let Some(record) = cursor.next().await?
+            && record.key.starts_with(prefix.as_bytes())
+        {
+            if !self.deleted.contains(&*String::from_utf8_lossy(&record.key)) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Refuses a decision whose result on the branch `on` breaks the rule, or else adds the claims of its new directories.
+    pub(super) fn check(
+        &self,
+        on: usize,
+        decision: &mut Decision,
+        states: &PathStates,
+        directories: &HashSet<String>,
+    ) -> Result<()> {
+        let steps = decision.steps.iter().filter(|step| step.on == on);
+        let after: HashMap<_, _> = steps.map(|step| (&step.path[..], &step.new)).collect();
+        let mut claims = BTreeSet::new();
+        for (path, name) in &self.written {
+            let object = |key: &str| match after.get(key.as_bytes()) {
+                Some(state) if key != path => states.value(key.as_bytes(), state).cloned(),
+                _ => states.current(key).cloned(),
+            };
+            let existing = Existing { object: &object, directories };
+            claims.extend(match path.ends_with('/') {
+                true => existing.room_for_directory(name)?,
+                false => existing.room_for_file(name, true, true)?,
+            });
+        }
+        decision.relied.extend(claims.into_iter().map(|name| (on, Bytes::from(name))));
+        Ok(())
+    }
+}
+
+/// Looks for the directories around the paths that a job writes, and for those of their own names.
+pub(super) async fn read_kept_directories(
+    context: &Context,
+    mut staging: Staging,
+    states: &[PathStates],
+    job: &Job,
+) -> Result<(Staging, KeptDirectories)> {
+    let state = Arc::new(TransactionState(staging.txn));
+    let mut all = KeptDirectories::new();
+    for (&on, names) in &job.file_names {
+        let snapshot: Arc<dyn Snapshot> = state.clone();
+        let branch = &staging.branches[on];
+        let view = View::staged(&branch.record, context.ranges(&branch.repository).await?);
+        let mut kept = names.kept(&view, &snapshot, names.ancestors()).await?;
+        let undecided = names.undecided(&kept, &states[on]);
+        kept.extend(names.kept(&view, &snapshot, undecided).await?);
+        all.insert(on, kept);
+    }
+    staging.txn = Arc::into_inner(state).expect("the cursors are dropped").0;
+    Ok((staging, all))
+}
