@@ -2,6 +2,7 @@
 
 mod attributes;
 mod blocks;
+mod checksum;
 mod error;
 mod list;
 mod location;
@@ -27,6 +28,7 @@ use http::header::LOCATION;
 use http::{Method, StatusCode};
 use serde_json::json;
 
+use self::checksum::Checksums;
 use self::error::Exception;
 pub(crate) use self::error::render_error;
 use self::location::Location;
@@ -38,6 +40,9 @@ use crate::origin::Origin;
 pub(crate) const PROTOCOL: Protocol = Protocol { prefixes: &[ROOT], router };
 
 const ROOT: &str = "/webhdfs/v1";
+
+/// A header that Hadoop's own client sends with every request.
+const HADOOP_HEADER: &str = "x-hadoop-accept-ez";
 
 /// The operations, by their HTTP method.
 const OPERATIONS: [(Method, &[&str]); 4] = [
@@ -96,18 +101,21 @@ struct Call {
     location: Location,
     query: Query,
     origin: Origin,
+    is_hadoop: bool,
+    checksums: Checksums,
 }
 
 fn router(app: &App) -> Router<App> {
     let names =
         OPERATIONS.iter().flat_map(|(_, names)| *names).map(|name| ((*name).to_owned(), (*name).to_owned()));
     let (front, app) = (Front::new(app, Operations::new("webhdfs", names), render_error), Arc::clone(app));
+    let checksums = Checksums::new();
     let handler = any(move |request: Request| async move {
         let query = Query::parse(request.uri().query().unwrap_or_default());
         let operation = query.text("op").unwrap_or_default().to_ascii_uppercase();
         let operation = operation.as_str();
         let handle = |request, warnings| async move {
-            answer(app, operation, query, request, warnings).await.into_response()
+            answer(app, checksums, operation, query, request, warnings).await.into_response()
         };
         front.answer(operation, request, handle).await
     });
@@ -116,7 +124,14 @@ fn router(app: &App) -> Router<App> {
         .fold(Router::new(), |router, rest| router.route(&format!("{ROOT}{rest}"), handler.clone()))
 }
 
-async fn answer(app: App, operation: &str, query: Query, request: Request, warnings: Warnings) -> Answer {
+async fn answer(
+    app: App,
+    checksums: Checksums,
+    operation: &str,
+    query: Query,
+    request: Request,
+    warnings: Warnings,
+) -> Answer {
     let origin = Origin::of(&request);
     let (mut parts, body) = request.into_parts();
     let peer: Peer = parts.extensions.remove().unwrap_or_default();
@@ -126,8 +141,14 @@ async fn answer(app: App, operation: &str, query: Query, request: Request, warni
     service.caller.read_cache_headers(&parts.headers);
     check_method(operation, &parts.method)?;
     let location = Location::of_url(&parts.uri.path()[ROOT.len()..])?;
-    let call = Call { app, service, location, query, origin };
+    let is_hadoop = parts.headers.contains_key(HADOOP_HEADER);
+    let call = Call { app, service, location, query, origin, is_hadoop, checksums };
     match call.run(operation, body).await {
+        Err(Exception::Service(error))
+            if parts.method == Method::GET && call.location.is_in_missing_ref(&error) =>
+        {
+            Err(Exception::io(error.to_string()))
+        }
         Err(Exception::Service(error)) if error.code() == Code::BranchNotFound => {
             Err(call.explain_missing_branch(error).await)
         }
@@ -167,6 +188,7 @@ impl Call {
             "GETFILEBLOCKLOCATIONS" | "GET_BLOCK_LOCATIONS" => {
                 Box::pin(self.blocks(operation == "GET_BLOCK_LOCATIONS")).await
             }
+            "GETFILECHECKSUM" => Box::pin(self.checksum()).await,
             "CREATE" => Box::pin(self.create(body)).await,
             "APPEND" => Box::pin(self.append(body)).await,
             "CONCAT" => Box::pin(self.concat()).await,
@@ -183,13 +205,14 @@ impl Call {
                 self.query.number("replication")?.is_none_or(|copies| copies == status::REPLICATION),
             )),
             "GETHOMEDIRECTORY" => Ok(json_response(&json!({"Path": home()}))),
-            "GETTRASHROOT" => Ok(json_response(&json!({"Path": home() + "/.Trash"}))),
+            "GETTRASHROOT" => Ok(json_response(
+                &json!({"Path": self.location.trash(self.user()).unwrap_or_else(|| home() + "/.Trash")}),
+            )),
             "GETSERVERDEFAULTS" => Ok(json_response(&status::server_defaults())),
             "GETSTATUS" => Ok(json_response(
                 &json!({"FsStatus": {"capacity": i64::MAX, "used": 0, "remaining": i64::MAX}}),
             )),
-            // The callers of these two go on after an `IOException`, and after no other.
-            "GETFILECHECKSUM" => Err(Exception::io("Braid does not support the operation GETFILECHECKSUM")),
+            // Its caller goes on after an `IOException`, and after no other.
             _ => {
                 Err(Exception::io("a token cannot be cancelled: it ends at its time, or with its access key"))
             }

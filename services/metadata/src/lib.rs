@@ -60,7 +60,7 @@ pub use metadata::{Metadata, Parts, Settings};
 pub use part_workers::PartComputer;
 pub use restore_check::{BackupFault, CheckScope, CheckTotals};
 pub use rows::ReadRows;
-pub use service::files::{EditFile, FileAddress, ReadVersion, Rewrite, WriteFile};
+pub use service::files::{EditFile, FileAddress, ReadVersion, ReopenFile, Rewrite, WriteFile};
 pub use service::requests::{
     BeginUpload, CopyData, FinishBrowserLogin, GetOwnUser, GetServerInfo, ListCoordinators, ListDownloads,
     ListGrants, ListUnrestrictedUsers, ListWorkers, LogIn, ReadTreeFile, ResetPaths, StartBrowserLogin,

@@ -11,6 +11,7 @@ mod layer_ends;
 mod queues;
 pub(crate) mod read;
 mod renames;
+mod replacements;
 mod restores;
 mod seal;
 mod sequence;

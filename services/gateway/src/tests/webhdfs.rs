@@ -1,6 +1,7 @@
 //! WebHDFS, where Hadoop's own tests do not look.
 
 use std::io;
+use std::time::Duration;
 
 use axum::Router;
 use axum::body::{Body, to_bytes};
@@ -11,7 +12,7 @@ use http::Request;
 use serde_json::Value;
 use tower::ServiceExt;
 
-use super::{create_repository, gateway, restrict};
+use super::{create_repository, gateway, installation, restrict};
 
 const MIB: usize = 1 << 20;
 
@@ -75,6 +76,28 @@ impl Client {
             self.transfer(&format!("PUT main/{path}?op=CREATE&overwrite=True"), data).await.status,
             201
         );
+    }
+
+    /// Returns the status with which Hadoop is answered when it opens a file again in the middle of a read.
+    async fn reopen(&self, path: &str, token: &str) -> u16 {
+        let request = Request::get(format!("/webhdfs/v1/name/{path}?op=OPEN&offset=0&delegation={token}"));
+        let request = request.header("host", "gateway:8000").header("x-hadoop-accept-ez", "true");
+        self.routes.clone().oneshot(request.body(Body::empty()).unwrap()).await.unwrap().status().as_u16()
+    }
+
+    async fn token(&self) -> String {
+        self.ask("GET main?op=GETDELEGATIONTOKEN").await.json()["Token"]["urlString"]
+            .as_str()
+            .unwrap()
+            .to_owned()
+    }
+
+    async fn post(&self, path: &str) -> Value {
+        let answer = self
+            .send("POST", &format!("/api/v1/repositories/name/{path}"), r#"{"message": "m"}"#.into())
+            .await;
+        assert!(answer.status < 300, "{path}");
+        answer.json()
     }
 
     async fn read(&self, path: &str) -> Bytes {
@@ -179,6 +202,11 @@ async fn every_refusal_is_an_exception_that_hadoop_knows() {
         ("PUT main/a:b?op=MKDIRS", "InvalidPathException"),
         ("PUT main/a/b?op=MKDIRS", "ParentNotDirectoryException"),
         ("PUT main~1/x?op=MKDIRS", "AccessControlException"),
+        ("GET none?op=GETFILESTATUS", "FileNotFoundException"),
+        ("GET none/x?op=GETFILESTATUS", "IOException"),
+        ("GET none/x?op=LISTSTATUS", "IOException"),
+        ("GET none/x?op=OPEN", "IOException"),
+        ("GET main/d?op=GETFILECHECKSUM", "FileNotFoundException"),
         ("PUT none/x?op=MKDIRS", "FileNotFoundException"),
         ("PUT main/a?op=RENAME&destination=/name/side/b", "IOException"),
         ("PUT main/a?op=SETXATTR&xattr.name=user.k&xattr.value=0xff", "IllegalArgumentException"),
@@ -294,4 +322,42 @@ async fn an_append_follows_renames_but_not_copies_or_other_writers() {
         }
         assert_eq!(client.read("c").await, "old");
     }
+}
+
+#[tokio::test]
+async fn hadoop_reopens_only_a_file_that_was_not_replaced_in_the_life_of_its_token() {
+    let lake = installation(braid_metadata::Settings::default()).await;
+    let client = Client { routes: lake.gateway.routes(), authorization: lake.authorization };
+    create_repository(&client.routes, &client.authorization).await;
+    let token = client.token().await;
+    client.write("new", "1").await;
+    client.write("a", "other").await;
+    let commit = format!("{}/a", client.post("branches/main/commits").await["id"].as_str().unwrap());
+    client.post("refs/main/merge/side").await;
+    for path in ["main/new", "side/new", "name/a", &commit] {
+        assert_eq!(client.reopen(path, &token).await, 307, "{path}");
+    }
+    lake.clock.advance(Duration::from_secs(3600));
+    let later = client.token().await;
+    for path in ["main/a", "main@/a", "side/a", "side~1/a"] {
+        assert_eq!(
+            (client.reopen(path, &token).await, client.reopen(path, &later).await),
+            (403, 307),
+            "{path}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn the_checksum_of_a_large_file_is_computed_once_for_each_version() {
+    let lake = installation(braid_metadata::Settings::default()).await;
+    let client = Client { routes: lake.gateway.routes(), authorization: lake.authorization };
+    create_repository(&client.routes, &client.authorization).await;
+    let checksum = async || client.ask("GET main/f?op=GETFILECHECKSUM").await.json()["FileChecksum"].clone();
+    client.write("f", data(MIB, 0)).await;
+    let (first, before) = (checksum().await, lake.counters.counts());
+    assert_eq!(checksum().await, first);
+    assert_eq!(lake.counters.counts().since(&before).read, 0);
+    client.write("f", data(MIB, 1)).await;
+    assert_ne!(checksum().await, first);
 }

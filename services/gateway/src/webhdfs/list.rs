@@ -30,6 +30,7 @@ struct Writer {
     /// Length of what the paths of the entries begin with.
     prefix: usize,
     user: String,
+    is_hadoop: bool,
 }
 
 impl Writer {
@@ -39,7 +40,10 @@ impl Writer {
         out.extend(text.as_bytes());
         for (index, entry) in entries.iter().enumerate() {
             out.extend((index > 0).then_some(b','));
-            let status = Status::new(entry, entry.path.get(self.prefix..).unwrap_or_default(), &self.user);
+            let name = entry.path.get(self.prefix..).unwrap_or_default();
+            // Hadoop would take what precedes a colon for the scheme of a URI.
+            let relative = (self.is_hadoop && name.contains(':')).then(|| format!("./{name}"));
+            let status = Status::new(entry, relative.as_deref().unwrap_or(name), &self.user);
             serde_json::to_writer(&mut out, &status).expect("a status is JSON");
         }
         out
@@ -63,7 +67,7 @@ impl Call {
 
     pub(super) async fn list_batch(&self) -> Answer {
         let Listing { first, writer, .. } =
-            self.listing(self.query.text("startafter").unwrap_or_default()).await?;
+            self.listing(self.query.text("startafter").unwrap_or_default().trim_start_matches("./")).await?;
         let (batch, rest) = first.split_at(first.len().min(BATCH));
         let mut body =
             writer.write(&format!(r#"{{"DirectoryListing":{{"partialListing":{ALL_START}"#), batch);
@@ -99,7 +103,8 @@ impl Call {
     }
 
     async fn begun(&self, mut batches: Batches<FileStatus>, prefix: usize) -> Result<Listing, Error> {
-        let (mut first, writer) = (Vec::new(), Writer { prefix, user: self.user().to_owned() });
+        let (mut first, writer) =
+            (Vec::new(), Writer { prefix, user: self.user().to_owned(), is_hadoop: self.is_hadoop });
         while let Some(entries) = batches.try_next().await? {
             first.extend(entries);
             if first.len() > BATCH {
@@ -110,6 +115,6 @@ impl Call {
     }
 }
 
-fn as_json(body: Body) -> Response {
+pub(super) fn as_json(body: Body) -> Response {
     ([(CONTENT_TYPE, "application/json")], body).into_response()
 }

@@ -6,7 +6,7 @@ use braid_wire::{GetFileStatus, StatObject};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
 use super::Call;
-use super::error::Exception;
+use super::error::{Exception, is_missing};
 
 const ESCAPED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'.').remove(b'_').remove(b'=');
 
@@ -79,7 +79,7 @@ impl Location {
         Ok(FileAddress { repository, branch: branch.ok_or_else(|| self.read_only())?, path })
     }
 
-    /// Like `on_branch`, for a name that is to be made. Hadoop could not list a directory that has a name with `:`.
+    /// Like `on_branch`, for a name that is to be made. Hadoop's patterns fail on a name with `:`.
     pub(super) fn to_make(&self) -> Result<FileAddress, Error> {
         let at = self.on_branch()?;
         if at.path.as_str().contains(':') {
@@ -99,6 +99,21 @@ impl Location {
             "'/{}' is not on '/{}/{}': copy or merge between branches",
             self.0, other.repository, other.branch
         )))
+    }
+
+    /// Returns a user's trash for this path. It is on the same branch, because nothing can be renamed to another.
+    pub(super) fn trash(&self, user: &str) -> Option<String> {
+        let FileAddress { repository, branch, .. } = self.on_branch().ok()?;
+        Some(format!("/{repository}/{branch}/.Trash/{}", user.replace([':', '/'], "_")))
+    }
+
+    /// Returns whether an error says that the ref around this path is missing, which a reader must not take for a missing file.
+    /// Hadoop looks for files in `/user` and `/tmp` unasked, so those need not be repositories.
+    pub(super) fn is_in_missing_ref(&self, error: &Error) -> bool {
+        let Ok(Place::InRef(at)) = self.place() else { return false };
+        let is_of_hadoop =
+            error.code() == Code::RepositoryNotFound && matches!(at.repository.as_str(), "user" | "tmp");
+        is_missing(error) && error.code() != Code::ObjectNotFound && !at.path.is_root() && !is_of_hadoop
     }
 
     fn read_only(&self) -> Error {

@@ -2,12 +2,15 @@
 //!
 //! The client keeps the address of the second step, and asks it again after each seek. So that address names one version of the
 //! file. The client then hangs up at its next seek, and takes the length of a response for the rest of the file.
+//!
+//! If that address fails, Hadoop silently repeats the first step with an offset, which it never sends otherwise. It names no version
+//! then, so the read goes on only if the file cannot have been replaced.
 
 use std::ops::Range;
 
 use axum::body::Body;
 use axum::response::IntoResponse;
-use braid_metadata::{ObjectData, ReadVersion, Service, UrlForm};
+use braid_metadata::{ObjectData, ReadVersion, ReopenFile, Service, UrlForm};
 use braid_objects::{ByteStream, ObjectError};
 use braid_types::Error;
 use bytes::Bytes;
@@ -62,9 +65,16 @@ impl Call {
         let (asked, offset) = (self.location.object()?, self.query.number("offset")?.unwrap_or(0));
         let length = self.query.number("length")?;
         let Some(version) = self.query.text("version") else {
-            let data = self.service.call(Service::read_object, asked.clone()).await?;
+            let data = if self.is_hadoop && self.query.text("offset").is_some() {
+                self.service
+                    .call(Service::reopen_file, ReopenFile(asked.clone(), self.earliest_open()))
+                    .await?
+            } else {
+                self.service.call(Service::read_object, asked.clone()).await?
+            };
             check_offset(&data, offset, offset > 0)?;
-            let cached = data.cached_url(offset, self.zone(), UrlForm::WebHdfs { length });
+            let until = self.is_hadoop.then(|| self.service.service.version_expiry(&self.service.caller));
+            let cached = data.cached_url(offset, self.zone(), UrlForm::WebHdfs { length, until });
             if let Some(url) = cached.filter(|url| url.starts_with("https:") == self.origin.is_secure()) {
                 return self.redirect(url);
             }

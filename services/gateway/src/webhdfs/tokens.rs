@@ -1,10 +1,14 @@
 //! Who a caller is, and delegation tokens. `user.name` is a mere claim, and is never believed.
 
+use std::time::Duration;
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use braid_auth::Principal;
 use braid_metadata::Service;
 use braid_tls::Peer;
 use braid_types::hadoop_token::{HadoopToken, bearer_of};
-use braid_types::{Code, Error};
+use braid_types::{Code, Error, Time};
 use braid_wire::remote_exception::ACCESS_CONTROL;
 use braid_wire::{CreateToken, Grant};
 use http::HeaderMap;
@@ -19,6 +23,9 @@ use crate::shared::Shared;
 
 /// Lifetime of a token that a job asks for, in seconds, unless the caller's credentials end sooner.
 const LIFETIME: u32 = 24 * 3600;
+
+/// By how much the clock of a token's maker may differ from those of the servers.
+const CLOCK_SKEW: Duration = Duration::from_secs(15 * 60);
 
 const NO_CREDENTIALS: &str = "the request has neither a token nor an access key. For Hadoop, set HADOOP_TOKEN to what `braid token hadoop --gateway URL` prints, where \
     URL has the host and the port of this file system";
@@ -53,7 +60,20 @@ pub(super) async fn authenticate(
     Ok(principal)
 }
 
+/// Returns the time of issue that a [`HadoopToken`] states. It is not signed, so no right may depend on it.
+fn issued_at(token: &str) -> Option<Time> {
+    let bytes = URL_SAFE_NO_PAD.decode(token).ok()?;
+    let millis = bytes.get(1..)?.strip_prefix(b"\0\x05braid\0\0\x8a")?.get(..6)?;
+    Some(Time::from_seconds(millis.iter().fold(0, |sum, byte| sum << 8 | i64::from(*byte)) / 1000))
+}
+
 impl Call {
+    /// Returns a time before the caller opened any of its files: when its token was made, or else a day ago.
+    pub(super) fn earliest_open(&self) -> Time {
+        let a_day_ago = || self.app.parts.clock.now().minus(Duration::from_secs(LIFETIME.into()));
+        self.query.text("delegation").and_then(issued_at).unwrap_or_else(a_day_ago).minus(CLOCK_SKEW)
+    }
+
     pub(super) async fn new_token(&self) -> Answer {
         let issued = self.app.parts.clock.now();
         // A second less, because the service reads the clock again.

@@ -6,7 +6,7 @@ use braid_types::FilePath;
 use braid_wire as wire;
 
 use super::of_requests::{Name, Permissions, fixed, needs};
-use crate::service::files::{EditFile, FileAddress, ReadVersion, WriteFile};
+use crate::service::files::{EditFile, FileAddress, ReadVersion, ReopenFile, WriteFile};
 
 impl Name for FilePath {
     fn name(&self) -> &str {
@@ -37,6 +37,12 @@ fixed! {
 }
 
 impl Permissions for ReadVersion {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        self.0.permissions()
+    }
+}
+
+impl Permissions for ReopenFile {
     fn permissions(&self) -> Vec<Permission<'_>> {
         self.0.permissions()
     }

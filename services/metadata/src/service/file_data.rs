@@ -14,7 +14,7 @@ use tracing::Instrument;
 
 use super::Service;
 use super::call::{Reply, call};
-use super::files::{FileAddress, ReadVersion, Rewrite, WriteFile};
+use super::files::{FileAddress, ReadVersion, ReopenFile, Rewrite, WriteFile};
 use super::requests::BeginUpload;
 use crate::caller::Caller;
 use crate::data::{BucketLocation, ObjectData, PendingUpload, Staging};
@@ -259,6 +259,29 @@ impl Service {
         let version =
             (&entry.address, entry.size, &entry.checksum, entry.mtime.seconds, data.namespace(), expires);
         self.intents.seal(&purpose(asked), serde_json::to_vec(&version).expect("texts and numbers are JSON"))
+    }
+
+    /// Returns the time until which a caller keeps the version of a file that it opens now.
+    pub fn version_expiry(&self, caller: &Caller) -> Time {
+        let latest = self.clock.now().plus(VERSION_LIFETIME);
+        caller.principal.expires.map_or(latest, |end| end.min(latest))
+    }
+
+    /// Returns a file with access to its data, unless the reader may have begun with another version.
+    pub fn reopen_file<'a>(&'a self, caller: &'a Caller, request: ReopenFile) -> Reply<'a, ObjectData> {
+        let call = call!("grpc.file_system.reopen_file", request.0.repository).scan();
+        let handle = move |ReopenFile(asked, since)| async move {
+            let data = self.object_data(asked.clone()).await?;
+            let wire::StatObject { repository, reference, path } = asked;
+            if self.catalog.has_had_only(&repository, &reference, &path, &data.object.entry, since).await? {
+                return Ok(data);
+            }
+            let message = format!(
+                "the read of '{path}' was interrupted, and the file may have been replaced since it was opened: open it again, or read from a commit"
+            );
+            Err(Error::new(Code::PreconditionFailed, path.as_str(), message))
+        };
+        self.read(caller, call, request, handle)
     }
 
     /// Returns a version of an object with access to its data. Its path is not looked up.

@@ -75,6 +75,10 @@ pub enum Rewrite {
 #[derive(Debug, Clone)]
 pub struct ReadVersion(pub wire::StatObject, pub String);
 
+/// Opens a file again for a reader that first opened it after this time, and cannot name its version.
+#[derive(Debug, Clone)]
+pub struct ReopenFile(pub wire::StatObject, pub braid_types::Time);
+
 /// A caller's rights on a branch.
 #[derive(Debug)]
 struct BranchRights(Principal, RepositoryName, BranchName);

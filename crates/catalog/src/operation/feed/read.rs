@@ -2,7 +2,7 @@
 
 use braid_events::{Batch, read_segment};
 use braid_kv::ScanOptions;
-use braid_types::{Code, Error, Event, Position, Reason, RepositoryId, Result};
+use braid_types::{Code, Error, Event, Position, Reason, RepositoryId, Result, Time};
 
 use super::epochs::Epochs;
 use super::layer_ends::add_commits;
@@ -15,6 +15,9 @@ use crate::view::Reads;
 
 /// Number of batches read in one request.
 pub(super) const BATCHES: usize = 64;
+
+/// Number of the newest events that a request searches.
+const RECENT: u64 = 10_000;
 
 /// Returns the offset of the oldest retained event.
 pub(crate) async fn earliest(reads: &dyn Reads, id: &RepositoryId) -> Result<u64> {
@@ -74,6 +77,30 @@ impl Context {
         }
         add_commits(&snapshot, id, offset, &mut events).await?;
         Ok(events)
+    }
+
+    /// Returns the events of some refs since a time, as far as they are among the newest, and whether those reach back that far.
+    pub(super) async fn recent_events(
+        &self,
+        repository: &RepositoryRecord,
+        refs: &[&str],
+        since: Time,
+    ) -> Result<(Vec<Event>, bool)> {
+        let end = self.catch_up(repository).await?;
+        let first = earliest(&self.snapshot().await?, &repository.id).await?;
+        let days = self.now().since(since).as_secs().div_ceil(24 * 3600);
+        let is_retained = first == 0 || days <= repository.options.event_days();
+        let mut offset = end.saturating_sub(RECENT).max(first);
+        let (mut events, mut is_complete) = (Vec::new(), offset == first && is_retained);
+        while offset < end {
+            let read = self.read_events(repository, offset).await?;
+            offset += read.len() as u64;
+            is_complete |= read.iter().any(|event| event.time < since);
+            events.extend(
+                read.into_iter().filter(|event| refs.contains(&&*event.reference) && event.time >= since),
+            );
+        }
+        Ok((events, is_complete))
     }
 
     async fn read_sealed(

@@ -3,12 +3,8 @@
 use braid_boxed::boxed;
 use braid_types::{BranchName, Entry, Event, EventKind, ObjectPath, Result, Time};
 
-use super::read::earliest;
 use crate::context::Context;
 use crate::record::RepositoryRecord;
-
-/// Number of events that are searched.
-const RECENT: u64 = 10_000;
 
 impl Context {
     /// Returns the path that renames since a time have given to one version of an object, if they are among the newest events.
@@ -21,18 +17,7 @@ impl Context {
         (path, generation): (&ObjectPath, u64),
         since: Time,
     ) -> Result<Option<ObjectPath>> {
-        let end = self.catch_up(repository).await?;
-        let (mut offset, mut events) = (
-            end.saturating_sub(RECENT).max(earliest(&self.snapshot().await?, &repository.id).await?),
-            Vec::new(),
-        );
-        while offset < end {
-            let read = self.read_events(repository, offset).await?;
-            offset += read.len() as u64;
-            events.extend(
-                read.into_iter().filter(|event| event.reference == branch.as_str() && event.time >= since),
-            );
-        }
+        let (events, _) = self.recent_events(repository, &[branch.as_str()], since).await?;
         Ok(follow(&events, path.as_str(), generation)
             .filter(|found| found != path.as_str())
             .and_then(|found| ObjectPath::new(found).ok()))
