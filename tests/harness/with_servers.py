@@ -17,6 +17,7 @@ The command gets SERVERS_FOLDER, the temporary folder in which the servers run, 
     lakefs  The variables of lakectl, LAKEFS_PID, and LAKEFS_BLOCKS, where its objects are if there is no S3.
             Its options are settings, such as `logging.level=ERROR`. LAKEFS names the binary.
     oidc    ISSUER_URL. The next `up` accepts sign-ins from this issuer.
+    nginx   PROXY_PORT, which leads to the `up` just before it. Its options are directives.
 """
 
 import json
@@ -29,7 +30,9 @@ from itertools import groupby, pairwise
 from .cluster import S3_LOGIN, Cluster
 from .failures import Failure, run
 from .lakefs import LakeFs
+from .nginx import start_nginx
 from .oidc import Issuer
+from .processes import Server
 from .settings import program
 
 Variables = dict[str, str]
@@ -87,6 +90,15 @@ def start_oidc(cluster: Cluster, options: list[str]) -> Variables:
     return {"ISSUER_URL": issuer.url}
 
 
+def start_proxy(cluster: Cluster, options: list[str]) -> Variables:
+    server = cluster.processes[-1] if cluster.processes else None
+    if not isinstance(server, Server):
+        raise Failure("nginx must follow up")
+    address = cluster.address()
+    start_nginx(cluster, address, server, " ".join(options))
+    return {"PROXY_PORT": address.split(":")[1]}
+
+
 SERVERS: dict[str, Callable[[Cluster, list[str]], Variables]] = {
     "up": start_up,
     "demo": start_demo,
@@ -94,6 +106,7 @@ SERVERS: dict[str, Callable[[Cluster, list[str]], Variables]] = {
     "store": start_store,
     "lakefs": start_lakefs,
     "oidc": start_oidc,
+    "nginx": start_proxy,
 }
 
 

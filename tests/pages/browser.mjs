@@ -9,8 +9,8 @@ const WIDE = { width: 1280, height: 800 };
 const PHONE = { width: 390, height: 800 };
 let browser;
 
-// No name is resolved, so nothing leaves this machine.
-const args = ['--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1'];
+// No name is resolved, so nothing leaves this machine. A proxy gets a name, because browsers treat loopback differently.
+const args = ['--host-resolver-rules=MAP lake.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1'];
 before(async () => (browser = await chromium.launch({ executablePath: process.env.CHROMIUM, args })));
 after(() => browser.close());
 
@@ -24,7 +24,7 @@ export class Session {
     page.on('pageerror', (error) => faults.push(String(error)));
     page.on('dialog', (dialog) => dialog.dismiss(faults.push(`a dialog: ${dialog.message()}`)));
     page.on('request', (request) => {
-      if (/^https?:\/\/(?!127\.0\.0\.1:)/.test(request.url()) && page.url().includes('/ui/')) faults.push(request.url());
+      if (/^https?:\/\/(?!(127\.0\.0\.1|lake\.test):)/.test(request.url()) && page.url().includes('/ui/')) faults.push(request.url());
     });
     test.after(async () => {
       await context.close();

@@ -28,7 +28,7 @@ function lake(variables, stop) {
   return {
     folder,
     stop,
-    url,
+    url: variables.PROXY_PORT ? `http://lake.test:${variables.PROXY_PORT}` : url,
     admin,
     run,
     /** Writes objects to `REPOSITORY/BRANCH`, and commits them if there is a message. */

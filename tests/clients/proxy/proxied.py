@@ -3,31 +3,7 @@
 from dataclasses import dataclass
 
 from harness import Cluster, wait_until
-
-NGINX = """
-daemon off;
-master_process off;
-pid nginx.pid;
-events {{}}
-http {{
-    log_format short '$request_method $uri';
-    access_log access.log short;
-    client_body_temp_path tmp;
-    proxy_temp_path tmp;
-    fastcgi_temp_path tmp;
-    scgi_temp_path tmp;
-    uwsgi_temp_path tmp;
-    server {{
-        listen {address};
-        client_max_body_size 0;
-        location / {{
-            proxy_pass http://{upstream};
-            proxy_redirect off;
-            {directives}
-        }}
-    }}
-}}
-"""
+from harness.nginx import start_nginx
 
 HTTP_1_1 = "proxy_http_version 1.1; proxy_set_header X-Forwarded-For $remote_addr;"
 PASS_HOST = f"{HTTP_1_1} proxy_set_header Host $http_host;"
@@ -67,14 +43,8 @@ class Proxied:
         self.key = self.server.first_key()
         self.login = (self.key.id, self.key.secret)
         cluster.command(self.server, self.key, "repo", "create", "lake")
-        self._folder = cluster.folder / f"nginx-{self.server.name}"
-        self._folder.mkdir()
-        settings = NGINX.format(address=address, upstream=self.server.http, directives=setup.directives)
-        (self._folder / "nginx.conf").write_text(settings)
-        command = ["nginx", "-p", str(self._folder), "-c", "nginx.conf", "-e", "error.log"]
-        cluster.start(self._folder.name, command, address)
+        self._log = start_nginx(cluster, address, self.server, f"client_max_body_size 0; {setup.directives}")
 
     def assert_forwarded(self, request: str) -> None:
         """Fails unless the proxy has forwarded a request whose method and path begin with this text."""
-        log = self._folder / "access.log"
-        wait_until(f"nginx logs {request}", lambda: f"\n{request}" in "\n" + log.read_text(), 5)
+        wait_until(f"nginx logs {request}", lambda: f"\n{request}" in "\n" + self._log.read_text(), 5)
