@@ -7,7 +7,8 @@ use std::time::{Duration, Instant};
 
 use similar::{Algorithm, DiffTag, capture_diff_slices_deadline, group_diff_ops};
 
-pub use self::inline::{Span, excerpts};
+pub(crate) use self::inline::excerpts;
+pub use self::inline::{Span, changed_words};
 use crate::text::{MIXED, common_end, line_end, lines};
 
 /// Maximum number of lines in a diff.

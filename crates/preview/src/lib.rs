@@ -13,7 +13,7 @@ mod text;
 
 pub use self::csv::csv;
 pub use self::dialect::{CsvOptions, DIALECT_SAMPLE_BYTES, Dialect};
-pub use self::diff::{Line, LineKind, Span, TextDiff, diff, excerpts};
+pub use self::diff::{Line, LineKind, Span, TextDiff, changed_words, diff};
 pub use self::html::{escape, one_line};
 pub use self::json::indent;
 pub use self::kind::Kind;

@@ -1,6 +1,7 @@
 // What the pages do beyond links and forms. All of them work without it.
 
 const REPEAT_MILLISECONDS = 2000;
+const CHANGES_AT_ONCE = 2;
 const UNREACHABLE = 'The server does not answer.';
 const TOO_LARGE = 'A proxy has refused the form because of its size. Its limit must be raised: in nginx, client_max_body_size.';
 
@@ -62,6 +63,11 @@ async function load(link) {
   } while (link.isConnected);
 }
 
+/** @param {Iterable<Element>} links */
+async function loadInTurn(links) {
+  for (const link of links) await load(link);
+}
+
 /** @param {Element} block */
 function addCopyButton(block) {
   const [button, text] = [document.createElement('button'), block.textContent ?? ''];
@@ -75,7 +81,10 @@ function addCopyButton(block) {
 
 /** @param {ParentNode} part */
 function enhance(part) {
-  for (const link of part.querySelectorAll('[data-load]')) if (!link.closest('.picker')) load(link);
+  for (const link of part.querySelectorAll('[data-load]')) if (!link.closest('.picker, .change')) load(link);
+  // Comparisons take turns, so that they use up neither the browser's connections nor their time in the server's queue.
+  const changes = part.querySelectorAll('.change [data-load]').values();
+  for (let lane = 0; lane < CHANGES_AT_ONCE; lane++) loadInTurn(changes);
   // Browsers have a clipboard only by HTTPS and on loopback.
   if (navigator.clipboard) part.querySelectorAll('[data-copy]').forEach(addCopyButton);
   for (const time of part.querySelectorAll('[data-clock]')) {

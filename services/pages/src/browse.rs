@@ -8,5 +8,6 @@ pub(crate) mod object;
 pub(crate) mod picker;
 pub(crate) mod preview;
 pub(crate) mod repositories;
+pub(crate) mod rows;
 pub(crate) mod search;
 mod snippets;

@@ -46,6 +46,27 @@ pub(crate) fn counted(value: u64, noun: &str) -> String {
     format!("{} {noun}{}", number(value), if value == 1 { "" } else { "s" })
 }
 
+/// Returns a number before and after, or one number if it is the same.
+pub(crate) fn count_change(old: u64, new: u64) -> String {
+    if old == new {
+        return number(new);
+    }
+    format!(
+        "{} → {} ({}{})",
+        number(old),
+        number(new),
+        if new > old { "+" } else { "−" },
+        number(old.abs_diff(new))
+    )
+}
+
+/// Splits a value into the whitespace before it, the rest, and the whitespace after it.
+pub(crate) fn padding(value: &str) -> (&str, &str, &str) {
+    let (before, rest) = value.split_at(value.len() - value.trim_start().len());
+    let (middle, after) = rest.split_at(rest.trim_end().len());
+    (before, middle, after)
+}
+
 pub(crate) fn size(bytes: u64) -> String {
     match bytes.checked_ilog2().unwrap_or(0) / 10 {
         0 => format!("{bytes} B"),

@@ -16,6 +16,7 @@ mod link;
 mod listing;
 mod place;
 mod problem;
+mod read_options;
 mod review;
 mod routes;
 mod sign_in;

@@ -5,8 +5,9 @@ use futures::future::BoxFuture;
 use http::Method;
 
 use crate::admin::{access, audit, collection, feed, grants, groups, settings, users, workers};
-use crate::browse::{archive, blame, folder, object, picker, repositories, search};
+use crate::browse::{archive, blame, folder, object, picker, repositories, rows, search};
 use crate::change::{import, refs, selection, uncommitted, upload};
+use crate::read_options;
 use crate::review::{checks, commit, compare, conflicts, file_change, log, merge, merge_result, pull, pulls};
 use crate::sign_in;
 use crate::visit::{Answer, Visit};
@@ -55,6 +56,8 @@ pub(crate) static ALL: &[Route] = routes! {
     Repository GET "" in "" => folder::show;
     Repository GET "object" in "" => object::show;
     Repository GET "picture" in "" => object::picture;
+    Repository GET "rows" in "" => rows::show;
+    Repository GET "options" in "" => read_options::apply;
     Repository GET "search" in "" => search::show;
     Repository GET "blame" in "" => blame::show;
     Repository GET "refs" in "" => picker::show;

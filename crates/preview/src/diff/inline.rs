@@ -42,9 +42,7 @@ pub(super) fn whole(line: &str) -> Vec<Span> {
 
 /// Returns both versions of a line. After the deadline, marks can cover more than has changed.
 pub(super) fn marked(old: &str, new: &str, deadline: Instant) -> [Vec<Span>; 2] {
-    let [start, end] = common_ends(old, new);
-    let start = start - word_bytes(old[..start].chars().rev());
-    let end = end - word_bytes(old[old.len() - end..].chars());
+    let [start, end] = common_words(old, new);
     let words = [old, new].map(|line| words(&line[start..line.len() - end]));
     let operations = capture_diff_slices_deadline(Algorithm::Myers, &words[0], &words[1], Some(deadline));
     [(0, old), (1, new)].map(|(side, line)| {
@@ -63,8 +61,17 @@ pub(super) fn marked(old: &str, new: &str, deadline: Instant) -> [Vec<Span>; 2] 
     })
 }
 
+/// Returns two values, marked from their first different word to their last.
+pub fn changed_words(old: &str, new: &str) -> [Vec<Span>; 2] {
+    let [start, end] = common_words(old, new);
+    [old, new].map(|value| {
+        let end = value.len() - end;
+        shortened(&[(&value[..start], false), (&value[start..end], true), (&value[end..], false)])
+    })
+}
+
 /// Cuts two values to the size of a cell, so that their first difference stays in view.
-pub fn excerpts(old: &str, new: &str) -> [String; 2] {
+pub(crate) fn excerpts(old: &str, new: &str) -> [String; 2] {
     let [same, _] = common_ends(old, new);
     let is_in_view = old == new || old.len().max(new.len()) <= WHOLE_BYTES || same <= CONTEXT_BYTES;
     if is_in_view {
@@ -79,6 +86,12 @@ pub(super) fn common_ends(old: &str, new: &str) -> [usize; 2] {
     let size = |(old, new): (char, char)| (old == new).then_some(old.len_utf8());
     let start: usize = old.chars().zip(new.chars()).map_while(size).sum();
     [start, old[start..].chars().rev().zip(new[start..].chars().rev()).map_while(size).sum()]
+}
+
+/// Returns [`common_ends`] that do not reach into a word.
+fn common_words(old: &str, new: &str) -> [usize; 2] {
+    let [start, end] = common_ends(old, new);
+    [start - word_bytes(old[..start].chars().rev()), end - word_bytes(old[old.len() - end..].chars())]
 }
 
 fn word_bytes(characters: impl Iterator<Item = char>) -> usize {

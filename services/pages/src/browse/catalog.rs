@@ -1,7 +1,7 @@
 //! Tables and views of the Iceberg catalog. Pages tell their rows, files and columns, which their entries have.
 
 use braid_preview::{Column, Table};
-use braid_tables::TableSummary;
+use braid_tables::{Kind, TableSummary};
 use braid_wire::Object;
 
 use crate::format::{counted, size};
@@ -11,6 +11,11 @@ const ATTRIBUTES: &str = "table.";
 
 pub(crate) fn summary(object: &Object) -> Option<TableSummary> {
     TableSummary::of(object.path.as_str(), &object.entry)
+}
+
+/// A view has none.
+pub(crate) fn has_rows(summary: &TableSummary) -> bool {
+    summary.kind == Kind::Table
 }
 
 /// Returns the attributes of an object, without those that the catalog has written.

@@ -13,6 +13,7 @@ use tokio::time::{Instant, timeout_at};
 
 use super::catalog;
 use super::preview::{self, Preview};
+use super::rows::suggests_table;
 use crate::change::uncommitted;
 use crate::format::{self, counted, slot};
 use crate::link::{Link, encoded};
@@ -39,6 +40,8 @@ struct Page<'a> {
     rows: Vec<Row>,
     attributes: Vec<(String, String)>,
     is_grid: bool,
+    /// Whether its files are offered as one table.
+    is_table: bool,
     /// The other of the list and the grid.
     other_view: Option<Link>,
     readme: Option<(String, Link, Preview)>,
@@ -97,6 +100,9 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         } else {
             readme(place, path, &rows, last.is_some()).await?
         },
+        is_table: !path.is_empty()
+            && place.may_on(Action::ReadObject, path)
+            && rows.iter().any(|row| suggests_table(&row.name)),
         may_read: place.may_within(Action::ReadObject, path),
         may_download_all: !rows.is_empty() && place.may_on(Action::ReadObject, path),
         may_delete: place.is_open() && place.may_within(Action::DeleteObject, path),
@@ -197,7 +203,7 @@ async fn readme(
         return Ok(None);
     };
     let shown = match data.object.entry.size {
-        ..=README_BYTES => preview::of(place, &data, false).await,
+        ..=README_BYTES => preview::of(place, &data, Kind::Markdown, false).await,
         _ => Preview::message("It is long: open it to read it."),
     };
     Ok(Some((path[folder.len()..].to_owned(), place.path_link(&path), shown)))

@@ -13,12 +13,13 @@ use http::StatusCode;
 use http::header::{CACHE_CONTROL, CONTENT_LENGTH, CONTENT_TYPE, ETAG, IF_NONE_MATCH};
 
 use super::catalog;
-use super::preview::{self, Content, PICTURE_BYTES, Preview};
+use super::preview::{self, PICTURE_BYTES, Preview};
 use super::snippets::Source;
 use crate::fields::invalid;
 use crate::format::{self, When, counted, slot};
 use crate::link::{Link, encoded};
 use crate::place::{Bar, CommitLine, Place, by_id, parent};
+use crate::read_options::OptionsForm;
 use crate::review::log::last_commit;
 use crate::visit::{Answer, Visit, unless, within};
 
@@ -37,6 +38,7 @@ struct Page<'a> {
     address: &'a str,
     last: Option<CommitLine>,
     preview: Preview,
+    options: Option<OptionsForm>,
     /// The other of the preview and the source text.
     other_view: Option<(&'static str, Link)>,
     snippets: [(&'static str, String); 3],
@@ -54,21 +56,23 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     let (place, path) = (&visit.place().await?, visit.query.get("path"));
     let data = preview::open(visit, &place.reference, path).await?;
     let is_uncommitted = !is_committed(place, &data.object).await?;
-    let (entry, kind, as_source) =
-        (&data.object.entry, preview::kind(&data), visit.query.get("view") == "source");
-    let (preview, details) = (preview::of(place, &data, as_source).await, visit.details());
+    let (entry, as_source) = (&data.object.entry, visit.query.get("view") == "source");
+    let (kind, table) = (preview::read_as(visit, &data).await?, catalog::summary(&data.object));
+    let shown_as = if as_source { Kind::Other } else { kind };
+    let preview = match table.clone().filter(|_| !as_source) {
+        Some(table) => preview::of_table(place, table, is_uncommitted).await,
+        None => preview::of(place, &data, shown_as, is_uncommitted).await,
+    };
     let (repository, reference) = (visit.repository().as_str(), place.reference.text());
-    let delimiter = if let Content::Table(table) = &preview.content { table.delimiter } else { None };
     let source = Source {
         origin: &visit.origin.to_string(),
         repository,
         reference,
         path,
         kind,
-        delimiter,
-        encoding: preview.encoding,
+        options: preview.options(),
     };
-    let (plain, table) = (visit.here_without(&["view", "details"]), catalog::summary(&data.object));
+    let (plain, details) = (visit.here_without(&["view", "details", "after"]), visit.details());
     let may_delete = place.is_open() && !path.ends_with('/') && place.may_on(Action::DeleteObject, path);
     let page = Page {
         folder: parent(path),
@@ -86,7 +90,9 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         other_view: match kind {
             _ if as_source => Some(("Preview", plain)),
             _ if table.is_some() => Some(("Metadata file", plain.with("view", "source"))),
-            Kind::Markdown | Kind::Csv | Kind::Picture("image/svg+xml") => {
+            Kind::Markdown | Kind::Csv | Kind::JsonLines | Kind::Picture("image/svg+xml")
+                if preview::has_lines(&data, kind) =>
+            {
                 Some(("Source", plain.with("view", "source")))
             }
             _ => None,
@@ -95,6 +101,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
             .as_ref()
             .map_or_else(|| source.snippets(), |table| source.table_snippets(&table.name)),
         attributes: catalog::attributes(&data.object).collect(),
+        options: OptionsForm::of(visit, shown_as).filter(|_| table.is_none() && entry.size > 0),
         is_table: table.is_some(),
         download: Link::rest(&format!("repositories/{repository}/refs/{}/objects", encoded(reference)))
             .with("path", path),

@@ -2,18 +2,20 @@
 
 use askama::Template;
 use braid_metadata::{ObjectData, Service};
-use braid_preview::{Column, Kind, Table, Target, Text};
+use braid_preview::{Column, CsvOptions, Kind, Table, Target};
 use braid_tables::TableSummary;
 use braid_types::{Code, Error, ObjectPath, RefExpression, Result};
 use braid_wire::StatObject;
 use futures::TryStreamExt;
 
 use super::catalog;
+use super::rows::Rows;
 use crate::fields::{decoded, invalid};
 use crate::format::{self, counted};
 use crate::link::Link;
 use crate::place::{Place, parent};
 use crate::problem::sentence;
+use crate::read_options;
 use crate::visit::{Visit, within};
 
 /// Number of bytes that are read of a text, and the most lines that are shown.
@@ -27,46 +29,66 @@ pub(crate) const SECONDS: u64 = 20;
 #[derive(Template)]
 #[template(path = "preview.html")]
 pub(crate) struct Preview {
-    pub(crate) content: Content,
+    content: Content,
     /// Short facts about the data.
     pub(crate) facts: Vec<String>,
     /// What is left out.
     notes: Vec<String>,
-    /// The encoding of a text, unless it is UTF-8.
-    pub(crate) encoding: Option<&'static str>,
+    /// Why the data may be misread, or is not shown as rows.
+    warnings: Vec<String>,
 }
 
-pub(crate) enum Content {
+enum Content {
     Picture(Link),
     Lines(Vec<String>),
     /// HTML that is safe.
     Markdown(String),
-    Table(Table),
-    /// The columns of a table of the catalog.
+    Rows(Box<Rows>),
+    /// The columns of a view, or of a table whose rows cannot be read.
     Columns(Vec<Column>),
     Message(String),
 }
 
 impl Preview {
     fn new(content: Content) -> Self {
-        Self { content, facts: Vec::new(), notes: Vec::new(), encoding: None }
+        Self { content, facts: Vec::new(), notes: Vec::new(), warnings: Vec::new() }
     }
 
     pub(crate) fn message(text: &str) -> Self {
         Self::new(Content::Message(text.to_owned()))
     }
 
-    fn table(mut table: Table) -> Self {
-        let shown = table.rows.len() as u64;
+    pub(super) fn rows(mut rows: Rows) -> Self {
+        let table = &mut rows.table;
         let mut facts: Vec<_> = table.row_count.map(|rows| counted(rows, "row")).into_iter().collect();
         facts.push(counted(table.column_count(), "column"));
         facts.append(&mut table.facts);
-        let mut notes = std::mem::take(&mut table.notes);
-        notes.extend(
-            (shown > 0 && table.row_count != Some(shown))
-                .then(|| format!("These are the first {}.", counted(shown, "row"))),
-        );
-        Self { facts, notes, ..Self::new(Content::Table(table)) }
+        let warnings = std::mem::take(&mut table.notes);
+        Self { facts, warnings, ..Self::new(Content::Rows(Box::new(rows))) }
+    }
+
+    fn table(&self) -> Option<&Table> {
+        if let Content::Rows(rows) = &self.content { Some(&rows.table) } else { None }
+    }
+
+    /// Returns the table if it has a schema, which text lacks.
+    pub(super) fn typed_table(&self) -> Option<&Table> {
+        self.table().filter(|table| table.options == CsvOptions::default())
+    }
+
+    pub(super) fn has_statistics(&self) -> bool {
+        let is_known = |column: &Column| column.nulls.is_some() || !column.max.is_empty();
+        self.table().is_some_and(|table| table.columns.iter().any(is_known))
+    }
+
+    /// Returns how the rows were read.
+    pub(super) fn options(&self) -> CsvOptions {
+        self.table().map(|table| table.options.clone()).unwrap_or_default()
+    }
+
+    fn without_rows(mut self, error: &Error) -> Self {
+        self.warnings.insert(0, sentence(error));
+        self
     }
 
     fn catalog_table(summary: TableSummary) -> Self {
@@ -99,7 +121,7 @@ impl Preview {
 pub(crate) fn icon(kind: Kind) -> &'static str {
     match kind {
         Kind::Picture(_) => "picture",
-        Kind::Csv | Kind::Parquet => "table",
+        _ if kind.has_rows() => "table",
         _ => "file",
     }
 }
@@ -121,11 +143,22 @@ pub(crate) async fn read(data: &ObjectData, range: std::ops::Range<u64>) -> Resu
     Ok(chunks.try_collect::<Vec<_>>().await.map_err(|error| error.about(path))?.concat())
 }
 
-/// Reads an object's first bytes as text, and returns whether there are more. `None` is an object that is not text.
-pub(crate) async fn text(data: &ObjectData, most: u64) -> Result<Option<(Text, bool)>> {
-    let size = data.object.entry.size;
-    let bytes = read(data, 0..size.min(most)).await?;
-    Ok(compute(move || braid_preview::decode(&bytes, size > most)).await?.map(|text| (text, size > most)))
+/// Returns the kind that the user has chosen, or else that of the object's name or first bytes.
+pub(crate) async fn read_as(visit: &Visit, data: &ObjectData) -> Result<Kind> {
+    if catalog::summary(&data.object).is_some() {
+        return Ok(Kind::Json);
+    }
+    let kind = read_options::format(&visit.query)?.unwrap_or_else(|| kind(data));
+    // A page or the footer follows the magic number, and either begins with a 32-bit field of Thrift. No text does.
+    let is_parquet = kind == Kind::Other
+        && data.object.entry.size > 5
+        && within(SECONDS, "the preview", read(data, 0..5)).await.is_ok_and(|start| start == b"PAR1\x15");
+    Ok(if is_parquet { Kind::Parquet } else { kind })
+}
+
+/// Returns whether a file of rows can be shown as text, too.
+pub(crate) fn has_lines(data: &ObjectData, kind: Kind) -> bool {
+    kind != Kind::Parquet && !data.object.path.as_str().to_ascii_lowercase().ends_with(".gz")
 }
 
 /// Runs a parser beside the threads that serve requests.
@@ -135,15 +168,34 @@ pub(crate) async fn compute<T: Send + 'static>(work: impl FnOnce() -> T + Send +
         .map_err(|_| Error::new(Code::Internal, "", "the preview has failed on this file"))
 }
 
-/// Returns the preview of an object, or of its source text. A failure is a message.
-pub(crate) async fn of(place: &Place<'_>, data: &ObjectData, as_source: bool) -> Preview {
-    if let Some(summary) = catalog::summary(&data.object).filter(|_| !as_source) {
+/// Returns the preview of a table or a view of the catalog.
+pub(super) async fn of_table(place: &Place<'_>, summary: TableSummary, is_uncommitted: bool) -> Preview {
+    if !catalog::has_rows(&summary) {
         return Preview::catalog_table(summary);
     }
-    let made =
-        within(SECONDS, "the preview", make(place, data, if as_source { Kind::Other } else { kind(data) }))
-            .await;
-    made.unwrap_or_else(|error| Preview::message(&sentence(&error)))
+    let rows = Rows::read(place, &summary.path, is_uncommitted).await;
+    let columns = Preview::catalog_table(summary);
+    match rows {
+        Ok(rows) => Preview { facts: columns.facts, notes: columns.notes, ..Preview::rows(rows) },
+        Err(error) => columns.without_rows(&error),
+    }
+}
+
+/// Returns the preview of an object that is read as `kind`. A failure is a message.
+pub(super) async fn of(place: &Place<'_>, data: &ObjectData, kind: Kind, is_uncommitted: bool) -> Preview {
+    let failed = |error: Error| Preview::message(&sentence(&error));
+    let plain = || within(SECONDS, "the preview", make(place, data, kind));
+    if !kind.has_rows() || data.object.entry.size == 0 {
+        return plain().await.unwrap_or_else(failed);
+    }
+    match Rows::read(place, data.object.path.as_str(), is_uncommitted).await {
+        Ok(rows) => Preview::rows(rows),
+        Err(error) if has_lines(data, kind) => match plain().await {
+            Ok(lines) => lines.without_rows(&error),
+            Err(_) => failed(error),
+        },
+        Err(error) => failed(error),
+    }
 }
 
 async fn make(place: &Place<'_>, data: &ObjectData, kind: Kind) -> Result<Preview> {
@@ -152,19 +204,17 @@ async fn make(place: &Place<'_>, data: &ObjectData, kind: Kind) -> Result<Previe
         _ if size == 0 => return Ok(Preview::message("The object is empty.")),
         Kind::Picture(_) if size > PICTURE_BYTES => return Err(too_large_picture()),
         Kind::Picture(_) => return Ok(Preview::new(Content::Picture(place.link("picture", path)))),
-        Kind::Parquet => return place.visit.app.decoders.table(data).await.map(Preview::table),
         _ => {}
     }
-    let Some((Text { text, encoding }, is_cut)) = text(data, TEXT_BYTES).await? else {
-        if read(data, 0..size.min(4)).await? == b"PAR1" {
-            return place.visit.app.decoders.table(data).await.map(Preview::table);
-        }
-        return Err(invalid("this is not text, so it has no preview: download it instead"));
-    };
+    let (bytes, is_cut) = (read(data, 0..size.min(TEXT_BYTES)).await?, size > TEXT_BYTES);
+    let label = place.visit.query.optional_text("encoding");
+    let found = compute(move || braid_preview::decode(&bytes, is_cut, label.as_deref()))
+        .await?
+        .map_err(|cause| invalid(format!("there is no preview, because {cause}")))?;
+    let (encoding, text, warnings) = (found.unusual_encoding(), found.text, found.warnings);
     let (folder, links) =
         (parent(path).to_owned(), ["", "object", "picture"].map(|page| place.link(page, "")));
     let mut preview = compute(move || match kind {
-        Kind::Csv => Preview::table(braid_preview::csv(&text, is_cut)),
         Kind::Json => Preview::lines(&braid_preview::indent(&text).unwrap_or(text)),
         Kind::Markdown => {
             match braid_preview::markdown(&text, &|target, address| resolve(&links, &folder, target, address))
@@ -184,7 +234,7 @@ async fn make(place: &Place<'_>, data: &ObjectData, kind: Kind) -> Result<Previe
         ));
     }
     preview.facts.extend(encoding.map(str::to_owned));
-    Ok(Preview { encoding, ..preview })
+    Ok(Preview { warnings, ..preview })
 }
 
 pub(crate) fn too_large_picture() -> Error {

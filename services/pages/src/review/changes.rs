@@ -9,14 +9,14 @@ use braid_types::{Code, CommitId, DiffMode, PathPrefix, PrefixChanges, RefExpres
 use braid_wire::{CompareRefs, DiffEntry, DiffItem, DiffKind, ListDiff};
 use sha2::{Digest, Sha256};
 
+use super::previews::{Previews, moves};
 use crate::browse::catalog;
+use crate::browse::rows::suggests_table;
 use crate::format::{number, slot};
 use crate::link::{Link, encoded};
 use crate::place::{Crumbs, by_id};
 use crate::visit::{Pager, ROWS, Visit, unless, within};
 
-/// Number of objects whose changes are shown below the list.
-const PREVIEWS: usize = 10;
 /// Time for the search for changes that the user cannot see, in seconds.
 const HIDDEN_SECONDS: u64 = 3;
 
@@ -44,6 +44,9 @@ pub(crate) struct ChangeList {
     is_selectable: bool,
     details: Option<Link>,
     pager: Pager,
+    previews: Previews,
+    /// The page that compares the rows of the whole folder.
+    as_table: Option<Link>,
 }
 
 struct Row {
@@ -60,6 +63,8 @@ struct Row {
     is_nested: bool,
     /// That of an object's change.
     fingerprint: Option<String>,
+    /// Where its content came from or went.
+    moved: Option<String>,
 }
 
 #[derive(Clone, Copy, Default)]
@@ -180,8 +185,22 @@ impl Sides {
 
     /// Returns the page that shows how one object has changed.
     pub(crate) fn link(&self, visit: &Visit, path: &str) -> Option<Link> {
-        let may = |side: &RefExpression| {
-            visit.may(Action::ReadObject, Resource::Object(visit.repository().as_str(), side.base(), path))
+        self.change_link(visit, path, Resource::Object)
+    }
+
+    /// Returns the page that shows how the rows of a folder have changed.
+    pub(super) fn table_link(&self, visit: &Visit, folder: &str) -> Option<Link> {
+        Some(self.change_link(visit, folder, Resource::Prefix)?.with("view", "table"))
+    }
+
+    fn change_link<'a>(
+        &'a self,
+        visit: &'a Visit,
+        path: &'a str,
+        resource: fn(&'a str, &'a str, &'a str) -> Resource<'a>,
+    ) -> Option<Link> {
+        let may = |side: &'a RefExpression| {
+            visit.may(Action::ReadObject, resource(visit.repository().as_str(), side.base(), path))
         };
         let page = visit.link("change").with("old", &self.left).with("new", &self.right).with("path", path);
         let merge = if self.mode == DiffMode::ThreeDot { "1" } else { "" };
@@ -220,6 +239,7 @@ impl Rows<'_> {
             is_conflict: false,
             is_nested: false,
             fingerprint: None,
+            moved: None,
         }
     }
 
@@ -242,12 +262,13 @@ impl Rows<'_> {
             is_conflict: entry.conflict,
             is_nested: folder.is_some(),
             fingerprint: Some(fingerprint(entry)),
+            moved: None,
         }
     }
 
     /// Returns every path, below the sum of its folder.
     fn all(&self, entries: &[DiffEntry]) -> Vec<Row> {
-        let mut rows = Vec::new();
+        let (mut rows, mut moves) = (Vec::new(), moves(entries));
         for group in entries
             .chunk_by(|one, next| self.folder_of(one.path.as_str()) == self.folder_of(next.path.as_str()))
         {
@@ -255,9 +276,30 @@ impl Rows<'_> {
                 self.folder_of(group[0].path.as_str())
                     .map(|folder| self.folder(folder, Some(Counts::of(group)))),
             );
-            rows.extend(group.iter().map(|entry| self.object(entry)));
+            rows.extend(
+                group
+                    .iter()
+                    .map(|entry| Row { moved: moves.remove(entry.path.as_str()), ..self.object(entry) }),
+            );
         }
         rows
+    }
+
+    /// Tables are found among `entries`, the first changes of the page, also if the list only has their folders.
+    fn previews(&self, entries: &[DiffEntry], rows: &[Row]) -> Previews {
+        let objects = rows.iter().filter(|row| !row.path.ends_with('/'));
+        let listed = objects.map(|row| (row.path.as_str(), row.moved.is_none()));
+        Previews::of(
+            self.visit,
+            self.sides,
+            listed.chain(entries.iter().map(|entry| (entry.path.as_str(), false))),
+        )
+    }
+
+    fn as_table(&self, rows: &[Row]) -> Option<Link> {
+        let is_table =
+            self.prefix.as_str().ends_with('/') && rows.iter().any(|row| suggests_table(&row.name));
+        self.sides.table_link(self.visit, self.prefix.as_str()).filter(|_| is_table)
     }
 
     /// Returns the position behind a row.
@@ -318,9 +360,20 @@ impl ChangeList {
         let crumbs = Crumbs::new(title, maker.prefix.as_str(), &maker.root);
         if entries.len() <= ROWS && after.is_none() {
             let (rows, total, pager) = (maker.all(&entries), Some(Counts::of(&entries)), Pager::default());
-            return Ok(Self { crumbs, rows, total, hidden, is_selectable: false, details: None, pager });
+            let (previews, as_table) = (maker.previews(&entries, &rows), maker.as_table(&rows));
+            return Ok(Self {
+                crumbs,
+                rows,
+                total,
+                hidden,
+                is_selectable: false,
+                details: None,
+                pager,
+                previews,
+                as_table,
+            });
         }
-        let mut rows = maker.direct(entries).await?;
+        let mut rows = maker.direct(entries.clone()).await?;
         let folder = maker.root.with("path", &maker.prefix);
         let pager = Pager {
             first: after.is_some().then(|| folder.clone()),
@@ -333,7 +386,18 @@ impl ChangeList {
         }
         let details = (!is_counted && rows.iter().any(|row| row.kind.is_none()))
             .then(|| folder.with("after", visit.query.get("after")).with("details", 1));
-        Ok(Self { crumbs, rows, total: None, hidden, is_selectable: false, details, pager })
+        let (previews, as_table) = (maker.previews(&entries, &rows), maker.as_table(&rows));
+        Ok(Self {
+            crumbs,
+            rows,
+            total: None,
+            hidden,
+            is_selectable: false,
+            details,
+            pager,
+            previews,
+            as_table,
+        })
     }
 
     pub(crate) fn selectable(self, is_selectable: bool) -> Self {
@@ -363,13 +427,5 @@ impl ChangeList {
     /// Returns whether the refs do not differ in any path that the user may list.
     pub(crate) fn is_empty(&self) -> bool {
         self.rows.is_empty() && self.is_of_root() && self.pager.first.is_none()
-    }
-
-    fn previews(&self) -> Vec<(String, &str, &Link)> {
-        let objects = self.rows.iter().filter(|row| row.kind.is_some() && !row.path.ends_with('/'));
-        objects
-            .filter_map(|row| Some((one_line(&row.path), row.slot.as_str(), row.link.as_ref()?)))
-            .take(PREVIEWS)
-            .collect()
     }
 }

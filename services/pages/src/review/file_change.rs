@@ -1,25 +1,26 @@
-//! How one object has changed: its lines, its picture, or its columns and rows.
+//! How one object or table has changed: in its rows, its lines or its picture.
 
 use std::collections::BTreeSet;
 
 use askama::Template;
 use braid_metadata::{ObjectData, Service};
 use braid_policy::Action;
-use braid_preview::{ColumnChange, Kind, LineKind, Table, TextDiff, one_line};
+use braid_preview::{Kind, one_line};
+use braid_tables::TableSummary;
 use braid_types::{Code, CommitId, Error, RefExpression, Result, View};
 use braid_wire::FindMergeBase;
 
+use super::line_change::{LineChange, TEXT_BYTES};
 use super::pinned::Pinned;
+use super::row_change::RowChange;
 use crate::browse::catalog;
-use crate::browse::preview::{self, PICTURE_BYTES, compute};
-use crate::format::{self, number, slot};
+use crate::browse::preview::{self, PICTURE_BYTES};
+use crate::format::{count_change, slot};
 use crate::link::Link;
 use crate::place::by_id;
 use crate::problem::sentence;
+use crate::read_options::OptionsForm;
 use crate::visit::{Answer, Visit, unless, when_allowed, within};
-
-/// Maximum size of a text that is compared.
-const TEXT_BYTES: u64 = 4 << 20;
 
 #[derive(Template)]
 #[template(path = "file_change.html")]
@@ -28,27 +29,32 @@ struct Page {
     slot: String,
     /// `None` for an uncommitted change.
     pinned: Option<Pinned>,
-    /// The versions that exist: the word for each, its page and its size.
-    versions: Vec<(&'static str, Link, String)>,
-    attributes: Vec<ColumnChange>,
+    /// The versions that exist: the words for each, and its page.
+    versions: Vec<(String, Link)>,
+    /// What the catalog counts of a whole table.
+    totals: Vec<(&'static str, String)>,
+    attributes: Vec<NameChange>,
     shown: Shown,
 }
 
 #[derive(Default)]
 struct Shown {
+    /// Why something was not compared.
+    warnings: Vec<String>,
     pictures: Vec<(&'static str, Link)>,
-    table: Option<TableChange>,
-    text: Option<TextDiff>,
-    note: Option<String>,
+    rows: Option<RowChange>,
+    lines: Option<LineChange>,
+    note: Option<&'static str>,
+    options: Option<OptionsForm>,
+    /// The other of the rows and the lines.
+    other_view: Option<(&'static str, Link)>,
 }
 
-struct TableChange {
-    rows: String,
-    /// For a table of the catalog.
-    files: Option<String>,
-    /// The numbers of columns, if not all were compared.
-    counts: Option<String>,
-    columns: Vec<ColumnChange>,
+/// An attribute or a column that differs. A side that lacks it is `None`.
+pub(super) struct NameChange {
+    pub(super) name: String,
+    pub(super) before: Option<String>,
+    pub(super) after: Option<String>,
 }
 
 struct Version {
@@ -65,11 +71,12 @@ impl Version {
     }
 
     fn link(&self, visit: &Visit, page: &str) -> Link {
-        visit
-            .link(page)
-            .with("ref", self.reference.text().trim_end_matches('$'))
-            .with("path", &self.data.object.path)
+        link(visit, page, &self.reference)
     }
+}
+
+fn link(visit: &Visit, page: &str, side: &RefExpression) -> Link {
+    visit.link(page).with("ref", side.text().trim_end_matches('$')).with("path", visit.query.get("path"))
 }
 
 /// Returns what the list of changes has compared: commits, unless a side has a `$`, and for a merge its base. A user who may
@@ -109,39 +116,82 @@ async fn pinned(visit: &Visit, new: &RefExpression) -> Result<Option<Pinned>> {
 
 pub(crate) async fn show(visit: &Visit) -> Answer {
     let path = visit.query.get("path");
-    let [old, new] = sides(visit).await?;
-    let pinned = pinned(visit, &new).await?;
-    let versions = [Version::open(visit, old, "Before").await?, Version::open(visit, new, "After").await?];
-    let Some(newest) = versions.iter().flatten().last() else {
-        return Err(Error::new(Code::ObjectNotFound, path, format!("neither version has '{path}'")));
-    };
-    let shown =
-        within(preview::SECONDS, "the comparison", compare(visit, preview::kind(&newest.data), &versions))
-            .await;
-    let version = |version: &Version| {
-        (version.word, version.link(visit, "object"), catalog::size_of(&version.data.object))
-    };
-    let page = Page {
+    let sides = sides(visit).await?;
+    let mut page = Page {
         name: one_line(path),
         slot: slot(path),
-        pinned,
-        versions: versions.iter().flatten().map(version).collect(),
-        attributes: attribute_changes(&versions),
-        shown: shown.unwrap_or_else(|error| Shown { note: Some(sentence(&error)), ..Shown::default() }),
+        pinned: pinned(visit, &sides[1]).await?,
+        versions: Vec::new(),
+        totals: Vec::new(),
+        attributes: Vec::new(),
+        shown: Shown::default(),
     };
+    if visit.query.get("view") == "table" {
+        page.add_folder(visit, &sides).await?;
+    } else {
+        page.add_object(visit, &sides).await?;
+    }
     visit.page(&page.name, &page)
 }
 
-fn attribute_changes(versions: &[Option<Version>; 2]) -> Vec<ColumnChange> {
+impl Page {
+    async fn add_folder(&mut self, visit: &Visit, sides: &[RefExpression; 2]) -> Result<()> {
+        match RowChange::of(visit, sides).await {
+            Err(error) if error.code() == Code::PermissionDenied => return Err(error),
+            compared => self.shown.add_rows(compared),
+        }
+        let words = ["Files before", "Files after"].map(str::to_owned);
+        self.versions = words.into_iter().zip(sides.iter().map(|side| link(visit, "", side))).collect();
+        Ok(())
+    }
+
+    async fn add_object(&mut self, visit: &Visit, sides: &[RefExpression; 2]) -> Result<()> {
+        let (path, [old, new]) = (visit.query.get("path"), sides.clone());
+        let versions =
+            [Version::open(visit, old, "Before").await?, Version::open(visit, new, "After").await?];
+        let Some(newest) = versions[1].as_ref().or(versions[0].as_ref()) else {
+            return Err(Error::new(Code::ObjectNotFound, path, format!("neither version has '{path}'")));
+        };
+        if let Err(error) = self.shown.compare(visit, sides, &versions, &newest.data).await {
+            self.shown.warnings.push(sentence(&error));
+        }
+        let version = |version: &Version| {
+            (
+                format!("{}, {}", version.word, catalog::size_of(&version.data.object)),
+                version.link(visit, "object"),
+            )
+        };
+        self.versions = versions.iter().flatten().map(version).collect();
+        self.totals = table_totals(&versions);
+        self.attributes = attribute_changes(&versions);
+        Ok(())
+    }
+}
+
+fn table_totals(versions: &[Option<Version>; 2]) -> Vec<(&'static str, String)> {
+    let total = |label, count: fn(TableSummary) -> Option<u64>| {
+        let [old, new] = versions.each_ref().map(|version| match version {
+            Some(version) => count(catalog::summary(&version.data.object)?),
+            None => Some(0),
+        });
+        Some((label, count_change(old?, new?)))
+    };
+    [total("Files", |table| table.files), total("Stored rows", |table| table.rows)]
+        .into_iter()
+        .flatten()
+        .collect()
+}
+
+fn attribute_changes(versions: &[Option<Version>; 2]) -> Vec<NameChange> {
     let [old, new] =
         versions.each_ref().map(|version| version.as_ref().map(|version| &version.data.object.entry));
     let own = versions.iter().flatten().flat_map(|version| catalog::attributes(&version.data.object));
     let names: BTreeSet<&String> = own.map(|(name, _)| name).collect();
     let attributes = names.into_iter().map(|name| {
         let [before, after] = [old, new].map(|entry| entry?.metadata.get(name).cloned());
-        ColumnChange { name: name.clone(), before, after }
+        NameChange { name: name.clone(), before, after }
     });
-    let content_type = old.zip(new).map(|(old, new)| ColumnChange {
+    let content_type = old.zip(new).map(|(old, new)| NameChange {
         name: "content type".to_owned(),
         before: Some(old.content_type.clone()),
         after: Some(new.content_type.clone()),
@@ -149,118 +199,62 @@ fn attribute_changes(versions: &[Option<Version>; 2]) -> Vec<ColumnChange> {
     content_type.into_iter().chain(attributes).filter(|change| change.before != change.after).collect()
 }
 
-async fn compare(visit: &Visit, kind: Kind, versions: &[Option<Version>; 2]) -> Result<Shown> {
-    let noted = |note: &str| Ok(Shown { note: Some(note.to_owned()), ..Shown::default() });
-    let identity =
-        |version: &Version| (version.data.object.entry.size, version.data.object.entry.checksum.clone());
-    let largest =
-        versions.iter().flatten().map(|version| version.data.object.entry.size).max().unwrap_or_default();
-    let summaries = versions.each_ref().map(|version| catalog::summary(&version.as_ref()?.data.object));
-    if summaries.iter().any(Option::is_some) {
-        let files =
-            summaries.each_ref().map(|summary| summary.as_ref().map_or(Some(0), |summary| summary.files));
-        let tables = summaries.map(|summary| summary.map_or_else(empty_table, catalog::described));
-        let table =
-            TableChange { files: Some(count_change(files[0].zip(files[1]))), ..table_change(&tables) };
-        let note = tables.iter().flat_map(|table| &table.notes).next().cloned();
-        return Ok(Shown { table: Some(table), note, ..Shown::default() });
-    }
-    match kind {
-        _ if versions[0].as_ref().map(identity) == versions[1].as_ref().map(identity) => {
-            noted("The data is the same.")
+impl Shown {
+    async fn compare(
+        &mut self,
+        visit: &Visit,
+        sides: &[RefExpression; 2],
+        versions: &[Option<Version>; 2],
+        newest: &ObjectData,
+    ) -> Result<()> {
+        let data = versions.each_ref().map(|version| version.as_ref().map(|version| &version.data));
+        let [old, new] =
+            data.map(|data| data.map(|data| (data.object.entry.size, &data.object.entry.checksum)));
+        let largest = old.max(new).map_or(0, |(size, _)| size);
+        if old == new || largest == 0 {
+            self.note = Some(if old == new { "The data is the same." } else { "The object is empty." });
+            return Ok(());
         }
-        _ if largest == 0 => noted("The object is empty."),
-        Kind::Picture(_) if largest > PICTURE_BYTES => Err(preview::too_large_picture()),
-        Kind::Picture(_) => {
-            let pictures =
-                versions.iter().flatten().map(|version| (version.word, version.link(visit, "picture")));
-            Ok(Shown { pictures: pictures.collect(), ..Shown::default() })
-        }
-        Kind::Parquet => {
-            let mut tables = [empty_table(), empty_table()];
-            for (table, version) in tables.iter_mut().zip(versions) {
-                if let Some(version) = version {
-                    *table = visit.app.decoders.table(&version.data).await?;
-                }
+        let kind = preview::read_as(visit, newest).await?;
+        if let Kind::Picture(_) = kind {
+            if largest > PICTURE_BYTES {
+                return Err(preview::too_large_picture());
             }
-            Ok(Shown { table: Some(table_change(&tables)), ..Shown::default() })
+            self.pictures = versions
+                .iter()
+                .flatten()
+                .map(|version| (version.word, version.link(visit, "picture")))
+                .collect();
+            return Ok(());
         }
-        _ if largest > TEXT_BYTES && kind != Kind::Csv => noted(&too_large()),
-        _ => {
-            let mut texts = [(String::new(), false), (String::new(), false)];
-            for (text, version) in texts.iter_mut().zip(versions) {
-                if let Some(version) = version {
-                    let Some((found, is_cut)) = preview::text(&version.data, TEXT_BYTES).await? else {
-                        return noted("This is not text, so its versions are not compared.");
-                    };
-                    *text = (found.text, is_cut);
-                }
+        let is_table = catalog::summary(&newest.object).as_ref().is_some_and(catalog::has_rows);
+        let (has_rows, as_lines) = (is_table || kind.has_rows(), visit.query.get("view") == "lines");
+        let plain = visit.here_without(&["view"]);
+        self.options =
+            OptionsForm::of(visit, if as_lines { Kind::Other } else { kind }).filter(|_| !is_table);
+        if as_lines {
+            self.other_view = has_rows.then_some(("Compare the rows", plain));
+        } else if has_rows {
+            self.add_rows(RowChange::of(visit, sides).await);
+            if largest > TEXT_BYTES || !preview::has_lines(newest, kind) {
+                return Ok(());
             }
-            compute(move || compare_texts(kind, texts)).await
+            if self.rows.is_some() {
+                let label = if is_table { "Compare the metadata files" } else { "Compare the lines" };
+                self.other_view = Some((label, plain.with("view", "lines")));
+                return Ok(());
+            }
         }
+        self.lines =
+            Some(within(preview::SECONDS, "the comparison", LineChange::of(visit, kind, data)).await?);
+        Ok(())
     }
-}
 
-fn compare_texts(kind: Kind, texts: [(String, bool); 2]) -> Shown {
-    let table = (kind == Kind::Csv)
-        .then(|| table_change(&texts.each_ref().map(|(text, is_cut)| braid_preview::csv(text, *is_cut))));
-    if texts.iter().any(|(_, is_cut)| *is_cut) {
-        return Shown { table, note: Some(too_large()), ..Shown::default() };
-    }
-    let [old, new] = texts.map(|(text, _)| {
-        (kind == Kind::Json).then(|| braid_preview::indent(&text)).flatten().unwrap_or(text)
-    });
-    let text = braid_preview::diff(&old, &new);
-    let note = match (text.hunks.is_empty(), text.is_cut) {
-        (true, _) => Some("The text is the same: only its encoding or its whitespace differs."),
-        (_, true) => Some("More lines differ than are shown."),
-        _ => None,
-    };
-    Shown {
-        table,
-        text: Some(text).filter(|text| !text.hunks.is_empty()),
-        note: note.map(str::to_owned),
-        ..Shown::default()
-    }
-}
-
-fn too_large() -> String {
-    format!("The lines of objects above {} are not compared.", format::size(TEXT_BYTES))
-}
-
-fn empty_table() -> Table {
-    Table { row_count: Some(0), ..Table::default() }
-}
-
-fn count_change(counts: Option<(u64, u64)>) -> String {
-    match counts {
-        Some((old, new)) if old == new => format!("{}, as before", number(new)),
-        Some((old, new)) => {
-            format!(
-                "{} → {} ({}{})",
-                number(old),
-                number(new),
-                if new > old { "+" } else { "−" },
-                number(old.abs_diff(new))
-            )
+    fn add_rows(&mut self, compared: Result<RowChange>) {
+        match compared {
+            Ok(rows) => self.rows = Some(rows),
+            Err(error) if error.code() == Code::InvalidArgument => self.warnings.push(sentence(&error)),
+            Err(error) => self.warnings.push(format!("The rows were not compared. {}", sentence(&error))),
         }
-        None => "not counted".to_owned(),
-    }
-}
-
-fn table_change([old, new]: &[Table; 2]) -> TableChange {
-    let rows = count_change(old.row_count.zip(new.row_count));
-    let is_partial = old.unlisted_columns + new.unlisted_columns > 0;
-    let counts = is_partial.then(|| {
-        format!("{} → {}, too many to compare all", number(old.column_count()), number(new.column_count()))
-    });
-    TableChange { rows, files: None, counts, columns: old.column_changes(new) }
-}
-
-fn class(kind: &LineKind) -> &'static str {
-    match kind {
-        LineKind::Same => "same",
-        LineKind::Added => "added",
-        LineKind::Removed => "removed",
     }
 }

@@ -1,0 +1,57 @@
+//! Which changes are shown in full below their list: a table in place of its files, and nothing for a move.
+
+use std::collections::{HashMap, HashSet};
+
+use braid_preview::one_line;
+use braid_wire::{DiffEntry, Object};
+
+use super::changes::Sides;
+use crate::browse::rows::table_of;
+use crate::format::slot;
+use crate::link::Link;
+use crate::visit::Visit;
+
+/// Number of changes that are shown in full.
+const PREVIEWS: usize = 10;
+
+pub(super) struct Previews {
+    /// The name, the slot and the page of each.
+    pub(super) shown: Vec<(String, String, Link)>,
+    pub(super) has_more: bool,
+}
+
+impl Previews {
+    /// Takes changed paths, each with whether the list has a row for it that needs a preview.
+    pub(super) fn of<'a>(visit: &Visit, sides: &Sides, paths: impl Iterator<Item = (&'a str, bool)>) -> Self {
+        let mut seen = HashSet::new();
+        let pages = paths.filter_map(|(path, is_listed)| {
+            let table = table_of(path).and_then(|folder| Some((folder, sides.table_link(visit, folder)?)));
+            table.or_else(|| Some((path, sides.link(visit, path).filter(|_| is_listed)?)))
+        });
+        let mut all = pages
+            .filter(|(path, _)| seen.insert(*path))
+            .map(|(path, page)| (one_line(path), slot(path), page));
+        Self { shown: all.by_ref().take(PREVIEWS).collect(), has_more: all.next().is_some() }
+    }
+}
+
+/// Pairs removed objects with added ones of the same content, and returns the words for each of their paths.
+pub(super) fn moves(entries: &[DiffEntry]) -> HashMap<&str, String> {
+    let only = |side: &Option<Object>, other: &Option<Object>| {
+        side.as_ref()
+            .filter(|object| other.is_none() && object.entry.size > 0)
+            .map(|object| object.entry.identity())
+    };
+    let mut removed: HashMap<_, _> = entries
+        .iter()
+        .filter_map(|entry| Some((only(&entry.left, &entry.right)?, entry.path.as_str())))
+        .collect();
+    let mut words = HashMap::new();
+    for entry in entries {
+        if let Some(from) = only(&entry.right, &entry.left).and_then(|identity| removed.remove(&identity)) {
+            words.insert(from, format!("moved to {}", one_line(entry.path.as_str())));
+            words.insert(entry.path.as_str(), format!("moved from {}", one_line(from)));
+        }
+    }
+    words
+}

@@ -1,0 +1,168 @@
+//! The rows and cells in which two versions of a file, a folder or a table differ.
+
+mod key;
+mod sheet;
+
+use askama::Template;
+use braid_metadata::Service;
+use braid_types::{Code, DiffMode, Error, RefExpression, Result};
+use braid_wire::{ColumnDiff, ColumnSummary, DiffRows, RowDiff};
+use futures::TryStreamExt;
+
+use self::sheet::{Cell, Sheet};
+use super::file_change::NameChange;
+use crate::format::{count_change, counted, number};
+use crate::link::Link;
+use crate::read_options;
+use crate::visit::Visit;
+
+/// Time for a comparison, in seconds. It then tells how far it has come.
+const SECONDS: u32 = 20;
+/// Number of rows that are shown of each kind of change: at first, and on request.
+const EXAMPLES: u64 = 20;
+const MORE_EXAMPLES: u64 = 500;
+/// A comparison that has read at most this much is repeated with a guessed key.
+const GUESS_BYTES: u64 = 8 << 20;
+
+#[derive(Template)]
+#[template(path = "row_change.html")]
+pub(super) struct RowChange {
+    diff: RowDiff,
+    sheet: Sheet,
+    is_key_guessed: bool,
+    /// Where the form for the key leads, and this page without a key.
+    action: Link,
+    back: Link,
+    /// This page with more rows.
+    more: Option<Link>,
+}
+
+impl RowChange {
+    pub(super) async fn of(visit: &Visit, [old, new]: &[RefExpression; 2]) -> Result<Self> {
+        let query = &visit.query;
+        let mut asked = DiffRows::new(
+            visit.repository().clone(),
+            old.clone(),
+            new.clone(),
+            DiffMode::TwoDot,
+            query.prefix("path")?,
+        );
+        asked.key = query.all("key").map(str::to_owned).collect();
+        asked.options = Some(read_options::parse(query)?);
+        asked.examples = Some(if query.has("more") { MORE_EXAMPLES } else { EXAMPLES });
+        asked.max_seconds = Some(SECONDS);
+        let (mut diff, mut is_key_guessed) = (compare(visit, asked.clone()).await?, false);
+        if !query.has("keyed")
+            && diff.bytes_read <= GUESS_BYTES
+            && diff.not_compared.is_empty()
+            && let Some(column) = key::guess(&diff)
+        {
+            asked.key = vec![column.to_owned()];
+            if let Ok(keyed) = compare(visit, asked).await
+                && keyed.changed > 0
+                && keyed.not_compared.is_empty()
+            {
+                (diff, is_key_guessed) = (keyed, true);
+            }
+        }
+        Ok(Self {
+            sheet: Sheet::of(&diff),
+            diff,
+            is_key_guessed,
+            action: visit.link("options"),
+            back: visit.here_without(&["key", "keyed"]),
+            more: (!query.has("more")).then(|| visit.here_without(&[]).with("more", 1)),
+        })
+    }
+
+    fn differing(&self) -> u64 {
+        self.diff.added + self.diff.changed + self.diff.removed
+    }
+
+    /// Returns the counts that are not 0, each with its word.
+    fn counts(&self) -> Vec<(String, &'static str)> {
+        let RowDiff { added, changed, removed, .. } = self.diff;
+        let all = [(added, "added"), (changed, "changed"), (removed, "removed")];
+        all.into_iter().filter(|(count, _)| *count > 0).map(|(count, word)| (number(count), word)).collect()
+    }
+
+    /// Returns the words for a comparison that found no row to differ.
+    fn sameness(&self) -> &'static str {
+        if !self.diff.not_compared.is_empty() {
+            "No difference in what was compared"
+        } else if self.diff.columns.iter().all(|column| is_shared(&column)) {
+            "Same rows"
+        } else {
+            "Same values in the columns that both versions have"
+        }
+    }
+
+    fn totals(&self) -> String {
+        let [old, new] =
+            [&self.diff.before, &self.diff.after].map(|side| side.as_ref().map_or(0, |side| side.rows));
+        let scope = match self.diff.skipped_files {
+            _ if !self.diff.not_compared.is_empty() => "that were read",
+            0 => "in all",
+            _ => "in the files that differ",
+        };
+        format!("{} {scope}", count_change(old, new))
+    }
+
+    fn has_both_sides(&self) -> bool {
+        self.diff.before.is_some() && self.diff.after.is_some()
+    }
+
+    fn column_changes(&self) -> Vec<NameChange> {
+        let change = |column: &ColumnDiff| {
+            let is_renamed = column.before.as_ref().is_some_and(|before| before.name != column.name());
+            let describe = |side: &ColumnSummary| {
+                if is_renamed { format!("{} {}", side.name, side.kind) } else { side.kind.clone() }
+            };
+            let [before, after] = [&column.before, &column.after].map(|side| side.as_ref().map(describe));
+            (before != after).then(|| NameChange { name: column.name().to_owned(), before, after })
+        };
+        self.diff.columns.iter().filter_map(change).collect()
+    }
+
+    fn names(&self, is_named: fn(&&ColumnDiff) -> bool) -> String {
+        self.diff.columns.iter().filter(is_named).map(ColumnDiff::name).collect::<Vec<_>>().join(", ")
+    }
+
+    fn order(&self) -> String {
+        self.names(|column| column.after.is_some())
+    }
+
+    fn key(&self) -> String {
+        self.names(|column| column.is_key)
+    }
+
+    fn key_choices(&self) -> impl Iterator<Item = &ColumnDiff> {
+        self.diff.columns.iter().filter(is_shared).filter(|column| !column.name().is_empty())
+    }
+
+    fn changed_cells(&self) -> Vec<(String, &str)> {
+        let changed = self.diff.columns.iter().filter(|column| column.changed_cells > 0);
+        changed.map(|column| (number(column.changed_cells), column.name())).collect()
+    }
+
+    /// Returns a sentence if rows differ that are not shown.
+    fn left_out(&self) -> Option<String> {
+        let shown = self.diff.examples.len() as u64;
+        (shown < self.differing()).then(|| {
+            format!("This shows {} of the {} that differ.", number(shown), counted(self.differing(), "row"))
+        })
+    }
+}
+
+fn is_shared(column: &&ColumnDiff) -> bool {
+    column.before.is_some() && column.after.is_some()
+}
+
+async fn compare(visit: &Visit, asked: DiffRows) -> Result<RowDiff> {
+    let mut progress = visit.service.stream(Service::diff_rows, asked).await?;
+    let mut result = None;
+    while let Some(item) = progress.try_next().await? {
+        result = item.result;
+    }
+    result.ok_or_else(|| Error::new(Code::Internal, "", "the comparison ended without a result"))
+}
