@@ -20,6 +20,9 @@ const LAKES: [(&str, &str, u32); 8] = [
     ("Matano", "Asia", 590),
 ];
 
+/// A depth that the first version has wrong, and its value there.
+const TYPO: (&str, &str) = ("1470", "1740");
+
 const CHECKS: &str = "checks:
   - {name: schemas, branches: [main], type: parquet_schema}
   - {name: images-only-grow, branches: [main], type: append_only, paths: [images/]}
@@ -48,7 +51,7 @@ pub(super) async fn create(service: &BoundService) -> Result<(), Error> {
 impl Showcase<'_> {
     async fn first_version(&self) -> Result<(), Error> {
         self.branch("ranking").await?;
-        self.put("ranking", "ranking/deepest.csv", table(5, false)).await?;
+        self.put("ranking", "ranking/deepest.csv", table(5, false).replace(TYPO.0, TYPO.1)).await?;
         self.commit("ranking", "Rank the five deepest lakes").await?;
         self.put("ranking", "ranking/deepest.svg", chart(5)).await?;
         self.commit("ranking", "Draw the ranking").await?;
@@ -84,7 +87,7 @@ impl Showcase<'_> {
             repository: self.name.clone(),
             title: "Rank eight lakes, with their continents".to_owned(),
             description:
-                "Adds three lakes and the column `continent`. `main` needs **one approval** before a merge."
+                "Adds three lakes and the column `continent`, and corrects a depth. `main` needs **one approval** before a merge."
                     .to_owned(),
             source: "top-eight".parse()?,
             destination: "main".parse()?,
