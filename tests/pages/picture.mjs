@@ -1,4 +1,5 @@
 // Makes the picture of the README and the manual: PICTURES=docs/guides tests/pages/run.sh picture.mjs
+// Install the font Inter first.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';

@@ -116,20 +116,20 @@ test('files are read as people save them; damaged and enormous ones give a messa
     'unicode.tsv': [Buffer.from('\ufeffa\tb\r\né\t2\r\n', 'utf16le'), /<td>é<\/td><td>2/],
     'one-line.json': ['{"a":[1.10]}', / {4}1\.10/],
     'long.txt': ['x'.repeat(5 << 20), /first 256.0 KiB of 5.0 MiB/],
-    'long.csv': ['a,b\n'.repeat(1 << 20), /first 100 rows/],
+    'long.csv': ['a,b\n'.repeat(1 << 20), /Rows 1 to 100/],
     'quotes.md': ['>'.repeat(250_000), /class="lines"/],
     'zeros.bin': [Buffer.alloc(100), /not text/],
     'huge.png': [Buffer.alloc(33 << 20), /above 32.0 MiB/],
     'cut.parquet': [good.subarray(0, -9), /cut off/],
-    'nested.parquet': [footer(nested), /cannot be shown as Parquet/],
-    'claims.parquet': [footer(Buffer.from('150219fcffffffff07', 'hex')), /cannot be shown as Parquet/],
+    'nested.parquet': [footer(nested), /rows cannot be shown/],
+    'claims.parquet': [footer(Buffer.from('150219fcffffffff07', 'hex')), /rows cannot be shown/],
     'pages.parquet': [Buffer.concat([good.subarray(0, 4), Buffer.alloc(12, 255), good.subarray(16)]), /rows cannot be shown/],
     'good.parquet': [good, /<td>two<\/td>/],
   };
   for (let seed = 1; seed <= 40; seed++) {
     const mutated = Buffer.from(good);
     mutated[(seed * 7919) % (good.length - 4)] ^= 1 << seed % 8;
-    cases[`mutated-${seed}.parquet`] = [mutated, /cannot be shown|Schema and statistics/];
+    cases[`mutated-${seed}.parquet`] = [mutated, /cannot be shown|>Schema/];
   }
   server.run('repo create files');
   await server.put('files/main', Object.fromEntries(Object.entries(cases).map(([path, [data]]) => [path, data])));
