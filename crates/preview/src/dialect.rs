@@ -5,7 +5,6 @@ mod sample;
 #[cfg(test)]
 mod tests;
 
-use csv_core::{Reader, ReaderBuilder};
 use encoding_rs::{Encoding, UTF_8};
 use serde::{Deserialize, Serialize};
 
@@ -105,11 +104,6 @@ impl Dialect {
             line_ends: common_end(layout.records.iter().map(|record| record.text)),
             warnings,
         })
-    }
-
-    /// Returns a reader for the decoded text behind the preamble.
-    pub fn reader(&self) -> Reader {
-        ReaderBuilder::new().delimiter(self.delimiter).quoting(self.quoting).build()
     }
 
     /// Returns short facts, such as "separated by tabs".

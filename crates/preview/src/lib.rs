@@ -1,23 +1,32 @@
-//! Previews of users' files. Each takes bounded time and memory, whatever the file holds.
+//! Previews and diffs of users' files. Each takes bounded time and memory, whatever the file holds.
 
-mod csv;
+mod blobs;
+mod compare;
+mod decoder;
 mod dialect;
 mod diff;
 mod html;
+mod job;
 mod json;
 mod kind;
 mod markdown;
+mod page;
 mod parquet;
+mod row_diff;
+mod rows;
+mod sentences;
 mod table;
 mod text;
+mod value;
 
-pub use self::csv::csv;
+pub use self::decoder::{DECODER_ARGUMENT, FromDecoder, Parent, ToDecoder, run_job, serve_decoder};
 pub use self::dialect::{CsvOptions, DIALECT_SAMPLE_BYTES, Dialect};
 pub use self::diff::{Line, LineKind, Span, TextDiff, changed_words, diff};
 pub use self::html::{escape, one_line};
+pub use self::job::{Blob, DataFile, Delete, DiffJob, Field, Format, Job, PageJob, RowSet};
 pub use self::json::indent;
 pub use self::kind::Kind;
 pub use self::markdown::{Target, markdown};
-pub use self::parquet::{FromDecoder, PARQUET_ARGUMENT, serve_parquet};
-pub use self::table::{Column, ColumnChange, Table};
+pub use self::row_diff::{ColumnDiff, Progress, RowChange, RowDiff};
+pub use self::table::{Column, Table};
 pub use self::text::{Text, decode};

@@ -1,63 +1,122 @@
-//! Parquet. Sizes and nesting are claims of the file, and a failed allocation or a stack overflow ends a process. So a child
-//! process decodes it, which can open nothing and asks the server for ranges of the file.
+//! Parquet files: what their footers tell, and their rows.
 
+mod arrow_schema;
+mod assembly;
 mod columns;
-mod describe;
-mod remote_file;
+mod leaf;
+mod scan;
+mod shape;
 mod values;
 
-use std::io::{self, Write, stdin, stdout};
+use std::collections::BTreeSet;
+use std::fmt::Display;
 
-use rustix::process::{Resource, Rlimit, setrlimit};
-use serde::{Deserialize, Serialize};
+use parquet::basic::Compression;
+use parquet::file::metadata::{ParquetMetaData, ParquetMetaDataReader, RowGroupMetaData};
+use xxhash_rust::xxh3::xxh3_64;
 
-use self::remote_file::RemoteFile;
-use crate::table::Table;
+use self::arrow_schema::Hint;
+use self::shape::Member;
+use self::values::Meaning;
+use crate::blobs::{Blobs, Reader};
+use crate::job::Blob;
+use crate::rows::{Result, Survey};
+use crate::table::{Column, cell};
 
-/// The only argument of the child process.
-pub const PARQUET_ARGUMENT: &str = "--serve-parquet";
+/// Maximum size of the footer.
+const FOOTER_BYTES: u64 = 16 << 20;
 
-/// The most processor time of the child process.
-const CPU_SECONDS: u64 = 20;
-
-/// A message of the child process: one line of JSON on its standard output.
-#[derive(Debug, Serialize, Deserialize)]
-pub enum FromDecoder {
-    /// Asks for a range of the file on standard input.
-    Read {
-        /// The first byte.
-        start: u64,
-        /// The number of bytes.
-        length: u64,
-    },
-    /// The columns, without rows.
-    Schema(Table),
-    /// The whole preview.
-    Done(Table),
-    /// Why it cannot go on.
-    Failed(String),
+pub(crate) struct ParquetFile {
+    reader: Reader,
+    metadata: ParquetMetaData,
+    /// For each leaf of the schema.
+    hints: Vec<Hint>,
+    members: Vec<Member>,
 }
 
-/// Decodes the file whose size the server sends to standard input, as 8 bytes in big-endian order.
-pub fn serve_parquet() -> io::Result<()> {
-    let mut size = [0; 8];
-    io::Read::read_exact(&mut stdin(), &mut size)?;
-    for (resource, limit) in
-        [(Resource::Nofile, 0), (Resource::Fsize, 0), (Resource::Core, 0), (Resource::Cpu, CPU_SECONDS)]
-    {
-        setrlimit(resource, Rlimit { current: Some(limit), maximum: Some(limit) })?;
+impl ParquetFile {
+    pub(crate) fn open(blobs: &Blobs, blob: &Blob) -> Result<Self> {
+        let reader = blobs.open(blob);
+        let metadata = footer(&reader)?;
+        let hints = arrow_schema::hints(metadata.file_metadata());
+        let members = shape::members(metadata.file_metadata().schema())?;
+        Ok(Self { reader, metadata, hints, members })
     }
-    let described = describe::open(RemoteFile::new(u64::from_be_bytes(size))).and_then(|file| {
-        let schema = describe::schema(&file);
-        send(&FromDecoder::Schema(schema.clone())).map_err(|error| error.to_string())?;
-        describe::with_rows(&file, schema)
-    });
-    send(&described.map_or_else(FromDecoder::Failed, FromDecoder::Done))
+
+    /// Returns the number of rows.
+    pub(crate) fn survey(&self, survey: &mut Survey) -> Result<u64> {
+        let file = self.metadata.file_metadata();
+        let kind = |leaf| columns::kind(&file.schema_descr().column(leaf), self.meaning(leaf));
+        for Member { name, shape, .. } in &self.members {
+            survey.column(name, &shape.kind(&kind));
+            survey.stored(
+                &format!("column '{name}'"),
+                if shape.is_optional() { "optional" } else { "required" },
+            );
+        }
+        for (hint, column) in self.hints.iter().zip(file.schema_descr().columns()) {
+            if let Hint::Zone(zone) = hint {
+                survey.stored(&format!("time zone of '{}'", column.path().string()), zone);
+            }
+        }
+        for pair in file.key_value_metadata().into_iter().flatten() {
+            let hash = xxh3_64(pair.value.as_deref().unwrap_or_default().as_bytes());
+            survey.metadata.entry(cell(&pair.key)).or_default().insert(hash);
+        }
+        survey.stored("format", "Parquet");
+        survey.stored("writer", file.created_by().unwrap_or("unknown"));
+        self.codecs().into_iter().for_each(|codec| survey.stored("compression", codec));
+        survey.count("row groups", self.metadata.num_row_groups() as u64);
+        let mut groups = self.metadata.row_groups().iter();
+        let rows = groups.try_fold(0_u64, |sum, group| sum.checked_add(group.num_rows().try_into().ok()?));
+        // Some old writers leave the file's own count at 0.
+        rows.filter(|rows| [0, *rows].contains(&(file.num_rows() as u64)))
+            .ok_or_else(|| damaged("its numbers of rows disagree"))
+    }
+
+    /// Describes each leaf of the schema, with the statistics of the footer.
+    pub(crate) fn leaves(&self) -> impl ExactSizeIterator<Item = Column> {
+        (0..self.hints.len()).map(|leaf| columns::describe(&self.metadata, leaf, self.meaning(leaf)))
+    }
+
+    fn meaning(&self, leaf: usize) -> Meaning {
+        Meaning::of(self.metadata.file_metadata().schema_descr().column(leaf).self_type(), &self.hints[leaf])
+    }
+
+    fn codecs(&self) -> BTreeSet<&'static str> {
+        let chunks = self.metadata.row_groups().iter().flat_map(RowGroupMetaData::columns);
+        let names = chunks.map(|chunk| match chunk.compression() {
+            Compression::UNCOMPRESSED => "none",
+            Compression::SNAPPY => "Snappy",
+            Compression::GZIP(_) => "gzip",
+            Compression::LZ4 | Compression::LZ4_RAW => "LZ4",
+            Compression::ZSTD(_) => "Zstandard",
+            Compression::BROTLI(_) => "Brotli",
+            Compression::LZO => "LZO",
+        });
+        names.collect()
+    }
 }
 
-fn send(message: &FromDecoder) -> io::Result<()> {
-    let mut line = serde_json::to_vec(message)?;
-    line.push(b'\n');
-    stdout().write_all(&line)?;
-    stdout().flush()
+fn footer(file: &Reader) -> Result<ParquetMetaData> {
+    let end = file.size.checked_sub(8).ok_or("it is too short for a Parquet file")?;
+    file.prefetch_end().map_err(|error| error.to_string())?;
+    let length = match file.range(end, 8).map_err(damaged)?.split_first_chunk() {
+        Some((length, b"PAR1")) => u64::from(u32::from_le_bytes(*length)),
+        Some((_, b"PARE")) => return Err("it is encrypted".to_owned()),
+        _ => {
+            return Err(
+                "it does not end as a Parquet file does: it is another format, or it was cut off".to_owned()
+            );
+        }
+    };
+    if length > FOOTER_BYTES {
+        return Err(format!("its footer is larger than {} MiB", FOOTER_BYTES >> 20));
+    }
+    let start = end.checked_sub(length).ok_or_else(|| damaged("its footer is larger than the file"))?;
+    ParquetMetaDataReader::decode_metadata(&file.range(start, length).map_err(damaged)?).map_err(damaged)
+}
+
+fn damaged(cause: impl Display) -> String {
+    format!("it is damaged ({cause})")
 }

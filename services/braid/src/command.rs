@@ -74,8 +74,8 @@ impl Braid {
         if std::env::args_os().skip(1).eq([braid_checks::SCRIPT_ARGUMENT]) {
             std::process::exit(braid_checks::serve_script().map_or(1, |()| 0));
         }
-        if std::env::args_os().skip(1).eq([braid_preview::PARQUET_ARGUMENT]) {
-            std::process::exit(braid_preview::serve_parquet().map_or(1, |()| 0));
+        if std::env::args_os().skip(1).eq([braid_preview::DECODER_ARGUMENT]) {
+            std::process::exit(braid_preview::serve_decoder().map_or(1, |()| 0));
         }
         let mut root = Self::definition();
         let line = config_file::complete(std::env::args_os().collect(), &root);

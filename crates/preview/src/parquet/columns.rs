@@ -5,13 +5,13 @@ use parquet::file::metadata::ParquetMetaData;
 use parquet::file::statistics::Statistics;
 use parquet::schema::types::ColumnDescriptor;
 
-use super::values::{Meaning, Unit, Value};
+use super::values::{Meaning, Unit};
 use crate::table::{Column, cell};
+use crate::value::{Temporal, Value};
 
 /// Describes a column over all row groups. A statistic that one of them lacks is not known.
-pub(super) fn describe(metadata: &ParquetMetaData, index: usize) -> Column {
+pub(super) fn describe(metadata: &ParquetMetaData, index: usize, meaning: Meaning) -> Column {
     let column = metadata.file_metadata().schema_descr().column(index);
-    let meaning = Meaning::of(column.self_type());
     let (mut nulls, mut bounds) = (Some(0_u64), Some(Vec::new()));
     for chunk in metadata.row_groups().iter().filter_map(|group| group.columns().get(index)) {
         let known = chunk.statistics().and_then(Statistics::null_count_opt);
@@ -27,22 +27,27 @@ pub(super) fn describe(metadata: &ParquetMetaData, index: usize) -> Column {
     let bounds = bounds.unwrap_or_default();
     let extreme = |is_better: fn(&Value, &Value) -> bool| {
         let best = bounds.iter().reduce(|best, next| if is_better(next, best) { next } else { best });
-        best.map(|value| value.show(meaning)).unwrap_or_default()
+        best.and_then(Value::to_cell).unwrap_or_default()
     };
-    let (min, max) = (extreme(|next, best| next < best), extreme(|next, best| next > best));
+    let (min, max) =
+        (extreme(|next, best| next.order(best).is_lt()), extreme(|next, best| next.order(best).is_gt()));
     Column { name: cell(&column.path().string()), kind: kind(&column, meaning), nulls, min, max }
 }
 
-fn bounds_of(statistics: &Statistics, column: &ColumnDescriptor, meaning: Meaning) -> Option<[Value; 2]> {
+fn bounds_of<'a>(
+    statistics: &'a Statistics,
+    column: &ColumnDescriptor,
+    meaning: Meaning,
+) -> Option<[Value<'a>; 2]> {
     // Old writers compared all values as signed ones.
     if statistics.is_min_max_deprecated() && column.sort_order() != SortOrder::SIGNED {
         return None;
     }
-    let value = |bytes: &[u8]| Value::plain(bytes, column.physical_type(), meaning);
+    let value = |bytes| meaning.statistic(bytes, column.physical_type());
     Some([value(statistics.min_bytes_opt()?)?, value(statistics.max_bytes_opt()?)?])
 }
 
-fn kind(column: &ColumnDescriptor, meaning: Meaning) -> String {
+pub(super) fn kind(column: &ColumnDescriptor, meaning: Meaning) -> String {
     let physical = match column.physical_type() {
         Physical::BOOLEAN => "boolean",
         Physical::INT32 => "int32",
@@ -54,14 +59,16 @@ fn kind(column: &ColumnDescriptor, meaning: Meaning) -> String {
     };
     match (meaning, column.converted_type(), column.logical_type_ref()) {
         (Meaning::Text, ..) => "string".to_owned(),
-        (Meaning::Date, ..) => "date".to_owned(),
+        (Meaning::Time(Temporal::Date, _), ..) => "date".to_owned(),
         (Meaning::Uuid, ..) => "uuid".to_owned(),
         (Meaning::Decimal(scale), ..) => format!("decimal({}, {scale})", column.type_precision()),
-        (Meaning::Time(Unit(name, _)), ..) => format!("time({name})"),
-        (Meaning::Timestamp(Unit(name, _), is_utc), ..) => {
-            format!("timestamp({name}{})", if is_utc { ", UTC" } else { "" })
+        (Meaning::Time(Temporal::TimeOfDay, Unit(name, _)), ..) => format!("time({name})"),
+        (Meaning::Time(Temporal::Duration, Unit(name, _)), ..) => format!("duration({name})"),
+        (Meaning::Time(temporal, Unit(name, _)), ..) => {
+            format!("timestamp({name}{})", if temporal == Temporal::Utc { ", UTC" } else { "" })
         }
-        (.., Some(LogicalType::Float16)) => "float16".to_owned(),
+        (Meaning::Float16, ..) => "float16".to_owned(),
+        (.., Some(LogicalType::Unknown)) => "null".to_owned(),
         (_, ConvertedType::NONE, _) => physical.to_owned(),
         (_, converted, _) => converted.to_string().replace('_', "").to_lowercase(),
     }

@@ -1,0 +1,194 @@
+//! The diff of rows and cells.
+//!
+//! 1. Both sides are surveyed, and their columns are paired.
+//! 2. A *pass* reads both sides at once, and reduces each row to a *fingerprint*. Equal ones cancel, and the rest are paired by key.
+//! 3. The changed rows are read again to count their changed cells, and the first rows of each kind to show them.
+//!
+//! Rows belong to *partitions* by the hash of their key. A pass that runs out of memory leaves partitions to the next one. Only whole
+//! partitions are counted, so the counts are exact for the rows that they cover.
+
+mod cells;
+mod columns;
+mod examples;
+mod fingerprints;
+mod matching;
+mod statistics;
+mod storage;
+
+use std::cell::Cell;
+use std::panic::resume_unwind;
+use std::sync::Arc;
+use std::sync::mpsc::sync_channel;
+use std::thread::{self, ScopedJoinHandle};
+
+use self::columns::Pairing;
+use self::fingerprints::{BATCH_ROWS, Fingerprint};
+use self::matching::{MAX_ROWS, Matching};
+use self::statistics::Statistics;
+use crate::blobs::{Blobs, MAX_READ_BYTES, SMALL_FILE_BYTES};
+use crate::decoder::{FromDecoder, Parent};
+use crate::job::DiffJob;
+use crate::row_diff::{Progress, RowDiff};
+use crate::rows::{Result, Rows, Survey};
+use crate::sentences::{Sentences, counted};
+
+/// The indexes of the sides in each pair.
+const BEFORE: usize = 0;
+const AFTER: usize = 1;
+/// A side's buffer of bytes and its queue of fingerprints each take one part in this many of the memory.
+const BUFFER_SHARE: u64 = 64;
+/// The rows between reports of progress.
+const PROGRESS_ROWS: u64 = 1 << 19;
+
+struct Comparison<'a> {
+    job: &'a DiffJob,
+    parent: &'a dyn Parent,
+    sides: [Rows<'a>; 2],
+    columns: Vec<Pairing>,
+}
+
+pub(crate) fn compare(job: &DiffJob, parent: &Arc<dyn Parent>) -> Result<RowDiff> {
+    let read_ahead = (job.memory_bytes / BUFFER_SHARE).clamp(SMALL_FILE_BYTES, MAX_READ_BYTES);
+    let mut sides = on_both_sides(|side| {
+        Rows::survey([&job.before, &job.after][side], Blobs::new(parent, read_ahead), u64::MAX)
+    })?;
+    let columns = columns::pair(&mut sides, job)?;
+    Comparison { job, parent: parent.as_ref(), sides, columns }.run()
+}
+
+impl Comparison<'_> {
+    fn run(&self) -> Result<RowDiff> {
+        let mut diff = self.outline();
+        let counts = [diff.rows_before, diff.rows_after];
+        if counts.iter().any(|count| *count > MAX_ROWS) {
+            diff.not_compared
+                .push(format!("No rows were compared, because a side has more than {MAX_ROWS}."));
+            return Ok(diff);
+        }
+        let has_shared_columns = self.columns.is_empty() || self.columns.iter().any(Pairing::is_shared);
+        let can_match = has_shared_columns && !counts.contains(&0);
+        let mut matching =
+            Matching::new(self.memory(), self.example_limit(), can_match, !self.job.key.is_empty());
+        for pass in 1..=self.job.max_passes.max(1) {
+            self.tell_partial(&diff, None);
+            let statistics = self.pass(pass, &mut matching)?;
+            if pass == 1 {
+                describe(&statistics, &mut diff);
+            }
+            let changed = matching.finish_pass(&mut diff);
+            let uncounted = (!changed.is_empty()).then_some("Not all changed cells were counted.");
+            self.tell_partial(&diff, uncounted);
+            diff.examples = self.examples(&matching.first)?;
+            self.tell_partial(&diff, uncounted);
+            self.count_cells(&changed, &mut diff.columns)?;
+            if matching.is_done() {
+                break;
+            }
+        }
+        diff.not_compared.extend(coverage(&diff));
+        matching.explain(&mut diff);
+        if diff.is_same() {
+            storage::explain_same_rows(&self.sides, &mut diff.other_differences);
+        }
+        Ok(diff)
+    }
+
+    /// Returns the memory for rows that wait for their match, and later for changed cells.
+    fn memory(&self) -> usize {
+        (self.job.memory_bytes / 2) as usize
+    }
+
+    /// Returns what the surveys alone tell.
+    fn outline(&self) -> RowDiff {
+        let mut notes = self.sentences(|survey| &survey.warnings);
+        if self.job.skipped_files > 0 {
+            notes.push(format!(
+                "Both sides have {} in common. The numbers of rows, nulls, minimums and maximums cover only the other files.",
+                counted(self.job.skipped_files, "file")
+            ));
+        }
+        if !self.columns.iter().all(Pairing::is_shared) {
+            notes.push("Rows are compared in the columns that both sides have.".to_owned());
+        }
+        RowDiff {
+            columns: self.columns.iter().map(|column| column.outline(&self.sides)).collect(),
+            reordered: columns::are_reordered(&self.columns, &self.sides),
+            rows_before: self.sides[BEFORE].count,
+            rows_after: self.sides[AFTER].count,
+            other_differences: storage::differences(&self.sides),
+            not_compared: self.sentences(|survey| &survey.gaps),
+            notes,
+            ..RowDiff::default()
+        }
+    }
+
+    /// Joins the sentences of both sides, and marks those that only one has.
+    fn sentences(&self, of: fn(&Survey) -> &Sentences) -> Vec<String> {
+        let [before, after] = self.sides.each_ref().map(|side| of(&side.survey).to_vec());
+        let old = before
+            .iter()
+            .map(|text| if after.contains(text) { text.clone() } else { format!("Before: {text}") });
+        old.chain(after.iter().filter(|text| !before.contains(text)).map(|text| format!("After: {text}")))
+            .collect()
+    }
+
+    /// Matches the rows while a thread reads each side. Returns each side's statistics by column.
+    fn pass(&self, pass: u32, matching: &mut Matching) -> Result<[Vec<Statistics>; 2]> {
+        let queued =
+            (self.job.memory_bytes / BUFFER_SHARE) as usize / (BATCH_ROWS * size_of::<Fingerprint>());
+        let read = Cell::new(0);
+        let count = |rows: usize| {
+            let rows = read.get() + rows as u64;
+            if read.replace(rows) / PROGRESS_ROWS != rows / PROGRESS_ROWS {
+                self.parent.tell(FromDecoder::Progress(Progress { pass, rows }));
+            }
+        };
+        let [before, after] = thread::scope(|scope| {
+            let [(before, old), (after, new)] = [BEFORE, AFTER].map(|side| {
+                let (sender, receiver) = sync_channel(queued);
+                let reader = scope.spawn(move || self.fingerprints(side, pass == 1, &sender));
+                (reader, receiver.into_iter().inspect(|batch| count(batch.len())).flatten())
+            });
+            matching.pass([old, new]);
+            [before, after].map(join)
+        });
+        self.parent.tell(FromDecoder::Progress(Progress { pass, rows: read.get() }));
+        Ok([before?, after?])
+    }
+
+    fn tell_partial(&self, diff: &RowDiff, missing: Option<&str>) {
+        let mut partial = diff.clone();
+        partial.not_compared.extend(coverage(diff).into_iter().chain(missing.map(str::to_owned)));
+        self.parent.tell(FromDecoder::Partial(partial));
+    }
+}
+
+fn describe(statistics: &[Vec<Statistics>; 2], diff: &mut RowDiff) {
+    for (index, column) in diff.columns.iter_mut().enumerate() {
+        for (described, statistics) in [&mut column.before, &mut column.after].into_iter().zip(statistics) {
+            described.iter_mut().for_each(|described| statistics[index].describe(described));
+        }
+    }
+}
+
+/// Says how many rows the counts cover, unless they cover all.
+fn coverage(diff: &RowDiff) -> Option<String> {
+    let [before, after] = [diff.removed, diff.added].map(|alone| alone + diff.changed + diff.unchanged);
+    (before < diff.rows_before || after < diff.rows_after).then(|| {
+        format!(
+            "Only {before} of {} rows before and {after} of {} rows after were compared within the limits. The counts cover those rows.",
+            diff.rows_before, diff.rows_after
+        )
+    })
+}
+
+fn on_both_sides<T: Send>(work: impl Fn(usize) -> Result<T> + Sync) -> Result<[T; 2]> {
+    thread::scope(|scope| {
+        let after = scope.spawn(|| work(AFTER));
+        Ok([work(BEFORE)?, join(after)?])
+    })
+}
+
+fn join<T>(thread: ScopedJoinHandle<T>) -> T {
+    thread.join().unwrap_or_else(|panic| resume_unwind(panic))
+}

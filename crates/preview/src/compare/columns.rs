@@ -1,0 +1,126 @@
+//! Which column before is which column after.
+
+use std::collections::{HashMap, HashSet};
+
+use super::{AFTER, BEFORE};
+use crate::diff::excerpts;
+use crate::job::{DiffJob, Field, Format};
+use crate::row_diff::ColumnDiff;
+use crate::rows::{Result, Rows};
+use crate::table::{Column, cell};
+use crate::value::Hasher;
+
+/// A column of the diff.
+pub(super) struct Pairing {
+    /// Its index among the fields of each side.
+    pub(super) fields: [Option<usize>; 2],
+    pub(super) is_key: bool,
+    pub(super) hasher: Hasher,
+}
+
+impl Pairing {
+    pub(super) fn is_shared(&self) -> bool {
+        self.fields.iter().all(Option::is_some)
+    }
+
+    fn field<'a>(&self, sides: &'a [Rows; 2], side: usize) -> Option<&'a Field> {
+        self.fields[side].map(|index| &sides[side].fields[index])
+    }
+
+    pub(super) fn outline(&self, sides: &[Rows; 2]) -> ColumnDiff {
+        let fields = [BEFORE, AFTER].map(|side| self.field(sides, side));
+        let mut columns = fields.map(|field| field.map(Column::of));
+        if let ([Some(old), Some(new)], [Some(before), Some(after)]) = (fields, &mut columns)
+            && old.kind != new.kind
+            && before.kind == after.kind
+        {
+            [before.kind, after.kind] = excerpts(&old.kind, &new.kind);
+        }
+        let [before, after] = columns;
+        ColumnDiff { before, after, is_key: self.is_key, changed_cells: 0 }
+    }
+}
+
+/// Returns the columns after, and then the removed ones.
+pub(super) fn pair(sides: &mut [Rows; 2], job: &DiffJob) -> Result<Vec<Pairing>> {
+    for (side, other) in [(BEFORE, AFTER), (AFTER, BEFORE)] {
+        if sides[side].fields.is_empty() && sides[side].count == 0 && has_no_header(&sides[side]) {
+            sides[side].fields = sides[other].fields.clone();
+        }
+    }
+    let [before, after] = sides;
+    let origins = origins(&before.fields, &after.fields);
+    for (origin, field) in origins.iter().zip(&after.fields) {
+        origin.iter().for_each(|origin| follow_renames(&mut before.fields[*origin], field));
+    }
+    let kept: HashSet<_> = origins.iter().flatten().collect();
+    let removed =
+        (0..before.fields.len()).filter(|index| !kept.contains(index)).map(|index| [Some(index), None]);
+    let all = origins.iter().zip(0..).map(|(origin, index)| [*origin, Some(index)]).chain(removed);
+    let mut columns: Vec<_> = all
+        .zip(0..)
+        .map(|(fields, index)| Pairing { fields, is_key: false, hasher: Hasher::new(job.seed, index) })
+        .collect();
+    for name in &job.key {
+        mark_key(&mut columns, sides, name)?;
+    }
+    Ok(columns)
+}
+
+pub(super) fn are_reordered(columns: &[Pairing], sides: &[Rows; 2]) -> bool {
+    let origins = columns.iter().filter(|column| column.is_shared()).map(|column| column.fields[BEFORE]);
+    !sides.iter().any(has_no_header) && !origins.is_sorted()
+}
+
+/// Returns whether only its rows tell its columns, in no particular order.
+fn has_no_header(side: &Rows) -> bool {
+    let mut files = side.set.files.iter().chain(&side.set.columns_of);
+    side.set.schema.is_none() && files.all(|file| matches!(file.format, Format::JsonLines(_)))
+}
+
+/// Returns for each field after its index before. Ids decide if all fields have one, and else the names in files.
+fn origins(before: &[Field], after: &[Field]) -> Vec<Option<usize>> {
+    let has_ids = before.iter().chain(after).all(|field| field.id.is_some());
+    let identity = |field: &Field| {
+        if has_ids { (field.id, String::new()) } else { (None, field.stored_name().to_owned()) }
+    };
+    let mut known: HashMap<_, _> = before.iter().map(identity).zip(0..).collect();
+    after.iter().map(|field| known.remove(&identity(field))).collect()
+}
+
+/// Reads nested fields under their new names, so that a rename changes the type and not each row.
+fn follow_renames(before: &mut Field, after: &Field) {
+    for (origin, new) in origins(&before.children, &after.children).into_iter().zip(&after.children) {
+        if let Some(old) = origin.map(|origin| &mut before.children[origin]) {
+            old.physical_name.get_or_insert(std::mem::replace(&mut old.name, new.name.clone()));
+            follow_renames(old, new);
+        }
+    }
+}
+
+fn mark_key(columns: &mut [Pairing], sides: &[Rows; 2], name: &str) -> Result<()> {
+    let named = |side| {
+        columns.iter().position(|column| column.field(sides, side).is_some_and(|field| field.name == name))
+    };
+    let found = named(AFTER).or_else(|| named(BEFORE));
+    let lacks = |side: usize| {
+        sides[side].count > 0 && found.is_none_or(|index| columns[index].fields[side].is_none())
+    };
+    let problem = match found {
+        None if columns.is_empty() => return Ok(()),
+        None => "does not exist",
+        Some(_) if lacks(BEFORE) => "was added",
+        Some(_) if lacks(AFTER) => "was removed",
+        Some(index) => {
+            columns[index].is_key = true;
+            return Ok(());
+        }
+    };
+    let shared =
+        columns.iter().filter(|column| column.is_shared()).filter_map(|column| column.field(sides, AFTER));
+    let names: Vec<_> = shared.map(|field| format!("'{}'", field.name)).collect();
+    let names = if names.is_empty() { "none".to_owned() } else { names.join(", ") };
+    Err(cell(&format!(
+        "the key column '{name}' {problem}; choose among the columns that both sides have: {names}"
+    )))
+}

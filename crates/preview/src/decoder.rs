@@ -1,0 +1,108 @@
+//! The decoder process. Sizes and nesting are claims of a file, and a failed allocation or a stack overflow ends a process. So a child
+//! process reads the rows, which can open nothing and asks its parent for ranges of the files.
+
+use std::io::{self, Read, Write, stdin, stdout};
+use std::sync::Arc;
+
+use bytes::Bytes;
+use rustix::process::{Resource, Rlimit, setrlimit};
+use serde::{Deserialize, Serialize};
+
+use crate::job::Job;
+use crate::row_diff::{Progress, RowDiff};
+use crate::table::Table;
+
+/// The only argument of the child process.
+pub const DECODER_ARGUMENT: &str = "--serve-rows";
+
+/// The first line of the child's standard input, as JSON.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct ToDecoder {
+    /// What to do.
+    pub job: Job,
+    /// The processor time after which the process is ended.
+    pub cpu_seconds: u64,
+}
+
+/// A message of the child process: one line of JSON on its standard output.
+#[derive(Debug, Serialize, Deserialize)]
+pub enum FromDecoder {
+    /// Asks for a range on standard input. The next one is asked for only when this one has arrived.
+    Read {
+        /// The id of a [`Blob`](crate::Blob).
+        blob: usize,
+        /// The first byte.
+        start: u64,
+        /// The number of bytes, from 1 to 8 MiB.
+        length: u64,
+    },
+    /// The columns of a page, to show if its rows fail.
+    Schema(Table),
+    /// How far a diff has come.
+    Progress(Progress),
+    /// What a diff has found so far, to show if it is ended at a limit. It says what it has not compared.
+    Partial(RowDiff),
+    /// The result of [`Job::Page`].
+    Page(Table),
+    /// The result of [`Job::Diff`].
+    Diff(RowDiff),
+    /// Why it cannot go on: a clause that names the file or the column.
+    Failed(String),
+}
+
+/// What a job needs of the process that asked for it.
+pub trait Parent: Send + Sync {
+    /// Returns exactly these bytes of a blob.
+    fn read(&self, blob: usize, start: u64, length: u64) -> io::Result<Bytes>;
+
+    /// Takes a message that needs no answer.
+    fn tell(&self, message: FromDecoder);
+}
+
+/// Does a job in this process, and returns its last message. A damaged file can end the process.
+pub fn run_job(job: &Job, parent: &Arc<dyn Parent>) -> FromDecoder {
+    let result = match job {
+        Job::Page(job) => crate::page::page(job, parent).map(FromDecoder::Page),
+        Job::Diff(job) => crate::compare::compare(job, parent).map(FromDecoder::Diff),
+    };
+    result.unwrap_or_else(FromDecoder::Failed)
+}
+
+/// Does the job that the parent sends to standard input.
+pub fn serve_decoder() -> io::Result<()> {
+    let ToDecoder { job, cpu_seconds } =
+        serde_json::from_str(&stdin().lines().next().transpose()?.unwrap_or_default())?;
+    for (resource, limit) in
+        [(Resource::Nofile, 0), (Resource::Fsize, 0), (Resource::Core, 0), (Resource::Cpu, cpu_seconds)]
+    {
+        setrlimit(resource, Rlimit { current: Some(limit), maximum: Some(limit) })?;
+    }
+    let parent: Arc<dyn Parent> = Arc::new(Pipes);
+    send(&run_job(&job, &parent))
+}
+
+struct Pipes;
+
+impl Parent for Pipes {
+    fn read(&self, blob: usize, start: u64, length: u64) -> io::Result<Bytes> {
+        let mut bytes = vec![0; length as usize];
+        // The lock keeps each answer with the thread that asked.
+        let mut input = stdin().lock();
+        send(&FromDecoder::Read { blob, start, length })?;
+        input.read_exact(&mut bytes)?;
+        Ok(bytes.into())
+    }
+
+    fn tell(&self, message: FromDecoder) {
+        // If the parent is gone, the next read fails.
+        let _ = send(&message);
+    }
+}
+
+fn send(message: &FromDecoder) -> io::Result<()> {
+    let mut line = serde_json::to_vec(message)?;
+    line.push(b'\n');
+    let mut output = stdout().lock();
+    output.write_all(&line)?;
+    output.flush()
+}

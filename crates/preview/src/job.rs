@@ -1,0 +1,141 @@
+//! What the decoder is asked to do.
+
+use serde::{Deserialize, Serialize};
+
+use crate::dialect::CsvOptions;
+
+/// The work of one decoder process.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[expect(clippy::large_enum_variant, reason = "a process has one job")]
+pub enum Job {
+    /// Reads some rows.
+    Page(PageJob),
+    /// Compares the rows of two lists of files.
+    Diff(DiffJob),
+}
+
+/// Asks for consecutive rows.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PageJob {
+    /// The files, in the order of their rows.
+    pub rows: RowSet,
+    /// The number of rows to skip.
+    pub offset: u64,
+    /// The most rows to return. A page ends early at 1,000 rows or 3 MiB.
+    pub limit: usize,
+}
+
+/// Asks how rows differ.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DiffJob {
+    /// The old rows.
+    pub before: RowSet,
+    /// The new rows.
+    pub after: RowSet,
+    /// The names of the columns that identify a row. Without any, rows are only added and removed.
+    pub key: Vec<String>,
+    /// The number of files that are in neither list, because both sides have them.
+    pub skipped_files: u64,
+    /// The most examples of each kind: added, removed and changed rows.
+    pub examples: usize,
+    /// The memory of the process. Half is for matching rows, which takes several passes if that is too little.
+    pub memory_bytes: u64,
+    /// The most passes. If more are needed, the result covers a share of the rows.
+    pub max_passes: u32,
+    /// Seeds the hashes. It must be random, so that nobody can prepare two rows with one hash.
+    pub seed: u64,
+}
+
+/// The rows of a list of files.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RowSet {
+    /// The files.
+    pub files: Vec<DataFile>,
+    /// The schema of a table. Without one, the columns are those of all files, matched by name.
+    pub schema: Option<Vec<Field>>,
+    /// A skipped file, whose columns count though its rows do not.
+    pub columns_of: Option<DataFile>,
+}
+
+/// A column of a table's schema, or a part of a nested one.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Field {
+    /// The name that is shown.
+    pub name: String,
+    /// The type as Iceberg or Delta spells it, such as `long` or `decimal(9, 2)`.
+    pub kind: String,
+    /// The field id. It finds the column in files that have ids, and on the other side of a diff.
+    pub id: Option<i32>,
+    /// Its name in files, if that is not `name`.
+    pub physical_name: Option<String>,
+    /// Its value in files that lack it, written as a partition value is.
+    pub default: Option<String>,
+    /// The fields of a struct, the element of a list, or the key and the value of a map. If there are none, the files decide.
+    pub children: Vec<Field>,
+}
+
+/// Bytes that the parent process serves.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Blob {
+    /// The number by which the decoder asks for them.
+    pub id: usize,
+    /// The name in messages.
+    pub name: String,
+    /// The number of bytes.
+    pub size: u64,
+}
+
+/// A file of rows.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DataFile {
+    /// Its bytes.
+    pub blob: Blob,
+    /// Its format.
+    pub format: Format,
+    /// The values of columns that the file lacks, by name or physical name, as Delta's log writes them. `None` is null.
+    pub partition: Vec<(String, Option<String>)>,
+    /// The rows that do not count.
+    pub deletes: Vec<Delete>,
+}
+
+/// The format of a file. Text may be compressed with gzip, which its first bytes tell.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Format {
+    /// Parquet.
+    #[default]
+    Parquet,
+    /// CSV or TSV.
+    Csv(CsvOptions),
+    /// One JSON value on each line. Of the options, only the encoding applies.
+    JsonLines(CsvOptions),
+}
+
+/// Rows of a data file that a table has deleted.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Delete {
+    /// A Parquet file of Iceberg's position deletes.
+    Positions {
+        /// The delete file.
+        blob: Blob,
+        /// The data file, as the column `file_path` names it.
+        path: String,
+    },
+    /// A deletion vector of Delta or Iceberg.
+    Vector {
+        /// The file that holds it.
+        blob: Blob,
+        /// Where its length is: Delta's `offset`, or Iceberg's `content_offset`.
+        offset: u64,
+    },
+    /// A deletion vector from Delta's log, decoded from Z85.
+    InlineVector(Vec<u8>),
+    /// Deletes that cannot be applied, such as "the equality deletes of 'x.parquet'". The result names them.
+    Unapplied(String),
+}
+
+impl Field {
+    /// Returns its name in files.
+    pub(crate) fn stored_name(&self) -> &str {
+        self.physical_name.as_ref().unwrap_or(&self.name)
+    }
+}

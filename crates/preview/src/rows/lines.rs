@@ -1,0 +1,158 @@
+//! The lines of a text file of any size, decompressed and decoded.
+
+use std::io::{self, Read};
+
+use encoding_rs::{Decoder, Encoding, UTF_8};
+use flate2::read::MultiGzDecoder;
+
+use super::{Result, Survey};
+use crate::blobs::Blobs;
+use crate::dialect::DIALECT_SAMPLE_BYTES;
+use crate::job::Blob;
+
+/// The most bytes of one row.
+pub(super) const MAX_ROW_BYTES: usize = 16 << 20;
+/// A segment of a text ends when it has this many bytes or rows.
+pub(super) const SEGMENT_BYTES: usize = 256 << 10;
+pub(super) const SEGMENT_ROWS: usize = 4096;
+
+/// The bytes of a text, one chunk at a time. The first chunk is the sample that tells how to read it.
+pub(super) struct Chunks {
+    input: Box<dyn Read>,
+    is_gzip: bool,
+    pub(super) chunk: Vec<u8>,
+    pub(super) has_more: bool,
+}
+
+impl Chunks {
+    pub(super) fn open(blobs: &Blobs, blob: &Blob) -> Result<Self> {
+        let file = blobs.open(blob);
+        let is_gzip = file.range(0, blob.size.min(2)).map_err(|error| error.to_string())?[..] == [0x1f, 0x8b];
+        let input: Box<dyn Read> = if is_gzip { Box::new(MultiGzDecoder::new(file)) } else { Box::new(file) };
+        let mut chunks = Self { input, is_gzip, chunk: Vec::new(), has_more: true };
+        chunks.advance()?;
+        Ok(chunks)
+    }
+
+    fn advance(&mut self) -> Result<()> {
+        self.chunk.clear();
+        let cause = |error: io::Error| {
+            if self.is_gzip {
+                format!("its gzip data is damaged or cut off ({error})")
+            } else {
+                error.to_string()
+            }
+        };
+        let length = self
+            .input
+            .by_ref()
+            .take(DIALECT_SAMPLE_BYTES as u64)
+            .read_to_end(&mut self.chunk)
+            .map_err(cause)?;
+        self.has_more = length == DIALECT_SAMPLE_BYTES;
+        Ok(())
+    }
+}
+
+pub(super) struct Lines {
+    chunks: Chunks,
+    /// `None` for UTF-8, whose bytes are kept even if they are malformed.
+    decoder: Option<Decoder>,
+    has_replacements: bool,
+    text: Vec<u8>,
+    offset: usize,
+    /// The number of the last line that was read, and the bytes up to its end.
+    pub(super) number: u64,
+    pub(super) bytes: u64,
+    /// The end of that line. It is empty if the file ends without one.
+    pub(super) end: &'static str,
+    /// The name of the line ends between rows.
+    pub(super) row_ends: &'static str,
+}
+
+impl Lines {
+    pub(super) fn new(chunks: Chunks, encoding: &'static Encoding) -> Self {
+        let decoder = (encoding != UTF_8).then(|| encoding.new_decoder_with_bom_removal());
+        let mut lines = Self {
+            chunks,
+            decoder,
+            has_replacements: false,
+            text: Vec::new(),
+            offset: 0,
+            number: 0,
+            bytes: 0,
+            end: "",
+            row_ends: "",
+        };
+        lines.decode();
+        if encoding == UTF_8 && lines.text.starts_with("\u{feff}".as_bytes()) {
+            lines.offset = 3;
+        }
+        lines
+    }
+
+    /// Replaces `line` with the next one, without its end. Returns `false` at the end of the file.
+    pub(super) fn read(&mut self, line: &mut Vec<u8>) -> Result<bool> {
+        line.clear();
+        let mut end = "";
+        while end.is_empty() && self.fill()? {
+            let rest = &self.text[self.offset..];
+            let length = memchr::memchr2(b'\n', b'\r', rest).unwrap_or(rest.len());
+            line.extend_from_slice(&rest[..length]);
+            if line.len() > MAX_ROW_BYTES {
+                return Err(format!("line {} is longer than {} MiB", self.number + 1, MAX_ROW_BYTES >> 20));
+            }
+            end = rest.get(length).map_or("", |byte| if *byte == b'\n' { "\n" } else { "\r" });
+            self.offset += length + end.len();
+        }
+        if end == "\r" && self.fill()? && self.text[self.offset] == b'\n' {
+            (end, self.offset) = ("\r\n", self.offset + 1);
+        }
+        let length = (line.len() + end.len()) as u64;
+        if length > 0 {
+            (self.end, self.number, self.bytes) = (end, self.number + 1, self.bytes + length);
+        }
+        Ok(length > 0)
+    }
+
+    /// Notes that a row ends with the last line.
+    pub(super) fn end_row(&mut self) {
+        let name = match self.end {
+            "\n" => "LF",
+            "\r\n" => "CRLF",
+            "\r" => "CR",
+            _ => return,
+        };
+        self.row_ends = if self.row_ends.is_empty() || self.row_ends == name { name } else { "mixed" };
+    }
+
+    pub(super) fn report(&self, file: &str, survey: &mut Survey) {
+        survey.stored("compression", if self.chunks.is_gzip { "gzip" } else { "none" });
+        survey.stored("line end after the last row", if self.end.is_empty() { "absent" } else { "present" });
+        if let Some(decoder) = self.decoder.as_ref().filter(|_| self.has_replacements) {
+            let encoding = decoder.encoding().name();
+            survey.gaps.add(&format!(
+                "'{file}' has bytes that are not {encoding}, which all read as \u{fffd}. Set its encoding."
+            ));
+        }
+    }
+
+    /// Returns whether there is more text.
+    fn fill(&mut self) -> Result<bool> {
+        while self.offset == self.text.len() && self.chunks.has_more {
+            self.chunks.advance()?;
+            self.decode();
+        }
+        Ok(self.offset < self.text.len())
+    }
+
+    fn decode(&mut self) {
+        self.offset = 0;
+        let Chunks { chunk, has_more, .. } = &mut self.chunks;
+        let Some(decoder) = &mut self.decoder else { return std::mem::swap(&mut self.text, chunk) };
+        self.text.resize(decoder.max_utf8_buffer_length(chunk.len()).expect("a chunk is small"), 0);
+        let (.., written, has_replacements) = decoder.decode_to_utf8(chunk, &mut self.text, !*has_more);
+        self.text.truncate(written);
+        self.has_replacements |= has_replacements;
+    }
+}
