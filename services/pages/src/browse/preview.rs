@@ -158,7 +158,11 @@ pub(crate) async fn read_as(visit: &Visit, data: &ObjectData) -> Result<Kind> {
 
 /// Returns whether a file of rows can be shown as text, too.
 pub(crate) fn has_lines(data: &ObjectData, kind: Kind) -> bool {
-    kind != Kind::Parquet && !data.object.path.as_str().to_ascii_lowercase().ends_with(".gz")
+    kind != Kind::Parquet && !is_gzipped(data.object.path.as_str())
+}
+
+pub(super) fn is_gzipped(path: &str) -> bool {
+    path.to_ascii_lowercase().ends_with(".gz")
 }
 
 /// Runs a parser beside the threads that serve requests.

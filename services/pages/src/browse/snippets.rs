@@ -1,7 +1,9 @@
 //! The lines of Python, Spark and shell that read an object. They take the access key from the variables that `braid up` prints,
 //! and name in a first comment what they need beside Braid. `tests/snippets` runs them.
 
-use braid_preview::{Kind, one_line};
+use braid_preview::{CsvOptions, Kind, one_line};
+
+use super::preview::is_gzipped;
 
 /// What Spark 3.5 needs for objects, and for tables of the catalog.
 const S3A_PACKAGES: &str = "org.apache.hadoop:hadoop-aws:3.3.4";
@@ -19,8 +21,7 @@ pub(super) struct Source<'a> {
     pub(super) reference: &'a str,
     pub(super) path: &'a str,
     pub(super) kind: Kind,
-    pub(super) delimiter: Option<char>,
-    pub(super) encoding: Option<&'a str>,
+    pub(super) options: CsvOptions,
 }
 
 impl Source<'_> {
@@ -61,21 +62,54 @@ impl Source<'_> {
         format!("{}/{}", self.reference, self.path)
     }
 
-    /// Returns the arguments that pandas and Spark need for CSV.
-    fn csv_options(&self) -> String {
-        let delimiter = self.delimiter.filter(|delimiter| *delimiter != ',');
-        let delimiter = delimiter.map(|delimiter| format!(", sep={}", literal(&delimiter.to_string())));
-        delimiter
-            .into_iter()
-            .chain(self.encoding.map(|encoding| format!(", encoding={}", literal(encoding))))
-            .collect()
+    /// Returns the arguments that both pandas and Spark need for text.
+    fn text_options(&self) -> String {
+        let delimiter = self.options.delimiter.filter(|delimiter| *delimiter != b',');
+        let delimiter =
+            delimiter.map(|delimiter| format!(", sep={}", literal(&char::from(delimiter).to_string())));
+        // Python and Java lack these names of the Encoding Standard, or mean fewer characters by them.
+        let encoding =
+            self.options.encoding.as_deref().filter(|name| *name != "UTF-8").map(|name| match name {
+                "Shift_JIS" => "ms932",
+                "EUC-KR" => "ms949",
+                "windows-874" => "cp874",
+                "macintosh" => "MacRoman",
+                name => name,
+            });
+        delimiter.into_iter().chain(encoding.map(|name| format!(", encoding={}", literal(name)))).collect()
+    }
+
+    fn pandas_options(&self) -> String {
+        let CsvOptions { header, quoting, skip_lines, .. } = self.options;
+        let options = [
+            Some(self.text_options()),
+            (header == Some(false)).then(|| ", header=None".to_owned()),
+            (quoting == Some(false)).then(|| ", quoting=3".to_owned()),
+            skip_lines.filter(|lines| *lines > 0).map(|lines| format!(", skiprows={lines}")),
+            is_gzipped(self.path).then(|| ", compression=\"gzip\"".to_owned()),
+        ];
+        options.into_iter().flatten().collect()
+    }
+
+    fn spark_csv(&self, url: &str) -> String {
+        let quoting = if self.options.quoting == Some(false) { "quote=\"\"" } else { "escape='\"'" };
+        let header = if self.options.header == Some(false) { "False" } else { "True" };
+        let caveat = match self.options.skip_lines {
+            Some(1..) => "\n# Spark cannot skip the lines above the table, and reads them as part of it.",
+            _ => "",
+        };
+        format!("csv({url}, multiLine=True, {quoting}, header={header}{}){caveat}", self.text_options())
     }
 
     fn python(&self) -> String {
         let (imports, read) = match self.kind {
             Kind::Csv => (
                 "# Needs: pip install pandas\nimport braid, pandas",
-                format!("table = pandas.read_csv(file{})", self.csv_options()),
+                format!("table = pandas.read_csv(file{})", self.pandas_options()),
+            ),
+            Kind::JsonLines => (
+                "# Needs: pip install pandas\nimport braid, pandas",
+                format!("table = pandas.read_json(file, lines=True{})", self.pandas_options()),
             ),
             Kind::Parquet => (
                 "# Needs: pip install pandas pyarrow\nimport braid, pandas",
@@ -101,9 +135,8 @@ impl Source<'_> {
             self.key().chars().flat_map(escaped).collect::<String>()
         ));
         let read = match self.kind {
-            Kind::Csv => {
-                format!("csv({url}, multiLine=True, escape='\"', header=True{})", self.csv_options())
-            }
+            Kind::Csv => self.spark_csv(&url),
+            Kind::JsonLines => format!("json({url}{})", self.text_options()),
             Kind::Parquet => format!("parquet({url})"),
             Kind::Json => format!("json({url}, multiLine=True)"),
             _ => format!("format(\"binaryFile\").load({url})"),
@@ -158,7 +191,7 @@ mod tests {
 
     #[test]
     fn a_path_stays_one_string_in_each_language() {
-        let (kind, delimiter) = (Kind::Csv, Some(';'));
+        let (kind, delimiter) = (Kind::Csv, Some(b';'));
         let path = "it's \"$(a)\"\n*.csv";
         let source = Source {
             origin: "http://h",
@@ -166,8 +199,7 @@ mod tests {
             reference: "main",
             path,
             kind,
-            delimiter,
-            encoding: None,
+            options: CsvOptions { delimiter, ..CsvOptions::default() },
         };
         assert!(source.python().contains(r#"open("it's \"$(a)\"\u000a*.csv")"#));
         assert!(
