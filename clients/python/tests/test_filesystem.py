@@ -113,11 +113,11 @@ def test_a_compressed_file_is_staged_when_it_is_closed(fs, root, name):
 def test_a_directory_of_any_size_moves_and_goes_in_one_call(lake, fs, root, main):
     for half in "ab":
         fill(main, [f"old/{half}{number}" for number in range(5100)])
-    with counting(lake.calls, "MoveDirectory", "DeletePrefix", "Apply") as made:
+    with counting(lake.calls, "RenamePath", "DeletePrefix", "Apply") as made:
         fs.mv(f"{root}/old", f"{root}/new", recursive=True)
         assert len(fs.find(f"{root}/new")) == 10_200 and not fs.exists(f"{root}/old")
         fs.rm(f"{root}/new", recursive=True)
-    assert made == {"MoveDirectory": 1, "DeletePrefix": 1, "Apply": 0}
+    assert made == {"RenamePath": 1, "DeletePrefix": 1, "Apply": 0}
     assert paths(main) == []
 
 
@@ -134,9 +134,9 @@ def test_a_directory_of_any_size_moves_and_goes_in_one_call(lake, fs, root, main
 )
 def test_other_moves_are_one_transaction(lake, fs, root, main, tree, source, destination, after):
     source = f"{root}/{source}" if isinstance(source, str) else [f"{root}/{path}" for path in source]
-    with counting(lake.calls, "Apply") as made:
+    with counting(lake.calls, "ApplyFiles") as made:
         fs.mv(source, f"{root}/{destination}")
-    assert (paths(main), made) == (after, {"Apply": 1})
+    assert (paths(main), made) == (after, {"ApplyFiles": 1})
 
 
 def test_what_would_lose_data_is_refused(fs, client, repository, root, main, tree):
@@ -188,9 +188,9 @@ def test_a_transaction_spans_branches_and_repositories(lake, fs, client, reposit
         change()
         raise KeyError
     assert contents(main) == before
-    with counting(lake.calls, "Apply") as made, fs.transaction:
+    with counting(lake.calls, "ApplyFiles") as made, fs.transaction:
         change()
-    assert made == {"Apply": 1}
+    assert made == {"ApplyFiles": 1}
     assert contents(main) == {"final": b"new", "top": b"top"}
     assert (contents(side), contents(other.branch("main"))) == ({"c/4.txt": b"c/4.txt"}, {"copy": b"top"})
 

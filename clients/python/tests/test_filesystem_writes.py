@@ -1,22 +1,31 @@
 """Transactions, appends and the rules for names in the file system."""
 
 import io
+import re
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import nullcontext
+from urllib.parse import parse_qs, urlsplit
+from urllib.request import ProxyHandler, build_opener
 
+import fsspec
 import pytest
 from lakes import contents, counting, data
 
 import braid
-from braid import _rpc, _upload
+from braid import _retries, _rpc, _upload
 
 
 @pytest.fixture(params=["directly", "in a transaction", "on an old server"])
 def block(request, fs, monkeypatch):
     if request.param == "on an old server":
-        method_of = _rpc._method_of
-        monkeypatch.setattr(_rpc, "_method_of", lambda kind: method_of(kind).replace("FileSystemService", "Unknown"))
+        method_of, new_calls = _rpc._method_of, re.compile("FileSystemService|AssembleMultipartUpload")
+        monkeypatch.setattr(_rpc, "_method_of", lambda kind: new_calls.sub("Unknown", method_of(kind)))
     return fs.transaction if request.param == "in a transaction" else nullcontext()
+
+
+def fetch(url):
+    with build_opener(ProxyHandler({})).open(url) as response:
+        return response.read()
 
 
 def test_a_transaction_copies_moves_and_reads_what_it_wrote(fs, root, main, tmp_path):
@@ -30,38 +39,103 @@ def test_a_transaction_copies_moves_and_reads_what_it_wrote(fs, root, main, tmp_
         assert fs.cat(f"{root}/final/*") == {f"{root}/final/new": b"new", f"{root}/final/old": b"old"}
         assert fs.info(f"{root}$/final/new")["metadata"] == {"a": "b"}
         fs.get(f"{root}/final", str(tmp_path), recursive=True)
-        assert fs.sign(f"{root}/final/old").startswith("http")
-        with pytest.raises(braid.UnsupportedError, match="no URL"):
-            fs.sign(f"{root}/final/new")
+        for name in ["old", "new"]:
+            assert fetch(fs.sign(f"{root}/final/{name}")) == name.encode()
         opened = fs.open(f"{root}/final/new")
         fs.pipe(f"{root}/final/new", b"newer")
     assert opened.read() == (tmp_path / "final/new").read_bytes() == b"new"
     assert contents(main) == {"final/new": b"newer", "final/old": b"old"}
 
 
-def test_a_transaction_refuses_to_read_data_that_it_has_not_kept(fs, root, main, monkeypatch):
+def test_a_url_has_the_lifetime_that_was_asked_for(fs, root, main):
+    main.write("a", b"1")
+    url = fs.sign(f"{root}/a", 600)
+    assert parse_qs(urlsplit(url).query)["X-Amz-Expires"] == ["600"] and fetch(url) == b"1"
+    for seconds in [0, -1, 901]:
+        with pytest.raises(ValueError, match="seconds"):
+            fs.sign(f"{root}/a", seconds)
+
+
+def test_a_transaction_downloads_what_it_has_not_kept(lake, fs, root, main, monkeypatch):
     monkeypatch.setattr("braid._pending._KEPT_BYTES", 5)
     main.write("b", b"old")
-    with fs.transaction:
-        fs.pipe({f"{root}/a": b"1234", f"{root}/b": b"5678"})
-        assert (fs.cat(f"{root}/a"), fs.size(f"{root}/b")) == (b"1234", 4)
-        with pytest.raises(braid.UnsupportedError, match="before its transaction ends"):
-            fs.cat(f"{root}/b")
-    assert main.read("b") == b"5678"
+    files = {f"{root}/a": b"1234", f"{root}/b": b"5678"}
+    with counting(lake.calls, "PresignFile") as made, fs.transaction:
+        fs.pipe(files)
+        assert fs.cat(list(files)) == files
+    assert made == {"PresignFile": 1}
 
 
-def test_a_file_that_needs_parts_is_the_only_change_of_its_transaction(lake, fs, root, main, monkeypatch):
+def test_a_transaction_takes_several_files_that_need_parts(fs, root, main, monkeypatch):
     monkeypatch.setattr(_upload, "SINGLE_BYTES", 100)
-    large, small = (f"{root}/large", data(101)), (f"{root}/small", b"1")
-    with counting(lake.calls, "CreateMultipartUpload", "AbortMultipartUpload") as made:
-        for files in ([large, small], [small, large]):
-            with pytest.raises(braid.InvalidArgumentError, match="only change"), fs.transaction:
-                fs.pipe(dict(files))
-        with fs.transaction:
-            fs.pipe(*large)
-            assert fs.size(large[0]) == 101 and contents(main) == {}
-    assert made == {"CreateMultipartUpload": 2, "AbortMultipartUpload": 1}
-    assert contents(main) == {"large": large[1]}
+    with fs.transaction:
+        fs.pipe({f"{root}/one": data(101), f"{root}/small": b"1", f"{root}/part": data(102)})
+        fs.mv(f"{root}/part", f"{root}/two")
+        assert fs.cat(f"{root}/two") == data(102) and contents(main) == {}
+    assert contents(main) == {"one": data(101), "small": b"1", "two": data(102)}
+    with pytest.raises(braid.PreconditionFailedError), main.transaction():
+        main.write("one", data(103), if_generation=0)
+
+
+@pytest.mark.parametrize(("ours", "theirs"), [("a", "a/b"), ("a/b", "a")])
+def test_a_name_that_is_taken_during_a_transaction_fails_it(fs, root, main, ours, theirs):
+    with pytest.raises(OSError, match="'a' (exists|is a file)"), fs.transaction:
+        fs.pipe({f"{root}/{ours}": b"ours", f"{root}/other": b"ours"})
+        main.write(theirs, b"theirs")
+    assert contents(main) == {theirs: b"theirs"}
+
+
+def test_a_name_that_is_taken_during_a_long_upload_fails_it(fs, root, main, monkeypatch):
+    def put_after_another(*arguments):
+        main.write("a/b", b"theirs")
+        return put_in_parts(*arguments)
+
+    put_in_parts = _upload.put_in_parts
+    monkeypatch.setattr(_upload, "IN_PARTS_ABOVE", 100)
+    monkeypatch.setattr(_upload, "put_in_parts", put_after_another)
+    with pytest.raises(FileExistsError):
+        fs.pipe(f"{root}/a", data(101))
+
+
+def test_a_change_that_may_have_happened_is_not_made_again_on_an_old_node():
+    retries = _retries.Retries(3)
+    retries.wait_after(braid.UnavailableError("lost", retryable=True, may_have_happened=True))
+    with pytest.raises(braid.UnsupportedError), _rpc.unless_old_server():
+        retries.wait_after(braid.UnsupportedError("unknown"))
+
+
+def test_large_files_are_written_appended_to_and_moved(fs, root, main, block, monkeypatch):
+    monkeypatch.setattr(_upload, "IN_PARTS_ABOVE", 100)
+    main.write("d/log", data(5 << 20), metadata={"a": "b"})
+    with block:
+        fs.pipe(f"{root}/d/new", data(101))
+        append(fs, f"{root}/d/log", b"1")
+        append(fs, f"{root}/d/log", b"2")
+        fs.mv(f"{root}/d", f"{root}/x/y")
+    assert contents(main) == {"x/y/log": data(5 << 20) + b"12", "x/y/new": data(101)}
+    assert main.stat("x/y/log").metadata == {"a": "b"}
+
+
+def test_an_append_to_a_large_file_does_not_download_it(fs, root, main, monkeypatch):
+    main.write("log", data(5 << 20))
+    with monkeypatch.context() as patched:
+        patched.delattr("braid._download.Download.chunks")
+        append(fs, f"{root}/log", b"more")
+    assert main.read("log") == data(5 << 20) + b"more"
+
+
+@pytest.mark.parametrize("options", [{"mode": "wb"}, {"mode": "w"}, {"mode": "w", "compression": "gzip"}])
+def test_a_block_of_fsspec_open_that_raises_keeps_the_old_file(fs, root, main, options):
+    main.write("a", b"good")
+    log = fs.open(f"{root}/log", "wb")
+    try:
+        with fsspec.open(f"braid://{root}/a", **options):
+            raise KeyError
+    except KeyError:
+        log.close()
+        with fsspec.open(f"braid://{root}/report", "wb") as file:
+            file.write(b"failed")
+    assert contents(main) == {"a": b"good", "log": b"", "report": b"failed"}
 
 
 def test_nothing_is_made_that_hides_or_is_hidden(fs, root, main, block, monkeypatch):

@@ -31,6 +31,13 @@ def test_pandas(fs, root, address):
     assert pandas.read_parquet(f"braid://{root}/new").to_dict("list") == ROWS
 
 
+def test_a_table_that_pandas_fails_to_write_replaces_nothing(fs, root, main):
+    main.write("table.csv", b"good")
+    with pytest.raises(UnicodeEncodeError):
+        pandas.DataFrame({"name": ["ä"]}).to_csv(f"braid://{root}/table.csv", encoding="ascii")
+    assert main.read("table.csv") == b"good"
+
+
 def test_pyarrow(fs, root, address):
     table = pyarrow.parquet.read_table(address, filesystem=fs)
     pyarrow.parquet.write_to_dataset(table, f"{root}/parts", partition_cols=["kind"], filesystem=fs)

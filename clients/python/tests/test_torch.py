@@ -194,9 +194,9 @@ def test_lightning_writes_logs_and_checkpoints(lake, fs, root, monkeypatch):
     address, model = f"braid://{root}", Line()
     loggers = [CSVLogger(address, "csv", flush_logs_every_n_steps=1), TensorBoardLogger(address, "board")]
     trainer = lightning.Trainer(logger=loggers, max_epochs=2, log_every_n_steps=1, enable_progress_bar=False)
-    with counting(lake.calls, "CompleteMultipartUpload") as made:
+    with counting(lake.calls, "AssembleMultipartUpload") as made:
         trainer.fit(model, DataLoader(torch.ones(2, 1)))
-    assert made == {"CompleteMultipartUpload": 2}
+    assert made == {"AssembleMultipartUpload": 2}
     (checkpoint,) = fs.glob(f"{root}/**/*.ckpt")
     assert Line.load_from_checkpoint(f"braid://{checkpoint}").layer.weight == model.layer.weight
     assert len(fs.read_text(f"{root}/csv/version_0/metrics.csv").splitlines()) == 5

@@ -8,6 +8,7 @@ from braid._publish import MergePreview
 from braid._records import Change, Commit, CommitJob, Directory, Event, Object, Url
 from braid._ref import Ref
 from braid._repository import Repository
+from braid._rows import ColumnDiff, ColumnSummary, RowChange, RowDiff, RowDiffProgress, RowSource
 from braid._samples import Sample
 from braid.dataset import Dataset
 from braid.errors import (
@@ -37,6 +38,8 @@ __all__ = [
     "BusyError",
     "Change",
     "Client",
+    "ColumnDiff",
+    "ColumnSummary",
     "Commit",
     "CommitJob",
     "ConflictError",
@@ -58,6 +61,10 @@ __all__ = [
     "Progress",
     "Ref",
     "Repository",
+    "RowChange",
+    "RowDiff",
+    "RowDiffProgress",
+    "RowSource",
     "Sample",
     "UnauthenticatedError",
     "UnavailableError",

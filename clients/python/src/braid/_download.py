@@ -18,7 +18,7 @@ from braid._retries import Retries
 from braid._rpc import Headers
 from braid._store import StaleUrlError, Tag, broken, refusal
 from braid.errors import BraidError, ConflictError, CorruptError, NotFoundError
-from braid.v1 import object_pb2
+from braid.v1 import file_system_pb2, object_pb2
 
 # Objects up to this size are always read whole, so that every read of them is verified.
 WHOLE_BYTES = 1 << 20
@@ -172,6 +172,19 @@ class LocalCopy(Download):
         yield self._data[start:end]
 
 
+class UnstagedDownload(Download):
+    """An upload that no path has yet."""
+
+    def __init__(self, place: Place, link: object_pb2.Link) -> None:
+        found = presign(place, link.path, upload=link)
+        super().__init__(place, found.object, found.url, found.expires_at.seconds)
+        self._link = link
+
+    def _renew(self, cached: bool) -> None:
+        found = presign(self._place, self._link.path, upload=self._link)
+        self._url, self._expires_at = found.url, found.expires_at.seconds
+
+
 class _MismatchError(CorruptError):
     """The bytes that have arrived are not those of the entry, so the transfer cannot go on from them."""
 
@@ -180,6 +193,15 @@ def request_url(place: Place, path: str, headers: Headers) -> object_pb2.Downloa
     kind = Kind(place.repository, place.reference, True, headers)
     found: object_pb2.Download = place.connection.lookups.one(kind, path)
     return found
+
+
+def presign(
+    place: Place, path: str, seconds: int | None = None, upload: object_pb2.Link | None = None
+) -> object_pb2.Download:
+    request = file_system_pb2.PresignFileRequest(
+        repository=place.repository, reference=place.reference, path=path, lifetime_seconds=seconds, upload=upload
+    )
+    return place.connection.rpc.call(request, object_pb2.Download)
 
 
 def request_urls(place: Place, paths: Sequence[str], headers: Headers) -> list[Answer]:

@@ -2,7 +2,9 @@
 
 import io
 import mimetypes
+import sys
 import tempfile
+import traceback
 import warnings
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -19,6 +21,8 @@ _BUFFER_BYTES = 4 << 20
 _IN_MEMORY_BYTES = 32 << 20
 # Only Python's own table, so that a name has one type on every machine.
 _TYPES = mimetypes.MimeTypes()
+# The modules whose context managers close a file in the same way after an exception as without one.
+_CLOSING_WRAPPERS = {"fsspec.core", "pandas.io.common"}
 
 
 class _Reader(io.RawIOBase):
@@ -70,6 +74,7 @@ class Writer(io.BufferedIOBase):
         self._store = store
         self._file = tempfile.SpooledTemporaryFile(_IN_MEMORY_BYTES)  # noqa: SIM115
         self._has_failed = False
+        self._earlier_error = sys.exc_info()[1]
 
     def writable(self) -> bool:
         return True
@@ -100,9 +105,20 @@ class Writer(io.BufferedIOBase):
         try:
             if self._has_failed:
                 raise OSError(f"'{self.name}' was not stored, because a write to its temporary file failed")
-            self._store(self._file)
+            if not self._is_abandoned():
+                self._store(self._file)
         finally:
             self.discard()
+
+    def _is_abandoned(self) -> bool:
+        """Returns whether it is being closed because the `with` block of a wrapper has raised."""
+        error = sys.exc_info()[1]
+        if error is None or error is self._earlier_error:
+            return False
+        return any(
+            frame.f_code.co_name == "__exit__" and frame.f_globals.get("__name__") in _CLOSING_WRAPPERS
+            for frame, _ in traceback.walk_stack(sys._getframe())
+        )
 
     def discard(self) -> None:
         """Closes the file without storing it."""
@@ -184,12 +200,10 @@ def store(
             else:
                 stage(place, [link], None)
             return
-        if transaction:
-            transaction.check_empty(target.path)
         with _upload.put_in_parts(place, target, body) as parts:
             before_staging()
             if transaction:
-                transaction.put_parts(place, target, body.size, parts)
+                transaction.put(place, parts.assemble())
             else:
                 parts.stage()
 

@@ -1,11 +1,14 @@
 """Moves in the file system. Each is atomic."""
 
 from collections.abc import Sequence
+from contextlib import suppress
 
 from braid._branch import Branch
 from braid._paths import Location
+from braid._rpc import unless_old_server
 from braid._transaction import Transaction
-from braid.errors import AlreadyExistsError, InvalidArgumentError, UnsupportedError
+from braid.errors import AlreadyExistsError, InvalidArgumentError, NotFoundError, UnsupportedError
+from braid.v1 import file_system_pb2
 
 Move = tuple[Location, Location]
 
@@ -38,9 +41,29 @@ def _rename_directory(source: Location, destination: Location) -> bool:
         return False
     if source.kind() != "directory" or destination.kind():
         return False
-    destination.check_room("directory")
-    Branch(source.place).move(source.prefix, destination.prefix)
+    if not _rename_by_rules(source, destination):
+        destination.check_room("directory")
+        Branch(source.place).move(source.prefix, destination.prefix)
     return True
+
+
+def _rename_by_rules(source: Location, destination: Location) -> bool:
+    """Returns false if the server's file system cannot, as for a directory that a file hides."""
+    if source.has_slash and source.at(source.path).kind() == "file":
+        return False
+    request = file_system_pb2.RenamePathRequest(
+        repository=source.place.repository,
+        branch=source.place.reference,
+        source=source.path,
+        destination=destination.path,
+        mode=file_system_pb2.RENAME_MODE_NO_REPLACE,
+        implied_parents=True,
+    )
+    # An older server needs the new parent to exist, and none takes a source with an empty name in its path.
+    with suppress(NotFoundError, InvalidArgumentError), unless_old_server():
+        source.place.connection.rpc.call(request, file_system_pb2.RenamePathResponse)
+        return True
+    return False
 
 
 def _of_objects(moves: Sequence[Move], transaction: Transaction) -> list[Move]:
@@ -52,7 +75,7 @@ def _of_objects(moves: Sequence[Move], transaction: Transaction) -> list[Move]:
             raise source.not_found()
         if (replaced := destination.kind()) not in (None, kind):
             raise AlreadyExistsError(f"'{destination.name}' exists, and is no {kind}", subject=destination.path)
-        destination.check_room(kind, source.path)
+        destination.claim(transaction, kind, source.path)
         if kind == "file":
             found[source] = destination.at(destination.file_path())
             continue
@@ -62,7 +85,7 @@ def _of_objects(moves: Sequence[Move], transaction: Transaction) -> list[Move]:
             found[source.at(path)] = to = destination.child(path[len(source.prefix) :])
             if replaced:
                 is_marker = path.endswith("/")
-                to.at(to.path.removesuffix("/")).check_room("directory" if is_marker else "file", path)
+                to.at(to.path.removesuffix("/")).claim(transaction, "directory" if is_marker else "file", path)
     taken = set(found)
     for destination in found.values():
         if destination in taken and not destination.path.endswith("/"):

@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 
 from braid import _listing
 from braid._connection import INLINE, Place
-from braid._download import Download, LocalCopy, request_url, request_urls
+from braid._download import Download, LocalCopy, UnstagedDownload, presign, request_url, request_urls
 from braid._lookups import BATCH_PATHS, Answer
 from braid._pending import PendingPaths, Stored, Uploaded
 from braid._records import time_of
@@ -23,7 +23,6 @@ from braid.errors import (
     NotFoundError,
     PermissionDeniedError,
     PreconditionFailedError,
-    UnsupportedError,
 )
 from braid.v1 import object_pb2
 
@@ -140,13 +139,15 @@ class Location(NamedTuple):
         raise IsADirectoryError(f"'{self.name}' is a directory")
 
     @needing_ref()
-    def url(self) -> str:
+    def url(self, seconds: int | None) -> str:
         self.file_path()
         source = self._origin()
         if isinstance(source, Uploaded):
-            raise UnsupportedError(f"'{self.name}' has no URL before its transaction ends", subject=self.path)
+            return presign(source.place, source.link.path, seconds, source.link).url
         if source is None:
             raise self.not_found()
+        if seconds:
+            return presign(*source, seconds).url
         return request_url(*source, self.place.connection.cache_headers()).url
 
     def children(self) -> list[Info]:
@@ -186,9 +187,14 @@ class Location(NamedTuple):
             if entry.size if path.endswith("/") else empty_names and "//" in path[len(self.path) :]:
                 raise InvalidArgumentError(f"'{path}' cannot be the name of a file: move it, or read it", subject=path)
 
+    def claim(self, changes: Transaction, kind: str, source: str = "") -> None:
+        """Has a transaction fail unless there is room for a new file or directory here."""
+        changes.check_name(lambda: self.check_room(kind, source))
+
     def check_room(self, kind: str, source: str = "") -> None:
         """Refuses a new file or directory that would hide something or be hidden, as far as the caller may look.
 
+        This foresees what the server decides, and stands in for an old one.
         It may have an invalid name only if it is a copy of a `source` that has one.
         """
         if _has_invalid_name(self.path) and not _has_invalid_name(source):
@@ -227,7 +233,9 @@ class Location(NamedTuple):
         if isinstance(source, Stored):
             return Download.of(*source, self.known_url)
         if source and self.transaction:
-            return LocalCopy(self.place, source.entry, self.transaction.read(source))
+            if (data := self.transaction.local_copy(source)) is None:
+                return UnstagedDownload(source.place, source.link)
+            return LocalCopy(self.place, source.entry, data)
         raise self.not_found()
 
     def _entries(self, paths: Sequence[str]) -> Iterator[tuple[str, object_pb2.Object]]:

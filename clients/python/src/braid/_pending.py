@@ -8,7 +8,6 @@ from typing import NamedTuple
 
 from braid._connection import Place
 from braid._upload import Body
-from braid.errors import UnsupportedError
 from braid.v1 import object_pb2
 
 _IN_MEMORY_BYTES = 32 << 20
@@ -19,6 +18,8 @@ _KEPT_BYTES = 1 << 30
 class Uploaded(NamedTuple):
     """New data. `offset` is its place in the spool, if it is kept there."""
 
+    place: Place
+    link: object_pb2.Link
     entry: object_pb2.Object
     offset: int | None
 
@@ -67,7 +68,7 @@ class PendingPaths:
 
 
 class Spool:
-    """Local copies of uploads, because the server signs no download URL for data that is not staged."""
+    """Local copies of small uploads. They save requests, and an old server signs no URL for data that is not staged."""
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
@@ -84,13 +85,9 @@ class Spool:
             self._file.flush()
             return offset
 
-    def read(self, upload: Uploaded) -> bytes:
+    def read(self, upload: Uploaded) -> bytes | None:
         if upload.offset is None:
-            raise UnsupportedError(
-                f"'{upload.entry.path}' cannot be read before its transaction ends, "
-                "which keeps copies of files of up to 64 MiB, and 1 GiB in all",
-                subject=upload.entry.path,
-            )
+            return None
         with self._lock:
             self._file.seek(upload.offset)
             return self._file.read(upload.entry.size)

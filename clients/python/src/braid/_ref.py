@@ -11,8 +11,9 @@ from braid._connection import Place
 from braid._download import Download, request_url, stream_urls
 from braid._folders import OnProgress, Progress
 from braid._records import Change, Commit, Directory, Object, Url, change_of, commit_of, object_of, url_of
+from braid._rows import OnRowProgress, RowDiff, diff_rows
 from braid.errors import InvalidArgumentError, NotFoundError
-from braid.v1 import commit_pb2
+from braid.v1 import commit_pb2, rows_pb2
 
 Order = Literal["path", "smallest", "largest", "oldest", "newest"]
 
@@ -144,6 +145,46 @@ class Ref:
             prefix=prefix,
         )
         return stream_changes(request, left, right)
+
+    def diff_rows(
+        self,
+        other: "RefLike",
+        path: str,
+        *,
+        key: Sequence[str] = (),
+        merge: bool = False,
+        examples: int | None = None,
+        format: Literal["csv", "jsonl", "parquet"] | None = None,
+        delimiter: str | None = None,
+        header: bool | None = None,
+        quoting: bool | None = None,
+        skip_lines: int | None = None,
+        encoding: str | None = None,
+        max_seconds: int | None = None,
+        max_bytes: int | None = None,
+        progress: OnRowProgress | None = None,
+    ) -> RowDiff:
+        """Compares the rows of a file, a folder that ends in `/`, or a table. The refs are taken as by `diff`.
+
+        `key` names the columns that identify a row. Options for text are detected unless they are given. At a limit,
+        the result's `not_compared` says what is missing. An exception from `progress` ends the work on the server.
+        """
+        options = rows_pb2.ReadOptions(
+            format=format, delimiter=delimiter, header=header, quoting=quoting, skip_lines=skip_lines, encoding=encoding
+        )
+        request = rows_pb2.DiffRowsRequest(
+            repository=self._place.repository,
+            left=self._place.reference,
+            right=name_of(other, self._place.repository),
+            mode=commit_pb2.DIFF_MODE_THREE_DOT if merge else commit_pb2.DIFF_MODE_TWO_DOT,
+            path=path,
+            key=listed(key),
+            options=options,
+            examples=examples,
+            max_seconds=max_seconds,
+            max_bytes=max_bytes,
+        )
+        return diff_rows(self._place.connection.rpc, request, progress)
 
 
 RefLike = Ref | Commit | str

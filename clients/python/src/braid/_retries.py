@@ -4,7 +4,7 @@ import logging
 import random
 import time
 
-from braid.errors import BraidError
+from braid.errors import BraidError, UnsupportedError
 
 _FIRST_DELAY_SECONDS = 0.1
 _LONGEST_DELAY_SECONDS = 5.0
@@ -31,6 +31,8 @@ class Retries:
             return
         self._made += 1
         self._is_unsure |= error.may_have_happened
+        # A node that does not know the call has not looked up its request id.
+        error.may_have_happened |= self._is_unsure and isinstance(error, UnsupportedError)
         if not error.retryable:
             raise error from None
         if self._made >= self._attempts:

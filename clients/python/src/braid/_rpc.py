@@ -11,6 +11,7 @@ import uuid
 import warnings
 import weakref
 from collections.abc import Callable, Generator, Iterator
+from contextlib import contextmanager
 from functools import cache
 from pathlib import Path
 from typing import Any, TypeVar
@@ -32,6 +33,8 @@ _CALL_SECONDS = 60
 # For calls whose work grows with the branch.
 _LONG_CALL_SECONDS = 15 * 60
 _LONG_CALLS = {
+    "AssembleMultipartUploadRequest",
+    "PrepareAppendRequest",
     "CommitRequest",
     "CommitPathsRequest",
     "MergeRequest",
@@ -97,11 +100,11 @@ class Rpc:
             request.page_token = page.next_page_token
 
     def stream(
-        self, request: Message, response: type[R], advance: Callable[[R], None], headers: Headers = ()
+        self, request: Message, response: type[R], advance: Callable[[R], None] | None, headers: Headers = ()
     ) -> Generator[R, None, None]:
         """Yields the batches of a stream, and opens it again if it breaks.
 
-        `advance` changes the request so that it goes on after a batch.
+        `advance` changes the request so that it goes on after a batch. Without it, the stream starts over.
         """
         retries = Retries(self._attempts)
         while True:
@@ -109,8 +112,9 @@ class Rpc:
             try:
                 for message in self._stream_once(endpoint, request, headers):
                     batch = response.FromString(message)
-                    advance(batch)
-                    retries, has_advanced = Retries(self._attempts), True
+                    if advance:
+                        advance(batch)
+                        retries, has_advanced = Retries(self._attempts), True
                     yield batch
                 return
             except grpc.RpcError as failure:
@@ -177,6 +181,16 @@ class Rpc:
     def _channel(self, endpoint: str) -> grpc.Channel:
         key = (os.getpid(), endpoint)
         return self._channels.get(key) or self._channels.setdefault(key, _connect(endpoint, self._settings))
+
+
+@contextmanager
+def unless_old_server() -> Iterator[None]:
+    """Leaves the block if the server does not know a call, unless an attempt at another node may have made it."""
+    try:
+        yield
+    except UnsupportedError as error:
+        if error.may_have_happened:
+            raise
 
 
 @atexit.register

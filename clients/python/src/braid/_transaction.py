@@ -2,14 +2,15 @@
 
 import os
 import threading
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 
 from braid import _listing
 from braid._connection import Connection, Place
 from braid._pending import Pending, PendingPaths, Spool, Stored, Uploaded
-from braid._upload import Body, Parts, Target
+from braid._rpc import unless_old_server
+from braid._upload import Body
 from braid.errors import InvalidArgumentError
-from braid.v1 import object_pb2
+from braid.v1 import file_system_pb2, object_pb2
 
 _OPERATIONS = 10_000
 
@@ -17,7 +18,7 @@ _OPERATIONS = 10_000
 class Transaction:
     """Collects the operations of one `Apply`, on any branches. Threads may share it.
 
-    `Apply` takes no multipart upload, so that can only be the sole change. With a spool, uploads can be read back.
+    One whose changes are read before its end has a spool.
     """
 
     def __init__(self, connection: Connection, spool: Spool | None = None) -> None:
@@ -31,26 +32,26 @@ class Transaction:
         self._lock = threading.RLock()
         self._request = object_pb2.ApplyRequest()
         self._is_open = True
-        self._parts: Parts | None = None
+        self._has_names = False
+        self._checks_for_old_servers: list[Callable[[], None]] = []
         self._pending: dict[tuple[str, str], PendingPaths] = {}
 
     def put(self, place: Place, link: object_pb2.Link, body: Body | None = None) -> None:
         self._check()
         offset = self._spool.keep(body) if self._spool and body else None
-        upload = Uploaded(_entry(link, link.size, link.checksum), offset)
+        upload = Uploaded(place, link, _entry(link), offset)
         self._add(place, link.path, object_pb2.ApplyOperation(put=link), upload)
 
-    def put_parts(self, place: Place, target: Target, size: int, parts: Parts) -> None:
-        with self._lock:
-            self.check_empty(target.path)
-            self._parts = parts
-            self.pending(place)[target.path] = Uploaded(_entry(target, size, ""), None)
+    def check_name(self, check: Callable[[], None]) -> None:
+        """Takes a check of the rule for names, which the server makes only at the end, and an old one never.
 
-    def check_empty(self, path: str) -> None:
-        """Refuses a multipart upload to the path if there are other changes."""
-        self._check()
-        if self._parts or self._request.operations:
-            raise _not_alone(path)
+        A transaction that is read while it grows checks at once, so that it never shows a name twice.
+        """
+        self._has_names = True
+        if self._spool:
+            check()
+        else:
+            self._checks_for_old_servers.append(check)
 
     def delete(self, place: Place, path: str, if_generation: int | None = None) -> None:
         removal = object_pb2.Removal(path=path, if_generation=if_generation)
@@ -76,10 +77,9 @@ class Transaction:
         """Returns its changes of a branch."""
         return self._pending.setdefault((place.repository, place.reference.removesuffix("$")), PendingPaths())
 
-    def read(self, upload: Uploaded) -> bytes:
+    def local_copy(self, upload: Uploaded) -> bytes | None:
         self._check()
-        assert self._spool, "only transactions with a spool are read"
-        return self._spool.read(upload)
+        return self._spool.read(upload) if self._spool else None
 
     def paths(self, place: Place, prefix: str) -> list[str]:
         """Returns the paths with a prefix as they would be after it."""
@@ -98,17 +98,19 @@ class Transaction:
             if self.unstored:
                 raise InvalidArgumentError(f"'{min(self.unstored)}' was not stored: close it inside the transaction")
             self._is_open = False
-        if self._parts:
-            self._parts.stage()
-            self._parts = None
-        elif self._request.operations:
+        if self._request.operations and self._has_names:
+            request = file_system_pb2.ApplyFilesRequest(operations=self._request.operations)
+            with unless_old_server():
+                self._connection.rpc.call(request, object_pb2.ApplyResponse)
+                return
+            for check in self._checks_for_old_servers:
+                check()
+        if self._request.operations:
             self._connection.rpc.call(self._request, object_pb2.ApplyResponse)
 
     def discard(self) -> None:
         """Ends it, and releases what was not applied."""
         self._is_open, self._pending = False, {}
-        if self._parts and os.getpid() == self._process:
-            self._parts.abort()
         if self._spool:
             self._spool.close()
 
@@ -116,8 +118,6 @@ class Transaction:
         operation.repository, operation.branch = place.repository, place.reference
         with self._lock:
             self._check()
-            if self._parts:
-                raise _not_alone(self._parts.request.upload.path)
             # The one too many stays, so that the server refuses the whole even if this error is caught.
             self._request.operations.append(operation)
             if len(self._request.operations) > _OPERATIONS:
@@ -143,17 +143,12 @@ def stage(place: Place, links: Iterable[object_pb2.Link], transaction: Transacti
         target.apply()
 
 
-def _entry(of: Target | object_pb2.Link, size: int, checksum: str) -> object_pb2.Object:
+def _entry(link: object_pb2.Link) -> object_pb2.Object:
     entry = object_pb2.Object(
-        path=of.path, size=size, checksum=checksum, content_type=of.content_type, metadata=of.metadata
+        path=link.path, size=link.size, checksum=link.checksum, content_type=link.content_type, metadata=link.metadata
     )
     entry.mtime.GetCurrentTime()
     return entry
-
-
-def _not_alone(path: str) -> InvalidArgumentError:
-    message = f"'{path}' has more than 5 GiB, so it must be the only change of its transaction"
-    return InvalidArgumentError(message, code="limit_exceeded", subject=path)
 
 
 def _too_large() -> InvalidArgumentError:

@@ -116,6 +116,14 @@ class Parts:
     def stage(self) -> None:
         self.connection.rpc.call(self.request, object_pb2.Object)
 
+    def assemble(self) -> object_pb2.Link:
+        """Returns the link that would stage it."""
+        request = multipart_pb2.AssembleMultipartUploadRequest(upload=self.request.upload, parts=self.request.parts)
+        link = self.connection.rpc.call(request, object_pb2.Link)
+        if self.request.HasField("if_generation"):
+            link.if_generation = self.request.if_generation
+        return link
+
     def abort(self) -> None:
         # If this fails, the server aborts the upload later.
         with suppress(BraidError):

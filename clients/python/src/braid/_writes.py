@@ -1,7 +1,7 @@
 """Files and directories that the file system creates.
 
-The server applies its rules for names in `CreateFile` and `MakeDirectory`. Transactions, multipart uploads and older
-servers have no such call, so there the name is checked beforehand.
+The server applies its rules for names in `CreateFile`, `MakeDirectory` and `ApplyFiles`. For an older server without
+these calls, the name is checked beforehand.
 """
 
 import io
@@ -13,47 +13,76 @@ from typing import IO
 from braid import _files, _upload
 from braid._paths import Location, needing_ref
 from braid._retries import Retries
-from braid._transaction import stage
+from braid._rpc import unless_old_server
+from braid._transaction import Transaction, stage
 from braid._upload import Body, Target
-from braid.errors import AlreadyExistsError, ConflictError, NotFoundError, PreconditionFailedError, UnsupportedError
+from braid.errors import AlreadyExistsError, ConflictError, NotFoundError, PreconditionFailedError
 from braid.v1 import file_system_pb2, object_pb2
 
-# That of the server's markers. With another, both would conflict in a merge.
+# That of the server's markers.
 _MARKER_TYPE = "application/x-directory"
+# From this size on, the server appends to a file without downloading it.
+_COPIED_BYTES = 5 << 20
 
 
 @needing_ref()
 def create_file(at: Location, target: Target, body: Body) -> None:
     place = at.place
-    if at.transaction or body.size > _upload.IN_PARTS_ABOVE:
-        at.check_room("file")
+    if at.transaction:
+        at.claim(at.transaction, "file")
         if target.if_generation == 0 and at.path in at.pending and at.pending[at.path]:
             raise _files.exists(place, at.path)
         _files.store(place, target, body, at.transaction)
         return
-    link = _upload.put(place, target, body)
+    with _files.creating(place, target):
+        if body.size <= _upload.IN_PARTS_ABOVE:
+            return _link_file(at, _upload.put(place, target, body))
+        # A refusal should not wait for a long upload.
+        at.check_room("file")
+        with _upload.put_in_parts(place, target, body) as parts:
+            with unless_old_server():
+                return _link_file(at, parts.assemble())
+            parts.stage()
+
+
+def _link_file(at: Location, link: object_pb2.Link) -> None:
+    place = at.place
+    if at.transaction:
+        at.claim(at.transaction, "file")
+        return at.transaction.put(place, link)
     request = file_system_pb2.CreateFileRequest(
         repository=place.repository, branch=place.reference, link=link, parents=True
     )
-    with _files.creating(place, target):
-        try:
-            place.connection.rpc.call(request, object_pb2.Object)
-        except UnsupportedError:
-            at.check_room("file")
-            stage(place, [link], None)
+    with unless_old_server():
+        place.connection.rpc.call(request, object_pb2.Object)
+        return
+    at.check_room("file")
+    stage(place, [link], None)
+
+
+@needing_ref()
+def copy_file(source: Location, destination: Location) -> None:
+    """Copies a file within its repository."""
+    changes = destination.transaction or Transaction(destination.place.connection)
+    destination.at(destination.file_path()).claim(changes, "file", source.path)
+    changes.copy(source.place, source.path, destination.place, destination.path)
+    if not destination.transaction:
+        changes.apply()
 
 
 @needing_ref()
 def make_directory(at: Location) -> None:
     place = at.place
-    if not at.transaction:
+    if at.transaction:
+        at.claim(at.transaction, "directory")
+    else:
         request = file_system_pb2.MakeDirectoryRequest(
             repository=place.repository, branch=place.reference, path=at.path
         )
-        with suppress(UnsupportedError):
+        with unless_old_server():
             place.connection.rpc.call(request, file_system_pb2.MakeDirectoryResponse)
             return
-    at.check_room("directory")
+        at.check_room("directory")
     _files.store(place, Target(at.prefix, _MARKER_TYPE), Body(io.BytesIO()), at.transaction)
 
 
@@ -78,6 +107,15 @@ def _append_once(at: Location, target: Target, added: IO[bytes]) -> None:
         create_file(at, replace(target, if_generation=0), Body(added))
         return
     target = replace(target, if_generation=None if at.path in at.pending else old.entry.generation)
+    place, tail = at.place, Body(added)
+    if old.entry.size >= _COPIED_BYTES and tail.size <= _upload.SINGLE_BYTES and at.path not in at.pending:
+        # A file that was deleted meanwhile fails the condition below.
+        with suppress(NotFoundError), needing_ref(), unless_old_server():
+            link = _upload.put(place, target, tail)
+            request = file_system_pb2.PrepareAppendRequest(
+                repository=place.repository, branch=place.reference, link=link
+            )
+            return _link_file(at, place.connection.rpc.call(request, object_pb2.Link))
     with _files.Writer(at.name, lambda whole: create_file(at, target, Body(whole))) as file:
         file.writelines(old.chunks(0, old.entry.size))
         added.seek(0)

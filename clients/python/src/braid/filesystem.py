@@ -218,9 +218,10 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
         return sorted(found)
 
     def sign(self, path: str, expiration: int | None = None, **_: Any) -> str:
-        if expiration is not None:
-            raise UnsupportedError("the server decides when a URL expires: give no expiration")
-        return self._locate(path).url()
+        """Returns a download URL that lasts `expiration` seconds. The server's limit of 900 is also the default."""
+        if expiration is not None and not 1 <= expiration < 1 << 32:
+            raise InvalidArgumentError(f"expiration is {expiration}: give the URL's lifetime in seconds")
+        return self._locate(path).url(expiration and int(expiration))
 
     def cat_file(self, path: str, start: int | None = None, end: int | None = None, **_: Any) -> bytes:
         return _read(self._locate(path), start, end)
@@ -324,8 +325,7 @@ class BraidFileSystem(AbstractFileSystem):  # type: ignore[misc]
             if not source.has_objects(but_marker=True):
                 self.makedirs(path2, exist_ok=True)
         elif source.place.repository == destination.place.repository:
-            destination.at(destination.file_path()).check_room("file", source.path)
-            self._branch(destination).copy(source.path, destination.path, ref=source.place.reference)
+            _writes.copy_file(source, destination)
         else:
             download = source.download()
             kept: dict[str, Any] = {"content_type": download.entry.content_type, "metadata": download.entry.metadata}

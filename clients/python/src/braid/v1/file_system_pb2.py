@@ -26,7 +26,7 @@ from braid.v1 import object_pb2 as braid_dot_v1_dot_object__pb2
 from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1a\x62raid/v1/file_system.proto\x12\x08\x62raid.v1\x1a\x15\x62raid/v1/object.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xd9\x01\n\nFileStatus\x12\x0c\n\x04path\x18\x01 \x01(\t\x12\x11\n\tdirectory\x18\x02 \x01(\x08\x12\x0c\n\x04size\x18\x03 \x01(\x04\x12/\n\x0bmodified_at\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x38\n\nattributes\x18\x05 \x03(\x0b\x32$.braid.v1.FileStatus.AttributesEntry\x1a\x31\n\x0f\x41ttributesEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"K\n\x14GetFileStatusRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x11\n\treference\x18\x02 \x01(\t\x12\x0c\n\x04path\x18\x03 \x01(\t\"Z\n\x14ListDirectoryRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x11\n\treference\x18\x02 \x01(\t\x12\x0c\n\x04path\x18\x03 \x01(\t\x12\r\n\x05\x61\x66ter\x18\x04 \x01(\t\">\n\x15ListDirectoryResponse\x12%\n\x07\x65ntries\x18\x01 \x03(\x0b\x32\x14.braid.v1.FileStatus\"H\n\x11\x43ountFilesRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x11\n\treference\x18\x02 \x01(\t\x12\x0c\n\x04path\x18\x03 \x01(\t\"?\n\nFileCounts\x12\r\n\x05\x66iles\x18\x01 \x01(\x04\x12\x13\n\x0b\x64irectories\x18\x02 \x01(\x04\x12\r\n\x05\x62ytes\x18\x03 \x01(\x04\"z\n\x11\x43reateFileRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06\x62ranch\x18\x02 \x01(\t\x12\x1c\n\x04link\x18\x03 \x01(\x0b\x32\x0e.braid.v1.Link\x12\x0f\n\x07parents\x18\x04 \x01(\x08\x12\x12\n\nrequest_id\x18\x05 \x01(\t\"\xd3\x01\n\x14MakeDirectoryRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06\x62ranch\x18\x02 \x01(\t\x12\x0c\n\x04path\x18\x03 \x01(\t\x12\x42\n\nattributes\x18\x04 \x03(\x0b\x32..braid.v1.MakeDirectoryRequest.AttributesEntry\x12\x12\n\nrequest_id\x18\x05 \x01(\t\x1a\x31\n\x0f\x41ttributesEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"\x17\n\x15MakeDirectoryResponse\"\x94\x01\n\x11RenamePathRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06\x62ranch\x18\x02 \x01(\t\x12\x0e\n\x06source\x18\x03 \x01(\t\x12\x13\n\x0b\x64\x65stination\x18\x04 \x01(\t\x12\"\n\x04mode\x18\x05 \x01(\x0e\x32\x14.braid.v1.RenameMode\x12\x12\n\nrequest_id\x18\x06 \x01(\t\"\x14\n\x12RenamePathResponse\"l\n\x11\x44\x65letePathRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06\x62ranch\x18\x02 \x01(\t\x12\x0c\n\x04path\x18\x03 \x01(\t\x12\x11\n\trecursive\x18\x04 \x01(\x08\x12\x12\n\nrequest_id\x18\x05 \x01(\t\"%\n\x12\x44\x65letePathResponse\x12\x0f\n\x07\x65xisted\x18\x01 \x01(\x08*~\n\nRenameMode\x12\x1b\n\x17RENAME_MODE_UNSPECIFIED\x10\x00\x12\x1a\n\x16RENAME_MODE_NO_REPLACE\x10\x01\x12\x17\n\x13RENAME_MODE_REPLACE\x10\x02\x12\x1e\n\x1aRENAME_MODE_INTO_DIRECTORY\x10\x03\x32\x90\x04\n\x11\x46ileSystemService\x12\x45\n\rGetFileStatus\x12\x1e.braid.v1.GetFileStatusRequest\x1a\x14.braid.v1.FileStatus\x12R\n\rListDirectory\x12\x1e.braid.v1.ListDirectoryRequest\x1a\x1f.braid.v1.ListDirectoryResponse0\x01\x12?\n\nCountFiles\x12\x1b.braid.v1.CountFilesRequest\x1a\x14.braid.v1.FileCounts\x12;\n\nCreateFile\x12\x1b.braid.v1.CreateFileRequest\x1a\x10.braid.v1.Object\x12P\n\rMakeDirectory\x12\x1e.braid.v1.MakeDirectoryRequest\x1a\x1f.braid.v1.MakeDirectoryResponse\x12G\n\nRenamePath\x12\x1b.braid.v1.RenamePathRequest\x1a\x1c.braid.v1.RenamePathResponse\x12G\n\nDeletePath\x12\x1b.braid.v1.DeletePathRequest\x1a\x1c.braid.v1.DeletePathResponseB/\n\x08\x62raid.v1B\x0f\x46ileSystemProtoP\x01Z\x10\x62raid/v1;braidv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1a\x62raid/v1/file_system.proto\x12\x08\x62raid.v1\x1a\x15\x62raid/v1/object.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xfb\x01\n\nFileStatus\x12\x0c\n\x04path\x18\x01 \x01(\t\x12\x11\n\tdirectory\x18\x02 \x01(\x08\x12\x0c\n\x04size\x18\x03 \x01(\x04\x12/\n\x0bmodified_at\x18\x04 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x38\n\nattributes\x18\x05 \x03(\x0b\x32$.braid.v1.FileStatus.AttributesEntry\x12 \n\x06object\x18\x0f \x01(\x0b\x32\x10.braid.v1.Object\x1a\x31\n\x0f\x41ttributesEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"a\n\x14GetFileStatusRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x11\n\treference\x18\x02 \x01(\t\x12\x0c\n\x04path\x18\x03 \x01(\t\x12\x14\n\x0cwith_objects\x18\x0f \x01(\x08\"\x7f\n\x14ListDirectoryRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x11\n\treference\x18\x02 \x01(\t\x12\x0c\n\x04path\x18\x03 \x01(\t\x12\r\n\x05\x61\x66ter\x18\x04 \x01(\t\x12\r\n\x05limit\x18\x0e \x01(\r\x12\x14\n\x0cwith_objects\x18\x0f \x01(\x08\">\n\x15ListDirectoryResponse\x12%\n\x07\x65ntries\x18\x01 \x03(\x0b\x32\x14.braid.v1.FileStatus\"H\n\x11\x43ountFilesRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x11\n\treference\x18\x02 \x01(\t\x12\x0c\n\x04path\x18\x03 \x01(\t\"?\n\nFileCounts\x12\r\n\x05\x66iles\x18\x01 \x01(\x04\x12\x13\n\x0b\x64irectories\x18\x02 \x01(\x04\x12\r\n\x05\x62ytes\x18\x03 \x01(\x04\"z\n\x11\x43reateFileRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06\x62ranch\x18\x02 \x01(\t\x12\x1c\n\x04link\x18\x03 \x01(\x0b\x32\x0e.braid.v1.Link\x12\x0f\n\x07parents\x18\x04 \x01(\x08\x12\x12\n\nrequest_id\x18\x05 \x01(\t\"\xd3\x01\n\x14MakeDirectoryRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06\x62ranch\x18\x02 \x01(\t\x12\x0c\n\x04path\x18\x03 \x01(\t\x12\x42\n\nattributes\x18\x04 \x03(\x0b\x32..braid.v1.MakeDirectoryRequest.AttributesEntry\x12\x12\n\nrequest_id\x18\x05 \x01(\t\x1a\x31\n\x0f\x41ttributesEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"\x17\n\x15MakeDirectoryResponse\"\xad\x01\n\x11RenamePathRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06\x62ranch\x18\x02 \x01(\t\x12\x0e\n\x06source\x18\x03 \x01(\t\x12\x13\n\x0b\x64\x65stination\x18\x04 \x01(\t\x12\"\n\x04mode\x18\x05 \x01(\x0e\x32\x14.braid.v1.RenameMode\x12\x12\n\nrequest_id\x18\x06 \x01(\t\x12\x17\n\x0fimplied_parents\x18\x07 \x01(\x08\"\x14\n\x12RenamePathResponse\"l\n\x11\x44\x65letePathRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06\x62ranch\x18\x02 \x01(\t\x12\x0c\n\x04path\x18\x03 \x01(\t\x12\x11\n\trecursive\x18\x04 \x01(\x08\x12\x12\n\nrequest_id\x18\x05 \x01(\t\"%\n\x12\x44\x65letePathResponse\x12\x0f\n\x07\x65xisted\x18\x01 \x01(\x08\"\x84\x01\n\x11\x41pplyFilesRequest\x12-\n\rpreconditions\x18\x01 \x03(\x0b\x32\x16.braid.v1.Precondition\x12,\n\noperations\x18\x02 \x03(\x0b\x32\x18.braid.v1.ApplyOperation\x12\x12\n\nrequest_id\x18\x03 \x01(\t\"X\n\x14PrepareAppendRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06\x62ranch\x18\x02 \x01(\t\x12\x1c\n\x04link\x18\x03 \x01(\x0b\x32\x0e.braid.v1.Link\"\x83\x01\n\x12PresignFileRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x11\n\treference\x18\x02 \x01(\t\x12\x0c\n\x04path\x18\x03 \x01(\t\x12\x18\n\x10lifetime_seconds\x18\x04 \x01(\r\x12\x1e\n\x06upload\x18\x05 \x01(\x0b\x32\x0e.braid.v1.Link*~\n\nRenameMode\x12\x1b\n\x17RENAME_MODE_UNSPECIFIED\x10\x00\x12\x1a\n\x16RENAME_MODE_NO_REPLACE\x10\x01\x12\x17\n\x13RENAME_MODE_REPLACE\x10\x02\x12\x1e\n\x1aRENAME_MODE_INTO_DIRECTORY\x10\x03\x32\xd6\x05\n\x11\x46ileSystemService\x12\x45\n\rGetFileStatus\x12\x1e.braid.v1.GetFileStatusRequest\x1a\x14.braid.v1.FileStatus\x12R\n\rListDirectory\x12\x1e.braid.v1.ListDirectoryRequest\x1a\x1f.braid.v1.ListDirectoryResponse0\x01\x12?\n\nCountFiles\x12\x1b.braid.v1.CountFilesRequest\x1a\x14.braid.v1.FileCounts\x12;\n\nCreateFile\x12\x1b.braid.v1.CreateFileRequest\x1a\x10.braid.v1.Object\x12P\n\rMakeDirectory\x12\x1e.braid.v1.MakeDirectoryRequest\x1a\x1f.braid.v1.MakeDirectoryResponse\x12G\n\nRenamePath\x12\x1b.braid.v1.RenamePathRequest\x1a\x1c.braid.v1.RenamePathResponse\x12G\n\nDeletePath\x12\x1b.braid.v1.DeletePathRequest\x1a\x1c.braid.v1.DeletePathResponse\x12\x42\n\nApplyFiles\x12\x1b.braid.v1.ApplyFilesRequest\x1a\x17.braid.v1.ApplyResponse\x12?\n\rPrepareAppend\x12\x1e.braid.v1.PrepareAppendRequest\x1a\x0e.braid.v1.Link\x12?\n\x0bPresignFile\x12\x1c.braid.v1.PresignFileRequest\x1a\x12.braid.v1.DownloadB/\n\x08\x62raid.v1B\x0f\x46ileSystemProtoP\x01Z\x10\x62raid/v1;braidv1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -38,38 +38,44 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_FILESTATUS_ATTRIBUTESENTRY']._serialized_options = b'8\001'
   _globals['_MAKEDIRECTORYREQUEST_ATTRIBUTESENTRY']._loaded_options = None
   _globals['_MAKEDIRECTORYREQUEST_ATTRIBUTESENTRY']._serialized_options = b'8\001'
-  _globals['_RENAMEMODE']._serialized_start=1373
-  _globals['_RENAMEMODE']._serialized_end=1499
+  _globals['_RENAMEMODE']._serialized_start=1850
+  _globals['_RENAMEMODE']._serialized_end=1976
   _globals['_FILESTATUS']._serialized_start=97
-  _globals['_FILESTATUS']._serialized_end=314
-  _globals['_FILESTATUS_ATTRIBUTESENTRY']._serialized_start=265
-  _globals['_FILESTATUS_ATTRIBUTESENTRY']._serialized_end=314
-  _globals['_GETFILESTATUSREQUEST']._serialized_start=316
-  _globals['_GETFILESTATUSREQUEST']._serialized_end=391
-  _globals['_LISTDIRECTORYREQUEST']._serialized_start=393
-  _globals['_LISTDIRECTORYREQUEST']._serialized_end=483
-  _globals['_LISTDIRECTORYRESPONSE']._serialized_start=485
-  _globals['_LISTDIRECTORYRESPONSE']._serialized_end=547
-  _globals['_COUNTFILESREQUEST']._serialized_start=549
-  _globals['_COUNTFILESREQUEST']._serialized_end=621
-  _globals['_FILECOUNTS']._serialized_start=623
-  _globals['_FILECOUNTS']._serialized_end=686
-  _globals['_CREATEFILEREQUEST']._serialized_start=688
-  _globals['_CREATEFILEREQUEST']._serialized_end=810
-  _globals['_MAKEDIRECTORYREQUEST']._serialized_start=813
-  _globals['_MAKEDIRECTORYREQUEST']._serialized_end=1024
-  _globals['_MAKEDIRECTORYREQUEST_ATTRIBUTESENTRY']._serialized_start=265
-  _globals['_MAKEDIRECTORYREQUEST_ATTRIBUTESENTRY']._serialized_end=314
-  _globals['_MAKEDIRECTORYRESPONSE']._serialized_start=1026
-  _globals['_MAKEDIRECTORYRESPONSE']._serialized_end=1049
-  _globals['_RENAMEPATHREQUEST']._serialized_start=1052
-  _globals['_RENAMEPATHREQUEST']._serialized_end=1200
-  _globals['_RENAMEPATHRESPONSE']._serialized_start=1202
-  _globals['_RENAMEPATHRESPONSE']._serialized_end=1222
-  _globals['_DELETEPATHREQUEST']._serialized_start=1224
-  _globals['_DELETEPATHREQUEST']._serialized_end=1332
-  _globals['_DELETEPATHRESPONSE']._serialized_start=1334
-  _globals['_DELETEPATHRESPONSE']._serialized_end=1371
-  _globals['_FILESYSTEMSERVICE']._serialized_start=1502
-  _globals['_FILESYSTEMSERVICE']._serialized_end=2030
+  _globals['_FILESTATUS']._serialized_end=348
+  _globals['_FILESTATUS_ATTRIBUTESENTRY']._serialized_start=299
+  _globals['_FILESTATUS_ATTRIBUTESENTRY']._serialized_end=348
+  _globals['_GETFILESTATUSREQUEST']._serialized_start=350
+  _globals['_GETFILESTATUSREQUEST']._serialized_end=447
+  _globals['_LISTDIRECTORYREQUEST']._serialized_start=449
+  _globals['_LISTDIRECTORYREQUEST']._serialized_end=576
+  _globals['_LISTDIRECTORYRESPONSE']._serialized_start=578
+  _globals['_LISTDIRECTORYRESPONSE']._serialized_end=640
+  _globals['_COUNTFILESREQUEST']._serialized_start=642
+  _globals['_COUNTFILESREQUEST']._serialized_end=714
+  _globals['_FILECOUNTS']._serialized_start=716
+  _globals['_FILECOUNTS']._serialized_end=779
+  _globals['_CREATEFILEREQUEST']._serialized_start=781
+  _globals['_CREATEFILEREQUEST']._serialized_end=903
+  _globals['_MAKEDIRECTORYREQUEST']._serialized_start=906
+  _globals['_MAKEDIRECTORYREQUEST']._serialized_end=1117
+  _globals['_MAKEDIRECTORYREQUEST_ATTRIBUTESENTRY']._serialized_start=299
+  _globals['_MAKEDIRECTORYREQUEST_ATTRIBUTESENTRY']._serialized_end=348
+  _globals['_MAKEDIRECTORYRESPONSE']._serialized_start=1119
+  _globals['_MAKEDIRECTORYRESPONSE']._serialized_end=1142
+  _globals['_RENAMEPATHREQUEST']._serialized_start=1145
+  _globals['_RENAMEPATHREQUEST']._serialized_end=1318
+  _globals['_RENAMEPATHRESPONSE']._serialized_start=1320
+  _globals['_RENAMEPATHRESPONSE']._serialized_end=1340
+  _globals['_DELETEPATHREQUEST']._serialized_start=1342
+  _globals['_DELETEPATHREQUEST']._serialized_end=1450
+  _globals['_DELETEPATHRESPONSE']._serialized_start=1452
+  _globals['_DELETEPATHRESPONSE']._serialized_end=1489
+  _globals['_APPLYFILESREQUEST']._serialized_start=1492
+  _globals['_APPLYFILESREQUEST']._serialized_end=1624
+  _globals['_PREPAREAPPENDREQUEST']._serialized_start=1626
+  _globals['_PREPAREAPPENDREQUEST']._serialized_end=1714
+  _globals['_PRESIGNFILEREQUEST']._serialized_start=1717
+  _globals['_PRESIGNFILEREQUEST']._serialized_end=1848
+  _globals['_FILESYSTEMSERVICE']._serialized_start=1979
+  _globals['_FILESYSTEMSERVICE']._serialized_end=2705
 # @@protoc_insertion_point(module_scope)

@@ -20,7 +20,7 @@ RENAME_MODE_REPLACE: RenameMode
 RENAME_MODE_INTO_DIRECTORY: RenameMode
 
 class FileStatus(_message.Message):
-    __slots__ = ("path", "directory", "size", "modified_at", "attributes")
+    __slots__ = ("path", "directory", "size", "modified_at", "attributes", "object")
     class AttributesEntry(_message.Message):
         __slots__ = ("key", "value")
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -33,34 +33,42 @@ class FileStatus(_message.Message):
     SIZE_FIELD_NUMBER: _ClassVar[int]
     MODIFIED_AT_FIELD_NUMBER: _ClassVar[int]
     ATTRIBUTES_FIELD_NUMBER: _ClassVar[int]
+    OBJECT_FIELD_NUMBER: _ClassVar[int]
     path: str
     directory: bool
     size: int
     modified_at: _timestamp_pb2.Timestamp
     attributes: _containers.ScalarMap[str, str]
-    def __init__(self, path: _Optional[str] = ..., directory: bool = ..., size: _Optional[int] = ..., modified_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., attributes: _Optional[_Mapping[str, str]] = ...) -> None: ...
+    object: _object_pb2.Object
+    def __init__(self, path: _Optional[str] = ..., directory: bool = ..., size: _Optional[int] = ..., modified_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., attributes: _Optional[_Mapping[str, str]] = ..., object: _Optional[_Union[_object_pb2.Object, _Mapping]] = ...) -> None: ...
 
 class GetFileStatusRequest(_message.Message):
-    __slots__ = ("repository", "reference", "path")
+    __slots__ = ("repository", "reference", "path", "with_objects")
     REPOSITORY_FIELD_NUMBER: _ClassVar[int]
     REFERENCE_FIELD_NUMBER: _ClassVar[int]
     PATH_FIELD_NUMBER: _ClassVar[int]
+    WITH_OBJECTS_FIELD_NUMBER: _ClassVar[int]
     repository: str
     reference: str
     path: str
-    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., path: _Optional[str] = ...) -> None: ...
+    with_objects: bool
+    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., path: _Optional[str] = ..., with_objects: bool = ...) -> None: ...
 
 class ListDirectoryRequest(_message.Message):
-    __slots__ = ("repository", "reference", "path", "after")
+    __slots__ = ("repository", "reference", "path", "after", "limit", "with_objects")
     REPOSITORY_FIELD_NUMBER: _ClassVar[int]
     REFERENCE_FIELD_NUMBER: _ClassVar[int]
     PATH_FIELD_NUMBER: _ClassVar[int]
     AFTER_FIELD_NUMBER: _ClassVar[int]
+    LIMIT_FIELD_NUMBER: _ClassVar[int]
+    WITH_OBJECTS_FIELD_NUMBER: _ClassVar[int]
     repository: str
     reference: str
     path: str
     after: str
-    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., path: _Optional[str] = ..., after: _Optional[str] = ...) -> None: ...
+    limit: int
+    with_objects: bool
+    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., path: _Optional[str] = ..., after: _Optional[str] = ..., limit: _Optional[int] = ..., with_objects: bool = ...) -> None: ...
 
 class ListDirectoryResponse(_message.Message):
     __slots__ = ("entries",)
@@ -128,20 +136,22 @@ class MakeDirectoryResponse(_message.Message):
     def __init__(self) -> None: ...
 
 class RenamePathRequest(_message.Message):
-    __slots__ = ("repository", "branch", "source", "destination", "mode", "request_id")
+    __slots__ = ("repository", "branch", "source", "destination", "mode", "request_id", "implied_parents")
     REPOSITORY_FIELD_NUMBER: _ClassVar[int]
     BRANCH_FIELD_NUMBER: _ClassVar[int]
     SOURCE_FIELD_NUMBER: _ClassVar[int]
     DESTINATION_FIELD_NUMBER: _ClassVar[int]
     MODE_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    IMPLIED_PARENTS_FIELD_NUMBER: _ClassVar[int]
     repository: str
     branch: str
     source: str
     destination: str
     mode: RenameMode
     request_id: str
-    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., source: _Optional[str] = ..., destination: _Optional[str] = ..., mode: _Optional[_Union[RenameMode, str]] = ..., request_id: _Optional[str] = ...) -> None: ...
+    implied_parents: bool
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., source: _Optional[str] = ..., destination: _Optional[str] = ..., mode: _Optional[_Union[RenameMode, str]] = ..., request_id: _Optional[str] = ..., implied_parents: bool = ...) -> None: ...
 
 class RenamePathResponse(_message.Message):
     __slots__ = ()
@@ -166,3 +176,37 @@ class DeletePathResponse(_message.Message):
     EXISTED_FIELD_NUMBER: _ClassVar[int]
     existed: bool
     def __init__(self, existed: bool = ...) -> None: ...
+
+class ApplyFilesRequest(_message.Message):
+    __slots__ = ("preconditions", "operations", "request_id")
+    PRECONDITIONS_FIELD_NUMBER: _ClassVar[int]
+    OPERATIONS_FIELD_NUMBER: _ClassVar[int]
+    REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    preconditions: _containers.RepeatedCompositeFieldContainer[_object_pb2.Precondition]
+    operations: _containers.RepeatedCompositeFieldContainer[_object_pb2.ApplyOperation]
+    request_id: str
+    def __init__(self, preconditions: _Optional[_Iterable[_Union[_object_pb2.Precondition, _Mapping]]] = ..., operations: _Optional[_Iterable[_Union[_object_pb2.ApplyOperation, _Mapping]]] = ..., request_id: _Optional[str] = ...) -> None: ...
+
+class PrepareAppendRequest(_message.Message):
+    __slots__ = ("repository", "branch", "link")
+    REPOSITORY_FIELD_NUMBER: _ClassVar[int]
+    BRANCH_FIELD_NUMBER: _ClassVar[int]
+    LINK_FIELD_NUMBER: _ClassVar[int]
+    repository: str
+    branch: str
+    link: _object_pb2.Link
+    def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., link: _Optional[_Union[_object_pb2.Link, _Mapping]] = ...) -> None: ...
+
+class PresignFileRequest(_message.Message):
+    __slots__ = ("repository", "reference", "path", "lifetime_seconds", "upload")
+    REPOSITORY_FIELD_NUMBER: _ClassVar[int]
+    REFERENCE_FIELD_NUMBER: _ClassVar[int]
+    PATH_FIELD_NUMBER: _ClassVar[int]
+    LIFETIME_SECONDS_FIELD_NUMBER: _ClassVar[int]
+    UPLOAD_FIELD_NUMBER: _ClassVar[int]
+    repository: str
+    reference: str
+    path: str
+    lifetime_seconds: int
+    upload: _object_pb2.Link
+    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., path: _Optional[str] = ..., lifetime_seconds: _Optional[int] = ..., upload: _Optional[_Union[_object_pb2.Link, _Mapping]] = ...) -> None: ...

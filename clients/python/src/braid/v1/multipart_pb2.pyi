@@ -201,6 +201,14 @@ class CompleteMultipartUploadRequest(_message.Message):
     if_generation: int
     def __init__(self, upload: _Optional[_Union[UploadAddress, _Mapping]] = ..., parts: _Optional[_Iterable[_Union[CompletedPart, _Mapping]]] = ..., content_type: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., if_absent: bool = ..., if_etag: _Optional[str] = ..., request_id: _Optional[str] = ..., if_generation: _Optional[int] = ...) -> None: ...
 
+class AssembleMultipartUploadRequest(_message.Message):
+    __slots__ = ("upload", "parts")
+    UPLOAD_FIELD_NUMBER: _ClassVar[int]
+    PARTS_FIELD_NUMBER: _ClassVar[int]
+    upload: UploadAddress
+    parts: _containers.RepeatedCompositeFieldContainer[CompletedPart]
+    def __init__(self, upload: _Optional[_Union[UploadAddress, _Mapping]] = ..., parts: _Optional[_Iterable[_Union[CompletedPart, _Mapping]]] = ...) -> None: ...
+
 class AbortMultipartUploadRequest(_message.Message):
     __slots__ = ("upload",)
     UPLOAD_FIELD_NUMBER: _ClassVar[int]

@@ -142,3 +142,117 @@ class MergePullRequestRequest(_message.Message):
     request_id: str
     choices: _containers.RepeatedCompositeFieldContainer[_commit_pb2.ConflictChoice]
     def __init__(self, repository: _Optional[str] = ..., id: _Optional[str] = ..., strategy: _Optional[_Union[_commit_pb2.MergeStrategy, str]] = ..., message: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., squash: bool = ..., request_id: _Optional[str] = ..., choices: _Optional[_Iterable[_Union[_commit_pb2.ConflictChoice, _Mapping]]] = ...) -> None: ...
+
+class ListPullRequestCommitsRequest(_message.Message):
+    __slots__ = ("repository", "id", "commit_id")
+    REPOSITORY_FIELD_NUMBER: _ClassVar[int]
+    ID_FIELD_NUMBER: _ClassVar[int]
+    COMMIT_ID_FIELD_NUMBER: _ClassVar[int]
+    repository: str
+    id: str
+    commit_id: str
+    def __init__(self, repository: _Optional[str] = ..., id: _Optional[str] = ..., commit_id: _Optional[str] = ...) -> None: ...
+
+class PullRequestCommits(_message.Message):
+    __slots__ = ("source_commit_id", "destination_commit_id", "commits", "has_more", "is_unrecorded")
+    SOURCE_COMMIT_ID_FIELD_NUMBER: _ClassVar[int]
+    DESTINATION_COMMIT_ID_FIELD_NUMBER: _ClassVar[int]
+    COMMITS_FIELD_NUMBER: _ClassVar[int]
+    HAS_MORE_FIELD_NUMBER: _ClassVar[int]
+    IS_UNRECORDED_FIELD_NUMBER: _ClassVar[int]
+    source_commit_id: str
+    destination_commit_id: str
+    commits: _containers.RepeatedCompositeFieldContainer[_commit_pb2.Commit]
+    has_more: bool
+    is_unrecorded: bool
+    def __init__(self, source_commit_id: _Optional[str] = ..., destination_commit_id: _Optional[str] = ..., commits: _Optional[_Iterable[_Union[_commit_pb2.Commit, _Mapping]]] = ..., has_more: bool = ..., is_unrecorded: bool = ...) -> None: ...
+
+class ListPullRequestChecksRequest(_message.Message):
+    __slots__ = ("repository", "id")
+    REPOSITORY_FIELD_NUMBER: _ClassVar[int]
+    ID_FIELD_NUMBER: _ClassVar[int]
+    repository: str
+    id: str
+    def __init__(self, repository: _Optional[str] = ..., id: _Optional[str] = ...) -> None: ...
+
+class PullRequestChecks(_message.Message):
+    __slots__ = ("source_commit_id", "checks")
+    SOURCE_COMMIT_ID_FIELD_NUMBER: _ClassVar[int]
+    CHECKS_FIELD_NUMBER: _ClassVar[int]
+    source_commit_id: str
+    checks: _containers.RepeatedCompositeFieldContainer[PullRequestCheck]
+    def __init__(self, source_commit_id: _Optional[str] = ..., checks: _Optional[_Iterable[_Union[PullRequestCheck, _Mapping]]] = ...) -> None: ...
+
+class PullRequestCheck(_message.Message):
+    __slots__ = ("name", "state", "detail", "run_id")
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    STATE_FIELD_NUMBER: _ClassVar[int]
+    DETAIL_FIELD_NUMBER: _ClassVar[int]
+    RUN_ID_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    state: str
+    detail: str
+    run_id: str
+    def __init__(self, name: _Optional[str] = ..., state: _Optional[str] = ..., detail: _Optional[str] = ..., run_id: _Optional[str] = ...) -> None: ...
+
+class Comment(_message.Message):
+    __slots__ = ("id", "user", "text", "created_at", "is_own")
+    ID_FIELD_NUMBER: _ClassVar[int]
+    USER_FIELD_NUMBER: _ClassVar[int]
+    TEXT_FIELD_NUMBER: _ClassVar[int]
+    CREATED_AT_FIELD_NUMBER: _ClassVar[int]
+    IS_OWN_FIELD_NUMBER: _ClassVar[int]
+    id: str
+    user: str
+    text: str
+    created_at: _timestamp_pb2.Timestamp
+    is_own: bool
+    def __init__(self, id: _Optional[str] = ..., user: _Optional[str] = ..., text: _Optional[str] = ..., created_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., is_own: bool = ...) -> None: ...
+
+class AddCommentRequest(_message.Message):
+    __slots__ = ("repository", "pull_request_id", "text", "request_id")
+    REPOSITORY_FIELD_NUMBER: _ClassVar[int]
+    PULL_REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    TEXT_FIELD_NUMBER: _ClassVar[int]
+    REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    repository: str
+    pull_request_id: str
+    text: str
+    request_id: str
+    def __init__(self, repository: _Optional[str] = ..., pull_request_id: _Optional[str] = ..., text: _Optional[str] = ..., request_id: _Optional[str] = ...) -> None: ...
+
+class ListCommentsRequest(_message.Message):
+    __slots__ = ("repository", "pull_request_id", "page_size", "page_token")
+    REPOSITORY_FIELD_NUMBER: _ClassVar[int]
+    PULL_REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
+    PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    repository: str
+    pull_request_id: str
+    page_size: int
+    page_token: str
+    def __init__(self, repository: _Optional[str] = ..., pull_request_id: _Optional[str] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ...) -> None: ...
+
+class ListCommentsResponse(_message.Message):
+    __slots__ = ("comments", "next_page_token")
+    COMMENTS_FIELD_NUMBER: _ClassVar[int]
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    comments: _containers.RepeatedCompositeFieldContainer[Comment]
+    next_page_token: str
+    def __init__(self, comments: _Optional[_Iterable[_Union[Comment, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
+
+class DeleteCommentRequest(_message.Message):
+    __slots__ = ("repository", "pull_request_id", "id", "request_id")
+    REPOSITORY_FIELD_NUMBER: _ClassVar[int]
+    PULL_REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    ID_FIELD_NUMBER: _ClassVar[int]
+    REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    repository: str
+    pull_request_id: str
+    id: str
+    request_id: str
+    def __init__(self, repository: _Optional[str] = ..., pull_request_id: _Optional[str] = ..., id: _Optional[str] = ..., request_id: _Optional[str] = ...) -> None: ...
+
+class DeleteCommentResponse(_message.Message):
+    __slots__ = ()
+    def __init__(self) -> None: ...
