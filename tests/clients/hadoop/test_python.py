@@ -62,6 +62,13 @@ def test_fsspec_overwrites_a_file(fs, folder):
     assert fs.cat(path) == b"new"
 
 
+def test_a_file_cache_notices_a_change(fs, folder, tmp_path):
+    cached = fsspec.filesystem("filecache", fs=fs, cache_storage=str(tmp_path), check_files=True)
+    for content in (b"1111", b"2222"):
+        fs.pipe(f"{folder}/a", content)
+        assert cached.cat(f"{folder}/a") == content
+
+
 def test_hdfs_manages_files(client, folder):
     client.write(f"{folder}/a/f", b"one")
     client.write(f"{folder}/a/f", b"two", append=True)

@@ -136,3 +136,25 @@ def test_setfattr_and_getfattr(fs, server, folder, name):
     fs(f"-setfattr -x user.owner @/{name}")
     assert fs(f"-getfattr -e hex -n user.state @/{name}").splitlines()[1:] == ["user.state=0x646f6e65"]
     fs(f"-getfattr -n user.owner @/{name}", fails=True)
+
+
+def test_rm_moves_to_a_trash_on_the_branch(fs, braid, folder):
+    make(braid, folder, "d/f")
+    fs("-D fs.trash.interval=60 -rm -r @/d")
+    trash = must(braid, "GETTRASHROOT", folder).json()["Path"]
+    assert trash.startswith("/lake/main/.Trash/")
+    assert (tree(braid, folder), tree(braid, f"{trash}/Current{folder}/d")) == ({}, {"f": "d/f"})
+
+
+def test_a_name_with_a_colon_is_listed(fs, braid, folder):
+    make(braid, folder, "plain")
+    for name in ["at 12:00", "t=1:2/part"]:
+        braid.run("cp", f"braid:/{folder}/plain", f"braid:/{folder}/{name}")
+    assert fs("-ls -C -R @").splitlines() == ["@/at 12:00", "@/plain", "@/t=1:2", "@/t=1:2/part"]
+    assert tree(braid, folder)["at 12:00"] == "plain"
+
+
+def test_a_missing_branch_is_no_missing_file(fs, braid):
+    assert "No such file" in fs(f"-ls {braid.uri}/lake/gone", fails=True)
+    said = fs(f"-ls {braid.uri}/lake/gone/a", fails=True)
+    assert "'gone'" in said and "No such file" not in said
