@@ -169,9 +169,11 @@ class Ref:
         `key` names the columns that identify a row. Options for text are detected unless they are given. At a limit,
         the result's `not_compared` says what is missing. An exception from `progress` ends the work on the server.
         """
-        options = rows_pb2.ReadOptions(
-            format=format, delimiter=delimiter, header=header, quoting=quoting, skip_lines=skip_lines, encoding=encoding
-        )
+        options = rows_pb2.ReadOptions(format=format, delimiter=delimiter, skip_lines=skip_lines, encoding=encoding)
+        if header is not None:
+            options.header = header
+        if quoting is not None:
+            options.quoting = quoting
         request = rows_pb2.DiffRowsRequest(
             repository=self._place.repository,
             left=self._place.reference,
