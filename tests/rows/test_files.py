@@ -1,0 +1,107 @@
+"""Single files: as people save them, with other columns, and damaged."""
+
+import gzip
+import random
+
+import pyarrow as pa
+import pytest
+from reviews import counts, parquet
+
+import braid
+
+OLD = "id,city,price\n1,Zürich,10\n2,Málaga,20\n3,Besançon,30\n"
+NEW = "id,city,price\n1,Zürich,11\n3,Besançon,30\n4,Köln,40\n"
+SAVED = {
+    "crlf": lambda text: text.replace("\n", "\r\n"),
+    "cr": lambda text: text.replace("\n", "\r"),
+    "no last line end": str.rstrip,
+    "empty lines": lambda text: text + "\n\n",
+    "bom": lambda text: text.encode("utf-8-sig"),
+    "utf-16": lambda text: text.replace(",", "\t").encode("utf-16"),
+    "windows-1252": lambda text: text.encode("cp1252"),
+    "semicolons": lambda text: text.replace(",", ";"),
+    "sep line": lambda text: "sep=;\n" + text.replace(",", ";"),
+    "title": lambda text: "Prices in March\n\n" + text,
+    "quoted": lambda text: "".join('"' + line.replace(",", '","') + '"\n' for line in text.splitlines()),
+    "gzip in two parts": lambda text: gzip.compress(text[:20].encode()) + gzip.compress(text[20:].encode()),
+}
+
+
+@pytest.mark.parametrize("way", SAVED)
+def test_a_file_as_people_save_it_gives_the_result_of_the_clean_one(review, way):
+    review.replace("t.csv", OLD, NEW)
+    clean = review.diff("t.csv", key="id")
+    review.main.write("t.csv", SAVED[way](NEW))
+    saved = review.diff("t.csv", key="id")
+    assert (counts(saved), saved.columns, saved.examples) == ((1, 1, 1), clean.columns, clean.examples)
+
+    review.main.write("t.csv", SAVED[way](OLD))
+    resaved = review.diff("t.csv")
+    assert resaved.is_same and resaved.other_differences
+
+
+@pytest.mark.parametrize(
+    ("path", "data"),
+    [
+        ("t.csv", OLD.encode()),
+        ("t.csv.gz", gzip.compress(OLD.encode(), mtime=0)),
+        ("t.jsonl", b'{"id": 1, "a": [1.0, "x"]}\n{"id": 2, "a": null}\n'),
+        ("t.parquet", parquet({"id": [1, 2], "a": [["x"], None]})),
+    ],
+    ids=["csv", "gzip", "jsonl", "parquet"],
+)
+def test_other_bytes_never_read_as_unchanged_without_a_reason(review, path, data):
+    dice = random.Random(path)
+    review.replace(path, data, data)
+    for _ in range(40):
+        damaged = bytearray(data)
+        damaged[dice.randrange(len(data))] ^= 1 << dice.randrange(8)
+        review.main.write(path, dice.choice([damaged, damaged, data[: dice.randrange(len(data))]]))
+        try:
+            diff = review.diff(path)
+        except braid.InvalidArgumentError as error:
+            assert path in str(error)
+        else:
+            assert not diff.is_same or diff.other_differences
+
+
+def test_columns_are_added_removed_retyped_and_reordered(review):
+    before = {"id": pa.array([1, 2], pa.int32()), "old": ["a", "b"], "price": [1.5, None]}
+    review.replace("t.parquet", parquet(before), parquet({"price": [1.5, 2.5], "id": [1, 2], "new": [True, None]}))
+    diff = review.diff("t.parquet", key="id")
+    price, key, new, old = diff.columns
+    assert counts(diff) == (0, 0, 1) and diff.reordered
+    assert (price.before.nulls, price.after.nulls, price.before.max, price.after.max) == (1, 0, "1.5", "2.5")
+    assert key.is_key and key.before.kind != key.after.kind
+    assert (new.before, new.after.name, old.before.name, old.after) == (None, "new", "old", None)
+    row = braid.RowChange({"id": "2", "old": "b", "price": None}, {"id": "2", "new": None, "price": "2.5"}, ("price",))
+    assert diff.examples == (row,)
+
+
+def test_options_say_how_text_is_read(review):
+    review.replace("t.dat", *(f'made by x\n"a^{city}\nb^x\n'.encode("shift_jis") for city in ("東京", "大阪")))
+    options = {"delimiter": "^", "header": False, "quoting": False, "skip_lines": 1, "encoding": "shift_jis"}
+    (row,) = review.diff("t.dat", key="column1", **options).examples
+    assert row.after == {"column1": '"a', "column2": "大阪"}
+    flags = [f"--{name.replace('_', '-')}={str(value).lower()}" for name, value in options.items()]
+    assert "column2: 東京 -> 大阪" in review.run("t.dat", "--rows", "--key=column1", *flags)[1]
+
+
+@pytest.mark.parametrize(
+    ("path", "options", "cause"),
+    [
+        ("t.csv", {"key": "sku"}, "sku"),
+        ("t.csv", {"encoding": "klingon"}, "klingon"),
+        ("t.csv", {"delimiter": "::"}, "one ASCII character"),
+        ("t.csv", {"format": "xlsx"}, "csv, jsonl or parquet"),
+        ("t.csv", {"examples": 1001}, "at most 1000"),
+        ("t.csv", {"max_seconds": 3601}, "at most 3600"),
+        ("t.txt", {}, "give its format"),
+        ("t.jsonl", {"header": True}, "options for CSV"),
+        ("t.parquet", {"delimiter": ";"}, "options for text"),
+    ],
+)
+def test_a_request_that_cannot_be_followed_is_refused(review, path, options, cause):
+    review.replace(path, OLD, NEW)
+    with pytest.raises(braid.InvalidArgumentError, match=cause):
+        review.diff(path, **options)
