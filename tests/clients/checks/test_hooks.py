@@ -43,14 +43,14 @@ def test_a_webhook_that_misbehaves_refuses_the_commit(lake, endpoint, how, timeo
     ("script", "timeout", "cause"),
     [
         ("while true do pcall(function() while true do end end) end", "500ms", "did not end within"),
-        ("string.find(string.rep('a', 1e5), '.-.-.-.-b')", "500ms", "did not end within"),
+        ("string.match(string.rep('a', 1e5), '.-.-.-.-b')", "500ms", "did not end within"),
         ("local t = {} while true do t[#t + 1] = string.rep('x', 1e5) .. #t end", "1m", "32 MiB of memory"),
         ("while true do print(string.rep('x', 1e5)) end", "1m", "printed more than"),
         ("local function f() return 1 + f() end f()", "1m", ""),
         ("local t = {} t.t = t require('encoding/json').marshal(t)", "1m", ""),
         ("io.open('a')", "1m", "'io'"),
         ("dofile('a')", "1m", "'dofile'"),
-        ("require('aws')", "1m", "no Lua module 'aws'"),
+        ("require('azure')", "1m", "no Lua module 'azure'"),
         ("if then", "1m", "lua:1:"),
     ],
 )
