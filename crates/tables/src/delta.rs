@@ -6,6 +6,7 @@ mod contents;
 mod definition;
 mod divergence;
 mod draft;
+mod export;
 mod file_action;
 mod integrity;
 mod log;
@@ -24,6 +25,7 @@ mod tests;
 
 pub use self::checkpoint::{read_checkpoint, write_checkpoint};
 pub use self::contents::{VersionSummary, table_name};
+pub use self::export::{Locations, NamedFiles};
 pub use self::file_action::FileAction;
 pub use self::log::{Log, Tree};
 pub use self::merge::{Merged, merge};

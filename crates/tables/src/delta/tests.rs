@@ -1,6 +1,7 @@
 //! Tables whose trees are in memory.
 
 mod definitions;
+mod exports;
 mod logs;
 mod merging;
 
