@@ -72,7 +72,7 @@ def test_payloads_have_each_field_of_lakefs_with_its_meaning(both, endpoint):
         lake.put("side", "a")
         names[lake.commit("side", key="value")] = "commit"
         names[lake.try_merge("side", key="merged").json()["reference"]] = "merge"
-        lake.call("POST", "branches/side/revert", {"ref": lake.head("side"), "parent_number": 0})
+        lake.call("POST", "branches/side/revert", {"ref": "side", "parent_number": 0})
         names[lake.head("side")] = "revert"
         names[lake.call("POST", "branches/side/cherry-pick", {"ref": "side~1"}).json()["id"]] = "pick"
         lake.call("POST", "tags", {"id": "v1", "ref": "main"})

@@ -183,13 +183,14 @@ async fn revert(
     let (repository, branch) = branch_on(segments)?;
     let parent_number = asked.parent()?;
     let overrides = asked.commit_overrides.unwrap_or_default();
+    let message = overrides.message.filter(|message| !message.is_empty());
     let request = Revert {
         repository,
         branch,
         parent_number,
         reference: RefExpression::parse(&asked.reference)?,
         allow_empty,
-        message: overrides.message.filter(|message| !message.is_empty()),
+        message: message.or_else(|| Some(format!("Revert {}", asked.reference))),
         metadata: overrides.metadata.unwrap_or_default(),
     };
     let options = PickOptions { allow_empty, ..PickOptions::default() };
