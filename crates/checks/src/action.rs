@@ -51,7 +51,7 @@ pub struct BranchPattern {
 }
 
 /// A hook of an action.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, PartialEq)]
 pub struct ActionHook {
     /// Its id.
     pub id: String,
@@ -129,8 +129,8 @@ impl ActionHook {
         let condition =
             fields.normalized("if")?.map_or(Ok(Condition::default()), |text| Condition::parse(&text))?;
         let kind = fields.required("type")?;
-        let hook =
-            Hook::parse(&kind, &mut Fields::of(fields.take("properties"), "'properties'")?, Dialect::LakeFs)?;
+        let properties = Fields::of(fields.take("properties"), "'properties'")?;
+        let hook = Hook::parse(&kind, &mut properties.with_default_unit("timeout", "s"), Dialect::LakeFs)?;
         Ok(Self {
             id,
             condition,

@@ -15,6 +15,14 @@ const ACTION: &str = "name: guard\non:\n  pre-merge:\n    branches: [main]\nhook
     properties:\n      url: http://hooks.test/\n";
 
 #[test]
+fn a_timeout_without_a_unit_is_in_seconds() {
+    for (typed, milliseconds) in [("10", 10_000), ("1.5", 1_500), ("0", 0), ("2m", 120_000)] {
+        let action = Action::parse(format!("{ACTION}      timeout: {typed}\n").as_bytes()).unwrap();
+        assert_eq!(action.hooks[0].hook.timeout.as_millis(), milliseconds);
+    }
+}
+
+#[test]
 fn an_action_is_read_as_editors_save_it() {
     let utf16 =
         |unit: fn(u16) -> [u8; 2]| format!("\u{feff}{ACTION}").encode_utf16().flat_map(unit).collect();
@@ -46,7 +54,7 @@ fn a_wrong_action_is_refused_by_its_cause() {
         (ACTION.replace("[main]", "['[a']"), "not a valid pattern"),
         (ACTION.replace("webhook", "python"), "the type 'python'"),
         (ACTION.replace("url", "uri"), "hook 1: 'url' is missing"),
-        (format!("{ACTION}      timeout: 30\n"), "not a time with a unit"),
+        (format!("{ACTION}      timeout: soon\n"), "not a time with a unit"),
         (format!("{ACTION}    if: always()\n"), "'if: always()'"),
         (format!("{ACTION}name: twice\n"), "not valid YAML"),
         (format!("{ACTION}---\n{ACTION}"), "several YAML documents"),

@@ -108,6 +108,14 @@ impl Fields {
         self.text(key)
     }
 
+    /// Gives a key's value a unit if it is a bare number.
+    pub(crate) fn with_default_unit(mut self, key: &str, unit: &str) -> Self {
+        if let Some(Node::Scalar { spelling, value: Some(Value::Number(number)) }) = self.0.get_mut(key) {
+            *spelling = format!("{number}{unit}");
+        }
+        self
+    }
+
     pub(crate) fn switch(&mut self, key: &str) -> Result<bool, String> {
         let parse = |text: String| {
             braid_types::parse_switch(&text).ok_or_else(|| format!("'{key}' must be true or false"))

@@ -29,7 +29,6 @@ struct File {
 
 /// An action that runs, with each hook's script read.
 struct Selected {
-    content: Bytes,
     action: Action,
     hooks: Vec<Result<Hook, String>>,
     /// The files of each hook.
@@ -42,10 +41,10 @@ impl Run<'_> {
         if self.change.settings.hooks != HookMode::On {
             return Ok(Vec::new());
         }
-        let (mut selected, mut faults) = (Vec::<Selected>::new(), Vec::new());
-        let ((guard, own), mut earlier) = (self.sources(), Vec::new());
+        let (mut selected, mut faults) = (Vec::<Vec<Selected>>::new(), Vec::new());
+        let ((guards, own), mut earlier) = (self.sources(), Vec::new());
         let is_commit = self.change.kind == ChangeKind::Commit && self.change.phase == Phase::Before;
-        for (at, is_own) in guard.iter().map(|at| (at, false)).chain([(&own, true)]) {
+        for (at, is_own) in guards.iter().map(|at| (at, false)).chain([(&own, true)]) {
             let files = self.files(at).await?;
             // A file of the old head that cannot be read guards nothing, and a change must be able to mend it.
             faults.extend(faults_of(&files).into_iter().filter(|_| is_own));
@@ -57,19 +56,18 @@ impl Run<'_> {
             } else if is_commit {
                 earlier.extend(files.iter().map(|file| file.content.clone()));
             }
-            for File { path, data_id, content, action } in files {
+            for File { path, data_id, action, .. } in files {
                 let Ok(action) = &*action else { continue };
                 if action.matches(&self.event.name, &self.event.branch) {
                     let file = ScriptFile { at: at.clone(), path, data_id };
-                    let each = action.hooks.iter().map(|hook| self.with_script(&file, hook.hook.clone()));
+                    let each =
+                        action.hooks.iter().map(|hook| self.with_script(&file, &own, hook.hook.clone()));
                     let (hooks, files): (Vec<_>, _) = try_join_all(each).await?.into_iter().unzip();
-                    if !selected.iter().any(|other| other.content == content && other.hooks == hooks) {
-                        selected.push(Selected { content, action: action.clone(), hooks, files });
-                    }
+                    add_version(&mut selected, Selected { action: action.clone(), hooks, files });
                 }
             }
         }
-        if selected.iter().map(|one| one.hooks.len()).sum::<usize>() > HOOKS {
+        if selected.iter().flatten().map(|one| one.hooks.len()).sum::<usize>() > HOOKS {
             faults.push((ACTIONS_DIRECTORY.to_owned(), format!("the event has more than {HOOKS} hooks")));
         }
         // The same files fail the commit, with a better place to say so.
@@ -77,7 +75,8 @@ impl Run<'_> {
             let result = |(path, fault): (String, _)| self.result([&path, "load"], self.now(), failed(fault));
             return Ok(vec![faults.into_iter().map(result).collect()]);
         }
-        Ok(join_all(selected.iter().filter(|_| faults.is_empty()).map(|one| self.run_action(one))).await)
+        let runs = selected.iter().filter(|_| faults.is_empty()).map(|versions| self.run_versions(versions));
+        Ok(join_all(runs).await.into_iter().flatten().collect())
     }
 
     /// Returns whether an action is to run when the change is made.
@@ -94,20 +93,21 @@ impl Run<'_> {
         Ok(self.files(&at).await?.iter().any(is_due))
     }
 
-    /// Returns the ref whose actions guard against the change, and the ref of its own.
-    fn sources(&self) -> (Option<String>, String) {
+    /// Returns the refs whose actions guard against the change, and the ref of its own.
+    fn sources(&self) -> (Vec<String>, String) {
         let change = self.change;
+        let (commit, default_head) =
+            (named(change.after.or(change.before)), format!("{}@", change.repository.default_branch));
         match (&change.phase, change.kind) {
-            (Phase::After(_), _) => (None, named(change.after.or(change.before))),
-            (Phase::Prepare(_), _) => (None, change.name.clone()),
-            (_, ChangeKind::Merge) => (Some(named(change.before)), named(change.merged)),
-            _ if change.before.is_some() && change.after.is_some() => {
-                (Some(named(change.before)), named(change.after))
+            (Phase::After(_), _) => (Vec::new(), commit),
+            (Phase::Prepare(_), _) => (Vec::new(), change.name.clone()),
+            (_, ChangeKind::Merge) => (vec![named(change.before)], named(change.merged)),
+            _ if change.before.is_some() && change.after.is_some() => (vec![named(change.before)], commit),
+            // As in lakeFS, the source's uncommitted actions count.
+            (_, ChangeKind::CreateBranch) if change.source != commit => {
+                (vec![default_head, commit], change.source.clone())
             }
-            _ => (
-                Some(format!("{}@", change.repository.default_branch)),
-                named(change.after.or(change.before)),
-            ),
+            _ => (vec![default_head], commit),
         }
     }
 
@@ -178,19 +178,25 @@ impl Run<'_> {
         Ok(content)
     }
 
-    /// Reads a hook's script from where its action is, and returns the hook with its files.
+    /// Reads a hook's script from where its action is, and returns the hook with its files. A script that is missing there may
+    /// come with the change, whose ref is `own`.
     async fn with_script(
         &self,
         action: &ScriptFile,
+        own: &str,
         mut hook: Hook,
     ) -> Result<(Result<Hook, String>, Vec<ScriptFile>)> {
         let mut files = vec![action.clone()];
         let Some(source) = hook.source() else { return Ok((Ok(hook), files)) };
         let Source::Path(path) = source.clone() else { return Ok((Ok(hook), files)) };
-        let hook = match Box::pin(self.script(action, &path)).await {
-            Ok((script, data_id)) => {
+        let mut script = Box::pin(self.script(action, &action.at, &path)).await;
+        if action.at != own && script.as_ref().is_err_and(|error| error.code() == Code::ObjectNotFound) {
+            script = Box::pin(self.script(action, own, &path)).await;
+        }
+        let hook = match script {
+            Ok((script, file)) => {
                 *source = Source::Text(script.to_vec());
-                files.push(ScriptFile { at: action.at.clone(), path, data_id });
+                files.push(file);
                 Ok(hook)
             }
             Err(error) if error.is_retryable() => return Err(error),
@@ -200,9 +206,9 @@ impl Run<'_> {
         Ok((hook, files))
     }
 
-    /// Returns a script and its data id. Errors quote it, so outside the directory of actions the action's author must be allowed
+    /// Returns a script and its file. Errors quote it, so outside the directory of actions the action's author must be allowed
     /// to read it.
-    async fn script(&self, action: &ScriptFile, path: &str) -> Result<(Bytes, String)> {
+    async fn script(&self, action: &ScriptFile, at: &str, path: &str) -> Result<(Bytes, ScriptFile)> {
         let repository = &self.change.repository.name;
         if !path.starts_with(ACTIONS_DIRECTORY) {
             let needed = Right::ReadObject.on(Resource::Object(repository.as_str(), &self.change.name, path));
@@ -218,25 +224,51 @@ impl Run<'_> {
         let object = self
             .service
             .catalog
-            .stat(repository, &RefExpression::parse(&action.at)?, &ObjectPath::existing(path)?)
+            .stat(repository, &RefExpression::parse(at)?, &ObjectPath::existing(path)?)
             .await?;
-        Ok((self.content(&object).await?, script_data_id(&object.entry)))
+        let file =
+            ScriptFile { at: at.to_owned(), path: path.to_owned(), data_id: script_data_id(&object.entry) };
+        Ok((self.content(&object).await?, file))
     }
 
-    async fn run_action(&self, Selected { action, hooks, files, .. }: &Selected) -> Vec<CheckResult> {
-        let mut results = Vec::<CheckResult>::new();
-        for ((step, hook), files) in action.hooks.iter().zip(hooks).zip(files) {
-            let (names, started) = ([action.name.as_str(), &step.id], self.now());
-            let is_skipped = !step.runs(results.iter().any(|earlier| earlier.failure.is_some()));
-            results.push(match hook {
-                _ if is_skipped => {
-                    CheckResult { is_skipped, ..self.result(names, started, Outcome::default()) }
+    /// Runs the versions of one action in turn, and returns the results of each. A hook that they share runs once, and its
+    /// result counts for the conditions of all.
+    async fn run_versions(&self, versions: &[Selected]) -> Vec<Vec<CheckResult>> {
+        let (mut all, mut verdicts) = (Vec::new(), Vec::<(_, bool)>::new());
+        for Selected { action, hooks, files } in versions {
+            let (mut results, mut has_failed) = (Vec::new(), false);
+            for ((step, hook), files) in action.hooks.iter().zip(hooks).zip(files) {
+                let (names, started) = ([action.name.as_str(), &step.id], self.now());
+                let is_skipped = !step.runs(has_failed);
+                let key = (&step.id, hook, is_skipped);
+                if let Some((_, is_failure)) = verdicts.iter().find(|(earlier, _)| *earlier == key) {
+                    has_failed |= *is_failure;
+                    continue;
                 }
-                Ok(hook) => self.run_hook(hook, names, Some(files)).await,
-                Err(fault) => self.result(names, started, failed(fault.clone())),
-            });
+                let result = match hook {
+                    _ if is_skipped => {
+                        CheckResult { is_skipped, ..self.result(names, started, Outcome::default()) }
+                    }
+                    Ok(hook) => self.run_hook(hook, names, Some(files)).await,
+                    Err(fault) => self.result(names, started, failed(fault.clone())),
+                };
+                has_failed |= result.failure.is_some();
+                verdicts.push((key, result.failure.is_some()));
+                results.push(result);
+            }
+            all.push(results);
         }
-        results
+        all
+    }
+}
+
+/// Adds an action to the versions that have its name, unless one of them does the same.
+fn add_version(selected: &mut Vec<Vec<Selected>>, new: Selected) {
+    match selected.iter_mut().find(|versions| versions[0].action.name == new.action.name) {
+        Some(versions)
+            if versions.iter().any(|old| old.action.hooks == new.action.hooks && old.hooks == new.hooks) => {}
+        Some(versions) => versions.push(new),
+        None => selected.push(vec![new]),
     }
 }
 
