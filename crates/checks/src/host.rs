@@ -39,11 +39,14 @@ pub struct Response {
 /// The server that runs one hook.
 #[boxed]
 pub trait Host: Send + Sync {
-    /// Sends a request to a host that the operator allows.
+    /// Sends a request to a host that the operator allows. It follows no redirect.
     async fn send(&self, request: Request) -> Result<Response, String>;
 
     /// Calls lakeFS's REST API with the hook's permissions.
     async fn call_api(&self, request: Request) -> Result<Response, String>;
+
+    /// Counts a run of a DAG by a hook with this id, and returns its number within the event, from 1.
+    fn count_dag_run(&self, dag: &str, hook: &str) -> usize;
 
     /// Returns the clock.
     fn clock(&self) -> &dyn Clock;

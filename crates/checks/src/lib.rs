@@ -8,11 +8,14 @@ mod condition;
 mod event;
 mod hook;
 mod host;
+mod http;
 mod log;
 mod parquet;
 mod required;
 mod runner;
+mod s3;
 mod script;
+mod secrets;
 #[cfg(test)]
 mod tests;
 mod web;

@@ -14,14 +14,13 @@ use crate::event::Event;
 use crate::hook::{Hook, Kind, Source};
 use crate::host::{Host, within};
 use crate::log::Log;
+use crate::secrets::Secrets;
 use crate::{script, web};
 
 /// The beginning of the names of the variables that hooks may use.
 pub const VARIABLE_PREFIX: &str = "LAKEFSACTION_";
 /// Maximum size of the reason for a failure.
 const FAILURE_BYTES: usize = 1000;
-/// Shorter values of variables are not masked.
-const SHORTEST_SECRET: usize = 4;
 
 /// The operator's limits on hooks.
 #[derive(Clone)]
@@ -34,14 +33,23 @@ pub struct HookSettings {
     pub processes: usize,
     /// The values of `{{ ENV.NAME }}`.
     pub variables: BTreeMap<String, String>,
+    /// The endpoint of a script's S3 client that names none; AWS if `None`.
+    pub s3_endpoint: Option<String>,
     /// The program that [serves a script](crate::serve_script) when it gets [`SCRIPT_ARGUMENT`](crate::SCRIPT_ARGUMENT).
     pub program: Option<PathBuf>,
 }
 
 impl Default for HookSettings {
     fn default() -> Self {
-        let (variables, program) = Default::default();
-        Self { timeout: Duration::from_secs(600), memory: 256 << 20, processes: 32, variables, program }
+        let (variables, s3_endpoint, program) = Default::default();
+        Self {
+            timeout: Duration::from_secs(600),
+            memory: 256 << 20,
+            processes: 32,
+            variables,
+            s3_endpoint,
+            program,
+        }
     }
 }
 
@@ -51,7 +59,7 @@ impl fmt::Debug for HookSettings {
     }
 }
 
-/// How a hook has ended. The values of variables are masked.
+/// How a hook has ended. Its secrets and the values of variables are masked.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Outcome {
     /// Why it failed.
@@ -75,6 +83,7 @@ pub(crate) struct Job<'a> {
     /// The action's name and the hook's id.
     pub(crate) names: [&'a str; 2],
     pub(crate) log: Log,
+    pub(crate) secrets: Secrets,
 }
 
 impl Runner {
@@ -94,7 +103,14 @@ impl Runner {
         host: &dyn Host,
         is_nested: bool,
     ) -> Outcome {
-        let mut job = Job { settings: &self.settings, host, event, names, log: Log::default() };
+        let mut job = Job {
+            settings: &self.settings,
+            host,
+            event,
+            names,
+            log: Log::default(),
+            secrets: Secrets::default(),
+        };
         let time = Some(hook.timeout)
             .filter(|time| !time.is_zero())
             .unwrap_or(Duration::MAX)
@@ -119,23 +135,13 @@ impl Runner {
                 .await
             }
         };
-        let mut outcome = Outcome {
-            failure: ended.err().map(|failure| self.masked(failure)),
-            log: self.masked(job.log.finish()),
-        };
+        let masked = |text: String| job.secrets.mask(&text, self.settings.variables.values());
+        let mut outcome = Outcome { failure: ended.err().map(masked), log: masked(job.log.finish()) };
         if let Some(failure) = &mut outcome.failure {
             failure.truncate(failure.floor_char_boundary(FAILURE_BYTES));
             outcome.log += &format!("Error: {failure}\n");
         }
         outcome
-    }
-
-    fn masked(&self, mut text: String) -> String {
-        for secret in self.settings.variables.values().filter(|value| value.len() >= SHORTEST_SECRET) {
-            let encoded: String = form_urlencoded::byte_serialize(secret.as_bytes()).collect();
-            text = text.replace(secret, "*******").replace(&encoded, "*******");
-        }
-        text
     }
 }
 

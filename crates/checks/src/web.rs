@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 
 use crate::hook::{Airflow, Webhook};
 use crate::host::Request;
+use crate::http::{self, Redirects};
 use crate::runner::Job;
 
 /// Number of bytes of a response that are read as its text.
@@ -46,8 +47,13 @@ pub(crate) async fn run_dag(job: &mut Job<'_>, airflow: &Airflow) -> Result<(), 
     let runs = format!("{}/api/v1/dags/{}/dagRuns", airflow.url.trim_end_matches('/'), segment(&airflow.dag));
     let login = STANDARD.encode(format!("{}:{}", airflow.user, job.expand(&airflow.password)?));
     let headers = vec![("Authorization".to_owned(), format!("Basic {login}"))];
-    let (run, mut configuration) =
-        (format!("lakeFS_hook_{}_{}", job.names[1], job.event.run), airflow.configuration.clone());
+    // Airflow refuses an id that the DAG has had before.
+    let suffix = match job.host.count_dag_run(&airflow.dag, job.names[1]) {
+        1 => String::new(),
+        number => format!("_{number}"),
+    };
+    let run = format!("lakeFS_hook_{}_{}{suffix}", job.names[1], job.event.run);
+    let mut configuration = airflow.configuration.clone();
     configuration.insert("lakeFS_event".to_owned(), job.event.payload(job.names, job.host.clock().now()));
     let body = json!({"dag_run_id": run, "conf": configuration});
     exchange(job, runs.clone(), headers.clone(), Some(body), |status| status == 200).await?;
@@ -81,16 +87,20 @@ async fn exchange(
 ) -> Result<String, String> {
     let (method, body) = body.map_or(("GET", String::new()), |body| ("POST", body.to_string()));
     headers.push(("Content-Type".to_owned(), "application/json".to_owned()));
-    let names: Vec<_> = headers.iter().map(|(name, _)| name.as_str()).collect();
-    job.log.line(format_args!("Request:\n{method} {url}\nHeaders: {}\n{body}", names.join(", ")));
-    let mut response =
-        job.host.send(Request { method: method.to_owned(), url, headers, body: body.into() }).await?;
+    let mut request = Request { method: method.to_owned(), url, headers, body: body.clone().into() };
+    http::take_login(job, &mut request)?;
+    let names: Vec<_> = request.headers.iter().map(|(name, _)| name.as_str()).collect();
+    job.log.line(format_args!("Request:\n{method} {}\nHeaders: {}\n{body}", request.url, names.join(", ")));
+    let mut response = http::send(job, request, Redirects::RepeatingRequest).await?;
     let status = format!("{} {}", response.status, response.reason);
     job.log.line(format_args!("Response:\n{status}"));
     let text = String::from_utf8_lossy(&response.start_of_body(KEPT_BYTES).await?).into_owned();
     job.log.line(&text);
     match (is_good(response.status), text[..text.floor_char_boundary(QUOTED_BYTES)].trim()) {
         (true, _) => Ok(text),
+        _ if (301..=303).contains(&response.status) => Err(format!(
+            "the endpoint answered {status}, and only 307 and 308 are followed: give the hook the final URL"
+        )),
         (false, "") => Err(format!("the endpoint answered {status}")),
         (false, quoted) => Err(format!("the endpoint answered {status}: {quoted}")),
     }

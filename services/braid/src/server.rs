@@ -9,6 +9,7 @@ use braid_auth::installation::InstallationError;
 use braid_auth::{Keys, NewKey};
 use braid_boxed::boxed;
 use braid_cache::{CacheOptions, RangeMemory};
+use braid_checks::HookSettings;
 use braid_gateway::{BoundService, Gateway};
 use braid_kv::Kv;
 use braid_metadata::{Cluster, Metadata, Parts, RestApi, Service, Settings};
@@ -311,7 +312,10 @@ pub(crate) fn settings(config: &ServerConfig) -> Settings {
         audit,
         default_storage_prefix: config.storage.default_prefix().to_string(),
         load: config.operation.load,
-        hooks: Some(config.operation.hooks.clone()),
+        hooks: Some(HookSettings {
+            s3_endpoint: config.storage.s3_endpoint(),
+            ..config.operation.hooks.clone()
+        }),
         schedule: config.operation.schedule.clone(),
         storage_kind: config.storage.kind().to_owned(),
         tls: config.tls.clone(),

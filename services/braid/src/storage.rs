@@ -52,6 +52,14 @@ impl StorageConfig {
         }
     }
 
+    /// Returns the URL of an S3-compatible store.
+    pub(crate) fn s3_endpoint(&self) -> Option<String> {
+        match self {
+            Self::Local | Self::LocalOverHttp => None,
+            Self::S3 { config, .. } => config.endpoint_url.clone(),
+        }
+    }
+
     /// Returns whether the store itself encrypts all data, as AWS does with AES-256.
     pub(crate) fn encrypts(&self) -> bool {
         matches!(self, Self::S3 { config, .. } if config.endpoint_url.is_none())

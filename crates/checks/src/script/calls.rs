@@ -1,13 +1,18 @@
 //! What the server does for a script.
 
+mod aws;
+
 use bytes::Bytes;
 use futures::stream::{self, BoxStream};
 use serde_json::{Map, Value, json};
 
 use super::frames::Returned;
+use super::runtime::Dialect;
 use super::time;
 use crate::event::Event;
-use crate::host::{Host, Request};
+use crate::host::Request;
+use crate::http::{self, Redirects};
+use crate::runner::Job;
 use crate::web::segment;
 
 pub(super) type Body = BoxStream<'static, Result<Bytes, String>>;
@@ -41,13 +46,13 @@ impl Arguments<'_> {
 }
 
 pub(super) async fn call(
-    host: &dyn Host,
-    event: &Event,
+    job: &mut Job<'_>,
+    dialect: Dialect,
     function: &str,
     arguments: &[Value],
     body: Vec<u8>,
 ) -> Result<(Vec<Returned>, Body), String> {
-    let arguments = Arguments(arguments);
+    let (host, event, arguments) = (job.host, job.event, Arguments(arguments));
     let value = match function.split_once('.').unwrap_or_default() {
         ("lakefs", name) => {
             let (request, returned) = api_request(event, name, arguments)?;
@@ -58,7 +63,9 @@ pub(super) async fn call(
             let response = host.call_api(request).await?;
             return Ok((vec![Returned::Value(response.status.into()), returned], response.body));
         }
-        ("net/http", _) => return http(host, arguments, body).await,
+        ("net/http", _) => return request(job, dialect, arguments, body).await,
+        ("aws", name) => return Box::pin(aws::call(job, name, arguments, body.into())).await,
+        ("secrets", _) => job.secrets.add(&arguments.text(0)?).map(Value::from)?,
         ("time", name) => time::call(name, arguments, host.clock()).await?,
         ("uuid", _) => uuid(host.random().bytes()).into(),
         _ => return Err("there is no such function".to_owned()),
@@ -129,20 +136,27 @@ fn api_request(event: &Event, name: &str, arguments: Arguments<'_>) -> Result<(R
 }
 
 /// The arguments are the method, the URL and the headers.
-async fn http(
-    host: &dyn Host,
+async fn request(
+    job: &mut Job<'_>,
+    dialect: Dialect,
     arguments: Arguments<'_>,
     body: Vec<u8>,
 ) -> Result<(Vec<Returned>, Body), String> {
     let mut headers = Vec::new();
     for (name, values) in arguments.0.get(2).and_then(Value::as_object).into_iter().flatten() {
-        let values = values.as_array().map_or(std::slice::from_ref(values), Vec::as_slice);
+        let values = &match values {
+            Value::Array(values) => values.clone(),
+            Value::Object(values) => values.values().cloned().collect(),
+            value => vec![value.clone()],
+        };
         headers
             .extend((0..values.len()).filter_map(|at| Some((name.clone(), Arguments(values).optional(at)?))));
     }
-    let response = host
-        .send(Request { method: arguments.text(0)?, url: arguments.text(1)?, headers, body: body.into() })
-        .await?;
+    let mut request =
+        Request { method: arguments.text(0)?, url: arguments.text(1)?, headers, body: body.into() };
+    http::take_login(job, &mut request)?;
+    let redirects = if dialect == Dialect::LakeFs { Redirects::All } else { Redirects::RepeatingRequest };
+    let response = http::send(job, request, redirects).await?;
     let mut headers = Map::new();
     for (name, value) in response.headers {
         let words: Vec<_> = name

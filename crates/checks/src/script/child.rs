@@ -51,20 +51,27 @@ pub(super) fn call_server(
     arguments: Vec<Value>,
     body: &[u8],
 ) -> mlua::Result<MultiValue> {
-    frames::write(
-        &mut stdout().lock(),
-        &FromScript::Call { function: function.to_owned(), arguments },
-        body,
-    )?;
     let is_file = Settings::of(lua).takes_footer_from(function);
-    let (mut body, mut file) = (Vec::new(), Download::new(lua));
-    let reply: Reply = frames::read(&mut stdin().lock(), if is_file { &mut file } else { &mut body })?;
+    let (mut answer, mut file) = (Vec::new(), Download::new(lua));
+    let results = ask_server(function, arguments, body, if is_file { &mut file } else { &mut answer })?;
     let convert = |returned| match returned {
         Returned::Value(value) => values::to_lua(lua, &value),
         Returned::Body if is_file => file.value(),
-        Returned::Body => Ok(mlua::Value::String(lua.create_string(&body)?)),
-        Returned::JsonBody if body.is_empty() => Ok(mlua::Nil),
-        Returned::JsonBody => parse_json(lua, &body),
+        Returned::Body => Ok(mlua::Value::String(lua.create_string(&answer)?)),
+        Returned::JsonBody if answer.is_empty() => Ok(mlua::Nil),
+        Returned::JsonBody => parse_json(lua, &answer),
     };
-    reply.map_err(Error::runtime)?.into_iter().map(convert).collect()
+    results.into_iter().map(convert).collect()
+}
+
+/// Like [`call_server`], but makes no Lua values, and writes the body of the reply to `answer`.
+pub(super) fn ask_server(
+    function: &str,
+    arguments: Vec<Value>,
+    body: &[u8],
+    answer: &mut dyn io::Write,
+) -> mlua::Result<Vec<Returned>> {
+    let call = FromScript::Call { function: function.to_owned(), arguments };
+    frames::write(&mut stdout().lock(), &call, body)?;
+    frames::read::<Reply>(&mut stdin().lock(), answer)?.map_err(Error::runtime)
 }

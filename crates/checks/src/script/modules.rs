@@ -1,7 +1,9 @@
 //! The modules that a script can require, with the functions that they have in lakeFS.
 
+mod aws;
 mod bit32;
 mod encoding;
+mod exports;
 mod json;
 mod path;
 mod regexp;
@@ -38,6 +40,13 @@ const MODULES: &[(&str, Fill)] = &[
     ("encoding/z85enc", encoding::z85),
     ("crypto/sha256", encoding::sha256),
     ("crypto/hmac", encoding::hmac),
+    ("aws", aws::open),
+    ("formats", exports::formats),
+    ("lakefs/catalogexport/internal", exports::internal),
+    ("lakefs/catalogexport/hive", exports::hive),
+    ("lakefs/catalogexport/table_extractor", exports::table_extractor),
+    ("lakefs/catalogexport/symlink_exporter", exports::symlink_exporter),
+    ("lakefs/catalogexport/delta_exporter", exports::delta_exporter),
 ];
 /// The libraries that are there without `require`.
 const GLOBAL: [&str; 4] = ["_G", "string", "table", "math"];
@@ -104,6 +113,7 @@ fn request(lua: &Lua, (first, body): (mlua::Value, Option<Text>)) -> Result<mlua
         url => (url, None::<String>, mlua::Nil, body),
     };
     let method = method.unwrap_or_else(|| if body.is_some() { "POST" } else { "GET" }.to_owned());
+    let method = if method.is_empty() { "GET" } else { &method };
     let body = body.map(|body| body.to_vec()).unwrap_or_default();
     call_server(lua, "net/http.request", vec![method.into(), to_json(&url)?, to_json(&headers)?], &body)
 }

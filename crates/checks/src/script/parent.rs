@@ -70,7 +70,7 @@ async fn converse(
             (FromScript::Print, line) => job.log.line(String::from_utf8_lossy(&line)),
             (FromScript::Call { function, arguments }, body) => {
                 let (reply, body): (Reply, _) =
-                    match call(job.host, job.event, &function, &arguments, body).await {
+                    match call(job, start.settings.dialect, &function, &arguments, body).await {
                         Ok((results, body)) => (Ok(results), body),
                         Err(error) => (Err(format!("{function}: {error}")), no_body()),
                     };

@@ -191,6 +191,16 @@ impl Host for HookHost<'_> {
         Ok(response(answer.status(), answer.headers())(answer.into_body()))
     }
 
+    fn count_dag_run(&self, dag: &str, hook: &str) -> usize {
+        *self
+            .run
+            .dag_runs
+            .lock()
+            .entry([dag, hook].map(str::to_owned))
+            .and_modify(|count| *count += 1)
+            .or_insert(1)
+    }
+
     fn clock(&self) -> &dyn Clock {
         &*self.run.service.clock
     }

@@ -1,5 +1,6 @@
 //! One run: the event of a change, and the results of all its checks.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -11,6 +12,7 @@ use braid_checks::{Event, Hook, Outcome, Runner};
 use braid_types::{COMMIT_VERSION, Commit, CommitId, Result, Time};
 use bytes::Bytes;
 use futures::try_join;
+use parking_lot::Mutex;
 
 use super::Chain;
 use super::host::HookHost;
@@ -32,6 +34,8 @@ pub(super) struct Run<'a> {
     pub(super) principal: Principal,
     pub(super) chain: Chain,
     pub(super) event: Event,
+    /// How often each DAG was started under each id of a hook.
+    pub(super) dag_runs: Mutex<BTreeMap<[String; 2], usize>>,
 }
 
 impl<'a> Run<'a> {
@@ -65,7 +69,7 @@ impl<'a> Run<'a> {
             is_trial,
             ..event(change)
         };
-        Ok(Self { service, runner, change, principal, chain, event })
+        Ok(Self { service, runner, change, principal, chain, event, dag_runs: Mutex::default() })
     }
 
     pub(super) async fn verdict(self, warnings: &Warnings) -> Result<Verdict> {

@@ -1,0 +1,42 @@
+//! The modules `formats` and `lakefs/catalogexport/…`.
+//!
+//! The exporters are written in Lua, because scripts pass them clients and writers of their own. Each file gets the table of its
+//! module to fill. Delta's log is read in the script's process, and so within its memory and its permissions.
+
+mod delta;
+mod tree;
+
+use braid_types::inline;
+use mlua::{IntoLua, Result};
+
+pub(super) use self::delta::formats;
+use super::Module;
+use crate::script::runtime::compile;
+
+pub(super) fn internal(module: &Module<'_>) -> Result<()> {
+    let is_inline =
+        |_: &_, address: String| Ok(address.starts_with(inline::PREFIX) || address == inline::WITHHELD);
+    load(module, "=internal", include_str!("exports/internal.lua"), module.lua.create_function(is_inline)?)
+}
+
+pub(super) fn hive(module: &Module<'_>) -> Result<()> {
+    load(module, "=hive", include_str!("exports/hive.lua"), mlua::Nil)
+}
+
+pub(super) fn table_extractor(module: &Module<'_>) -> Result<()> {
+    load(module, "=table_extractor", include_str!("exports/table_extractor.lua"), mlua::Nil)
+}
+
+pub(super) fn symlink_exporter(module: &Module<'_>) -> Result<()> {
+    load(module, "=symlink_exporter", include_str!("exports/symlink_exporter.lua"), mlua::Nil)
+}
+
+pub(super) fn delta_exporter(module: &Module<'_>) -> Result<()> {
+    let write_log = module.lua.create_function(|lua, export| delta::write_log(lua, &export))?;
+    load(module, "=delta_exporter", include_str!("exports/delta_exporter.lua"), write_log)
+}
+
+/// `native` is the part of the module that is written in Rust.
+fn load(module: &Module<'_>, name: &str, source: &str, native: impl IntoLua) -> Result<()> {
+    compile(module.lua, name, source.as_bytes())?.call((&module.table, native))
+}
