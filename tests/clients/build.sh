@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Builds a command of lakeFS from its Go module, once, and says where it is: tests/clients/build.sh lakectl|lakefs
+# With `source`, it says where the module is.
 # Needs Go. LAKEFS_VERSION is the module's.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
@@ -24,5 +25,10 @@ build() {
     CGO_ENABLED=0 go -C "$copy/src" build -ldflags "$flags" -o "$1/$command" "./cmd/$command"
 }
 
+if [ "$command" = source ]; then
+    folder=$(install_once lakefs-source "$version" copy_module)
+    echo "$folder/src"
+    exit
+fi
 folder=$(install_once "$command" "$version" build)
 echo "$folder/$command"

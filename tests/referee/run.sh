@@ -3,7 +3,8 @@
 #   1. its ignored tests, on sample files of lakeFS and RocksDB;
 #   2. RocksDB's sst_dump and ldb, on our tables;
 #   3. the pebble that lakeFS pins, on our tables;
-#   4. lakeFS itself, on whole repositories, both ways (lakefs/run.sh), and on Lua functions (lakefs/lua/run.sh).
+#   4. lakeFS itself, on whole repositories, both ways (lakefs/run.sh), on Lua functions (lakefs/lua/run.sh), and on exports
+#      (lakefs/exports/run.sh).
 # Damaged tables must be refused by each, so that this run can fail.
 #
 # The program under test is BRAID, or is built. BRAID_REFEREE_DATA is the folder of sample files: ../shared/data beside the project unless it is set.
@@ -119,4 +120,5 @@ check_that_damage_is_refused "$work/tables/lakefs-like.sst"
 check_that_damage_is_refused "$work/tables/zstd-content-ends.sst"
 tests/referee/lakefs/run.sh
 tests/referee/lakefs/lua/run.sh
+tests/referee/lakefs/exports/run.sh
 echo "referee: all agree"

@@ -33,8 +33,9 @@ class Handler(BaseHTTPRequestHandler):
             case ["held"]:
                 self.server.released.wait()
                 write(PASSED)
-            case ["redirect"]:
-                write(b"HTTP/1.0 307 Temporary Redirect\r\nLocation: /pass\r\nContent-Length: 0\r\n\r\n")
+            case ["redirect", status, *_]:
+                location = self.path.split("/", 3)[3]
+                write(f"HTTP/1.0 {status} Redirect\r\nLocation: {location}\r\nContent-Length: 0\r\n\r\n".encode())
             case [how]:
                 write({"pass": PASSED, "fail": FAILED, "twice": FAILED + PASSED, "closed": b""}[how])
 

@@ -4,6 +4,7 @@ import json
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
+from endpoint import Endpoint
 from lakes import Lake, action, lua, start_braid, webhook
 from servers import Refused, eventually
 
@@ -31,12 +32,29 @@ def assert_refused_and_not_lost(lake, hook, cause):
         ("endless", "1m", "longer than 16 MiB"),
         ("twice", "1m", "400 Bad Request: wrong data"),
         ("closed", "1m", ""),
-        ("redirect", "1m", "307"),
+        ("redirect/302//pass", "1m", "only 307 and 308"),
     ],
 )
 def test_a_webhook_that_misbehaves_refuses_the_commit(lake, endpoint, how, timeout, cause):
     assert_refused_and_not_lost(lake, webhook(f"{endpoint.url}/{how}", timeout=timeout), cause)
     assert len(endpoint.calls) <= 1
+
+
+def test_a_webhook_logs_in_by_its_url_and_follows_redirects(both, endpoint):
+    url = endpoint.url.replace("//", "//user:pass%2Fword@") + "/redirect/307//redirect/308//pass"
+    for lake in both:
+        lake.install(action("pre-commit", webhook(url, timeout=100)))
+        call = endpoint.calls.pop()
+        assert (call.path, call.body["repository_id"]) == ("/pass", lake.name)
+        assert call.headers["Authorization"] == "Basic dXNlcjpwYXNzL3dvcmQ="
+    assert "word" not in both[0].hooks(both[0].runs()[0])[0][1]
+
+
+def test_a_webhook_is_not_redirected_to_a_host_that_is_not_allowed(lake, endpoint):
+    with Endpoint() as other:
+        hook = webhook(f"{endpoint.url}/redirect/307/{other.url}/pass")
+        assert_refused_and_not_lost(lake, hook, "after a redirect: this server sends no webhooks")
+        assert not other.calls
 
 
 @pytest.mark.parametrize(
