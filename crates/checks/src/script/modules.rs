@@ -5,6 +5,7 @@ mod bit32;
 mod encoding;
 mod exports;
 mod json;
+mod lakefs;
 mod path;
 mod regexp;
 mod strings;
@@ -22,7 +23,7 @@ use super::values::{Text, to_json};
 type Fill = fn(&Module<'_>) -> Result<()>;
 
 const MODULES: &[(&str, Fill)] = &[
-    ("lakefs", lakefs),
+    ("lakefs", lakefs::open),
     ("hook", hook),
     ("strings", strings::open),
     ("regexp", regexp::open),
@@ -91,13 +92,6 @@ pub(super) fn open(lua: &Lua, name: &str) -> Result<Table> {
     let module = Module { lua, table: lua.create_table()? };
     fill(&module)?;
     Ok(module.table)
-}
-
-fn lakefs(module: &Module<'_>) -> Result<()> {
-    module.add_remote(
-        "lakefs",
-        "list_objects get_object stat_object diff_refs diff_branch create_tag update_object_user_metadata",
-    )
 }
 
 fn hook(module: &Module<'_>) -> Result<()> {
