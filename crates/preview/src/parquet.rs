@@ -3,6 +3,7 @@
 mod arrow_schema;
 mod assembly;
 mod columns;
+mod foreign_fields;
 mod leaf;
 mod scan;
 mod shape;
@@ -114,7 +115,9 @@ fn footer(file: &Reader) -> Result<ParquetMetaData> {
         return Err(format!("its footer is larger than {} MiB", FOOTER_BYTES >> 20));
     }
     let start = end.checked_sub(length).ok_or_else(|| damaged("its footer is larger than the file"))?;
-    ParquetMetaDataReader::decode_metadata(&file.range(start, length).map_err(damaged)?).map_err(damaged)
+    let (bytes, decode) =
+        (file.range(start, length).map_err(damaged)?, ParquetMetaDataReader::decode_metadata);
+    decode(&bytes).or_else(|error| decode(&foreign_fields::remove(&bytes).ok_or(error)?)).map_err(damaged)
 }
 
 fn damaged(cause: impl Display) -> String {
