@@ -16,6 +16,10 @@ mod row_diff;
 mod rows;
 mod sentences;
 mod table;
+#[cfg(any(test, feature = "testing"))]
+pub mod testing;
+#[cfg(test)]
+mod tests;
 mod text;
 mod value;
 
