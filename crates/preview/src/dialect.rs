@@ -87,10 +87,7 @@ impl Dialect {
         };
         let has_header = options.header.unwrap_or_else(|| layout.has_header());
         warnings.extend(layout.warnings.iter().cloned());
-        if !has_header && options.header.is_none() {
-            warnings
-                .push("The first row looks like data. Set the header if it names the columns.".to_owned());
-        }
+        warnings.extend(layout.header_warning().filter(|_| options.header.is_none()).map(str::to_owned));
         let preamble = &text[..layout.records.first().map_or(text.len(), |record| record.start)];
         Ok(Self {
             encoding: decoded.encoding,

@@ -78,6 +78,22 @@ impl<'a> Layout<'a> {
         could_be_header(&self.records)
     }
 
+    /// Returns why [`Self::has_header`] may be wrong.
+    pub(super) fn header_warning(&self) -> Option<&'static str> {
+        let (first, rest) = self.records.split_first()?;
+        if !self.has_header() {
+            Some("The first row looks like data. Set the header if it names the columns.")
+        } else if has_numbers(first) {
+            Some(
+                "The first row is read as the header, though it has numbers. Turn the header off if it is data.",
+            )
+        } else if first.fields[1..].contains(&"") && names_numbers(rest) {
+            Some("The second row looks like a header, too. Set the lines to skip if it names the columns.")
+        } else {
+            None
+        }
+    }
+
     fn without_title(mut self) -> Self {
         let count = title_records(&self.records, self.delimiter);
         if count > 0 {
@@ -143,12 +159,16 @@ fn names_numbers(records: &[Record<'_>]) -> bool {
     })
 }
 
-/// Numbers are names only beside the name of a numeric column, or as rising years.
+/// Numbers are names only beside the name of a numeric column.
 fn could_be_header(records: &[Record<'_>]) -> bool {
-    let Some(first) = records.first() else { return true };
-    let numbers: Vec<_> = first.fields.iter().filter(|field| is_numeric(field)).collect();
+    !records.first().is_some_and(has_numbers) || names_numbers(records)
+}
+
+/// Returns whether a record has numbers other than rising years.
+fn has_numbers(record: &Record<'_>) -> bool {
+    let numbers: Vec<_> = record.fields.iter().filter(|field| is_numeric(field)).collect();
     let are_years = numbers.len() > 1
         && numbers.is_sorted_by(|one, next| one < next)
         && numbers.iter().all(|number| matches!(number.parse::<u32>(), Ok(1900..=2100)));
-    numbers.is_empty() || are_years || names_numbers(records)
+    !numbers.is_empty() && !are_years
 }

@@ -31,6 +31,8 @@ fn doubtful_files_are_read_with_a_warning() {
     for (path, text, width, skipped, warning) in [
         ("a.csv", "1,5;2,5\n3,5;4,5\n", 2, 0, "looks like data"),
         ("a.csv", "1,Ann\n2,Bob\n", 2, 0, "looks like data"),
+        ("a.csv", "1,NA\n2,5\n", 2, 0, "though it has numbers"),
+        ("a.csv", "Who,,What\nid,name,price\n1,Ann,2\n", 3, 0, "second row"),
         ("a.csv", "genres\nDrama|War\nAction|Crime\n", 1, 0, "The bars"),
         ("a.csv", "a,b;c\nd,e;f\n", 2, 0, "The commas"),
         ("a.tsv.gz", "last, first\nDoe, Jane\n", 1, 0, "The commas"),
