@@ -45,6 +45,9 @@ pub trait Host: Send + Sync {
     /// Calls lakeFS's REST API with the hook's permissions.
     async fn call_api(&self, request: Request) -> Result<Response, String>;
 
+    /// Returns whether the hook's permissions hide nothing from a listing of this prefix.
+    async fn lists_all(&self, repository: &str, reference: &str, prefix: &str) -> Result<bool, String>;
+
     /// Counts a run of a DAG by a hook with this id, and returns its number within the event, from 1.
     fn count_dag_run(&self, dag: &str, hook: &str) -> usize;
 

@@ -65,12 +65,24 @@ pub(super) async fn call(
         }
         ("net/http", _) => return request(job, dialect, arguments, body).await,
         ("aws", name) => return Box::pin(aws::call(job, name, arguments, body.into())).await,
+        ("exports", _) => check_listing(job, arguments).await?.into(),
         ("secrets", _) => job.secrets.add(&arguments.text(0)?).map(Value::from)?,
         ("time", name) => time::call(name, arguments, host.clock()).await?,
         ("uuid", _) => uuid(host.random().bytes()).into(),
         _ => return Err("there is no such function".to_owned()),
     };
     Ok((vec![Returned::Value(value)], no_body()))
+}
+
+/// Refuses a directory of which a listing could lack files. The arguments are the repository, the ref and the directory.
+async fn check_listing(job: &mut Job<'_>, arguments: Arguments<'_>) -> Result<(), String> {
+    let (repository, reference, directory) = (arguments.text(0)?, arguments.text(1)?, arguments.text(2)?);
+    if job.host.lists_all(&repository, &job.event.shown_ref(&repository, &reference), &directory).await? {
+        return Ok(());
+    }
+    Err(format!(
+        "the hook may not list all of '{directory}': its authors and the user who triggers it need that permission"
+    ))
 }
 
 /// Returns the request for a function of the module `lakefs`, and how its response is returned.

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use braid_auth::Principal;
 use braid_boxed::boxed;
 use braid_checks::{Host, Request, Response};
-use braid_policy::Rights;
+use braid_policy::{Action, Coverage, Resource, Rights};
 use braid_types::{Clock, Error, Random, RefExpression, RepositoryName};
 use bytes::Bytes;
 use futures::stream::BoxStream;
@@ -131,6 +131,18 @@ impl<'a> HookHost<'a> {
         if route.is_some() { Ok(hook) } else { run.elsewhere(hook).await }
     }
 
+    /// Returns how much of a prefix the script may list.
+    async fn listed_part(&self, repository: &str, reference: &str, prefix: &str) -> Result<Coverage, Error> {
+        let (repository, reference) = (RepositoryName::new(repository)?, RefExpression::parse(reference)?);
+        let mut principal =
+            self.caller("GET", &format!("/api/v1/repositories/{repository}/")).await?.principal;
+        principal.rights = principal.rights.for_request();
+        let needed =
+            [Action::ListObjects.on(Resource::Within(repository.as_str(), reference.base(), prefix))];
+        self.run.service.look_up_refs(&principal, &needed).await?;
+        Ok(principal.rights.coverage(&needed[0]))
+    }
+
     /// Returns whether the user who makes the change may be told what a required check makes of the response to a call.
     async fn shows_user_no_more(&self, route: Option<&str>) -> Result<bool, Error> {
         let Run { change, principal, service, event, .. } = self.run;
@@ -189,6 +201,13 @@ impl Host for HookHost<'_> {
         let chain = Chain { depth: self.run.chain.depth + 1, limits };
         let answer = CHAIN.scope(chain, api.call(principal, request)).await;
         Ok(response(answer.status(), answer.headers())(answer.into_body()))
+    }
+
+    async fn lists_all(&self, repository: &str, reference: &str, prefix: &str) -> Result<bool, String> {
+        Box::pin(self.listed_part(repository, reference, prefix))
+            .await
+            .map(|coverage| coverage == Coverage::All)
+            .map_err(|error| error.to_string())
     }
 
     fn count_dag_run(&self, dag: &str, hook: &str) -> usize {

@@ -145,6 +145,8 @@ def test_a_key_gives_the_client_no_more_than_the_hook_may_read(lake: ScriptedLak
     )
     assert f"hooks:{lake.name}" in lake.failure(script)
     lake.run("group create hooks:LAKE")
+    lake.run(f"grant reader --repo {other.name} --path tables/t/_delta_log/ --group hooks:LAKE")
+    assert "may not list all of 'tables/t/'" in lake.failure(script)
     lake.run(f"grant reader --repo {other.name} --path tables/t/ --group hooks:LAKE")
     lake.output(script)
     assert "it has no _delta_log/" in lake.failure(script.replace("tables/t", "tables/t/none"))

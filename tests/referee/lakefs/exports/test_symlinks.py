@@ -90,6 +90,22 @@ def test_duckdb_reads_only_the_table_also_after_gc(lake: ScriptedLake, store: St
     assert len(store.objects(lake.export_uri() + "_inline/")) == (0 if inline_limit == "0" else 3)
 
 
+def test_a_table_of_which_the_hook_lists_a_part_is_refused(lake: ScriptedLake) -> None:
+    other = ScriptedLake.on(lake.user)
+    create(other, ["y=1/a", "y=2/a"])
+    script = f"""
+        local hive = require("lakefs/catalogexport/hive")
+        for name in hive.extract_partition_pager(require("lakefs"), "{other.name}", "main", "t", {{"y"}}) do
+          print(name)
+        end
+    """
+    lake.run("group create hooks:LAKE")
+    lake.run(f"grant reader --repo {other.name} --path t/y=1/ --group hooks:LAKE")
+    assert "may not list all of 't/'" in lake.failure(script)
+    lake.run(f"grant reader --repo {other.name} --path t/ --group hooks:LAKE")
+    assert lake.output(script).split() == ["t/y=1/", "t/y=2/"]
+
+
 def test_a_wrong_descriptor_is_named(lake: ScriptedLake, store: Store) -> None:
     assert "cannot read '_lakefs_tables/t.yaml': HTTP 404" in lake.failure(store.client + EXPORT)
     for field, value, cause in [("type", "delta", "needs 'type: hive'"), ("path", None, "has no 'path'")]:

@@ -7,11 +7,15 @@ mod delta;
 mod tree;
 
 use braid_types::inline;
-use mlua::{IntoLua, Result};
+use mlua::{IntoLua, Result, Variadic};
 
 pub(super) use self::delta::formats;
 use super::Module;
+use crate::script::child::call_server;
 use crate::script::runtime::compile;
+
+/// The server's function that fails if permissions could hide a part of a directory.
+const CHECK_LISTING: &str = "exports.check_listing";
 
 pub(super) fn internal(module: &Module<'_>) -> Result<()> {
     let is_inline =
@@ -20,7 +24,10 @@ pub(super) fn internal(module: &Module<'_>) -> Result<()> {
 }
 
 pub(super) fn hive(module: &Module<'_>) -> Result<()> {
-    load(module, "=hive", include_str!("exports/hive.lua"), mlua::Nil)
+    let check_listing = module.lua.create_function(|lua, place: Variadic<String>| {
+        call_server(lua, CHECK_LISTING, place.into_iter().map(Into::into).collect(), &[])
+    })?;
+    load(module, "=hive", include_str!("exports/hive.lua"), check_listing)
 }
 
 pub(super) fn table_extractor(module: &Module<'_>) -> Result<()> {

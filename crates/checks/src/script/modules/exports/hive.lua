@@ -1,5 +1,5 @@
 -- The partitions of a table whose directories are named `column=value`.
-local hive = ...
+local hive, check_listing = ...
 local internal = require("lakefs/catalogexport/internal")
 
 -- Returns the part of a path that ends with the directory of the last column, or nil if it lacks a column.
@@ -40,6 +40,7 @@ function hive.extract_partition_pager(client, repository, ref, table_path, colum
   end
 
   local upcoming, file = next_file()
+  check_listing(repository, ref, directory)
   if #columns == 0 then upcoming = "" end
   return function()
     local partition, files = upcoming, {}

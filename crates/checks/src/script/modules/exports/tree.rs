@@ -10,6 +10,7 @@ use bytes::Bytes;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use super::CHECK_LISTING;
 use crate::script::child::ask_server;
 use crate::script::frames::Returned;
 
@@ -82,6 +83,9 @@ impl Tree for ScriptTree {
             found.extend(within.map(Object::with_entry));
             after = pagination.next_offset;
             if !pagination.has_more || found.len() >= limit || after.as_str() >= until {
+                // With a hidden version, the log would pass for an older one.
+                let place = vec![json!(self.repository), json!(self.reference), json!(self.directory)];
+                ask_server(CHECK_LISTING, place, &[], &mut Vec::new()).map_err(unreadable)?;
                 return Ok(found);
             }
         }
