@@ -84,6 +84,16 @@ fn numbers_and_texts_are_those_of_lakefs() {
 }
 
 #[test]
+fn next_goes_on_from_a_computed_index() {
+    assert_all(
+        Dialect::LakeFs,
+        r#"next({"a", "b"}, 1) == 2 and next({"a", "b"}, 1 + 1) == nil
+        next({["1"] = "a"}, "1") == nil and next({[1.5] = "a"}, 1.5) == nil
+        next({[false] = "a"}, false) == nil and next({"a"}) == 1"#,
+    );
+}
+
+#[test]
 fn operands_of_a_concatenation_end_where_lua_ends_them() {
     let lua = state(Dialect::LakeFs);
     for script in [

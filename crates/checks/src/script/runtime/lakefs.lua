@@ -77,6 +77,10 @@ function _G.tonumber(value, base)
   return number and is_finite(number) and number or nil
 end
 
+-- A table stores the key 1.0 as an integer, and `next` is the one lookup that does not convert it.
+local next = next
+function _G.next(map, key) return next(map, type(key) == "number" and tointeger(key) or key) end
+
 local getmetatable, rawget = getmetatable, rawget
 local function next_item(list, index)
   local item = rawget(list, index + 1)
