@@ -73,6 +73,9 @@ def test_a_write_depends_on_a_tag_that_must_not_match(s3, at):
         for wrong in [{"IfNoneMatch": tag}, {"IfNoneMatch": '"x"', "IfMatch": '"y"'}]:
             with refused("PreconditionFailed"):
                 write(**wrong)
+        for unsupported in [f'"x", {tag}', '"*"']:
+            with refused("NotImplemented"):
+                write(IfNoneMatch=unsupported)
         for _ in range(2):
             write(IfNoneMatch='"x"')
         assert s3.get_object(**at)["Body"].read() == data

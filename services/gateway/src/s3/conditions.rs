@@ -7,7 +7,7 @@ use braid_metadata::Service;
 use braid_s3_server::protocol::{header_condition, matches_tag, timestamp};
 use braid_types::{Code, Entry, Error, RefExpression};
 use braid_wire::{Object, StatObject};
-use http::HeaderMap;
+use http::{HeaderMap, HeaderValue};
 use s3s::dto::{ETagCondition, Timestamp};
 use s3s::{S3Result, s3_error as refuse};
 
@@ -27,6 +27,14 @@ pub(super) struct Conditions {
 
 impl Conditions {
     pub(super) fn of_write(headers: &HeaderMap) -> S3Result<Self> {
+        // A list or a quoted `*` would be read as a tag that no object has, and so let every write pass.
+        let values: Vec<_> = headers.get_all("if-none-match").iter().map(HeaderValue::as_bytes).collect();
+        if values.len() > 1 || values.iter().any(|value| value.contains(&b',') || *value == b"\"*\"") {
+            return Err(refuse!(
+                NotImplemented,
+                "If-None-Match of a write takes one ETag, or * without quotes"
+            ));
+        }
         let if_match = header_condition(headers, "if-match")?;
         Ok(Self { if_match, if_none_match: header_condition(headers, "if-none-match")?, ..Self::default() })
     }
