@@ -3,7 +3,7 @@
 import io
 import re
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import nullcontext
+from contextlib import nullcontext, suppress
 from urllib.parse import parse_qs, urlsplit
 from urllib.request import ProxyHandler, build_opener
 
@@ -136,6 +136,24 @@ def test_a_block_of_fsspec_open_that_raises_keeps_the_old_file(fs, root, main, o
         with fsspec.open(f"braid://{root}/report", "wb") as file:
             file.write(b"failed")
     assert contents(main) == {"a": b"good", "log": b"", "report": b"failed"}
+
+
+@pytest.mark.parametrize(
+    ("ending", "kept"),
+    [
+        (GeneratorExit(), b"new"),
+        (SystemExit(), b"new"),
+        (SystemExit(0), b"new"),
+        (SystemExit(1), b"old"),
+        (KeyboardInterrupt(), b"old"),
+    ],
+)
+def test_a_block_of_fsspec_open_that_is_left_without_a_failure_stores_its_file(fs, root, main, ending, kept):
+    main.write("a", b"old")
+    with suppress(type(ending)), fsspec.open(f"braid://{root}/a", "w") as file:
+        file.write("new")
+        raise ending
+    assert main.read("a") == kept
 
 
 def test_nothing_is_made_that_hides_or_is_hidden(fs, root, main, block, monkeypatch):

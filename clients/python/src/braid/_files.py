@@ -111,9 +111,12 @@ class Writer(io.BufferedIOBase):
             self.discard()
 
     def _is_abandoned(self) -> bool:
-        """Returns whether it is being closed because the `with` block of a wrapper has raised."""
+        """Returns whether it is being closed because the `with` block of a wrapper has failed."""
         error = sys.exc_info()[1]
         if error is None or error is self._earlier_error:
+            return False
+        # These end a block without a failure, so nothing would tell the program that its file is missing.
+        if isinstance(error, GeneratorExit) or (isinstance(error, SystemExit) and error.code in (None, 0)):
             return False
         return any(
             frame.f_code.co_name == "__exit__" and frame.f_globals.get("__name__") in _CLOSING_WRAPPERS
