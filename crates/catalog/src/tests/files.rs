@@ -352,3 +352,17 @@ async fn of_two_transactions_that_make_a_file_and_a_directory_of_one_name_one_fa
         }
     }
 }
+
+#[tokio::test]
+async fn many_other_changes_do_not_hide_whether_a_file_was_replaced() {
+    let lake = Lake::new().await;
+    let since = lake.catalog.now();
+    for (at, content) in [("kept", "1"), ("replaced", "0"), ("replaced", "1")] {
+        lake.put("main", at, content).await;
+    }
+    lake.fill("main", "busy/", 10_100).await;
+    for (at, expected) in [("kept", true), ("replaced", false)] {
+        let found = lake.catalog.has_had_only(&repo(), &expr("main"), &path(at), &entry("1"), since).await;
+        assert_eq!(found.unwrap(), expected, "{at}");
+    }
+}

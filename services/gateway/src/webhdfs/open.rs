@@ -73,8 +73,7 @@ impl Call {
                 self.service.call(Service::read_object, asked.clone()).await?
             };
             check_offset(&data, offset, offset > 0)?;
-            let until = self.is_hadoop.then(|| self.service.service.version_expiry(&self.service.caller));
-            let cached = data.cached_url(offset, self.zone(), UrlForm::WebHdfs { length, until });
+            let cached = data.cached_url(offset, self.zone(), UrlForm::WebHdfs { length });
             if let Some(url) = cached.filter(|url| url.starts_with("https:") == self.origin.is_secure()) {
                 return self.redirect(url);
             }

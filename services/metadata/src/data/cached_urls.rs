@@ -20,8 +20,6 @@ pub enum UrlForm {
     WebHdfs {
         /// The most bytes to read; all the rest if `None`.
         length: Option<u64>,
-        /// The end of the URL, for a client that keeps it as long as the file is open.
-        until: Option<Time>,
     },
 }
 
@@ -77,11 +75,10 @@ impl ObjectData {
     pub fn cached_url(&self, offset: u64, zone: Option<&str>, form: UrlForm) -> Option<String> {
         let (urls, object) = self.cached()?;
         let grant = urls.grant(object, offset);
-        let UrlForm::WebHdfs { length, until } = form else {
+        let UrlForm::WebHdfs { length } = form else {
             let grant = Grant { content_type: self.object.entry.content_type.clone(), ..grant };
             return urls.url(&grant, zone, CACHED_DOWNLOAD);
         };
-        let grant = Grant { expires_at: until.unwrap_or(grant.expires_at), ..grant };
         let length = length.map(|length| format!("&length={length}")).unwrap_or_default();
         Some(format!("{}{length}&offset={offset}", urls.url(&grant, zone, CACHED_OPEN)?))
     }
@@ -169,8 +166,7 @@ mod tests {
         for extent in 0..EXTENTS {
             let offset = (extent + 1) * EXTENT_BYTES - 1;
             let host = data.block_hosts(extent * EXTENT_BYTES, None).remove(0);
-            let url =
-                data.cached_url(offset, None, UrlForm::WebHdfs { length: Some(5), until: None }).unwrap();
+            let url = data.cached_url(offset, None, UrlForm::WebHdfs { length: Some(5) }).unwrap();
             let rest = url.strip_prefix(&format!("{}{CACHED_OPEN}", host.url)).unwrap();
             let grant = keys()
                 .verify(rest.strip_suffix(&format!("&length=5&offset={offset}")).unwrap(), NOW)
@@ -179,15 +175,6 @@ mod tests {
             named.insert(host.host);
         }
         assert_eq!(named.len(), 2);
-    }
-
-    #[test]
-    fn the_url_of_an_open_stream_outlasts_others() {
-        let until = NOW.plus(Duration::from_secs(3600));
-        let form = UrlForm::WebHdfs { length: None, until: Some(until) };
-        let url = data("s3://lake/a", &["x"]).cached_url(0, None, form).unwrap();
-        let signed = url.split_once(CACHED_OPEN).unwrap().1.strip_suffix("&offset=0").unwrap();
-        assert_eq!(keys().verify(signed, NOW).unwrap().expires_at, until);
     }
 
     #[test]

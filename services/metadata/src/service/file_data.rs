@@ -261,12 +261,6 @@ impl Service {
         self.intents.seal(&purpose(asked), serde_json::to_vec(&version).expect("texts and numbers are JSON"))
     }
 
-    /// Returns the time until which a caller keeps the version of a file that it opens now.
-    pub fn version_expiry(&self, caller: &Caller) -> Time {
-        let latest = self.clock.now().plus(VERSION_LIFETIME);
-        caller.principal.expires.map_or(latest, |end| end.min(latest))
-    }
-
     /// Returns a file with access to its data, unless the reader may have begun with another version.
     pub fn reopen_file<'a>(&'a self, caller: &'a Caller, request: ReopenFile) -> Reply<'a, ObjectData> {
         let call = call!("grpc.file_system.reopen_file", request.0.repository).scan();

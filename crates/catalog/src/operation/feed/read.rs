@@ -16,8 +16,8 @@ use crate::view::Reads;
 /// Number of batches read in one request.
 pub(super) const BATCHES: usize = 64;
 
-/// Number of the newest events that a request searches.
-const RECENT: u64 = 10_000;
+/// Number of events by which a search goes back at a time.
+const WINDOW: u64 = 10_000;
 
 /// Returns the offset of the oldest retained event.
 pub(crate) async fn earliest(reads: &dyn Reads, id: &RepositoryId) -> Result<u64> {
@@ -79,28 +79,34 @@ impl Context {
         Ok(events)
     }
 
-    /// Returns the events of some refs since a time, as far as they are among the newest, and whether those reach back that far.
+    /// Returns the wanted events since a time, as far as they are among the `most` newest, and whether those reach back that far.
     pub(super) async fn recent_events(
         &self,
         repository: &RepositoryRecord,
-        refs: &[&str],
         since: Time,
+        most: u64,
+        is_wanted: &(dyn Fn(&Event) -> bool + Sync),
     ) -> Result<(Vec<Event>, bool)> {
-        let end = self.catch_up(repository).await?;
+        let mut end = self.catch_up(repository).await?;
         let first = earliest(&self.snapshot().await?, &repository.id).await?;
         let days = self.now().since(since).as_secs().div_ceil(24 * 3600);
         let is_retained = first == 0 || days <= repository.options.event_days();
-        let mut offset = end.saturating_sub(RECENT).max(first);
-        let (mut events, mut is_complete) = (Vec::new(), offset == first && is_retained);
-        while offset < end {
-            let read = self.read_events(repository, offset).await?;
-            offset += read.len() as u64;
-            is_complete |= read.iter().any(|event| event.time < since);
-            events.extend(
-                read.into_iter().filter(|event| refs.contains(&&*event.reference) && event.time >= since),
-            );
+        let oldest = end.saturating_sub(most).max(first);
+        let (mut windows, mut has_older) = (Vec::new(), false);
+        while oldest < end && !has_older {
+            let start = end.saturating_sub(WINDOW).max(oldest);
+            let (mut offset, mut events) = (start, Vec::new());
+            while offset < end {
+                let mut read = self.read_events(repository, offset).await?;
+                read.truncate((end - offset) as usize);
+                offset += read.len() as u64;
+                has_older |= read.iter().any(|event| event.time < since);
+                events.extend(read.into_iter().filter(|event| event.time >= since && is_wanted(event)));
+            }
+            windows.push(events);
+            end = start;
         }
-        Ok((events, is_complete))
+        Ok((windows.into_iter().rev().flatten().collect(), has_older || (oldest == first && is_retained)))
     }
 
     async fn read_sealed(

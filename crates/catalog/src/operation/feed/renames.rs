@@ -6,6 +6,9 @@ use braid_types::{BranchName, Entry, Event, EventKind, ObjectPath, Result, Time}
 use crate::context::Context;
 use crate::record::RepositoryRecord;
 
+/// Number of events that are searched.
+const RECENT: u64 = 10_000;
+
 impl Context {
     /// Returns the path that renames since a time have given to one version of an object, if they are among the newest events.
     /// Clocks differ, so a write there must still name the generation.
@@ -17,7 +20,8 @@ impl Context {
         (path, generation): (&ObjectPath, u64),
         since: Time,
     ) -> Result<Option<ObjectPath>> {
-        let (events, _) = self.recent_events(repository, &[branch.as_str()], since).await?;
+        let is_wanted = |event: &Event| event.reference == branch.as_str();
+        let (events, _) = self.recent_events(repository, since, RECENT, &is_wanted).await?;
         Ok(follow(&events, path.as_str(), generation)
             .filter(|found| found != path.as_str())
             .and_then(|found| ObjectPath::new(found).ok()))

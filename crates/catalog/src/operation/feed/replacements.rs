@@ -1,17 +1,23 @@
-//! Whether a path has had other data, by the newest events.
+//! Whether a path has had other data, by the newest events. Nothing else can tell: a staged version that was reset, or renamed
+//! away, leaves no trace in entries or commits.
 
 use braid_boxed::boxed;
 use braid_tree::lookup;
 use braid_types::{
     CommitId, Entry, Event, EventKind, ObjectPath, RefExpression, RefKind, RepositoryName, Result, Time, View,
 };
+use futures::{StreamExt, TryStreamExt, future, stream};
 
 use crate::context::Context;
 use crate::load::load_repository;
 use crate::resolve::resolve;
 
 /// Maximum number of former heads in which the path is looked up.
-const FORMER_HEADS: usize = 256;
+const FORMER_HEADS: usize = 4_096;
+/// Number of them that are read concurrently.
+const LOOKUPS: usize = 32;
+/// Maximum number of events that are searched.
+const RECENT: u64 = 500_000;
 
 impl Context {
     /// Returns whether it is certain that a path has had no other data than that of `entry` since a time.
@@ -31,21 +37,27 @@ impl Context {
         }
         // The event of a restore names no ref.
         let refs = [reference.base(), reference.text(), ""];
-        let (events, is_complete) = self.recent_events(&repository, &refs, since).await?;
+        let matters = |event: &Event| {
+            refs.contains(&&*event.reference)
+                && former_heads(std::slice::from_ref(event), reference, path.as_str(), entry)
+                    .is_none_or(|heads| !heads.is_empty())
+        };
+        let (events, is_complete) = self.recent_events(&repository, since, RECENT, &matters).await?;
         let heads = former_heads(&events, reference, path.as_str(), entry);
         let Some(heads) = heads.filter(|heads| is_complete && heads.len() <= FORMER_HEADS) else {
             return Ok(false);
         };
         let (snapshot, ranges) = (self.snapshot().await?, self.ranges(&repository).await?);
+        let (snapshot, ranges, repository) = (&snapshot, &*ranges, &repository);
+        let mut lookups = Vec::with_capacity(heads.len());
         for head in heads {
-            let tree = self.live_tree(&snapshot, &repository, &head).await?;
-            if let Some(former) = lookup(&*ranges, tree, path.as_bytes()).await?
-                && !former.entry()?.has_data_of(entry)
-            {
-                return Ok(false);
-            }
+            lookups.push(async move {
+                let tree = self.live_tree(snapshot, repository, &head).await?;
+                let Some(former) = lookup(ranges, tree, path.as_bytes()).await? else { return Ok(true) };
+                Result::<bool>::Ok(former.entry()?.has_data_of(entry))
+            });
         }
-        Ok(true)
+        stream::iter(lookups).buffer_unordered(LOOKUPS).try_all(future::ready).await
     }
 }
 
