@@ -46,6 +46,9 @@ const BRANCH_LANES: u16 = 8;
 /// Format version of new repositories.
 pub(crate) const FORMAT_VERSION: u32 = TreeFormat::LATEST;
 
+/// A repository, the hash of a ref and a path, and the generation of the object there.
+type ObjectKey = (RepositoryId, [u8; 32], u64);
+
 /// Dependencies of a [`Catalog`](crate::Catalog).
 #[derive(Clone)]
 pub struct Components {
@@ -121,6 +124,8 @@ pub struct Settings {
     pub pack_sizes: Sizes,
     /// Number of commits that a merge base search reads before it looks for packs.
     pub short_walk: u32,
+    /// Number of unpacked commits that are searched for the one that brought a file to its branch.
+    pub arrival_walk: u32,
     /// Time for which an upload is safe from garbage collection after its address was issued. Must exceed the
     /// time for which it can be linked.
     pub upload_grace: Duration,
@@ -198,6 +203,7 @@ impl Default for Settings {
             pack_batch: 10_000,
             pack_sizes: Sizes::default(),
             short_walk: 64,
+            arrival_walk: 2_048,
             upload_grace: Duration::from_secs(25 * 3600),
             table_grace: Duration::from_secs(25 * 3600),
             gc_buffer_rows: 500_000,
@@ -227,6 +233,8 @@ pub struct Context {
     pub(crate) contended_reads: Cache<Bytes, ()>,
     commits: Cache<(RepositoryId, CommitId), Arc<Commit>>,
     pub(crate) packs: PackCache,
+    /// For each object, the last head at which its arrival was searched, and the result.
+    pub(crate) arrivals: Cache<ObjectKey, (CommitId, Time)>,
     pub(crate) tails: Tails,
     pub(crate) indexes: AsyncCache<RangeId, Arc<Index>, Error>,
     /// The partitions that this process has registered.
@@ -266,6 +274,7 @@ impl Context {
             contended_reads: Cache::new(1_000),
             commits: Cache::new(settings.cached_commits),
             packs: PackCache::default(),
+            arrivals: Cache::new(budget().scale_cache(50_000)),
             tails: Tails::default(),
             indexes: CacheBuilder::new(budget().cache_bytes(CacheKind::SearchIndexes))
                 .weigher(|_, index: &Arc<Index>| index.bytes())

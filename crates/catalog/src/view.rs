@@ -87,15 +87,20 @@ impl View {
 
     /// Looks up `path`. Costs one read of the key-value store if there are layers, and at most one range of each tree.
     pub(crate) async fn get(&self, reads: &dyn Reads, path: &[u8]) -> Result<Option<Record>> {
+        Ok(self.find(reads, path).await?.0)
+    }
+
+    /// Like [`get`](Self::get), and returns whether a staged row had the answer.
+    pub(crate) async fn find(&self, reads: &dyn Reads, path: &[u8]) -> Result<(Option<Record>, bool)> {
         let trace = self.stack.trace(path);
         let record = |value| Record { key: path.to_vec().into(), value };
         if !trace.staged.is_empty() {
             let keys: Vec<_> = trace.staged.iter().map(|(token, path)| staged::key(token, path)).collect();
             if let Some(newest) = reads.get_many(&keys).await?.into_iter().flatten().next() {
-                return Ok(staged::decode(&newest)?.map(record));
+                return Ok((staged::decode(&newest)?.map(record), true));
             }
         }
-        Ok(value_in(&*self.ranges, path, &trace.below_staged(path)).await?.map(record))
+        Ok((value_in(&*self.ranges, path, &trace.below_staged(path)).await?.map(record), false))
     }
 
     /// Returns a cursor over all visible entries, in path order.

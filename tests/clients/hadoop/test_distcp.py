@@ -34,13 +34,16 @@ def test_copies_to_and_from_hdfs_and_a_local_folder(hadoop, braid, hdfs, folder,
     assert tree(braid, f"{folder}/b") == tree(hdfs, f"{folder}/a")
 
 
-def test_an_update_from_the_head_of_a_branch_sees_a_merged_change(hadoop, braid, folder):
+def test_an_update_from_a_branch_sees_a_merge_and_its_revert(hadoop, braid, folder):
     for branch, source, data in [("served", "main", b"1111"), ("trained", "served", b"2222")]:
         braid.run("branch", "create", f"braid://lake/{branch}", "--from", source)
         must(braid, "CREATE", f"/lake/{branch}/model/weights", data, overwrite="true")
         braid.run("commit", f"braid://lake/{branch}", "-m", "Weights")
-    update = ["distcp", "-update", f"{braid.uri}/lake/served@/model", braid.uri + folder]
+    update = ["distcp", "-update", f"{braid.uri}/lake/served/model", braid.uri + folder]
     assert hadoop.call(*update) == 0
     braid.run("merge", "braid://lake/trained", "served")
     assert hadoop.call(*update) == 0
     assert tree(braid, folder) == {"weights": "2222"}
+    braid.run("revert", "braid://lake/served", "trained")
+    assert hadoop.call(*update) == 0
+    assert tree(braid, folder) == {"weights": "1111"}

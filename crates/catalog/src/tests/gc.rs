@@ -1,5 +1,6 @@
 //! Garbage collection: the deleted objects and the timing.
 
+mod arrivals;
 mod backups;
 mod beside;
 mod bucket;

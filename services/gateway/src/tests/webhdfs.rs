@@ -361,3 +361,24 @@ async fn the_checksum_of_a_large_file_is_computed_once_for_each_version() {
     client.write("f", data(MIB, 1)).await;
     assert_ne!(checksum().await, first);
 }
+
+#[tokio::test]
+async fn a_merged_file_has_a_later_time_unless_its_time_was_set() {
+    let (client, keys) = client().await;
+    client.write("merged", "1").await;
+    client.write("set", "1").await;
+    assert_eq!(client.ask("PUT main/set?op=SETTIMES&modificationtime=5000").await.status, 200);
+    let time = async |path: &str| {
+        let status = client.ask(&format!("GET {path}?op=GETFILESTATUS")).await.json();
+        status["FileStatus"]["modificationTime"].as_i64().unwrap()
+    };
+    let own = time("main/merged").await;
+    client.post("branches/main/commits").await;
+    client.post("refs/main/merge/side").await;
+    restrict(&keys, &["fs:ListObjects".to_owned()], &[]).await;
+    for view in ["", "@"] {
+        assert_eq!(time(&format!("main{view}/merged")).await, own);
+        assert!(time(&format!("side{view}/merged")).await > own);
+        assert_eq!(time(&format!("side{view}/set")).await, 5000);
+    }
+}

@@ -3,9 +3,8 @@
 use axum::Json;
 use axum::response::IntoResponse;
 use braid_metadata::Service;
-use braid_types::{Code, Error, Time, View};
-use braid_wire::{CountFiles, FileStatus, GetFileStatus, GetRepository, Log, StatObject};
-use futures::TryStreamExt;
+use braid_types::{Code, Error, Time};
+use braid_wire::{CountFiles, FileStatus, GetFileStatus, GetRepository};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -103,34 +102,15 @@ impl Call {
         }
     }
 
+    /// DistCp asks a WebHDFS source for no checksum, so only this time shows it a merged change of equal length.
     pub(super) async fn file_status(&self) -> Answer {
-        let found = self.status().await?;
-        let mut status = Status::new(&found, "", self.user());
-        if !found.directory {
-            let file = self.location.object()?;
-            if file.reference.view() == View::Committed {
-                status.modification_time = status.modification_time.max(Box::pin(self.arrival(file)).await?);
+        let found = match self.location.place()? {
+            Place::InRef(request) => {
+                self.service.call(Service::get_file_status_with_arrival, request).await?
             }
-        }
-        Ok(Json(One { status }).into_response())
-    }
-
-    /// Returns the end of the second in which a commit last changed a file on its branch. DistCp asks a WebHDFS source for no
-    /// checksum, and a merged file keeps its own time, so nothing else shows it the change.
-    async fn arrival(&self, StatObject { repository, reference, path }: StatObject) -> Result<i64, Error> {
-        let log = Log {
-            repository,
-            reference,
-            limit: Some(1),
-            first_parent: true,
-            since: None,
-            stop_at: None,
-            after: None,
-            paths: vec![path],
-            prefixes: Vec::new(),
+            _ => self.status().await?,
         };
-        let last = self.service.stream(Service::log, log).await?.try_next().await?;
-        Ok(last.map_or(0, |last| millis(last.commit.time).saturating_add(1000)))
+        Ok(Json(One { status: Status::new(&found, "", self.user()) }).into_response())
     }
 
     pub(super) async fn summary(&self, as_quota: bool) -> Answer {

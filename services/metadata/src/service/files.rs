@@ -108,6 +108,24 @@ impl Service {
         self.read(caller, call, request, handle)
     }
 
+    /// Returns the status of a path, without an object. A file that came by a merge, a cherry-pick, a revert or an import has the
+    /// time of that commit.
+    pub fn get_file_status_with_arrival<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::GetFileStatus,
+    ) -> Reply<'a, wire::FileStatus> {
+        let call = call!("grpc.file_system.get_file_status", request.repository);
+        let handle = move |wire::GetFileStatus { repository, reference, path, .. }| async move {
+            let catalog = self.catalog.showing(visible(caller, &repository, &reference, &path));
+            catalog
+                .file_status_with_arrival(&repository, &reference, &path, &*self.namespaces)
+                .await
+                .map(status)
+        };
+        self.read(caller, call, request, handle)
+    }
+
     /// Streams the entries of a directory in the order of their names, from one snapshot.
     pub fn list_directory<'a>(
         &'a self,

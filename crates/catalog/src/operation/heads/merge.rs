@@ -25,7 +25,7 @@ use crate::resolve::resolve;
 use crate::view::Reads;
 
 /// Metadata key for the merge strategy, as in lakeFS.
-const STRATEGY_KEY: &str = ".lakefs.merge.strategy";
+pub(crate) const STRATEGY_KEY: &str = ".lakefs.merge.strategy";
 
 /// A request to merge a ref into a branch.
 #[derive(Debug, Clone)]

@@ -23,7 +23,7 @@ use crate::resolve::resolve;
 use crate::view::Reads;
 
 /// Metadata keys for the origin of a cherry-picked commit, as in lakeFS.
-const ORIGIN_KEY: &str = "cherry-pick-origin";
+pub(crate) const ORIGIN_KEY: &str = "cherry-pick-origin";
 const ORIGIN_COMMITTER_KEY: &str = "cherry-pick-committer";
 
 /// A request to revert or cherry-pick a commit.

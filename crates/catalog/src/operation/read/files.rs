@@ -7,13 +7,16 @@ use braid_boxed::boxed;
 use braid_kv::{Prefetch, Snapshot};
 use braid_policy::PathFilter;
 use braid_tree::{Cursor, ListQuery, Listed, Record, list_page};
-use braid_types::{Entry, FilePath, ObjectPath, RefExpression, RepositoryName, Result};
+use braid_types::{CommitId, Entry, FilePath, ObjectPath, RefExpression, RepositoryName, Result};
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 
 use super::open::{OpenRef, RefRead};
 use crate::context::Context;
+use crate::data_store::DataStore;
 use crate::file_rules::not_found;
+use crate::operation::history::arrival::ObjectAt;
+use crate::record::RepositoryRecord;
 use crate::restriction::visible_only;
 use crate::view::{View, first_under};
 
@@ -51,7 +54,8 @@ struct Files {
     snapshot: Arc<dyn Snapshot>,
     view: View,
     visible: PathFilter,
-    namespace: Arc<str>,
+    repository: Arc<RepositoryRecord>,
+    head: Option<CommitId>,
 }
 
 /// The entries of a directory in the order of their names, from one snapshot. For a file, the file itself.
@@ -75,13 +79,8 @@ impl Context {
         path: &FilePath,
     ) -> Result<Files> {
         let read = RefRead { repository, reference, paths: &[path.as_str()], listed: None };
-        let OpenRef { snapshot, view, repository, .. } = self.open_streamed_ref(read).await?;
-        Ok(Files {
-            snapshot,
-            view,
-            visible: self.visible.clone(),
-            namespace: Arc::clone(&repository.storage_namespace),
-        })
+        let OpenRef { snapshot, view, repository, head, .. } = self.open_streamed_ref(read).await?;
+        Ok(Files { snapshot, view, visible: self.visible.clone(), repository, head })
     }
 
     /// Returns the file or the directory at a path.
@@ -93,6 +92,27 @@ impl Context {
         path: &FilePath,
     ) -> Result<FileStatus> {
         self.files_at(repository, reference, path).await?.status(path).await
+    }
+
+    /// Like [`file_status`](Self::file_status), but a file that came by a merge, a cherry-pick, a revert or an import has the time
+    /// of that commit.
+    #[boxed]
+    pub async fn file_status_with_arrival(
+        &self,
+        repository: &RepositoryName,
+        reference: &RefExpression,
+        path: &FilePath,
+        store: &dyn DataStore,
+    ) -> Result<FileStatus> {
+        let files = self.files_at(repository, reference, path).await?;
+        let (mut status, may_be_committed) = files.find(path).await?;
+        if let (Some(entry), Some(head), true) = (&mut status.entry, files.head, may_be_committed) {
+            let object =
+                ObjectAt { repository: &files.repository, reference, head, path: path.as_str(), entry };
+            let time = self.arrival(object, store).await?;
+            entry.mtime = time;
+        }
+        Ok(status)
     }
 
     /// Lists a directory, beginning after the name `after`.
@@ -161,25 +181,30 @@ impl Files {
     }
 
     async fn status(&self, path: &FilePath) -> Result<FileStatus> {
-        let status = |is_directory, record: Option<Record>| {
+        Ok(self.find(path).await?.0)
+    }
+
+    /// Returns a status, and whether it is that of a file in a tree.
+    async fn find(&self, path: &FilePath) -> Result<(FileStatus, bool)> {
+        let status = |is_directory, record: Option<Record>| -> Result<FileStatus> {
             Ok(FileStatus {
                 path: path.to_string(),
                 is_directory,
-                namespace: Arc::clone(&self.namespace),
+                namespace: Arc::clone(&self.repository.storage_namespace),
                 entry: record.as_ref().map(Record::entry).transpose()?,
             })
         };
         if path.is_root() {
-            return status(true, None);
+            return Ok((status(true, None)?, false));
         }
         if self.visible.contains(path.as_str())
-            && let Some(file) = self.view.get(&self.snapshot, path.as_str().as_bytes()).await?
+            && let (Some(file), is_staged) = self.view.find(&self.snapshot, path.as_str().as_bytes()).await?
         {
-            return status(false, Some(file));
+            return Ok((status(false, Some(file))?, !is_staged));
         }
         let prefix = path.prefix();
         let first = first_under(&mut *self.cursor(), &prefix).await?.ok_or_else(|| not_found(path))?;
-        status(true, Some(first).filter(|first| first.key == prefix))
+        Ok((status(true, Some(first).filter(|first| first.key == prefix))?, false))
     }
 
     /// Gives directories their markers.
@@ -258,7 +283,7 @@ impl DirectoryCursor {
                 path,
                 is_directory: entry.is_none(),
                 entry,
-                namespace: Arc::clone(&self.files.namespace),
+                namespace: Arc::clone(&self.files.repository.storage_namespace),
             })
             .collect())
     }

@@ -37,6 +37,8 @@ pub(super) struct OpenRef {
     pub(super) snapshot: Arc<dyn Snapshot>,
     pub(super) repository: Arc<RepositoryRecord>,
     pub(super) view: View,
+    /// The commit, or the head of the branch. A side of a diff has none.
+    pub(super) head: Option<CommitId>,
     /// Whether the snapshot may be older than the request, and so must serve no other ref.
     pub(super) is_remembered: bool,
 }
@@ -64,7 +66,8 @@ impl Context {
         {
             let repository = Arc::clone(&known.target.repository);
             let view = View::committed(tree, self.ranges(&repository).await?);
-            return Ok(OpenRef { snapshot, repository, view, is_remembered: true });
+            let head = known.target.commit.map(|(id, _)| id);
+            return Ok(OpenRef { snapshot, repository, view, head, is_remembered: true });
         }
         let (snapshot, last) = (self.or_newest(pinned).await?, known.as_ref().map(|known| &known.target));
         if known.as_ref().is_some_and(|known| self.can_skip_repository(known, read.reference)) {
@@ -141,7 +144,10 @@ impl Context {
             kind: resolved.kind,
             commit: resolved.staged_branch().is_none().then_some((resolved.commit, view.stack.base)),
         });
-        Ok((OpenRef { snapshot, repository, view, is_remembered: false }, target))
+        Ok((
+            OpenRef { snapshot, repository, view, head: Some(resolved.commit), is_remembered: false },
+            target,
+        ))
     }
 
     async fn view_of(
