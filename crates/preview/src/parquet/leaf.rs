@@ -117,10 +117,14 @@ impl<T: DataType, F: Fn(&T::T) -> Value<'_>> Leaf for Typed<T, F> {
         for run in runs {
             let (gap, rows) = ((run.start - *next_row) as usize, (run.end - run.start) as usize);
             let skipped = reader.skip_records(gap).map_err(damaged)?;
+            let first = repetitions.len();
             let (read, ..) =
                 reader.read_records(rows, Some(definitions), Some(repetitions), values).map_err(damaged)?;
             if (skipped, read) != (gap, rows) {
                 return Err(damaged("a column has fewer rows than its row group"));
+            }
+            if repetitions.get(first).is_some_and(|level| *level != 0) {
+                return Err(damaged("a row begins in the middle of a list"));
             }
             *next_row = run.end;
         }

@@ -172,3 +172,12 @@ fn a_flipped_bit_gives_a_result_or_names_the_file() {
         }
     }
 }
+
+#[test]
+fn a_column_that_begins_in_the_middle_of_a_list_is_refused() {
+    let file = parquet("repeated int32 a;", &[nested(&[1, 2, 3, 4], &[1; 4], &[0, 1, 0, 1])]);
+    assert_eq!(lines(&page("a", &file, 0).unwrap()), ["a", "[1, 2]", "[3, 4]"]);
+    // The last byte has one bit for each repetition level.
+    let file = replaced(file, b"\x02\0\0\0\x03\x0a", b"\x02\0\0\0\x03\x0b");
+    assert_says(&[page("a", file, 0).unwrap_err()], "middle of a list");
+}
