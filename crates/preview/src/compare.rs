@@ -12,6 +12,7 @@ mod columns;
 mod examples;
 mod fingerprints;
 mod matching;
+mod sample;
 mod statistics;
 mod storage;
 
@@ -29,7 +30,7 @@ use crate::blobs::{Blobs, MAX_READ_BYTES, SMALL_FILE_BYTES};
 use crate::decoder::{FromDecoder, Parent};
 use crate::job::DiffJob;
 use crate::row_diff::{Progress, RowDiff};
-use crate::rows::{Result, Rows, Survey};
+use crate::rows::{Result, Rows, Selection, Survey};
 use crate::sentences::{Sentences, counted};
 
 /// The indexes of the sides in each pair.
@@ -49,14 +50,28 @@ struct Comparison<'a> {
 
 pub(crate) fn compare(job: &DiffJob, parent: &Arc<dyn Parent>) -> Result<RowDiff> {
     let read_ahead = (job.memory_bytes / BUFFER_SHARE).clamp(SMALL_FILE_BYTES, MAX_READ_BYTES);
-    let mut sides = on_both_sides(|side| {
-        Rows::survey([&job.before, &job.after][side], Blobs::new(parent, read_ahead), u64::MAX)
-    })?;
-    let columns = columns::pair(&mut sides, job)?;
-    Comparison { job, parent: parent.as_ref(), sides, columns }.run()
+    let survey = |needed| {
+        on_both_sides(|side| {
+            Rows::survey([&job.before, &job.after][side], Blobs::new(parent, read_ahead), needed)
+        })
+    };
+    let mut sides = survey(if sample::is_wanted(job) { sample::SURVEYED_ROWS } else { u64::MAX })?;
+    if sides.iter().any(|side| side.survey.is_cut) {
+        // A key column that the first rows lack may still come.
+        if let Ok(start) = Comparison::new(job, parent.as_ref(), sides) {
+            start.tell_start()?;
+        }
+        sides = survey(u64::MAX)?;
+    }
+    Comparison::new(job, parent.as_ref(), sides)?.run()
 }
 
-impl Comparison<'_> {
+impl<'a> Comparison<'a> {
+    fn new(job: &'a DiffJob, parent: &'a dyn Parent, mut sides: [Rows<'a>; 2]) -> Result<Self> {
+        let columns = columns::pair(&mut sides, job)?;
+        Ok(Self { job, parent, sides, columns })
+    }
+
     fn run(&self) -> Result<RowDiff> {
         let mut diff = self.outline();
         let counts = [diff.rows_before, diff.rows_after];
@@ -65,21 +80,23 @@ impl Comparison<'_> {
                 .push(format!("No rows were compared, because a side has more than {MAX_ROWS}."));
             return Ok(diff);
         }
-        let has_shared_columns = self.columns.is_empty() || self.columns.iter().any(Pairing::is_shared);
-        let can_match = has_shared_columns && !counts.contains(&0);
-        let mut matching =
-            Matching::new(self.memory(), self.example_limit(), can_match, !self.job.key.is_empty());
+        if sample::is_wanted(self.job) {
+            self.tell_partial(&diff, &[]);
+            diff.examples = self.sample()?;
+        }
+        let mut matching = self.matching();
         for pass in 1..=self.job.max_passes.max(1) {
-            self.tell_partial(&diff, None);
+            let sampled = (pass == 1 && !diff.examples.is_empty()).then_some(sample::CAVEAT);
+            self.tell_partial(&diff, &[sampled]);
             let statistics = self.pass(pass, &mut matching)?;
             if pass == 1 {
                 describe(&statistics, &mut diff);
             }
             let changed = matching.finish_pass(&mut diff);
             let uncounted = (!changed.is_empty()).then_some("Not all changed cells were counted.");
-            self.tell_partial(&diff, uncounted);
+            self.tell_partial(&diff, &[uncounted, sampled]);
             diff.examples = self.examples(&matching.first)?;
-            self.tell_partial(&diff, uncounted);
+            self.tell_partial(&diff, &[uncounted]);
             self.count_cells(&changed, &mut diff.columns)?;
             if matching.is_done() {
                 break;
@@ -91,6 +108,12 @@ impl Comparison<'_> {
             storage::explain_same_rows(&self.sides, &mut diff.other_differences);
         }
         Ok(diff)
+    }
+
+    fn matching(&self) -> Matching {
+        let has_shared_columns = self.columns.is_empty() || self.columns.iter().any(Pairing::is_shared);
+        let can_match = has_shared_columns && self.sides.iter().all(|side| side.count > 0);
+        Matching::new(self.memory(), self.example_limit(), can_match, !self.job.key.is_empty())
     }
 
     /// Returns the memory for rows that wait for their match, and later for changed cells.
@@ -146,7 +169,11 @@ impl Comparison<'_> {
         let [before, after] = thread::scope(|scope| {
             let [(before, old), (after, new)] = [BEFORE, AFTER].map(|side| {
                 let (sender, receiver) = sync_channel(queued);
-                let reader = scope.spawn(move || self.fingerprints(side, pass == 1, &sender));
+                let reader = scope.spawn(move || {
+                    self.fingerprints(side, Selection::ALL, pass == 1, &mut |batch| {
+                        sender.send(batch.to_vec()).map_err(|error| error.to_string())
+                    })
+                });
                 (reader, receiver.into_iter().inspect(|batch| count(batch.len())).flatten())
             });
             matching.pass([old, new]);
@@ -156,9 +183,10 @@ impl Comparison<'_> {
         Ok([before?, after?])
     }
 
-    fn tell_partial(&self, diff: &RowDiff, missing: Option<&str>) {
+    fn tell_partial(&self, diff: &RowDiff, missing: &[Option<&str>]) {
         let mut partial = diff.clone();
-        partial.not_compared.extend(coverage(diff).into_iter().chain(missing.map(str::to_owned)));
+        partial.not_compared.extend(coverage(diff));
+        partial.not_compared.extend(missing.iter().flatten().copied().map(str::to_owned));
         self.parent.tell(FromDecoder::Partial(partial));
     }
 }

@@ -1,7 +1,5 @@
 //! Reduces the rows of a side to hashes.
 
-use std::sync::mpsc::SyncSender;
-
 use super::Comparison;
 use super::statistics::Statistics;
 use crate::rows::{Result, Selection};
@@ -18,12 +16,13 @@ pub(super) struct Fingerprint {
 }
 
 impl Comparison<'_> {
-    /// Sends the fingerprints of all rows in their order. Returns the statistics of each column, which are empty unless it `measures`.
+    /// Gives the fingerprints of rows in their order. Returns the statistics of each column, which are empty unless it `measures`.
     pub(super) fn fingerprints(
         &self,
         side: usize,
+        selection: Selection,
         measures: bool,
-        to: &SyncSender<Vec<Fingerprint>>,
+        on_batch: &mut dyn FnMut(&[Fingerprint]) -> Result<()>,
     ) -> Result<Vec<Statistics>> {
         let rows = &self.sides[side];
         let has_type = |field: usize| !rows.fields[field].kind.is_empty();
@@ -32,7 +31,7 @@ impl Comparison<'_> {
             .iter()
             .map(|column| Statistics::new(column.fields[side].is_some_and(has_type)))
             .collect();
-        rows.scan(Selection::ALL, &mut |segment| {
+        rows.scan(selection, &mut |segment| {
             let mut fingerprints = vec![Fingerprint::default(); segment.rows];
             for (column, statistics) in self.columns.iter().zip(&mut statistics) {
                 let is_shared = column.is_shared();
@@ -51,10 +50,7 @@ impl Comparison<'_> {
                     }
                 })?;
             }
-            fingerprints
-                .chunks(BATCH_ROWS)
-                .try_for_each(|batch| to.send(batch.to_vec()))
-                .map_err(|error| error.to_string())
+            fingerprints.chunks(BATCH_ROWS).try_for_each(&mut *on_batch)
         })?;
         Ok(statistics)
     }

@@ -86,9 +86,11 @@ impl RowChange {
         all.into_iter().filter(|(count, _)| *count > 0).map(|(count, word)| (number(count), word)).collect()
     }
 
-    /// Returns the words for a comparison that found no row to differ.
+    /// Returns the words for a comparison that counted no row as different.
     fn sameness(&self) -> &'static str {
-        if !self.diff.not_compared.is_empty() {
+        if !self.diff.examples.is_empty() {
+            "Differences were not counted"
+        } else if !self.diff.not_compared.is_empty() {
             "No difference in what was compared"
         } else if self.diff.columns.iter().all(|column| is_shared(&column)) {
             "Same rows"
