@@ -34,6 +34,8 @@ pub struct DiffJob {
     pub after: RowSet,
     /// The names of the columns that identify a row. Without any, rows are only added and removed.
     pub key: Vec<String>,
+    /// Whether the sides are different tables. Their field ids then have nothing in common, and columns are paired by name.
+    pub is_another_table: bool,
     /// The number of files that are in neither list, because both sides have them.
     pub skipped_files: u64,
     /// The most examples of each kind: added, removed and changed rows.

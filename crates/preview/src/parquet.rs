@@ -75,6 +75,10 @@ impl ParquetFile {
             .ok_or_else(|| damaged("its numbers of rows disagree"))
     }
 
+    pub(crate) fn has_column(&self, name: &str) -> bool {
+        self.members.iter().any(|member| member.name == name)
+    }
+
     /// Describes each leaf of the schema, with the statistics of the footer.
     pub(crate) fn leaves(&self) -> impl ExactSizeIterator<Item = Column> {
         (0..self.hints.len()).map(|leaf| columns::describe(&self.metadata, leaf, self.meaning(leaf)))

@@ -35,6 +35,8 @@ pub(crate) type OnSegment<'a> = &'a mut dyn FnMut(usize, &mut dyn FileColumns) -
 
 /// The number of files that a survey opens even if their rows are not needed.
 const SURVEYED_FILES: usize = 16;
+/// Ends the name of a partition's column if a file stores that column too. Engines disagree on which value counts, so both are read.
+const OF_PARTITION: &str = " (partition)";
 
 /// The cells that a file has for a segment.
 pub(crate) trait FileColumns {
@@ -54,7 +56,8 @@ impl Segment<'_> {
     pub(crate) fn read(&mut self, index: usize, mut on_value: impl FnMut(usize, &Value)) -> Result<()> {
         let (field, mut row) = (&self.fields[index], 0);
         let partition = |name: &str| self.file.partition.iter().find(|(known, _)| known == name);
-        let found = partition(field.stored_name()).or_else(|| partition(&field.name));
+        let found = partition(field.stored_name())
+            .or_else(|| partition(field.name.strip_suffix(OF_PARTITION).unwrap_or(&field.name)));
         let absent = Value::literal(found.map_or(&field.default, |(_, text)| text).as_deref(), &field.kind);
         self.columns.read(index, &absent, &mut move |value| {
             on_value(row, value);
@@ -151,7 +154,14 @@ impl<'a> Rows<'a> {
 fn survey_file(blobs: &Blobs, file: &DataFile, extent: Extent, survey: &mut Survey) -> Result<u64> {
     let blob = &file.blob;
     let rows = match &file.format {
-        Format::Parquet => ParquetFile::open(blobs, blob)?.survey(survey),
+        Format::Parquet => {
+            let parquet = ParquetFile::open(blobs, blob)?;
+            let rows = parquet.survey(survey);
+            for (name, _) in file.partition.iter().filter(|(name, _)| parquet.has_column(name)) {
+                survey.column(&format!("{name}{OF_PARTITION}"), "");
+            }
+            rows
+        }
         Format::Csv(options) => csv::CsvFile::open(blobs, blob, options)?.survey(&blob.name, extent, survey),
         Format::JsonLines(options) => {
             json_lines::JsonFile::open(blobs, blob, options)?.survey(&blob.name, extent, survey)

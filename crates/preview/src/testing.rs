@@ -68,6 +68,7 @@ pub(crate) fn job([before, after]: [RowSet; 2], key: &[&str]) -> DiffJob {
         before,
         after,
         key,
+        is_another_table: false,
         skipped_files: 0,
         examples: 10,
         memory_bytes: 64 << 20,

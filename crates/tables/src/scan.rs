@@ -2,6 +2,9 @@
 
 use std::collections::BTreeMap;
 
+/// The setting that tells a table from an earlier one of the same name.
+pub const TABLE_ID: &str = "id";
+
 /// One version of a table.
 #[derive(Debug, Default)]
 pub struct Scan {

@@ -1,6 +1,7 @@
 //! Which column before is which column after.
 
 use std::collections::{HashMap, HashSet};
+use std::hash::Hash;
 
 use super::{AFTER, BEFORE};
 use crate::diff::excerpts;
@@ -49,10 +50,15 @@ pub(super) fn pair(sides: &mut [Rows; 2], job: &DiffJob) -> Result<Vec<Pairing>>
         }
     }
     let [before, after] = sides;
-    let origins = origins(&before.fields, &after.fields);
-    for (origin, field) in origins.iter().zip(&after.fields) {
-        origin.iter().for_each(|origin| follow_renames(&mut before.fields[*origin], field));
-    }
+    let origins = if job.is_another_table {
+        origins_by(&before.fields, &after.fields, |field| &field.name)
+    } else {
+        let origins = origins(&before.fields, &after.fields);
+        for (origin, field) in origins.iter().zip(&after.fields) {
+            origin.iter().for_each(|origin| follow_renames(&mut before.fields[*origin], field));
+        }
+        origins
+    };
     let kept: HashSet<_> = origins.iter().flatten().collect();
     let removed =
         (0..before.fields.len()).filter(|index| !kept.contains(index)).map(|index| [Some(index), None]);
@@ -81,9 +87,18 @@ fn has_no_header(side: &Rows) -> bool {
 /// Returns for each field after its index before. Ids decide if all fields have one, and else the names in files.
 fn origins(before: &[Field], after: &[Field]) -> Vec<Option<usize>> {
     let has_ids = before.iter().chain(after).all(|field| field.id.is_some());
-    let identity = |field: &Field| {
-        if has_ids { (field.id, String::new()) } else { (None, field.stored_name().to_owned()) }
-    };
+    if has_ids {
+        origins_by(before, after, |field| field.id)
+    } else {
+        origins_by(before, after, Field::stored_name)
+    }
+}
+
+fn origins_by<'a, T: Eq + Hash>(
+    before: &'a [Field],
+    after: &'a [Field],
+    identity: fn(&'a Field) -> T,
+) -> Vec<Option<usize>> {
     let mut known: HashMap<_, _> = before.iter().map(identity).zip(0..).collect();
     after.iter().map(|field| known.remove(&identity(field))).collect()
 }

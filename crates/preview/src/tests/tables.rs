@@ -127,3 +127,13 @@ fn a_deletion_vector_has_runs_and_bitsets_and_must_be_whole() {
     assert_eq!(rows, [5, 6, 7, 65_536, 65_537, 65_552]);
     assert!((0..bytes.len()).all(|end| deletion_vector::decode(&bytes[..end], 0, &mut drop).is_err()));
 }
+
+#[test]
+fn a_partition_counts_beside_a_stored_column_of_its_name() {
+    let files = Files::new();
+    let sides = ["0", "7"].map(|value| {
+        set([DataFile { partition: vec![("id".to_owned(), Some(value.to_owned()))], ..ids(&files, 0..1) }])
+    });
+    assert_eq!(lines(&files.page(sides[1].clone(), 0, 9).unwrap()), ["id/id (partition)", "0/7"]);
+    assert_eq!(counts(&files.diff(&job(sides, &["id"])).unwrap()), [0, 0, 1, 0]);
+}

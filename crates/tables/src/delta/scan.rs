@@ -11,7 +11,7 @@ use super::file_action::{FileAction, decode_z85};
 use super::protocol;
 use super::state::{Definition, State};
 use crate::error::invalid;
-use crate::scan::{DataFile, Delete, Field, FileRef, OUTSIDE, Scan};
+use crate::scan::{DataFile, Delete, Field, FileRef, OUTSIDE, Scan, TABLE_ID};
 
 impl State {
     /// Returns its columns and data files. Fails if its readers need a feature that is not known here.
@@ -70,8 +70,11 @@ fn data_file(action: &FileAction) -> Result<DataFile> {
 }
 
 fn settings(Definition { protocol, metadata }: &Definition) -> BTreeMap<String, String> {
-    let parts =
-        [("id", &metadata["id"]), ("partitioning", &metadata["partitionColumns"]), ("protocol", protocol)];
+    let parts = [
+        (TABLE_ID, &metadata["id"]),
+        ("partitioning", &metadata["partitionColumns"]),
+        ("protocol", protocol),
+    ];
     let properties = metadata["configuration"].as_object().into_iter().flatten();
     let properties = properties.map(|(name, value)| (format!("property '{name}'"), value.to_string()));
     properties.chain(parts.map(|(name, value)| (name.to_owned(), value.to_string()))).collect()

@@ -11,10 +11,10 @@ use super::file_changes::{Files, Manifests};
 use super::manifest::{self, BYTES, Manifest, PARTITION, VECTOR_OFFSET};
 use super::manifest_list::Listed;
 use super::partition_value::partition_text;
-use super::table::TableMetadata;
+use super::table::{MAIN, TableMetadata};
 use crate::avro::Value;
 use crate::error::too_large;
-use crate::scan::{DataFile, Delete, Field, FileRef, OUTSIDE, Scan};
+use crate::scan::{DataFile, Delete, Field, FileRef, OUTSIDE, Scan, TABLE_ID};
 
 /// The ids of an entry's fields.
 const FORMAT: &[i64] = &[2, 101];
@@ -96,14 +96,18 @@ fn definition(table: &TableMetadata) -> Result<Scan> {
     let mapping = table.properties.get(NAME_MAPPING).and_then(|text| serde_json::from_str(text).ok());
     map_names(&mut fields, &mapping.unwrap_or_default());
     let parts = [
-        ("id", table.table_uuid.clone()),
+        (TABLE_ID, table.table_uuid.clone()),
         ("partitioning", table.partitioning().join(", ")),
         ("identifier fields", key.join(", ")),
         ("format version", table.format_version.to_string()),
     ];
     let properties =
         table.properties.iter().map(|(name, value)| (format!("property '{name}'"), value.clone()));
-    let settings = properties.chain(parts.map(|(name, value)| (name.to_owned(), value))).collect();
+    let refs = table.refs.iter().filter(|(name, _)| *name != MAIN).map(|(name, target)| {
+        (format!("its branch or tag '{name}' (whose rows are not compared)"), target.snapshot_id.to_string())
+    });
+    let settings =
+        properties.chain(refs).chain(parts.map(|(name, value)| (name.to_owned(), value))).collect();
     Ok(Scan { fields, key, settings, ..Scan::default() })
 }
 
