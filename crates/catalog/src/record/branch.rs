@@ -42,6 +42,8 @@ pub struct BranchRecord {
     pub hidden: bool,
     /// Recorded only for callers whose permissions depend on it.
     pub origin: Option<BranchOrigin>,
+    /// The time of its last hard reset, in Unix seconds.
+    pub(crate) reset_at: Option<i64>,
 }
 
 /// A path that is or was shared among the transactions that read it.
@@ -118,6 +120,8 @@ struct StoredBranch {
     hidden: bool,
     #[prost(message, optional, tag = "17")]
     origin: Option<BranchOrigin>,
+    #[prost(int64, optional, tag = "18")]
+    reset_at: Option<i64>,
 }
 
 impl BranchRecord {
@@ -167,6 +171,7 @@ impl BranchRecord {
             hot_paths: self.hot_paths.clone(),
             hidden: self.hidden,
             origin: self.origin.clone(),
+            reset_at: self.reset_at,
         };
         value::encode_as(format, &stored)
     }
@@ -189,6 +194,7 @@ impl BranchRecord {
             hot_paths: stored.hot_paths,
             hidden: stored.hidden,
             origin: stored.origin,
+            reset_at: stored.reset_at,
         })
     }
 }

@@ -56,6 +56,7 @@ fn branch() -> impl Strategy<Value = BranchRecord> {
                 user_id: Some(7),
             }),
             hidden: lanes % 2 == 0,
+            reset_at: (lanes % 5 == 0).then_some(i64::from(lanes)),
         },
     )
 }
@@ -296,6 +297,7 @@ fn branches_with_staged_layers_alone_are_stored_as_they_always_were() {
         open: OpenLayer { token: StagingToken::from_bytes([6; 16]), lanes: 4 },
         hidden: false,
         origin: None,
+        reset_at: None,
     };
     assert_eq!(BranchRecord::decode(&stored.unwrap()).unwrap(), record);
     assert_eq!(record.encode()[0], 1);

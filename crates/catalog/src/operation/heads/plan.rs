@@ -339,9 +339,13 @@ impl<'a> Plan<'a> {
 
     /// Moves a branch to an existing commit.
     pub(crate) fn jump(&mut self, step: StepContext<'_>, name: &BranchName, head: CommitId, tree: TreeId) {
-        self.set_head(step, name, head, tree, ReaderView::Changed);
         let key = record::branch::key(&step.repository.id, name);
-        self.updates.get_mut(&key).expect("its course was begun").reached = None;
+        let update = self.updates.get_mut(&key).expect("its course was begun");
+        update.reached = None;
+        if update.planned.head != head {
+            update.planned.reset_at = Some(self.context.now().seconds);
+        }
+        self.set_head(step, name, head, tree, ReaderView::Changed);
     }
 
     fn set_head(

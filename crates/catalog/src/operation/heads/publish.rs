@@ -315,6 +315,7 @@ impl BranchUpdate {
             }
             context.release_empty_layer(&mut **txn, held, &key, &mut left);
         }
+        left.reset_at = left.reset_at.max(self.planned.reset_at);
         Ok(BranchCheck::As(
             Box::new(BranchRecord { head: self.planned.head, base: self.planned.base, ..left }),
             folded,

@@ -7,7 +7,7 @@ use braid_boxed::boxed;
 use braid_kv::{Prefetch, Snapshot};
 use braid_policy::PathFilter;
 use braid_tree::{Cursor, ListQuery, Listed, Record, list_page};
-use braid_types::{CommitId, Entry, FilePath, ObjectPath, RefExpression, RepositoryName, Result};
+use braid_types::{CommitId, Entry, FilePath, ObjectPath, RefExpression, RepositoryName, Result, Time};
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 
@@ -56,6 +56,7 @@ struct Files {
     visible: PathFilter,
     repository: Arc<RepositoryRecord>,
     head: Option<CommitId>,
+    reset_at: Option<i64>,
 }
 
 /// The entries of a directory in the order of their names, from one snapshot. For a file, the file itself.
@@ -79,8 +80,8 @@ impl Context {
         path: &FilePath,
     ) -> Result<Files> {
         let read = RefRead { repository, reference, paths: &[path.as_str()], listed: None };
-        let OpenRef { snapshot, view, repository, head, .. } = self.open_streamed_ref(read).await?;
-        Ok(Files { snapshot, view, visible: self.visible.clone(), repository, head })
+        let OpenRef { snapshot, view, repository, head, reset_at, .. } = self.open_streamed_ref(read).await?;
+        Ok(Files { snapshot, view, visible: self.visible.clone(), repository, head, reset_at })
     }
 
     /// Returns the file or the directory at a path.
@@ -95,7 +96,7 @@ impl Context {
     }
 
     /// Like [`file_status`](Self::file_status), but a file that came by a merge, a cherry-pick, a revert or an import has the time
-    /// of that commit.
+    /// of that commit. A hard reset may have changed any file, so no committed file is older than the last one.
     #[boxed]
     pub async fn file_status_with_arrival(
         &self,
@@ -110,7 +111,8 @@ impl Context {
             let object =
                 ObjectAt { repository: &files.repository, reference, head, path: path.as_str(), entry };
             let time = self.arrival(object, store).await?;
-            entry.mtime = time;
+            let later_reset = files.reset_at.filter(|reset| *reset >= time.seconds);
+            entry.mtime = later_reset.map_or(time, |reset| Time::from_seconds(reset.saturating_add(1)));
         }
         Ok(status)
     }

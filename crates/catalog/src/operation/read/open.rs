@@ -39,6 +39,8 @@ pub(super) struct OpenRef {
     pub(super) view: View,
     /// The commit, or the head of the branch. A side of a diff has none.
     pub(super) head: Option<CommitId>,
+    /// The time of the branch's last hard reset, in Unix seconds.
+    pub(super) reset_at: Option<i64>,
     /// Whether the snapshot may be older than the request, and so must serve no other ref.
     pub(super) is_remembered: bool,
 }
@@ -67,7 +69,7 @@ impl Context {
             let repository = Arc::clone(&known.target.repository);
             let view = View::committed(tree, self.ranges(&repository).await?);
             let head = known.target.commit.map(|(id, _)| id);
-            return Ok(OpenRef { snapshot, repository, view, head, is_remembered: true });
+            return Ok(OpenRef { snapshot, repository, view, head, reset_at: None, is_remembered: true });
         }
         let (snapshot, last) = (self.or_newest(pinned).await?, known.as_ref().map(|known| &known.target));
         if known.as_ref().is_some_and(|known| self.can_skip_repository(known, read.reference)) {
@@ -144,10 +146,9 @@ impl Context {
             kind: resolved.kind,
             commit: resolved.staged_branch().is_none().then_some((resolved.commit, view.stack.base)),
         });
-        Ok((
-            OpenRef { snapshot, repository, view, head: Some(resolved.commit), is_remembered: false },
-            target,
-        ))
+        let (head, reset_at) =
+            (Some(resolved.commit), resolved.branch.and_then(|(_, branch)| branch.reset_at));
+        Ok((OpenRef { snapshot, repository, view, head, reset_at, is_remembered: false }, target))
     }
 
     async fn view_of(

@@ -148,6 +148,7 @@ impl Context {
             open: self.fresh_layer(),
             hidden: false,
             origin: None,
+            reset_at: None,
         })
     }
 

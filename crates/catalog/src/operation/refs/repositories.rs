@@ -135,6 +135,7 @@ impl Context {
             open: self.fresh_layer(),
             hidden: false,
             origin: None,
+            reset_at: None,
         };
         let id = &repository.id;
         txn.insert(record::repository::key(&create.name), repository.encode());

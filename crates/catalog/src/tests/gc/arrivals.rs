@@ -7,7 +7,7 @@ use braid_types::{AddressType, Entry, FilePath, Time};
 use futures::TryStreamExt;
 
 use super::bucket::{Bucket, DAY};
-use crate::tests::lake::{Lake, entry, expr, path, repo};
+use crate::tests::lake::{Lake, branch, entry, expr, path, repo};
 use crate::{Condition, MergeRequest, StagedOperation, Strategy};
 
 /// Lets a minute pass, and returns the time.
@@ -141,6 +141,20 @@ async fn a_revert_can_bring_a_version_that_the_branch_never_had() {
     write(lake, "side", "a", "2").await;
     lake.merge("side", "main").await;
     check(&bucket, &[("a", revert(lake, "side").await)]).await;
+}
+
+#[tokio::test]
+async fn no_file_is_older_than_a_hard_reset_that_moved_its_branch() {
+    let bucket = Bucket::new().await;
+    let lake = &bucket.lake;
+    write(lake, "main", "a", "1").await;
+    write(lake, "main", "a", "2").await;
+    let arrived = tick(lake) + 1;
+    for to in ["main~1", "main"] {
+        lake.catalog.hard_reset(&repo(), &branch("main"), &expr(to), &lake.by()).await.unwrap();
+        let later = write(lake, "main", "b", to).await;
+        check(&bucket, &[("a", arrived), ("b", later)]).await;
+    }
 }
 
 #[tokio::test]

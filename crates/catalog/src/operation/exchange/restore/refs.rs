@@ -73,6 +73,7 @@ impl Restore {
                 open: context.fresh_layer(),
                 hidden: self.supplement.hidden_branches.binary_search(&name.to_string()).is_ok(),
                 origin: None,
+                reset_at: None,
             };
             (record::branch::key(id, name), branch.encode())
         });
