@@ -86,7 +86,7 @@ test('a reviewer is told of changes that it cannot see, and a reader who sees al
 test('a table is one conflict, and its result is shown before exactly that is merged', async (t) => {
   const log = (version) => `sales/_delta_log/${String(version).padStart(20, '0')}.json`;
   await lake('sides', { [log(0)]: '{}' });
-  await server.put('sides/work', { [log(1)]: 'job', [log(2)]: 'job', 'sales/job': 'x' }, 'Job');
+  await server.put('sides/work', { [log(1)]: 'job', [log(2)]: 'job', 'sales/job': 'y' }, 'Job');
   await server.put('sides/main', { [log(1)]: 'main', [log(2)]: 'main', 'sales/monday': 'x' }, 'Monday');
   const admin = await Session.open(t, server, server.admin);
   const { page } = admin;
