@@ -71,9 +71,12 @@ def server(shared_cluster: Cluster) -> Iterator[Server]:
         yield server
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="session", autouse=True)
 def spark(server: Server) -> Iterator[None]:
-    """A session as `pyspark --packages` starts it, which knows nothing of the server."""
+    """A session as `pyspark --packages` starts it, which knows nothing of the server.
+
+    It starts before any test, because the threads of gRPC can abort the process that PySpark forks for Java.
+    """
     settings = {
         "spark.driver.extraClassPath": os.environ["SPARK_JARS"],
         "spark.driver.extraJavaOptions": "-XX:TieredStopAtLevel=1",
