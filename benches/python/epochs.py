@@ -25,7 +25,7 @@ THREADS = 32
 
 
 def by_dataset(lake: Lake, seed: int, number: int, count: int) -> int:
-    dataset = braid.Dataset(lake.main, "files/", seed=seed, rank=number, world_size=count, parallel=THREADS)
+    dataset = braid.Dataset(lake.main.pin(), "files/", seed=seed, rank=number, world_size=count, parallel=THREADS)
     return sum(len(sample.data) for sample in dataset)
 
 
