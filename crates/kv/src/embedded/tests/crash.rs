@@ -13,14 +13,14 @@ use std::{
 
 const SEEDS: u64 = 150;
 
-/// Runs the workload until the power fails; returns the resulting disk and the outcomes reported until then.
-async fn lose_power(plan: Plan, seed: u64) -> (Disk, Vec<ReportedOutcome>) {
+/// Runs the workload on a new disk with these faults; returns the disk and the reported outcomes.
+async fn run_workload(plan: Plan) -> (Disk, Vec<ReportedOutcome>) {
     let disk = Disk::new();
     let store = open_on(&disk).unwrap();
     disk.follow(plan);
     let told = workload::run(&store, 0).await;
     drop(store);
-    (disk.after_power_loss(seed), told)
+    (disk, told)
 }
 
 /// Returns the number of disk operations in a fault-free workload.
@@ -38,8 +38,9 @@ async fn acknowledged_transactions_survive_and_others_are_whole_or_absent() {
     let mut committed = 0;
     for seed in 0..SEEDS {
         let at = usize::try_from(seed * operations / SEEDS).unwrap();
-        let (disk, told) = lose_power(Plan { power_off_at: Some(at), ..Plan::default() }, seed).await;
-        let store = open_on(&disk).unwrap_or_else(|error| panic!("seed {seed}: {error}"));
+        let (disk, told) = run_workload(Plan { power_off_at: Some(at), ..Plan::default() }).await;
+        let store =
+            open_on(&disk.after_power_loss(seed)).unwrap_or_else(|error| panic!("seed {seed}: {error}"));
         workload::check(&store, &told).await.unwrap_or_else(|wrong| panic!("seed {seed}: {wrong}"));
         workload::assert_writable(&store, &told).await;
         committed += usize::from(workload::any(&told, |outcome| matches!(outcome, Outcome::Committed(_))));
@@ -50,20 +51,10 @@ async fn acknowledged_transactions_survive_and_others_are_whole_or_absent() {
 /// Shows that the test above would fail if commits were not synced.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn without_syncs_acknowledged_transactions_are_lost() {
-    let operations = operations().await;
-    let mut lost = 0;
-    for seed in 0..SEEDS {
-        let at = usize::try_from(seed * operations / SEEDS).unwrap();
-        let (disk, told) =
-            lose_power(Plan { power_off_at: Some(at), lies: true, ..Plan::default() }, seed).await;
-        // Such a disk may hold anything: only a fully recovered store counts here.
-        let checked = tokio::spawn(async move {
-            let store = open_on(&disk).map_err(|_| ())?;
-            Ok::<_, ()>(workload::check(&store, &told).await)
-        });
-        lost += usize::from(matches!(checked.await, Ok(Ok(Err(_)))));
-    }
-    assert!(lost > 0, "a disk that never syncs went unnoticed");
+    let (disk, told) = run_workload(Plan { lies: true, ..Plan::default() }).await;
+    // With only some of the writes, redb would follow pointers into arbitrary bytes, which can abort the process.
+    let store = open_on(&disk.without_unsynced_writes()).unwrap();
+    assert!(workload::check(&store, &told).await.is_err(), "a disk that never syncs went unnoticed");
 }
 
 const CHILD_STORE: &str = "BRAID_KV_TEST_STORE";

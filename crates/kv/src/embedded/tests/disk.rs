@@ -110,6 +110,12 @@ impl Disk {
         Self::holding([named, 1].map(|file| state.files[file].after_power_loss(kept, &mut random)))
     }
 
+    /// Returns the disk after a power loss that only synced data survives.
+    pub(super) fn without_unsynced_writes(&self) -> Self {
+        let state = self.0.state.lock();
+        Self::holding([state.durably_named, 1].map(|file| state.files[file].durable.clone()))
+    }
+
     /// Schedules the plan's faults, counting operations from now.
     pub(super) fn follow(&self, plan: Plan) {
         let mut state = self.0.state.lock();
