@@ -1,6 +1,7 @@
 //! A table's directory, as the functions of the module `lakefs` show it to a script.
 
 use std::collections::BTreeMap;
+use std::sync::OnceLock;
 
 use braid_boxed::boxed;
 use braid_tables::FILE_BYTES;
@@ -23,6 +24,8 @@ pub(super) struct ScriptTree {
     reference: String,
     /// It is empty or ends in `/`.
     pub(super) directory: String,
+    /// The server's answer to whether the script may list all of it.
+    listing_check: OnceLock<Result<()>>,
 }
 
 #[derive(Deserialize)]
@@ -48,7 +51,16 @@ struct Object {
 impl ScriptTree {
     pub(super) fn new(repository: String, reference: String, path: &str) -> Self {
         let slash = if path.is_empty() || path.ends_with('/') { "" } else { "/" };
-        Self { repository, reference, directory: format!("{path}{slash}") }
+        Self { repository, reference, directory: format!("{path}{slash}"), listing_check: OnceLock::new() }
+    }
+
+    /// With a hidden version, the log would pass for an older one.
+    fn check_listing(&self) -> Result<()> {
+        let ask = || {
+            let place = vec![json!(self.repository), json!(self.reference), json!(self.directory)];
+            ask_server(CHECK_LISTING, place, &[], &mut Vec::new()).map(drop).map_err(unreadable)
+        };
+        self.listing_check.get_or_init(ask).clone()
     }
 
     /// Returns the body of a successful response.
@@ -83,9 +95,7 @@ impl Tree for ScriptTree {
             found.extend(within.map(Object::with_entry));
             after = pagination.next_offset;
             if !pagination.has_more || found.len() >= limit || after.as_str() >= until {
-                // With a hidden version, the log would pass for an older one.
-                let place = vec![json!(self.repository), json!(self.reference), json!(self.directory)];
-                ask_server(CHECK_LISTING, place, &[], &mut Vec::new()).map_err(unreadable)?;
+                self.check_listing()?;
                 return Ok(found);
             }
         }
