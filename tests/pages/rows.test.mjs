@@ -73,6 +73,18 @@ test('changed cells are marked and stay text, and choosing a key keeps the commi
   await user.sees('2 added', '2 removed');
 });
 
+test('a new column shows its values, and values that look alike are told apart', async (t) => {
+  const old = 'id,city\n1,New York\n2,Oslo\n';
+  const user = await review(t, 'subtle', { 'cities.csv': old }, { 'cities.csv': 'id,city,zip\n1,New York,10001\n2,Oslo,0150\n' });
+  await user.sees('Same values in the columns that both versions have');
+  assert.deepEqual(await rows(user), ['kept|1|New York|10001', 'kept|2|Oslo|0150']);
+  await user.inspect('new-column');
+
+  await server.put('subtle/work', { 'cities.csv': old.replace(' ', '\u00a0') }, 'Paste');
+  await user.page.goto('/ui/r/subtle/compare?ref=work');
+  await user.sees('U+0020 became U+00A0');
+});
+
 test('differences outside of cells are named, and lines are a click away', async (t) => {
   const cities = 'city,count\nZürich,1\nMálaga,2\nOslo,3\n';
   const labelled = (label) => `${JSON.stringify({ id: 1, text: `${'word '.repeat(900)}${label}` })}\n`;

@@ -105,3 +105,28 @@ def test_a_request_that_cannot_be_followed_is_refused(review, path, options, cau
     review.replace(path, OLD, NEW)
     with pytest.raises(braid.InvalidArgumentError, match=cause):
         review.diff(path, **options)
+
+
+def test_a_new_column_shows_its_values_although_no_row_differs(review):
+    review.replace("t.csv", "id,old\n1,a\n2,b\n", "id,new\n2,y\n1,x\n")
+    diff = review.diff("t.csv")
+    assert counts(diff) == (0, 0, 0) and diff.differs
+    assert diff.examples[0] == braid.RowChange({"id": "1", "old": "a"}, {"id": "1", "new": "x"}, ())
+    assert not review.diff("t.csv", examples=0).examples
+    _, output = review.run("t.csv", "--rows")
+    assert "id: 2, new: y (added), old: b (removed)" in output and "0 rows added" in output
+
+
+@pytest.mark.parametrize("codec", ["snappy", "gzip", "brotli", "lz4", "zstd"])
+def test_each_codec_of_parquet_is_read(review, codec):
+    table = {"id": range(100)}
+    review.replace("t.parquet", parquet(table, compression="none"), parquet(table, compression=codec))
+    diff = review.diff("t.parquet")
+    assert diff.is_same and "compression" in str(diff.other_differences)
+
+
+def test_a_page_with_a_wrong_checksum_is_refused(review):
+    data = parquet({"text": ["a", "middle", "z"]}, compression="none", write_page_checksum=True)
+    review.replace("t.parquet", data, data.replace(b"middle", b"muddle"))
+    with pytest.raises(braid.InvalidArgumentError, match=r"damaged.*checksum"):
+        review.diff("t.parquet")

@@ -173,7 +173,7 @@ def test_position_deletes_and_deletion_vectors_are_applied(review, lake, version
 def add_to_iceberg(table, uri, size, **fields):
     usual = {"content": DataFileContent.DATA, "file_format": FileFormat.PARQUET, "partition": Record()}
     file = DataFile.from_args(file_path=uri, record_count=1, file_size_in_bytes=size, **usual | fields)
-    file.spec_id = 0
+    file.spec_id = table.spec().spec_id
     with table.transaction() as transaction, transaction.update_snapshot().fast_append() as append:
         append.append_data_file(file)
 
@@ -231,6 +231,21 @@ def test_partition_values_equal_the_same_values_in_files(review):
     assert diff.is_same and "partitioning" in str(diff.other_differences)
 
 
+@pytest.mark.parametrize("partition", ["b", None])
+def test_an_iceberg_file_in_the_wrong_partition_is_named(review, partition):
+    table = Iceberg(review).table
+    with table.update_spec() as spec:
+        spec.add_identity("text")
+    table.append(pa.table({"id": [1, 2], "text": ["a", None]}, SCHEMA))
+    assert counts(review.diff(PATH)) == (2, 0, 0)
+    (task,) = table.scan("id = 1").plan_files()
+    review.commit()
+    table.delete("id = 1")
+    add_to_iceberg(table, task.file.file_path, task.file.file_size_in_bytes, partition=Record(partition))
+    code, output = review.run(PATH, "--rows")
+    assert code == 3 and "the file stores other values" in output
+
+
 def test_delta_with_column_mapping_and_a_deletion_vector(review):
     table = Delta(review)
     table.append(rows(range(5)))
@@ -255,6 +270,12 @@ def test_delta_with_column_mapping_and_a_deletion_vector(review):
     table.write_version(2, renamed, {"remove": file}, {"add": file | {"deletionVector": vector}})
     diff = review.diff("t/", key="number")
     assert counts(diff) == (0, 2, 0) and [row.before["id"] for row in diff.examples] == ["1", "3"]
+
+    review.commit()
+    schema["fields"][1]["name"] = "label"
+    schema["fields"][1]["metadata"]["delta.columnMapping.physicalName"] = "in no file"
+    table.write_version(3, {"metaData": metadata | {"schemaString": json.dumps(schema)}})
+    assert counts(review.diff("t/", key="number")) == (0, 0, 3)
 
 
 def test_a_table_that_was_created_again_has_its_columns_paired_by_name(review, lake):

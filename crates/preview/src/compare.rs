@@ -30,8 +30,8 @@ use crate::blobs::{Blobs, MAX_READ_BYTES, SMALL_FILE_BYTES};
 use crate::decoder::{FromDecoder, Parent};
 use crate::job::DiffJob;
 use crate::row_diff::{Progress, RowDiff};
-use crate::rows::{Result, Rows, Selection, Survey};
-use crate::sentences::{Sentences, counted};
+use crate::rows::{Result, Rows, Selection};
+use crate::sentences::counted;
 
 /// The indexes of the sides in each pair.
 const BEFORE: usize = 0;
@@ -56,14 +56,16 @@ pub(crate) fn compare(job: &DiffJob, parent: &Arc<dyn Parent>) -> Result<RowDiff
         })
     };
     let mut sides = survey(if sample::is_wanted(job) { sample::SURVEYED_ROWS } else { u64::MAX })?;
+    let mut is_start_told = false;
     if sides.iter().any(|side| side.survey.is_cut) {
         // A key column that the first rows lack may still come.
         if let Ok(start) = Comparison::new(job, parent.as_ref(), sides) {
             start.tell_start()?;
+            is_start_told = true;
         }
         sides = survey(u64::MAX)?;
     }
-    Comparison::new(job, parent.as_ref(), sides)?.run()
+    Comparison::new(job, parent.as_ref(), sides)?.run(is_start_told)
 }
 
 impl<'a> Comparison<'a> {
@@ -72,7 +74,7 @@ impl<'a> Comparison<'a> {
         Ok(Self { job, parent, sides, columns })
     }
 
-    fn run(&self) -> Result<RowDiff> {
+    fn run(&self, is_start_told: bool) -> Result<RowDiff> {
         let mut diff = self.outline();
         let counts = [diff.rows_before, diff.rows_after];
         if counts.iter().any(|count| *count > MAX_ROWS) {
@@ -81,7 +83,10 @@ impl<'a> Comparison<'a> {
             return Ok(diff);
         }
         if sample::is_wanted(self.job) {
-            self.tell_partial(&diff, &[]);
+            // An outline must not replace a partial result that has examples.
+            if !is_start_told {
+                self.tell_partial(&diff, &[]);
+            }
             diff.examples = self.sample()?;
         }
         let mut matching = self.matching();
@@ -102,7 +107,10 @@ impl<'a> Comparison<'a> {
                 break;
             }
         }
-        diff.not_compared.extend(coverage(&diff));
+        if diff.examples.is_empty() && !self.columns.iter().all(Pairing::is_shared) {
+            diff.examples = self.examples(&matching.first_unchanged())?;
+        }
+        self.add_caveats(&mut diff);
         matching.explain(&mut diff);
         if diff.is_same() {
             storage::explain_same_rows(&self.sides, &mut diff.other_differences);
@@ -123,7 +131,7 @@ impl<'a> Comparison<'a> {
 
     /// Returns what the surveys alone tell.
     fn outline(&self) -> RowDiff {
-        let mut notes = self.sentences(|survey| &survey.warnings);
+        let mut notes = self.sentences(|side| side.survey.warnings.to_vec());
         if self.job.skipped_files > 0 {
             notes.push(format!(
                 "Both sides have {} in common. The numbers of rows, nulls, minimums and maximums cover only the other files.",
@@ -139,15 +147,15 @@ impl<'a> Comparison<'a> {
             rows_before: self.sides[BEFORE].count,
             rows_after: self.sides[AFTER].count,
             other_differences: storage::differences(&self.sides),
-            not_compared: self.sentences(|survey| &survey.gaps),
+            not_compared: self.sentences(|side| side.survey.gaps.to_vec()),
             notes,
             ..RowDiff::default()
         }
     }
 
     /// Joins the sentences of both sides, and marks those that only one has.
-    fn sentences(&self, of: fn(&Survey) -> &Sentences) -> Vec<String> {
-        let [before, after] = self.sides.each_ref().map(|side| of(&side.survey).to_vec());
+    fn sentences(&self, of: fn(&Rows<'a>) -> Vec<String>) -> Vec<String> {
+        let [before, after] = self.sides.each_ref().map(of);
         let old = before
             .iter()
             .map(|text| if after.contains(text) { text.clone() } else { format!("Before: {text}") });
@@ -183,9 +191,15 @@ impl<'a> Comparison<'a> {
         Ok([before?, after?])
     }
 
+    /// Adds what the counts and the examples so far could hide.
+    fn add_caveats(&self, diff: &mut RowDiff) {
+        diff.not_compared.extend(self.sentences(Rows::contradictions).into_iter().chain(coverage(diff)));
+        diff.notes.extend(examples::look_alikes(diff));
+    }
+
     fn tell_partial(&self, diff: &RowDiff, missing: &[Option<&str>]) {
         let mut partial = diff.clone();
-        partial.not_compared.extend(coverage(diff));
+        self.add_caveats(&mut partial);
         partial.not_compared.extend(missing.iter().flatten().copied().map(str::to_owned));
         self.parent.tell(FromDecoder::Partial(partial));
     }

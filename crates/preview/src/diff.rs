@@ -1,6 +1,7 @@
 //! The lines in which two texts differ.
 
 mod inline;
+mod look_alikes;
 
 use std::ops::Range;
 use std::time::{Duration, Instant};
@@ -9,6 +10,8 @@ use similar::{Algorithm, DiffTag, capture_diff_slices_deadline, group_diff_ops};
 
 pub(crate) use self::inline::excerpts;
 pub use self::inline::{Span, changed_words};
+pub(crate) use self::look_alikes::hidden_change;
+use crate::sentences::Sentences;
 use crate::text::{MIXED, common_end, line_end, lines};
 
 /// Maximum number of lines in a diff.
@@ -31,6 +34,8 @@ pub struct TextDiff {
     pub removed: usize,
     /// Whether `hunks` leaves out changed lines, or changed parts of a line.
     pub is_cut: bool,
+    /// Sentences on changed lines that look as before.
+    pub look_alikes: Vec<String>,
 }
 
 /// A line of a diff.
@@ -68,8 +73,14 @@ pub fn diff(old: &str, new: &str) -> TextDiff {
         sides.map(|side| side.into_iter().map(|line| split_end(line, compares_ends)).collect::<Vec<_>>());
     let operations =
         capture_diff_slices_deadline(Algorithm::Myers, &old, &new, Some(Instant::now() + SEARCH));
-    let mut hunks =
-        Hunks { old, new, room: LINES, deadline: Instant::now() + SEARCH, diff: TextDiff::default() };
+    let mut hunks = Hunks {
+        old,
+        new,
+        room: LINES,
+        deadline: Instant::now() + SEARCH,
+        diff: TextDiff::default(),
+        look_alikes: Sentences::default(),
+    };
     for group in group_diff_ops(operations, CONTEXT) {
         let mut hunk = Vec::new();
         for operation in group {
@@ -80,7 +91,7 @@ pub fn diff(old: &str, new: &str) -> TextDiff {
         }
         hunks.diff.hunks.extend((!hunk.is_empty()).then_some(hunk));
     }
-    hunks.diff
+    TextDiff { look_alikes: hunks.look_alikes.to_vec(), ..hunks.diff }
 }
 
 /// The text of a line, and the name of its end.
@@ -102,6 +113,7 @@ struct Hunks<'a> {
     room: usize,
     deadline: Instant,
     diff: TextDiff,
+    look_alikes: Sentences,
 }
 
 impl Hunks<'_> {
@@ -132,6 +144,9 @@ impl Hunks<'_> {
         for (left, right) in partners(&before[..removed.len()], &after[..added.len()]) {
             let ((old, old_end), (new, new_end)) = (before[left], after[right]);
             [removed[left].spans, added[right].spans] = inline::marked(old, new, self.deadline);
+            if let Some((number, change)) = added[right].new.zip(hidden_change(old, new)) {
+                self.look_alikes.add(&format!("Line {number} may look as before, but {change}."));
+            }
             if old_end != new_end {
                 (removed[left].end, added[right].end) = (Some(old_end), Some(new_end));
             }

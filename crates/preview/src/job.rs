@@ -137,7 +137,7 @@ pub enum Delete {
 
 impl Field {
     /// Returns its name in files.
-    pub(crate) fn stored_name(&self) -> &str {
+    pub fn stored_name(&self) -> &str {
         self.physical_name.as_ref().unwrap_or(&self.name)
     }
 }

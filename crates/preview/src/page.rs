@@ -36,6 +36,7 @@ pub(crate) fn page(job: &PageJob, parent: &Arc<dyn Parent>) -> Result<Table> {
     rows.fetch(&positions, &fields, &mut |row, column, value| {
         table.rows[row][column] = value.to_cell().or_else(|| null.clone());
     })?;
+    table.notes.extend(rows.contradictions());
     let mut bytes = 0;
     table.rows.retain(|row| {
         bytes += cells_bytes(row);

@@ -24,7 +24,8 @@ pub struct RowDiff {
     pub changed: u64,
     /// The number of rows that both sides have.
     pub unchanged: u64,
-    /// The first changed rows, then the first removed and added ones.
+    /// The first changed rows, then the first removed and added ones. If there are none, a few unchanged rows show the values of
+    /// added and removed columns.
     pub examples: Vec<RowChange>,
     /// Sentences on differences that are not in cells, such as order, encoding and compression.
     pub other_differences: Vec<String>,

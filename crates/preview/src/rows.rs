@@ -14,6 +14,7 @@ mod selection;
 mod survey;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::OnceLock;
 
 pub(crate) use self::deletes::Deleted;
 use self::deletes::Deletes;
@@ -22,6 +23,7 @@ pub(crate) use self::survey::{Extent, Survey, distinct_names};
 use crate::blobs::Blobs;
 use crate::job::{Blob, DataFile, Field, Format, RowSet};
 use crate::parquet::ParquetFile;
+use crate::sentences::Sentences;
 use crate::table::cell;
 use crate::value::Value;
 
@@ -49,6 +51,8 @@ pub(crate) struct Segment<'a> {
     columns: &'a mut dyn FileColumns,
     file: &'a DataFile,
     fields: &'a [Field],
+    is_of_table: bool,
+    contradiction: &'a OnceLock<String>,
 }
 
 impl Segment<'_> {
@@ -59,10 +63,23 @@ impl Segment<'_> {
         let found = partition(field.stored_name())
             .or_else(|| partition(field.name.strip_suffix(OF_PARTITION).unwrap_or(&field.name)));
         let absent = Value::literal(found.map_or(&field.default, |(_, text)| text).as_deref(), &field.kind);
-        self.columns.read(index, &absent, &mut move |value| {
+        let (must_agree, mut disagrees) = (self.is_of_table && found.is_some(), false);
+        self.columns.read(index, &absent, &mut |value| {
+            disagrees |= must_agree && !value.equals_literal(&absent);
             on_value(row, value);
             row += 1;
-        })
+        })?;
+        if disagrees {
+            self.contradiction.get_or_init(|| {
+                format!(
+                    "The table gives '{}' the partition value {} for '{}', but the file stores other values. Those were read, though some engines read the partition value.",
+                    self.file.blob.name,
+                    absent.to_cell().map_or_else(|| "null".to_owned(), |text| format!("'{text}'")),
+                    field.name
+                )
+            });
+        }
+        Ok(())
     }
 }
 
@@ -74,8 +91,15 @@ pub(crate) struct Rows<'a> {
     pub(crate) survey: Survey,
     /// The number of rows that the survey saw.
     pub(crate) count: u64,
-    /// For each surveyed file, the number of its rows and the deleted ones.
-    files: Vec<(u64, Deleted)>,
+    files: Vec<SurveyedFile>,
+}
+
+struct SurveyedFile {
+    /// The number of its rows that are not deleted.
+    count: u64,
+    deleted: Deleted,
+    /// A sentence, once a scan has seen it store a value that is not that of its partition in a table.
+    contradiction: OnceLock<String>,
 }
 
 impl<'a> Rows<'a> {
@@ -97,7 +121,7 @@ impl<'a> Rows<'a> {
             let deleted = deletes.of(file, stored, &mut survey)?;
             let live = stored - deleted.count();
             count = count.saturating_add(live);
-            files.push((live, deleted));
+            files.push(SurveyedFile { count: live, deleted, contradiction: OnceLock::new() });
         }
         let fields = set.schema.clone().unwrap_or_else(|| survey.fields());
         Ok(Self { blobs, set, fields, survey, count, files })
@@ -110,12 +134,14 @@ impl<'a> Rows<'a> {
         on_segment: &mut dyn FnMut(&mut Segment) -> Result<()>,
     ) -> Result<()> {
         let (blobs, fields, selection) = (&self.blobs, &self.fields[..], &mut selection);
-        for (file, (count, deleted)) in self.set.files.iter().zip(&self.files) {
+        let is_of_table = self.set.schema.is_some();
+        for (file, SurveyedFile { count, deleted, contradiction }) in self.set.files.iter().zip(&self.files) {
             if selection.skips(*count) {
                 continue;
             }
-            let on_segment: OnSegment =
-                &mut |rows, columns| on_segment(&mut Segment { rows, columns, file, fields });
+            let on_segment: OnSegment = &mut |rows, columns| {
+                on_segment(&mut Segment { rows, columns, file, fields, is_of_table, contradiction })
+            };
             let blob = &file.blob;
             in_file(blob, || match &file.format {
                 Format::Parquet => {
@@ -130,6 +156,13 @@ impl<'a> Rows<'a> {
             })?;
         }
         Ok(())
+    }
+
+    /// Returns sentences on the files in which the scans so far have found values of another partition.
+    pub(crate) fn contradictions(&self) -> Vec<String> {
+        let mut sentences = Sentences::default();
+        self.files.iter().filter_map(|file| file.contradiction.get()).for_each(|text| sentences.add(text));
+        sentences.to_vec()
     }
 
     /// Reads some fields of the rows at ascending positions. Gives an index into each of the two lists, and the value.

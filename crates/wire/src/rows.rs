@@ -89,7 +89,8 @@ record! {
         changed: u64,
         /// The number of rows that were read on both sides.
         unchanged: u64,
-        /// The first changed rows, then the first removed and added ones.
+        /// The first changed rows, then the first removed and added ones. If there are none, a few unchanged rows show the values of
+        /// added and removed columns.
         examples: Vec<RowChange>,
         /// Sentences on differences that are not in cells, such as order, encoding and compression.
         other_differences: Vec<String>,

@@ -83,7 +83,7 @@ impl RowDiffView<'_> {
         lines
     }
 
-    /// A changed row has its key and its changed cells. Any other has all cells of its side.
+    /// A changed row has its key, its changed cells and those of added and removed columns. Any other has all of its cells.
     fn example(&self, example: &RowChange) -> String {
         let cells = self.0.columns.iter().enumerate().filter_map(|(index, column)| {
             let cell =
@@ -92,7 +92,9 @@ impl RowDiffView<'_> {
                 (Some(old), Some(new)) if example.changed.contains(&(index as u32)) => {
                     format!("{} -> {}", cell(old), cell(new))
                 }
-                (Some(_), Some(row)) if column.is_key => cell(row),
+                (Some(_), Some(row)) if column.before.is_none() => format!("{} (added)", cell(row)),
+                (Some(row), Some(_)) if column.after.is_none() => format!("{} (removed)", cell(row)),
+                (Some(_), Some(row)) if column.is_key || example.changed.is_empty() => cell(row),
                 (Some(row), None) if column.before.is_some() => cell(row),
                 (None, Some(row)) if column.after.is_some() => cell(row),
                 _ => return None,
@@ -114,7 +116,9 @@ impl RowDiffView<'_> {
         for (label, sentences) in labelled {
             lines.extend(sentences.iter().map(|sentence| format!("{label}: {}", Plain(sentence))));
         }
-        let counts = if diff.added + diff.removed + diff.changed == 0 && !diff.examples.is_empty() {
+        let counts = if diff.added + diff.removed + diff.changed + diff.unchanged == 0
+            && !diff.examples.is_empty()
+        {
             "differences were not counted".to_owned()
         } else {
             format!("{} added, {} removed, {} changed", Count(diff.added, "row"), diff.removed, diff.changed)

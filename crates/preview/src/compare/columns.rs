@@ -103,11 +103,15 @@ fn origins_by<'a, T: Eq + Hash>(
     after.iter().map(|field| known.remove(&identity(field))).collect()
 }
 
-/// Reads nested fields under their new names, so that a rename changes the type and not each row.
+/// Reads nested fields under their new names, so that a rename changes the type and not each row. A name that passes from
+/// one field to another is not followed: its readers get other values, although the type may look as before.
 fn follow_renames(before: &mut Field, after: &Field) {
+    let old_names: HashSet<_> = before.children.iter().map(|field| field.name.clone()).collect();
     for (origin, new) in origins(&before.children, &after.children).into_iter().zip(&after.children) {
         if let Some(old) = origin.map(|origin| &mut before.children[origin]) {
-            old.physical_name.get_or_insert(std::mem::replace(&mut old.name, new.name.clone()));
+            if !old_names.contains(&new.name) {
+                old.physical_name.get_or_insert(std::mem::replace(&mut old.name, new.name.clone()));
+            }
             follow_renames(old, new);
         }
     }

@@ -4,9 +4,10 @@ use std::collections::{BTreeSet, HashMap};
 
 use super::matching::FirstRows;
 use super::{AFTER, BEFORE, Comparison, on_both_sides};
-use crate::diff::excerpts;
-use crate::row_diff::RowChange;
+use crate::diff::{excerpts, hidden_change};
+use crate::row_diff::{RowChange, RowDiff};
 use crate::rows::Result;
+use crate::sentences::Sentences;
 use crate::table::{CELLS_BYTES, cells_bytes};
 
 /// The most cells that a side has in the examples of one kind.
@@ -129,6 +130,21 @@ fn tell_apart((row, column): Place, cells: &mut Cells) {
             cell.text = cell.text.take().map(|text| format!("{text} ({})", cell.kind));
         }
     }
+}
+
+/// Returns sentences on the changed cells of the examples that look as before.
+pub(super) fn look_alikes(diff: &RowDiff) -> Vec<String> {
+    let mut sentences = Sentences::default();
+    for RowChange { before, after, changed } in &diff.examples {
+        for &column in changed {
+            let [old, new] = [before, after].map(|row| row.as_ref()?[column].as_deref());
+            if let Some(change) = old.zip(new).and_then(|(old, new)| hidden_change(old, new)) {
+                let name = diff.columns[column].name();
+                sentences.add(&format!("A value of '{name}' may look as before, but {change}."));
+            }
+        }
+    }
+    sentences.to_vec()
 }
 
 /// Gives each kind of example a third of the size of a result, and at least one row.

@@ -15,6 +15,8 @@ use crate::sentences::counted;
 /// The most rows of a side.
 pub(super) const MAX_ROWS: u64 = i32::MAX as u64;
 const PARTITIONS: usize = 256;
+/// The most unchanged rows that are shown.
+const UNCHANGED_EXAMPLES: usize = 5;
 /// The memory is measured each time that this many more rows have come to wait.
 const MEASURE_EVERY: u64 = 512;
 
@@ -92,6 +94,7 @@ pub(super) struct Matching {
     alone: [u64; 2],
     /// The number of rows that had to wait.
     waited: u64,
+    first_matches: Vec<Pair>,
     last_match: Pair,
     has_crossing_matches: bool,
     ambiguous_keys: u64,
@@ -155,6 +158,15 @@ impl Matching {
         self.has_crossing_matches |=
             pair[BEFORE] < self.last_match[BEFORE] || pair[AFTER] < self.last_match[AFTER];
         self.last_match = pair;
+        if self.first_matches.len() < UNCHANGED_EXAMPLES {
+            self.first_matches.push(pair);
+        }
+    }
+
+    /// Returns some unchanged rows in the place of changed ones.
+    pub(super) fn first_unchanged(&self) -> FirstRows {
+        let changed = self.first_matches.iter().copied().take(self.first.limit).collect();
+        FirstRows { changed, ..FirstRows::default() }
     }
 
     /// Returns whether an equal row of the other side was waiting. If not, this one waits.

@@ -33,8 +33,8 @@ impl ParquetFile {
         selection: &mut Selection,
         on_segment: OnSegment,
     ) -> Result<()> {
-        if let Some(codec) = self.codecs().into_iter().find(|codec| ["Brotli", "LZO"].contains(codec)) {
-            return Err(format!("it is compressed with {codec}, which previews and diffs do not read"));
+        if self.codecs().contains("LZO") {
+            return Err("it is compressed with LZO, which previews and diffs do not read".to_owned());
         }
         let fitted = |(index, field): (Option<usize>, _)| {
             let mut shape = self.members[index?].shape.clone();

@@ -199,6 +199,7 @@ fn large_files_have_examples_before_half_is_read() {
                 FromDecoder::Partial(partial) if !partial.examples.is_empty() => {
                     first.get_or_insert((read, partial.clone()));
                 }
+                FromDecoder::Partial(_) => assert!(first.is_none(), "{name}: the examples were withdrawn"),
                 _ => {}
             }
         }

@@ -59,6 +59,18 @@ fn columns_are_followed_by_their_ids() {
 }
 
 #[test]
+fn nested_fields_that_swap_names_change_the_rows() {
+    let files = Files::new();
+    let fields = "required group s = 1 { required int32 x = 2; required int32 y = 3; }";
+    let file = files.add("a", parquet(fields, &[flat([1]), flat([2])]));
+    let sides = [(2, 3), (3, 2)].map(|(x, y)| {
+        let children = vec![field("x", "int", x), field("y", "int", y)];
+        RowSet { schema: Some(vec![Field { children, ..field("s", "struct", 1) }]), ..set([file.clone()]) }
+    });
+    assert_eq!(counts(&files.diff(&job(sides, &[])).unwrap()), [1, 1, 0, 0]);
+}
+
+#[test]
 fn files_without_ids_are_read_by_physical_names_in_any_case() {
     let files = Files::new();
     let schema = Some(vec![Field { physical_name: Some("ID".to_owned()), ..field("key", "long", 1) }]);
@@ -76,14 +88,17 @@ fn a_partition_value_equals_the_stored_one() {
         ("timestamptz", "1970-01-01T01:00:01+01:00", "int64 p (TIMESTAMP_MILLIS)", "1000"),
         ("decimal(5,2)", "1.50", "int32 p (DECIMAL(5,2))", "150"),
         ("float", "0.1", "float p", "0.1"),
+        ("double", "0.10000000149011612", "float p", "0.1"),
         ("boolean", "true", "boolean p", "true"),
         ("string", "01", "binary p (STRING)", "01"),
     ] {
         let files = Files::new();
         let old = DataFile { partition: vec![("p".to_owned(), Some(text.to_owned()))], ..ids(&files, 0..1) };
         let new = files.add("b", parquet(&format!("required {column};"), &[flat([stored])]));
+        let new = DataFile { partition: old.partition.clone(), ..new };
         let sides = [old, new].map(|file| RowSet { schema: Some(vec![field("p", kind, 1)]), ..set([file]) });
-        assert_eq!(counts(&files.diff(&job(sides, &[])).unwrap()), [0, 0, 0, 1], "{kind}");
+        let diff = files.diff(&job(sides, &[])).unwrap();
+        assert_eq!((counts(&diff), diff.not_compared), ([0, 0, 0, 1], vec![]), "{kind}");
     }
 }
 
@@ -136,4 +151,23 @@ fn a_partition_counts_beside_a_stored_column_of_its_name() {
     });
     assert_eq!(lines(&files.page(sides[1].clone(), 0, 9).unwrap()), ["id/id (partition)", "0/7"]);
     assert_eq!(counts(&files.diff(&job(sides, &["id"])).unwrap()), [0, 0, 1, 0]);
+}
+
+#[test]
+fn a_file_that_contradicts_its_partition_in_a_table_is_named() {
+    for (wrong, shown) in [(Some("7"), "'7'"), (None, "null")] {
+        let files = Files::new();
+        let sides = [Some("0"), wrong].map(|value| {
+            let partition = vec![("id".to_owned(), value.map(str::to_owned))];
+            RowSet {
+                schema: Some(vec![field("id", "long", 1)]),
+                ..set([DataFile { partition, ..ids(&files, 0..1) }])
+            }
+        });
+        let sentence = format!("The table gives 'a' the partition value {shown} for 'id'");
+        assert_says(&files.page(sides[1].clone(), 0, 9).unwrap().notes, &sentence);
+        let diff = files.diff(&job(sides, &[])).unwrap();
+        assert_eq!(diff.not_compared.len(), 1);
+        assert_says(&diff.not_compared, &format!("After: {sentence}"));
+    }
 }

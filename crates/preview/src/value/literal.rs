@@ -11,6 +11,14 @@ impl<'a> Value<'a> {
     pub(crate) fn literal(text: Option<&'a str>, kind: &str) -> Self {
         text.map_or(Self::Null, |text| typed(text, kind).unwrap_or(Self::Text(text.as_bytes().into())))
     }
+
+    /// Returns whether a stored value is that of a literal, whose type may have been widened since.
+    pub(crate) fn equals_literal(&self, literal: &Value) -> bool {
+        match (self, literal) {
+            (Self::Float(stored), Value::Double(_)) => Value::Double((*stored).into()).order(literal).is_eq(),
+            _ => self.order(literal).is_eq(),
+        }
+    }
 }
 
 fn typed<'a>(text: &'a str, kind: &str) -> Option<Value<'a>> {

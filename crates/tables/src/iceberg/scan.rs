@@ -205,7 +205,9 @@ impl Scanner<'_> {
         let terms = self.table.layout.terms(listed.spec_id).iter().zip(values);
         let values = terms.filter(|(term, _)| term.transform == "identity").filter_map(|(term, value)| {
             let field = self.scan.fields.iter().find(|field| field.id == Some(term.source_id))?;
-            Some((field.name.clone(), Some(partition_text(&field.kind, value)?)))
+            let text =
+                if matches!(value, Value::Null) { None } else { Some(partition_text(&field.kind, value)?) };
+            Some((field.name.clone(), text))
         });
         values.collect()
     }

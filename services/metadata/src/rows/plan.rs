@@ -36,9 +36,10 @@ impl Plan {
         let mut plan = Self { sides, skipped_files, columns_of: None, other_differences, not_compared };
         plan.compare_definitions();
         plan.compare_objects();
-        if read_alike(&plan.sides) {
-            plan.skip_equal_files();
+        if !read_alike(&plan.sides) {
+            return plan;
         }
+        plan.skip_equal_files();
         if plan.sides.iter().all(|side| side.layout == Layout::Iceberg) && plan.has_files() {
             let [before, after] = plan.sides.each_ref().map(|side| side.files.len());
             plan.other_differences
@@ -160,9 +161,11 @@ fn read_alike([before, after]: &[Side; 2]) -> bool {
 
 fn fields_read_alike(before: &[Field], after: &[Field]) -> bool {
     let by_name: HashMap<_, _> = before.iter().map(|field| (&field.name, field)).collect();
+    let by_id: HashMap<_, _> = before.iter().filter_map(|field| Some((field.id?, field))).collect();
     after.iter().all(|new| {
-        by_name.get(&new.name).is_none_or(|old| {
-            (old.id, &old.physical_name, &old.default) == (new.id, &new.physical_name, &new.default)
+        by_name.get(&new.name).or_else(|| by_id.get(&new.id?)).is_none_or(|old| {
+            (old.id, &old.default) == (new.id, &new.default)
+                && (old.physical_name == new.physical_name || old.stored_name() == new.stored_name())
                 && fields_read_alike(&old.children, &new.children)
         })
     })

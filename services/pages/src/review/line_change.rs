@@ -50,6 +50,7 @@ impl LineChange {
         if diff.hunks.is_empty() && warnings.is_empty() && files[0] != files[1] {
             warnings.push("The versions differ in bytes that do not appear in the decoded text.".to_owned());
         }
+        warnings.extend_from_slice(&diff.look_alikes);
         for (word, text) in ["Before", "After"].into_iter().zip(texts) {
             warnings.extend(
                 text.into_iter().flat_map(|text| text.warnings).map(|warning| format!("{word}: {warning}")),
@@ -94,5 +95,9 @@ mod tests {
         };
         assert_eq!(compare(b"[1,2]", b"[1, 2]").diff.added, 1);
         assert!(compare(b"a\xfe", b"a\xff").warnings[0].contains("differ in bytes"));
+        assert_eq!(
+            compare(b"a b", b"a\xc2\xa0b").warnings,
+            ["Line 1 may look as before, but U+0020 became U+00A0."]
+        );
     }
 }

@@ -6,7 +6,7 @@ use braid_wire::{Row, RowDiff};
 
 /// Returns the column `id`, or else the first one, if it pairs removed rows with added ones in a diff without a key.
 pub(super) fn guess(diff: &RowDiff) -> Option<&str> {
-    if diff.columns.iter().any(|column| column.is_key) {
+    if diff.added == 0 || diff.columns.iter().any(|column| column.is_key) {
         return None;
     }
     let at = diff.columns.iter().position(|column| column.name().eq_ignore_ascii_case("id")).unwrap_or(0);

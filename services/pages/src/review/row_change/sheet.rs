@@ -48,6 +48,7 @@ impl Sheet {
             let word = match (&row.before, &row.after) {
                 (None, _) => "added",
                 (_, None) => "removed",
+                _ if row.changed.is_empty() => "kept",
                 _ => "changed",
             };
             (word, shown.iter().map(|(at, column)| cell(row, *at, column)).collect())
