@@ -58,25 +58,12 @@ def server(shared_cluster: Cluster) -> Iterator[Server]:
         for name, value in (key.variables() | {"BRAID_ENDPOINT": server.endpoint}).items():
             patch.setenv(name, value)
         patch.chdir(shared_cluster.folder)
-        repository = braid.Client().create_repository("my-shop")
-        main = repository.branch("main")
-        for path, data in FILES.items():
-            main.write(path, data)
-        settings = {"uri": f"{server.url}/iceberg", "warehouse": "my-shop/main", "credential": f"{key.id}:{key.secret}"}
-        catalog, rows = RestCatalog("shop", **settings), pyarrow.Table.from_pylist(ROWS)
-        catalog.create_namespace("sales")
-        table = catalog.create_table("sales.price-list", rows.schema)
-        repository.create_tag("v1.0", main.commit("Add prices"))
-        table.append(rows)
         yield server
 
 
-@pytest.fixture(scope="session", autouse=True)
+@pytest.fixture(scope="session")
 def spark(server: Server) -> Iterator[None]:
-    """A session as `pyspark --packages` starts it, which knows nothing of the server.
-
-    It starts before any test, because the threads of gRPC can abort the process that PySpark forks for Java.
-    """
+    """A session as `pyspark --packages` starts it, which knows nothing of the server."""
     settings = {
         "spark.driver.extraClassPath": os.environ["SPARK_JARS"],
         "spark.driver.extraJavaOptions": "-XX:TieredStopAtLevel=1",
@@ -84,6 +71,22 @@ def spark(server: Server) -> Iterator[None]:
     }
     with SparkSession.builder.master("local[1]").config(map=settings).getOrCreate():
         yield
+
+
+@pytest.fixture(scope="session", autouse=True)
+def shop(server: Server, spark: None) -> None:
+    """Waits for Spark, because after a call the threads of gRPC can abort the process that PySpark forks for Java."""
+    key = server.first_key()
+    repository = braid.Client().create_repository("my-shop")
+    main = repository.branch("main")
+    for path, data in FILES.items():
+        main.write(path, data)
+    settings = {"uri": f"{server.url}/iceberg", "warehouse": "my-shop/main", "credential": f"{key.id}:{key.secret}"}
+    catalog, rows = RestCatalog("shop", **settings), pyarrow.Table.from_pylist(ROWS)
+    catalog.create_namespace("sales")
+    table = catalog.create_table("sales.price-list", rows.schema)
+    repository.create_tag("v1.0", main.commit("Add prices"))
+    table.append(rows)
 
 
 def snippet(server: Server, language: str, path: str, ref: str = "main") -> str:
