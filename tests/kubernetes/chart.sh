@@ -6,7 +6,6 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 . tests/harness/suite.sh
 
-PATH=$PATH:${KUBE_HOME:-$HOME/.cache/test-kube}/bin
 has_tool helm || exit 0
 
 # The schemas of Kubernetes' own objects, for the oldest version that the chart takes and the newest that there is.

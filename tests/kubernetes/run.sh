@@ -1,10 +1,9 @@
 #!/usr/bin/env bash
 # Installs the chart on a cluster and works with Braid while its pods are replaced, evicted, deleted and scaled.
 #
-#   tests/kubernetes/run.sh                      on a cluster made by the scripts in CLUSTER_SCRIPTS (../shared/k8s beside the project)
 #   KUBECONFIG=FILE LOAD='kind load docker-image' tests/kubernetes/run.sh
-#                                                on that cluster, which must not be in use: its nodes are drained
 #
+# The cluster must not be in use, because its nodes are drained.
 # LOAD is a command that gives the cluster an image, whose name follows it; REPOSITORY is the beginning of the images' names. The
 # programs under test are BRAID and TIKV_TEST_SERVER, or are built. Needs Helm, kubectl, OpenSSL, a static busybox, and what
 # `make image` needs.
@@ -13,7 +12,8 @@ root=$(cd "$(dirname "$0")/../.." && pwd)
 here=$root/tests/kubernetes
 cd "$root"
 
-scripts=${CLUSTER_SCRIPTS:-$root/../shared/k8s}
+: "${KUBECONFIG:?the configuration file of a cluster for tests}"
+: "${LOAD:?a command that gives the cluster an image, such as 'kind load docker-image'}"
 export REPOSITORY=${REPOSITORY:-localhost/braid} TAG=test NAMESPACE=braid-test
 export IMAGE=$REPOSITORY:$TAG TEST_IMAGE=$REPOSITORY-test:$TAG
 work=$(mktemp -d)
@@ -21,32 +21,8 @@ work=$(mktemp -d)
 say() { printf '%4d s  %s\n' "$SECONDS" "$*"; }
 die() { echo "FAILED: $*" >&2; exit 1; }
 
-if [ -n "${KUBECONFIG:-}" ]; then
-  : "${LOAD:?a command that gives the cluster an image, such as 'kind load docker-image'}"
-  inside() { command "$@"; }
-  clean_up() { kubectl delete namespace "$NAMESPACE" --wait=false >/dev/null; }
-elif [ -x "$scripts/cluster" ]; then
-  PATH=$PATH:${KUBE_HOME:-$HOME/.cache/test-kube}/bin
-  command -v kubelet >/dev/null || "$scripts/build"
-  export ENGINE=buildah BUILDAH_ISOLATION=chroot
-  inside() { "$scripts/cluster" exec "$work/cluster" "$@"; }
-  load_archive() {
-    rm -f "$work/image.tar"
-    buildah push --quiet "$1" "docker-archive:$work/image.tar:$1"
-    "$scripts/cluster" load "$work/cluster" "$work/image.tar" >/dev/null
-  }
-  LOAD=load_archive
-  clean_up() { "$scripts/cluster" down "$work/cluster"; }
-  base=$(sed -n 's/^FROM \(gcr[^ ]*\).*/\1/p' Containerfile)
-  buildah inspect "$base" >/dev/null 2>&1 || "$scripts/base-image" "$base" >/dev/null
-  say "starting a cluster"
-  "$scripts/cluster" node "$work/cluster"
-else
-  echo "there is no cluster: name one with KUBECONFIG" >&2
-  exit 2
-fi
-kubectl() { inside kubectl --namespace "$NAMESPACE" "$@"; }
-helm() { inside helm --namespace "$NAMESPACE" "$@"; }
+kubectl() { command kubectl --namespace "$NAMESPACE" "$@"; }
+helm() { command helm --namespace "$NAMESPACE" "$@"; }
 
 ended() {
   local status=$?
@@ -55,7 +31,7 @@ ended() {
     kubectl get events --sort-by=.lastTimestamp | tail -20 || true
   fi
   [ -n "${KEEP:-}" ] && { echo "kept: $work"; exit $status; }
-  clean_up || true
+  command kubectl delete namespace "$NAMESPACE" --wait=false >/dev/null || true
   rm -rf "$work"
 }
 trap ended EXIT
@@ -116,8 +92,8 @@ build_images
 manifest values.yaml >"$work/values.yaml"
 
 {
-  inside kubectl create namespace "$NAMESPACE"
-  inside kubectl label namespace "$NAMESPACE" pod-security.kubernetes.io/enforce=restricted
+  command kubectl create namespace "$NAMESPACE"
+  command kubectl label namespace "$NAMESPACE" pod-security.kubernetes.io/enforce=restricted
   make_secrets
   manifest store.yaml | kubectl apply -f -
 } >"$work/ground.log"
@@ -211,7 +187,10 @@ helm test braid --logs --timeout 3m >"$work/test.log" 2>&1 || { cat "$work/test.
 health() { kubectl exec deployment/braid-gateway -- braid health "$@" >/dev/null 2>&1; }
 health --tls --ready --http 127.0.0.1:9090 || die "/readyz is not on the monitoring port"
 if health --tls --ready --http 127.0.0.1:8000; then die "/readyz is still on the HTTP port"; fi
-if health --http 127.0.0.1:8000; then die "the HTTP port answers without TLS"; fi
+# In a server's own pod, `braid health` always uses TLS if that server does.
+health_from_client() { client braid health --http "braid-gateway.$NAMESPACE.svc:8000" "$@" >/dev/null 2>&1; }
+health_from_client --tls || die "the HTTP port does not answer with TLS"
+if health_from_client; then die "the HTTP port answers without TLS"; fi
 # Workers register, and nodes hear of them, by mutual TLS.
 knows_workers() {
   kubectl get --raw "/api/v1/namespaces/$NAMESPACE/pods/https:$(pods_of metadata | sed -n '1s,pod/,,p'):9090/proxy/metrics" >"$work/metrics" &&
@@ -245,7 +224,7 @@ printed=$(kubectl logs try-0 | sed -n 's/^ *export //p')
 # forwarded COMMAND… : runs `braid COMMAND…` here, over forwarded ports.
 forwarded() {
   # shellcheck disable=SC2016,SC2086 # the inner shell's variables; words
-  inside env $printed bash -c '
+  env $printed bash -c '
     kubectl --namespace "$1" port-forward service/try 8001 8000 >/dev/null 2>&1 &
     trap "kill $!" EXIT
     until "$2" health >/dev/null 2>&1; do kill -0 $! || exit 1; sleep 0.2; done
