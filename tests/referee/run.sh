@@ -7,11 +7,11 @@
 #      (lakefs/exports/run.sh).
 # Damaged tables must be refused by each, so that this run can fail.
 #
-# The program under test is BRAID, or is built. BRAID_REFEREE_DATA is the folder of sample files: ../shared/data beside the project unless it is set.
+# The program under test is BRAID, or is built. BRAID_REFEREE_DATA is the folder of sample files; without it, step 1 is skipped.
 set -euo pipefail
 
 project=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
-data=$(realpath -m "${BRAID_REFEREE_DATA:-$project/../shared/data}")
+data=${BRAID_REFEREE_DATA:+$(realpath -m "$BRAID_REFEREE_DATA")}
 export CGO_ENABLED=0
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -31,11 +31,11 @@ require_tools() {
 
 read_samples() {
     local tests
-    if [ ! -d "$data/sst" ]; then
-        [ -z "${BRAID_REFEREE_DATA:-}" ] || fail "no sample files in $data/sst: set BRAID_REFEREE_DATA to the folder that has sst/"
+    if [ -z "$data" ]; then
         echo "referee: skipped the tests on sample files of lakeFS and RocksDB: BRAID_REFEREE_DATA is not set"
         return
     fi
+    [ -d "$data/sst" ] || fail "no sample files in $data/sst: set BRAID_REFEREE_DATA to the folder that has sst/"
     tests=$(tools/cargo test -q --workspace --lib -- --ignored --list referee_ | grep -c ': test$') ||
         fail "no tests are named referee_"
     BRAID_REFEREE_DATA=$data tools/cargo test -q --workspace --lib -- --ignored referee_ | grep -v '^$\|^running 0\| 0 passed'

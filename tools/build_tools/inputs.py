@@ -77,5 +77,6 @@ def _crates(packages: list[str]) -> tuple[str, tuple[str, ...]]:
 def _machine() -> str:
     present = [tool.split() for tool in TOOLS if shutil.which(tool.split()[0])]
     versions = [subprocess.run(tool, capture_output=True, check=False).stdout for tool in present]
-    samples = CHECKOUT / os.environ.get("BRAID_REFEREE_DATA", "../shared/data") / "sst"
-    return repr((versions, sorted(file.name for file in samples.rglob("*")), list(map(os.environ.get, VARIABLES))))
+    data = os.environ.get("BRAID_REFEREE_DATA")
+    samples = sorted(file.name for file in (CHECKOUT / data / "sst").rglob("*")) if data else []
+    return repr((versions, samples, list(map(os.environ.get, VARIABLES))))
