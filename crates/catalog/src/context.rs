@@ -131,6 +131,8 @@ pub struct Settings {
     pub pack_sizes: Sizes,
     /// Number of commits that a merge base search reads before it looks for packs.
     pub short_walk: u32,
+    /// Memory for the files of one virtual merge base, in bytes. Further files go to the storage.
+    pub virtual_base_bytes: u64,
     /// Number of unpacked commits that are searched for the one that brought a file to its branch.
     pub arrival_walk: u32,
     /// Time for which an upload is safe from garbage collection after its address was issued. Must exceed the
@@ -210,6 +212,7 @@ impl Default for Settings {
             pack_batch: 10_000,
             pack_sizes: Sizes::default(),
             short_walk: 64,
+            virtual_base_bytes: 64 << 20,
             arrival_walk: 2_048,
             upload_grace: Duration::from_secs(25 * 3600),
             table_grace: Duration::from_secs(25 * 3600),

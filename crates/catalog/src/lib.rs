@@ -69,7 +69,9 @@ pub use operation::heads::commit_set::{SetAction, SetMember};
 pub use operation::heads::commit_tree::CommitTree;
 pub use operation::heads::conflicts::{MergeConflict, MergeConflicts};
 pub use operation::heads::hidden_directories::HIDES_DIRECTORIES_KEY;
+pub use operation::heads::left_behind::LEFT_BEHIND_KEY;
 pub use operation::heads::merge::MergeRequest;
+pub use operation::heads::moves::LeftBehind;
 pub use operation::heads::pick::PickRequest;
 pub use operation::heads::tags::TagInfo;
 pub use operation::history::blame::Blamed;
@@ -92,7 +94,7 @@ pub use ports::observer::{Observed, Observer};
 pub use ports::owner_file::OwnerStore;
 pub use ports::part_workers::PartWorkers;
 pub use ports::storage::{Folder, Storage};
-pub use ports::table_merge::{MergedTree, TableMerge};
+pub use ports::table_merge::{MergedTree, TableMerge, UnwrittenFiles};
 pub use ports::table_store::{
     TABLE_ENTRIES, TableFile, TableFileKind, TableGarbage, TableOutcome, TableStore,
 };

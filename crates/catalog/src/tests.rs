@@ -32,6 +32,7 @@ mod lake;
 mod large_folds;
 mod leases;
 mod many_writers;
+mod merge_history;
 mod merging;
 mod model;
 mod moved_changes;

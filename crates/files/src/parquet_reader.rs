@@ -35,6 +35,7 @@ pub struct Group {
     footer: Arc<Footer>,
     number: usize,
     next_column: usize,
+    columns: usize,
     content: Arc<Window>,
 }
 
@@ -73,6 +74,12 @@ impl Footer {
         statistics.min_bytes_opt().zip(statistics.max_bytes_opt())
     }
 
+    /// Returns whether a row group has this column, and a value in it.
+    pub fn has_values(&self, group: usize, column: usize) -> bool {
+        let chunk = self.metadata.row_group(group).columns().get(column);
+        chunk.and_then(ColumnChunkMetaData::statistics).is_some_and(|found| found.min_bytes_opt().is_some())
+    }
+
     /// Reads at most the first `columns` of a row group, in one request.
     #[boxed]
     pub async fn group(
@@ -95,7 +102,14 @@ impl Footer {
             Ok(bytes)
         };
         let bytes = read_checked(store, &self.name, start..end, check).await??;
-        Ok(Group { footer: self, number, next_column: 0, content: Arc::new(Window { start, bytes }) })
+        let columns = wanted.len();
+        Ok(Group {
+            footer: self,
+            number,
+            next_column: 0,
+            columns,
+            content: Arc::new(Window { start, bytes }),
+        })
     }
 }
 
@@ -118,6 +132,12 @@ impl Group {
     /// Returns the error for an invalid row.
     pub fn damaged(&self, reason: impl Display) -> Error {
         damaged(&self.footer.name, reason)
+    }
+
+    /// Goes on at a column, and returns whether it is among those that were read.
+    pub fn skip_to(&mut self, column: usize) -> bool {
+        self.next_column = column;
+        column < self.columns
     }
 
     /// Decodes a column without nulls.

@@ -5,11 +5,14 @@ use braid_types::{Commit, CommitId, Result};
 use parquet::data_type::{ByteArray, ByteArrayType, Int64Type};
 use parquet::errors::ParquetError;
 
-use crate::Position;
 use crate::run::Row;
+use crate::{Link, LinkKind, Position};
 
 /// Number of leading columns from which a [`Graph`](crate::Graph) is built.
 pub(crate) const GRAPH_COLUMNS: usize = 4;
+
+/// The first of the two columns of links. They come last, because earlier releases neither write nor expect them.
+pub(crate) const LINK_COLUMN: usize = 8;
 
 /// A packed commit.
 pub(crate) struct CommitRow {
@@ -21,6 +24,7 @@ pub(crate) struct CommitRow {
     parents: Vec<ByteArray>,
     tree: Option<ByteArray>,
     committer: ByteArray,
+    link: Option<Link>,
 }
 
 impl CommitRow {
@@ -35,6 +39,7 @@ impl CommitRow {
             parents: commit.parents.iter().map(|parent| binary(parent.as_bytes())).collect(),
             tree: commit.metarange.map(|tree| binary(tree.as_bytes())),
             committer: commit.committer.as_str().into(),
+            link: Link::of(commit),
         }
     }
 }
@@ -50,6 +55,8 @@ impl Row for CommitRow {
         required group parents (LIST) { repeated group list { required binary element; } }
         optional binary tree;
         required binary committer (STRING);
+        optional binary link (STRING);
+        optional binary link_target;
     }";
 
     fn key(&self) -> (&[u8], Position) {
@@ -68,13 +75,18 @@ impl Row for CommitRow {
         group.required::<Int64Type>(rows.iter().map(|row| row.position))?;
         group.list::<ByteArrayType>(rows.iter().map(|row| row.parents.clone()))?;
         group.optional::<ByteArrayType>(rows.iter().map(|row| row.tree.clone()))?;
-        group.required::<ByteArrayType>(rows.iter().map(|row| row.committer.clone()))
+        group.required::<ByteArrayType>(rows.iter().map(|row| row.committer.clone()))?;
+        group.optional::<ByteArrayType>(rows.iter().map(|row| row.link.map(|link| link.kind.name())))?;
+        group.optional::<ByteArrayType>(
+            rows.iter().map(|row| row.link.map(|link| link.target.as_bytes().to_vec())),
+        )
     }
 
     fn read(mut group: Group) -> Result<Vec<Self>> {
         let GraphColumns { ids, generations, times, parent_positions } = GraphColumns::read(&mut group)?;
         let (positions, parents) = (group.required::<Int64Type>()?, group.list::<ByteArrayType>()?);
         let (trees, committers) = (group.optional::<ByteArrayType>()?, group.required::<ByteArrayType>()?);
+        let links = read_links(&mut group)?;
         let row = |row: usize| Self {
             id: ids[row].clone(),
             generation: generations[row],
@@ -84,9 +96,23 @@ impl Row for CommitRow {
             parents: parents.row(row).to_vec(),
             tree: trees[row].clone(),
             committer: committers[row].clone(),
+            link: links.get(row).copied().flatten(),
         };
         Ok((0..group.rows()).map(row).collect())
     }
+}
+
+/// Returns the link of each row, or nothing if the group was written or read without them.
+pub(crate) fn read_links(group: &mut Group) -> Result<Vec<Option<Link>>> {
+    if !group.skip_to(LINK_COLUMN) {
+        return Ok(Vec::new());
+    }
+    let kinds = group.optional::<ByteArrayType>()?;
+    let targets = group.optional::<ByteArrayType>()?;
+    let link = |(kind, target): (Option<ByteArray>, Option<ByteArray>)| {
+        Some(Link { kind: LinkKind::named(kind?.data())?, target: CommitId::from_slice(target?.data())? })
+    };
+    Ok(kinds.into_iter().zip(targets).map(link).collect())
 }
 
 /// The first [`GRAPH_COLUMNS`] of a row group.

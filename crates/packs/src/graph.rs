@@ -6,7 +6,8 @@ use std::ops::Range;
 use braid_files::Group;
 use braid_types::{CommitId, Result};
 
-use crate::commit_row::GraphColumns;
+use crate::Link;
+use crate::commit_row::{GraphColumns, read_links};
 
 /// The number of a packed commit.
 pub type Position = u32;
@@ -28,6 +29,8 @@ pub struct Graph {
     parents: Vec<Position>,
     /// Sorted by the first bytes of the id.
     by_id: Vec<(u32, Position)>,
+    /// Sorted by position.
+    links: Vec<(Position, Link)>,
 }
 
 fn short(id: &CommitId) -> u32 {
@@ -42,6 +45,7 @@ pub(crate) struct GraphPart {
     parents: Vec<Position>,
     /// As in a graph, with positions counted from the part's first commit.
     by_id: Vec<(u32, Position)>,
+    links: Vec<(Position, Link)>,
 }
 
 impl GraphPart {
@@ -58,7 +62,8 @@ impl GraphPart {
             ends.push(parents.len() as u32);
         }
         by_id.sort_unstable_by_key(|(short, _)| *short);
-        Ok(Self { ranks, ends, parents, by_id })
+        let links = (0..).zip(read_links(&mut group)?).filter_map(|(row, link)| Some((row, link?))).collect();
+        Ok(Self { ranks, ends, parents, by_id, links })
     }
 }
 
@@ -68,7 +73,9 @@ impl Graph {
         let commits = parts.iter().map(|part| part.ranks.len()).sum();
         let (mut ranks, mut starts, mut parents) = (Vec::with_capacity(commits), vec![0], Vec::new());
         let mut by_id = Vec::with_capacity(commits);
+        let mut links = Vec::new();
         for part in parts {
+            links.extend(part.links.iter().map(|(row, link)| (ranks.len() as Position + row, *link)));
             by_id.extend(part.by_id.iter().map(|(short, row)| (*short, ranks.len() as Position + row)));
             starts.extend(part.ends.iter().map(|end| parents.len() as u32 + end));
             ranks.extend(part.ranks);
@@ -76,12 +83,12 @@ impl Graph {
         }
         // A stable sort merges the sorted runs.
         by_id.sort_by_key(|(short, _)| *short);
-        Self { ranks, starts, parents, by_id }
+        Self { ranks, starts, parents, by_id, links }
     }
 
     /// Returns the approximate size in memory, in bytes.
     pub(crate) fn weight(&self) -> usize {
-        self.ranks.len() * (size_of::<Rank>() + 16)
+        self.ranks.len() * (size_of::<Rank>() + 16) + size_of_val(&self.links[..])
     }
 
     /// Returns the positions of all commits.
@@ -110,6 +117,17 @@ impl Graph {
     /// Returns the parents of a commit.
     pub fn parents(&self, position: Position) -> &[Position] {
         &self.parents[self.starts[position as usize] as usize..self.starts[position as usize + 1] as usize]
+    }
+
+    /// Returns the link of a commit.
+    pub fn link(&self, position: Position) -> Option<Link> {
+        let index = self.links.binary_search_by_key(&position, |(position, _)| *position).ok()?;
+        Some(self.links[index].1)
+    }
+
+    /// Returns whether any commit has a link.
+    pub fn has_links(&self) -> bool {
+        !self.links.is_empty()
     }
 
     /// Returns for each position whether it is one of `heads` or an ancestor of one. Follows only first

@@ -9,6 +9,7 @@ mod collected;
 mod commit_row;
 mod first_parents;
 mod graph;
+mod link;
 mod manifest;
 mod packs;
 mod path_row;
@@ -19,6 +20,7 @@ mod versions;
 
 pub use builder::Builder;
 pub use graph::{Graph, Position, Rank};
+pub use link::{Link, LinkKind};
 pub use manifest::Manifest;
 pub use packs::{PackCache, Packs, PathSpan};
 pub use path_row::{Fingerprint, PathChange, Touch, version_of};

@@ -11,7 +11,7 @@ use bytes::Bytes;
 use futures::future::{join, join_all};
 use futures::{StreamExt, TryStreamExt, stream};
 
-use crate::commit_row::GRAPH_COLUMNS;
+use crate::commit_row::{GRAPH_COLUMNS, LINK_COLUMN};
 use crate::graph::GraphPart;
 use crate::manifest::{PackFile, files};
 use crate::path_row::{PathRow, TOUCH_COLUMNS};
@@ -115,7 +115,8 @@ impl PackCache {
         let groups = self.groups(&**store, files(&manifest.graph).collect()).await?;
         let read = |(footer, number): GroupRef| {
             let store = Arc::clone(store);
-            let part = async move { GraphPart::read(footer.group(&*store, number, GRAPH_COLUMNS).await?) };
+            let columns = if footer.has_values(number, LINK_COLUMN) { usize::MAX } else { GRAPH_COLUMNS };
+            let part = async move { GraphPart::read(footer.group(&*store, number, columns).await?) };
             let stopped =
                 |error| Error::new(Code::Internal, "packs", format!("cannot read the graph packs: {error}"));
             async move { tokio::spawn(part).await.map_err(stopped)? }

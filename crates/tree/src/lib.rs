@@ -32,6 +32,7 @@ mod open_range;
 mod opener;
 mod pages;
 mod parts;
+mod path_probe;
 mod pending;
 mod pool;
 mod port;
@@ -80,6 +81,7 @@ pub use pages::{
     MetarangeKind, Ranges, Unshared, flatten, ranges_within, unflatten, unshared_ranges, write_tree,
 };
 pub use parts::{assemble, fold_part, merge_cuts, merge_part};
+pub use path_probe::PathProbe;
 pub use pending::Pending;
 pub use pool::Pool;
 pub use port::{Known, RangeStore, TreeId, open_tree};

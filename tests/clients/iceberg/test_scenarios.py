@@ -3,6 +3,7 @@
 import random
 
 import pytest
+from harness import Failure
 from table_model.branches import Branches
 from table_model.delta import Delta
 from table_model.iceberg import Iceberg
@@ -84,6 +85,52 @@ def test_squashed_rows_are_not_doubled_after_a_compaction(writes, merges, compac
         clean(writes, compacted)
     # The model allows a conflict, and otherwise demands each row once.
     merges.apply(merges.merge("job"))
+
+
+def promote(writes, merges, change):
+    """Two jobs are each merged into `staging` and into `main`, which then have two merge bases."""
+    for name in ("staging", "other"):
+        writes.branches.create(name)
+    for job, day in (("job", "tue 2"), ("other", "wed:3")):
+        change(job, day)
+    for target in ("staging", "main"):
+        for job in ("job", "other"):
+            request = merges.merge(job, target)
+            assert merges.apply(request) or merges.resolve(request, "source-wins")
+
+
+def test_changes_after_a_promotion_of_two_jobs_arrive(writes, merges):
+    promote(writes, merges, writes.append)
+    writes.overwrite_day("staging", "tue 2")
+    writes.overwrite_day("staging", "wed:3")
+    request = merges.merge("staging")
+    assert len(request.bases) == 2
+    assert merges.apply(request, combines=False)
+
+
+def test_the_conflicts_of_a_table_with_two_bases_are_listed_and_combined(writes, merges):
+    promote(writes, merges, writes.append)
+    for branch in ("main", "staging"):
+        writes.append(branch, "mon")
+    with pytest.raises(Failure, match=r"\d conflicts?\n"):
+        merges.lake.run(*merges.merge("staging").command, "--tables", "refuse")
+    assert merges.apply(merges.merge("staging"))
+
+
+def test_a_table_whose_bases_conflict_is_taken_from_one_side(writes, merges):
+    promote(writes, merges, lambda job, _: writes.overwrite_day(job, "mon"))
+    writes.append("staging", "thu")
+    request = merges.merge("staging")
+    assert not merges.apply(request)
+    assert merges.resolve(request, "source-wins")
+
+
+def test_a_delete_after_a_squash_arrives(writes, merges):
+    writes.append("main", "thu")
+    writes.append("job", "tue 2")
+    assert merges.apply(merges.merge("job", squash=True))
+    writes.overwrite_day("job", "tue 2")
+    assert merges.apply(merges.merge("job", squash=True))
 
 
 def test_a_revert_spares_the_write_that_was_under_way(writes, merges):

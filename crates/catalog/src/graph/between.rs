@@ -8,18 +8,20 @@ use braid_types::{Commit, CommitId, Result};
 use super::Commits;
 use super::queue::Queue;
 
-/// Returns up to `limit` commits that `head` reaches and `base` does not, each before its parents. It stops when only ancestors
-/// of `base` wait, so it does not read the older history that both share.
+/// Returns up to `limit` commits that `head` reaches and no base does, each before its parents. It stops when only ancestors
+/// of bases wait, so it does not read the older history that both share.
 pub(crate) async fn between(
     commits: &dyn Commits,
-    [base, head]: [CommitId; 2],
+    bases: &[CommitId],
+    head: CommitId,
     limit: usize,
 ) -> Result<Vec<(CommitId, Arc<Commit>)>> {
     let (mut queue, mut found) = (Queue::default(), Vec::new());
-    let (mut excluded, mut wanted) = (HashSet::from([base]), HashSet::from([head]));
-    wanted.remove(&base);
-    queue.add(commits, base).await?;
-    queue.add(commits, head).await?;
+    let mut excluded: HashSet<_> = bases.iter().copied().collect();
+    let mut wanted = &HashSet::from([head]) - &excluded;
+    for tip in bases.iter().chain([&head]) {
+        queue.add(commits, *tip).await?;
+    }
     while !wanted.is_empty()
         && found.len() < limit
         && let Some((id, commit)) = queue.take()
@@ -48,8 +50,8 @@ mod tests {
     async fn the_commits_between_two_are_the_difference_of_their_ancestors() {
         for (seed, graph) in (0..).zip(random_graphs(300)) {
             let (base, head) = graph.pick_two(seed);
-            let found = between(&graph, [base, head], usize::MAX).await.unwrap();
-            assert_eq!(between(&graph, [base, head], 2).await.unwrap(), found[..found.len().min(2)]);
+            let found = between(&graph, &[base], head, usize::MAX).await.unwrap();
+            assert_eq!(between(&graph, &[base], head, 2).await.unwrap(), found[..found.len().min(2)]);
             let mut ids: Vec<_> = found.into_iter().map(|(id, _)| id).collect();
             ids.sort();
             assert_eq!(ids, Vec::from_iter(&graph.ancestors(head) - &graph.ancestors(base)));

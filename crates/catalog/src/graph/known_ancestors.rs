@@ -2,10 +2,12 @@
 
 use std::collections::HashSet;
 
-use braid_types::{CommitId, Result};
+use braid_packs::Link;
+use braid_types::{Commit, CommitId, Result};
 
+use super::Commits;
 use super::queue::Queue;
-use super::{Commits, Walk};
+use crate::model::commit_text::LINKS_KEY;
 
 /// A head and its ancestors, complete down to some generation.
 #[derive(Debug)]
@@ -14,12 +16,14 @@ pub(crate) struct KnownAncestors {
     /// Ancestors whose parents have not been read yet.
     edge: Queue,
     known: HashSet<CommitId>,
+    /// The highest generation of a known commit that has a link, or leads to one.
+    newest_link: u32,
 }
 
 impl KnownAncestors {
     /// Creates the set for `head`, with no ancestors read yet.
     pub(crate) async fn new(commits: &dyn Commits, head: CommitId) -> Result<Self> {
-        let mut reached = Self { head, edge: Queue::default(), known: HashSet::new() };
+        let mut reached = Self { head, edge: Queue::default(), known: HashSet::new(), newest_link: 0 };
         reached.advance(commits, head).await?;
         Ok(reached)
     }
@@ -27,8 +31,15 @@ impl KnownAncestors {
     /// Advances to a descendant of the current head.
     pub(crate) async fn advance(&mut self, commits: &dyn Commits, head: CommitId) -> Result<()> {
         self.head = head;
-        self.known.insert(head);
-        self.edge.add(commits, head).await
+        self.add(commits, head).await
+    }
+
+    async fn add(&mut self, commits: &dyn Commits, id: CommitId) -> Result<()> {
+        self.known.insert(id);
+        if let Some(commit) = self.edge.add(commits, id).await?.filter(|commit| has_links(commit)) {
+            self.newest_link = self.newest_link.max(commit.generation);
+        }
+        Ok(())
     }
 
     /// Returns the head.
@@ -55,29 +66,39 @@ impl KnownAncestors {
         while self.edge.highest_generation().is_some_and(|generation| generation > lowest) {
             let (_, commit) = self.edge.take().expect("a commit waits");
             for &parent in &commit.parents {
-                self.known.insert(parent);
-                self.edge.add(commits, parent).await?;
+                self.add(commits, parent).await?;
             }
         }
         Ok(self.known.contains(&id))
     }
 
-    /// Returns the [merge base](mod@super::merge_base) of the head and `other`: the first commit, by
-    /// descending generation, that is reachable from both.
-    pub(crate) async fn base(&mut self, commits: &dyn Commits, other: CommitId) -> Result<Option<CommitId>> {
-        let mut walk = Walk::new(commits, other, false).await?;
-        while let Some((id, _)) = walk.next(commits).await? {
+    /// Returns the only merge base of the head and `other`, in the usual case that `other` is a line of plain commits on an ancestor of
+    /// the head, and that no link has followed that ancestor. All other cases need a [search](super::Search).
+    pub(crate) async fn only_base(
+        &mut self,
+        commits: &dyn Commits,
+        other: CommitId,
+    ) -> Result<Option<CommitId>> {
+        let mut id = other;
+        loop {
+            let commit = commits.commit(&id).await?;
             if self.has(commits, id).await? {
-                return Ok(Some(id));
+                return Ok((id == other || self.newest_link <= commit.generation).then_some(id));
+            }
+            match commit.parents[..] {
+                [parent] if !has_links(&commit) => id = parent,
+                _ => return Ok(None),
             }
         }
-        Ok(None)
     }
+}
+
+fn has_links(commit: &Commit) -> bool {
+    Link::of(commit).is_some() || commit.metadata.contains_key(LINKS_KEY)
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::merge_base;
     use super::super::testing::random_graphs;
     use super::*;
 
@@ -96,8 +117,15 @@ mod tests {
                 for (number, &id) in ids.iter().enumerate().step_by(3) {
                     let expected = graph.ancestors(head).contains(&id);
                     assert_eq!(reached.has(&graph, id).await.unwrap(), expected, "{number}: {graph:?}");
-                    let expected = merge_base(&graph, head, id).await.unwrap();
-                    assert_eq!(reached.base(&graph, id).await.unwrap(), expected, "{number}: {graph:?}");
+                    let base = reached.only_base(&graph, id).await.unwrap();
+                    assert!(base.is_some() || !expected, "{number}: {graph:?}");
+                    if let Some(base) = base {
+                        assert_eq!(
+                            graph.best_common_ancestors(head, id),
+                            [base].into(),
+                            "{number}: {graph:?}"
+                        );
+                    }
                 }
             }
         }

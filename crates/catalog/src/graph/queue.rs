@@ -42,14 +42,14 @@ pub(super) struct Queue {
 }
 
 impl Queue {
-    /// Adds a commit unless it was added before.
-    pub(super) async fn add(&mut self, commits: &dyn Commits, id: CommitId) -> Result<()> {
+    /// Adds a commit and returns it, unless it was added before.
+    pub(super) async fn add(&mut self, commits: &dyn Commits, id: CommitId) -> Result<Option<Arc<Commit>>> {
         if !self.seen.insert(id) {
-            return Ok(());
+            return Ok(None);
         }
         let commit = commits.commit(&id).await?;
-        self.waiting.push(Waiting { rank: rank(id, &commit), commit });
-        Ok(())
+        self.waiting.push(Waiting { rank: rank(id, &commit), commit: Arc::clone(&commit) });
+        Ok(Some(commit))
     }
 
     /// Takes the commit of the highest rank.

@@ -1,13 +1,14 @@
 //! Opening and publishing the packs of a repository. Packs are optional until a commit is collected: from then on,
 //! they alone know what it changed.
 
+use braid_boxed::boxed;
 use braid_files::is_damage;
 use braid_kv::Transaction;
 use braid_packs::{Manifest, Packs, PathSpan};
 use braid_types::{CommitId, Error, Result};
 
 use crate::context::Context;
-use crate::graph::{Ancestry, merge_base, merge_base_while};
+use crate::graph::{Ancestry, Fork, Search, merge_base, merge_base_while};
 use crate::guards::gc::has_collected;
 use crate::ports::storage::Folder;
 use crate::record::RepositoryRecord;
@@ -112,7 +113,28 @@ impl Context {
         }
     }
 
-    /// Returns the merge base of two commits. A nearby one is found without reading packs.
+    /// Returns the fork of a destination and a source, each given by its tips. Packs are opened only after `patience` steps.
+    #[boxed]
+    pub(crate) async fn find_fork(
+        &self,
+        reads: &dyn Reads,
+        repository: &RepositoryRecord,
+        tips: [Vec<CommitId>; 2],
+        patience: u32,
+    ) -> Result<Fork> {
+        let commits = RepositoryCommits::new(self, reads, repository.id);
+        let near = Search { commits: &commits, packed: None, most_steps: patience };
+        if let Some(fork) = near.fork(tips.clone()).await? {
+            return Ok(fork);
+        }
+        let packs = self.open_packs(reads, repository, &[]).await.ok().flatten();
+        let far =
+            Search { packed: packs.as_ref().map(|packs| &**packs.graph()), most_steps: u32::MAX, ..near };
+        Ok(far.fork(tips).await?.expect("a repository has fewer than 2^32 commits"))
+    }
+
+    /// Returns a best common ancestor of two commits. A nearby one is found without reading packs. It tells whether one commit is an
+    /// ancestor of the other, but a merge needs the [fork](Self::find_fork).
     pub(crate) async fn find_merge_base(
         &self,
         reads: &dyn Reads,
@@ -132,7 +154,7 @@ impl Context {
     }
 
     /// Returns the merge base of two commits; `None` also if there are no packs.
-    pub(crate) async fn packed_merge_base(
+    async fn packed_merge_base(
         &self,
         reads: &dyn Reads,
         repository: &RepositoryRecord,

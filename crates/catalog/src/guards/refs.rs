@@ -2,9 +2,11 @@
 //!
 //! Every request that creates, moves or deletes a ref passes these rules on the state that it publishes.
 
+use std::sync::Arc;
+
 use braid_boxed::boxed;
 use braid_kv::ScanOptions;
-use braid_tree::{Diff, TreeId};
+use braid_tree::{Diff, RangeStore, TreeId};
 use braid_types::{BranchName, CommitId, RefExpression, RepositoryName, Result, upload_branch};
 
 use crate::context::Context;
@@ -189,6 +191,7 @@ impl<'a> RefGuard<'a> {
         }
         let mut checked = Ok(());
         if self.changes(name).is_some() {
+            let ranges = self.context.ranges(self.repository).await?;
             for upstream in self.upstream_heads(branch).await? {
                 let base =
                     self.context.find_merge_base(self.reads, self.repository, upstream, branch.head).await?;
@@ -196,9 +199,9 @@ impl<'a> RefGuard<'a> {
                     Some(base) if base == branch.head => Ok(()),
                     Some(base) => {
                         let base = self.context.live_tree(self.reads, self.repository, &base).await?;
-                        self.check_own(name, [base, branch.base]).await?
+                        self.check_own(name, &ranges, [base, branch.base]).await?
                     }
-                    None => self.check_own(name, [None, branch.base]).await?,
+                    None => self.check_own(name, &ranges, [None, branch.base]).await?,
                 };
                 if checked.is_ok() {
                     break;
@@ -211,11 +214,12 @@ impl<'a> RefGuard<'a> {
     /// Returns whether a merge only brings a working branch up to date, so that it may take over other teams' changes. The
     /// branch must come from a writer with limited paths, have no protection and no required checks, and have changes in the
     /// caller's paths alone. `source` must have landed on the branch that it was created from, or on the default branch.
+    /// The merge's base comes with the store that has it.
     pub(crate) async fn is_update(
         self,
         (name, branch): (&BranchName, &BranchRecord),
         source: CommitId,
-        base: TreeId,
+        (ranges, base): (Arc<dyn RangeStore>, TreeId),
     ) -> Result<bool> {
         let Self { context, reads, repository, .. } = self;
         let is_working_branch = branch.origin.is_some()
@@ -232,7 +236,7 @@ impl<'a> RefGuard<'a> {
         }
         for upstream in self.upstream_heads(branch).await? {
             if context.find_merge_base(reads, repository, upstream, source).await? == Some(source) {
-                return Ok(self.check_own(name, [base, branch.base]).await?.is_ok());
+                return Ok(self.check_own(name, &ranges, [base, branch.base]).await?.is_ok());
             }
         }
         Ok(false)
@@ -260,9 +264,13 @@ impl<'a> RefGuard<'a> {
     }
 
     /// The inner error is the refusal of the first difference that the caller could not have made on the branch.
-    async fn check_own(self, name: &BranchName, [before, after]: [TreeId; 2]) -> Result<Result<()>> {
+    async fn check_own(
+        self,
+        name: &BranchName,
+        ranges: &Arc<dyn RangeStore>,
+        [before, after]: [TreeId; 2],
+    ) -> Result<Result<()>> {
         let Some(changes) = self.changes(name) else { return Ok(Ok(())) };
-        let ranges = self.context.ranges(self.repository).await?;
-        changes.check_diff(Diff::new(ranges, self.context.pool(), before, after)).await
+        changes.check_diff(Diff::new(Arc::clone(ranges), self.context.pool(), before, after)).await
     }
 }

@@ -2,11 +2,16 @@
 
 use std::collections::BTreeMap;
 
+use braid_packs::LinkKind;
 use braid_tree::TreeId;
 use braid_types::{COMMIT_VERSION, Commit, CommitId, IdentityHasher, Result, Time};
 
 /// Metadata key for the origin of a cherry-picked commit, as in lakeFS.
-pub(crate) const ORIGIN_KEY: &str = "cherry-pick-origin";
+pub(crate) const ORIGIN_KEY: &str = LinkKind::Pick.key();
+
+/// Metadata key of a merge that joins a line with squashes or cherry-picks. Those can be far below a later merge's base, where its
+/// search goes only for this reason.
+pub(crate) const LINKS_KEY: &str = ".braid.merge.links";
 
 /// Metadata key for the merge strategy, as in lakeFS.
 pub(crate) const STRATEGY_KEY: &str = ".lakefs.merge.strategy";
@@ -46,8 +51,11 @@ impl CommitText {
     }
 
     /// Builds the commit of `tree` with this text. Its generation is one more than the largest of its
-    /// parents'.
-    pub(crate) fn commit(self, now: Time, parents: &[(CommitId, u32)], tree: TreeId) -> Commit {
+    /// parents'. It gets none of the keys by which a commit claims to have merged another, even if the text was copied from one.
+    pub(crate) fn commit(mut self, now: Time, parents: &[(CommitId, u32)], tree: TreeId) -> Commit {
+        for key in [LinkKind::Squash.key(), LinkKind::Revert.key(), LINKS_KEY] {
+            self.metadata.remove(key);
+        }
         let largest = parents.iter().map(|(_, generation)| *generation).max().unwrap_or(0);
         Commit {
             parents: parents.iter().map(|(id, _)| *id).collect(),

@@ -1,6 +1,6 @@
 //! A merge, as the store of tables reads it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use braid_boxed::boxed;
@@ -42,6 +42,10 @@ pub(crate) trait MergedRepository: Sync {
 /// A commit and its first parents, as far as they were read.
 pub(crate) struct FirstParents(Mutex<Vec<CommitId>>);
 
+/// The files of the tables in a trial's virtual base, by their addresses. A merge writes them, and a trial keeps them here.
+#[derive(Default)]
+pub struct UnwrittenFiles(parking_lot::Mutex<HashMap<String, Bytes>>);
+
 /// A merge with tables.
 #[derive(Clone, Copy)]
 pub struct TableMerge<'a> {
@@ -49,6 +53,10 @@ pub struct TableMerge<'a> {
     pub repository: &'a RepositoryRecord,
     /// Whether only the outcome is asked for. Then nothing is written.
     pub is_trial: bool,
+    /// Whether it merges two merge bases. The merge that they are for then reads the result, even in a trial.
+    pub is_base: bool,
+    /// Where a trial keeps the files of that result.
+    pub unwritten: &'a UnwrittenFiles,
     /// Whether a table may get changes of both sides.
     pub may_combine: bool,
     /// Whether it undoes changes of the destination, as a revert and a choice of the source do.
@@ -59,6 +67,18 @@ pub struct TableMerge<'a> {
     /// Both are in the order of [`MergedTree`].
     pub(crate) trees: [TreeId; 3],
     pub(crate) parents: [&'a FirstParents; 3],
+}
+
+impl UnwrittenFiles {
+    /// Keeps a file.
+    pub fn insert(&self, address: String, file: Bytes) {
+        self.0.lock().insert(address, file);
+    }
+
+    /// Returns a file, if it is one of them.
+    pub fn get(&self, address: &str) -> Option<Bytes> {
+        self.0.lock().get(address).cloned()
+    }
 }
 
 impl FirstParents {

@@ -6,6 +6,7 @@ use braid_wire::{self as wire, HeadChange};
 
 use crate::call::{Reply, call};
 use crate::convert;
+use crate::features::checks::ChangedFiles;
 use crate::permissions::{Permissions, Sight};
 use crate::service::Service;
 use crate::service::caller::Caller;
@@ -73,7 +74,7 @@ impl Service {
             let catalog = self.guarded(&expecting(caller, request.expected.into_iter().collect()));
             let id = catalog.preview(&repository, change, &by).await?;
             let commit = convert::commit(id, &*self.catalog.created_commit(&repository, id).await?);
-            self.warn_of_hidden_directories(caller, &repository, &branch, &commit).await;
+            self.warn_of_merge(caller, &repository, &branch, &commit).await;
             Ok(commit)
         };
         self.read(caller, call, request, handle)
@@ -92,8 +93,14 @@ impl Service {
             let onto = self.catalog.commit_at(&repository, &destination).await?.0;
             let head = self.catalog.commit_at(&repository, &source).await?.0;
             let has_hidden_changes = !sight.is_all() && {
-                let base = if two_dot { onto } else { self.merge_base_of(&repository, onto, head).await? };
-                !self.changed_files(&repository, [base, head]).await?.are_shown_by(&sight, None).await?
+                let repository = self.catalog.repository(&repository).await?;
+                let files = match two_dot {
+                    true => {
+                        ChangedFiles::between(&self.catalog, &repository, [Some(onto), Some(head)]).await?
+                    }
+                    false => self.proposed_files(&repository, onto, head).await?,
+                };
+                !files.are_shown_by(&sight, None).await?
             };
             Ok(wire::Comparison::new(head, onto, has_hidden_changes))
         };

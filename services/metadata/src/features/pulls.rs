@@ -121,7 +121,7 @@ impl Service {
             let made = self.guarded(caller).merge_pull(&repository, &merge, &by).await?;
             let made = self.made(&repository, made).await?;
             let pull = self.catalog.pull(&repository, merge.id).await?;
-            self.warn_of_hidden_directories(caller, &repository, &pull.destination, &made).await;
+            self.warn_of_merge(caller, &repository, &pull.destination, &made).await;
             Ok((shown(pull), made))
         };
         self.write(caller, call, request, handle)
@@ -191,8 +191,7 @@ impl Service {
     ) -> Result<(CommitId, ChangedFiles), Error> {
         let head = self.catalog.branch(repository, &pull.source).await?.head;
         let onto = self.catalog.branch(repository, &pull.destination).await?.head;
-        let base = self.merge_base_of(repository, onto, head).await?;
-        Ok((head, self.changed_files(repository, [base, head]).await?))
+        Ok((head, self.proposed_files(&self.catalog.repository(repository).await?, onto, head).await?))
     }
 }
 

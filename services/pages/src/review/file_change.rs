@@ -7,9 +7,10 @@ use braid_metadata::{ObjectData, Service};
 use braid_policy::Action;
 use braid_preview::{Kind, one_line};
 use braid_tables::TableSummary;
-use braid_types::{Code, CommitId, Error, RefExpression, Result, View};
+use braid_types::{Code, CommitId, DiffMode, Error, RefExpression, Result, View};
 use braid_wire::FindMergeBase;
 
+use super::changes::Sides;
 use super::line_change::{LineChange, TEXT_BYTES};
 use super::pinned::Pinned;
 use super::row_change::RowChange;
@@ -79,12 +80,18 @@ fn link(visit: &Visit, page: &str, side: &RefExpression) -> Link {
     visit.link(page).with("ref", side.text().trim_end_matches('$')).with("path", visit.query.get("path"))
 }
 
-/// Returns what the list of changes has compared: commits, unless a side has a `$`, and for a merge its base. A user who may
-/// not look for the base gets the destination.
+/// Returns what the list of changes has compared: commits, unless a side has a `$`, and for a merge its base. That is the
+/// destination for a path without a conflict. Otherwise it is a common ancestor, if the user may look for one.
 async fn sides(visit: &Visit) -> Result<[RefExpression; 2]> {
     let (old, new) = (side(visit, "old").await?, side(visit, "new").await?);
     let may_find_base = [&old, &new].iter().all(|side| visit.may_on_ref(Action::ListCommits, side.base()));
     if !visit.query.has("merge") || !may_find_base {
+        return Ok([old, new]);
+    }
+    let merge =
+        Sides { left: old.clone(), right: new.clone(), mode: DiffMode::ThreeDot, source: String::new() };
+    let changes = merge.paths(visit, &visit.query.prefix("path")?, None, 1).await?;
+    if changes.iter().any(|change| change.path.as_str() == visit.query.get("path") && !change.conflict) {
         return Ok([old, new]);
     }
     let asked =
@@ -92,7 +99,7 @@ async fn sides(visit: &Visit) -> Result<[RefExpression; 2]> {
     Ok([by_id(visit.call(Service::find_merge_base, asked).await?.base_commit_id), new])
 }
 
-async fn side(visit: &Visit, key: &str) -> Result<RefExpression> {
+pub(super) async fn side(visit: &Visit, key: &str) -> Result<RefExpression> {
     let reference: RefExpression = visit.query.parsed(key)?;
     if reference.view() == View::Staged {
         return Ok(reference);

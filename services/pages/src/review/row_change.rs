@@ -10,7 +10,7 @@ use braid_wire::{ColumnDiff, ColumnSummary, DiffRows, RowDiff};
 use futures::TryStreamExt;
 
 use self::sheet::{Cell, Sheet};
-use super::file_change::NameChange;
+use super::file_change::{NameChange, side};
 use crate::format::{count_change, counted, number};
 use crate::link::Link;
 use crate::read_options;
@@ -40,13 +40,13 @@ pub(super) struct RowChange {
 impl RowChange {
     pub(super) async fn of(visit: &Visit, [old, new]: &[RefExpression; 2]) -> Result<Self> {
         let query = &visit.query;
-        let mut asked = DiffRows::new(
-            visit.repository().clone(),
-            old.clone(),
-            new.clone(),
-            DiffMode::TwoDot,
-            query.prefix("path")?,
-        );
+        // No commit need have the base of a merge.
+        let (old, mode) = match query.has("merge") {
+            true => (side(visit, "old").await?, DiffMode::ThreeDot),
+            false => (old.clone(), DiffMode::TwoDot),
+        };
+        let mut asked =
+            DiffRows::new(visit.repository().clone(), old, new.clone(), mode, query.prefix("path")?);
         asked.key = query.all("key").map(str::to_owned).collect();
         asked.options = Some(read_options::parse(query)?);
         asked.examples = Some(if query.has("more") { MORE_EXAMPLES } else { EXAMPLES });

@@ -11,7 +11,7 @@ from .state import Change, Kind
 
 @dataclass(frozen=True)
 class Request:
-    """A command that brings the changes from one of the bases to the source into the branch."""
+    """A command that brings the changes from the bases to the source into the branch."""
 
     branch: str
     command: list
@@ -28,7 +28,7 @@ class Merges:
     def merge(self, source, branch="main", squash=False):
         heads = self.branches.refs[branch], self.branches.refs[source]
         command = ["merge", self.lake.address(source), branch, *(["--squash"] if squash else [])]
-        bases = sorted(self.history.merge_bases(*heads))
+        bases = self.history.merge_bases(heads[:1], heads[1])
         return Request(branch, command, bases, heads[1], Kind.COPY if squash else None)
 
     def cherry_pick(self, commit, branch="main"):
@@ -44,29 +44,28 @@ class Merges:
         return [verb, self.lake.address(branch), commit, *parent]
 
     def sides(self, request):
-        """Returns the base, the destination and the source for each merge base, of which Braid may choose any."""
-        ours, theirs = self.branches.state(request.branch), self.history.states[request.source]
-        return [(self.history.states[base], ours, theirs) for base in request.bases]
+        """Returns the base, the destination and the source."""
+        base = self.history.base_state(request.bases)
+        return base, self.branches.state(request.branch), self.history.states[request.source]
 
     def apply(self, request, combines=True):
         """Returns the new commit, or None after a conflict that the rules allow."""
-        options = self.sides(request)
-        if not self.run(request, {judge(*sides, combines) for sides in options}, combines):
+        sides = self.sides(request)
+        # Several bases may conflict with each other.
+        verdict = judge(*sides, combines) if len(request.bases) == 1 else Verdict.EITHER
+        if not self.run(request, verdict, combines):
             return None
         if combined := self.lake.combined(self.lake.head(request.branch)):
             assert combined == [self.branches.table.path]
-            assert combines and any(both_changed(*sides) for sides in options), "only one side changed the table"
+            assert combines and both_changed(*sides), "only one side changed the table"
             self.branches.counts["combined"] += 1
-        results = [merged(*sides) for sides in options]
-        if len(results) > 1:
-            found = next(iter(self.branches.table.read(request.branch).values()))
-            results.sort(key=lambda state: self.branches.with_erased(found, state) != state.visible())
-        return self.record(request, results[0], self.changes_of(request))
+        self.branches.counts["accepted with several bases"] += len(request.bases) > 1
+        return self.record(request, merged(*sides), self.changes_of(request))
 
     def resolve(self, request, strategy, combines=True):
         """Repeats a request that has conflicted, and takes one side's table."""
-        _, ours, theirs = self.sides(request)[0]
-        if not self.run(request, {Verdict.SUCCEEDS}, combines, "--strategy", strategy):
+        _, ours, theirs = self.sides(request)
+        if not self.run(request, Verdict.SUCCEEDS, combines, "--strategy", strategy):
             return None
         undo = {Change(self.branches.next_step(), Kind.UNDO)}
         if strategy == "dest-wins":
@@ -74,7 +73,8 @@ class Merges:
         return self.record(request, theirs, undo | self.repeated(ours.changes ^ theirs.changes))
 
     def changes_of(self, request):
-        changes = {change for base, _, theirs in self.sides(request) for change in base.changes ^ theirs.changes}
+        base, _, theirs = self.sides(request)
+        changes = base.changes ^ theirs.changes
         return self.repeated(changes) | {Change(self.branches.next_step(), request.kind)} if request.kind else changes
 
     def repeated(self, changes):
@@ -82,24 +82,29 @@ class Merges:
 
     def record(self, request, state, changes):
         parents = [] if request.kind else [request.source]
-        return self.branches.record(request.branch, state, changes, self.history.states[request.source], parents)
+        commit = self.branches.record(request.branch, state, changes, self.history.states[request.source], parents)
+        if "--squash" in request.command:
+            self.history.squashed[commit] = request.source
+        if request.kind is Kind.UNDO:
+            self.history.reverted[commit] = request.bases[0]
+        return commit
 
-    def run(self, request, verdicts, combines, *options):
+    def run(self, request, verdict, combines, *options):
         """Tells whether the command succeeded."""
         command = [*request.command, "--tables", "combine" if combines else "refuse", *options]
-        print(f"    {' '.join(command)}, from {[base[:8] for base in request.bases]}: {[v.value for v in verdicts]}")
+        print(f"    {' '.join(command)}, from {[base[:8] for base in request.bases]}: {verdict.value}")
         try:
             self.lake.run(*command, "--allow-empty")
         except Failure as failure:
             said, table = str(failure).partition(" ended with ")[2], self.branches.table
             print(f"    {said}")
-            ids_clash = "uses the id of" in said and ids_may_clash(*self.sides(request)[0][1:])
-            assert ids_clash or verdicts != {Verdict.SUCCEEDS}, said
+            ids_clash = "uses the id of" in said and ids_may_clash(*self.sides(request)[1:])
+            assert ids_clash or verdict is not Verdict.SUCCEEDS, said
             assert "conflict" in said and (table.name in said or table.path in said), said
             assert self.lake.head(request.branch) == self.branches.refs[request.branch]
             self.branches.counts[f"refused: {reason(said) if combines or options else 'without combining'}"] += 1
             return False
-        assert verdicts != {Verdict.CONFLICTS}, "it did not conflict"
+        assert verdict is not Verdict.CONFLICTS, "it did not conflict"
         self.branches.counts["resolved by a strategy" if options else "accepted"] += 1
         return True
 

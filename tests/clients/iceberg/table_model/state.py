@@ -23,7 +23,7 @@ class Kind(Enum):
     EVOLVE = auto()
     DROP_COLUMN = auto()
     REPARTITION = auto()
-    # A squash or a cherry-pick, after which two branches share rows that their merge base lacks.
+    # A squash or a cherry-pick, after which two branches share rows that their common ancestor lacks.
     COPY = auto()
     # A revert, or a merge that took one side's table.
     UNDO = auto()

@@ -48,6 +48,23 @@ impl Context {
         Ok(CommitFiles { ranges, pool: self.pool().clone(), tree, namespace })
     }
 
+    /// Opens the base of a merge of `source` into `destination`. Where several bases disagree, it has what the destination has.
+    #[boxed]
+    pub async fn merge_base_files(
+        &self,
+        repository: &RepositoryRecord,
+        destination: CommitId,
+        source: CommitId,
+    ) -> Result<CommitFiles> {
+        let snapshot = self.snapshot().await?;
+        let bases = self.base_builder(&snapshot, repository).await?;
+        let base =
+            bases.base(self.shared_fork(&snapshot, repository, destination, source).await?, None).await?;
+        let tree = bases.readable(&base, self.live_tree(&snapshot, repository, &destination).await?).await?;
+        let namespace = Arc::clone(&repository.storage_namespace);
+        Ok(CommitFiles { ranges: bases.scratch.reader(), pool: self.pool().clone(), tree, namespace })
+    }
+
     /// Returns whether `ancestor` is in the history of `commit`.
     #[boxed]
     pub async fn is_ancestor(
@@ -99,7 +116,7 @@ impl CommitFiles {
         Ok(braid_tree::usage(&*self.ranges, self.tree, prefix.as_bytes()).await?)
     }
 
-    /// Returns the changes from this commit to a later one, of the paths that begin with `prefix`.
+    /// Returns the changes from this commit to a later one, of the paths that begin with `prefix`. Only this one may be a merge base.
     pub fn diff(&self, later: &Self, prefix: &str) -> CommitDiff {
         let diff =
             Diff::new(Arc::clone(&self.ranges), &self.pool, self.tree, later.tree).under(prefix.as_bytes());

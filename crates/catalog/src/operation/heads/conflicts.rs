@@ -7,16 +7,16 @@ use braid_boxed::boxed;
 use braid_tree::{Conflict, Conflicts, Record, Strategy};
 use braid_types::{BranchName, Code, Error, ObjectPath, RefExpression, RepositoryName, Result};
 
+use super::decisions::Merger;
 use super::head_update::HeadUpdate;
 use super::merge::{MergeRequest, Rules, Sides};
 use super::pick::{Direction, PickRequest, sides};
-use super::tables::{MergeSite, TableDecisions};
 use crate::context::Context;
 use crate::model::choices::Choices;
-use crate::record::RepositoryRecord;
+use crate::operation::history::merge_base::{MergeBase, is_disputed};
 use crate::transaction::load::{load_branch, load_repository};
 use crate::transaction::resolve::resolve;
-use crate::view::{Object, Reads};
+use crate::view::Object;
 
 /// Maximum number of conflicting paths named in an error.
 const NAMED_CONFLICTS: usize = 5;
@@ -26,7 +26,7 @@ const NAMED_CONFLICTS: usize = 5;
 pub struct MergeConflict {
     /// The path.
     pub path: ObjectPath,
-    /// The object in the merge base.
+    /// The object in the merge base. `None` also if the path is disputed, as when several bases disagree.
     pub base: Option<Object>,
     /// The object in the source.
     pub source: Option<Object>,
@@ -62,7 +62,7 @@ impl MergeConflicts {
         };
         Ok(Some(MergeConflict {
             path: ObjectPath::from_key(&conflict.key)?,
-            base: object(conflict.base)?,
+            base: object(conflict.base.filter(|base| !is_disputed(base)))?,
             source: object(conflict.source)?,
             destination: object(conflict.dest)?,
         }))
@@ -139,12 +139,14 @@ impl Context {
         for side in refs {
             commits.push(resolve(self, &snapshot, &repository, side).await?.committed(side)?.commit);
         }
-        let (base_commit, base) = self.base_tree(&snapshot, &repository, commits[0], commits[1]).await?;
+        let merger = Merger::new(self.base_builder(&snapshot, &repository).await?, true);
+        let base =
+            merger.base(self.shared_fork(&snapshot, &repository, commits[0], commits[1]).await?).await?;
         let destination = self.live_tree(&snapshot, &repository, &commits[0]).await?;
         let source = self.live_tree(&snapshot, &repository, &commits[1]).await?;
-        let commits = [base_commit, commits[0], commits[1]].map(Some);
-        self.conflicts(&snapshot, repository, Sides { base, destination, source, commits, pick: None }, rules)
-            .await
+        let commits = [base.commit, Some(commits[0]), Some(commits[1])];
+        let sides = Sides { base: base.tree, destination, source, commits, pick: None };
+        self.conflicts(&merger, sides, &base, rules).await
     }
 
     async fn pick_conflicts(
@@ -162,21 +164,20 @@ impl Context {
         let sides =
             sides(self, &snapshot, &repository, pick, picked.commit, (branch.head, destination), direction)
                 .await?;
-        self.conflicts(&snapshot, repository, sides, pick.rules()?).await
+        let merger = Merger::new(self.base_builder(&snapshot, &repository).await?, true);
+        self.conflicts(&merger, sides, &MergeBase::default(), pick.rules()?).await
     }
 
     async fn conflicts(
         &self,
-        reads: &dyn Reads,
-        repository: RepositoryRecord,
+        merger: &Merger<'_>,
         sides: Sides,
+        base: &MergeBase,
         rules @ Rules { strategy, choices, .. }: Rules<'_>,
     ) -> Result<MergeConflicts> {
-        let ranges = self.ranges(&repository).await?;
-        let site =
-            MergeSite { context: self, reads, repository: &repository, ranges: &ranges, is_trial: true };
-        let tables = TableDecisions::new(site, sides, rules).await?;
-        let Sides { base, destination, source, .. } = sides;
+        let (decisions, Sides { base, destination, source, .. }) = merger.prepare(sides, base, rules).await?;
+        let tables = decisions.tables;
+        let ranges = merger.bases.scratch.reader();
         let conflicts = (strategy == Strategy::Refuse)
             .then(|| Conflicts::new(ranges, self.pool(), base, destination, source));
         Ok(MergeConflicts {
@@ -184,7 +185,7 @@ impl Context {
             choices: tables.outcomes.choices(choices)?,
             unresolved: None,
             in_tables: tables.into_refused_paths().into(),
-            namespace: repository.storage_namespace,
+            namespace: Arc::clone(&merger.bases.repository.storage_namespace),
         })
     }
 }

@@ -1,7 +1,9 @@
 //! Holding a step to the state that its caller expects, and to the paths that it may change and see.
 
+use std::sync::Arc;
+
 use braid_policy::PathFilter;
-use braid_tree::{Conflicts, Diff, TreeId};
+use braid_tree::{Conflicts, Diff, RangeStore, TreeId};
 use braid_types::{BranchName, Code, Error, Reason, Result};
 
 use super::head_update::HeadUpdate;
@@ -102,12 +104,13 @@ impl Plan<'_> {
         &self,
         step: StepContext<'_>,
         name: &BranchName,
+        ranges: &Arc<dyn RangeStore>,
         Sides { base, destination, source, .. }: Sides,
         kept: Vec<&str>,
     ) -> Result<()> {
         let limits = || ChangeCheck::new(step.guard, &step.repository.name, name);
         let Some(mut changes) = limits() else { return Ok(()) };
-        let (ranges, pool) = (self.ranges(step.repository).await?, self.context.pool());
+        let pool = self.context.pool();
         let mut conflicts = Conflicts::new(ranges.clone(), pool, base, destination, source);
         while let Some(conflict) = Box::pin(conflicts.next()).await? {
             changes.check(&conflict.key, conflict.source.is_none())?;

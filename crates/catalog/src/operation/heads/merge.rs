@@ -1,26 +1,31 @@
 //! Merging a commit into a branch.
 
 use braid_boxed::boxed;
+use braid_packs::{Link, LinkKind};
 use braid_tree::{MergeResult, Side, Strategy, TreeId};
-use braid_types::{BranchName, Code, CommitId, Error, IdentityHasher, RefExpression, RepositoryName, Result};
+use braid_types::{
+    BranchName, Code, CommitId, Error, IdentityHasher, RefExpression, RepositoryName, Result, upload_branch,
+};
 use futures::{StreamExt, stream};
 
 use super::conflicts::conflict_error;
+use super::decisions::Merger;
 use super::head_update::HeadUpdate;
 use super::hidden_directories::note_hidden_directories;
+use super::left_behind::note_left_behind;
 use super::limits::hidden_conflict;
 use super::pick::Direction;
 use super::plan::{Plan, ReaderView, StepContext};
-use super::tables::{MergeSite, TableDecisions};
 use super::take_paths::Addresses;
 use crate::context::Context;
 use crate::graph::Commits;
 use crate::guards::gc::refuse_expired;
 use crate::model::choices::Choices;
-use crate::model::commit_text::{CommitText, STRATEGY_KEY};
+use crate::model::commit_text::{CommitText, LINKS_KEY, STRATEGY_KEY};
 use crate::model::table::asks_to_combine;
-use crate::operation::history::merge_base::no_base;
+use crate::operation::history::merge_base::{BaseBuilder, MergeBase, no_base};
 use crate::ports::checker::ChangeKind;
+use crate::record::RepositoryRecord;
 use crate::transaction::load::load_writable;
 use crate::transaction::resolve::resolve;
 use crate::view::Reads;
@@ -117,28 +122,51 @@ impl HeadUpdate for MergeRequest {
         // A branch's base has the content of its head, and the addresses of repairs since.
         let (repaired, source) = (source.staged_branch().map(|branch| branch.base), source.commit);
         refuse_expired(&plan.draft, step.repository, &source).await?;
-        let (has, base) = plan.reach(step.repository, &self.destination, source).await?;
-        if has && !self.allow_empty {
+        let fork = plan.fork(step.repository, &self.destination, source).await?;
+        // After a squash, a merge still has something to add: the source as a parent.
+        let merged_before = if self.squash { &fork.bases } else { &fork.common_ancestors };
+        if *merged_before == [source] && !self.allow_empty {
             return Err(nothing_to_merge(self));
         }
-        let (base_commit, base) = base.ok_or_else(|| no_base(branch.head, source))?;
+        if fork.bases.is_empty() {
+            return Err(no_base(branch.head, source));
+        }
+        let [destination_has_links, source_has_links] = fork.has_links;
         let commits = plan.commits_of(step.repository);
         let (head, merged) = (commits.commit(&branch.head).await?, commits.commit(&source).await?);
-        let source_tree = repaired.unwrap_or(merged.metarange);
-        let commits = [base_commit, branch.head, source].map(Some);
-        let sides = Sides { base, destination: branch.base, source: source_tree, commits, pick: None };
+        let merger = plan.merger(step.repository).await?;
+        let base = merger.base(fork).await?;
+        let sides = Sides {
+            base: base.tree,
+            destination: branch.base,
+            source: repaired.unwrap_or(merged.metarange),
+            commits: [base.commit, Some(branch.head), Some(source)],
+            pick: None,
+        };
         let mut text = self.commit_text();
-        let tree = plan.merge_trees(step, &self.destination, sides, self.rules()?, &mut text).await?;
+        let over = (&merger, &base);
+        let tree = plan.merge_over(over, step, &self.destination, sides, self.rules()?, &mut text).await?;
         let mut parents = vec![(branch.head, head.generation)];
         if !self.squash {
             parents.push((source, merged.generation));
         }
-        let made = text.commit(plan.context.now(), &parents, tree);
+        let mut made = text.commit(plan.context.now(), &parents, tree);
+        // The branch to which a working copy uploads is merged only once.
+        if self.squash && !upload_branch::is_one(self.source.text()) {
+            Link { kind: LinkKind::Squash, target: source }.add_to(&mut made);
+        }
+        if source_has_links || destination_has_links && !self.squash {
+            made.metadata.insert(LINKS_KEY.to_owned(), "true".to_owned());
+        }
         // After a squash, the changes of others would count as the branch's own.
         let is_update = match plan.ref_guard(step).filter(|_| !self.squash) {
-            Some(guard) => Box::pin(guard.is_update((&self.destination, &branch), source, base)).await?,
+            Some(guard) => {
+                let base = (merger.bases.scratch.reader(), base.tree);
+                Box::pin(guard.is_update((&self.destination, &branch), source, base)).await?
+            }
             None => false,
         };
+        drop(merger);
         let step = StepContext { guard: step.guard.filter(|_| !is_update), ..step };
         let made = plan.advance(step, &self.destination, made, ReaderView::Changed).await?;
         let logged = plan.log.last_mut().expect("the commit was planned");
@@ -167,20 +195,39 @@ impl HeadUpdate for MergeRequest {
 }
 
 impl Plan<'_> {
-    /// Merges trees, or fails with the conflicting paths. The tables that get changes of both sides are noted in `text`.
+    async fn merger<'a>(&'a self, repository: &'a RepositoryRecord) -> Result<Merger<'a>> {
+        let ranges = self.ranges(repository).await?;
+        Ok(Merger::new(BaseBuilder::new(self.context, &self.draft, repository, ranges, true), false))
+    }
+
+    /// Merges trees over the tree of one commit, as a revert and a cherry-pick do.
     pub(crate) async fn merge_trees(
         &self,
+        step: StepContext<'_>,
+        branch: &BranchName,
+        sides: Sides,
+        rules: Rules<'_>,
+        text: &mut CommitText,
+    ) -> Result<TreeId> {
+        let merger = self.merger(step.repository).await?;
+        self.merge_over((&merger, &MergeBase::default()), step, branch, sides, rules, text).await
+    }
+
+    /// Merges trees, or fails with the conflicting paths. The tables that get changes of both sides are noted in `text`.
+    async fn merge_over(
+        &self,
+        (merger, base): (&Merger<'_>, &MergeBase),
         step: StepContext<'_>,
         branch: &BranchName,
         sides: Sides,
         rules @ Rules { strategy, choices, .. }: Rules<'_>,
         text: &mut CommitText,
     ) -> Result<TreeId> {
-        let ranges = self.ranges(step.repository).await?;
-        let format = self.context.tree_format(step.repository)?;
-        let (context, repository) = (self.context, step.repository);
-        let site = MergeSite { context, reads: &self.draft, repository, ranges: &ranges, is_trial: false };
-        let tables = TableDecisions::new(site, sides, rules).await?;
+        let context = self.context;
+        let format = context.tree_format(step.repository)?;
+        let (decisions, sides) = merger.prepare(sides, base, rules).await?;
+        let tables = &decisions.tables;
+        let ranges = merger.bases.scratch.reader();
         let visible = step.visible(branch);
         tables.check(branch).map_err(|error| match error.subject() {
             table
@@ -204,14 +251,25 @@ impl Plan<'_> {
             strategy,
             choices: choices.of_keys(),
         };
-        let merged = match self.context.merge_in_parts(&ranges, step.repository, &merge, choices).await? {
+        let in_parts = match merger.bases.scratch.is_unused() {
+            true => context.merge_in_parts(&ranges, step.repository, &merge, choices).await?,
+            false => None,
+        };
+        let merged = match in_parts {
             Some(merged) => merged,
             None => braid_tree::merge(&ranges, self.context.pool(), &format, &merge).await?,
         };
         match merged {
             MergeResult::Merged(folded) => {
                 if chooses && step.guard.is_some() {
-                    Box::pin(self.check_choices(step, branch, sides, tables.tables_from(Side::Dest))).await?;
+                    Box::pin(self.check_choices(
+                        step,
+                        branch,
+                        &ranges,
+                        sides,
+                        tables.tables_from(Side::Dest),
+                    ))
+                    .await?;
                 }
                 let mut tree = folded.tree;
                 for (side, from) in [(Side::Dest, sides.destination), (Side::Source, sides.source)] {
@@ -226,6 +284,7 @@ impl Plan<'_> {
                         .tree;
                 }
                 tables.outcomes.note(text);
+                note_left_behind(sides, &decisions.moves.left_behind, text);
                 note_hidden_directories(&ranges, [sides.destination, tree], &tables.clashes, text).await?;
                 Ok(tree)
             }
@@ -243,7 +302,9 @@ impl Plan<'_> {
                         path == table || table == "/" || table.ends_with('/') && path.starts_with(table)
                     })
                 };
-                Err(tables.outcomes.explain(&conflict_error(branch, &paths), is_named))
+                let error =
+                    decisions.explain(&conflict_error(branch, &paths), &paths, &base.disputed, &visible);
+                Err(tables.outcomes.explain(&error, is_named))
             }
         }
     }

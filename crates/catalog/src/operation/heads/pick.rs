@@ -3,6 +3,7 @@
 use std::sync::OnceLock;
 
 use braid_boxed::boxed;
+use braid_packs::{Link, LinkKind};
 use braid_tree::{Strategy, TreeId};
 use braid_types::{
     BranchName, Code, Commit, CommitId, Error, IdentityHasher, RefExpression, RepositoryName, Result,
@@ -134,7 +135,10 @@ impl HeadUpdate for Pick {
             let message = format!("'{}' changes nothing on branch '{}'", pick.commit, pick.branch);
             return Err(Error::new(Code::NothingToCommit, pick.commit.text(), message));
         }
-        let made = text.commit(plan.context.now(), &[(branch.head, head.generation)], tree);
+        let mut made = text.commit(plan.context.now(), &[(branch.head, head.generation)], tree);
+        if direction == Direction::Revert && Link::of(&commit).is_some() {
+            Link { kind: LinkKind::Revert, target: picked }.add_to(&mut made);
+        }
         plan.advance(step, &pick.branch, made, ReaderView::Changed).await
     }
 

@@ -20,7 +20,7 @@ use bytes::Bytes;
 use super::commit_job::AwaitedJob;
 use super::tree_files::Uploads;
 use crate::context::Context;
-use crate::graph::{Commits, KnownAncestors};
+use crate::graph::{Commits, Fork, KnownAncestors};
 use crate::model::expected::Expected;
 use crate::model::request_context::RequestContext;
 use crate::model::restriction::ChangeGuard;
@@ -250,14 +250,13 @@ impl<'a> Plan<'a> {
         RepositoryCommits::new(self.context, &self.draft, repository.id)
     }
 
-    /// Returns whether `commit` is the branch's head or one of its ancestors, and their merge base with its
-    /// tree; `None` if they share no history.
-    pub(crate) async fn reach(
+    /// Returns the fork of the branch's head and `commit`.
+    pub(crate) async fn fork(
         &mut self,
         repository: &RepositoryRecord,
         name: &BranchName,
         commit: CommitId,
-    ) -> Result<(bool, Option<(CommitId, TreeId)>)> {
+    ) -> Result<Fork> {
         let key = record::branch::key(&repository.id, name);
         let update = self.updates.get_mut(&key).expect("its course was begun");
         let commits = RepositoryCommits::new(self.context, &self.draft, repository.id);
@@ -272,21 +271,15 @@ impl<'a> Plan<'a> {
                 update.reached.insert(begun)
             }
         };
-        let mut base = None;
         // A walk also serves later merges, so packs pay off only for a single merge from far back.
-        let distance = reached.distance_to(commits.commit(&commit).await?.generation);
-        if self.log.is_empty() && distance > FAR_WALKS * self.context.settings.short_walk {
-            base = self.context.packed_merge_base(&self.draft, repository, reached.head(), commit).await?;
+        let far = FAR_WALKS * self.context.settings.short_walk;
+        let is_far =
+            self.log.is_empty() && reached.distance_to(commits.commit(&commit).await?.generation) > far;
+        if !is_far && let Some(base) = reached.only_base(&commits, commit).await? {
+            return Ok(Fork::at(base));
         }
-        if base.is_none() {
-            base = reached.base(&commits, commit).await?;
-        }
-        let has = base == Some(commit);
-        let base = match base {
-            Some(base) => Some((base, self.context.live_tree(&self.draft, repository, &base).await?)),
-            None => None,
-        };
-        Ok((has, base))
+        let tips = [vec![reached.head()], vec![commit]];
+        self.context.find_fork(&self.draft, repository, tips, if is_far { 0 } else { 2 * far }).await
     }
 
     /// Seeds the plan with the cached ancestors of a head.

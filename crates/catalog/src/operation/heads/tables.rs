@@ -12,25 +12,31 @@ mod disputes;
 mod outcomes;
 mod site;
 
+use std::collections::BTreeSet;
+
 use braid_boxed::boxed;
 use braid_tree::{Conflict, Side, Strategy};
 use braid_types::{BranchName, Code, Entry, Error, Result};
 use bytes::Bytes;
 use futures::future::try_join_all;
 
-use self::discovery::{ChangedRanges, Found, changed_on_both_sides};
+use self::discovery::{Found, changed_on_both_sides};
 use self::outcomes::Outcomes;
 pub(crate) use self::site::MergeSite;
+use super::changed_ranges::ChangedRanges;
 use super::merge::{Rules, Sides};
+use super::moves::MoveSearch;
 use super::pick::Direction;
 use crate::model::path_set::PathSet;
 use crate::model::table::{Table, TableFormat, asks_to_combine, literal_pattern};
 use crate::ports::storage::Folder;
 use crate::ports::table_merge::{FirstParents, MergedTree, TableMerge};
-use crate::ports::table_store::{TableOutcome, TableStore};
+use crate::ports::table_store::{TABLE_ENTRIES, TableOutcome, TableStore};
 
 /// Number of tables that are merged concurrently.
 const AT_ONCE: usize = 4;
+
+const DISPUTED_BASE: &str = "the merge bases have versions of it that cannot be combined";
 
 /// The decisions about the tables of a merge. Each table is named by its directory, or by the path of its entry.
 #[derive(Debug, Default)]
@@ -38,6 +44,8 @@ pub(crate) struct TableDecisions {
     pub(crate) outcomes: Outcomes,
     /// The names that may be a file on one side and a directory on the other.
     pub(crate) clashes: Vec<Bytes>,
+    /// The directories of the Delta tables that the store was asked about.
+    delta: Vec<String>,
     taken: Vec<(String, Side)>,
     refused: Vec<Refusal>,
     /// Whether the destination has changed nothing. Then it cannot be chosen: a check with `up_to_date` relies on such a merge
@@ -66,23 +74,31 @@ enum Attempt {
 struct Decider<'a> {
     merge: TableMerge<'a>,
     rules: Rules<'a>,
+    /// The paths about which the merge bases disagree. The store cannot read a table with one.
+    disputed: &'a BTreeSet<Bytes>,
     decisions: TableDecisions,
 }
 
 impl TableDecisions {
-    /// Decides about the tables of a merge.
+    /// Decides about the tables of a merge. If there is a store of tables, `moves` is given the source's changes on the way.
     #[boxed]
-    pub(crate) async fn new(site: MergeSite<'_>, sides: Sides, rules: Rules<'_>) -> Result<Self> {
+    pub(super) async fn new(
+        site: MergeSite<'_>,
+        sides: Sides,
+        rules: Rules<'_>,
+        disputed: &BTreeSet<Bytes>,
+        changed: &ChangedRanges,
+        moves: &mut MoveSearch,
+    ) -> Result<Self> {
         let Sides { base, destination, source, commits, pick } = sides;
-        let MergeSite { context, repository, ranges, is_trial, .. } = site;
+        let MergeSite { context, repository, ranges, is_trial, is_base, unwritten, .. } = site;
         let parents = commits.map(FirstParents::new);
         let store = context.parts.tables.as_deref();
-        if base == source || source == destination || base == destination && store.is_none() {
-            return Ok(Self::default());
-        }
         let merge = TableMerge {
             repository,
             is_trial,
+            is_base,
+            unwritten,
             may_combine: rules.combines == Some(true),
             is_undoing: pick == Some(Direction::Revert),
             site: &site,
@@ -91,18 +107,12 @@ impl TableDecisions {
             trees: [base, destination, source],
             parents: parents.each_ref(),
         };
-        let (changed, mut decider) = (
-            ChangedRanges::new(&merge).await?,
-            Decider {
-                merge,
-                rules,
-                decisions: Self { is_one_sided: base == destination && pick.is_none(), ..Self::default() },
-            },
-        );
+        let decisions = Self { is_one_sided: base == destination && pick.is_none(), ..Self::default() };
+        let mut decider = Decider { merge, rules, disputed, decisions };
         let (mut merged, mut others) = (Vec::new(), Vec::new());
         if let Some(store) = store {
             let source_may_win = rules.strategy == Strategy::SourceWins || !rules.choices.is_empty();
-            let mut found = Found::new(&merge, &changed, source_may_win).await?;
+            let mut found = Found::new(&merge, changed, source_may_win, moves).await?;
             decider.decisions.clashes.extend(std::mem::take(&mut found.clashes));
             (merged, others) = decider.merge_all(store, found).await?;
         }
@@ -119,7 +129,14 @@ impl TableDecisions {
                 }
             }
         }
-        Ok(decider.decisions)
+        Ok(Self { delta: merged, ..decider.decisions })
+    }
+
+    /// Returns whether a path belongs to a table.
+    pub(super) fn covers(&self, path: &str) -> bool {
+        path.starts_with(TABLE_ENTRIES)
+            || Table::of_log_file(path).is_some()
+            || self.delta.iter().any(|directory| path.starts_with(directory))
     }
 
     /// Rejects the merge if a table has no side.
@@ -209,8 +226,14 @@ impl Decider<'_> {
 
     async fn try_entry(&self, store: &dyn TableStore, path: &str) -> Result<([Option<Entry>; 3], Attempt)> {
         let mut entries = [None, None, None];
+        let is_disputed = self.disputed.contains(path.as_bytes());
+        if is_disputed && self.merge.is_base {
+            return Ok((entries, Attempt::Skipped));
+        }
         for side in [MergedTree::Base, MergedTree::Destination, MergedTree::Source] {
-            entries[side as usize] = self.merge.entry(side, 0, path).await?;
+            if side != MergedTree::Base || !is_disputed {
+                entries[side as usize] = self.merge.entry(side, 0, path).await?;
+            }
         }
         let [base, ours, theirs] = entries.each_ref().map(|entry| entry.as_ref().map(Entry::identity));
         let is_table = |entry: &Entry| entry.address.starts_with(Folder::Tables.key());
@@ -218,6 +241,8 @@ impl Decider<'_> {
             Attempt::Skipped
         } else if base != ours && self.rules.choices.side(path).is_some() {
             Attempt::Chosen
+        } else if is_disputed {
+            Attempt::Made(TableOutcome::Refused(DISPUTED_BASE.to_owned()))
         } else {
             Attempt::Made(store.merge_entries(&self.merge, path, entries.clone()).await?)
         };
@@ -263,6 +288,13 @@ impl Decider<'_> {
     }
 
     async fn try_delta(&self, store: &dyn TableStore, table: &Table) -> Result<Attempt> {
+        let directory = Bytes::from(table.directory.clone());
+        if self.disputed.range(directory.clone()..).next().is_some_and(|path| path.starts_with(&directory)) {
+            return Ok(Attempt::Made(match self.merge.differences(&table.directory, 1).await?.is_empty() {
+                true => TableOutcome::one_sided(Vec::new()),
+                false => TableOutcome::Refused(DISPUTED_BASE.to_owned()),
+            }));
+        }
         if self.is_chosen(table).await? {
             return Ok(Attempt::Chosen);
         }

@@ -50,7 +50,7 @@ pub struct History {
 }
 
 impl Context {
-    /// Returns up to `limit` commits that the second commit reaches and the first does not, each before its parents.
+    /// Returns up to `limit` commits that a merge of the second commit into the first would bring, each before its parents.
     #[boxed]
     pub async fn commits_between(
         &self,
@@ -59,7 +59,9 @@ impl Context {
         limit: usize,
     ) -> Result<Vec<(CommitId, Arc<Commit>)>> {
         let snapshot = self.stream_snapshot().await?;
-        between(&RepositoryCommits::new(self, &snapshot, repository.id), ends, limit).await
+        let [onto, head] = ends;
+        let fork = self.shared_fork(&snapshot, repository, onto, head).await?;
+        between(&RepositoryCommits::new(self, &snapshot, repository.id), &fork.bases, head, limit).await
     }
 
     /// Returns the history that `request` selects.

@@ -1,11 +1,16 @@
-//! The merge base of two refs.
+//! The merge base of two refs. Merges, their previews and conflicts, three-dot diffs, pull requests and checks all get it from
+//! [`BaseBuilder::base`].
+
+mod scratch;
+mod virtual_base;
 
 use braid_boxed::boxed;
-use braid_tree::TreeId;
 use braid_types::{Code, CommitId, Error, RefExpression, RepositoryName, Result};
 
+pub(crate) use self::virtual_base::{BaseBuilder, BaseRules, MergeBase, Settlement, is_disputed};
 use crate::context::Context;
-use crate::record::RepositoryRecord;
+use crate::graph::Fork;
+use crate::record::{RepositoryRecord, RepositoryState};
 use crate::transaction::load::load_repository;
 use crate::transaction::resolve::resolve;
 use crate::view::Reads;
@@ -30,17 +35,27 @@ impl Context {
         Ok((left, right, base.ok_or_else(|| no_base(left, right))?))
     }
 
-    /// Returns the merge base of two commits, with its tree.
-    pub(crate) async fn base_tree(
+    /// Returns the fork of two commits that share history.
+    pub(crate) async fn shared_fork(
         &self,
         reads: &dyn Reads,
         repository: &RepositoryRecord,
         destination: CommitId,
         source: CommitId,
-    ) -> Result<(CommitId, TreeId)> {
-        let base = self.find_merge_base(reads, repository, destination, source).await?;
-        let base = base.ok_or_else(|| no_base(destination, source))?;
-        Ok((base, self.live_tree(reads, repository, &base).await?))
+    ) -> Result<Fork> {
+        let tips = [vec![destination], vec![source]];
+        let fork = self.find_fork(reads, repository, tips, self.settings.short_walk).await?;
+        if fork.bases.is_empty() { Err(no_base(destination, source)) } else { Ok(fork) }
+    }
+
+    /// Returns a builder of bases for a request that changes nothing.
+    pub(crate) async fn base_builder<'a>(
+        &'a self,
+        reads: &'a dyn Reads,
+        repository: &'a RepositoryRecord,
+    ) -> Result<BaseBuilder<'a>> {
+        let may_write = repository.state == RepositoryState::Active;
+        Ok(BaseBuilder::new(self, reads, repository, self.ranges(repository).await?, may_write))
     }
 }
 

@@ -52,6 +52,12 @@ impl Context {
 }
 
 impl DiffTrees {
+    /// Reads the trees from a store that workers do not have.
+    pub(crate) fn read_only_here(&mut self, ranges: Arc<dyn RangeStore>) {
+        self.ranges = ranges;
+        self.workers = None;
+    }
+
     /// Returns the diff of the trees.
     pub(crate) fn diff(&self, query: &DirectoryQuery) -> DirectoryDiff {
         let Self { ranges, pool, base, left, right, .. } = self;

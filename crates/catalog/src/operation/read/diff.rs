@@ -13,11 +13,12 @@ use super::differences::{ChangeSummary, Changed, DiffItem, DiffQuery, Difference
 use super::open::OpenRef;
 use super::stat::ObjectLookup;
 use crate::context::Context;
+use crate::operation::history::merge_base::{BaseBuilder, MergeBase};
 use crate::record::RepositoryRecord;
 use crate::transaction::load::{load_branch, load_repository};
 use crate::transaction::page::{Page, PageRequest, PageStart};
 use crate::transaction::resolve::{Resolved, resolve};
-use crate::view::{Stack, View};
+use crate::view::{Reads, Stack, View};
 
 /// A request to compare two refs.
 #[derive(Debug, Clone)]
@@ -103,8 +104,9 @@ impl Context {
         let snapshot = self.stream_snapshot().await?;
         let repository = load_repository(&snapshot, repository).await?;
         let record = load_branch(&snapshot, &repository, branch).await?;
-        let sides = DiffSides { base: record.base, left: record.base, right: Stack::staged(&record) };
-        self.differences(snapshot, repository, sides, &directory_query(query)).await
+        let trees = self.diff_trees(&repository, [record.base; 3]).await?;
+        let compared = Compared { trees, right: Stack::staged(&record), snapshot };
+        Ok(self.differences(compared, &repository, &directory_query(query)))
     }
 
     async fn diff_in(
@@ -115,9 +117,14 @@ impl Context {
         query: &DirectoryQuery,
     ) -> Result<Differences> {
         let repository = load_repository(&snapshot, repository).await?;
-        let sides =
-            self.diff_sides(&snapshot, &repository, [&request.left, &request.right], request.mode).await?;
-        self.differences(snapshot, repository, sides, query).await
+        let bases = self.base_builder(&snapshot, &repository).await?;
+        let DiffSides { base, left, right } =
+            self.diff_sides(&bases, [&request.left, &request.right], request.mode).await?;
+        let mut trees = self.diff_trees(&repository, [base.tree, left, right.base]).await?;
+        if !bases.scratch.is_unused() {
+            trees.read_only_here(bases.scratch.reader());
+        }
+        Ok(self.differences(Compared { trees, right, snapshot: Arc::clone(&snapshot) }, &repository, query))
     }
 
     /// Opens the states from and to which the changes of a diff lead, in one snapshot.
@@ -130,9 +137,11 @@ impl Context {
     ) -> Result<[ObjectLookup; 2]> {
         let snapshot = self.snapshot().await?;
         let repository = Arc::new(load_repository(&snapshot, repository).await?);
-        let sides = self.diff_sides(&snapshot, &repository, refs, mode).await?;
-        let ranges = self.ranges(&repository).await?;
-        Ok([(Stack::committed(sides.base), refs[0]), (sides.right, refs[1])].map(|(stack, reference)| {
+        let bases = self.base_builder(&snapshot, &repository).await?;
+        let sides = self.diff_sides(&bases, refs, mode).await?;
+        let base = bases.readable(&sides.base, sides.left).await?;
+        let ranges = bases.scratch.reader();
+        Ok([(Stack::committed(base), refs[0]), (sides.right, refs[1])].map(|(stack, reference)| {
             let (snapshot, repository) = (Arc::clone(&snapshot), Arc::clone(&repository));
             let view = View { stack, ranges: Arc::clone(&ranges) };
             let open =
@@ -143,46 +152,41 @@ impl Context {
 
     async fn diff_sides(
         &self,
-        snapshot: &Arc<dyn Snapshot>,
-        repository: &RepositoryRecord,
+        bases: &BaseBuilder<'_>,
         [left, right]: [&RefExpression; 2],
         mode: DiffMode,
     ) -> Result<DiffSides> {
-        let left = resolve(self, snapshot, repository, left).await?.committed(left)?;
-        let right = resolve(self, snapshot, repository, right).await?;
-        let left_tree = self.live_tree(snapshot, repository, &left.commit).await?;
+        let BaseBuilder { reads, repository, .. } = *bases;
+        let left = resolve(self, reads, repository, left).await?.committed(left)?;
+        let right = resolve(self, reads, repository, right).await?;
+        let left_tree = self.live_tree(reads, repository, &left.commit).await?;
         let base = match mode {
-            DiffMode::TwoDot => left_tree,
-            DiffMode::ThreeDot => self.base_tree(snapshot, repository, left.commit, right.commit).await?.1,
+            DiffMode::TwoDot => MergeBase { tree: left_tree, ..MergeBase::default() },
+            DiffMode::ThreeDot => {
+                bases
+                    .base(self.shared_fork(reads, repository, left.commit, right.commit).await?, None)
+                    .await?
+            }
         };
-        let right = self.right_side(snapshot, repository, &right).await?;
+        let right = self.right_side(reads, repository, &right).await?;
         Ok(DiffSides { base, left: left_tree, right })
     }
 
-    async fn differences(
+    fn differences(
         &self,
-        snapshot: Arc<dyn Snapshot>,
-        repository: RepositoryRecord,
-        sides: DiffSides,
+        compared: Compared,
+        repository: &RepositoryRecord,
         query: &DirectoryQuery,
-    ) -> Result<Differences> {
-        let DiffSides { base, left, right } = sides;
-        let trees = self.diff_trees(&repository, [base, left, right.base]).await?;
-        let compared = Compared { trees, right, snapshot };
+    ) -> Differences {
         let (source, visible) = (compared.source(query), self.visible.clone());
-        Ok(Differences {
-            source,
-            compared,
-            scan: visible.scan(),
-            visible,
-            namespace: repository.storage_namespace,
-        })
+        let namespace = Arc::clone(&repository.storage_namespace);
+        Differences { source, compared, scan: visible.scan(), visible, namespace }
     }
 
     /// Resolves the right side: only a tree, unless uncommitted changes are requested.
     async fn right_side(
         &self,
-        snapshot: &Arc<dyn Snapshot>,
+        reads: &dyn Reads,
         repository: &RepositoryRecord,
         right: &Resolved,
     ) -> Result<Stack> {
@@ -191,14 +195,14 @@ impl Context {
         {
             return Ok(Stack::staged(branch));
         }
-        Ok(Stack::committed(self.live_tree(snapshot, repository, &right.commit).await?))
+        Ok(Stack::committed(self.live_tree(reads, repository, &right.commit).await?))
     }
 }
 
 /// The sides of a diff: a tree, and a tree that may have layers on top.
 struct DiffSides {
     /// The merge base for a three-dot diff; otherwise the left tree.
-    base: TreeId,
+    base: MergeBase,
     left: TreeId,
     right: Stack,
 }

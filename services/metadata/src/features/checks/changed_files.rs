@@ -2,7 +2,7 @@
 
 use braid_catalog::{Catalog, CommitFiles, RepositoryRecord};
 use braid_checks::Paths;
-use braid_types::{CommitId, Error, RefExpression, RepositoryName, Result};
+use braid_types::{CommitId, Result};
 
 use crate::permissions::Sight;
 use crate::service::Service;
@@ -51,22 +51,14 @@ impl ChangedFiles {
 }
 
 impl Service {
-    pub(crate) async fn merge_base_of(
+    /// Opens what a merge of `source` into `destination` proposes: its base, and the source.
+    pub(crate) async fn proposed_files(
         &self,
-        repository: &RepositoryName,
-        left: CommitId,
-        right: CommitId,
-    ) -> Result<CommitId, Error> {
-        let [left, right] = [left, right].map(|id| RefExpression::parse(&id.to_hex()));
-        Ok(self.catalog.merge_base(repository, &left?, &right?).await?.2)
-    }
-
-    pub(crate) async fn changed_files(
-        &self,
-        repository: &RepositoryName,
-        commits: [CommitId; 2],
-    ) -> Result<ChangedFiles, Error> {
-        ChangedFiles::between(&self.catalog, &self.catalog.repository(repository).await?, commits.map(Some))
-            .await
+        repository: &RepositoryRecord,
+        destination: CommitId,
+        source: CommitId,
+    ) -> Result<ChangedFiles> {
+        let before = self.catalog.merge_base_files(repository, destination, source).await?;
+        Ok(ChangedFiles { before, after: self.catalog.commit_files(repository, Some(source)).await? })
     }
 }

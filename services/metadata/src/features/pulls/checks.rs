@@ -65,7 +65,7 @@ impl Service {
         }
         let repository = self.catalog.repository(name).await?;
         let onto = self.catalog.branch(name, &pull.destination).await?.head;
-        let files = self.changed_files(name, [self.merge_base_of(name, onto, head).await?, head]).await?;
+        let files = self.proposed_files(&repository, onto, head).await?;
         let reviews = self.catalog.reviews(&repository.id, Some(pull.id), Some(head)).await?;
         let change = ReviewedChange {
             service: self,

@@ -42,8 +42,7 @@ impl Service {
             let message = format!("commit {head} is not in the history of '{}'", pull.source);
             return Err(Error::new(Code::CommitNotFound, head.to_hex(), message));
         }
-        let base = self.merge_base_of(name, onto, head).await?;
-        let found = self.catalog.commits_between(&repository, [base, head], COMMITS + 1).await?;
+        let found = self.catalog.commits_between(&repository, [onto, head], COMMITS + 1).await?;
         let mut commits: Vec<_> =
             found.iter().take(COMMITS).map(|(id, commit)| convert::commit(*id, commit)).collect();
         commits.truncate(fitting(&commits, caller.message_size()));

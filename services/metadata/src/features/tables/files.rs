@@ -192,6 +192,11 @@ impl TableFiles {
         Ok(Entry { checksum, ..self.entry(address, &file) })
     }
 
+    /// Returns an entry for a file that is only kept in memory.
+    pub(super) fn unwritten_entry(&self, file: &[u8]) -> Entry {
+        self.entry(format!("unwritten/{}", checksum(file)), file)
+    }
+
     /// Writes the version after that of the entry `previous`. Returns its entry.
     pub(crate) async fn write_metadata(
         &self,

@@ -38,7 +38,10 @@ struct SideTree<'a> {
 #[boxed]
 impl iceberg::Files for Merging<'_> {
     async fn read(&self, uri: &str) -> Result<Bytes> {
-        self.files.read(self.namespace, uri).await
+        match self.merge.unwritten.get(uri) {
+            Some(file) => Ok(file),
+            None => self.files.read(self.namespace, uri).await,
+        }
     }
 }
 
@@ -77,6 +80,9 @@ impl delta::Tree for SideTree<'_> {
 
     async fn read(&self, _: &str, entry: &Entry) -> Result<Bytes> {
         let Merging { files, merge, namespace, history, .. } = self.merging;
+        if let Some(file) = merge.unwritten.get(&entry.address) {
+            return Ok(file);
+        }
         files.read_object(namespace, *history.get_or_try_init(|| merge.storage_history()).await?, entry).await
     }
 }
@@ -141,8 +147,7 @@ impl Merging<'_> {
         folder: &TableFolder,
         entries: [&Entry; 3],
     ) -> Result<(bool, Entry)> {
-        let ([base, ours, theirs], read) =
-            (entries, |entry| self.files.metadata(self.namespace, kind, entry));
+        let ([base, ours, theirs], read) = (entries, |entry| self.metadata(kind, entry));
         let (of_ours, of_theirs, of_base) = try_join!(read(ours), read(theirs), async {
             if base == ours { Ok(None) } else { read(base).await.map(Some) }
         })?;
@@ -159,9 +164,24 @@ impl Merging<'_> {
                 let written = self.files.write_metadata((self.namespace, folder), &metadata, Some(&previous));
                 try_join(written, self.write_all(files)).await?.0
             }
+            MergedVersion::New(metadata, files) if self.merge.is_base => {
+                let key = folder.next_metadata(Some(&previous.address), &stamp);
+                let file = Bytes::from(metadata.to_file()?);
+                let entry = self.files.entry_of(key.clone(), &file, &metadata, Some(&previous));
+                self.merge.unwritten.insert(key, file);
+                files.into_iter().for_each(|(uri, file)| self.merge.unwritten.insert(uri, file.into()));
+                entry
+            }
             _ => previous,
         };
         Ok((is_combined, entry))
+    }
+
+    async fn metadata(&self, kind: Kind, entry: &Entry) -> Result<Metadata> {
+        match self.merge.unwritten.get(&entry.address) {
+            Some(file) => Metadata::parse(kind, &file),
+            None => self.files.metadata(self.namespace, kind, entry).await,
+        }
     }
 
     /// Returns whether a side has changed more than the history of the base's table.
@@ -170,7 +190,7 @@ impl Merging<'_> {
         let Some((kind, _)) = kind_of(base).filter(|_| kind_of(base) == kind_of(side)) else {
             return Ok(true);
         };
-        let read = |entry| self.files.metadata(self.namespace, kind, entry);
+        let read = |entry| self.metadata(kind, entry);
         let (old, new) = try_join!(read(base), read(side))?;
         Ok(new.attributes(Some(base)) != new.attributes(Some(side))
             || iceberg::differ(self, &old, &new).await?)
@@ -201,7 +221,14 @@ impl Merging<'_> {
             return Ok(None);
         };
         let mut changes = Vec::from_iter(merged.entries);
-        let files = if self.merge.is_trial { Vec::new() } else { Vec::from_iter(merged.files) };
+        let mut files = Vec::from_iter(merged.files);
+        if self.merge.is_trial {
+            for (path, file) in files.drain(..).filter(|_| self.merge.is_base) {
+                let entry = self.files.unwritten_entry(&file);
+                self.merge.unwritten.insert(entry.address.clone(), file);
+                changes.push((path, Some(entry)));
+            }
+        }
         for files in files.chunks(WRITTEN_AT_ONCE) {
             let uploads: Vec<_> =
                 files.iter().map(|(_, file)| self.files.upload(self.namespace, file.clone())).collect();

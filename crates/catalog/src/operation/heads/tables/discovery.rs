@@ -1,34 +1,30 @@
 //! Finding the tables that a merge changes, in as few ranges as possible. The same pass notes where a file may
-//! [hide a directory](crate::operation::heads::hidden_directories).
+//! [hide a directory](crate::operation::heads::hidden_directories), and feeds the search for moves.
 
 use std::collections::BTreeSet;
 
 use braid_boxed::boxed;
-use braid_tree::{
-    Cursor, Diff, NameClashes, RangeDescriptor, Wanted, key_after, prefix_end, unshared_ranges,
-};
-use braid_types::{RangeId, Result};
+use braid_tree::{Cursor, NameClashes, Wanted, key_after};
+use braid_types::Result;
 use bytes::Bytes;
 use futures::future::try_join_all;
-use futures::try_join;
 
 use crate::model::table::{DELTA_LOG, Table, TableFormat, possible_logs};
+use crate::operation::heads::changed_ranges::{ChangedRanges, Span, end_of, joined, meets, next_from};
+use crate::operation::heads::moves::MoveSearch;
 use crate::ports::table_merge::{MergedTree, TableMerge};
 use crate::ports::table_store::TABLE_ENTRIES;
 
 /// Up to this many ranges in which the source differs from the base, all of its changes are looked at.
 const FEW_RANGES: usize = 8;
 
-/// The most ranges that are loaded at once before the search, and the most bytes of their records.
-const PRELOADED_RANGES: usize = 64;
-const PRELOADED_BYTES: u64 = 64 << 20;
+/// A merge into an unchanged destination reads nothing else. So it reads those ranges only if their records have at most this many
+/// bytes, or if one begins or ends with a file that a table would have.
+const FEW_BYTES: u64 = 256 << 10;
 
 /// The most cursors that look for Delta logs concurrently, and the fewest directories of each. Neighbours often share a block.
 const PROBING_CURSORS: usize = 64;
 const PROBES_OF_CURSOR: usize = 4;
-
-/// The first and the last key of a range, or of several.
-type Span = (Bytes, Bytes);
 
 /// The tables of a merge.
 #[derive(Default)]
@@ -43,47 +39,6 @@ pub(super) struct Found {
     pub(super) clashes: BTreeSet<Bytes>,
     /// Whether the source can win a conflict, and so bring back a path that the destination deleted.
     source_may_win: bool,
-}
-
-/// The ranges that only the base has, and those that only a side has.
-pub(super) struct ChangedRanges {
-    of_source: [Vec<Span>; 2],
-    of_destination: [Vec<Span>; 2],
-    /// The ranges where both sides have changes: those of base and source, and those of the destination. Empty if they are too many to preload.
-    contested: [Vec<RangeId>; 2],
-}
-
-fn spans(trees: &[Vec<RangeDescriptor>; 2]) -> [Vec<Span>; 2] {
-    trees
-        .each_ref()
-        .map(|ranges| ranges.iter().map(|range| (range.min_key.clone(), range.max_key.clone())).collect())
-}
-
-/// Returns whether a range overlaps the changes of a side.
-fn is_contested(range: &RangeDescriptor, changes: &[Vec<Span>; 2]) -> bool {
-    changes.iter().any(|spans| meets(spans, &range.min_key, &range.max_key))
-}
-
-/// Sorts spans, and joins those that overlap.
-fn joined(mut spans: Vec<Span>) -> Vec<Span> {
-    spans.sort();
-    spans.dedup_by(|next, last| {
-        let overlaps = next.0 <= last.1;
-        if overlaps && next.1 > last.1 {
-            last.1 = next.1.clone();
-        }
-        overlaps
-    });
-    spans
-}
-
-/// Returns whether ordered spans have a key from `first` to `last`.
-fn meets(spans: &[Span], first: &[u8], last: &[u8]) -> bool {
-    spans.get(spans.partition_point(|span| &span.1[..] < first)).is_some_and(|span| &span.0[..] <= last)
-}
-
-fn end_of(directory: &str) -> Bytes {
-    prefix_end(directory.as_bytes()).expect("a directory ends in a slash")
 }
 
 fn delta_table_of(path: &str) -> Option<Table> {
@@ -115,31 +70,17 @@ fn clashes_across_edges((first, last): &Span, ours: &[Span]) -> Vec<Bytes> {
 }
 
 impl ChangedRanges {
-    pub(super) async fn new(merge: &TableMerge<'_>) -> Result<Self> {
-        let [base, destination, source] = merge.trees;
-        let [ours, theirs] = [destination, source].map(|side| unshared_ranges(&**merge.ranges, base, side));
-        let (ours, theirs) = try_join!(ours, theirs)?;
-        let (of_source, of_destination) = (spans(&theirs), spans(&ours));
-        let mut contested: [Vec<_>; 2] = [
-            theirs.iter().flatten().filter(|range| is_contested(range, &of_destination)).collect(),
-            ours[1].iter().filter(|range| is_contested(range, &of_source)).collect(),
-        ];
-        let sizes = contested.iter().flatten().map(|range| range.size);
-        if sizes.clone().count() > PRELOADED_RANGES || sizes.fold(0, u64::saturating_add) > PRELOADED_BYTES {
-            contested = Default::default();
-        }
-        let contested = contested.map(|ranges| ranges.iter().map(|range| range.id).collect());
-        Ok(Self { of_source, of_destination, contested })
-    }
-
-    /// Loads the contested ranges, which the merge reads whole anyway. The search would read the destination's in parts, one request
-    /// after the other. Those of base and source are opened, so that the cache keeps the blocks that the search decodes for the merge.
-    async fn preload(&self, merge: &TableMerge<'_>) -> Result<()> {
-        let [compared, probed] = &self.contested;
-        let compared = try_join_all(compared.iter().map(|id| merge.ranges.range(id)));
-        let probed = try_join_all(probed.iter().map(|id| merge.ranges.prefetch(id)));
-        try_join!(compared, probed)?;
-        Ok(())
+    /// Returns whether it is worth looking at all changes of the source.
+    fn are_few(&self) -> bool {
+        let spans = self.of_source.iter().flatten();
+        let is_one_sided = self.of_destination.iter().all(Vec::is_empty);
+        let is_of_table = |key: &Bytes| {
+            key.ends_with(b".parquet") || delta_table_of(&String::from_utf8_lossy(key)).is_some()
+        };
+        spans.clone().count() <= FEW_RANGES
+            && (!is_one_sided
+                || self.source_bytes <= FEW_BYTES
+                || spans.flat_map(|(first, last)| [first, last]).any(is_of_table))
     }
 
     /// Returns whether both sides can have changed one log.
@@ -165,15 +106,16 @@ impl Found {
         merge: &TableMerge<'_>,
         changed: &ChangedRanges,
         source_may_win: bool,
+        moves: &mut MoveSearch,
     ) -> Result<Self> {
         let (mut found, [old, new]) = (Self { source_may_win, ..Self::default() }, &changed.of_source);
         let (ours, theirs) = (joined(changed.of_destination.concat()), joined(changed.of_source.concat()));
-        if old.len() + new.len() <= FEW_RANGES {
-            found.scan(merge, &[(Bytes::new(), None)]).await?;
+        if changed.are_few() {
+            found.scan(merge, &[(Bytes::new(), None)], moves).await?;
             found.probe_candidates(merge).await?;
             return Ok(found);
         }
-        changed.preload(merge).await?;
+        changed.preload(&**merge.ranges).await?;
         let continues = merge.source_continues_base().await?;
         let catalog = [(Bytes::from(TABLE_ENTRIES), end_of(TABLE_ENTRIES))];
         let is_read = |(first, last): &Span| {
@@ -188,7 +130,7 @@ impl Found {
         let runs = ranges.chunk_by(|left, right| !meets(&skipped, &left.1, &right.0));
         let runs: Vec<_> =
             runs.map(|run| (run[0].0.clone(), Some(key_after(&run[run.len() - 1].1)))).collect();
-        found.scan(merge, &runs).await?;
+        found.scan(merge, &runs, moves).await?;
         for span in new.iter().filter(|span| !is_read(span)) {
             found.clashes.extend(clashes_across_edges(span, &ours));
         }
@@ -213,7 +155,12 @@ impl Found {
     }
 
     /// Looks at the source's changes in some intervals.
-    async fn scan(&mut self, merge: &TableMerge<'_>, intervals: &[(Bytes, Option<Bytes>)]) -> Result<()> {
+    async fn scan(
+        &mut self,
+        merge: &TableMerge<'_>,
+        intervals: &[(Bytes, Option<Bytes>)],
+        moves: &mut MoveSearch,
+    ) -> Result<()> {
         // A directory that is a candidate with all around it. Its other files can tell nothing new.
         let mut settled = None::<Bytes>;
         let mut clashes =
@@ -221,6 +168,7 @@ impl Found {
         for (from, until) in intervals {
             let mut diff = merge.diff(MergedTree::Source).between(from.clone(), until.clone());
             while let Some(difference) = diff.next().await? {
+                moves.add(&difference).await?;
                 if difference.left.is_none() || self.source_may_win && difference.right.is_some() {
                     clashes.add(difference.key.clone()).await?;
                 }
@@ -301,17 +249,6 @@ pub(super) async fn changed_on_both_sides(merge: &TableMerge<'_>) -> Result<Vec<
         paths[behind] = next_from(&mut diffs[behind], &from).await?;
     }
     Ok(tables)
-}
-
-/// Returns the next path of a diff that is not before `from`.
-async fn next_from(diff: &mut Diff, from: &[u8]) -> Result<Option<String>> {
-    let mut next = diff.next().await?;
-    // A seek can drop what was read ahead, so it is made only if needed.
-    if next.as_ref().is_some_and(|next| &next.key[..] < from) {
-        diff.seek(from);
-        next = diff.next().await?;
-    }
-    Ok(next.map(|next| String::from_utf8_lossy(&next.key).into_owned()))
 }
 
 #[cfg(test)]

@@ -9,18 +9,22 @@ use braid_types::{Commit, CommitId, Result};
 
 use crate::context::Context;
 use crate::guards::gc::load_expiry;
-use crate::ports::table_merge::MergedRepository;
+use crate::ports::table_merge::{MergedRepository, UnwrittenFiles};
 use crate::record::RepositoryRecord;
 use crate::transaction::load::load_metadata;
 use crate::view::Reads;
 
 /// Where a merge takes place.
+#[derive(Clone, Copy)]
 pub(crate) struct MergeSite<'a> {
     pub(crate) context: &'a Context,
     pub(crate) reads: &'a dyn Reads,
     pub(crate) repository: &'a RepositoryRecord,
     pub(crate) ranges: &'a Arc<dyn RangeStore>,
     pub(crate) is_trial: bool,
+    /// Whether two merge bases are merged.
+    pub(crate) is_base: bool,
+    pub(crate) unwritten: &'a UnwrittenFiles,
 }
 
 #[boxed]

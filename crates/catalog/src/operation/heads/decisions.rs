@@ -1,0 +1,161 @@
+//! What is decided about a merge before its trees are compared path by path: its base, its tables, and the paths that moves and
+//! cherry-picks dispute. Merges, reverts, cherry-picks, the lists of their conflicts and the merges of bases all begin here.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use braid_boxed::boxed;
+use braid_policy::PathFilter;
+use braid_tree::{Side, Strategy, TreeId};
+use braid_types::{CommitId, Error, Result};
+use bytes::Bytes;
+
+use super::changed_ranges::ChangedRanges;
+use super::merge::{Rules, Sides};
+use super::moves::{Move, MoveSearch, Moves};
+use super::tables::{MergeSite, TableDecisions};
+use crate::graph::Fork;
+use crate::model::choices::Choices;
+use crate::operation::history::merge_base::{BaseBuilder, BaseRules, MergeBase, Settlement};
+use crate::ports::table_merge::UnwrittenFiles;
+
+/// Maximum number of disputed paths that an error explains.
+const EXPLAINED: usize = 3;
+
+/// Prepares one merge.
+pub(crate) struct Merger<'a> {
+    pub(crate) bases: BaseBuilder<'a>,
+    /// Whether only the outcome is asked for.
+    is_trial: bool,
+    unwritten: UnwrittenFiles,
+}
+
+/// The decisions about one merge.
+#[derive(Debug, Default)]
+pub(crate) struct Decisions {
+    pub(crate) tables: TableDecisions,
+    pub(crate) moves: Moves,
+    /// The paths that one side changed back after a cherry-pick, with that commit.
+    picked: BTreeMap<Bytes, CommitId>,
+}
+
+impl<'a> Merger<'a> {
+    pub(crate) fn new(bases: BaseBuilder<'a>, is_trial: bool) -> Self {
+        Self { bases, is_trial, unwritten: UnwrittenFiles::default() }
+    }
+
+    /// Returns the base of a merge, in which the tables of several bases are combined.
+    pub(crate) async fn base(&self, fork: Fork) -> Result<MergeBase> {
+        self.bases.base(fork, Some(self)).await
+    }
+}
+
+#[boxed]
+impl Merger<'_> {
+    /// Returns the decisions, and the sides to compare, whose base has all disputes.
+    pub(crate) async fn prepare(
+        &self,
+        sides: Sides,
+        base: &MergeBase,
+        rules: Rules<'_>,
+    ) -> Result<(Decisions, Sides)> {
+        let decisions = self.decide(sides, base, rules, false).await?;
+        let disputed: Vec<_> = decisions.disputed().cloned().collect();
+        let base = self.bases.dispute(sides.base, &disputed).await?;
+        Ok((decisions, Sides { base, ..sides }))
+    }
+
+    async fn decide(
+        &self,
+        sides: Sides,
+        base: &MergeBase,
+        rules: Rules<'_>,
+        is_base: bool,
+    ) -> Result<Decisions> {
+        let BaseBuilder { context, reads, repository, .. } = self.bases;
+        let ranges = &self.bases.scratch.reader();
+        let Self { is_trial, ref unwritten, .. } = *self;
+        let site = MergeSite { context, reads, repository, ranges, is_trial, is_base, unwritten };
+        let trees = [sides.base, sides.destination, sides.source];
+        let has_store = context.parts.tables.is_some();
+        let mut decisions = Decisions::default();
+        let brings_changes = sides.source != sides.base && sides.source != sides.destination;
+        if brings_changes && (has_store || sides.destination != sides.base) {
+            let changed = Arc::new(ChangedRanges::new(&**ranges, trees).await?);
+            let mut moves = MoveSearch::new(ranges, context.pool(), trees, &changed);
+            decisions.tables =
+                TableDecisions::new(site, sides, rules, &base.disputed, &changed, &mut moves).await?;
+            if !has_store {
+                moves.scan().await?;
+            }
+            decisions.moves = moves.finish().await?;
+        }
+        for pick in &base.picks {
+            let paths = Box::pin(site.picked_paths(*pick, trees)).await?;
+            let outside = paths.into_iter().filter(|path| !decisions.tables.covers(path));
+            decisions.picked.extend(outside.map(|path| (Bytes::from(path), pick.commit)));
+        }
+        Ok(decisions)
+    }
+}
+
+#[boxed]
+impl BaseRules for Merger<'_> {
+    async fn settle(
+        &self,
+        base: &MergeBase,
+        trees: [TreeId; 2],
+        commits: [CommitId; 2],
+    ) -> Result<Settlement> {
+        let [destination, source] = trees;
+        let commits = [base.commit, Some(commits[0]), Some(commits[1])];
+        let sides = Sides { base: base.tree, destination, source, commits, pick: None };
+        let no_choices = Choices::default();
+        let rules = Rules { strategy: Strategy::Refuse, choices: &no_choices, combines: Some(true) };
+        let decisions = self.decide(sides, base, rules, true).await?;
+        let choices = decisions.tables.outcomes.choices(&no_choices)?;
+        let changes = decisions.tables.outcomes.changes();
+        let mut disputed: Vec<_> = decisions.disputed().cloned().collect();
+        disputed.extend(decisions.tables.into_refused_paths().into_iter().map(|conflict| conflict.key));
+        Ok(Settlement { choices, changes, disputed })
+    }
+}
+
+impl Decisions {
+    fn disputed(&self) -> impl Iterator<Item = &Bytes> {
+        self.moves.disputed.keys().chain(self.picked.keys())
+    }
+
+    /// Adds to a conflict why some of its paths are disputed. The bases disagree about those of `in_base`.
+    pub(crate) fn explain(
+        &self,
+        error: &Error,
+        paths: &[String],
+        in_base: &BTreeSet<Bytes>,
+        visible: &PathFilter,
+    ) -> Error {
+        let reasons = paths.iter().filter_map(|path| self.reason(path, in_base, visible)).take(EXPLAINED);
+        let message = reasons.fold(error.to_string(), |message, reason| format!("{message}; {reason}"));
+        Error::new(error.code(), error.subject(), message)
+    }
+
+    fn reason(&self, path: &str, in_base: &BTreeSet<Bytes>, visible: &PathFilter) -> Option<String> {
+        if let Some(Move { from, mover, is_removed }) = self.moves.disputed.get(path.as_bytes()) {
+            let from = String::from_utf8_lossy(from);
+            let from = if visible.contains(&from) { format!("'{from}'") } else { "a file".to_owned() };
+            let [mover, other] = match mover {
+                Side::Source => ["source", "destination"],
+                Side::Dest => ["destination", "source"],
+            };
+            let change = if *is_removed { "deleted or moved" } else { "changed" };
+            return Some(format!("the {mover} moved {from} to '{path}', and the {other} {change} it"));
+        }
+        if let Some(commit) = self.picked.get(path.as_bytes()) {
+            return Some(format!(
+                "one side changed '{path}' back after the cherry-pick {:.12}",
+                commit.to_hex()
+            ));
+        }
+        in_base.contains(path.as_bytes()).then(|| format!("the merge bases disagree about '{path}'"))
+    }
+}

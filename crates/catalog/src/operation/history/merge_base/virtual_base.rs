@@ -1,0 +1,264 @@
+//! The tree against which two sides are compared. Several merge bases are first merged into a *virtual* one, as Git does.
+//!
+//! Where that merge has a conflict, the path is *disputed*. The virtual base gets a value there that equals no entry, so the path
+//! conflicts unless both sides agree. Whatever else makes the base of a path doubtful is expressed in the same way.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
+
+use braid_boxed::boxed;
+use braid_tree::{Change, Diff, Merge, MergeResult, RangeStore, Record, Side, TreeId, Value, lookup};
+use braid_types::{Code, CommitId, Error, Result};
+use bytes::Bytes;
+use futures::{StreamExt, stream};
+use parking_lot::Mutex;
+
+use super::scratch::Scratch;
+use crate::context::Context;
+use crate::graph::{Fork, SharedPick};
+use crate::model::choices::Choices;
+use crate::record::RepositoryRecord;
+use crate::view::Reads;
+
+/// Maximum number of merge bases of two sides.
+const MERGE_BASES: usize = 500;
+
+/// The bases of bases are followed to this depth, and for this many merges in all. Beyond that, all differences are disputed.
+const DEPTH: usize = 24;
+const MERGES: u32 = 2_000;
+
+/// The beginning of a disputed path's identity. An entry's is a hash, which is longer.
+const DISPUTED: &[u8] = b"disputed";
+/// Data that is no entry, so that nothing takes it for one.
+const NO_ENTRY: &[u8] = &[0xff];
+
+/// The base of a merge.
+#[derive(Debug, Default)]
+pub(crate) struct MergeBase {
+    pub(crate) tree: TreeId,
+    /// The commit of that tree, or the one into which the other bases were merged.
+    pub(crate) commit: Option<CommitId>,
+    /// The paths about which the bases disagree.
+    pub(crate) disputed: BTreeSet<Bytes>,
+    pub(crate) picks: Vec<SharedPick>,
+}
+
+/// What a merge of two bases does beyond comparing paths.
+#[derive(Default)]
+pub(crate) struct Settlement {
+    /// The conflicts that are resolved.
+    pub(crate) choices: Choices,
+    /// What is put on top of the merged tree.
+    pub(crate) changes: Vec<Change>,
+    /// The paths that conflict although their records do not.
+    pub(crate) disputed: Vec<Bytes>,
+}
+
+/// Applies the rules of tables, moves and cherry-picks to the merge of two bases.
+#[boxed]
+pub(crate) trait BaseRules: Sync {
+    /// The trees and the commits are those of the destination and of the source.
+    async fn settle(
+        &self,
+        base: &MergeBase,
+        trees: [TreeId; 2],
+        commits: [CommitId; 2],
+    ) -> Result<Settlement>;
+}
+
+/// Makes the base of one merge or diff.
+pub(crate) struct BaseBuilder<'a> {
+    pub(crate) context: &'a Context,
+    pub(crate) reads: &'a dyn Reads,
+    pub(crate) repository: &'a RepositoryRecord,
+    pub(crate) scratch: Scratch,
+    /// Counts the merges. Each has a value of its own for its disputes, so that two of them never agree.
+    merges: AtomicU32,
+}
+
+/// Returns whether a record of a base stands for a disputed path.
+pub(crate) fn is_disputed(record: &Record) -> bool {
+    record.value.data() == NO_ENTRY && record.identity().starts_with(DISPUTED)
+}
+
+impl<'a> BaseBuilder<'a> {
+    /// `stored` has the repository's trees, and `may_write` tells whether this process may add files to it.
+    pub(crate) fn new(
+        context: &'a Context,
+        reads: &'a dyn Reads,
+        repository: &'a RepositoryRecord,
+        stored: Arc<dyn RangeStore>,
+        may_write: bool,
+    ) -> Self {
+        let scratch = Scratch::new(stored, context.settings.virtual_base_bytes, may_write);
+        Self { context, reads, repository, scratch, merges: AtomicU32::new(0) }
+    }
+
+    /// Returns the base of two sides that share history. Without `rules`, bases are merged path by path.
+    ///
+    /// # Errors
+    /// [`Code::LimitExceeded`] for too many bases, and [`Code::DataNotFound`] if one has expired.
+    pub(crate) async fn base(&self, fork: Fork, rules: Option<&dyn BaseRules>) -> Result<MergeBase> {
+        if fork.bases.len() > MERGE_BASES {
+            let message = format!(
+                "the two refs have {} merge bases, and the limit is {MERGE_BASES}: merge an earlier commit of the source first",
+                fork.bases.len()
+            );
+            return Err(Error::new(Code::LimitExceeded, "merge bases", message));
+        }
+        self.combine(fork, rules, &[]).await
+    }
+
+    /// Returns a tree in which these paths are disputed too.
+    pub(crate) async fn dispute(&self, tree: TreeId, paths: &[Bytes]) -> Result<TreeId> {
+        let changes = self.disputes(paths.iter());
+        self.fold(tree, changes).await
+    }
+
+    /// Returns a tree without disputes, for readers: each disputed path has what the destination has.
+    pub(crate) async fn readable(&self, base: &MergeBase, destination: TreeId) -> Result<TreeId> {
+        let ranges = self.scratch.reader();
+        let mut changes = BTreeMap::new();
+        for path in &base.disputed {
+            let record = lookup(&*ranges, destination, path).await?;
+            changes.insert(path.clone(), record.map(|record| record.value));
+        }
+        self.fold(base.tree, changes).await
+    }
+
+    fn disputes<'p>(&self, paths: impl Iterator<Item = &'p Bytes>) -> BTreeMap<Bytes, Option<Value>> {
+        let number = self.merges.fetch_add(1, Ordering::Relaxed);
+        let value = Value::framed(&[DISPUTED, &number.to_be_bytes()].concat(), NO_ENTRY);
+        paths.map(|path| (path.clone(), Some(value.clone()))).collect()
+    }
+
+    /// Returns the commits with their trees. GC keeps what squashes make a base, but not in every mix with their reverts.
+    async fn live_bases(&self, fork: &Fork) -> Result<Vec<(CommitId, TreeId)>> {
+        match self.trees(&fork.bases).await {
+            Err(error) if error.code() == Code::DataNotFound && fork.bases != fork.common_ancestors => {
+                self.trees(&fork.common_ancestors).await
+            }
+            trees => trees,
+        }
+    }
+
+    async fn trees(&self, commits: &[CommitId]) -> Result<Vec<(CommitId, TreeId)>> {
+        let mut trees = Vec::new();
+        for commit in commits {
+            trees.push((*commit, self.context.live_tree(self.reads, self.repository, commit).await?));
+        }
+        Ok(trees)
+    }
+}
+
+#[boxed]
+impl BaseBuilder<'_> {
+    /// Merges the bases of a fork, one after the other. `outer` are the unfinished virtual bases that wait for this one.
+    async fn combine(
+        &self,
+        fork: Fork,
+        rules: Option<&dyn BaseRules>,
+        outer: &[TreeId],
+    ) -> Result<MergeBase> {
+        let mut bases = self.live_bases(&fork).await?.into_iter();
+        let mut combined = MergeBase { picks: fork.picks, ..MergeBase::default() };
+        let Some((first, tree)) = bases.next() else { return Ok(combined) };
+        combined.commit = Some(first);
+        combined.tree = tree;
+        let mut merged = vec![first];
+        for (next, tree) in bases {
+            if tree != combined.tree {
+                let unfinished = [outer, &[combined.tree]].concat();
+                let changes =
+                    match self.base_of_bases([merged.clone(), vec![next]], rules, &unfinished).await? {
+                        Some(base) => self.merge(&mut combined, base, (next, tree), rules).await?,
+                        None => self.dispute_differences(&mut combined, tree).await?,
+                    };
+                combined.tree = self.fold(combined.tree, changes).await?;
+                self.scratch.keep_only(&[outer, &[combined.tree]].concat());
+            }
+            merged.push(next);
+        }
+        Ok(combined)
+    }
+
+    /// Returns `None` if it is out of reach.
+    async fn base_of_bases(
+        &self,
+        tips: [Vec<CommitId>; 2],
+        rules: Option<&dyn BaseRules>,
+        outer: &[TreeId],
+    ) -> Result<Option<MergeBase>> {
+        if outer.len() > DEPTH || self.merges.load(Ordering::Relaxed) > MERGES {
+            return Ok(None);
+        }
+        let patience = self.context.settings.short_walk.saturating_add(tips[0].len() as u32);
+        let fork = self.context.find_fork(self.reads, self.repository, tips, patience).await?;
+        match self.combine(fork, rules, outer).await {
+            Err(error) if error.code() == Code::DataNotFound => Ok(None),
+            base => base.map(Some),
+        }
+    }
+
+    /// Merges a commit into `combined`, and returns the changes that are yet to be put on top.
+    async fn merge(
+        &self,
+        combined: &mut MergeBase,
+        mut base: MergeBase,
+        source: (CommitId, TreeId),
+        rules: Option<&dyn BaseRules>,
+    ) -> Result<BTreeMap<Bytes, Option<Value>>> {
+        let (commit, tree) = source;
+        // Neither tree has an entry at these paths.
+        base.disputed.extend(combined.disputed.iter().cloned());
+        let Settlement { choices, changes, disputed } = match rules.zip(combined.commit) {
+            Some((rules, first)) => rules.settle(&base, [combined.tree, tree], [first, commit]).await?,
+            None => Settlement::default(),
+        };
+        let conflicts = Arc::new(Mutex::new(disputed));
+        let noted = Arc::clone(&conflicts);
+        let choices = braid_tree::Choices::new(move |path| {
+            choices.side(&String::from_utf8_lossy(path)).or_else(|| {
+                noted.lock().push(Bytes::copy_from_slice(path));
+                Some(Side::Dest)
+            })
+        });
+        let merge = Merge { base: base.tree, dest: combined.tree, source: tree, choices, ..Merge::default() };
+        let format = self.context.tree_format(self.repository)?;
+        match braid_tree::merge(&self.scratch.writer(), self.context.pool(), &format, &merge).await? {
+            MergeResult::Merged(folded) => combined.tree = folded.tree,
+            MergeResult::Conflicts(_) => unreachable!("a side was chosen for every conflict"),
+        }
+        let conflicts = std::mem::take(&mut *conflicts.lock());
+        let mut all: BTreeMap<_, _> = changes.into_iter().map(|change| (change.key, change.value)).collect();
+        all.extend(self.disputes(conflicts.iter()));
+        combined.disputed.extend(conflicts);
+        Ok(all)
+    }
+
+    /// Returns the changes that dispute every path in which `combined` differs from a tree.
+    async fn dispute_differences(
+        &self,
+        combined: &mut MergeBase,
+        tree: TreeId,
+    ) -> Result<BTreeMap<Bytes, Option<Value>>> {
+        let mut diff = Diff::new(self.scratch.reader(), self.context.pool(), combined.tree, tree);
+        while let Some(difference) = diff.next().await? {
+            combined.disputed.insert(Bytes::copy_from_slice(&difference.key));
+        }
+        Ok(self.disputes(combined.disputed.iter()))
+    }
+
+    async fn fold(&self, tree: TreeId, changes: BTreeMap<Bytes, Option<Value>>) -> Result<TreeId> {
+        if changes.is_empty() {
+            return Ok(tree);
+        }
+        let changes: Vec<_> = changes.into_iter().map(|(key, value)| Ok(Change { key, value })).collect();
+        let format = self.context.tree_format(self.repository)?;
+        let store = self.scratch.writer();
+        let fold =
+            braid_tree::fold(&store, self.context.pool(), &format, tree, stream::iter(changes).boxed());
+        Ok(Box::pin(fold).await?.tree)
+    }
+}

@@ -1,0 +1,154 @@
+//! Several merge bases.
+
+use std::sync::atomic::Ordering;
+
+use braid_types::Code;
+
+use crate::tests::lake::*;
+use crate::{DiffMode, Strategy};
+
+/// Each job adds a file among many, and is merged into `staging` and into `main`. `staging` then deletes those files.
+async fn promoted(jobs: usize) -> Lake {
+    let lake = Lake::new().await;
+    lake.fill("main", "f", 60).await;
+    let root = lake.commit("main").await.to_hex();
+    lake.branch("staging", "main").await;
+    let files: Vec<_> = (0..jobs).map(|job| format!("f{:02}-{job}", job % 60)).collect();
+    for file in &files {
+        lake.branch(file, &root).await;
+        lake.edit(file, &[&format!("{file}=1")]).await;
+        lake.merge(file, "staging").await;
+        lake.merge(file, "main").await;
+    }
+    lake.edit("staging", &files.iter().map(String::as_str).collect::<Vec<_>>()).await;
+    lake
+}
+
+#[tokio::test]
+async fn deletions_arrive_although_each_base_lacks_one_of_the_files() {
+    for is_packed in [false, true] {
+        let lake = promoted(2).await;
+        let lake = if is_packed { lake.packed().await } else { lake };
+        assert_eq!(lake.diff("main", "staging", DiffMode::ThreeDot).await, ["-f00-0", "-f01-1"]);
+        let repository = lake.catalog.repository(&repo()).await.unwrap();
+        let [main, staging] = [lake.branch_head("main").await, lake.branch_head("staging").await];
+        let base = lake.catalog.merge_base_files(&repository, main, staging).await.unwrap();
+        assert_eq!(base.usage("").await.unwrap().entries, 62);
+        assert_eq!(lake.catalog.commits_between(&repository, [main, staging], 9).await.unwrap().len(), 3);
+        lake.merge("staging", "main").await;
+        assert_eq!(lake.restarted().content("main").await, lake.content("staging").await);
+    }
+}
+
+#[tokio::test]
+async fn a_path_about_which_the_bases_disagree_conflicts_unless_the_sides_agree() {
+    let lake = Lake::new().await;
+    lake.edit("main", &["a=0", "b=0"]).await;
+    for name in ["one", "two", "staging"] {
+        lake.branch(name, "main").await;
+    }
+    lake.edit("one", &["a=1", "b=1"]).await;
+    lake.edit("two", &["a=2", "b=2"]).await;
+    for (target, strategy) in [("main", Strategy::DestWins), ("staging", Strategy::SourceWins)] {
+        lake.merge("one", target).await;
+        lake.try_merge("two", target, strategy).await.unwrap();
+    }
+    lake.edit("staging", &["b=1"]).await;
+    assert_eq!(lake.diff("main", "staging", DiffMode::ThreeDot).await, ["!a"]);
+    let error = lake.assert_conflicts("staging", "main", &["a"]).await;
+    assert!(error.message().ends_with("the merge bases disagree about 'a'"), "{error}");
+    let refs = [&expr("main"), &expr("staging")];
+    let [base, _] = lake.catalog.diff_lookups(&repo(), refs, DiffMode::ThreeDot).await.unwrap();
+    assert_eq!(base.stat(&path("a")).await.unwrap().entry.checksum, "a=1");
+    lake.try_merge("staging", "main", Strategy::SourceWins).await.unwrap();
+    assert_eq!(lake.files("main").await, ["a=2", "b=1"]);
+}
+
+#[tokio::test]
+async fn fifty_bases_need_memory_for_few_trees_and_write_nothing() {
+    let lake = promoted(50).await;
+    // About three trees fit. All fifty would need ten times as much.
+    let lake = lake.restarted_with(|settings| settings.virtual_base_bytes = 160 << 10);
+    let files = lake.world.ranges.ids().len();
+    assert_eq!(lake.diff("main", "staging", DiffMode::ThreeDot).await.len(), 50);
+    lake.merge("staging", "main").await;
+    assert_eq!(lake.world.ranges.ids().len(), files);
+    assert_eq!(lake.content("main").await.len(), 60);
+}
+
+#[tokio::test]
+async fn a_virtual_base_beyond_its_memory_goes_to_the_storage() {
+    for bytes in [0, 3_000, 20_000] {
+        let lake = promoted(5).await.restarted_with(|settings| settings.virtual_base_bytes = bytes);
+        lake.edit("main", &["f02-new=1"]).await;
+        assert_eq!(lake.diff("main", "staging", DiffMode::ThreeDot).await.len(), 5);
+        lake.merge("staging", "main").await;
+        assert_eq!(lake.restarted().content("main").await.len(), 61);
+    }
+}
+
+#[tokio::test]
+async fn too_many_bases_are_refused_until_an_earlier_commit_is_merged() {
+    let lake = Lake::new().await;
+    let root = lake.edit("main", &["a=0"]).await.to_hex();
+    lake.branch("staging", "main").await;
+    for job in 0..501 {
+        let name = format!("job-{job}");
+        lake.branch(&name, &root).await;
+        let request = crate::CommitRequest { allow_empty: true, ..lake.commit_request(&name, &name) };
+        lake.catalog.commit(&repo(), &request, &lake.by()).await.unwrap();
+        lake.merge(&name, "staging").await;
+        lake.merge(&name, "main").await;
+    }
+    let error = lake.try_merge("staging", "main", Strategy::Refuse).await.unwrap_err();
+    assert_eq!(error.code(), Code::LimitExceeded);
+    assert!(error.message().contains("501 merge bases, and the limit is 500"), "{error}");
+    lake.merge("staging~250", "main").await;
+    lake.merge("staging", "main").await;
+}
+
+#[tokio::test]
+async fn branches_that_have_crossed_for_long_still_merge() {
+    let lake = Lake::new().await;
+    lake.edit("main", &["a=0"]).await;
+    lake.branch("side", "main").await;
+    for round in 0..30 {
+        let main = lake.edit("main", &[&format!("main={round}")]).await;
+        let side = lake.edit("side", &[&format!("side={round}")]).await;
+        lake.merge(&side.to_hex(), "main").await;
+        lake.merge(&main.to_hex(), "side").await;
+    }
+    lake.edit("side", &["main"]).await;
+    lake.merge("side", "main").await;
+    assert_eq!(lake.files("main").await, ["a=0", "side=29"]);
+}
+
+#[tokio::test]
+async fn one_base_is_found_without_reading_the_history_before_it() {
+    for takes_in_main in [false, true] {
+        let mut reads = Vec::new();
+        for length in [2, 20] {
+            let lake = Lake::new().await;
+            lake.edit("main", &["a=0"]).await;
+            lake.branch(if takes_in_main { "job" } else { "old" }, "main").await;
+            for number in 0..length {
+                lake.edit("main", &[&format!("a={}", number + 1)]).await;
+            }
+            if takes_in_main {
+                lake.edit("job", &["b=1"]).await;
+                lake.merge("main", "job").await;
+            } else {
+                lake.branch("job", "main").await;
+                lake.edit("old", &["b=1"]).await;
+                lake.merge("old", "main").await;
+            }
+            lake.edit("job", &["c=1"]).await;
+            lake.edit("main", &["d=1"]).await;
+            let lake = lake.restarted();
+            lake.world.counters.gets.store(0, Ordering::Relaxed);
+            lake.merge("job", "main").await;
+            reads.push(lake.world.counters.gets.load(Ordering::Relaxed));
+        }
+        assert_eq!(reads[0], reads[1], "{takes_in_main}");
+    }
+}

@@ -1,0 +1,192 @@
+//! Merges across moves, judged by a model that knows which file is which.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use braid_policy::{Action, Rights};
+use braid_types::SeededRandom;
+
+use super::Dice;
+use crate::tests::lake::*;
+use crate::tests::observer::Recorder;
+use crate::{LEFT_BEHIND_KEY, LeftBehind, Strategy};
+
+/// With a store of tables, the search for tables feeds the one for moves.
+async fn lake(has_tables: bool) -> Lake {
+    let mut lake = Lake::new().await;
+    if has_tables {
+        lake.catalog = lake.catalog_with(|parts| parts.tables = Some(Arc::new(Recorder::default())));
+    }
+    lake
+}
+
+/// The branch `tidy` has moved `raw/` to `bronze/`.
+async fn tidied() -> Lake {
+    let lake = lake(true).await;
+    lake.edit("main", &["raw/1=0", "raw/2=0", "raw/3=0"]).await;
+    lake.branch("tidy", "main").await;
+    lake.rename("tidy", "raw/", "bronze/").await;
+    lake.commit("tidy").await;
+    lake
+}
+
+#[tokio::test]
+async fn a_file_that_was_deleted_and_moved_conflicts_at_its_new_path() {
+    let lake = tidied().await;
+    lake.edit("main", &["raw/1"]).await;
+    for (source, destination, mover) in [("main", "tidy", "destination"), ("tidy", "main", "source")] {
+        let error = lake.assert_conflicts(source, destination, &["bronze/1"]).await;
+        assert!(error.message().contains(&format!("the {mover} moved 'raw/1' to 'bronze/1'")), "{error}");
+    }
+    lake.try_merge("tidy", "main", Strategy::DestWins).await.unwrap();
+    assert_eq!(lake.listed("main").await, ["bronze/2", "bronze/3"]);
+}
+
+#[tokio::test]
+async fn a_file_that_was_rewritten_after_its_directory_moved_is_still_followed() {
+    let lake = tidied().await;
+    lake.edit("tidy", &["bronze/1=1"]).await;
+    lake.edit("main", &["raw/1"]).await;
+    lake.assert_conflicts("tidy", "main", &["bronze/1"]).await;
+}
+
+#[tokio::test]
+async fn a_revert_does_not_miss_a_file_that_has_moved_since() {
+    let lake = tidied().await;
+    let request = lake.pick_request("tidy", "main");
+    let error = lake.catalog.revert(&repo(), &request, &lake.by()).await.unwrap_err();
+    assert!(error.message().contains("moved 'raw/1' to 'bronze/1'"), "{error}");
+}
+
+#[tokio::test]
+async fn of_equal_copies_the_one_with_the_same_name_is_followed() {
+    let lake = lake(true).await;
+    lake.fill("main", "raw/", 5).await;
+    lake.commit("main").await;
+    lake.branch("tidy", "main").await;
+    lake.rename("tidy", "raw/", "bronze/").await;
+    lake.commit("tidy").await;
+    lake.edit("main", &["raw/03"]).await;
+    lake.assert_conflicts("tidy", "main", &["bronze/03"]).await;
+}
+
+#[tokio::test]
+async fn a_new_file_stays_in_the_old_directory_and_is_named_to_those_who_may_see_it() {
+    for (source, destination) in [("main", "tidy"), ("tidy", "main")] {
+        let lake = tidied().await;
+        lake.edit("main", &["raw/monday/4=0"]).await;
+        let merged = lake.merge(source, destination).await;
+        assert_eq!(lake.listed(destination).await, ["bronze/1", "bronze/2", "bronze/3", "raw/monday/4"]);
+        let expected =
+            LeftBehind { path: "raw/monday/4".into(), directory: "raw/".into(), moved_to: "bronze/".into() };
+        assert_eq!(lake.catalog.left_behind(&repo(), merged).await.unwrap(), [expected]);
+        let blind = lake.catalog.showing(Rights::new([]).paths(Action::ListObjects, "lake", destination, ""));
+        assert_eq!(blind.left_behind(&repo(), merged).await.unwrap(), []);
+    }
+}
+
+/// The path and the content of each file, by a number that stays with it.
+type Files = BTreeMap<usize, (String, String)>;
+
+const DIRECTORIES: [&str; 4] = ["a/", "m/deep/", "n/", "z/"];
+
+/// Changes a branch at random, and returns its files. A side changes a file in one way only, or moves it with its directory first.
+async fn change_side(lake: &Lake, on: &str, base: &Files, dice: &Dice) -> Files {
+    let mut files = base.clone();
+    for step in 0..1 + dice.below(3) {
+        let (id, (at, _)) = *dice.one_of(&base.iter().collect::<Vec<_>>());
+        let is_untouched = files.get(id) == base.get(id);
+        let directory = *dice.one_of(&DIRECTORIES);
+        let target = *dice.one_of(&["0", "both-", on]);
+        match dice.below(5) {
+            0 if is_untouched => {
+                lake.delete(on, at).await;
+                files.remove(id);
+            }
+            1 if is_untouched => {
+                let content = format!("{on}{id}");
+                lake.put(on, at, &content).await;
+                files.insert(*id, (at.clone(), content));
+            }
+            2 if is_untouched => {
+                let to = format!("{target}file{id}");
+                lake.move_object(on, [at, &to], false).await.unwrap();
+                files.get_mut(id).unwrap().0 = to;
+            }
+            3 if base
+                .iter()
+                .all(|(id, file)| !file.0.starts_with(directory) || files.get(id) == Some(file)) =>
+            {
+                let to = format!("{target}{directory}");
+                lake.rename(on, directory, &to).await;
+                for (at, _) in files.values_mut().filter(|(at, _)| at.starts_with(directory)) {
+                    at.insert_str(0, target);
+                }
+            }
+            _ => {
+                let name = format!("{directory}{}new-{on}{step}", dice.one_of(&["", "0", "sub/"]));
+                lake.put(on, &name, &name).await;
+                files.insert(1000 * on.len() + step, (name.clone(), name));
+            }
+        }
+    }
+    lake.commit(on).await;
+    files
+}
+
+/// Returns whether one side moved a directory whole, to which the other added a file.
+fn is_left_behind(base: &Files, mover: &Files, other: &Files) -> bool {
+    let mut added = other.iter().filter(|(id, _)| !base.contains_key(id));
+    added.any(|(_, (new, _))| {
+        let Some(directory) = DIRECTORIES.iter().find(|directory| new.starts_with(**directory)) else {
+            return false;
+        };
+        let mut old = base.iter().filter(|(_, (at, _))| at.starts_with(directory));
+        mover.values().all(|(at, _)| !at.starts_with(directory))
+            && old.any(|(id, (at, _))| mover.get(id).is_some_and(|(now, _)| now.ends_with(at)))
+    })
+}
+
+#[tokio::test]
+async fn each_file_ends_as_the_side_that_changed_it_has_it() {
+    let mut conflicts = 0;
+    let mut warnings = 0;
+    for seed in 0..150 {
+        let dice = Dice(SeededRandom::new(seed));
+        let lake = lake(seed % 3 > 0).await;
+        let count = *dice.one_of(&[8, 40]);
+        let file = |id: usize| (id, (format!("{}f{id:02}", DIRECTORIES[id % 4]), format!("old{id}")));
+        let base: Files = (0..count).map(file).collect();
+        let puts: Vec<_> = base.values().map(|(at, content)| put(at, content)).collect();
+        lake.stage("main", &puts).await.unwrap();
+        lake.commit("main").await;
+        lake.branch("job", "main").await;
+        let ours = change_side(&lake, "main", &base, &dice).await;
+        let theirs = change_side(&lake, "job", &base, &dice).await;
+        let is_disputed = |id: &usize| {
+            ours.get(id) != theirs.get(id) && ![ours.get(id), theirs.get(id)].contains(&base.get(id))
+        };
+        let is_conflict = base.keys().any(is_disputed);
+        assert_eq!(!lake.conflicting_paths("job", "main").await.is_empty(), is_conflict, "seed {seed}");
+        let mut merged = lake.try_merge("job", "main", Strategy::Refuse).await;
+        assert_eq!(merged.is_err(), is_conflict, "seed {seed}: {merged:?}");
+        let (strategy, winner) =
+            *dice.one_of(&[(Strategy::SourceWins, &theirs), (Strategy::DestWins, &ours)]);
+        if is_conflict {
+            merged = lake.try_merge("job", "main", strategy).await;
+        }
+        let side = |id: &usize| match ours.get(id) == base.get(id) {
+            _ if is_disputed(id) => winner.get(id).cloned(),
+            true => theirs.get(id).cloned(),
+            false => ours.get(id).cloned(),
+        };
+        let expected: Content = ours.keys().chain(theirs.keys()).filter_map(side).collect();
+        assert_eq!(lake.content("main").await, expected, "seed {seed}");
+        let commit = lake.catalog.created_commit(&repo(), merged.unwrap()).await.unwrap();
+        let warns = is_left_behind(&base, &ours, &theirs) || is_left_behind(&base, &theirs, &ours);
+        assert_eq!(commit.metadata.contains_key(LEFT_BEHIND_KEY), warns, "seed {seed}: {ours:?} {theirs:?}");
+        conflicts += usize::from(is_conflict);
+        warnings += usize::from(warns);
+    }
+    assert!(conflicts > 15 && warnings > 10, "{conflicts} conflicts, {warnings} warnings");
+}

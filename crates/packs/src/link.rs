@@ -1,0 +1,70 @@
+//! Links: what a commit says about another commit that is not its parent. They are in its metadata, so its id covers them,
+//! and lakeFS takes them for ordinary keys.
+
+use braid_types::{Commit, CommitId};
+
+const SQUASHED_KEY: &str = ".braid.merge.squashed";
+const REVERTED_KEY: &str = ".braid.merge.reverted";
+/// lakeFS has the same key.
+const PICKED_KEY: &str = "cherry-pick-origin";
+
+/// How a commit relates to the one that it names.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum LinkKind {
+    /// It has all changes of that commit and of its ancestors.
+    Squash,
+    /// It undoes that commit, which has a link itself.
+    Revert,
+    /// It has the changes that this one commit made.
+    Pick,
+}
+
+/// A commit's link to another.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Link {
+    /// What the commit did.
+    pub kind: LinkKind,
+    /// The commit that was squashed, reverted or cherry-picked. The repository may not have it.
+    pub target: CommitId,
+}
+
+impl LinkKind {
+    const ALL: [Self; 3] = [Self::Squash, Self::Revert, Self::Pick];
+
+    /// Returns the key in a commit's metadata.
+    pub const fn key(self) -> &'static str {
+        match self {
+            Self::Squash => SQUASHED_KEY,
+            Self::Revert => REVERTED_KEY,
+            Self::Pick => PICKED_KEY,
+        }
+    }
+
+    /// Returns its name in packs.
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Squash => "squash",
+            Self::Revert => "revert",
+            Self::Pick => "cherry-pick",
+        }
+    }
+
+    pub(crate) fn named(name: &[u8]) -> Option<Self> {
+        Self::ALL.into_iter().find(|kind| kind.name().as_bytes() == name)
+    }
+}
+
+impl Link {
+    /// Returns the link of a commit, if it has one.
+    pub fn of(commit: &Commit) -> Option<Self> {
+        LinkKind::ALL.into_iter().find_map(|kind| {
+            let target = commit.metadata.get(kind.key())?.parse().ok()?;
+            Some(Self { kind, target })
+        })
+    }
+
+    /// Gives a commit this link.
+    pub fn add_to(self, commit: &mut Commit) {
+        commit.metadata.insert(self.kind.key().to_owned(), self.target.to_hex());
+    }
+}
