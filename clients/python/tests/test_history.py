@@ -1,6 +1,7 @@
 """Repositories, refs, commits and the change feed."""
 
 import json
+from datetime import datetime, timezone
 
 import pytest
 from lakes import contents
@@ -42,6 +43,19 @@ def test_commits_logs_and_diffs(repository, main):
     assert list(main.log())[:2] == list(main.log(paths="d/")) == [second, first]
     assert list(main.log(paths=["a"])) == [first]
     assert [change.path for change in repository.ref("main~1").diff(main)] == ["d/b"]
+
+
+def test_a_branch_is_read_as_of_a_time(repository, main, fs) -> None:
+    main.write("a", b"old")
+    first = main.commit("First")
+    then = datetime.now(timezone.utc)
+    main.write("a", b"new")
+    main.commit("Second")
+    for name in (f"main@{{{then.isoformat()}}}", f"main@..{then:%Y%m%dT%H%M%S.%fZ}"):
+        assert repository.ref(name).head() == first
+        assert fs.cat(f"{repository.name}/{name}/*") == {f"{repository.name}/{name}/a": b"old"}
+    with pytest.raises(braid.InvalidArgumentError, match="ambiguous"):
+        repository.ref("main@{2026-12-31}").read("a")
 
 
 def test_a_merge_names_its_conflicts_and_can_prefer_a_side(repository, main):

@@ -12,7 +12,7 @@ use bytes::Bytes;
 
 use crate::access::{Edit, save_user};
 use crate::external::set_claimed_groups;
-use crate::installation::require_newest_format;
+use crate::installation::require_format_4;
 use crate::loader::{Users, find_users, load_user};
 use crate::record::{self, Link, StoredNames, StoredUser};
 use crate::tokens::end_all_tokens;
@@ -184,7 +184,7 @@ async fn release(keys: &Keys, txn: &mut dyn Transaction, name: &str) -> Result<S
         );
         return Err(Error::new(Code::PreconditionFailed, name, message).into());
     }
-    require_newest_format(txn).await?;
+    require_format_4(txn).await?;
     end_all_tokens(keys, txn, name, &user).await?;
     unindex(txn, name, &user).await?;
     Ok(user)

@@ -14,7 +14,7 @@ use bytes::{BufMut, Bytes, BytesMut};
 
 pub use self::layout::{check_layout, create_spread};
 pub use self::restore::{Restore, StoreContents, needs_other_key};
-use crate::record::StoredRevision;
+use crate::record::{self, StoredRevision};
 
 /// The home of a store begins with this while it is being restored.
 const UNFINISHED_RESTORE: &str = "an unfinished restore of backup ";
@@ -24,9 +24,12 @@ const RECORD_FORMAT: u8 = 1;
 /// The data format of a store with restrictions.
 const RESTRICTED_FORMAT: u32 = 3;
 
+/// The data format of a store with backups, bindings, revocations or suspensions, which release 0.3 would ignore.
+const FORMAT_4: u32 = 4;
+
 /// The newest data format that this version reads, and that of a new store. Opening an older store does not raise it, so
 /// that nodes can be upgraded one at a time.
-const DATA_FORMAT: u32 = 4;
+const DATA_FORMAT: u32 = 5;
 
 /// The installation record of a store.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -142,19 +145,34 @@ async fn written(txn: Box<dyn Transaction>) -> Result<(), Error> {
 }
 
 impl crate::Keys {
-    /// Returns whether the store has the newest data format, which older versions do not open.
+    /// Returns the data format of the store. Versions that know only older ones do not open it.
     #[boxed]
-    pub async fn has_newest_format(&self) -> Result<bool, Error> {
+    pub async fn data_format(&self) -> Result<Option<u32>, Error> {
         let record = self.kv.snapshot().await?.get(KEY).await?;
-        let record = record.and_then(|value| Installation::decode(&value, "").ok());
-        Ok(record.is_some_and(|record| record.data_format == DATA_FORMAT))
+        Ok(record.and_then(|value| Installation::decode(&value, "").ok()).map(|record| record.data_format))
     }
 
-    /// Keeps older versions from serving, before something is stored that they would ignore.
+    /// Returns whether the store has the newest data format.
+    #[boxed]
+    pub async fn has_newest_format(&self) -> Result<bool, Error> {
+        Ok(self.data_format().await? == Some(DATA_FORMAT))
+    }
+
+    /// Raises the data format to the newest, which keeps all older versions from serving.
     #[boxed]
     pub async fn require_this_version(&self) -> Result<(), Error> {
+        self.require_format(DATA_FORMAT).await
+    }
+
+    /// Keeps the versions before data format 4 from serving, before something is stored that they would ignore.
+    #[boxed]
+    pub async fn require_format_4(&self) -> Result<(), Error> {
+        self.require_format(FORMAT_4).await
+    }
+
+    async fn require_format(&self, data_format: u32) -> Result<(), Error> {
         let mut txn = self.kv.begin(Mode::Optimistic).await?;
-        raise_format(&mut *txn, DATA_FORMAT).await?;
+        raise_format(&mut *txn, data_format).await?;
         written(txn).await
     }
 }
@@ -164,18 +182,20 @@ pub(crate) async fn shut_out_older_versions(txn: &mut dyn Transaction) -> Result
     raise_format(txn, RESTRICTED_FORMAT).await
 }
 
-/// Raises the data format to the newest, with a change that the previous release would ignore.
-pub(crate) async fn require_newest_format(txn: &mut dyn Transaction) -> Result<(), KvError> {
-    raise_format(txn, DATA_FORMAT).await
+/// Raises the data format to 4, with a change that earlier versions would ignore.
+pub(crate) async fn require_format_4(txn: &mut dyn Transaction) -> Result<(), KvError> {
+    raise_format(txn, FORMAT_4).await
 }
 
 async fn raise_format(txn: &mut dyn Transaction, data_format: u32) -> Result<(), KvError> {
     let record = txn.get(KEY).await?.and_then(|value| Installation::decode(&value, "").ok());
     if let Some(record) = record.filter(|record| record.data_format < data_format) {
         txn.put(Bytes::from_static(KEY), Installation { data_format, ..record }.encode());
-        if data_format == DATA_FORMAT {
-            // A running process of the previous release would only become unready, and still answer those who reach it.
-            StoredRevision::use_newest_format(txn).await?;
+        // A running process of an earlier release would only become unready, and still answer those who reach it.
+        match data_format {
+            FORMAT_4 => StoredRevision::use_format(txn, record::SUSPENSIONS_FORMAT).await?,
+            DATA_FORMAT => StoredRevision::use_format(txn, record::NEWEST_FORMAT).await?,
+            _ => {}
         }
     }
     Ok(())
@@ -254,7 +274,7 @@ mod tests {
         assert_eq!((one, two), (Ok(()), Ok(())));
         assert_eq!(check(&*kv.snapshot().await.unwrap(), HOME).await, Ok(()));
         let value = kv.snapshot().await.unwrap().get(KEY).await.unwrap().unwrap();
-        assert_eq!(value, b"\x01\0\0\0\x04cluster 7".as_slice());
+        assert_eq!(value, b"\x01\0\0\0\x05cluster 7".as_slice());
     }
 
     #[tokio::test]
@@ -269,12 +289,12 @@ mod tests {
 
     #[tokio::test]
     async fn newer_records_are_refused_by_both_versions() {
-        for (value, found) in [(&b"\x01\0\0\0\x05cluster 7"[..], 5), (&b"\x09whatever"[..], 9)] {
+        for (value, found) in [(&b"\x01\0\0\0\x06cluster 7"[..], 6), (&b"\x09whatever"[..], 9)] {
             let kv = store();
             write(&kv, value).await;
             let error = claim(&kv, HOME).await.unwrap_err();
             assert_eq!(error, InstallationError::Newer { home: HOME.into(), found });
-            let said = format!("have format {found}; this version of Braid knows up to format 4");
+            let said = format!("have format {found}; this version of Braid knows up to format 5");
             assert!(error.to_string().contains(&said), "{error}");
         }
         for value in [&b""[..], &b"\x01\0\0\0"[..], &b"\x01\0\0\0\x01\xff"[..]] {

@@ -45,7 +45,10 @@ use crate::AuthError;
 
 const FORMAT: u8 = 1;
 const RESTRICTED_FORMAT: u8 = 2;
-const NEWEST_FORMAT: u8 = 3;
+/// The format of a suspended user, and of the revision in a store of data format 4.
+pub(crate) const SUSPENSIONS_FORMAT: u8 = 3;
+/// The format of the revision in a store of data format 5.
+pub(crate) const NEWEST_FORMAT: u8 = 4;
 
 /// The value of a row that says all by its key.
 pub(crate) const NOTHING: &[u8] = &[FORMAT];
@@ -230,7 +233,11 @@ impl StoredUser {
     }
 
     pub(crate) fn encode_value(&self) -> Bytes {
-        if self.is_suspended { encode_as(NEWEST_FORMAT, self) } else { encode(self, self.rights.is_some()) }
+        if self.is_suspended {
+            encode_as(SUSPENSIONS_FORMAT, self)
+        } else {
+            encode(self, self.rights.is_some())
+        }
     }
 
     /// Decodes the record of the user with this name.
@@ -323,8 +330,8 @@ mod tests {
 
     #[test]
     fn a_newer_format_and_damage_are_told_apart() {
-        let newer = StoredKey::decode_value("K", &[4, 0]).unwrap_err();
-        assert_eq!(newer, AuthError::Format { record: "access key K".into(), found: 4, supported: 3 });
+        let newer = StoredKey::decode_value("K", &[5, 0]).unwrap_err();
+        assert_eq!(newer, AuthError::Format { record: "access key K".into(), found: 5, supported: 4 });
         for damaged in [&[][..], &[1, 0xff]] {
             let error = StoredKey::decode_value("K", damaged).unwrap_err();
             assert!(matches!(error, AuthError::Corrupt { .. }), "{error}");

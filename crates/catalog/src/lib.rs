@@ -45,13 +45,13 @@ pub use features::pulls::{CreatePull, MergePull, PullFilter, UpdatePull};
 pub use features::search::SearchRequest;
 pub use guards::deletion::{DeletionGuard, FileUsage, Permit};
 pub use guards::hook_files::{HOOK_FILES_WARNING, noting_hook_files};
-pub use guards::refs::{RefSelection, is_transaction};
+pub use guards::refs::RefSelection;
 pub use guards::script_authors::{is_script_path, script_data_id};
 pub use maintenance::clean_up::CleanUpReport;
 pub use maintenance::copies::{CopyBacklog, CopyReport};
 pub use maintenance::data::DataProgress;
 pub use maintenance::fsck::{CommitTables, EntryScan, FaultPlace, Fsck, FsckEvent, FsckFault, FsckRequest};
-pub use model::branch_address::BranchAddress;
+pub use model::branch_address::{BranchAddress, is_transaction};
 pub use model::choices::Choices;
 pub use model::commit_text::CommitText;
 pub use model::creator::{Creator, UserId};
@@ -83,6 +83,7 @@ pub use operation::read::files::{DirectoryCursor, FileCounts, PathEntry};
 pub use operation::read::list_objects::{ListRequest, Listing, ListingView, ObjectCursor, StoredListings};
 pub use operation::read::stat::ObjectLookup;
 pub use operation::refs::branches::BranchInfo;
+pub use operation::refs::reflog::ReflogFilter;
 pub use operation::refs::repositories::CreateRepository;
 pub use operation::refs::uploads::ListUploads;
 pub use operation::staging::apply::{ApplyOperation, ApplyRequest, Precondition};
@@ -103,6 +104,7 @@ pub use record::check::{
     Approval, CheckResult, CheckRun, Comment, CommitStatus, HookAuthor, HookLimits, HookUser, RequiredChecks,
     ScriptAuthor, new_run_id,
 };
+pub use record::reflog::{ReflogAction, ReflogEntry};
 pub use record::setting::RetentionRules;
 pub use record::{
     BackupRecord, BranchOrigin, BranchRecord, CompletedUpload, Layer, OpenLayer, RepositoryRecord,

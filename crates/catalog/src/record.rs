@@ -7,6 +7,7 @@
 //! |---|---|---|
 //! | `B` | backup | [`backup`] |
 //! | `O` | what tells a restored installation from its original | [`ownership`] |
+//! | `R` | the reflog: where branches and tags have been | [`reflog`] |
 //! | `E` | repositories that background tasks are to visit | [`visit`] |
 //! | `H`, `K` | checks: prepared commits, runs, approvals, comments, statuses | [`check`] |
 //! | `J` | the latest long commit of a branch | [`commit_job`] |
@@ -59,6 +60,7 @@ pub(crate) mod pending_changes;
 pub(crate) mod pending_copy;
 pub(crate) mod pending_deletion;
 pub(crate) mod ref_change;
+pub(crate) mod reflog;
 pub(crate) mod repository;
 pub(crate) mod request;
 pub(crate) mod setting;

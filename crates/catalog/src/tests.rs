@@ -44,6 +44,7 @@ mod pulls;
 mod queue;
 mod read_leases;
 mod references;
+mod reflog;
 mod refs_dump;
 mod relocations;
 mod request_generations;

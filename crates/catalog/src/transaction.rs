@@ -9,6 +9,7 @@ pub(crate) mod group_queue;
 pub(crate) mod load;
 pub(crate) mod page;
 pub(crate) mod path_log;
+pub(crate) mod reflog;
 pub(crate) mod resolve;
 pub(crate) mod stream_snapshot;
 pub(crate) mod write;

@@ -18,6 +18,6 @@ mod update;
 pub use address::{Address, Partition, Pins};
 pub use export::{commits_csv, uncommitted_parquet};
 pub use ledger::{Condemned, Ledger, Manifest};
-pub use retention::{Graph, Node, Policy, raise_times};
+pub use retention::{Doubt, FormerHead, Graph, Node, Policy, raise_times};
 pub use tree_reader::{Progress, TreeReader};
 pub use update::{Scope, TreeState, Update};

@@ -23,34 +23,50 @@ pub struct Node {
 }
 
 /// The retention policy. Times are Unix seconds.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub struct Policy {
     /// Heads of branches, each with the time from which all states of the branch are kept.
     pub branches: Vec<(i64, CommitId)>,
+    /// The commits that branches have left within their periods, also branches that are deleted.
+    pub former_heads: Vec<FormerHead>,
     /// The retention cutoff for commits that are not in any branch's first-parent history.
     pub default_since: i64,
     /// Commits that are kept regardless of age.
     pub pinned: Vec<CommitId>,
+    /// Set while a period reaches back to a time from which the moves of refs are not known.
+    pub doubt: Option<Doubt>,
+}
+
+/// A commit that was the head of a branch.
+#[derive(Debug, Clone, Copy)]
+pub struct FormerHead {
+    /// The time from which all states of that branch are kept.
+    pub since: i64,
+    /// The commit.
+    pub commit: CommitId,
+}
+
+/// Keeps the commits that a branch with the longest period may have left unnoticed: all that are old enough, except those in the
+/// first-parent history of such a branch.
+#[derive(Debug, Clone, Copy)]
+pub struct Doubt {
+    /// Later commits were left only by known moves.
+    pub made_until: i64,
+    /// The beginning of the longest period.
+    pub longest_since: i64,
 }
 
 impl Policy {
     /// Returns the commits that are kept. The merge bases of any two of them are kept too, so that they can still be merged.
-    pub fn retained(mut self, graph: &Graph) -> HashSet<CommitId> {
-        let (mut kept, mut on_branches) = (HashSet::new(), HashSet::new());
-        // The longest retention first: a later walk can stop where it meets an earlier one.
-        self.branches.sort_unstable();
-        for (since, head) in self.branches {
-            // A state lasts until the next commit is made.
-            let mut replaced = i64::MAX;
-            for (id, node) in first_parents(graph, head) {
-                if replaced.max(node.time) > since {
-                    kept.insert(id);
-                }
-                if !on_branches.insert(id) {
-                    break;
-                }
-                replaced = node.time;
-            }
+    pub fn retained(self, graph: &Graph) -> HashSet<CommitId> {
+        let former_heads = self.former_heads.iter().map(|head| (head.since, head.commit));
+        let mut kept = states_since(graph, self.branches.iter().copied().chain(former_heads).collect());
+        let on_branches = first_parent_histories(graph, self.branches.iter().map(|(_, head)| *head));
+        if let Some(Doubt { made_until, longest_since }) = self.doubt {
+            let longest = self.branches.iter().filter(|(since, _)| *since <= longest_since);
+            let certain = first_parent_histories(graph, longest.map(|(_, head)| *head));
+            let old = graph.iter().filter(|(_, node)| node.time <= made_until).map(|(id, _)| *id);
+            kept.extend(old.filter(|id| !certain.contains(id)));
         }
         for (id, node) in graph {
             let is_initial = node.parents.is_empty() && node.tree.is_none();
@@ -63,6 +79,40 @@ impl Policy {
         add_merge_bases(graph, &mut kept);
         kept
     }
+}
+
+/// Returns these heads, and those of their first parents that were replaced after the time that comes with the head.
+fn states_since(graph: &Graph, mut heads: Vec<(i64, CommitId)>) -> HashSet<CommitId> {
+    let mut kept = HashSet::new();
+    let mut walked = HashSet::new();
+    // The longest retention first: a later walk can stop where it meets an earlier one.
+    heads.sort_unstable();
+    for (since, head) in heads {
+        // A state lasts until the next commit is made.
+        let mut replaced = i64::MAX;
+        for (id, node) in first_parents(graph, head) {
+            if replaced.max(node.time) > since {
+                kept.insert(id);
+            }
+            if !walked.insert(id) {
+                break;
+            }
+            replaced = node.time;
+        }
+    }
+    kept
+}
+
+fn first_parent_histories(graph: &Graph, heads: impl Iterator<Item = CommitId>) -> HashSet<CommitId> {
+    let mut found = HashSet::new();
+    for head in heads {
+        for (id, _) in first_parents(graph, head) {
+            if !found.insert(id) {
+                break;
+            }
+        }
+    }
+    found
 }
 
 /// Raises the time of each commit to that of its ancestors, since it cannot have been made before them. Dates after
@@ -161,12 +211,32 @@ mod tests {
     #[test]
     fn branches_keep_their_states_since_a_time_and_their_merge_base() {
         let parents = [vec![], vec![0], vec![1], vec![1], vec![2], vec![3], vec![4], vec![5], vec![6]];
-        let kept =
-            |branches, default_since, pinned| retained(&parents, Policy { branches, default_since, pinned });
+        let kept = |branches, default_since, pinned| {
+            retained(&parents, Policy { branches, default_since, pinned, ..Policy::default() })
+        };
         assert_eq!(kept(vec![(5, id(8))], 9, vec![]), [4, 6, 8]);
         assert_eq!(kept(vec![(9, id(8)), (6, id(8))], 9, vec![id(2)]), [2, 6, 8]);
         assert_eq!(kept(vec![(9, id(8)), (9, id(7))], 0, vec![]), [1, 7, 8]);
         assert_eq!(kept(vec![(9, id(8))], 6, vec![]), [1, 5, 7, 8]);
+    }
+
+    /// ```text
+    /// 0 - 1 - 2 - 6      main
+    ///      \
+    ///       3 - 4 - 5    what it had before a reset
+    /// ```
+    #[test]
+    fn what_a_branch_has_left_or_may_have_left_is_kept() {
+        let parents = [vec![], vec![0], vec![1], vec![1], vec![3], vec![4], vec![2]];
+        let main = Policy { branches: vec![(7, id(6))], default_since: 9, ..Policy::default() };
+        let left = |since| Policy { former_heads: vec![FormerHead { since, commit: id(5) }], ..main.clone() };
+        assert_eq!(retained(&parents, main.clone()), [6]);
+        assert_eq!(retained(&parents, left(7)), [1, 5, 6]);
+        assert_eq!(retained(&parents, left(4)), [1, 4, 5, 6]);
+        let doubted =
+            |longest_since| Policy { doubt: Some(Doubt { made_until: 4, longest_since }), ..main.clone() };
+        assert_eq!(retained(&parents, doubted(7)), [1, 3, 4, 6]);
+        assert_eq!(retained(&parents, doubted(6)), [0, 1, 2, 3, 4, 6], "a deleted branch has a longer rule");
     }
 
     #[test]
@@ -186,7 +256,8 @@ mod tests {
         };
         let mut graph: Graph = (0..).zip(times).map(node).collect();
         raise_times(&mut graph, 10);
-        let kept = Policy { branches: vec![(5, id(6))], default_since: 5, pinned: vec![] }.retained(&graph);
+        let kept =
+            Policy { branches: vec![(5, id(6))], default_since: 5, ..Policy::default() }.retained(&graph);
         assert_eq!(kept, [0, 1, 3, 4, 5, 6].map(id).into());
     }
 
@@ -200,7 +271,7 @@ mod tests {
                 parents.push(own);
             }
             let pinned = pinned.into_iter().map(id).collect();
-            let kept = retained(&parents, Policy { branches: vec![], default_since: 99, pinned });
+            let kept = retained(&parents, Policy { default_since: 99, pinned, ..Policy::default() });
             for (left, right) in kept.iter().flat_map(|left| kept.iter().map(move |right| (*left, *right))) {
                 let common = ancestors[usize::from(left)] & ancestors[usize::from(right)];
                 let members = |set: u32| (0..25_u8).filter(move |number| set >> number & 1 == 1);

@@ -115,9 +115,7 @@ impl Drop for Mount {
 }
 
 async fn check_branch(Source { client, repository, reference, .. }: &Source) -> Result<()> {
-    if reference.modifiers().is_empty()
-        && client.resolve_ref(repository, reference).await?.kind == RefKind::Branch
-    {
+    if reference.is_at_head() && client.resolve_ref(repository, reference).await?.kind == RefKind::Branch {
         return Ok(());
     }
     Err(Error::new(

@@ -107,6 +107,10 @@ impl Action {
         let mut parts = text.splitn(3, '/');
         let [repository, reference, path] = [(); 3].map(|()| parts.next().unwrap_or_default());
         let reference = reference.trim_end_matches(['@', '$']).split(['~', '^']).next().unwrap_or_default();
+        let reference = ["@{", "@.."]
+            .iter()
+            .find_map(|mark| reference.split_once(mark))
+            .map_or(reference, |(base, _)| base);
         let when = |is_valid: bool, resource, expected| if is_valid { Ok(resource) } else { Err(expected) };
         let named = |resource, expected| when(!text.is_empty(), resource, expected);
         match self {

@@ -12,6 +12,10 @@ pub const REPOSITORY_NAME_CHARS: (usize, usize) = (3, 63);
 pub const REF_NAME_BYTES: usize = 255;
 /// Longest ref expression, in bytes.
 pub const REF_EXPRESSION_BYTES: usize = 1024;
+/// Days for which the reflog keeps an entry, unless a retention rule needs it for longer.
+pub const REFLOG_DAYS: u32 = 400;
+/// Days for which garbage collection keeps the head of an expired branch, whatever the retention rules say.
+pub const EXPIRED_BRANCH_DAYS: u32 = 7;
 /// User metadata of one entry: keys and values together, in bytes.
 pub const ENTRY_METADATA_BYTES: usize = 64 * 1024;
 /// Metadata of one commit: keys and values together, in bytes.

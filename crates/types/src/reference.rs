@@ -1,9 +1,12 @@
-//! Ref expressions: `<base>` followed by `~N` and `^N` in any number, or by one `@` or `$`.
+//! Ref expressions: `<base>` followed by an optional time and by `~N` and `^N` in any number, or by one `@` or `$`.
+//!
+//! A time is written `@{2026-12-31T10:00:00Z}`, or `@..20261231T100000Z` where braces and colons have another meaning. No name of a
+//! branch or a tag contains `@{` or `..`.
 
 use std::fmt;
 use std::str::FromStr;
 
-use crate::{Code, Error, limits};
+use crate::{Code, Error, Time, limits};
 
 /// One step from a commit to an ancestor.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -30,6 +33,7 @@ pub enum View {
 pub struct RefExpression {
     text: String,
     base: String,
+    time: Option<String>,
     modifiers: Vec<Modifier>,
     view: View,
 }
@@ -40,16 +44,23 @@ impl RefExpression {
         check_text(text)?;
         let (rest, view) = split_view(text);
         let (base, modifiers) = split_modifiers(rest).map_err(|reason| invalid(text, reason))?;
+        let (base, time) = split_time(base);
         if base.is_empty() {
             return Err(invalid(text, "there is no branch, tag or commit before the modifiers"));
         }
-        if view != View::Unspecified && !modifiers.is_empty() {
+        if view != View::Unspecified && (time.is_some() || !modifiers.is_empty()) {
             return Err(invalid(text, "'@' and '$' cannot be combined with other modifiers"));
         }
         if view != View::Unspecified && base.ends_with(['@', '$']) {
             return Err(invalid(text, "'@' and '$' cannot be repeated"));
         }
-        Ok(Self { text: text.to_owned(), base: base.to_owned(), modifiers, view })
+        Ok(Self {
+            text: text.to_owned(),
+            base: base.to_owned(),
+            time: time.map(str::to_owned),
+            modifiers,
+            view,
+        })
     }
 
     /// Returns the expression as it was written.
@@ -60,6 +71,31 @@ impl RefExpression {
     /// Returns the base that the modifiers apply to.
     pub fn base(&self) -> &str {
         &self.base
+    }
+
+    /// Returns the time as of which the base is read, if one was given.
+    ///
+    /// # Errors
+    /// [`Code::InvalidArgument`] for a time that is malformed or ambiguous. [`parse`](Self::parse) accepts it, so that protocols
+    /// which take a malformed ref for a missing one still give the reason.
+    pub fn as_of(&self) -> Result<Option<Time>, Error> {
+        let Some(time) = &self.time else { return Ok(None) };
+        Time::parse_rfc3339(time).map(Some).ok_or_else(|| {
+            let is_ambiguous =
+                Time::parse_time_or_date(time).or_else(|| Time::parse_rfc3339(&format!("{time}Z"))).is_some();
+            let fault = if is_ambiguous { "is ambiguous without a time zone" } else { "is not valid" };
+            let base = &self.base;
+            let message = format!(
+                "the time '{time}' {fault}: give a date, a time and 'Z' or an offset, as in \
+                 '{base}@{{2026-12-31T10:00:00Z}}' or '{base}@..20261231T100000Z'"
+            );
+            Error::new(Code::InvalidArgument, &self.text, message)
+        })
+    }
+
+    /// Returns whether it names the present commit of its base: it has no time, no `~` and no `^`.
+    pub fn is_at_head(&self) -> bool {
+        self.time.is_none() && self.modifiers.is_empty()
     }
 
     /// Returns the steps to take from the base, in order.
@@ -74,7 +110,7 @@ impl RefExpression {
 
     /// Returns whether the expression is a bare name or id.
     pub fn is_plain(&self) -> bool {
-        self.modifiers.is_empty() && self.view == View::Unspecified
+        self.is_at_head() && self.view == View::Unspecified
     }
 }
 
@@ -114,6 +150,14 @@ fn split_view(text: &str) -> (&str, View) {
         return (rest, View::Staged);
     }
     (text, View::Unspecified)
+}
+
+fn split_time(text: &str) -> (&str, Option<&str>) {
+    if let Some((base, rest)) = text.split_once("@{") {
+        // Without its closing brace, the time keeps the opening one, and so is not valid.
+        return (base, Some(rest.strip_suffix('}').unwrap_or(&text[base.len() + 1..])));
+    }
+    text.split_once("@..").map_or((text, None), |(base, time)| (base, Some(time)))
 }
 
 fn split_modifiers(text: &str) -> Result<(&str, Vec<Modifier>), &'static str> {
@@ -183,6 +227,42 @@ mod tests {
     }
 
     #[test]
+    fn a_time_has_two_spellings_and_may_be_followed_by_modifiers() {
+        for text in [
+            "a@b@{2026-12-31T10:00:00Z}",
+            "a@b@{2026-12-31T11:00+01:00}~2",
+            "a@b@..20261231T100000Z",
+            "a@b@..20261231T050000-0500^",
+        ] {
+            let expression = RefExpression::parse(text).unwrap();
+            assert_eq!(expression.base(), "a@b");
+            assert_eq!(expression.as_of(), Ok(Time::parse_rfc3339("2026-12-31T10:00:00Z")), "{text}");
+            assert!(!expression.is_plain() && !expression.is_at_head());
+        }
+        assert!(
+            RefExpression::parse("model@20261231T100000Z").unwrap().is_plain(),
+            "a tag can have that name"
+        );
+    }
+
+    #[test]
+    fn a_time_that_names_no_single_moment_is_refused() {
+        for (text, fault) in [
+            ("main@{2026-12-31}", "ambiguous"),
+            ("main@{2026-12-31T10:00:00}", "ambiguous"),
+            ("main@..20261231T100000", "ambiguous"),
+            ("main@{yesterday}", "not valid"),
+            ("main@{1}", "not valid"),
+            ("main@{}", "not valid"),
+            ("main@{2026-12-31T10:00:00Z", "not valid"),
+            ("main@{2026-02-30T10:00:00Z}", "not valid"),
+        ] {
+            let error = RefExpression::parse(text).unwrap().as_of().unwrap_err();
+            assert!(error.message().contains(fault), "{error}");
+        }
+    }
+
+    #[test]
     fn nonsense_is_refused_with_a_reason() {
         for wrong in [
             "",
@@ -193,6 +273,8 @@ mod tests {
             "a\n",
             "main~1@",
             "main@@",
+            "main@{2026-12-31T10:00:00Z}$",
+            "@{2026-12-31T10:00:00Z}",
             "main$@",
             "a~99999999999",
             &"x".repeat(1025),

@@ -71,8 +71,10 @@ pub struct State {
     pub(crate) issuers: Issuers,
     /// Set once the store is known to be prepared for them.
     pub(crate) issuers_prepared: OnceCell<()>,
-    /// Set once this process uses what needs the newest data format.
-    pub(crate) newest_format: OnceCell<()>,
+    /// Set once this process uses what needs data format 4.
+    pub(crate) shared_work_begun: OnceCell<()>,
+    /// Set once the reflog is known to have begun.
+    pub(crate) reflog_begun: OnceCell<()>,
     pub(crate) namespaces: Arc<Namespaces>,
     pub(crate) cluster: Option<Arc<dyn Cluster>>,
     pub(crate) intents: Intents,

@@ -66,7 +66,7 @@ impl Visit {
             None => self.first_branch(&repository).await?.as_str().parse::<RefExpression>()?,
         };
         let resolved = self.resolve(&reference).await?;
-        let is_whole = reference.modifiers().is_empty() && reference.view() != View::Committed;
+        let is_whole = reference.is_at_head() && reference.view() != View::Committed;
         let branch = (resolved.kind == RefKind::Branch && is_whole)
             .then(|| BranchName::new(reference.base()))
             .transpose()?;

@@ -12,6 +12,7 @@ import threading
 import time
 import urllib.request
 from contextlib import contextmanager
+from datetime import datetime, timezone
 from functools import partial
 
 import pytest
@@ -232,6 +233,16 @@ def test_a_program_runs_and_df_shows_the_cache(lake):
         assert shell("./program", folder) == b"ran\n"
         assert not os.access(folder / "text", os.X_OK)
         assert shell("df -k --output=size,used .", folder).split()[-2:] == [b"8192", b"16"]
+
+
+def test_a_branch_is_mounted_as_of_a_time_but_not_followed(lake, tmp_path) -> None:
+    lake.run("repo", "create", "past")
+    lake.commit("past/main", {"a": b"old"})
+    then = f"past/main@{{{datetime.now(timezone.utc).isoformat()}}}/"
+    lake.commit("past/main", {"a": b"new"})
+    assert "only a branch" in lake.run("mount", f"braid://{then}", tmp_path, "--follow", succeeds=False)
+    with lake.mount(then) as folder:
+        assert (folder / "a").read_bytes() == b"old"
 
 
 def test_a_mount_stays_at_its_commit_unless_it_follows_and_open_files_keep_their_version(lake):

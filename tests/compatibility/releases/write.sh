@@ -221,6 +221,25 @@ write_reviews() {
   ask check list -o json reviews
 }
 
+# Leaves a branch after a hard reset, and a deleted one, whose former heads only the reflog keeps.
+write_reflog() {
+  local branch time
+  braid repo create undo
+  braid gc rules undo --days 0 --branch main=36500 --branch gone=36500
+  braid branch create braid://undo/gone
+  for branch in main gone; do
+    put_at "undo/$branch/a" "on $branch"
+    braid commit "braid://undo/$branch" -m left
+  done
+  time=$(date -u +%Y%m%dT%H%M%S.%NZ)
+  echo "$time" >before-mistakes
+  braid branch reset braid://undo/main --hard main~1 --yes
+  braid branch delete braid://undo/gone --yes
+  for branch in main gone; do ask cat "braid://undo/$branch@..$time/a"; done
+}
+
+has_reflog() { braid show "braid://lake/main@{$(date -u +%FT%T.%NZ)}" 2>/dev/null; }
+
 # shift_clock HOURS MINUTES: sets the offsets of the date and of the timers, which the harness's clock.c applies.
 shift_clock() {
   python3 -c "import struct, sys; sys.stdout.buffer.write(struct.pack('3q', $1 * 3600, $2 * 60, 0))" 1<>"$SHIFTED_CLOCK_FILE"
@@ -245,6 +264,7 @@ write_all() {
   fi
   write_lake
   if has_command repo upgrade; then write_deltas; fi
+  if has_reflog; then write_reflog; fi
   if has_command backup; then
     write_checks_and_hooks
     write_permissions

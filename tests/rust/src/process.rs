@@ -2,6 +2,7 @@
 //! line against them.
 
 mod administration;
+mod as_of;
 mod attributes;
 mod backups;
 mod binary;

@@ -102,6 +102,16 @@ class Branch:
         self.head, self.tree = commit, dict(commit.tree)
 
 
+@dataclass(frozen=True)
+class FormerHead(Immutable):
+    """A commit that a branch or a tag has left."""
+
+    ref: str
+    commit: Commit
+    left_at: int
+    is_of_tag: bool = False
+
+
 @dataclass(eq=False)
 class Parts:
     _parts: dict = field(default_factory=dict, kw_only=True)
@@ -120,6 +130,7 @@ class Repository(Parts):
     branches: dict = field(default_factory=dict)
     tags: dict = field(default_factory=dict)
     commits: list = field(default_factory=list)
+    former_heads: list = field(default_factory=list)
     # The commits that a GC run was allowed to expire.
     expirable: set = field(default_factory=set)
 

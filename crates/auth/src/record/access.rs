@@ -5,7 +5,7 @@ use braid_policy::{BUILT_IN_GROUPS, Grant, Role, built_in_policy};
 use braid_types::Error;
 use prost::Message;
 
-use super::{FORMAT, NEWEST_FORMAT, REVISION, encode_as};
+use super::{FORMAT, REVISION, encode_as};
 
 /// A reference to a group or a policy. It is void once that is deleted, also if another takes the name.
 #[derive(Clone, PartialEq, Message)]
@@ -133,9 +133,9 @@ impl StoredRevision {
     }
 
     /// Gives the revision a format that older versions refuse. They read it to authenticate any caller.
-    pub(crate) async fn use_newest_format(txn: &mut dyn Transaction) -> Result<(), KvError> {
+    pub(crate) async fn use_format(txn: &mut dyn Transaction, format: u8) -> Result<(), KvError> {
         let row = txn.get(REVISION).await?.unwrap_or_default();
-        txn.put(REVISION.into(), [&[NEWEST_FORMAT], row.get(1..).unwrap_or_default()].concat().into());
+        txn.put(REVISION.into(), [&[format], row.get(1..).unwrap_or_default()].concat().into());
         Ok(())
     }
 }

@@ -14,7 +14,7 @@ use bytes::Bytes;
 use super::refused;
 use crate::access::Edit;
 use crate::cache::Account;
-use crate::installation::require_newest_format;
+use crate::installation::require_format_4;
 use crate::loader::load_user;
 use crate::record::{self, StoredRevocations, StoredToken, StoredUser};
 use crate::{AuthError, Keys, Principal};
@@ -163,7 +163,7 @@ impl Edit for RevokeToken<'_> {
             );
             return Err(Error::new(Code::KeyNotFound, name, message).into());
         };
-        require_newest_format(txn).await?;
+        require_format_4(txn).await?;
         end_token(txn, (name, &user), id, token).await
     }
 }
@@ -178,7 +178,7 @@ impl Edit for RevokeAllTokens<'_> {
 
     async fn write(&self, keys: &Keys, txn: &mut dyn Transaction) -> Result<(), AuthError> {
         let user = load_user(txn, self.0).await?;
-        require_newest_format(txn).await?;
+        require_format_4(txn).await?;
         end_all_tokens(keys, txn, self.0, &user).await
     }
 }

@@ -179,7 +179,7 @@ async fn tokens_without_an_id_sign_out_alone_and_end_with_all_others() {
 
 #[tokio::test]
 async fn raising_the_data_format_keeps_older_versions_from_authenticating_anyone() {
-    for is_by_revocation in [false, true] {
+    for (is_by_revocation, data_format, row_format) in [(false, 5, 4), (true, 4, 3)] {
         let (fixture, keys, key) = Installation::with_users().await;
         installation::claim_in_format_1(&*fixture.kv, "here").await.unwrap();
         let format_after_a_change = async || {
@@ -192,8 +192,9 @@ async fn raising_the_data_format_keeps_older_versions_from_authenticating_anyone
             true => keys.revoke_all_tokens("ada").await.unwrap(),
             false => keys.require_this_version().await.unwrap(),
         }
-        assert_eq!(fixture.get(record::REVISION).await[0], 3);
-        assert_eq!(format_after_a_change().await, 3);
+        assert_eq!(keys.data_format().await.unwrap(), Some(data_format));
+        assert_eq!(fixture.get(record::REVISION).await[0], row_format);
+        assert_eq!(format_after_a_change().await, row_format);
     }
 }
 

@@ -14,6 +14,7 @@ mod latest_dump;
 mod mark;
 mod packing;
 mod plan;
+mod retention;
 mod roots;
 mod run;
 mod schedule;

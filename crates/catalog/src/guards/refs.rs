@@ -10,6 +10,7 @@ use braid_tree::{Diff, RangeStore, TreeId};
 use braid_types::{BranchName, CommitId, RefExpression, RepositoryName, Result, upload_branch};
 
 use crate::context::Context;
+use crate::model::branch_address::is_transaction;
 use crate::model::restriction::{ChangeCheck, ChangeGuard};
 use crate::record::{self, BranchOrigin, BranchRecord, RepositoryRecord};
 use crate::transaction::load::load_repository;
@@ -20,13 +21,6 @@ use crate::view::Reads;
 const COMPARED_REFS: usize = 10_000;
 /// Maximum number of refs whose history is searched for a commit.
 const SEARCHED_REFS: usize = 100;
-
-/// Returns whether a name is one that lakeFS's SDK gives the branch of a transaction: `tx-` and a UUID.
-pub fn is_transaction(name: &str) -> bool {
-    let is_uuid =
-        |id: &str| id.len() == 36 && id.bytes().all(|byte| byte.is_ascii_hexdigit() || byte == b'-');
-    name.strip_prefix("tx-").is_some_and(is_uuid)
-}
 
 /// Returns whether the names alone show that [`RefGuard::check_source`] has nothing to refuse.
 pub(crate) fn is_safe_source(

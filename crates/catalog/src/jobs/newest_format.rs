@@ -3,18 +3,20 @@
 use std::sync::atomic::Ordering;
 
 use braid_boxed::boxed;
-use braid_types::Result;
+use braid_kv::ScanOptions;
+use braid_types::{Result, Time};
 
 use crate::context::Context;
 use crate::jobs::lease::Task;
-use crate::record::Row;
 use crate::record::generation::{self, Generation};
 use crate::record::lease::{self, LeaseRecord};
+use crate::record::reflog::{self, ReflogStart};
+use crate::record::{self, Row};
 use crate::transaction::attempt::{finish, repeatable, retry};
 
 impl Context {
     /// Divides the leases of shared tasks by repository, and lets request results expire by generation. Call it only for a
-    /// store with data format 4. It is idempotent, and cannot be undone.
+    /// store with data format 4 or later. It is idempotent, and cannot be undone.
     #[boxed]
     pub async fn use_newest_format(&self) -> Result<()> {
         self.has_newest_format.store(true, Ordering::Relaxed);
@@ -29,6 +31,24 @@ impl Context {
             if txn.get(&generation::key()).await?.is_none() {
                 let first = Generation { since: self.now().seconds, ..Generation::default() };
                 txn.put(generation::key(), first.to_row());
+            }
+            repeatable(finish(txn, "data format").await)
+        })
+        .await
+    }
+
+    /// Notes that every move of a ref is in the reflog from now on. Call it only for a store with data format 5 or later. It is
+    /// idempotent, and cannot be undone.
+    #[boxed]
+    pub async fn begin_reflog(&self) -> Result<()> {
+        retry(self, || async {
+            let mut txn = self.begin().await?;
+            if txn.get(&reflog::store_start_key()).await?.is_none() {
+                let repositories = txn.scan(&record::repository::range(""), ScanOptions::first(1)).await?;
+                // Without a repository, no move can have been missed.
+                let start =
+                    if repositories.is_empty() { Time::default() } else { self.checked_now().await? };
+                txn.put(reflog::store_start_key(), ReflogStart::at(start).to_row());
             }
             repeatable(finish(txn, "data format").await)
         })

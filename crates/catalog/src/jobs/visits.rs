@@ -98,6 +98,14 @@ impl Context {
         next.iter().map(|(_, row)| CheckedRepository::from_row(row)).collect()
     }
 
+    /// Returns the next repositories in a task's round of all whose rows can be read.
+    pub(crate) async fn next_repositories(&self, task: &str) -> Result<Vec<RepositoryRecord>> {
+        let mut txn = self.begin().await?;
+        let next = advance_round(&mut txn, task, record::repository::range(""), ROUND).await?;
+        let _ = finish(txn, task).await?;
+        Ok(next.iter().filter_map(|(key, row)| readable(key, row)).collect())
+    }
+
     /// Ends a visit. The repository is visited next at the time `again`, or when it has changed.
     pub(crate) async fn visited(&self, task: Task, visit: &Visit, again: Option<Time>) -> Result<()> {
         let due = visit.mark.as_deref().map(VisitRecord::from_row).transpose()?.map(|mark| mark.due);
@@ -121,15 +129,19 @@ impl Context {
     }
 }
 
-/// Returns the repository in a row, if it is active. A row that cannot be read must not stop the visits of the others.
+/// Returns the repository in a row, if it is active.
 fn active(key: &Bytes, row: &Bytes) -> Option<RepositoryRecord> {
+    readable(key, row).filter(|repository| repository.state == RepositoryState::Active)
+}
+
+/// Returns the repository in a row. A row that cannot be read must not stop the visits of the others.
+fn readable(key: &Bytes, row: &Bytes) -> Option<RepositoryRecord> {
     record::repository::parse_key(key)
         .and_then(|name| RepositoryRecord::decode(name, row))
         .inspect_err(
             |error| tracing::warn!(key = %key.escape_ascii(), %error, "background tasks skip a repository"),
         )
         .ok()
-        .filter(|repository| repository.state == RepositoryState::Active)
 }
 
 /// Returns the next rows of a task's round through a range, and stores how far it has come.

@@ -1,5 +1,5 @@
-//! Clean-up of dropped staging tokens, deleted repositories, interrupted restores and expired request
-//! records.
+//! Clean-up of dropped staging tokens, deleted repositories, interrupted restores, expired request
+//! records and old entries of the reflog.
 //!
 //! Each step is idempotent and may stop anywhere: the next run finds what is left. Nodes
 //! [share](crate::jobs::shared_tasks) the work by repository, under a lease that each of a job's transactions checks.
@@ -13,6 +13,7 @@ mod change_log;
 mod checks;
 mod due;
 mod generations;
+mod reflog;
 mod requests;
 
 use braid_boxed::boxed;
@@ -77,6 +78,7 @@ impl Context {
         let worked = run.work(&jobs).await;
         let mut report: CleanUpReport = *report.lock();
         let expired = self.expire_requests(&mut report).await.and(self.expire_checks().await);
+        let expired = expired.and(self.expire_reflogs().await);
         let is_all = worked?;
         read.and(expired).map(|()| (is_all || report != CleanUpReport::default()).then_some(report))
     }
@@ -217,6 +219,7 @@ impl Cleaner<'_> {
             record::check::range(id),
             KeyRange::prefix(&record::check::checked_key(id)),
             record::ref_change::range(id),
+            record::reflog::range(id),
             record::pending_changes::range(id),
             record::feed::range(id),
             record::moved_change::range(id),

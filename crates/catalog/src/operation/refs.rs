@@ -3,6 +3,7 @@
 mod attributes;
 pub(crate) mod branches;
 pub(crate) mod default_branch;
+pub(crate) mod reflog;
 pub(crate) mod repositories;
 pub(crate) mod settings;
 pub(crate) mod uploads;

@@ -2,14 +2,16 @@
 
 use braid_kv::{Fence, KeyRange};
 use braid_types::{
-    BranchName, CommitId, Incarnation, MetarangeId, RepositoryId, Result, StagingToken, limits,
+    BranchName, CommitId, Incarnation, MetarangeId, RepositoryId, Result, StagingToken, Time, limits,
 };
 use bytes::Bytes;
 use prost::Message;
 
 use super::key::{self, Table};
 use super::layer::{Layer, SealedLayer, StoredLayer};
-use super::{staged, value};
+use super::reflog::ReflogDate;
+use super::staged;
+use super::value::{self, StoredTime};
 use crate::model::creator::Creator;
 
 const WHAT: &str = "branch record";
@@ -44,6 +46,8 @@ pub struct BranchRecord {
     pub origin: Option<BranchOrigin>,
     /// The time of its last hard reset, in Unix seconds.
     pub(crate) reset_at: Option<i64>,
+    /// The date of its newest entry in the reflog; `None` if it has not moved since an upgrade or the restore of a dump.
+    pub(crate) moved: Option<ReflogDate>,
 }
 
 /// A path that is or was shared among the transactions that read it.
@@ -122,9 +126,18 @@ struct StoredBranch {
     origin: Option<BranchOrigin>,
     #[prost(int64, optional, tag = "18")]
     reset_at: Option<i64>,
+    #[prost(message, optional, tag = "19")]
+    moved_at: Option<StoredTime>,
+    #[prost(uint32, tag = "20")]
+    reflog_era: u32,
 }
 
 impl BranchRecord {
+    /// Returns when it was created or its head last moved, if that is recorded.
+    pub(crate) fn moved_at(&self) -> Option<Time> {
+        self.moved.map(|date| date.time)
+    }
+
     /// Returns all staging tokens.
     pub(crate) fn tokens(&self) -> Vec<StagingToken> {
         std::iter::once(self.open.token).chain(sealed_tokens(&self.sealed)).collect()
@@ -172,6 +185,8 @@ impl BranchRecord {
             hidden: self.hidden,
             origin: self.origin.clone(),
             reset_at: self.reset_at,
+            moved_at: self.moved_at().map(StoredTime::from),
+            reflog_era: self.moved.map_or(0, |date| date.era),
         };
         value::encode_as(format, &stored)
     }
@@ -195,6 +210,7 @@ impl BranchRecord {
             hidden: stored.hidden,
             origin: stored.origin,
             reset_at: stored.reset_at,
+            moved: stored.moved_at.map(|time| ReflogDate { era: stored.reflog_era, time: time.into() }),
         })
     }
 }

@@ -13,6 +13,7 @@ pub(crate) enum Table {
     Check = b'K',
     UploadNote = b'M',
     Ownership = b'O',
+    Reflog = b'R',
     Turn = b'T',
     Branch = b'b',
     Commit = b'c',

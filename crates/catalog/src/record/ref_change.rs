@@ -41,6 +41,20 @@ pub(crate) enum RefEvent {
     CommitAttributesChanged = 12,
 }
 
+impl RefEvent {
+    /// Returns whether it creates, moves or deletes a branch or a tag.
+    pub(crate) fn moves_ref(self) -> bool {
+        matches!(
+            self,
+            Self::BranchCreated
+                | Self::BranchMoved
+                | Self::BranchDeleted
+                | Self::TagCreated
+                | Self::TagDeleted
+        )
+    }
+}
+
 /// The details of a ref change. A change of the whole repository carries the repository's name.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct RefMove {

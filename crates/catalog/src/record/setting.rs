@@ -56,6 +56,11 @@ pub(crate) fn decode_metadata(bytes: &[u8]) -> Result<BTreeMap<String, String>> 
 }
 
 impl RetentionRules {
+    /// Returns the longest period, in days.
+    pub(crate) fn longest_days(&self) -> u32 {
+        self.branches.values().copied().fold(self.default_days, u32::max)
+    }
+
     pub(crate) fn encode(&self) -> Bytes {
         let branches = self.branches.iter().map(|(branch, days)| (branch.to_string(), *days)).collect();
         value::encode(&StoredRetention { default_days: self.default_days, branches })

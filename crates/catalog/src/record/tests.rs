@@ -57,6 +57,8 @@ fn branch() -> impl Strategy<Value = BranchRecord> {
             }),
             hidden: lanes % 2 == 0,
             reset_at: (lanes % 5 == 0).then_some(i64::from(lanes)),
+            moved: (lanes % 2 == 0)
+                .then(|| reflog::ReflogDate { era: lanes.into(), time: Time::from_seconds(7) }),
         },
     )
 }
@@ -298,6 +300,7 @@ fn branches_with_staged_layers_alone_are_stored_as_they_always_were() {
         hidden: false,
         origin: None,
         reset_at: None,
+        moved: None,
     };
     assert_eq!(BranchRecord::decode(&stored.unwrap()).unwrap(), record);
     assert_eq!(record.encode()[0], 1);

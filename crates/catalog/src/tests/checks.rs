@@ -2,7 +2,7 @@
 
 mod history;
 mod hooks;
-mod judge;
+pub(super) mod judge;
 mod reviews;
 
 use std::sync::atomic::Ordering;

@@ -113,7 +113,13 @@ async fn published_after(lake: &Lake, on: &str, meanwhile: impl AsyncFnOnce(&Lak
     let (uploads, by) = (Uploads::default(), lake.by());
     let repository = lake.catalog.repository(&repo()).await.unwrap();
     let mut plan = Plan::new(&lake.catalog, lake.catalog.snapshot().await.unwrap(), &uploads);
-    let context = StepContext { repository: &repository, by: &by, guard: None, expected: None };
+    let context = StepContext {
+        repository: &repository,
+        by: &by,
+        kind: crate::ChangeKind::Merge,
+        guard: None,
+        expected: None,
+    };
     let merge = lake.merge_request("side", on, braid_tree::Strategy::Refuse);
     let made = merge.plan(&mut plan, context).await.unwrap();
     meanwhile(lake).await;
@@ -131,7 +137,13 @@ pub(super) async fn committed_after(
     let repository = lake.catalog.repository(&repo()).await.unwrap();
     lake.seal(on).await;
     let mut plan = Plan::new(&lake.catalog, lake.catalog.snapshot().await.unwrap(), &uploads);
-    let context = StepContext { repository: &repository, by: &by, guard: None, expected: None };
+    let context = StepContext {
+        repository: &repository,
+        by: &by,
+        kind: crate::ChangeKind::Commit,
+        guard: None,
+        expected: None,
+    };
     let made = lake.commit_request(on, "late").plan(&mut plan, context).await.unwrap();
     meanwhile(lake).await;
     let done = Completion { request: by.of("commit", &[]), answer: Answer::Commit(made), ticket: None };

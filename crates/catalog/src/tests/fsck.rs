@@ -249,3 +249,20 @@ async fn wrong_requests_are_refused_and_stores_that_fail_end_the_check() {
     let (found, _) = check(&lake, &request(Some("main"), false)).await;
     assert_eq!(found[0].place, FaultPlace::File(FileId::Metarange(tree)));
 }
+
+#[tokio::test]
+async fn a_damaged_entry_of_the_reflog_and_a_missing_former_head_are_faults() {
+    let lake = lake().await;
+    let head = lake.remove_branch("side").await.unwrap();
+    write_commit(&lake, &head, None).await;
+    let entries = record::reflog::ref_range(&repository(&lake).await, "main");
+    write(&lake, entries.start, Some(Bytes::new())).await;
+    let expected = [
+        (
+            FaultPlace::Branch(branch("main")),
+            "the stored reflog entry cannot be read: it is empty".to_owned(),
+        ),
+        (FaultPlace::Branch(branch("side")), format!("the commit '{head}' of its reflog is missing")),
+    ];
+    assert_eq!(faults(&lake).await, expected);
+}

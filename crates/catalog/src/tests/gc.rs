@@ -5,6 +5,7 @@ mod backups;
 mod beside;
 mod bucket;
 mod doubts;
+mod former_heads;
 mod pages;
 mod prepared;
 mod races;

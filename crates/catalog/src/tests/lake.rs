@@ -108,6 +108,7 @@ impl Lake {
             default_branch: branch("main"),
         };
         let lake = Self { catalog, world };
+        lake.catalog.begin_reflog().await.unwrap();
         lake.catalog.create_repository(create, &lake.by()).await.unwrap();
         lake
     }

@@ -1,5 +1,7 @@
 //! Resolution of ref expressions.
 
+mod as_of;
+
 use braid_kv::ScanOptions;
 use braid_types::{
     BranchName, Code, CommitId, Error, Modifier, RefExpression, RefKind, Result, TagName, View as RefView,
@@ -20,7 +22,7 @@ pub struct Resolved {
     pub kind: RefKind,
     /// Whether `@`, `$` or neither was given.
     pub view: RefView,
-    /// The branch, if the expression is a branch without `~` and `^`.
+    /// The branch, if the expression is a branch without a time, `~` and `^`.
     pub(crate) branch: Option<(BranchName, BranchRecord)>,
     /// Whether the base is a commit that was prepared for checks.
     pub(crate) is_prepared: bool,
@@ -64,7 +66,14 @@ pub(crate) async fn resolve(
     repository: &RepositoryRecord,
     expression: &RefExpression,
 ) -> Result<Resolved> {
-    let mut base = resolve_base(reads, repository, expression.base()).await?;
+    let mut base = match expression.as_of()? {
+        Some(time) => {
+            let (kind, commit) =
+                Box::pin(as_of::resolve_as_of(reads, repository, expression, time, context.now())).await?;
+            Some((kind, commit, None))
+        }
+        None => resolve_base(reads, repository, expression.base()).await?,
+    };
     let mut is_prepared = false;
     if base.is_none()
         && let Ok(id) = expression.base().parse::<CommitId>()
@@ -106,16 +115,25 @@ async fn resolve_base(reads: &dyn Reads, repository: &RepositoryRecord, base: &s
             return Ok(None);
         }
     }
+    if let Some(found) = resolve_name(reads, repository, base).await? {
+        return Ok(Some(found));
+    }
+    Ok(by_prefix(reads, repository, base).await?.map(|id| (RefKind::Commit, id, None)))
+}
+
+/// Returns the branch or the tag with this name.
+pub(crate) async fn resolve_name(
+    reads: &dyn Reads,
+    repository: &RepositoryRecord,
+    base: &str,
+) -> Result<Option<Base>> {
     if let Ok(name) = BranchName::new(base)
         && let Some(bytes) = reads.get(&record::branch::key(&repository.id, &name)).await?
     {
         let branch = BranchRecord::decode(&bytes)?;
         return Ok(Some((RefKind::Branch, branch.head, Some((name, branch)))));
     }
-    if let Some(id) = tag(reads, repository, base).await? {
-        return Ok(Some((RefKind::Tag, id, None)));
-    }
-    Ok(by_prefix(reads, repository, base).await?.map(|id| (RefKind::Commit, id, None)))
+    Ok(tag(reads, repository, base).await?.map(|id| (RefKind::Tag, id, None)))
 }
 
 async fn tag(reads: &dyn Reads, repository: &RepositoryRecord, name: &str) -> Result<Option<CommitId>> {
@@ -161,9 +179,13 @@ async fn whole_tag(
             is_prepared: false,
         });
     }
+    Err(no_ref(repository, expression))
+}
+
+fn no_ref(repository: &RepositoryRecord, expression: &RefExpression) -> Error {
     let message =
         format!("repository '{}' has no branch, tag or commit '{}'", repository.name, expression.base());
-    Err(Error::new(Code::RefNotFound, expression.text(), message))
+    Error::new(Code::RefNotFound, expression.text(), message)
 }
 
 async fn step(

@@ -32,7 +32,7 @@ use crate::transaction::attempt::{Attempt, attempt_of, retry};
 use crate::transaction::load::load_writable;
 
 pub(crate) use reads::TransactionState;
-pub(crate) use request::{Request, log_ref};
+pub(crate) use request::{Request, log_move, log_ref};
 
 /// A transaction on behalf of one or more requests. Dropping it rolls it back.
 pub(crate) struct Write {

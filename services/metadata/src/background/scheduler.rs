@@ -124,6 +124,7 @@ async fn every(service: &Service, task: Task, stop: &CancellationToken) {
 }
 
 async fn follow_data_format(service: &Service) {
+    service.begin_reflog().await;
     if let Err(error) = service.follow_data_format().await {
         tracing::warn!(%error, "cannot check the data format of the store; the next run tries again");
     }

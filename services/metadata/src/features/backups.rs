@@ -60,7 +60,7 @@ impl Service {
                 tracing::warn!(%warning, "the take-over has left out a location");
             }
             // Older versions would not notice the next take-over.
-            self.keys.require_this_version().await?;
+            self.keys.require_format_4().await?;
             Ok(wire::TakeOverReport::new(warnings))
         };
         self.change(caller, call!(TAKE_OVER), request, handle)

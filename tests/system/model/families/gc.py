@@ -36,16 +36,18 @@ def promised_commits(repository, now):
     """Returns commits that GC must keep. It also keeps merge bases, which merges test."""
     rules = repository.part(Retention)
 
-    def is_recent(commit, days):
-        return now - commit.time + REAL_TIME < days * DAY
+    def is_recent(time: int, ref: str = "") -> bool:
+        return now - time + REAL_TIME < (rules.main_days if ref == "main" else rules.default_days) * DAY
 
-    kept = {commit for commit in repository.commits if is_recent(commit, rules.default_days)}
-    for branch in repository.branches.values():
-        for commit in branch.head.first_parents():
+    kept = {commit for commit in repository.commits if is_recent(commit.time)}
+    covered = [former for former in repository.former_heads if is_recent(former.left_at, former.ref)]
+    heads = [(branch.name, branch.head) for branch in repository.branches.values()]
+    for name, head in heads + [(former.ref, former.commit) for former in covered if not former.is_of_tag]:
+        for commit in head.first_parents():
             kept.add(commit)
-            if not is_recent(commit, rules.main_days if branch.name == "main" else rules.default_days):
+            if not is_recent(commit.time, name):
                 break
-    return kept | set(repository.tags.values())
+    return kept | set(repository.tags.values()) | {former.commit for former in covered}
 
 
 def start_gc(world, node, repository, quarantine=0, full=False):

@@ -3,8 +3,8 @@
 from ..expectations import expect_equal
 from ..objects import write_file
 from ..registry import invariant, step
-from ..state import Branch, changed_paths
-from ..world import PATHS
+from ..state import Branch, Commit, FormerHead, Repository, changed_paths
+from ..world import PATHS, World
 
 
 def record_commit(world, repository, branch, made, tree, *other_parents):
@@ -39,7 +39,19 @@ def add_branch(world, repository, name, commit):
 
 def remove_branch(world, repository, name):
     world.node().call("DeleteBranch", repository, branch=name)
-    del repository.branches[name]
+    forget_branch(world, repository, name)
+
+
+def forget_branch(world: World, repository: Repository, name: str) -> None:
+    """Enters an acknowledged deletion into the model."""
+    repository.former_heads.append(FormerHead(name, repository.branches.pop(name).head, world.clock.advanced))
+
+
+def move_back(world: World, repository: Repository, branch: Branch, commit: Commit) -> None:
+    reset_branch(world, repository, branch)
+    world.node().call("HardResetBranch", repository, branch=branch.name, reference=commit.id)
+    repository.former_heads.append(FormerHead(branch.name, branch.head, world.clock.advanced))
+    branch.move_to(commit)
 
 
 @step(12)
@@ -65,17 +77,15 @@ def delete_branch(world):
 @step(1)
 def hard_reset(world):
     repository, branch = world.branch()
-    commit = world.choose(repository.retained()[-8:])
-    reset_branch(world, repository, branch)
-    world.node().call("HardResetBranch", repository, branch=branch.name, reference=commit.id)
-    branch.move_to(commit)
+    move_back(world, repository, branch, world.choose(repository.retained()[-8:]))
 
 
 @step(2)
 def create_or_delete_tag(world):
     repository, name = world.open_repository(), world.choose(["v1", "v2"])
-    if repository.tags.pop(name, None):
+    if commit := repository.tags.pop(name, None):
         world.node().call("DeleteTag", repository, tag=name)
+        repository.former_heads.append(FormerHead(name, commit, world.clock.advanced, is_of_tag=True))
     else:
         repository.tags[name] = world.choose(repository.retained())
         world.node().call("CreateTag", repository, name=name, reference=repository.tags[name].id)

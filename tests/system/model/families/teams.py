@@ -44,7 +44,7 @@ from ..trees import check_tree
 from ..world import NotNow
 from .feed import watch
 from .hooks import write_hook
-from .refs import add_branch, commit_branch, reset_branch
+from .refs import add_branch, commit_branch, forget_branch, reset_branch
 from .reviews import guard
 
 
@@ -169,7 +169,8 @@ def delete_and_recreate_branch(world):
     if not attempt(world, f"deleting {branch}", obstacles, send):
         check_tree(world, world.node(), repository, branch.name, staged, set(staged.values()))
         return reset_branch(world, repository, branch)
-    del repository.branches[branch.name], work.creators[branch.name]
+    forget_branch(world, repository, branch.name)
+    del work.creators[branch.name]
     check_hooks(world, login, repository, branch.name, branch.tree)
     # An open pull request now has another source of the same name.
     create_branch(world, login, repository, branch.name, world.choose([None, *repository.retained()[-3:]]))

@@ -37,8 +37,11 @@ impl Context {
         }
         // The event of a restore names no ref.
         let refs = [reference.base(), reference.text(), ""];
+        // Later events do not change a ref as of a time. An event is dated just after its entry in the reflog.
+        let last_second = reference.as_of()?.map_or(i64::MAX, |time| time.seconds + 1);
         let matters = |event: &Event| {
             refs.contains(&&*event.reference)
+                && event.time.seconds <= last_second
                 && former_heads(std::slice::from_ref(event), reference, path.as_str(), entry)
                     .is_none_or(|heads| !heads.is_empty())
         };
@@ -72,7 +75,7 @@ fn former_heads(
     let mut heads = Vec::new();
     for event in events {
         let may_replace = match event.kind {
-            BranchCommitted | BranchMerged | BranchMoved if !reference.modifiers().is_empty() => true,
+            BranchCommitted | BranchMerged | BranchMoved if !reference.is_at_head() => true,
             BranchCommitted if reference.view() != View::Committed => false,
             BranchCommitted | BranchMerged | BranchMoved => {
                 heads.push(event.old_commit?);

@@ -3,13 +3,14 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
-use braid_gc::{Address, Graph, Node, Policy, Progress, TreeState, raise_times};
+use braid_gc::{Address, Graph, Node, Progress, TreeState, raise_times};
 use braid_kv::Snapshot;
 use braid_tree::{FileId, Record};
 use braid_types::{BranchName, Commit, CommitId, MetarangeId, RepositoryId, Result};
 use futures::TryStreamExt;
 
 use super::latest_dump::LatestDump;
+use super::retention;
 use crate::context::Context;
 use crate::features::exchange::import;
 use crate::features::exchange::import::record::{ImportRecord, ImportState};
@@ -22,8 +23,6 @@ use crate::record::{self, BranchRecord, RepositoryRecord, Row, staged};
 use crate::transaction::load::load_pending_copies;
 use crate::transaction::load::{load_all_branches, no_repository};
 use crate::view::{Reads, scan_all, scan_rows};
-
-const DAY_SECONDS: i64 = 24 * 3600;
 
 pub(super) struct Roots {
     pub(super) snapshot: Arc<dyn Snapshot>,
@@ -121,17 +120,9 @@ impl Roots {
             return Ok(self.graph.keys().copied().collect());
         };
         let rules = RetentionRules::decode(&rules)?;
-        let since = |days: Option<&u32>| now - i64::from(*days.unwrap_or(&rules.default_days)) * DAY_SECONDS;
-        let branches = self
-            .branches
-            .iter()
-            .map(|(name, branch)| (since(rules.branches.get(name)), branch.head))
-            .collect();
-        let mut pinned =
-            scan_all(&self.snapshot, record::tag::range(&self.id, ""), |_, row| record::tag::decode(row))
-                .await?;
-        pinned.extend(LatestDump::refs(context, repository).await?);
-        Ok(Policy { branches, default_since: since(None), pinned }.retained(&self.graph))
+        let mut policy = retention::policy(&self.snapshot, repository, &rules, &self.branches, now).await?;
+        policy.pinned.extend(LatestDump::refs(context, repository).await?);
+        Ok(policy.retained(&self.graph))
     }
 
     /// Takes retained commits out of quarantine, and returns all commits whose expiries have ended.

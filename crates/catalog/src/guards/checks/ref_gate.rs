@@ -82,7 +82,12 @@ impl<'a> RefGate<'a> {
             return Ok(Attempt::Done(()));
         }
         let change = Change::new(self.kind, (repository, settings), self.by, self.name, commits);
-        *self.unchecked.lock() = Some(Box::new(Change { source: self.source.to_owned(), ..change }));
+        // A restored branch has no source but its commit.
+        let source = match change.after {
+            Some(commit) if self.source.is_empty() => commit.to_hex(),
+            _ => self.source.to_owned(),
+        };
+        *self.unchecked.lock() = Some(Box::new(Change { source, ..change }));
         Ok(Attempt::LostRace(lost_race(self.name)))
     }
 }

@@ -1,19 +1,20 @@
-//! Checks of branches and tags: their records must be readable, and their commits must exist.
+//! Checks of branches, tags and the reflog: their records must be readable, and their commits must exist.
 
 use std::sync::Arc;
 
 use braid_kv::{KeyRange, ScanOptions, Snapshot};
-use braid_types::{CommitId, Result};
+use braid_types::{BranchName, CommitId, RefKind, Result, TagName};
 use bytes::Bytes;
 
 use super::records::Stored;
 use super::{FaultPlace, Fsck};
+use crate::record::reflog::ReflogRecord;
 use crate::record::{self, BranchRecord};
 
 /// Number of refs read at once.
 const REFS_AT_ONCE: usize = 100;
 
-/// Refs that are still to be read: branches, then tags.
+/// Refs that are still to be read: branches, then tags, then the entries of the reflog.
 #[derive(Default)]
 pub(super) struct Refs {
     kind: Kind,
@@ -26,6 +27,7 @@ enum Kind {
     #[default]
     Branches,
     Tags,
+    Reflog,
 }
 
 impl Refs {
@@ -34,6 +36,7 @@ impl Refs {
         let all = match self.kind {
             Kind::Branches => record::branch::range(repository, ""),
             Kind::Tags => record::tag::range(repository, ""),
+            Kind::Reflog => record::reflog::all_refs_range(repository),
         };
         match &self.after {
             Some(after) => all.after(after),
@@ -46,7 +49,8 @@ impl Refs {
         match (last, self.kind) {
             (Some(last), kind) => Some(Self { kind, after: Some(last) }),
             (None, Kind::Branches) => Some(Self { kind: Kind::Tags, after: None }),
-            (None, Kind::Tags) => None,
+            (None, Kind::Tags) => Some(Self { kind: Kind::Reflog, after: None }),
+            (None, Kind::Reflog) => None,
         }
     }
 }
@@ -56,11 +60,18 @@ impl Fsck {
     pub(super) async fn read_refs(&mut self, refs: Refs) -> Result<()> {
         let snapshot = self.records.context.snapshot().await?;
         let rows = snapshot.scan(&refs.range(self), ScanOptions::first(REFS_AT_ONCE)).await?;
-        for (key, value) in &rows {
-            match refs.kind {
-                Kind::Branches => self.read_branch(&snapshot, key, value).await?,
-                Kind::Tags => self.read_tag(&snapshot, key, value).await?,
+        match refs.kind {
+            Kind::Branches => {
+                for (key, value) in &rows {
+                    self.read_branch(&snapshot, key, value).await?;
+                }
             }
+            Kind::Tags => {
+                for (key, value) in &rows {
+                    self.read_tag(&snapshot, key, value).await?;
+                }
+            }
+            Kind::Reflog => self.read_reflog(&snapshot, &rows).await?,
         }
         self.refs = refs.behind(rows.into_iter().last().map(|(key, _)| key));
         Ok(())
@@ -94,6 +105,32 @@ impl Fsck {
         }
     }
 
+    /// Checks that entries can be read, and that the commits which they left exist. Those may have expired, so their trees are
+    /// not checked.
+    async fn read_reflog(&mut self, snapshot: &Arc<dyn Snapshot>, rows: &[(Bytes, Bytes)]) -> Result<()> {
+        let repository = self.records.repository.id;
+        let mut left = Vec::new();
+        for (key, row) in rows {
+            let name = record::reflog::parse_name(&repository, key)?;
+            match ReflogRecord::decode(row) {
+                Ok(ReflogRecord { entry, .. }) => {
+                    left.extend(entry.before.map(|commit| (name, entry.kind, commit)));
+                }
+                Err(error) => self.tell_of(place_of(name, RefKind::Branch)?, error.message().to_owned()),
+            }
+        }
+        let keys: Vec<_> = left.iter().map(|(.., commit)| record::commit::key(&repository, commit)).collect();
+        for ((name, kind, commit), row) in left.into_iter().zip(snapshot.get_many(&keys).await?) {
+            if row.is_none() && matches!(self.records.commit(snapshot, &commit).await?, Stored::Missing) {
+                self.tell_of(
+                    place_of(name, kind)?,
+                    format!("the commit '{commit}' of its reflog is missing"),
+                );
+            }
+        }
+        Ok(())
+    }
+
     async fn take_head(
         &mut self,
         snapshot: &Arc<dyn Snapshot>,
@@ -105,5 +142,13 @@ impl Fsck {
             Stored::Sound(_) | Stored::Damaged(_) => self.graph.add(commit),
         }
         Ok(())
+    }
+}
+
+/// Returns the place of a fault in the reflog. A name that no branch can have is a tag's.
+fn place_of(name: &str, kind: RefKind) -> Result<FaultPlace> {
+    match BranchName::new(name) {
+        Ok(branch) if kind == RefKind::Branch => Ok(FaultPlace::Branch(branch)),
+        _ => TagName::new(name).map(FaultPlace::Tag),
     }
 }

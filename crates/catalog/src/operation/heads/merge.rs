@@ -346,7 +346,7 @@ pub(crate) fn strategy_name(strategy: Strategy) -> &'static str {
 
 /// Rejects a merge of a branch into itself.
 pub(crate) fn refuse_same_branch(source: &RefExpression, destination: &BranchName) -> Result<()> {
-    if source.base() != destination.as_str() || !source.modifiers().is_empty() {
+    if source.base() != destination.as_str() || !source.is_at_head() {
         return Ok(());
     }
     let message = format!("branch '{destination}' cannot be merged into itself");

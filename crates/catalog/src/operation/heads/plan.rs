@@ -26,7 +26,7 @@ use crate::model::request_context::RequestContext;
 use crate::model::restriction::ChangeGuard;
 use crate::operation::layers::deferred_seal::DeferredSeal;
 use crate::operation::layers::seal_all::Cut;
-use crate::ports::checker::{Reviews, Rows};
+use crate::ports::checker::{ChangeKind, Reviews, Rows};
 use crate::record::pending_copy::PendingCopy;
 use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::{self, BranchRecord, RepositoryRecord, SealedLayer};
@@ -117,10 +117,11 @@ impl PlannedRow {
     }
 }
 
-/// A row of the change log.
+/// An entry of the change log and of the reflog.
 pub(crate) struct PlannedMove {
     pub(crate) repository: RepositoryId,
     pub(crate) by: RequestContext,
+    pub(crate) kind: ChangeKind,
     pub(crate) what: RefMove,
     /// The commit that was merged.
     pub(crate) merged: Option<CommitId>,
@@ -131,6 +132,7 @@ pub(crate) struct PlannedMove {
 pub(crate) struct StepContext<'a> {
     pub(crate) repository: &'a RepositoryRecord,
     pub(crate) by: &'a RequestContext,
+    pub(crate) kind: ChangeKind,
     pub(crate) guard: Option<&'a dyn ChangeGuard>,
     pub(crate) expected: Option<&'a Expected>,
 }
@@ -366,6 +368,7 @@ impl<'a> Plan<'a> {
         self.log.push(PlannedMove {
             repository: step.repository.id,
             by: step.by.clone(),
+            kind: step.kind,
             what,
             merged: None,
         });
@@ -376,7 +379,13 @@ impl<'a> Plan<'a> {
         let (repository, name) = (step.repository.clone(), name.clone());
         self.draft.put(record::tag::key(&repository.id, &name), record::tag::encode(&commit));
         let what = RefMove::new(RefEvent::TagCreated, name.as_str(), None, Some(commit));
-        self.log.push(PlannedMove { repository: repository.id, by: step.by.clone(), what, merged: None });
+        self.log.push(PlannedMove {
+            repository: repository.id,
+            by: step.by.clone(),
+            kind: step.kind,
+            what,
+            merged: None,
+        });
         self.tags.push(PlannedTag { repository, name, commit });
     }
 

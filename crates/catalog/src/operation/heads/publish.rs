@@ -6,7 +6,7 @@ use braid_kv::{Held, LaneGuard, Mode, Prefetch, Transaction};
 use braid_types::{Code, Error, MetarangeId, RepositoryId, Result};
 use bytes::Bytes;
 
-use super::plan::{BranchUpdate, Plan, PlannedTag};
+use super::plan::{BranchUpdate, Plan, PlannedMove, PlannedTag};
 use super::tags;
 use crate::context::Context;
 use crate::guards::gc::Admission;
@@ -14,13 +14,14 @@ use crate::model::branch_address::BranchAddress;
 use crate::operation::layers::deferred_seal::DeferredSeal;
 use crate::ports::checker::write_rows;
 use crate::record::gc::GcKey;
-use crate::record::ref_change::RefChange;
+use crate::record::reflog::ReflogDate;
 use crate::record::request::Answer;
 use crate::record::{self, BranchRecord, RepositoryRecord, SealedLayer, staged};
 use crate::transaction::attempt::{Attempt, Attempts, lost_race};
 use crate::transaction::branch_state::{drop_layers, is_clean, take_folded};
 use crate::transaction::load::load_writable;
-use crate::transaction::write::{Request, Write, log_ref};
+use crate::transaction::reflog::{LoggedMove, load_newest_date};
+use crate::transaction::write::{Request, Write, log_move};
 use crate::view::Reads;
 
 /// Outcome of a publish that did not fail.
@@ -71,6 +72,9 @@ impl TicketRow {
 
 /// Lanes of the fences of repositories; held until the transaction ends.
 type Lanes = BTreeMap<RepositoryId, LaneGuard>;
+
+/// The dates of the newest entries in the reflog that have the names of new tags.
+type TagDates<'a> = BTreeMap<(RepositoryId, &'a str), ReflogDate>;
 
 /// Acquires lanes in order, to avoid deadlocks. Call it before the transaction begins, whose snapshot must include the lanes'
 /// last writes.
@@ -167,10 +171,14 @@ impl Plan<'_> {
                 BranchCheck::Dirty => return Ok(Attempt::Done(PublishOutcome::Dirty(update.address()))),
             }
         }
+        let mut tag_dates = TagDates::new();
         for tag in &self.tags {
             if !tag.enter(self.context, &lanes, &mut txn).await? {
                 return Ok(outdated(tag.name.as_str()));
             }
+            let name = tag.name.as_str();
+            let newest = load_newest_date(&txn, &tag.repository.id, name).await?;
+            tag_dates.extend(newest.map(|date| ((tag.repository.id, name), date)));
         }
         // Read last: the locks have advanced the read timestamp, and all earlier commits must be visible.
         let read = txn.get_many(&keys).await?;
@@ -193,6 +201,7 @@ impl Plan<'_> {
                 return Ok(outdated(update.name.as_str()));
             }
         }
+        self.log_moves(&mut txn, &mut records, &tag_dates);
         self.write(&mut txn, &records);
         for (key, row) in rows {
             txn.put(key, row);
@@ -267,9 +276,32 @@ impl Plan<'_> {
         for tag in &self.tags {
             txn.insert(record::tag::key(&tag.repository.id, &tag.name), record::tag::encode(&tag.commit));
         }
-        for (place, planned) in (0..).zip(&self.log) {
-            let change = RefChange { time: now, by: planned.by.clone(), what: planned.what.clone() };
-            log_ref(self.context, txn, &planned.repository, place, &change);
+    }
+
+    /// Writes the change log and the reflog, and dates the records of the branches that move.
+    fn log_moves(
+        &self,
+        txn: &mut Write,
+        records: &mut [(BranchRecord, Vec<SealedLayer>)],
+        tag_dates: &TagDates<'_>,
+    ) {
+        let mut branches: BTreeMap<_, _> = self.updates.keys().zip(records).collect();
+        for (place, PlannedMove { repository, by, kind, what, .. }) in (0..).zip(&self.log) {
+            let action = (*kind).into();
+            if let Some((branch, _)) = branches.get_mut(&record::branch::key_of(repository, &what.name)) {
+                let moved = LoggedMove::of_branch(what.clone(), action, branch);
+                branch.moved = Some(log_move(self.context, txn, repository, place, by, moved));
+            } else {
+                let previous = tag_dates.get(&(*repository, what.name.as_str())).copied();
+                log_move(
+                    self.context,
+                    txn,
+                    repository,
+                    place,
+                    by,
+                    LoggedMove::of_tag(what.clone(), action, previous),
+                );
+            }
         }
     }
 

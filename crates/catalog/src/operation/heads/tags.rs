@@ -5,6 +5,7 @@ use braid_kv::{Mode, ScanOptions, Transaction};
 use braid_types::{
     BranchName, Code, CommitId, Error, IdentityHasher, RefExpression, RepositoryName, Result, TagName,
 };
+use futures::future::try_join;
 
 use super::head_update::HeadUpdate;
 use super::plan::{Plan, StepContext};
@@ -15,11 +16,13 @@ use crate::guards::ref_names::{name_taken, refuse_commit_id};
 use crate::model::request_context::RequestContext;
 use crate::ports::checker::ChangeKind;
 use crate::record::ref_change::{RefEvent, RefMove};
+use crate::record::reflog::ReflogAction;
 use crate::record::request::Answer;
 use crate::record::{self, RepositoryRecord};
 use crate::transaction::attempt::{Attempt, lost_race};
 use crate::transaction::load::load_repository;
 use crate::transaction::page::{Names, Page, PageRequest, PageStart, page_of};
+use crate::transaction::reflog::{LoggedMove, load_newest_date};
 use crate::transaction::resolve::resolve;
 use crate::transaction::write::{Opened, Request};
 use crate::view::Reads;
@@ -74,14 +77,23 @@ impl Context {
             Box::pin(guard.check_source(target, commit, name.as_str())).await?;
         }
         refuse_expired(&txn, &repository, &commit).await?;
-        refuse_taken_name(&txn, &repository, name).await?;
+        let ((), previous) = try_join(
+            refuse_taken_name(&txn, &repository, name),
+            load_newest_date(&txn, &repository.id, name.as_str()),
+        )
+        .await?;
         if let Attempt::LostRace(unchecked) = gate.admit(&mut txn, &repository, [None, Some(commit)]).await? {
             return Ok(Attempt::LostRace(unchecked));
         }
         keep_from_branches(&mut *txn, &repository, name);
         txn.insert(record::tag::key(&repository.id, name), record::tag::encode(&commit));
         let what = RefMove::new(RefEvent::TagCreated, name.as_str(), None, Some(commit));
-        request.log(self, &mut txn, &repository.id, what);
+        request.log_move(
+            self,
+            &mut txn,
+            &repository.id,
+            LoggedMove::of_tag(what, ReflogAction::Create, previous),
+        );
         let created = request.finish(self, txn, Answer::Commit(commit), name.as_str()).await?;
         if !created.is_done() {
             self.change_lanes(&repository);
@@ -118,23 +130,25 @@ impl Context {
         })
     }
 
-    /// Deletes a tag. Its commit stays.
+    /// Deletes a tag, and returns its commit, which stays. That is `None` if an earlier release has completed the request.
     #[boxed]
     pub async fn delete_tag(
         &self,
         repository: &RepositoryName,
         name: &TagName,
         by: &RequestContext,
-    ) -> Result<()> {
+    ) -> Result<Option<CommitId>> {
         let request = by.of("delete tag", &[repository.as_str(), name.as_str()]);
         let gate = RefGate::new(self, ChangeKind::DeleteTag, [name.as_str(), ""], by);
         gate.retry(|| async {
             let mut txn = self.begin_write(Mode::Optimistic).await?;
-            let Opened::Writable(repository) = request.open(self, &txn, repository).await? else {
-                return Ok(Attempt::Done(()));
+            let repository = match request.open(self, &txn, repository).await? {
+                Opened::Completed(answer) => return Ok(Attempt::Done(answer.commit().ok())),
+                Opened::Writable(repository) => repository,
             };
             let key = record::tag::key(&repository.id, name);
             let found = txn.get(&key).await?.ok_or_else(|| no_tag(&repository, name))?;
+            let previous = load_newest_date(&txn, &repository.id, name.as_str()).await?;
             txn.delete(key);
             let commit = record::tag::decode(&found)?;
             if let Attempt::LostRace(unchecked) =
@@ -143,8 +157,13 @@ impl Context {
                 return Ok(Attempt::LostRace(unchecked));
             }
             let what = RefMove::new(RefEvent::TagDeleted, name.as_str(), Some(commit), None);
-            request.log(self, &mut txn, &repository.id, what);
-            request.finish(self, txn, Answer::Done, name.as_str()).await
+            request.log_move(
+                self,
+                &mut txn,
+                &repository.id,
+                LoggedMove::of_tag(what, ReflogAction::Delete, previous),
+            );
+            Ok(request.finish(self, txn, Answer::Commit(commit), name.as_str()).await?.map(|()| Some(commit)))
         })
         .await
     }

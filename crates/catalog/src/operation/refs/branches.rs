@@ -1,32 +1,27 @@
-//! Creating, reading, listing and deleting branches.
+//! Reading, listing and deleting branches.
 
-use std::sync::Arc;
+mod creation;
 
 use braid_boxed::boxed;
-use braid_kv::{KeyRange, Mode, Prefetch, ScanOptions};
-use braid_types::{
-    BranchName, Code, CommitId, Error, Incarnation, RefExpression, RepositoryName, Result, TagName,
-};
+use braid_kv::{KeyRange, Mode, ScanOptions};
+use braid_types::{BranchName, Code, CommitId, Error, RepositoryName, Result, Time};
 use bytes::Bytes;
 
 use super::repositories::refuse_default_branch;
 use crate::context::Context;
 use crate::guards::checks::RefGate;
-use crate::guards::ref_names::name_taken;
-use crate::guards::ref_names::refuse_commit_id;
 use crate::model::request_context::RequestContext;
 use crate::ports::checker::ChangeKind;
 use crate::record::ref_change::{RefEvent, RefMove};
+use crate::record::reflog::{BranchRemains, ReflogAction};
 use crate::record::request::Answer;
 use crate::record::{self, BranchRecord, RepositoryRecord};
-use crate::transaction::attempt::{Attempt, lost_race};
-use crate::transaction::branch_state::drop_tokens;
-use crate::transaction::branch_state::lock_branch;
-use crate::transaction::load::{load_branch, load_repository, load_writable};
-use crate::transaction::page::page_of;
-use crate::transaction::page::{Names, Page, PageRequest, PageStart};
-use crate::transaction::resolve::resolve;
-use crate::transaction::write::{Opened, Request};
+use crate::transaction::attempt::Attempt;
+use crate::transaction::branch_state::{dirty, drop_tokens, is_clean, lock_branch};
+use crate::transaction::load::{load_branch, load_repository, load_row, load_writable};
+use crate::transaction::page::{Names, Page, PageRequest, PageStart, page_of};
+use crate::transaction::reflog::LoggedMove;
+use crate::transaction::write::{Opened, Request, Write};
 use crate::view::Reads;
 
 /// A branch as a caller sees it.
@@ -36,129 +31,36 @@ pub struct BranchInfo {
     pub name: BranchName,
     /// Its newest commit.
     pub head: CommitId,
+    /// When it was created or its head last moved. If that is not recorded, the date of its head. Uncommitted changes do not
+    /// count. It is `None` in the result of creating or restoring the branch.
+    pub last_activity: Option<Time>,
+}
+
+/// A condition for [expiring](Context::expire_branch) a branch.
+#[boxed]
+pub(crate) trait ExpiryCondition: Sync {
+    /// Runs in the deleting transaction, which holds the branch's row and fence. An error keeps the branch.
+    async fn check(
+        &self,
+        txn: &mut Write,
+        repository: &RepositoryRecord,
+        name: &BranchName,
+        branch: &BranchRecord,
+    ) -> Result<()>;
 }
 
 impl Context {
-    /// Creates a branch at the commit that `source` names.
-    #[boxed]
-    pub async fn create_branch(
-        &self,
-        repository: &RepositoryName,
-        name: &BranchName,
-        source: &RefExpression,
-        by: &RequestContext,
-    ) -> Result<BranchInfo> {
-        self.make_branch(repository, name, source, false, by).await
-    }
-
-    /// Like `create_branch`, but a `hidden` branch is listed only on request.
-    #[boxed]
-    pub async fn make_branch(
-        &self,
-        repository: &RepositoryName,
-        name: &BranchName,
-        source: &RefExpression,
-        hidden: bool,
-        by: &RequestContext,
-    ) -> Result<BranchInfo> {
-        let what = if hidden { "create hidden branch" } else { "create branch" };
-        let request = by.of(what, &[repository.as_str(), name.as_str(), source.text()]);
-        let gate = RefGate::new(self, ChangeKind::CreateBranch, [name.as_str(), source.text()], by);
-        let head =
-            gate.retry(|| self.try_create_branch(repository, name, source, hidden, &request, &gate)).await?;
-        Ok(BranchInfo { name: name.clone(), head })
-    }
-
-    async fn try_create_branch(
-        &self,
-        repository: &RepositoryName,
-        name: &BranchName,
-        source: &RefExpression,
-        hidden: bool,
-        request: &Request<'_>,
-        gate: &RefGate<'_>,
-    ) -> Result<Attempt<CommitId>> {
-        let expected = match self.known_repository(repository) {
-            Some(known) => known,
-            None => Arc::new(load_repository(&self.snapshot().await?, repository).await?),
-        };
-        let lane = self.lanes(expected.id.as_bytes(), expected.fence_lanes).acquire().await;
-        let mut keys = vec![
-            request.key(),
-            record::repository::key(repository),
-            expected.fence().key(lane.lane()),
-            record::branch::key(&expected.id, name),
-        ];
-        keys.extend(BranchName::new(source.base()).map(|source| record::branch::key(&expected.id, &source)));
-        keys.extend(TagName::new(name.as_str()).map(|tag| record::tag::key(&expected.id, &tag)));
-        let mut txn = self.begin_write(Mode::Optimistic).await?.prefetch(Prefetch::keys(keys)).await?;
-        let repository = match request.open(self, &txn, repository).await? {
-            Opened::Completed(answer) => return answer.commit().map(Attempt::Done),
-            Opened::Writable(repository) => repository,
-        };
-        if repository.id != expected.id {
-            self.hints().forget(&repository.name);
-            return Ok(Attempt::LostRace(lost_race(repository.name.as_str())));
-        }
-        repository.fence().shared(&mut *txn, lane.lane()).await?;
-        // The commit needs no lock: deleting it, or its data, requires the fence.
-        let found = resolve(self, &txn, &repository, source).await?.published(source)?;
-        let head = gate.passed_commit().unwrap_or(found.commit);
-        if let Some((name, record)) = &found.branch {
-            self.hints().note(&repository, name, record);
-        }
-        let mut origin = None;
-        if let Some(guard) = self.ref_guard(&txn, &repository) {
-            Box::pin(guard.check_source(source, head, name.as_str())).await?;
-            origin = guard.origin(&request.by().principal, name, &found, hidden);
-        }
-        refuse_taken_name(&txn, &repository, name).await?;
-        // A concurrent creation of a tag of this name locks the branch's key, so one of the two conflicts.
-        let record = BranchRecord { hidden, origin, ..self.new_branch(&txn, &repository, head).await? };
-        if let Attempt::LostRace(unchecked) = gate.admit(&mut txn, &repository, [None, Some(head)]).await? {
-            return Ok(Attempt::LostRace(unchecked));
-        }
-        txn.insert(record::branch::key(&repository.id, name), record.encode());
-        let what = RefMove::new(RefEvent::BranchCreated, name.as_str(), None, Some(head));
-        request.log(self, &mut txn, &repository.id, what);
-        let created = request.finish(self, txn, Answer::Commit(head), name.as_str()).await?;
-        if !created.is_done() {
-            self.change_lanes(&repository);
-        }
-        Ok(created.map(|()| {
-            self.hints().note(&repository, name, &record);
-            head
-        }))
-    }
-
-    async fn new_branch(
-        &self,
-        reads: &dyn Reads,
-        repository: &RepositoryRecord,
-        head: CommitId,
-    ) -> Result<BranchRecord> {
-        let base = self.live_tree(reads, repository, &head).await?;
-        Ok(BranchRecord {
-            incarnation: Incarnation::random(self.random()),
-            head,
-            base,
-            sealed: Vec::new(),
-            last_layer: 0,
-            hot_paths: Vec::new(),
-            open: self.fresh_layer(),
-            hidden: false,
-            origin: None,
-            reset_at: None,
-        })
-    }
-
     /// Returns the branch of this name.
     #[boxed]
     pub async fn branch(&self, repository: &RepositoryName, name: &BranchName) -> Result<BranchInfo> {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, repository).await?;
         let branch = load_branch(&snapshot, &repository, name).await?;
-        Ok(BranchInfo { name: name.clone(), head: branch.head })
+        let mut found =
+            [BranchInfo { name: name.clone(), head: branch.head, last_activity: branch.moved_at() }];
+        date_by_heads(&snapshot, &repository, &mut found).await?;
+        let [found] = found;
+        Ok(found)
     }
 
     /// Lists the branches whose names begin with `prefix`, ordered by name.
@@ -174,53 +76,132 @@ impl Context {
         let all = record::branch::range(&repository.id, names.prefix);
         let range = start.range(all, names.after, |name| record::branch::key_of(&repository.id, name));
         let rows = shown_rows(&start, range, page.limit() + 1, names.hidden).await?;
-        page_of(&start, rows, page.limit(), |key, value| {
+        let mut page = page_of(&start, rows, page.limit(), |key, value| {
             let name = record::branch::parse_key(&repository.id, key)?;
-            Ok(BranchInfo { name, head: BranchRecord::decode(value)?.head })
-        })
+            let branch = BranchRecord::decode(value)?;
+            Ok(BranchInfo { name, head: branch.head, last_activity: branch.moved_at() })
+        })?;
+        date_by_heads(&start.snapshot, &repository, &mut page.items).await?;
+        Ok(page)
     }
 
-    /// Deletes a branch and its uncommitted changes. Its commits stay.
+    /// Deletes a branch and its uncommitted changes, and returns its head. Its commits stay. The head is `None` if an earlier
+    /// release has completed the request.
     #[boxed]
     pub async fn delete_branch(
         &self,
         repository: &RepositoryName,
         name: &BranchName,
         by: &RequestContext,
-    ) -> Result<()> {
+    ) -> Result<Option<CommitId>> {
         let request = by.of("delete branch", &[repository.as_str(), name.as_str()]);
         let gate = RefGate::new(self, ChangeKind::DeleteBranch, [name.as_str(), ""], by);
-        gate.retry(|| async {
-            let mut txn = self.begin_write(Mode::Pessimistic).await?;
-            let Opened::Writable(repository) = request.open(self, &txn, repository).await? else {
-                return Ok(Attempt::Done(()));
-            };
-            refuse_default_branch(&repository, name)?;
-            let branch = lock_branch(self, &mut *txn, &repository, name).await?;
-            let held = branch.open.fence().exclusive(&mut *txn, self.settings.lock_wait).await?;
-            // It may have become the default branch meanwhile. While the fence is held, that cannot happen.
-            let current = load_writable(self, &txn, &repository.name).await?;
-            refuse_default_branch(&current, name)?;
-            if let Some(guard) = self.ref_guard(&txn, &current) {
-                Box::pin(guard.check_deletion(name, &branch)).await?;
-                Box::pin(self.check_discarded(&current.name, name)).await?;
-            }
-            if let Attempt::LostRace(unchecked) =
-                gate.admit(&mut txn, &current, [Some(branch.head), None]).await?
-            {
-                return Ok(Attempt::LostRace(unchecked));
-            }
-            held.seal(&mut *txn);
-            let key = record::branch::key(&repository.id, name);
-            drop_tokens(&mut *txn, &key, branch.tokens(), self.now());
-            txn.delete(key);
-            txn.delete(record::attributes::branch_key(&repository.id, name));
-            let what = RefMove::new(RefEvent::BranchDeleted, name.as_str(), Some(branch.head), None);
-            request.log(self, &mut txn, &repository.id, what);
-            request.finish(self, txn, Answer::Done, name.as_str()).await
-        })
-        .await
+        gate.retry(|| self.try_delete_branch(repository, name, None, &request, &gate)).await
     }
+
+    /// Like [`delete_branch`](Self::delete_branch), for an idle branch that meets a condition.
+    ///
+    /// # Errors
+    /// [`Code::ProtectedBranch`], [`Code::DirtyBranch`] and the error of the condition.
+    #[cfg_attr(not(test), expect(dead_code, reason = "no rule expires branches yet"))]
+    #[boxed]
+    pub(crate) async fn expire_branch(
+        &self,
+        repository: &RepositoryName,
+        name: &BranchName,
+        condition: &dyn ExpiryCondition,
+        by: &RequestContext,
+    ) -> Result<Option<CommitId>> {
+        let request = by.of("expire branch", &[repository.as_str(), name.as_str()]);
+        let gate = RefGate::new(self, ChangeKind::DeleteBranch, [name.as_str(), ""], by);
+        gate.retry(|| self.try_delete_branch(repository, name, Some(condition), &request, &gate)).await
+    }
+
+    async fn try_delete_branch(
+        &self,
+        repository: &RepositoryName,
+        name: &BranchName,
+        expiry: Option<&dyn ExpiryCondition>,
+        request: &Request<'_>,
+        gate: &RefGate<'_>,
+    ) -> Result<Attempt<Option<CommitId>>> {
+        let mut txn = self.begin_write(Mode::Pessimistic).await?;
+        let repository = match request.open(self, &txn, repository).await? {
+            Opened::Completed(answer) => return Ok(Attempt::Done(answer.commit().ok())),
+            Opened::Writable(repository) => repository,
+        };
+        refuse_default_branch(&repository, name)?;
+        let branch = lock_branch(self, &mut *txn, &repository, name).await?;
+        let held = branch.open.fence().exclusive(&mut *txn, self.settings.lock_wait).await?;
+        // It may have become the default branch meanwhile. While the fence is held, that cannot happen.
+        let current = load_writable(self, &txn, &repository.name).await?;
+        refuse_default_branch(&current, name)?;
+        if let Some(guard) = self.ref_guard(&txn, &current) {
+            Box::pin(guard.check_deletion(name, &branch)).await?;
+            Box::pin(self.check_discarded(&current.name, name)).await?;
+        }
+        if let Some(condition) = expiry {
+            refuse_lasting(&txn, &current, name, &branch).await?;
+            condition.check(&mut txn, &current, name, &branch).await?;
+        }
+        if let Attempt::LostRace(unchecked) =
+            gate.admit(&mut txn, &current, [Some(branch.head), None]).await?
+        {
+            return Ok(Attempt::LostRace(unchecked));
+        }
+        let attributes_key = record::attributes::branch_key(&repository.id, name);
+        let remains = BranchRemains {
+            origin: branch.origin.clone(),
+            attributes: load_row(&txn, &attributes_key).await?,
+        };
+        held.seal(&mut *txn);
+        let key = record::branch::key(&repository.id, name);
+        drop_tokens(&mut *txn, &key, branch.tokens(), self.now());
+        txn.delete(key);
+        txn.delete(attributes_key);
+        let what = RefMove::new(RefEvent::BranchDeleted, name.as_str(), Some(branch.head), None);
+        let action = if expiry.is_some() { ReflogAction::Expire } else { ReflogAction::Delete };
+        let deleted = LoggedMove { remains: Some(remains), ..LoggedMove::of_branch(what, action, &branch) };
+        request.log_move(self, &mut txn, &repository.id, deleted);
+        Ok(request
+            .finish(self, txn, Answer::Commit(branch.head), name.as_str())
+            .await?
+            .map(|()| Some(branch.head)))
+    }
+}
+
+/// Refuses a branch that must never expire. Reliable only in a transaction that holds its fence.
+async fn refuse_lasting(
+    reads: &dyn Reads,
+    repository: &RepositoryRecord,
+    name: &BranchName,
+    branch: &BranchRecord,
+) -> Result<()> {
+    if repository.protection.covers(name) {
+        let message = format!("branch '{name}' is protected, and so does not expire");
+        return Err(Error::new(Code::ProtectedBranch, name.as_str(), message));
+    }
+    if is_clean(reads, branch).await? { Ok(()) } else { Err(dirty(name)) }
+}
+
+/// Gives the branches whose last activity is not recorded the dates of their heads, in one read.
+async fn date_by_heads(
+    reads: &dyn Reads,
+    repository: &RepositoryRecord,
+    branches: &mut [BranchInfo],
+) -> Result<()> {
+    let undated: Vec<_> = branches.iter_mut().filter(|branch| branch.last_activity.is_none()).collect();
+    if undated.is_empty() {
+        return Ok(());
+    }
+    let keys: Vec<_> =
+        undated.iter().map(|branch| record::commit::key(&repository.id, &branch.head)).collect();
+    for (branch, row) in undated.into_iter().zip(reads.get_many(&keys).await?) {
+        // A damaged commit must not hide the branches.
+        let head = row.and_then(|row| record::commit::decode(&branch.head, &row).ok());
+        branch.last_activity = head.map(|head| head.time);
+    }
+    Ok(())
 }
 
 /// Returns the first rows of visible branches.
@@ -246,21 +227,4 @@ async fn shown_rows(
     }
     shown.truncate(wanted);
     Ok(shown)
-}
-
-async fn refuse_taken_name(
-    reads: &dyn Reads,
-    repository: &RepositoryRecord,
-    name: &BranchName,
-) -> Result<()> {
-    if reads.get(&record::branch::key(&repository.id, name)).await?.is_some() {
-        let message = format!("repository '{}' already has a branch '{name}'", repository.name);
-        return Err(Error::new(Code::BranchExists, name.as_str(), message));
-    }
-    if let Ok(tag) = TagName::new(name.as_str())
-        && reads.get(&record::tag::key(&repository.id, &tag)).await?.is_some()
-    {
-        return Err(name_taken(name.as_str(), "tag"));
-    }
-    refuse_commit_id(reads, repository, name.as_str()).await
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use braid_boxed::boxed;
-use braid_kv::{Mode, Prefetch, ScanOptions, Transaction};
+use braid_kv::{Mode, Prefetch, ScanOptions};
 use braid_types::{
     BranchName, COMMIT_VERSION, Code, Commit, Error, Incarnation, RepositoryId, RepositoryName,
     RepositoryOptions, Result, limits,
@@ -16,6 +16,7 @@ use crate::model::request_context::RequestContext;
 use crate::record::gc::{Deadline, GcKey};
 use crate::record::pending_deletion::{self, PendingDeletion};
 use crate::record::ref_change::{RefEvent, RefMove};
+use crate::record::reflog::ReflogAction;
 use crate::record::request::Answer;
 use crate::record::{self, BranchRecord, RepositoryRecord, RepositoryState, Row};
 use crate::transaction::attempt::{Attempt, repeatable, retry};
@@ -23,6 +24,8 @@ use crate::transaction::load::{
     load_any_repository, load_branch, load_repositories, load_repository, load_writable, no_repository,
 };
 use crate::transaction::page::{Names, Page, PageRequest, PageStart, page_of};
+use crate::transaction::reflog::LoggedMove;
+use crate::transaction::write::Write;
 use crate::view::Reads;
 
 /// A request to create a repository.
@@ -62,7 +65,7 @@ impl Context {
                 .for_each(|key| txn.lock(key));
             self.parts.storage.claim(&create.storage_namespace).await?;
             let has_dump = self.parts.storage.refs_manifest(&create.storage_namespace).await != Ok(None);
-            let repository = self.insert_repository(&mut *txn, &create, &by.principal, has_dump);
+            let repository = self.insert_repository(&mut txn, &create, &by.principal, has_dump);
             if has_dump {
                 txn.put(GcKey::Predecessor.key(&repository.id, &[]), Deadline::default().to_row());
             }
@@ -92,7 +95,7 @@ impl Context {
 
     fn insert_repository(
         &self,
-        txn: &mut dyn Transaction,
+        txn: &mut Write,
         create: &CreateRepository,
         committer: &str,
         has_dump: bool,
@@ -125,7 +128,7 @@ impl Context {
             generation: 1,
             version: COMMIT_VERSION,
         };
-        let branch = BranchRecord {
+        let mut branch = BranchRecord {
             incarnation: Incarnation::random(self.random()),
             head: first.id(),
             base: None,
@@ -136,8 +139,14 @@ impl Context {
             hidden: false,
             origin: None,
             reset_at: None,
+            moved: None,
         };
         let id = &repository.id;
+        // The change log has the creation of the repository instead.
+        let what =
+            RefMove::new(RefEvent::BranchCreated, create.default_branch.as_str(), None, Some(branch.head));
+        let created = LoggedMove::of_branch(what, ReflogAction::Create, &branch);
+        branch.moved = Some(created.write_entry(self, txn, id, 0, committer));
         txn.insert(record::repository::key(&create.name), repository.encode());
         txn.insert(
             record::repository::namespace_key(&create.storage_namespace),

@@ -11,7 +11,7 @@ use crate::tests::lake::*;
 use crate::*;
 
 /// Refuses a tree with `bad`, or with both `left` and `right`. A change that adds `slow…` waits until it is released.
-pub(super) struct Judge {
+pub(in crate::tests) struct Judge {
     reader: Catalog,
     seen: Mutex<Vec<String>>,
     waiting: watch::Sender<usize>,
@@ -25,7 +25,7 @@ impl std::fmt::Debug for Judge {
 }
 
 impl Judge {
-    pub(super) fn of(mut lake: Lake) -> (Lake, Arc<Self>) {
+    pub(in crate::tests) fn of(mut lake: Lake) -> (Lake, Arc<Self>) {
         let (seen, waiting, is_released) = Default::default();
         let judge = Arc::new(Self { reader: lake.world.catalog(), seen, waiting, is_released });
         lake.catalog = lake.catalog.checked_by(judge.clone());
@@ -33,7 +33,7 @@ impl Judge {
     }
 
     /// Takes the events so far.
-    pub(super) fn seen(&self) -> Vec<String> {
+    pub(in crate::tests) fn seen(&self) -> Vec<String> {
         std::mem::take(&mut *self.seen.lock())
     }
 
@@ -100,13 +100,13 @@ impl Lake {
         (lake, judge)
     }
 
-    pub(super) async fn guard(&self) {
+    pub(in crate::tests) async fn guard(&self) {
         let required = RequiredChecks { document: "judge".into(), branches: vec!["main*".into()] };
         self.catalog.set_checks(&repo(), (None, Some(&required)), None, &self.by()).await.unwrap();
     }
 
     /// Makes a branch with one more object.
-    pub(super) async fn side(&self, name: &str, at: &str) {
+    pub(in crate::tests) async fn side(&self, name: &str, at: &str) {
         self.branch(name, "main").await;
         self.put(name, at, "1").await;
         self.commit(name).await;

@@ -9,7 +9,9 @@ use bytes::Bytes;
 use crate::context::Context;
 use crate::model::request_context::RequestContext;
 use crate::record::ref_change::{self, RefChange, RefMove};
+use crate::record::reflog::ReflogDate;
 use crate::record::request::{self, Answer, RequestRecord};
+use crate::transaction::reflog::LoggedMove;
 use crate::transaction::write::Write;
 use crate::view::Reads;
 
@@ -95,6 +97,17 @@ impl Request<'_> {
         log_ref(context, txn, repository, 0, &change);
     }
 
+    /// Like [`log`](Self::log), for the creation, move or deletion of a ref. See [`log_move`].
+    pub(crate) fn log_move(
+        &self,
+        context: &Context,
+        txn: &mut Write,
+        repository: &RepositoryId,
+        moved: LoggedMove,
+    ) -> ReflogDate {
+        log_move(context, txn, repository, 0, self.by, moved)
+    }
+
     /// Returns the key by which the stored result is [read](crate::context::request_results). Only `record` may write it.
     pub(crate) fn key(&self) -> Bytes {
         request::key(&self.by.principal, &self.by.request)
@@ -103,7 +116,36 @@ impl Request<'_> {
 
 /// Writes a change to a repository's change log, with this index in its transaction. Call it after the
 /// transaction's last read.
+///
+/// # Panics
+/// If the change creates, moves or deletes a ref, which needs [`log_move`].
 pub(crate) fn log_ref(
+    context: &Context,
+    txn: &mut Write,
+    repository: &RepositoryId,
+    place: u16,
+    change: &RefChange,
+) {
+    assert!(!change.what.event.moves_ref(), "the move of a ref belongs in the reflog too");
+    write_change(context, txn, repository, place, change);
+}
+
+/// Like [`log_ref`], and also writes the entry of the reflog. Returns its date, which the branch's record must keep.
+pub(crate) fn log_move(
+    context: &Context,
+    txn: &mut Write,
+    repository: &RepositoryId,
+    place: u16,
+    by: &RequestContext,
+    moved: LoggedMove,
+) -> ReflogDate {
+    let date = moved.write_entry(context, txn, repository, place, &by.principal);
+    let change = RefChange { time: context.now(), by: by.clone(), what: moved.what };
+    write_change(context, txn, repository, place, &change);
+    date
+}
+
+fn write_change(
     context: &Context,
     txn: &mut Write,
     repository: &RepositoryId,

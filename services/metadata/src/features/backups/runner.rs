@@ -38,7 +38,7 @@ impl Service {
         };
         self.backup_store(&prefix)?;
         // Older versions would delete what the backup needs.
-        self.keys.require_this_version().await?;
+        self.keys.require_format_4().await?;
         self.fail_abandoned_backups().await?;
         let key_check = self.keys.key_check().await?;
         let Some((backup, snapshot)) = self.catalog.begin_backup(&prefix, interval).await? else {

@@ -18,6 +18,7 @@ use crate::record::packs::{self, PacksRecord};
 use crate::record::{self, Layer, RepositoryRecord, Row, staged};
 use crate::transaction::attempt::{Attempt, repeatable, retry};
 use crate::transaction::load::{load_all_branches, load_repository, load_row};
+use crate::transaction::reflog::{ReflogSpan, start_row};
 
 /// Limits of one transaction.
 const BATCH_ROWS: usize = 1000;
@@ -75,6 +76,7 @@ impl Transfer<'_> {
         }
         self.copy_without_feed_offsets().await?;
         self.copy_branches().await?;
+        self.start_reflog().await?;
         retry(&self.hidden.context, || self.try_publish()).await
     }
 
@@ -113,6 +115,16 @@ impl Transfer<'_> {
             rows.push((check::checked_key(id), checked.to_row()));
         }
         self.hidden.put(&rows).await
+    }
+
+    /// Makes the reflog begin when it did in the backup's installation, or else now.
+    async fn start_reflog(&self) -> Result<()> {
+        let start = match ReflogSpan::load(&self.source.snapshot().await?, self.original).await? {
+            ReflogSpan::NotBegun => self.hidden.context.now(),
+            ReflogSpan::Since(start) => start,
+            ReflogSpan::Whole => return Ok(()),
+        };
+        self.hidden.put(&[start_row(&self.hidden.repository.id, start)]).await
     }
 
     async fn copy_branches(&self) -> Result<()> {
@@ -159,6 +171,7 @@ fn unchanged_ranges(id: &RepositoryId) -> Vec<KeyRange> {
         record::setting::range(id),
         pulls::record::range(id, ""),
         record::attributes::range(id),
+        record::reflog::range(id),
     ];
     ranges.extend(
         [GcKey::Expiry, GcKey::Borrowed, GcKey::Partition, GcKey::Predecessor, GcKey::TableClaim]

@@ -13,6 +13,7 @@ use crate::context::FORMAT_VERSION;
 use crate::guards::paged_trees::is_paged;
 use crate::model::refs_dump::{invalid, read_branch, read_commit, read_tag};
 use crate::record::{self, BranchRecord};
+use crate::transaction::reflog::start_row;
 use crate::view::Reads;
 
 /// Maximum number of records in a batch.
@@ -74,6 +75,7 @@ impl Restore {
                 hidden: self.supplement.hidden_branches.binary_search(&name.to_string()).is_ok(),
                 origin: None,
                 reset_at: None,
+                moved: None,
             };
             (record::branch::key(id, name), branch.encode())
         });
@@ -106,6 +108,11 @@ impl Restore {
         self.targets.extend(targets);
         self.progress.tags += rows.len() as u64;
         put(&self.hidden, rows).await
+    }
+
+    /// Makes the reflog begin now, since a dump has none.
+    pub(super) async fn start_reflog(&self) -> Result<()> {
+        self.hidden.put(&[start_row(&self.hidden.repository.id, self.hidden.context.now())]).await
     }
 
     /// Writes the settings, and the attributes of refs.

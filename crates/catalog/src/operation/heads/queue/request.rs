@@ -239,7 +239,7 @@ impl Step {
         expected: Option<&Expected>,
     ) -> Result<CommitId> {
         let repository = plan.repository(&self.repository).await?;
-        let step = StepContext { repository: &repository, by, guard, expected };
+        let step = StepContext { repository: &repository, by, kind: self.update.kind(), guard, expected };
         if guard.is_some() || expected.is_some() {
             Box::pin(plan.check_refs(step, &*self.update)).await?;
         }

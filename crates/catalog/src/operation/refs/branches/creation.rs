@@ -1,0 +1,250 @@
+//! Creating branches, and restoring deleted ones.
+
+use std::sync::Arc;
+
+use braid_boxed::boxed;
+use braid_kv::{Mode, Prefetch};
+use braid_types::{
+    BranchName, Code, CommitId, Error, Incarnation, RefExpression, RefKind, RepositoryName, Result, TagName,
+};
+use futures::TryStreamExt;
+
+use super::BranchInfo;
+use crate::context::Context;
+use crate::guards::checks::RefGate;
+use crate::guards::ref_names::{name_taken, refuse_commit_id};
+use crate::model::request_context::RequestContext;
+use crate::ports::checker::ChangeKind;
+use crate::record::attributes::AttributesRecord;
+use crate::record::ref_change::{RefEvent, RefMove};
+use crate::record::reflog::{BranchRemains, ReflogAction, ReflogRecord};
+use crate::record::request::Answer;
+use crate::record::{self, BranchOrigin, BranchRecord, RepositoryRecord, Row};
+use crate::transaction::attempt::{Attempt, lost_race};
+use crate::transaction::load::load_repository;
+use crate::transaction::reflog::{LoggedMove, load_newest_date, newest_entry_scan};
+use crate::transaction::resolve::resolve;
+use crate::transaction::write::{Opened, Request};
+use crate::view::{Reads, scan_rows};
+
+/// What a new branch is created from.
+#[derive(Clone, Copy)]
+enum Source<'a> {
+    Ref {
+        reference: &'a RefExpression,
+        hidden: bool,
+    },
+    /// The branch that had its name last.
+    Deleted,
+}
+
+/// What a new branch gets from its source.
+struct Inheritance {
+    action: ReflogAction,
+    head: CommitId,
+    hidden: bool,
+    origin: Option<BranchOrigin>,
+    attributes: Option<AttributesRecord>,
+}
+
+impl Context {
+    /// Creates a branch at the commit that `source` names.
+    #[boxed]
+    pub async fn create_branch(
+        &self,
+        repository: &RepositoryName,
+        name: &BranchName,
+        source: &RefExpression,
+        by: &RequestContext,
+    ) -> Result<BranchInfo> {
+        self.make_branch(repository, name, source, false, by).await
+    }
+
+    /// Like `create_branch`, but a `hidden` branch is listed only on request.
+    #[boxed]
+    pub async fn make_branch(
+        &self,
+        repository: &RepositoryName,
+        name: &BranchName,
+        source: &RefExpression,
+        hidden: bool,
+        by: &RequestContext,
+    ) -> Result<BranchInfo> {
+        let what = if hidden { "create hidden branch" } else { "create branch" };
+        let request = by.of(what, &[repository.as_str(), name.as_str(), source.text()]);
+        let gate = RefGate::new(self, ChangeKind::CreateBranch, [name.as_str(), source.text()], by);
+        let source = Source::Ref { reference: source, hidden };
+        let head = gate.retry(|| self.try_create_branch(repository, name, source, &request, &gate)).await?;
+        Ok(BranchInfo { name: name.clone(), head, last_activity: None })
+    }
+
+    /// Creates a deleted branch again, at its last head and with its attributes.
+    ///
+    /// # Errors
+    /// [`Code::BranchNotFound`] if the reflog has no such deletion, and the errors of creating a branch.
+    #[boxed]
+    pub async fn restore_branch(
+        &self,
+        repository: &RepositoryName,
+        name: &BranchName,
+        by: &RequestContext,
+    ) -> Result<BranchInfo> {
+        let request = by.of("restore branch", &[repository.as_str(), name.as_str()]);
+        let gate = RefGate::new(self, ChangeKind::CreateBranch, [name.as_str(), ""], by);
+        let head =
+            gate.retry(|| self.try_create_branch(repository, name, Source::Deleted, &request, &gate)).await?;
+        Ok(BranchInfo { name: name.clone(), head, last_activity: None })
+    }
+
+    async fn try_create_branch(
+        &self,
+        repository: &RepositoryName,
+        name: &BranchName,
+        source: Source<'_>,
+        request: &Request<'_>,
+        gate: &RefGate<'_>,
+    ) -> Result<Attempt<CommitId>> {
+        let expected = match self.known_repository(repository) {
+            Some(known) => known,
+            None => Arc::new(load_repository(&self.snapshot().await?, repository).await?),
+        };
+        let lane = self.lanes(expected.id.as_bytes(), expected.fence_lanes).acquire().await;
+        let mut keys = vec![
+            request.key(),
+            record::repository::key(repository),
+            expected.fence().key(lane.lane()),
+            record::branch::key(&expected.id, name),
+        ];
+        if let Source::Ref { reference, .. } = source {
+            keys.extend(
+                BranchName::new(reference.base()).map(|source| record::branch::key(&expected.id, &source)),
+            );
+        }
+        keys.extend(TagName::new(name.as_str()).map(|tag| record::tag::key(&expected.id, &tag)));
+        let rows = Prefetch::keys(keys).scans([newest_entry_scan(&expected.id, name.as_str())]);
+        let mut txn = self.begin_write(Mode::Optimistic).await?.prefetch(rows).await?;
+        let repository = match request.open(self, &txn, repository).await? {
+            Opened::Completed(answer) => return answer.commit().map(Attempt::Done),
+            Opened::Writable(repository) => repository,
+        };
+        if repository.id != expected.id {
+            self.hints().forget(&repository.name);
+            return Ok(Attempt::LostRace(lost_race(repository.name.as_str())));
+        }
+        repository.fence().shared(&mut *txn, lane.lane()).await?;
+        let moved = load_newest_date(&txn, &repository.id, name.as_str()).await?;
+        // The commit needs no lock: deleting it, or its data, requires the fence.
+        let Inheritance { action, head, hidden, origin, attributes } = match source {
+            Source::Ref { reference, hidden } => {
+                let found = resolve(self, &txn, &repository, reference).await?.published(reference)?;
+                let head = gate.passed_commit().unwrap_or(found.commit);
+                if let Some((name, record)) = &found.branch {
+                    self.hints().note(&repository, name, record);
+                }
+                let mut origin = None;
+                if let Some(guard) = self.ref_guard(&txn, &repository) {
+                    Box::pin(guard.check_source(reference, head, name.as_str())).await?;
+                    origin = guard.origin(&request.by().principal, name, &found, hidden);
+                }
+                refuse_taken_name(&txn, &repository, name).await?;
+                Inheritance { action: ReflogAction::Create, head, hidden, origin, attributes: None }
+            }
+            Source::Deleted => {
+                refuse_taken_name(&txn, &repository, name).await?;
+                Box::pin(Inheritance::of_deleted(&txn, &repository, name)).await?
+            }
+        };
+        // A concurrent creation of a tag of this name locks the branch's key, so one of the two conflicts.
+        let mut record =
+            BranchRecord { hidden, origin, moved, ..self.new_branch(&txn, &repository, head).await? };
+        if let Attempt::LostRace(unchecked) = gate.admit(&mut txn, &repository, [None, Some(head)]).await? {
+            return Ok(Attempt::LostRace(unchecked));
+        }
+        let what = RefMove::new(RefEvent::BranchCreated, name.as_str(), None, Some(head));
+        record.moved = Some(request.log_move(
+            self,
+            &mut txn,
+            &repository.id,
+            LoggedMove::of_branch(what, action, &record),
+        ));
+        txn.insert(record::branch::key(&repository.id, name), record.encode());
+        if let Some(attributes) = attributes {
+            txn.put(record::attributes::branch_key(&repository.id, name), attributes.to_row());
+        }
+        let created = request.finish(self, txn, Answer::Commit(head), name.as_str()).await?;
+        if !created.is_done() {
+            self.change_lanes(&repository);
+        }
+        Ok(created.map(|()| {
+            self.hints().note(&repository, name, &record);
+            head
+        }))
+    }
+
+    async fn new_branch(
+        &self,
+        reads: &dyn Reads,
+        repository: &RepositoryRecord,
+        head: CommitId,
+    ) -> Result<BranchRecord> {
+        let base = self.live_tree(reads, repository, &head).await?;
+        Ok(BranchRecord {
+            incarnation: Incarnation::random(self.random()),
+            head,
+            base,
+            sealed: Vec::new(),
+            last_layer: 0,
+            hot_paths: Vec::new(),
+            open: self.fresh_layer(),
+            hidden: false,
+            origin: None,
+            reset_at: None,
+            moved: None,
+        })
+    }
+}
+
+impl Inheritance {
+    /// Loads what the last branch of a free name had. Its origin stays, so restoring gives no one its creator's permissions.
+    async fn of_deleted(reads: &dyn Reads, repository: &RepositoryRecord, name: &BranchName) -> Result<Self> {
+        // A tag may have had the name since.
+        let mut rows = scan_rows(reads, record::reflog::ref_range(&repository.id, name.as_str()));
+        while let Some((_, row)) = rows.try_next().await? {
+            let ReflogRecord { entry, remains, .. } = ReflogRecord::decode(&row)?;
+            if entry.kind == RefKind::Branch {
+                let (Some(head), Some(BranchRemains { origin, attributes })) = (entry.before, remains) else {
+                    break;
+                };
+                return Ok(Self {
+                    action: ReflogAction::Restore,
+                    head,
+                    hidden: entry.is_hidden,
+                    origin,
+                    attributes,
+                });
+            }
+        }
+        let message = format!(
+            "the reflog of repository '{}' has no deletion of a branch '{name}': if you know its commit, create the branch there",
+            repository.name
+        );
+        Err(Error::new(Code::BranchNotFound, name.as_str(), message))
+    }
+}
+
+async fn refuse_taken_name(
+    reads: &dyn Reads,
+    repository: &RepositoryRecord,
+    name: &BranchName,
+) -> Result<()> {
+    if reads.get(&record::branch::key(&repository.id, name)).await?.is_some() {
+        let message = format!("repository '{}' already has a branch '{name}'", repository.name);
+        return Err(Error::new(Code::BranchExists, name.as_str(), message));
+    }
+    if let Ok(tag) = TagName::new(name.as_str())
+        && reads.get(&record::tag::key(&repository.id, &tag)).await?.is_some()
+    {
+        return Err(name_taken(name.as_str(), "tag"));
+    }
+    refuse_commit_id(reads, repository, name.as_str()).await
+}
