@@ -11,7 +11,7 @@ use prost::Message;
 use prost_types::field_descriptor_proto::Type;
 use prost_types::{FileDescriptorSet, MethodDescriptorProto};
 
-const CONTRACTS: [&str; 28] = [
+const CONTRACTS: [&str; 29] = [
     "braid/v1/access.proto",
     "braid/v1/attributes.proto",
     "braid/v1/audit.proto",
@@ -39,6 +39,7 @@ const CONTRACTS: [&str; 28] = [
     "braid/v1/search.proto",
     "braid/v1/server.proto",
     "braid/v1/settings.proto",
+    "braid/v1/undo.proto",
     "braid/v1/worker.proto",
 ];
 

@@ -73,6 +73,7 @@ pub use operation::heads::left_behind::LEFT_BEHIND_KEY;
 pub use operation::heads::merge::MergeRequest;
 pub use operation::heads::moves::LeftBehind;
 pub use operation::heads::pick::PickRequest;
+pub use operation::heads::rollback::RollbackRequest;
 pub use operation::heads::tags::TagInfo;
 pub use operation::history::blame::Blamed;
 pub use operation::history::log::{History, LogRequest};

@@ -44,6 +44,13 @@ pub(crate) type BranchTreeAddress = Address<BranchName, PathPrefix>;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct RepositoryAddress(pub(crate) RepositoryName);
 
+/// A whole repository, or the name of one of its branches or tags.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct RepositoryOrName {
+    pub(crate) repository: RepositoryName,
+    pub(crate) name: Option<String>,
+}
+
 /// Placeholder for the path of an address that has none.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct NoPath;
@@ -187,6 +194,23 @@ impl FromStr for RepositoryAddress {
             return Ok(Self(repository));
         }
         Err(AddressError::MoreThanRepository { repository: repository.to_string() })
+    }
+}
+
+impl FromStr for RepositoryOrName {
+    type Err = AddressError;
+
+    fn from_str(text: &str) -> Result<Self, AddressError> {
+        if let Ok(BranchAddress { repository, reference, .. }) = text.parse() {
+            return Ok(Self { repository, name: Some(reference.to_string()) });
+        }
+        match text.parse() {
+            Err(AddressError::MoreThanRepository { .. }) => {
+                let TagAddress { repository, reference, .. } = text.parse()?;
+                Ok(Self { repository, name: Some(reference.to_string()) })
+            }
+            other => other.map(|RepositoryAddress(repository)| Self { repository, name: None }),
+        }
     }
 }
 

@@ -11,8 +11,8 @@ use crate::commands::webhook::{self};
 use crate::commands::{
     admin, apply, audit, blame, branch, can_i, cat, check, checkout, cherry_pick, clone, commit, commit_set,
     completion, contains, cp, diff, du, dump, fsck, gc, get, grant, group, import, info, log, login, ls,
-    merge, merge_base, mount, mv, pack, policy, pr, pull, put, repo, reset, restore, revert, rm, show, stat,
-    status, table, tag, token, user, warm, whoami,
+    merge, merge_base, mount, mv, pack, policy, pr, pull, put, reflog, repo, reset, restore, revert, rm,
+    show, stat, status, table, tag, token, user, warm, whoami,
 };
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -36,7 +36,7 @@ pub struct Cli {
 pub enum Command {
     /// Create, list, show, protect and delete repositories
     Repo(repo::Repo),
-    /// Create, list, show, reset and delete branches
+    /// Create, list, show, reset, roll back, delete and restore branches
     Branch(branch::Branch),
     /// Create, list, show and delete tags
     Tag(tag::Tag),
@@ -92,6 +92,8 @@ pub enum Command {
     CommitSet(commit_set::CommitSet),
     /// Show the commits of a ref, newest first
     Log(log::Log),
+    /// Show where branches and tags have been, newest first
+    Reflog(reflog::Reflog),
     /// Show a commit and its changes
     Show(show::Show),
     /// Show which commit put each object of a directory there
@@ -165,7 +167,7 @@ impl Command {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
         match self {
             Self::Repo(command) => command.run(session).await,
-            Self::Branch(command) => command.run(session).await,
+            Self::Branch(command) => Box::pin(command.run(session)).await,
             Self::Tag(command) => command.run(session).await,
             Self::Table(command) => Box::pin(command.run(session)).await,
             Self::Put(command) => Box::pin(command.run(session)).await,
@@ -199,6 +201,7 @@ impl Command {
             Self::Import(command) => Box::pin(command.run(session)).await,
             Self::CommitSet(command) => Box::pin(command.run(session)).await,
             Self::Log(command) => command.run(session).await,
+            Self::Reflog(command) => command.run(session).await,
             Self::Show(command) => command.run(session).await,
             Self::Merge(command) => command.run(session).await,
             Self::MergeBase(command) => command.run(session).await,

@@ -85,6 +85,13 @@ impl Console {
         }
     }
 
+    /// Prints a note with the command that undoes what was just reported.
+    pub(crate) async fn note_undo(&mut self, command: &str) -> Result<(), Failure> {
+        self.flush().await?;
+        self.note(format_args!("to undo this, run: {command}"));
+        Ok(())
+    }
+
     pub(crate) fn shows_notes(&self) -> bool {
         !self.quiet && self.format == OutputFormat::Text
     }

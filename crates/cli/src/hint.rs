@@ -27,6 +27,9 @@ impl Called {
             Command::Merge(_) | Command::Pr(_) | Command::Revert(_) | Command::CherryPick(_) => Some(
                 "use --strategy source-wins or dest-wins for all conflicts, or --take for some paths; for a table, that drops the other side's new rows: see --help",
             ),
+            Command::Branch(branch) if branch.is_rollback() => {
+                Some("use --strategy dest-wins to leave such tables as they are, and roll back the rest")
+            }
             Command::CommitSet(_) => Some(
                 "add \"strategy\" or \"take\" to the line to resolve conflicts; for a table, that drops the other side's new rows: see --help",
             ),

@@ -6,7 +6,7 @@ use crate::commit_set::alone;
 use crate::field::{Field, in_field, record};
 use crate::{
     CherryPickWithOptions, CommitBranch, CommitPaths, MergePullRequestWithChoices, MergeWithChoices,
-    RevertWithOptions, SetMember, proto,
+    RevertWithOptions, Rollback, SetMember, proto,
 };
 
 record! {
@@ -38,6 +38,8 @@ pub enum HeadChange {
     MergePullRequest(MergePullRequestWithChoices),
     /// A merge.
     Merge(MergeWithChoices),
+    /// A rollback.
+    Rollback(Rollback),
 }
 
 record! {
@@ -61,7 +63,7 @@ record! {
 }
 
 record! {
-    /// Returns the commit that a merge, a revert or a cherry-pick would make. It can be read by its id for two hours.
+    /// Returns the commit that a merge, a revert, a rollback or a cherry-pick would make. It can be read by its id for two hours.
     Preview = PreviewRequest {
         /// The change.
         change: HeadChange as required,
@@ -135,6 +137,7 @@ impl Field for HeadChange {
                 in_field("merge_pull_request", alone(merge)).map(Self::MergePullRequest)
             }
             Some(Wire::Merge(merge)) => in_field("merge", alone(merge)).map(Self::Merge),
+            Some(Wire::Rollback(rollback)) => in_field("rollback", alone(rollback)).map(Self::Rollback),
             None => Err(Error::new(Code::InvalidArgument, "change", "one kind of change must be given")),
         }
     }
@@ -148,6 +151,7 @@ impl Field for HeadChange {
             Self::CherryPick(pick) => Wire::CherryPick(pick.write()),
             Self::MergePullRequest(merge) => Wire::MergePullRequest(merge.write()),
             Self::Merge(merge) => Wire::Merge(merge.write()),
+            Self::Rollback(rollback) => Wire::Rollback(rollback.write()),
         };
         proto::HeadChange { change: Some(change) }
     }

@@ -1,13 +1,14 @@
 //! Branches, tags, ref expressions, and the requests about them.
 
 use braid_types::{
-    BranchName, Code, CommitId, Error, RefExpression, RefKind, RepositoryName, ResetScope, TagName,
+    BranchName, Code, CommitId, Error, RefExpression, RefKind, RepositoryName, ResetScope, TagName, Time,
 };
 
 use crate::field::{Field, conversions, enumeration, in_field, record};
 use crate::mutation::mutation;
 use crate::page::page;
 use crate::proto;
+use crate::response::single;
 
 record! { released:
     /// A branch as callers see it.
@@ -16,7 +17,7 @@ record! { released:
         name: BranchName,
         /// Its head commit.
         commit_id: CommitId,
-    };
+    }, without last_activity;
 
     /// A tag.
     Tag = Tag {
@@ -87,6 +88,24 @@ record! { released:
         /// Its name.
         branch: BranchName,
     } mutation;
+}
+
+record! {
+    /// A branch with its last activity.
+    BranchDetails = Branch {
+        /// Its name.
+        name: BranchName,
+        /// Its head commit.
+        commit_id: CommitId,
+        /// When it was created or its head last moved; `None` from an older server.
+        last_activity: Option<Time> as optional,
+    } with new
+}
+
+impl From<BranchDetails> for Branch {
+    fn from(details: BranchDetails) -> Self {
+        Self { name: details.name, commit_id: details.commit_id }
+    }
 }
 
 /// Drops uncommitted changes of a branch.
@@ -171,7 +190,10 @@ record! { released:
 }
 
 page!(Branch = ListBranchesResponse.branches);
+page!(BranchDetails = ListBranchesResponse.branches);
 page!(Tag = ListTagsResponse.tags);
+single!(Option<CommitId> = DeleteBranchResponse.commit_id);
+single!(Option<CommitId> = DeleteTagResponse.commit_id);
 conversions!(ResetBranch = ResetBranchRequest);
 mutation!(ResetBranchRequest);
 enumeration!(RefKind = RefKind { Branch => Branch, Tag => Tag, Commit => Commit });

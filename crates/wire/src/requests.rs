@@ -28,11 +28,11 @@ macro_rules! with_requests { ($with:ident) => { $with! {
 
     // RefService
     GET_BRANCH: Read, Short, get_branch(GetBranch) -> Branch, custom(client);
-    DELETE_BRANCH: Write, Waiting, delete_branch(DeleteBranch) -> (), custom(client);
+    DELETE_BRANCH: Write, Waiting, delete_branch(DeleteBranch) -> Option<CommitId>, custom(client);
     RESET_BRANCH: Write, Short, reset_branch(ResetBranch) -> Branch, custom(client);
     HARD_RESET_BRANCH: Write, Long, hard_reset_branch(HardResetBranch) -> Branch, custom(client);
     GET_TAG: Read, Short, get_tag(GetTag) -> Tag, custom(client);
-    DELETE_TAG: Write, Waiting, delete_tag(DeleteTag) -> (), custom(client);
+    DELETE_TAG: Write, Waiting, delete_tag(DeleteTag) -> Option<CommitId>, custom(client);
     RESOLVE_REF: Read, Short, resolve_ref(ResolveRef) -> ResolvedRef, custom(client);
     FIND_MERGE_BASE: Read, Short, find_merge_base(FindMergeBase) -> MergeBase, custom(client);
     /// Creates a branch at a commit.
@@ -40,8 +40,8 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     /// # Errors
     /// `branch_exists`, `ref_name_taken`, `ref_not_found`.
     CREATE_BRANCH: Write, Waiting, create_branch(CreateBranch) -> Branch;
-    /// Lists a page of branches, ordered by name.
-    LIST_BRANCHES: Read, Short, list_branches(ListBranches) -> Page<Branch>;
+    /// Lists a page of branches with their last activity, ordered by name.
+    LIST_BRANCHES: Read, Short, list_branch_details(ListBranches) -> Page<BranchDetails>;
     /// Creates a tag at a commit.
     ///
     /// # Errors
@@ -49,6 +49,23 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     CREATE_TAG: Write, Waiting, create_tag(CreateTag) -> Tag;
     /// Lists a page of tags, ordered by name.
     LIST_TAGS: Read, Short, list_tags(ListTags) -> Page<Tag>;
+
+    // UndoService
+    /// Lists a page of the changes of branches and tags, newest first. [`Client::reflog`] streams all pages.
+    ///
+    /// # Errors
+    /// `ref_not_found` for a name that has neither a ref nor an entry; `unimplemented` from an older server.
+    LIST_REFLOG: Read, Long, list_reflog(ListReflog) -> Page<ReflogEntry>;
+    /// Creates a deleted branch again at its last head.
+    ///
+    /// # Errors
+    /// `branch_exists`, `ref_name_taken`; `branch_not_found` if no deletion is recorded; `data_not_found` if the head has expired.
+    RESTORE_BRANCH: Write, Waiting, restore_branch(RestoreBranch) -> Branch;
+    /// Gives a branch the content of another ref, by a new commit. It has the permissions, checks and hooks of a revert.
+    ///
+    /// # Errors
+    /// `dirty_branch`, `nothing_to_commit`; `data_not_found` if the ref's commit has expired; `merge_conflict` for a table.
+    ROLLBACK: Write, Long, rollback(Rollback) -> CommitInfo;
 
     // ObjectService
     STAT_OBJECT: Read, Short, stat_object(StatObject) -> Object, custom(client);
@@ -427,7 +444,7 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     /// # Errors
     /// Those of the change; `precondition_failed` with the reason `unexpected_state`; `unimplemented` from an older server.
     PUBLISH: Write, Long, publish(Publish) -> CommitInfo;
-    /// Returns the commit that a merge, a revert or a cherry-pick would make. It can be read by its id for two hours.
+    /// Returns the commit that a merge, a revert, a rollback or a cherry-pick would make. It can be read by its id for two hours.
     PREVIEW: Read, Long, preview(Preview) -> CommitInfo;
     /// Returns the commits of two refs, and whether the caller can see all that the source changes.
     COMPARE_REFS: Read, Long, compare_refs(CompareRefs) -> Comparison;

@@ -6,7 +6,7 @@ const GROUPS: [(&str, &str); 9] = [
     ("Start", "demo up repo whoami info completion"),
     ("Objects", "put get cat stat ls find du attr rm mv cp apply import warm mount umount"),
     ("Versions", "branch tag commit commit-set merge pr check revert cherry-pick table"),
-    ("History", "diff log show blame contains merge-base"),
+    ("History", "diff log reflog show blame contains merge-base"),
     ("Working copies", "clone status pull checkout reset"),
     ("Change feed", "watch consumer webhook"),
     ("Access", "login logout token user group policy grant revoke grants can-i audit key"),

@@ -8,7 +8,8 @@ use std::collections::BTreeMap;
 use braid_catalog::{
     BranchInfo, Choices, CommitRequest, CommitText, DataProgress, DiffQuery, DifferenceKind, FaultPlace,
     FileId, FsckEvent, FsckFault, MergeRequest, MergeSide, Names, PageRequest, PickRequest, RepositoryRecord,
-    RepositoryState, RequestContext, RetentionRules, SetAction, SetMember, Side, Strategy, TagInfo, Usage,
+    RepositoryState, RequestContext, RetentionRules, RollbackRequest, SetAction, SetMember, Side, Strategy,
+    TagInfo, Usage,
 };
 use braid_types::{Commit, CommitId, Error, PathPrefix, Time};
 use braid_wire as wire;
@@ -248,4 +249,13 @@ pub(crate) fn revert(asked: wire::RevertWithOptions, committer: &str) -> PickReq
     let pick = wire::CherryPick { repository, branch, reference, parent_number, message, metadata };
     let picked = cherry_pick(wire::CherryPickWithOptions { pick, options }, committer);
     PickRequest { allow_empty: allow_empty || picked.allow_empty, ..picked }
+}
+
+pub(crate) fn rollback(asked: wire::Rollback, committer: &str) -> RollbackRequest {
+    RollbackRequest {
+        branch: asked.branch,
+        target: asked.reference,
+        text: commit_text(committer, asked.message.unwrap_or_default(), asked.metadata, None),
+        strategy: strategy(asked.strategy),
+    }
 }

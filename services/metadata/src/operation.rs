@@ -16,4 +16,5 @@ mod references;
 mod repositories;
 mod server;
 mod settings;
+mod undo;
 pub(crate) mod unmatched_branches;

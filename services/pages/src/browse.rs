@@ -1,6 +1,7 @@
 //! Looking at repositories, folders and objects.
 
 pub(crate) mod archive;
+pub(crate) mod as_of;
 pub(crate) mod blame;
 pub(crate) mod catalog;
 pub(crate) mod folder;

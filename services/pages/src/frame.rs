@@ -12,7 +12,7 @@ use crate::link::Link;
 use crate::visit::Visit;
 
 /// An address names a notice by its key, so that no link can put other words on a page.
-pub(crate) const NOTICES: [(&str, &str); 13] = [
+pub(crate) const NOTICES: [(&str, &str); 15] = [
     ("created", "Created."),
     ("saved", "Saved."),
     ("removed", "Deleted."),
@@ -22,6 +22,8 @@ pub(crate) const NOTICES: [(&str, &str); 13] = [
     ("committed", "Committed."),
     ("discarded", "The changes were discarded."),
     ("reverted", "Reverted by this new commit."),
+    ("rolled-back", "Rolled back by this new commit."),
+    ("restored", "The branch is back at its last commit."),
     ("merged", "Merged."),
     ("conflicts", "Nothing was merged yet, because both sides changed the same paths."),
     ("revoked", "Revoked."),

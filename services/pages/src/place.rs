@@ -19,6 +19,8 @@ pub(crate) struct Place<'a> {
     /// Set if the ref is a branch with its uncommitted changes.
     pub(crate) branch: Option<BranchName>,
     is_tag: bool,
+    /// Whether the ref is a branch, or an earlier commit of one.
+    is_of_branch: bool,
     is_protected: bool,
 }
 
@@ -86,6 +88,7 @@ impl Visit {
             commit: resolved.commit_id,
             branch,
             is_tag,
+            is_of_branch: resolved.kind == RefKind::Branch,
             is_protected,
         })
     }
@@ -202,6 +205,19 @@ impl Place<'_> {
     pub(crate) fn may_move_head(&self, action: Action) -> bool {
         !self.repository.read_only
             && self.branch.as_ref().is_some_and(|branch| self.visit.may_on_ref(action, branch.as_str()))
+    }
+
+    /// Returns the page that asks for a time as of which to browse a folder; `None` unless the ref is of a branch.
+    pub(crate) fn as_of_link(&self, path: &str) -> Option<Link> {
+        self.is_of_branch.then(|| self.link("as-of", path))
+    }
+
+    /// Returns the page that returns a branch to this version; `None` for a branch as it is now.
+    pub(crate) fn rollback_link(&self) -> Option<Link> {
+        let may = self.visit.may(Action::RevertBranch, Resource::SomeRef(self.repository.name.as_str()));
+        let branch = if self.is_of_branch { self.reference.base() } else { "" };
+        (may && self.branch.is_none() && !self.repository.read_only)
+            .then(|| self.link("rollback", "").with("branch", branch))
     }
 
     pub(crate) fn picker(&self, key: &'static str) -> Picker {

@@ -5,8 +5,8 @@ use futures::future::BoxFuture;
 use http::Method;
 
 use crate::admin::{access, audit, collection, feed, grants, groups, settings, users, workers};
-use crate::browse::{archive, blame, folder, object, picker, repositories, rows, search};
-use crate::change::{import, refs, selection, uncommitted, upload};
+use crate::browse::{archive, as_of, blame, folder, object, picker, repositories, rows, search};
+use crate::change::{import, reflog, refs, rollback, selection, uncommitted, upload};
 use crate::read_options;
 use crate::review::{checks, commit, compare, conflicts, file_change, log, merge, merge_result, pull, pulls};
 use crate::sign_in;
@@ -61,6 +61,7 @@ pub(crate) static ALL: &[Route] = routes! {
     Repository GET "search" in "" => search::show;
     Repository GET "blame" in "" => blame::show;
     Repository GET "refs" in "" => picker::show;
+    Repository GET "as-of" in "" => as_of::show;
     Repository GET "archive" in "" => archive::of_folder;
     Repository POST "archive" in "" => archive::of_selection;
 
@@ -77,6 +78,9 @@ pub(crate) static ALL: &[Route] = routes! {
     Repository GET "branches" in "branches" => refs::branches;
     Repository POST "branches" in "branches" => refs::create_branch;
     Repository POST "delete-branch" in "branches" => refs::delete_branch;
+    Repository GET "reflog" in "branches" => reflog::show;
+    Repository GET "deleted-branches" in "branches" => reflog::deleted_branches;
+    Repository POST "restore-branch" in "branches" => reflog::restore_branch;
     Repository GET "tags" in "tags" => refs::tags;
     Repository POST "tags" in "tags" => refs::create_tag;
     Repository POST "delete-tag" in "tags" => refs::delete_tag;
@@ -84,6 +88,8 @@ pub(crate) static ALL: &[Route] = routes! {
     Repository GET "commits" in "commits" => log::show;
     Repository GET "commit" in "commits" => commit::show;
     Repository POST "revert" in "commits" => commit::revert;
+    Repository GET "rollback" in "commits" => rollback::ask;
+    Repository POST "rollback" in "commits" => rollback::roll_back;
     Repository GET "compare" in "compare" => compare::show;
     Repository GET "change" in "compare" => file_change::show;
     Repository GET "conflicts" in "compare" => conflicts::show;

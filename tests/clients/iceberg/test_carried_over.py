@@ -115,6 +115,17 @@ def test_delta_overwrites_of_the_same_new_rows_conflict(lake):
         lake.merge("job")
 
 
+def test_a_rollback_can_leave_an_append_only_delta_table_as_it_is(lake):
+    good = write_delta(lake, "main", 0, configuration={"delta.appendOnly": "true"})
+    before = write_delta(lake, "main", 1)
+    create(lake, 1)
+    rollback = ["branch", "rollback", lake.address("main"), good]
+    with pytest.raises(Failure, match="(?s)appendOnly.*--strategy dest-wins"):
+        lake.run(*rollback)
+    lake.run(*rollback, "--strategy", "dest-wins")
+    assert lake.json("diff", lake.address(before), "main", "--two-dot") == []
+
+
 def test_a_revert_removes_no_rows_from_an_append_only_delta_table(lake):
     write_delta(lake, "main", 0, configuration={"delta.appendOnly": "true"})
     with pytest.raises(Failure, match="appendOnly"):

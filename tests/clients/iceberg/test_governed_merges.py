@@ -82,6 +82,19 @@ def test_a_check_passes_merged_appends_and_refuses_their_revert(lake, table, che
     assert read(table) == [*read(table, "undo"), 7] == [1, 2, 3, 4, 5, 6, 7]
 
 
+def test_a_rollback_of_a_table_passes_checks_and_is_made_once(lake, table):
+    good = lake.head("main")
+    lake.merge("job")
+    require(lake, type="append_only")
+    with pytest.raises(Failure, match="rule"):
+        lake.run("branch", "rollback", lake.address("main"), good)
+    require(lake, type="append_only", paths=["other/"])
+    lake.run("branch", "rollback", lake.address("main"), good)
+    assert read(table) == [1, 2]
+    with pytest.raises(Failure, match="changes nothing"):
+        lake.run("branch", "rollback", lake.address("main"), good)
+
+
 def test_only_a_writer_of_the_table_merges_it(lake, table):
     owner = lake.create_user(f"owner-in-{lake.name}", "writer", "--path", table.path)
     other = lake.create_user(f"other-in-{lake.name}", "writer", "--path", "other/")

@@ -140,6 +140,20 @@ def test_a_revert_spares_the_write_that_was_under_way(writes, merges):
     assert merges.apply(merges.revert(appended))
 
 
+@pytest.mark.parametrize("is_cleaned", [False, True])
+def test_a_rollback_brings_back_the_rows_of_an_earlier_commit(writes, merges, is_cleaned):
+    good = writes.append("main")
+    writes.delete_row("main")
+    writes.append("main")
+    writes.compact("main")
+    if is_cleaned:
+        clean(writes, "main")
+    before = writes.append("main")
+    assert merges.apply(merges.rollback(good))
+    assert merges.apply(merges.rollback(before))
+    writes.append("main")
+
+
 def test_a_reverted_delete_that_is_picked_again_is_not_ignored(writes, merges):
     deleted = writes.delete_row("main")
     assert merges.apply(merges.revert(deleted))

@@ -1,6 +1,7 @@
 // The main job by clicks: look at a lake, change a branch, review the change and merge it.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { setTimeout } from 'node:timers/promises';
 import { unzipSync } from 'fflate';
 import { parquetWriteBuffer } from 'hyparquet-writer';
 import { Session } from './browser.mjs';
@@ -201,6 +202,57 @@ test('an administrator creates a repository, changes a branch and resolves confl
   await admin.press('Delete work');
   await admin.press('Delete branch');
   assert.doesNotMatch(server.run('branch list survey'), /work/);
+});
+
+test('a deleted branch is restored, and a branch is browsed as of a time and rolled back', async (t) => {
+  server.run('repo create undo');
+  await server.put('undo/main', { 'good.txt': 'x' }, 'Good');
+  server.run('tag create braid://undo/v1 main');
+  // The field for the time has whole seconds.
+  const then = new Date((Math.floor(Date.now() / 1000) + 1) * 1000);
+  await setTimeout(then - Date.now() + 10);
+  await server.put('undo/main', { 'bad.txt': 'x' }, 'Bad');
+  server.run('branch create braid://undo/gone');
+  server.run('branch delete braid://undo/gone --yes');
+  server.run('repo protect undo main');
+  const admin = await Session.open(t, server, server.admin);
+  const { page } = admin;
+
+  await page.goto('/ui/r/undo/branches');
+  await admin.sees('Last activity');
+  await admin.follow('Deleted branches');
+  await admin.inspect('deleted-branches');
+  await admin.press('Restore gone');
+  assert.deepEqual(await server.paths('undo/gone'), ['bad.txt', 'good.txt']);
+  await admin.follow('Branches');
+  await admin.follow('Reflog');
+  await admin.inspect('reflog');
+  await admin.follow('gone');
+  assert.deepEqual(await page.locator('td.event').allTextContents(), ['restore', 'delete', 'create']);
+
+  await page.goto('/ui/r/undo/?ref=main');
+  await admin.more('Browse as of a time');
+  await admin.inspect('as-of');
+  await admin.fill({ 'Time in UTC': then.toISOString().replace(/(:00)?\.000Z$/, '') });
+  await admin.press('Browse');
+  await admin.sees('good.txt');
+  assert.equal(await page.getByText('bad.txt').count(), 0);
+
+  await page.goto('/ui/r/undo/?ref=v1');
+  await admin.more('Roll back to this version');
+  await admin.inspect('rollback');
+  server.run('revert braid://undo/main main~1');
+  assert.match(await admin.refused('Roll back'), /new commits/);
+  await page.reload();
+  await admin.press('Roll back');
+  await admin.sees('Rolled back');
+  assert.deepEqual(await server.paths('undo/main'), ['good.txt']);
+
+  server.run('branch delete braid://undo/gone --yes');
+  const reader = await Session.open(t, server, server.createUser('undo-reader', 'reader --repo undo'));
+  await reader.page.goto('/ui/r/undo/deleted-branches');
+  await reader.sees('gone');
+  assert.equal(await reader.page.locator('main button').count(), 0);
 });
 
 test('a review shows what would be merged, and a commit takes only what is selected', async (t) => {

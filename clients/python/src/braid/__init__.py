@@ -5,7 +5,8 @@ from braid._client import Client
 from braid._folders import Progress
 from braid._indexed import IndexedDataset
 from braid._publish import MergePreview
-from braid._records import Change, Commit, CommitJob, Directory, Event, Object, Url
+from braid._pulls import PullRequest
+from braid._records import BranchDetails, Change, Commit, CommitJob, Directory, Event, Object, ReflogEntry, Url
 from braid._ref import Ref
 from braid._repository import Repository
 from braid._rows import ColumnDiff, ColumnSummary, RowChange, RowDiff, RowDiffProgress, RowSource
@@ -35,6 +36,7 @@ __all__ = [
     "AlreadyExistsError",
     "BraidError",
     "Branch",
+    "BranchDetails",
     "BusyError",
     "Change",
     "Client",
@@ -59,7 +61,9 @@ __all__ = [
     "PermissionDeniedError",
     "PreconditionFailedError",
     "Progress",
+    "PullRequest",
     "Ref",
+    "ReflogEntry",
     "Repository",
     "RowChange",
     "RowDiff",

@@ -6,25 +6,20 @@ import threading
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
+from datetime import datetime, timezone
 from pathlib import Path
 from typing import IO, Any, Literal, overload
 
 from braid import _files, _folders, _publish
 from braid._connection import Place
 from braid._folders import OnProgress, Progress
-from braid._publish import MergePreview
+from braid._publish import MergePreview, Side, strategy_of
 from braid._records import Change, Commit, CommitJob, job_of
 from braid._ref import Ref, RefLike, check_text_options, listed, name_of, stream_changes
 from braid._transaction import Transaction
 from braid._upload import Body, Target
 from braid.errors import AlreadyExistsError, InvalidArgumentError, NotFoundError
-from braid.v1 import commit_pb2, object_pb2, publish_pb2, ref_pb2
-
-_STRATEGIES = {
-    None: commit_pb2.MERGE_STRATEGY_UNSPECIFIED,
-    "source": commit_pb2.MERGE_STRATEGY_SOURCE_WINS,
-    "destination": commit_pb2.MERGE_STRATEGY_DESTINATION_WINS,
-}
+from braid.v1 import commit_pb2, object_pb2, publish_pb2, ref_pb2, undo_pb2
 
 
 class Branch(Ref):
@@ -244,7 +239,7 @@ class Branch(Ref):
         source: RefLike,
         message: str = "",
         *,
-        prefer: Literal["source", "destination"] | None = None,
+        prefer: Side | None = None,
         squash: bool = False,
         metadata: Mapping[str, str] | None = None,
         expect_head: Commit | str | None = None,
@@ -263,22 +258,110 @@ class Branch(Ref):
         self,
         source: RefLike,
         *,
-        prefer: Literal["source", "destination"] | None = None,
+        prefer: Side | None = None,
         metadata: Mapping[str, str] | None = None,
     ) -> MergePreview:
         """Returns what `merge` would do, or raises its error. No branch changes, and no check runs."""
         return _publish.preview(self._place, self._merge_request(source, prefer, metadata))
 
+    def revert(
+        self,
+        commit: RefLike,
+        message: str = "",
+        *,
+        parent: int | None = None,
+        prefer: Side | None = None,
+        metadata: Mapping[str, str] | None = None,
+        allow_empty: bool = False,
+        expect_head: Commit | str | None = None,
+        expect_source: Commit | str | None = None,
+    ) -> Commit:
+        """Undoes one commit by a new one. For a merge, `parent=1` undoes what it brought to its destination.
+
+        In a conflict, the source is the version before the commit. The other options are those of `merge`.
+        """
+        self._refuse_in_transaction("a revert")
+        request = commit_pb2.RevertRequest(
+            repository=self._place.repository,
+            branch=self.name,
+            reference=name_of(commit, self._place.repository),
+            parent_number=_parent_number(parent),
+            message=message,
+            metadata=metadata,
+            strategy=strategy_of(prefer),
+            allow_empty=allow_empty,
+        )
+        return _publish.publish(self._place, request, head=expect_head, source=expect_source)
+
+    def cherry_pick(
+        self,
+        commit: RefLike,
+        message: str = "",
+        *,
+        parent: int | None = None,
+        prefer: Side | None = None,
+        metadata: Mapping[str, str] | None = None,
+        allow_empty: bool = False,
+        expect_head: Commit | str | None = None,
+        expect_source: Commit | str | None = None,
+    ) -> Commit:
+        """Applies the changes of one commit by a new one. The options are those of `revert`."""
+        self._refuse_in_transaction("a cherry-pick")
+        request = commit_pb2.CherryPickRequest(
+            repository=self._place.repository,
+            branch=self.name,
+            reference=name_of(commit, self._place.repository),
+            parent_number=_parent_number(parent),
+            message=message,
+            metadata=metadata,
+            strategy=strategy_of(prefer),
+            allow_empty=allow_empty,
+        )
+        return _publish.publish(self._place, request, head=expect_head, source=expect_source)
+
+    def rollback(
+        self,
+        to: RefLike,
+        message: str = "",
+        *,
+        prefer: Side | None = None,
+        metadata: Mapping[str, str] | None = None,
+        expect_head: Commit | str | None = None,
+        expect_source: Commit | str | None = None,
+    ) -> Commit:
+        """Gives this branch the content of another ref, by a new commit. It also works on a protected branch.
+
+        Only a table that cannot get its former rows conflicts. With `prefer="destination"`, it stays as it is.
+        """
+        self._refuse_in_transaction("a rollback")
+        request = undo_pb2.RollbackRequest(
+            repository=self._place.repository,
+            branch=self.name,
+            reference=name_of(to, self._place.repository),
+            message=message,
+            metadata=metadata,
+            strategy=strategy_of(prefer),
+        )
+        return _publish.publish(self._place, request, head=expect_head, source=expect_source)
+
+    def as_of(self, time: datetime) -> Ref:
+        """Returns the commit that was the branch's head at a time, for reading. The time needs a time zone."""
+        if not isinstance(time, datetime):
+            raise InvalidArgumentError(f"the time must be a datetime with a time zone, but is {time!r}")
+        if time.utcoffset() is None:
+            message = f"the time {time} is ambiguous, because it has no time zone: pass tzinfo, or call astimezone()"
+            raise InvalidArgumentError(message)
+        in_utc = time.astimezone(timezone.utc).isoformat().replace("+00:00", "Z")
+        return Ref(replace(self._place, reference=f"{self.name}@{{{in_utc}}}"))
+
     def _merge_request(
-        self, source: RefLike, prefer: str | None, metadata: Mapping[str, str] | None
+        self, source: RefLike, prefer: Side | None, metadata: Mapping[str, str] | None
     ) -> commit_pb2.MergeRequest:
-        if prefer not in _STRATEGIES:
-            raise InvalidArgumentError(f"prefer must be 'source' or 'destination', but is '{prefer}'")
         return commit_pb2.MergeRequest(
             repository=self._place.repository,
             source=name_of(source, self._place.repository),
             destination=self.name,
-            strategy=_STRATEGIES[prefer],
+            strategy=strategy_of(prefer),
             metadata=metadata,
         )
 
@@ -309,6 +392,12 @@ class Branch(Ref):
 def _target(path: str, content_type: str | None, metadata: Mapping[str, str] | None, generation: int | None) -> Target:
     content_type = _files.content_type_of(path) if content_type is None else content_type
     return Target(path, content_type, dict(metadata or {}), generation)
+
+
+def _parent_number(parent: int | None) -> int:
+    if parent is not None and parent < 1:
+        raise InvalidArgumentError(f"parents are counted from 1, so there is no parent {parent}")
+    return parent or 0
 
 
 def _move_directory(transaction: Transaction, place: Place, source: str, destination: str, overwrite: bool) -> None:

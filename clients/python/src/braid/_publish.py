@@ -3,18 +3,36 @@
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
+from typing import Literal
 
 from braid._connection import Place
 from braid._listing import resolve
 from braid._records import Change, Commit, commit_of
 from braid._ref import Ref
 from braid.errors import InvalidArgumentError, PermissionDeniedError
-from braid.v1 import commit_pb2, publish_pb2, ref_pb2
+from braid.v1 import commit_pb2, publish_pb2, pull_pb2, ref_pb2, undo_pb2
 
 _COMMIT_ID = re.compile("[0-9a-f]{7,64}")
 _FULL = re.compile("[0-9a-f]{64}")
 
-Request = commit_pb2.CommitRequest | commit_pb2.CommitPathsRequest | commit_pb2.MergeRequest
+_STRATEGIES = {
+    None: commit_pb2.MERGE_STRATEGY_UNSPECIFIED,
+    "source": commit_pb2.MERGE_STRATEGY_SOURCE_WINS,
+    "destination": commit_pb2.MERGE_STRATEGY_DESTINATION_WINS,
+}
+
+# The side that wins a conflict.
+Side = Literal["source", "destination"]
+
+Request = (
+    commit_pb2.CommitRequest
+    | commit_pb2.CommitPathsRequest
+    | commit_pb2.MergeRequest
+    | commit_pb2.RevertRequest
+    | commit_pb2.CherryPickRequest
+    | undo_pb2.RollbackRequest
+    | pull_pb2.MergePullRequestRequest
+)
 
 
 @dataclass(frozen=True)
@@ -43,9 +61,10 @@ def publish(
     changes: str | None = None,
 ) -> Commit:
     """Makes a change. One that expects nothing uses the calls that every server knows."""
-    call = place.connection.rpc.call
-    if head is None and source is None and changes is None:
-        return commit_of(call(request, commit_pb2.Commit))
+    # Only `Publish` returns the commit of a pull request's merge.
+    has_own_call = not isinstance(request, pull_pb2.MergePullRequestRequest)
+    if has_own_call and head is None and source is None and changes is None:
+        return commit_of(place.connection.rpc.call(request, commit_pb2.Commit))
     if changes is not None and not (isinstance(changes, str) and _FULL.fullmatch(changes)):
         raise InvalidArgumentError(f"expect_changes must be a result of changes_digest(), but is {changes!r}")
     expected = publish_pb2.ExpectedState(
@@ -53,7 +72,14 @@ def publish(
         source_commit_id=_full_id(place, "expect_source", source),
         changes_digest=changes,
     )
-    return commit_of(call(publish_pb2.PublishRequest(change=_change_of(request), expected=expected), commit_pb2.Commit))
+    expecting = publish_pb2.PublishRequest(change=_change_of(request), expected=expected)
+    return commit_of(place.connection.rpc.call(expecting, commit_pb2.Commit))
+
+
+def strategy_of(prefer: Side | None) -> commit_pb2.MergeStrategy:
+    if prefer not in _STRATEGIES:
+        raise InvalidArgumentError(f"prefer must be 'source' or 'destination', but is '{prefer}'")
+    return _STRATEGIES[prefer]
 
 
 def preview(place: Place, merge: commit_pb2.MergeRequest) -> MergePreview:
@@ -67,6 +93,14 @@ def preview(place: Place, merge: commit_pb2.MergeRequest) -> MergePreview:
 
 
 def _change_of(request: Request) -> publish_pb2.HeadChange:
+    if isinstance(request, commit_pb2.RevertRequest):
+        return publish_pb2.HeadChange(revert=request)
+    if isinstance(request, commit_pb2.CherryPickRequest):
+        return publish_pb2.HeadChange(cherry_pick=request)
+    if isinstance(request, undo_pb2.RollbackRequest):
+        return publish_pb2.HeadChange(rollback=request)
+    if isinstance(request, pull_pb2.MergePullRequestRequest):
+        return publish_pb2.HeadChange(merge_pull_request=request)
     if isinstance(request, commit_pb2.MergeRequest):
         return publish_pb2.HeadChange(merge=request)
     if isinstance(request, commit_pb2.CommitPathsRequest):

@@ -1,7 +1,7 @@
 """What calls return. Times are in UTC."""
 
 from dataclasses import dataclass, field
-from datetime import datetime, timezone
+from datetime import datetime, timedelta, timezone
 from typing import IO, Literal
 
 from google.protobuf.timestamp_pb2 import Timestamp
@@ -9,7 +9,7 @@ from google.protobuf.timestamp_pb2 import Timestamp
 from braid import _files
 from braid._connection import Place
 from braid._download import Download, changed
-from braid.v1 import commit_pb2, feed_pb2, object_pb2
+from braid.v1 import commit_pb2, feed_pb2, object_pb2, ref_pb2, undo_pb2
 
 
 @dataclass(frozen=True)
@@ -111,6 +111,28 @@ class Event:
     attributes: dict[str, str] = field(repr=False, hash=False)
 
 
+@dataclass(frozen=True)
+class BranchDetails:
+    """A branch in a list. `last_activity` is when it was created or its head last moved; an older server sends none."""
+
+    name: str
+    commit: str
+    last_activity: datetime | None
+
+
+@dataclass(frozen=True)
+class ReflogEntry:
+    """One change of a branch or a tag. A creation has no `old_commit`, and a deletion no `commit`."""
+
+    ref: str
+    kind: Literal["branch", "tag"]
+    action: str
+    time: datetime
+    user: str
+    old_commit: str | None
+    commit: str | None
+
+
 def time_of(stamp: Timestamp) -> datetime:
     return stamp.ToDatetime(timezone.utc)
 
@@ -158,4 +180,23 @@ def event_of(place: Place, event: feed_pb2.Event) -> Event:
         message=event.message,
         layer=event.layer if event.HasField("layer") else None,
         attributes=dict(event.attributes),
+    )
+
+
+def details_of(branch: ref_pb2.Branch) -> BranchDetails:
+    last_activity = time_of(branch.last_activity) if branch.HasField("last_activity") else None
+    return BranchDetails(branch.name, branch.commit_id, last_activity)
+
+
+def reflog_entry_of(entry: undo_pb2.ReflogEntry) -> ReflogEntry:
+    # Rounded up to microseconds, so that the branch as of this time has the change.
+    time = time_of(entry.time) + timedelta(microseconds=entry.time.nanos % 1000 > 0)
+    return ReflogEntry(
+        ref=entry.name,
+        kind="tag" if entry.kind == ref_pb2.REF_KIND_TAG else "branch",
+        action=entry.action,
+        time=time,
+        user=entry.user,
+        old_commit=entry.old_commit_id or None,
+        commit=entry.commit_id or None,
     )

@@ -1,13 +1,14 @@
-"""A repository: its refs and its change feed."""
+"""A repository: its refs, its pull requests and its change feed."""
 
 from collections.abc import Iterator, Sequence
 from itertools import chain, islice
 
 from braid._branch import Branch
 from braid._connection import Connection, Place
-from braid._records import Event, event_of
+from braid._pulls import PullRequest, Selection, filter_of, pull_request_of
+from braid._records import BranchDetails, Event, ReflogEntry, details_of, event_of, reflog_entry_of
 from braid._ref import Ref, RefLike, listed, name_of
-from braid.v1 import feed_pb2, ref_pb2, repository_pb2
+from braid.v1 import feed_pb2, pull_pb2, ref_pb2, repository_pb2, undo_pb2
 
 
 class Repository:
@@ -32,9 +33,13 @@ class Repository:
         return self.branch(self._connection.rpc.call(request, repository_pb2.Repository).default_branch)
 
     def branches(self, prefix: str = "") -> Iterator[Branch]:
+        return (self.branch(details.name) for details in self.branch_details(prefix))
+
+    def branch_details(self, prefix: str = "") -> Iterator[BranchDetails]:
+        """Yields the head and the last activity of each branch, by name."""
         request = ref_pb2.ListBranchesRequest(repository=self.name, prefix=prefix)
         pages = self._connection.rpc.pages(request, ref_pb2.ListBranchesResponse)
-        return (self.branch(branch.name) for page in pages for branch in page.branches)
+        return (details_of(branch) for page in pages for branch in page.branches)
 
     def create_branch(self, name: str, source: RefLike | None = None) -> Branch:
         """Creates a branch at a commit, by default at the head of the default branch."""
@@ -43,9 +48,18 @@ class Repository:
         return self.branch(self._connection.rpc.call(request, ref_pb2.Branch).name)
 
     def delete_branch(self, name: str) -> None:
-        """Deletes a branch with its uncommitted changes."""
+        """Deletes a branch with its uncommitted changes. `restore_branch` brings back its commits."""
         request = ref_pb2.DeleteBranchRequest(repository=self.name, branch=name)
         self._connection.rpc.call(request, ref_pb2.DeleteBranchResponse)
+
+    def deleted_branches(self) -> Iterator[ReflogEntry]:
+        """Yields the last deletion of each branch that does not exist now, newest first."""
+        return self._reflog(undo_pb2.ListReflogRequest(repository=self.name, deleted_branches=True))
+
+    def restore_branch(self, name: str) -> Branch:
+        """Creates a deleted branch again at its last commit. Its uncommitted changes do not come back."""
+        request = undo_pb2.RestoreBranchRequest(repository=self.name, branch=name)
+        return self.branch(self._connection.rpc.call(request, ref_pb2.Branch).name)
 
     def tags(self, prefix: str = "") -> Iterator[Ref]:
         request = ref_pb2.ListTagsRequest(repository=self.name, prefix=prefix)
@@ -58,6 +72,35 @@ class Repository:
 
     def delete_tag(self, name: str) -> None:
         self._connection.rpc.call(ref_pb2.DeleteTagRequest(repository=self.name, tag=name), ref_pb2.DeleteTagResponse)
+
+    def reflog(self, ref: Ref | str | None = None, *, hidden: bool = False) -> Iterator[ReflogEntry]:
+        """Yields the changes of all branches and tags, or of one, which may be deleted. The newest comes first."""
+        name = None if ref is None else name_of(ref, self.name)
+        return self._reflog(undo_pb2.ListReflogRequest(repository=self.name, name=name, include_hidden=hidden))
+
+    def create_pull_request(
+        self, source: Branch | str, destination: Branch | str | None = None, *, title: str, description: str = ""
+    ) -> PullRequest:
+        """Proposes to merge one branch into another, by default into the default branch."""
+        request = pull_pb2.CreatePullRequestRequest(
+            repository=self.name,
+            source=name_of(source, self.name),
+            destination=name_of(self.default_branch() if destination is None else destination, self.name),
+            title=title,
+            description=description,
+        )
+        return self._pull_request(self._connection.rpc.call(request, pull_pb2.PullRequest))
+
+    def pull_request(self, id: str) -> PullRequest:
+        """Reads a pull request's present state."""
+        request = pull_pb2.GetPullRequestRequest(repository=self.name, id=id)
+        return self._pull_request(self._connection.rpc.call(request, pull_pb2.PullRequest))
+
+    def pull_requests(self, status: Selection = "open") -> Iterator[PullRequest]:
+        """Yields pull requests, newest first. The closed ones include those that were merged."""
+        request = pull_pb2.ListPullRequestsRequest(repository=self.name, filter=filter_of(status))
+        pages = self._connection.rpc.pages(request, pull_pb2.ListPullRequestsResponse)
+        return (self._pull_request(pull) for page in pages for pull in page.pull_requests)
 
     def watch(
         self, start: str = "latest", *, refs: Sequence[str] = (), prefix: str = "", until_now: bool = False
@@ -79,6 +122,13 @@ class Repository:
         first = list(islice(batches, 1))
         events = (event for batch in chain(first, batches) for event in batch.items)
         return (event_of(self._place(event.reference), event) for event in events if event.kind != "feed.checkpoint")
+
+    def _reflog(self, request: undo_pb2.ListReflogRequest) -> Iterator[ReflogEntry]:
+        pages = self._connection.rpc.pages(request, undo_pb2.ListReflogResponse)
+        return (reflog_entry_of(entry) for page in pages for entry in page.entries)
+
+    def _pull_request(self, pull: pull_pb2.PullRequest) -> PullRequest:
+        return pull_request_of(self._place(pull.destination), pull)
 
     def _place(self, reference: str) -> Place:
         return Place(self._connection, self.name, reference)

@@ -14,6 +14,7 @@ use crate::operation::heads::commit_tree::CommitTree;
 use crate::operation::heads::hard_reset::HardReset;
 use crate::operation::heads::merge::MergeRequest;
 use crate::operation::heads::pick::{Pick, PickRequest};
+use crate::operation::heads::rollback::{Rollback, RollbackRequest};
 use crate::ports::checker::{Change, CheckSettings};
 
 impl Catalog {
@@ -89,6 +90,22 @@ impl Catalog {
         by: &RequestContext,
     ) -> Result<CommitId> {
         self.heads.update(self, repository, Box::new(Pick::revert(pick.clone())), by).await
+    }
+
+    /// Gives a branch the content of another ref, by a new commit.
+    ///
+    /// # Errors
+    /// [`Code::NothingToCommit`](braid_types::Code::NothingToCommit), [`Code::DirtyBranch`](braid_types::Code::DirtyBranch);
+    /// [`Code::DataNotFound`](braid_types::Code::DataNotFound) if the ref's commit has expired;
+    /// [`Code::MergeConflict`](braid_types::Code::MergeConflict) for a table that cannot get its former rows.
+    #[boxed]
+    pub async fn rollback(
+        &self,
+        repository: &RepositoryName,
+        rollback: &RollbackRequest,
+        by: &RequestContext,
+    ) -> Result<CommitId> {
+        self.heads.update(self, repository, Box::new(Rollback::new(rollback.clone())), by).await
     }
 
     /// Applies a commit's changes to a branch.

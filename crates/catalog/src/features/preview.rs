@@ -9,6 +9,7 @@ use crate::model::request_context::RequestContext;
 use crate::operation::heads::head_update::HeadUpdate;
 use crate::operation::heads::merge::MergeRequest;
 use crate::operation::heads::pick::{Pick, PickRequest};
+use crate::operation::heads::rollback::{Rollback, RollbackRequest};
 
 /// A change whose result is to be shown.
 #[derive(Debug, Clone)]
@@ -21,6 +22,8 @@ pub enum Preview {
     Revert(PickRequest),
     /// A cherry-pick.
     CherryPick(PickRequest),
+    /// A rollback.
+    Rollback(RollbackRequest),
 }
 
 impl Catalog {
@@ -40,6 +43,7 @@ impl Catalog {
             Preview::MergePull(merge) => Box::new(self.pull_step(repository, &merge).await?),
             Preview::Revert(pick) => Box::new(Pick::revert(pick)),
             Preview::CherryPick(pick) => Box::new(Pick::cherry_pick(pick)),
+            Preview::Rollback(rollback) => Box::new(Rollback::new(rollback)),
         };
         Box::pin(self.heads.preview(self, repository, update, by)).await
     }

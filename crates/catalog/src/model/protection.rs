@@ -13,7 +13,7 @@ pub enum DirectChange {
     Commit,
 }
 
-/// Name patterns of the branches that only merges, reverts and cherry-picks may change.
+/// Name patterns of the branches that only merges, reverts, rollbacks and cherry-picks may change.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Protection(Arc<[String]>);
 

@@ -23,6 +23,7 @@ mod prepared;
 pub(crate) mod publish;
 pub(crate) mod queue;
 mod relocations;
+pub(crate) mod rollback;
 pub(crate) mod tables;
 pub(crate) mod tags;
 mod take_paths;

@@ -1,18 +1,25 @@
 //! `branch`: branches.
 
-use braid_client::{CreateBranch, ResetScope};
-use braid_types::{ObjectPath, PathPrefix, RefExpression};
+mod list;
+mod reset;
+mod rollback;
+
+use braid_client::{CreateBranch, RestoreBranch};
+use braid_types::RefExpression;
 use clap::{Args, Subcommand};
-use futures::StreamExt;
 
 use super::commit::job;
-use crate::address::{BranchAddress, BranchTreeAddress, RepositoryAddress};
+use crate::address::BranchAddress;
 use crate::arguments::reference;
 use crate::confirm::confirm;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
-use crate::view::{DeletedView, RefLine, RefView};
+use crate::text::Few;
+use crate::view::{DeletedRefView, RefView};
+
+/// Number of branches that a confirmation prompt names.
+const NAMED: usize = 10;
 
 /// Arguments of `branch`.
 #[derive(Debug, Args)]
@@ -34,16 +41,8 @@ enum Action {
         #[arg(long, value_name = "REF", value_parser = reference)]
         from: Option<RefExpression>,
     },
-    /// List branches
-    #[command(after_help = "Example:
-  braid branch list lake --prefix team-")]
-    List {
-        /// braid://repository, or just its name
-        repository: RepositoryAddress,
-        /// Only names that begin with this
-        #[arg(long, default_value = "", hide_default_value = true, allow_hyphen_values = true)]
-        prefix: String,
-    },
+    /// List branches with their last activity
+    List(list::List),
     /// Show a branch
     #[command(after_help = "Example:
   braid branch show braid://lake/main")]
@@ -65,50 +64,54 @@ enum Action {
         /// braid://repository/branch
         branch: BranchAddress,
     },
-    /// Delete a branch and its uncommitted changes; its commits are kept
-    #[command(after_help = "Example:
+    /// Delete branches and their uncommitted changes
+    #[command(after_help = "Examples:
   braid branch delete braid://lake/experiment --yes
+  braid branch delete braid://lake/job-1 braid://lake/job-2
+
+Branches are deleted one after the other, and the command stops at the first that cannot be deleted. `braid branch restore` brings
+a branch back until garbage collection expires its head.
 
 A protected branch can be deleted only by a user who may change the protection, such as a maintainer.")]
     Delete {
         /// braid://repository/branch
-        branch: BranchAddress,
+        #[arg(value_name = "BRANCH", required = true)]
+        branches: Vec<BranchAddress>,
         /// Skip the confirmation prompt
         #[arg(long, short)]
         yes: bool,
+    },
+    /// Bring back a deleted branch at its last commit
+    #[command(after_help = "Example:
+  braid branch restore braid://lake/experiment
+
+Its uncommitted changes do not come back. `braid branch list --deleted` shows the deleted branches.")]
+    Restore {
+        /// braid://repository/branch
+        branch: BranchAddress,
     },
     /// Discard uncommitted changes, or move a branch to another commit
-    #[command(after_help = "Examples:
-  braid branch reset braid://lake/main --yes
-  braid branch reset braid://lake/main/data/a.csv
-  braid branch reset braid://lake/main/data/
-  braid branch reset braid://lake/main --hard main~2
-
-With --hard the branch moves to the given commit; it must have no uncommitted changes. The commits it leaves behind are kept: use
-their ids to go back.")]
-    Reset {
-        /// braid://repository/branch for all changes, or with /path or /directory/ for some
-        address: BranchTreeAddress,
-        /// Move the branch to this ref instead
-        #[arg(long, value_name = "REF", value_parser = reference)]
-        hard: Option<RefExpression>,
-        /// Skip the confirmation prompt
-        #[arg(long, short)]
-        yes: bool,
-    },
+    Reset(reset::Reset),
+    /// Return a branch to a tag or another ref, by a new commit
+    Rollback(rollback::Rollback),
 }
 
 impl Branch {
+    pub(crate) fn is_rollback(&self) -> bool {
+        matches!(self.action, Action::Rollback(_))
+    }
+
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
         match self.action {
             Action::Create { branch, from } => create(branch, from, session).await,
-            Action::List { repository, prefix } => list(&repository, &prefix, session).await,
+            Action::List(list) => list.run(session).await,
             Action::Show { branch } => show(&branch, session).await,
             Action::Progress { branch } => job::show(branch, session).await,
             Action::CancelCommit { branch } => job::cancel(branch, session).await,
-            Action::Delete { branch, yes } => delete(&branch, yes, session).await,
-            Action::Reset { address, hard: None, yes } => reset(&address, yes, session).await,
-            Action::Reset { address, hard: Some(to), yes } => hard_reset(&address, &to, yes, session).await,
+            Action::Delete { branches, yes } => delete(&branches, yes, session).await,
+            Action::Restore { branch } => restore(branch, session).await,
+            Action::Reset(reset) => reset.run(session).await,
+            Action::Rollback(rollback) => Box::pin(rollback.run(session)).await,
         }
     }
 }
@@ -132,68 +135,30 @@ async fn create(
     Ok(Exit::Done)
 }
 
-async fn list(repository: &RepositoryAddress, prefix: &str, session: Session<'_>) -> Result<Exit, Failure> {
-    let mut branches = session.client.branches(&repository.0, prefix);
-    while let Some(branch) = branches.next().await {
-        session.console.show(&RefLine::from(branch?)).await?;
-    }
-    Ok(Exit::Done)
-}
-
 async fn show(branch: &BranchAddress, session: Session<'_>) -> Result<Exit, Failure> {
     let branch = session.client.get_branch(&branch.repository, &branch.reference).await?;
     session.console.show(&RefView::from(branch)).await?;
     Ok(Exit::Done)
 }
 
-async fn delete(branch: &BranchAddress, yes: bool, mut session: Session<'_>) -> Result<Exit, Failure> {
-    confirm(&mut session, yes, format_args!("delete {branch} with its uncommitted changes")).await?;
-    session.client.delete_branch(&branch.repository, &branch.reference).await?;
-    session.console.report(&DeletedView { deleted: branch.to_string() }).await?;
-    Ok(Exit::Done)
-}
-
-async fn reset(address: &BranchTreeAddress, yes: bool, mut session: Session<'_>) -> Result<Exit, Failure> {
-    let scope = scope(&address.path)?;
-    confirm(&mut session, yes, format_args!("drop the uncommitted changes of {address}")).await?;
-    let branch = session.client.reset_branch(&address.repository, &address.reference, scope).await?;
-    session.console.report(&RefView::from(branch)).await?;
-    Ok(Exit::Done)
-}
-
-async fn hard_reset(
-    address: &BranchTreeAddress,
-    to: &RefExpression,
-    yes: bool,
-    mut session: Session<'_>,
-) -> Result<Exit, Failure> {
-    if !address.path.as_str().is_empty() {
-        let message = format!("--hard moves a whole branch: leave out the path '{}'", address.path);
-        return Err(Failure::Usage(message));
+async fn delete(branches: &[BranchAddress], yes: bool, mut session: Session<'_>) -> Result<Exit, Failure> {
+    let names = Few(&branches[..branches.len().min(NAMED)], branches.len() as u64);
+    let their = if branches.len() == 1 { "its" } else { "their" };
+    confirm(&mut session, yes, format_args!("delete {names} with {their} uncommitted changes")).await?;
+    for branch in branches {
+        let head = session.client.delete_branch_returning_head(&branch.repository, &branch.reference).await?;
+        session.console.report(&DeletedRefView::new(branch, head)).await?;
+        // An older server names no head, and cannot restore the branch.
+        if head.is_some() {
+            session.console.note_undo(&format!("braid branch restore {branch}")).await?;
+        }
     }
-    confirm(&mut session, yes, format_args!("move {address} to '{to}'")).await?;
-    let branch = session.client.hard_reset_branch(&address.repository, &address.reference, to).await?;
-    session.console.report(&RefView::from(branch)).await?;
     Ok(Exit::Done)
 }
 
-fn scope(path: &PathPrefix) -> Result<ResetScope, Failure> {
-    Ok(match path.as_str() {
-        "" => ResetScope::All,
-        directory if directory.ends_with('/') => ResetScope::Prefix(path.clone()),
-        path => ResetScope::Path(ObjectPath::existing(path)?),
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_slash_at_the_end_makes_a_directory() {
-        let scope = |text: &str| scope(&PathPrefix::new(text).unwrap()).unwrap();
-        assert_eq!(scope(""), ResetScope::All);
-        assert_eq!(scope("a/"), ResetScope::Prefix(PathPrefix::new("a/").unwrap()));
-        assert_eq!(scope("a/b"), ResetScope::Path(ObjectPath::new("a/b").unwrap()));
-    }
+async fn restore(branch: BranchAddress, session: Session<'_>) -> Result<Exit, Failure> {
+    let restored =
+        session.client.restore_branch(RestoreBranch::new(branch.repository, branch.reference)).await?;
+    session.console.report(&RefView::from(restored)).await?;
+    Ok(Exit::Done)
 }

@@ -48,6 +48,7 @@ pub(crate) mod policy;
 pub(crate) mod pr;
 pub(crate) mod pull;
 pub(crate) mod put;
+pub(crate) mod reflog;
 pub(crate) mod repo;
 mod repo_delete;
 mod repo_options;

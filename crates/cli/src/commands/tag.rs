@@ -10,7 +10,8 @@ use crate::arguments::reference;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
-use crate::view::{DeletedView, RefLine, RefView};
+use crate::text::ShellWord;
+use crate::view::{DeletedRefView, RefLine, RefView};
 
 /// Arguments of `tag`.
 #[derive(Debug, Args)]
@@ -48,9 +49,11 @@ enum Action {
         /// braid://repository/tag
         tag: TagAddress,
     },
-    /// Delete a tag; its commit is kept
+    /// Delete a tag
     #[command(after_help = "Example:
-  braid tag delete braid://lake/v1.0")]
+  braid tag delete braid://lake/v1.0
+
+It prints the commit that the tag named. You can tag it again until garbage collection expires it.")]
     Delete {
         /// braid://repository/tag
         tag: TagAddress,
@@ -90,7 +93,13 @@ async fn show(tag: &TagAddress, session: Session<'_>) -> Result<Exit, Failure> {
 }
 
 async fn delete(tag: &TagAddress, session: Session<'_>) -> Result<Exit, Failure> {
-    session.client.delete_tag(&tag.repository, &tag.reference).await?;
-    session.console.report(&DeletedView { deleted: tag.to_string() }).await?;
+    let commit = session.client.delete_tag_returning_commit(&tag.repository, &tag.reference).await?;
+    session.console.report(&DeletedRefView::new(tag, commit)).await?;
+    if let Some(commit) = commit {
+        session
+            .console
+            .note_undo(&format!("braid tag create {} {commit}", ShellWord(&tag.to_string())))
+            .await?;
+    }
     Ok(Exit::Done)
 }

@@ -17,6 +17,7 @@ mod object;
 mod protection;
 mod pull;
 mod reference;
+mod reflog;
 mod refs_dump;
 mod repository;
 mod row_diff;
@@ -45,7 +46,10 @@ pub(crate) use login::{HadoopTokenView, LoginView, RevokedView, TokenLine, Token
 pub(crate) use object::{ListLine, ObjectJson, ObjectView};
 pub(crate) use protection::ProtectionView;
 pub(crate) use pull::{CommentView, PullCheckLine, PullLine, PullView};
-pub(crate) use reference::{DeletedView, MergeBaseView, RefLine, RefView};
+pub(crate) use reference::{
+    BranchLine, DeletedRefView, DeletedView, MergeBaseView, MovedView, RefLine, RefView,
+};
+pub(crate) use reflog::ReflogLine;
 pub(crate) use refs_dump::{DumpView, RefsProgressView, RestoreView};
 pub(crate) use repository::{RepositoryLine, RepositoryView};
 pub(crate) use row_diff::RowDiffView;

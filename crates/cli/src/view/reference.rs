@@ -2,7 +2,8 @@
 
 use std::fmt;
 
-use braid_client::{Branch, MergeBase, Tag};
+use braid_client::{Branch, BranchDetails, MergeBase, Tag};
+use braid_types::CommitId;
 use serde::Serialize;
 
 use crate::text::Plain;
@@ -50,6 +51,52 @@ impl fmt::Display for RefLine {
     }
 }
 
+/// A branch with its last activity, on one line.
+#[derive(Serialize)]
+pub(crate) struct BranchLine {
+    #[serde(flatten)]
+    branch: RefLine,
+    last_activity: Option<String>,
+}
+
+impl From<BranchDetails> for BranchLine {
+    fn from(details: BranchDetails) -> Self {
+        let last_activity = details.last_activity.map(|time| time.whole_seconds().to_string());
+        Self { branch: Branch::from(details).into(), last_activity }
+    }
+}
+
+impl fmt::Display for BranchLine {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let RefLine(RefView { name, commit_id }) = &self.branch;
+        match &self.last_activity {
+            Some(time) => write!(f, "{commit_id}  {name:<20}  {time}"),
+            None => self.branch.fmt(f),
+        }
+    }
+}
+
+/// A branch that was moved to another commit.
+#[derive(Serialize)]
+pub(crate) struct MovedView {
+    #[serde(flatten)]
+    branch: RefView,
+    old_commit_id: Option<String>,
+}
+
+impl MovedView {
+    pub(crate) fn new(branch: Branch, former_head: Option<CommitId>) -> Self {
+        Self { branch: branch.into(), old_commit_id: former_head.map(|id| id.to_hex()) }
+    }
+}
+
+impl fmt::Display for MovedView {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.branch.fmt(f)?;
+        self.old_commit_id.iter().try_for_each(|id| write!(f, "\nwas:    {id}"))
+    }
+}
+
 /// A best common ancestor.
 #[derive(Serialize)]
 pub(crate) struct MergeBaseView {
@@ -83,5 +130,29 @@ pub(crate) struct DeletedView {
 impl fmt::Display for DeletedView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "deleted {}", Plain(&self.deleted))
+    }
+}
+
+/// Result of deleting a branch or a tag: its address, and the commit that it was at.
+#[derive(Serialize)]
+pub(crate) struct DeletedRefView {
+    #[serde(flatten)]
+    deleted: DeletedView,
+    commit_id: Option<String>,
+}
+
+impl DeletedRefView {
+    pub(crate) fn new(address: &impl fmt::Display, commit: Option<CommitId>) -> Self {
+        Self {
+            deleted: DeletedView { deleted: address.to_string() },
+            commit_id: commit.map(|id| id.to_hex()),
+        }
+    }
+}
+
+impl fmt::Display for DeletedRefView {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.deleted.fmt(f)?;
+        self.commit_id.iter().try_for_each(|id| write!(f, " (was {id})"))
     }
 }

@@ -85,12 +85,13 @@ async fn each_merging_command_sends_what_it_expects_or_fails_on_an_older_server(
     // It cannot be read again after its merge, which is no failure.
     lake.on(GET_PULL, open_pull());
     for words in [
-        ["merge", "braid://lake/side", "main"],
-        ["revert", "braid://lake/main", "side"],
-        ["cherry-pick", "braid://lake/main", "side"],
-        ["pr", "merge", PULL],
+        &["merge", "braid://lake/side", "main"][..],
+        &["revert", "braid://lake/main", "side"],
+        &["branch", "rollback", "braid://lake/main", "side"],
+        &["cherry-pick", "braid://lake/main", "side"],
+        &["pr", "merge", PULL],
     ] {
-        let line = [&words[..], &options[..]].concat();
+        let line = [words, &options[..]].concat();
         lake.on(PUBLISH, Reply::ok(&commit()));
         let done = ran(&lake, &line).await;
         assert!(done.exit == Exit::Done && done.stdout.contains(&id('d')), "{done:?}");
@@ -98,6 +99,7 @@ async fn each_merging_command_sends_what_it_expects_or_fails_on_an_older_server(
         let kind = match change {
             Change::Merge(_) => "merge",
             Change::Revert(_) => "revert",
+            Change::Rollback(_) => "branch",
             Change::CherryPick(_) => "cherry-pick",
             Change::MergePullRequest(_) => "pr",
             Change::Commit(_) | Change::CommitPaths(_) => "commit",
@@ -227,7 +229,7 @@ async fn a_review_names_its_commit_and_says_what_is_hidden() {
     for (name, digit) in [("side", 'b'), ("main", 'a')] {
         lake.on(
             "RefService/GetBranch",
-            Reply::ok(&proto::Branch { name: name.into(), commit_id: id(digit) }),
+            Reply::ok(&proto::Branch { name: name.into(), commit_id: id(digit), last_activity: None }),
         );
     }
     for words in [["diff", "braid://lake/main", "side"], ["pr", "diff", PULL]] {

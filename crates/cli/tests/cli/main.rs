@@ -21,5 +21,6 @@ mod running;
 mod sending;
 mod settings;
 mod storage;
+mod undoing;
 mod unmatched;
 mod users;

@@ -26,7 +26,7 @@ fn commit(digit: char, parents: &[char]) -> proto::Commit {
 }
 
 fn branch(name: &str) -> proto::Branch {
-    proto::Branch { name: name.into(), commit_id: id('b') }
+    proto::Branch { name: name.into(), commit_id: id('b'), last_activity: None }
 }
 
 fn repository() -> proto::Repository {

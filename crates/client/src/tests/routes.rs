@@ -146,6 +146,9 @@ async fn repositories_refs_and_the_server() {
         });
         "RefService/ListTags" <- first(client.tags(&repository(), ""));
         "RefService/DeleteTag" <- client.delete_tag(&repository(), &tag());
+        "UndoService/ListReflog" <- first(client.reflog(crate::ListReflog::new(repository())));
+        "UndoService/RestoreBranch" <- client.restore_branch(crate::RestoreBranch::new(repository(), branch()));
+        "UndoService/Rollback" <- client.rollback(crate::Rollback::new(repository(), branch(), reference()));
         "RefService/ResolveRef" <- client.resolve_ref(&repository(), &reference());
         "RefService/FindMergeBase" <- client.find_merge_base(&repository(), &reference(), &reference());
         "AuthService/CreateUser" <- client.create_user("ada");

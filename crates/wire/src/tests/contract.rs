@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use braid_types::{Consumer, DeadLetter, GcPlan, GcStatus, PackProgress, RepositoryOptions, WebhookStatus};
+use braid_types::{
+    CommitId, Consumer, DeadLetter, GcPlan, GcStatus, PackProgress, RepositoryOptions, WebhookStatus,
+};
 use prost::Message;
 use prost_types::FileDescriptorSet;
 
@@ -84,6 +86,8 @@ fn every_request_that_can_run_a_hook_may_take_15_minutes() {
         rpc::MERGE.path,
         rpc::MERGE_PULL_REQUEST.path,
         rpc::REVERT.path,
+        rpc::ROLLBACK.path,
+        rpc::RESTORE_BRANCH.path,
         rpc::CHERRY_PICK.path,
         rpc::PUBLISH.path,
         rpc::PUBLISH_SET.path,

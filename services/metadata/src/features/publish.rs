@@ -21,6 +21,7 @@ impl Service {
                 HeadChange::CommitPaths(commit) => self.commit_paths(caller, commit).await,
                 HeadChange::Revert(revert) => self.revert(caller, revert).await,
                 HeadChange::CherryPick(pick) => self.cherry_pick(caller, pick).await,
+                HeadChange::Rollback(rollback) => self.rollback(caller, rollback).await,
                 HeadChange::Merge(merge) => self.merge(caller, merge).await,
                 HeadChange::MergePullRequest(merge) => Ok(self.merge_pull(caller, merge).await?.1),
                 _ => Err(unknown_change()),
@@ -46,7 +47,7 @@ impl Service {
         })
     }
 
-    /// Returns the commit that a merge, a revert or a cherry-pick would make.
+    /// Returns the commit that a merge, a revert, a rollback or a cherry-pick would make.
     pub fn preview<'a>(&'a self, caller: &'a Caller, request: wire::Preview) -> Reply<'a, wire::CommitInfo> {
         let call = call!(PREVIEW, request.repository());
         let handle = move |request: wire::Preview| async move {
@@ -56,6 +57,9 @@ impl Service {
                 HeadChange::Revert(revert) => Preview::Revert(convert::revert(revert, &by.principal)),
                 HeadChange::CherryPick(pick) => {
                     Preview::CherryPick(convert::cherry_pick(pick, &by.principal))
+                }
+                HeadChange::Rollback(rollback) => {
+                    Preview::Rollback(convert::rollback(rollback, &by.principal))
                 }
                 HeadChange::MergePullRequest(merge) => {
                     Preview::MergePull(self.allowed_merge(caller, merge, &by.principal).await?)
@@ -69,6 +73,7 @@ impl Service {
             let branch = match &change {
                 Preview::Merge(merge) => merge.destination.clone(),
                 Preview::Revert(pick) | Preview::CherryPick(pick) => pick.branch.clone(),
+                Preview::Rollback(rollback) => rollback.branch.clone(),
                 Preview::MergePull(merge) => self.catalog.pull(&repository, merge.id).await?.destination,
             };
             let catalog = self.guarded(&expecting(caller, request.expected.into_iter().collect()));

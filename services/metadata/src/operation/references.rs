@@ -2,9 +2,9 @@
 
 use braid_catalog::{Names, RequestContext};
 use braid_policy::{Action, Resource};
-use braid_types::{Error, limits};
+use braid_types::{CommitId, Error, limits};
 use braid_wire as wire;
-use futures::FutureExt;
+use futures::{FutureExt, TryFutureExt};
 
 use crate::call::visible_page::visible_page;
 use crate::call::{Reply, call};
@@ -52,6 +52,19 @@ impl Service {
         caller: &'a Caller,
         request: wire::ListBranches,
     ) -> Reply<'a, wire::Page<wire::Branch>> {
+        let without_details = |page: wire::Page<wire::BranchDetails>| wire::Page {
+            items: page.items.into_iter().map(wire::Branch::from).collect(),
+            next_page_token: page.next_page_token,
+        };
+        self.list_branch_details(caller, request).map_ok(without_details).boxed()
+    }
+
+    /// Lists a page of branches with their last activity.
+    pub fn list_branch_details<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::ListBranches,
+    ) -> Reply<'a, wire::Page<wire::BranchDetails>> {
         let call = call!(LIST_BRANCHES, request.repository);
         let handle = move |request: wire::ListBranches| async move {
             let page = convert::page_request(request.page_size, request.page_token);
@@ -64,17 +77,20 @@ impl Service {
             let page =
                 visible_page(page, &read, |item| item.name.as_str(), &caller.principal.rights, listing)
                     .await?;
-            convert::page(page, |info| Ok(convert::branch(info)))
+            convert::page(page, |info| Ok(wire::BranchDetails::new(info.name, info.head, info.last_activity)))
         };
         self.read(caller, call, request, handle)
     }
 
-    /// Deletes a branch.
-    pub fn delete_branch<'a>(&'a self, caller: &'a Caller, request: wire::DeleteBranch) -> Reply<'a, ()> {
+    /// Deletes a branch, and returns the head that it had.
+    pub fn delete_branch<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::DeleteBranch,
+    ) -> Reply<'a, Option<CommitId>> {
         let call = call!(DELETE_BRANCH, request.repository).revocable();
         let handle = move |request: wire::DeleteBranch, by: RequestContext| async move {
-            self.guarded(caller).delete_branch(&request.repository, &request.branch, &by).await?;
-            Ok(())
+            self.guarded(caller).delete_branch(&request.repository, &request.branch, &by).await
         };
         self.write(caller, call, request, handle)
     }
@@ -168,12 +184,15 @@ impl Service {
         self.read(caller, call, request, handle)
     }
 
-    /// Deletes a tag.
-    pub fn delete_tag<'a>(&'a self, caller: &'a Caller, request: wire::DeleteTag) -> Reply<'a, ()> {
+    /// Deletes a tag, and returns the commit that it named.
+    pub fn delete_tag<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::DeleteTag,
+    ) -> Reply<'a, Option<CommitId>> {
         let call = call!(DELETE_TAG, request.repository).revocable();
         let handle = move |request: wire::DeleteTag, by: RequestContext| async move {
-            self.guarded(caller).delete_tag(&request.repository, &request.tag, &by).await?;
-            Ok(())
+            self.guarded(caller).delete_tag(&request.repository, &request.tag, &by).await
         };
         self.write(caller, call, request, handle)
     }

@@ -118,6 +118,7 @@ fixed! {
     wire::CreateBranch => [CreateBranch: Ref(repository, name)];
     wire::GetBranch => [ReadBranch: Ref(repository, branch)];
     wire::DeleteBranch => [DeleteBranch: Ref(repository, branch)];
+    wire::RestoreBranch => [CreateBranch: Ref(repository, branch)];
     wire::HardResetBranch => [RevertBranch: Ref(repository, branch)];
     wire::ListTags => [ListTags: SomeRef(repository)];
     wire::CreateTag => [CreateTag: Ref(repository, name)];
@@ -168,6 +169,7 @@ fixed! {
     wire::DiffBranch => [ListObjects: Within(repository, branch, prefix)];
     wire::Merge => [MergeBranch: Ref(repository, destination)];
     wire::Revert => [RevertBranch: Ref(repository, branch)];
+    wire::Rollback => [RevertBranch: Ref(repository, branch)];
     wire::CherryPick => [CommitBranch: Ref(repository, branch), ReadCommit: Ref(repository, reference)];
 
     // These are checked again once the branch is known.
@@ -309,6 +311,16 @@ impl Permissions for wire::ResetBranch {
         };
         needed.extend([Action::WriteObject.on(paths), Action::DeleteObject.on(paths)]);
         needed
+    }
+}
+
+/// Each entry is also checked on its own ref.
+impl Permissions for wire::ListReflog {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        match &self.name {
+            Some(name) => vec![Action::ReadBranch.on(Resource::Ref(self.repository.name(), name))],
+            None => needs!(self; ReadBranch: SomeRef(repository)),
+        }
     }
 }
 
@@ -500,6 +512,7 @@ impl Permissions for HeadChange {
             Self::CommitPaths(commit) => commit.permissions(),
             Self::Revert(revert) => revert.permissions(),
             Self::CherryPick(pick) => pick.permissions(),
+            Self::Rollback(rollback) => rollback.permissions(),
             Self::MergePullRequest(merge) => merge.permissions(),
             Self::Merge(merge) => merge.permissions(),
             // The service refuses a kind that it does not know.

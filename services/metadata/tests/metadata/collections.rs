@@ -12,7 +12,7 @@ use braid_types::{Code, GcOptions, GcState, GcStatus, ManualClock};
 use super::support::*;
 use braid_metadata::Settings;
 
-async fn collect(client: &Client) -> GcStatus {
+pub(super) async fn collect(client: &Client) -> GcStatus {
     let mut status =
         client.start_gc(StartGc { repository: lake(), options: GcOptions::default() }).await.unwrap();
     while matches!(status.state, GcState::Marking | GcState::Deleting) {

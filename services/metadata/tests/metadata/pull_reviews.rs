@@ -1,15 +1,14 @@
 //! The commits, checks and comments of a pull request.
 
 use braid_client::{
-    AddComment, ApprovePullRequest, Client, ClientConfig, Comment, CreatePullRequest, DeleteComment,
-    ListComments, ListPullRequestChecks, ListPullRequestCommits, MergePullRequest, MergeStrategy,
-    PullRequest, PullRequestStatus, ReportStatus, SetChecks, UpdatePullRequest,
+    AddComment, ApprovePullRequest, Client, Comment, CreatePullRequest, DeleteComment, ListComments,
+    ListPullRequestChecks, ListPullRequestCommits, MergePullRequest, MergeStrategy, PullRequest,
+    PullRequestStatus, ReportStatus, SetChecks, UpdatePullRequest,
 };
-use braid_metadata::Settings;
 use braid_types::{Code, CommitId, Error, PullId, Reason};
 use futures::TryStreamExt;
 
-use super::contract::{statement, with_policy};
+use super::contract::statement;
 use super::support::*;
 
 /// A pull request of `side` into `main` by ada, with the commit `a`.
@@ -48,12 +47,8 @@ impl Proposed {
     /// Returns a client that may do all but one action on some resources of the repository.
     async fn denied(&self, action: &str, below: &str) -> Client {
         let resource = format!("arn:lakefs:fs:::repository/lake{below}");
-        let caller = with_policy(&[statement("allow", &["*"], "*"), statement("deny", &[action], &resource)]);
-        let installation = self.node.installation.clone();
-        let services = metadata(&installation, Settings::default()).await.in_process();
-        Client::over(services, &ClientConfig::new(""), installation.random, installation.clock)
-            .unwrap()
-            .with_extension(caller)
+        let statements = [statement("allow", &["*"], "*"), statement("deny", &[action], &resource)];
+        self.node.client_with_policy(&statements).await
     }
 
     async fn approve(&self, name: &str) {

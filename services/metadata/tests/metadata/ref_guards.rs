@@ -21,7 +21,7 @@ pub(super) async fn user(node: &Node, name: &str, grants: &[[&str; 3]]) -> Clien
     node.client_as(&made.key.id, &made.secret)
 }
 
-async fn change(node: &Node, client: &Client, on: &str, at: &str) -> CommitId {
+pub(super) async fn change(node: &Node, client: &Client, on: &str, at: &str) -> CommitId {
     node.write(client, &branch(on), at, on).await;
     commit(client, &branch(on), at).await.unwrap().id
 }
@@ -35,7 +35,7 @@ async fn delete(client: &Client, name: &str) -> Result<(), Error> {
     client.delete_branch(&lake(), &branch(name)).await
 }
 
-async fn protect(client: &Client, pattern: &str) {
+pub(super) async fn protect(client: &Client, pattern: &str) {
     let request =
         SetBranchProtection { repository: lake(), patterns: vec![pattern.to_owned()], if_revision: None };
     client.set_branch_protection(request).await.unwrap();

@@ -27,6 +27,7 @@ use tonic::{Request, Status};
 
 use braid_metadata::{Metadata, ServeError, Settings};
 
+use crate::contract::with_policy;
 pub(crate) use crate::installation::{Installation, START, metadata};
 
 /// A running service.
@@ -86,6 +87,15 @@ impl Node {
     pub(crate) fn client_as(&self, id: &str, secret: &str) -> Client {
         let credentials = Some(Credentials::new(id, secret).unwrap());
         self.connect(&ClientConfig { credentials, ..self.config() })
+    }
+
+    /// Returns a client in this process whose caller has one policy.
+    pub(crate) async fn client_with_policy(&self, statements: &[serde_json::Value]) -> Client {
+        let installation = self.installation.clone();
+        let services = metadata(&installation, Settings::default()).await.in_process();
+        Client::over(services, &ClientConfig::new(""), installation.random, installation.clock)
+            .unwrap()
+            .with_extension(with_policy(statements))
     }
 
     /// Returns the configuration of a client that has no key and does not retry.

@@ -3,13 +3,14 @@
 use askama::Template;
 use braid_metadata::Service;
 use braid_policy::{Action, RefFact, Relation, Resource};
-use braid_types::{BranchName, CommitId, Result, TagName};
+use braid_types::{BranchName, CommitId, Result, TagName, Time};
 use braid_wire::{
     CreateBranch, CreateTag, DeleteBranch, DeleteTag, GetCommit, GetRepository, ListTags, Repository,
 };
 use futures::future::try_join_all;
 
 use crate::confirm::{Question, is_confirmed};
+use crate::format::When;
 use crate::link::Link;
 use crate::place::{CommitLine, by_id};
 use crate::visit::{Answer, Pager, ROWS, Visit, done, when_allowed};
@@ -22,6 +23,9 @@ struct Kind {
     delete: Action,
     /// What such a ref is for.
     purpose: &'static str,
+    /// The labels and the names of the pages that show the past of such refs.
+    history: &'static [(&'static str, &'static str)],
+    has_activity: bool,
 }
 
 const BRANCH: Kind = Kind {
@@ -30,6 +34,8 @@ const BRANCH: Kind = Kind {
     create: Action::CreateBranch,
     delete: Action::DeleteBranch,
     purpose: "A branch is a version that you can change without disturbing anyone. It copies no data.",
+    history: &[("Deleted branches", "deleted-branches"), ("Reflog", "reflog")],
+    has_activity: true,
 };
 const TAG: Kind = Kind {
     noun: "tag",
@@ -37,6 +43,8 @@ const TAG: Kind = Kind {
     create: Action::CreateTag,
     delete: Action::DeleteTag,
     purpose: "A tag gives a commit a name that never moves, such as the data that a model was trained on.",
+    history: &[("Reflog", "reflog")],
+    has_activity: false,
 };
 
 #[derive(Template)]
@@ -48,7 +56,15 @@ struct Page<'a> {
     /// The ref that a new one starts at, if the user may create one.
     source: Option<String>,
     rows: Vec<Row>,
+    history: Vec<(&'static str, Link)>,
     pager: Pager,
+}
+
+/// A branch or a tag, as the service lists it.
+struct Listed {
+    name: String,
+    commit: CommitId,
+    last_activity: Option<Time>,
 }
 
 struct Row {
@@ -56,49 +72,57 @@ struct Row {
     link: Link,
     is_default: bool,
     commit: Option<CommitLine>,
+    last_activity: Option<When>,
+    reflog: Option<Link>,
     compare: Option<Link>,
     delete: Option<Link>,
 }
 
 pub(crate) async fn branches(visit: &Visit) -> Answer {
     let asked = visit.branch_list(&visit.query.text("q"), visit.query.optional_text("after"), ROWS + 1);
-    let branches = visit.call(Service::list_branches, asked).await?.items;
-    page(
-        visit,
-        &BRANCH,
-        branches.into_iter().map(|branch| (branch.name.to_string(), branch.commit_id)).collect(),
-    )
-    .await
+    let branches =
+        visit.call(Service::list_branch_details, asked).await?.items.into_iter().map(|branch| Listed {
+            name: branch.name.to_string(),
+            commit: branch.commit_id,
+            last_activity: branch.last_activity,
+        });
+    page(visit, &BRANCH, branches.collect()).await
 }
 
 pub(crate) async fn tags(visit: &Visit) -> Answer {
     let (repository, prefix, after) =
         (visit.repository().clone(), visit.query.text("q"), visit.query.optional_text("after"));
     let asked = ListTags { repository, prefix, page_size: Some(ROWS as u32 + 1), page_token: None, after };
-    let tags = visit.call(Service::list_tags, asked).await?.items;
-    page(visit, &TAG, tags.into_iter().map(|tag| (tag.name.to_string(), tag.commit_id)).collect()).await
+    let tags = visit.call(Service::list_tags, asked).await?.items.into_iter();
+    let tags =
+        tags.map(|tag| Listed { name: tag.name.to_string(), commit: tag.commit_id, last_activity: None });
+    page(visit, &TAG, tags.collect()).await
 }
 
-async fn page(visit: &Visit, kind: &Kind, mut refs: Vec<(String, CommitId)>) -> Answer {
+async fn page(visit: &Visit, kind: &Kind, mut refs: Vec<Listed>) -> Answer {
     let repository =
         visit.call(Service::get_repository, GetRepository { repository: visit.repository().clone() }).await?;
-    let pager = visit.cut(&mut refs, |(name, _)| name.clone());
-    let rows: Vec<_> =
-        refs.into_iter().map(|(name, commit)| row(visit, &repository, kind, name, commit)).collect();
+    let pager = visit.cut(&mut refs, |listed| listed.name.clone());
+    let rows: Vec<_> = refs.into_iter().map(|listed| row(visit, &repository, kind, listed)).collect();
     let may_create =
         !repository.read_only && visit.may(kind.create, Resource::SomeRef(repository.name.as_str()));
     let source = may_create
         .then(|| visit.query.optional_text("ref").unwrap_or_else(|| repository.default_branch.to_string()));
     let (action, filter) = (visit.link(visit.route.name), visit.query.text("q"));
-    visit.page(kind.title, &Page { kind, action, filter, source, rows: try_join_all(rows).await?, pager })
+    let may_read = visit.may(Action::ReadBranch, Resource::SomeRef(repository.name.as_str()));
+    let history =
+        kind.history.iter().filter(|_| may_read).map(|(label, page)| (*label, visit.link(page))).collect();
+    visit.page(
+        kind.title,
+        &Page { kind, action, filter, source, rows: try_join_all(rows).await?, history, pager },
+    )
 }
 
 async fn row(
     visit: &Visit,
     repository: &Repository,
     kind: &Kind,
-    name: String,
-    commit: CommitId,
+    Listed { name, commit, last_activity }: Listed,
 ) -> Result<Row> {
     visit.read_like(commit, &name);
     let asked = GetCommit { repository: repository.name.clone(), reference: by_id(commit) };
@@ -109,6 +133,8 @@ async fn row(
     Ok(Row {
         link: visit.link("").with("ref", &name),
         commit: commit.map(|commit| visit.commit_line(&commit)),
+        last_activity: last_activity.map(|time| visit.when(time)),
+        reflog: visit.may_on_ref(Action::ReadBranch, &name).then(|| visit.link("reflog").with("name", &name)),
         compare: (!is_default).then(|| visit.link("compare").with("ref", &name)),
         delete: may_delete.then(|| visit.link(&format!("delete-{}", kind.noun)).with("name", &name)),
         is_default,
@@ -146,7 +172,7 @@ pub(crate) async fn delete_branch(visit: &Visit) -> Answer {
     let (branch, back) = (visit.query.parsed::<BranchName>("name")?, visit.link("branches"));
     if !is_confirmed(visit) {
         let mut text =
-            "Its uncommitted changes are lost. Commits that were not merged can be removed by a later GC run.".to_owned();
+            "Its uncommitted changes are lost. You can restore it from the deleted branches until GC expires its last commit.".to_owned();
         if !visit.may_on_ref(Action::DeleteBranch, branch.as_str()) {
             text.push_str(" You may delete only a branch that you have created.");
         }
@@ -162,7 +188,7 @@ pub(crate) async fn delete_branch(visit: &Visit) -> Answer {
 pub(crate) async fn delete_tag(visit: &Visit) -> Answer {
     let (tag, back) = (visit.query.parsed::<TagName>("name")?, visit.link("tags"));
     if !is_confirmed(visit) {
-        let text = "Clients that read by this name will fail, and a later GC run can remove its commit.";
+        let text = "Clients that read by this name will fail. The reflog shows its commit, which a later GC run can remove.";
         return Question::new(format!("Delete the tag {tag}?"), text, "Delete tag", &back).ask(visit);
     }
     visit.call(Service::delete_tag, DeleteTag { repository: visit.repository().clone(), tag }).await?;

@@ -3,20 +3,21 @@
 use askama::Template;
 use braid_metadata::Service;
 use braid_policy::{Action, Resource};
-use braid_types::{BranchName, Code, CommitId, DiffMode, Result};
+use braid_types::{CommitId, DiffMode, Result};
 use braid_wire::{
-    CommitInfo, ExpectedState, GetBranch, GetCommit, GetRepository, HeadChange, PickOptions, Publish, Revert,
+    CommitInfo, ExpectedState, GetCommit, GetRepository, HeadChange, PickOptions, Publish, Revert,
     RevertWithOptions,
 };
 
 use super::changes::{ChangeList, Sides};
 use super::checks::Verdicts;
+use crate::change::suggested_branch::{SuggestedBranch, answered_branch};
 use crate::confirm::{Question, is_confirmed};
 use crate::format::{short, summary};
 use crate::link::Link;
 use crate::place::{CommitLine, by_id};
 use crate::problem::in_words;
-use crate::visit::{Answer, Visit, done, unless, when_allowed};
+use crate::visit::{Answer, Visit, done};
 
 #[derive(Template)]
 #[template(path = "commit.html")]
@@ -30,6 +31,7 @@ struct Page<'a> {
     branch: Option<Link>,
     tag: Option<Link>,
     revert: Option<Link>,
+    rollback: Option<Link>,
     verdicts: Verdicts,
     changes: Result<ChangeList, String>,
 }
@@ -70,6 +72,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         tag: may(Action::CreateTag).then(|| at("tags")),
         revert: (may(Action::RevertBranch) && !commit.commit.parents.is_empty())
             .then(|| visit.link("revert").with("id", commit.id).with("branch", visit.query.get("branch"))),
+        rollback: may(Action::RevertBranch).then(|| at("rollback").with("branch", visit.query.get("branch"))),
         verdicts: Verdicts::of(visit, &by_id(commit.id)).await?,
         changes: match sides(commit) {
             Some(sides) => in_words(ChangeList::of(visit, &sides, here).await)?,
@@ -86,10 +89,7 @@ pub(crate) async fn revert(visit: &Visit) -> Answer {
     if !is_confirmed(visit) {
         return ask_to_revert(visit, id, &commit.message).await;
     }
-    let branch: BranchName = visit.form.parsed("answer")?;
-    // The question has shown the head of only the branch that it proposed.
-    let onto =
-        visit.query.optional::<CommitId>("onto")?.filter(|_| branch.as_str() == visit.query.get("branch"));
+    let (branch, onto) = answered_branch(visit)?;
     let revert = Revert {
         repository: visit.repository().clone(),
         branch,
@@ -106,29 +106,15 @@ pub(crate) async fn revert(visit: &Visit) -> Answer {
 }
 
 async fn ask_to_revert(visit: &Visit, id: CommitId, message: &str) -> Answer {
-    let repository = visit.repository().clone();
     // A branch's log names the branch in its links.
-    let branch = match visit.query.optional::<BranchName>("branch")? {
-        Some(branch) => branch,
-        None => {
-            visit
-                .call(Service::get_repository, GetRepository { repository: repository.clone() })
-                .await?
-                .default_branch
-        }
-    };
-    let asked = GetBranch { repository, branch: branch.clone() };
-    let may_read = visit.may_on_ref(Action::ReadBranch, branch.as_str());
-    let found = when_allowed(may_read, || visit.call(Service::get_branch, asked)).await;
-    let onto = unless(Code::BranchNotFound, found)?.flatten().map(|found| found.commit_id);
-    let state =
-        onto.map(|onto| format!(" The branch {branch} is at {} now.", short(&onto))).unwrap_or_default();
-    let text = format!("A new commit undoes “{}”. The history stays as it is.{state}", summary(message));
-    let at = |page: &str| visit.link(page).with("id", id).with("branch", &branch);
-    let question = Question::new(format!("Revert {}?", short(&id)), text, "Revert", &at("commit"));
-    let action = at("revert").with("onto", onto.map(|onto| onto.to_hex()).unwrap_or_default());
+    let branch = SuggestedBranch::of(visit).await?;
+    let text =
+        format!("A new commit undoes “{}”. The history stays as it is.{}", summary(message), branch.state());
+    let back = visit.link("commit").with("id", id).with("branch", &branch.name);
+    let question = Question::new(format!("Revert {}?", short(&id)), text, "Revert", &back);
+    let action = branch.shown_in(&visit.link("revert").with("id", id));
     Question {
-        field: Some(("On the branch", branch.to_string())),
+        field: Some(("On the branch", branch.name.to_string())),
         takes_metadata: true,
         is_dangerous: false,
         ..question

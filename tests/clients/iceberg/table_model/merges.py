@@ -1,4 +1,4 @@
-"""Merges, reverts and cherry-picks by the command line, each held to the rules."""
+"""Merges, reverts, rollbacks and cherry-picks by the command line, each held to the rules."""
 
 import re
 from dataclasses import dataclass
@@ -19,6 +19,7 @@ class Request:
     source: str
     # None for a merge, whose source becomes a parent.
     kind: Kind | None
+    has_merge_options: bool = True
 
 
 class Merges:
@@ -38,6 +39,10 @@ class Merges:
     def revert(self, commit, branch="main"):
         parent = self.history.parents[commit][0]
         return Request(branch, self.naming("revert", branch, commit), [commit], parent, Kind.UNDO)
+
+    def rollback(self, commit, branch="main"):
+        command = ["branch", "rollback", self.lake.address(branch), commit]
+        return Request(branch, command, [self.branches.refs[branch]], commit, Kind.UNDO, has_merge_options=False)
 
     def naming(self, verb, branch, commit):
         parent = ["--parent", "1"] if len(self.history.parents[commit]) > 1 else []
@@ -85,16 +90,17 @@ class Merges:
         commit = self.branches.record(request.branch, state, changes, self.history.states[request.source], parents)
         if "--squash" in request.command:
             self.history.squashed[commit] = request.source
-        if request.kind is Kind.UNDO:
+        if request.command[0] == "revert":
             self.history.reverted[commit] = request.bases[0]
         return commit
 
     def run(self, request, verdict, combines, *options):
         """Tells whether the command succeeded."""
-        command = [*request.command, "--tables", "combine" if combines else "refuse", *options]
+        of_merges = ["--tables", "combine" if combines else "refuse", "--allow-empty"]
+        command = [*request.command, *(of_merges if request.has_merge_options else []), *options]
         print(f"    {' '.join(command)}, from {[base[:8] for base in request.bases]}: {verdict.value}")
         try:
-            self.lake.run(*command, "--allow-empty")
+            self.lake.run(*command)
         except Failure as failure:
             said, table = str(failure).partition(" ended with ")[2], self.branches.table
             print(f"    {said}")

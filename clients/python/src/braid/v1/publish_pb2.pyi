@@ -1,5 +1,6 @@
 from braid.v1 import commit_pb2 as _commit_pb2
 from braid.v1 import pull_pb2 as _pull_pb2
+from braid.v1 import undo_pb2 as _undo_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
@@ -18,20 +19,22 @@ class ExpectedState(_message.Message):
     def __init__(self, head_commit_id: _Optional[str] = ..., source_commit_id: _Optional[str] = ..., changes_digest: _Optional[str] = ...) -> None: ...
 
 class HeadChange(_message.Message):
-    __slots__ = ("commit", "commit_paths", "revert", "cherry_pick", "merge_pull_request", "merge")
+    __slots__ = ("commit", "commit_paths", "revert", "cherry_pick", "merge_pull_request", "merge", "rollback")
     COMMIT_FIELD_NUMBER: _ClassVar[int]
     COMMIT_PATHS_FIELD_NUMBER: _ClassVar[int]
     REVERT_FIELD_NUMBER: _ClassVar[int]
     CHERRY_PICK_FIELD_NUMBER: _ClassVar[int]
     MERGE_PULL_REQUEST_FIELD_NUMBER: _ClassVar[int]
     MERGE_FIELD_NUMBER: _ClassVar[int]
+    ROLLBACK_FIELD_NUMBER: _ClassVar[int]
     commit: _commit_pb2.CommitRequest
     commit_paths: _commit_pb2.CommitPathsRequest
     revert: _commit_pb2.RevertRequest
     cherry_pick: _commit_pb2.CherryPickRequest
     merge_pull_request: _pull_pb2.MergePullRequestRequest
     merge: _commit_pb2.MergeRequest
-    def __init__(self, commit: _Optional[_Union[_commit_pb2.CommitRequest, _Mapping]] = ..., commit_paths: _Optional[_Union[_commit_pb2.CommitPathsRequest, _Mapping]] = ..., revert: _Optional[_Union[_commit_pb2.RevertRequest, _Mapping]] = ..., cherry_pick: _Optional[_Union[_commit_pb2.CherryPickRequest, _Mapping]] = ..., merge_pull_request: _Optional[_Union[_pull_pb2.MergePullRequestRequest, _Mapping]] = ..., merge: _Optional[_Union[_commit_pb2.MergeRequest, _Mapping]] = ...) -> None: ...
+    rollback: _undo_pb2.RollbackRequest
+    def __init__(self, commit: _Optional[_Union[_commit_pb2.CommitRequest, _Mapping]] = ..., commit_paths: _Optional[_Union[_commit_pb2.CommitPathsRequest, _Mapping]] = ..., revert: _Optional[_Union[_commit_pb2.RevertRequest, _Mapping]] = ..., cherry_pick: _Optional[_Union[_commit_pb2.CherryPickRequest, _Mapping]] = ..., merge_pull_request: _Optional[_Union[_pull_pb2.MergePullRequestRequest, _Mapping]] = ..., merge: _Optional[_Union[_commit_pb2.MergeRequest, _Mapping]] = ..., rollback: _Optional[_Union[_undo_pb2.RollbackRequest, _Mapping]] = ...) -> None: ...
 
 class PublishRequest(_message.Message):
     __slots__ = ("change", "expected", "request_id")

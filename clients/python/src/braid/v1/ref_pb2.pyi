@@ -1,3 +1,4 @@
+from google.protobuf import timestamp_pb2 as _timestamp_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
 from google.protobuf import descriptor as _descriptor
@@ -18,12 +19,14 @@ REF_KIND_TAG: RefKind
 REF_KIND_COMMIT: RefKind
 
 class Branch(_message.Message):
-    __slots__ = ("name", "commit_id")
+    __slots__ = ("name", "commit_id", "last_activity")
     NAME_FIELD_NUMBER: _ClassVar[int]
     COMMIT_ID_FIELD_NUMBER: _ClassVar[int]
+    LAST_ACTIVITY_FIELD_NUMBER: _ClassVar[int]
     name: str
     commit_id: str
-    def __init__(self, name: _Optional[str] = ..., commit_id: _Optional[str] = ...) -> None: ...
+    last_activity: _timestamp_pb2.Timestamp
+    def __init__(self, name: _Optional[str] = ..., commit_id: _Optional[str] = ..., last_activity: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
 
 class Tag(_message.Message):
     __slots__ = ("name", "commit_id")
@@ -90,8 +93,10 @@ class DeleteBranchRequest(_message.Message):
     def __init__(self, repository: _Optional[str] = ..., branch: _Optional[str] = ..., request_id: _Optional[str] = ...) -> None: ...
 
 class DeleteBranchResponse(_message.Message):
-    __slots__ = ()
-    def __init__(self) -> None: ...
+    __slots__ = ("commit_id",)
+    COMMIT_ID_FIELD_NUMBER: _ClassVar[int]
+    commit_id: str
+    def __init__(self, commit_id: _Optional[str] = ...) -> None: ...
 
 class ResetBranchRequest(_message.Message):
     __slots__ = ("repository", "branch", "all", "path", "prefix", "request_id")
@@ -178,8 +183,10 @@ class DeleteTagRequest(_message.Message):
     def __init__(self, repository: _Optional[str] = ..., tag: _Optional[str] = ..., request_id: _Optional[str] = ...) -> None: ...
 
 class DeleteTagResponse(_message.Message):
-    __slots__ = ()
-    def __init__(self) -> None: ...
+    __slots__ = ("commit_id",)
+    COMMIT_ID_FIELD_NUMBER: _ClassVar[int]
+    commit_id: str
+    def __init__(self, commit_id: _Optional[str] = ...) -> None: ...
 
 class ResolveRefRequest(_message.Message):
     __slots__ = ("repository", "reference")

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use braid_client::{Client, CommitInfo, CompareRefs, HeadChange, ListConflicts, Preview, Publish};
-use braid_types::{Code, CommitId, Error, RepositoryName};
+use braid_types::{Code, CommitId, Error, RefExpression, RepositoryName};
 use clap::Args;
 use futures::TryStreamExt;
 use serde::Serialize;
@@ -83,21 +83,30 @@ impl Landing {
         session: Session<'_>,
     ) -> Result<Exit, Failure> {
         let (repository, source, _) = refs_of(&request);
-        let (repository, expectation) = (repository.clone(), self.expectation());
-        let mut expected = expectation.resolve(&session.client, &repository).await?;
+        match Box::pin(self.prepare(change, repository, source, &session.client)).await {
+            Ok((result, source)) => Box::pin(show_result(repository.clone(), &result, source, session)).await,
+            Err(error) => Err(Box::pin(failed(error, request, session)).await),
+        }
+    }
+
+    /// Returns the commit that `change` would make, and the commit of its `source`.
+    pub(crate) async fn prepare(
+        &self,
+        change: HeadChange,
+        repository: &RepositoryName,
+        source: &RefExpression,
+        client: &Client,
+    ) -> Result<(CommitInfo, CommitId), Error> {
+        let mut expected = self.expectation().resolve(client, repository).await?;
         // Only a merge without --squash has its source among the parents of the result.
         let source = match expected.source_commit_id {
             Some(id) => id,
-            None => session.client.resolve_ref(&repository, source).await?.commit_id,
+            None => client.resolve_ref(repository, source).await?.commit_id,
         };
         expected.source_commit_id = Some(source);
         let mut preview = Preview::new(change);
         preview.expected = Some(expected);
-        let prepared = session.client.preview(preview).await;
-        match prepared {
-            Ok(result) => Box::pin(show_result(repository, &result, source, session)).await,
-            Err(error) => Err(Box::pin(failed(error, request, session)).await),
-        }
+        Ok((client.preview(preview).await?, source))
     }
 }
 
@@ -110,7 +119,7 @@ fn change_of(request: ListConflicts) -> HeadChange {
 }
 
 /// Shows how a prepared commit differs from the head that it would replace.
-async fn show_result(
+pub(crate) async fn show_result(
     repository: RepositoryName,
     result: &CommitInfo,
     source: CommitId,

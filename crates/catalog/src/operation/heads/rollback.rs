@@ -1,0 +1,145 @@
+//! Rollback: one new commit that gives a branch the content of another ref.
+//!
+//! It is a revert of everything by which the branch differs from that ref. So it passes the rules, checks and hooks of a revert,
+//! and a table gets its former rows in a new version.
+
+use std::sync::OnceLock;
+
+use braid_boxed::boxed;
+use braid_tree::{Strategy, TreeId};
+use braid_types::{BranchName, Code, CommitId, Error, IdentityHasher, RefExpression, RepositoryName, Result};
+
+use super::head_update::HeadUpdate;
+use super::merge::{Rules, Sides, strategy_name};
+use super::pick::Direction;
+use super::plan::{Plan, ReaderView, StepContext};
+use crate::graph::Commits;
+use crate::model::choices::Choices;
+use crate::model::commit_text::CommitText;
+use crate::ports::checker::ChangeKind;
+use crate::record::BranchRecord;
+use crate::transaction::resolve::resolve;
+
+/// Metadata key for the commit that a rollback has returned to.
+const TARGET_KEY: &str = ".braid.rollback.target";
+
+/// A request to give a branch the content of another ref.
+#[derive(Debug, Clone)]
+pub struct RollbackRequest {
+    /// The branch that gets the new commit.
+    pub branch: BranchName,
+    /// The ref whose content it gets.
+    pub target: RefExpression,
+    /// The commit's text.
+    pub text: CommitText,
+    /// The strategy for tables that cannot get their former rows. Nothing else can conflict.
+    pub strategy: Strategy,
+}
+
+/// A rollback, as a step of a plan.
+#[derive(Debug)]
+pub(crate) struct Rollback {
+    request: RollbackRequest,
+    /// Resolved only once, because the expression may name the branch that is about to move.
+    target: OnceLock<CommitId>,
+}
+
+impl Rollback {
+    pub(crate) fn new(request: RollbackRequest) -> Self {
+        Self { request, target: OnceLock::new() }
+    }
+
+    async fn target(&self, plan: &Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
+        if let Some(commit) = self.target.get() {
+            return Ok(*commit);
+        }
+        let expression = &self.request.target;
+        let found = resolve(plan.context, &plan.draft, step.repository, expression).await?;
+        let commit = found.published(expression)?.commit;
+        Ok(*self.target.get_or_init(|| commit))
+    }
+
+    /// Returns the branch's next tree. The branch is both the base and the destination of the merge, so no path conflicts.
+    async fn tree(
+        &self,
+        plan: &Plan<'_>,
+        step: StepContext<'_>,
+        branch: &BranchRecord,
+        target: CommitId,
+        text: &mut CommitText,
+    ) -> Result<TreeId> {
+        let sides = Sides {
+            base: branch.base,
+            destination: branch.base,
+            source: plan.context.live_tree(&plan.draft, step.repository, &target).await?,
+            commits: [branch.head, branch.head, target].map(Some),
+            pick: Some(Direction::Revert),
+        };
+        let sides = Box::pin(plan.without_relocations(step.repository, sides)).await?;
+        let choices = Choices::default();
+        let rules = Rules { strategy: self.request.strategy, choices: &choices, combines: None };
+        plan.merge_trees(step, &self.request.branch, sides, rules, text).await
+    }
+}
+
+#[boxed]
+impl HeadUpdate for Rollback {
+    fn branch(&self) -> Option<&BranchName> {
+        Some(&self.request.branch)
+    }
+
+    fn check(&self) -> Result<()> {
+        self.request.text.check()
+    }
+
+    fn identity(&self, repository: &RepositoryName) -> IdentityHasher {
+        let RollbackRequest { branch, target, text, strategy } = &self.request;
+        let names = ["rollback", repository.as_str(), branch.as_str(), target.text()];
+        let texts = [strategy_name(*strategy), &text.committer, &text.message];
+        text.identify_time(IdentityHasher::new().strings(&names).strings(&texts).map(&text.metadata))
+    }
+
+    /// Commits the target's content onto a clean branch.
+    async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
+        let request = &self.request;
+        let target = self.target(plan, step).await?;
+        let branch = plan.clean_branch(step.repository, &request.branch).await?;
+        let mut text = request.commit_text(target);
+        let tree = self.tree(plan, step, &branch, target, &mut text).await?;
+        if !plan.differs(step.repository, branch.base, tree).await? {
+            return Err(nothing_to_roll_back(request));
+        }
+        let head = plan.commits_of(step.repository).commit(&branch.head).await?;
+        let made = text.commit(plan.context.now(), &[(branch.head, head.generation)], tree);
+        plan.advance(step, &request.branch, made, ReaderView::Changed).await
+    }
+
+    fn kind(&self) -> ChangeKind {
+        ChangeKind::Revert
+    }
+
+    fn text(&self) -> Option<&CommitText> {
+        Some(&self.request.text)
+    }
+
+    fn source(&self) -> Option<&RefExpression> {
+        Some(&self.request.target)
+    }
+}
+
+impl RollbackRequest {
+    /// Returns the text of the new commit, which names the target.
+    fn commit_text(&self, target: CommitId) -> CommitText {
+        let mut text = self.text.clone();
+        if text.message.is_empty() {
+            text.message = format!("Roll back '{}' to '{}'", self.branch, self.target);
+        }
+        text.metadata.insert(TARGET_KEY.to_owned(), target.to_hex());
+        text
+    }
+}
+
+fn nothing_to_roll_back(RollbackRequest { branch, target, .. }: &RollbackRequest) -> Error {
+    let message = format!("a rollback to '{target}' changes nothing on branch '{branch}'");
+    Error::new(Code::NothingToCommit, target.text(), message)
+}

@@ -1,0 +1,119 @@
+//! What commands say about the commits that refs leave, and the lists that find them again.
+
+use braid_cli::Exit;
+use braid_types::{Code, Error};
+use braid_wire::proto;
+use prost_types::Timestamp;
+
+use super::lake::{Lake, Reply};
+use super::running::ran;
+
+const REFLOG: &str = "UndoService/ListReflog";
+
+fn id(digit: char) -> String {
+    digit.to_string().repeat(64)
+}
+
+fn branch(name: &str, digit: char, active_at: Option<i64>) -> proto::Branch {
+    let last_activity = active_at.map(|seconds| Timestamp { seconds, nanos: 0 });
+    proto::Branch { name: name.into(), commit_id: id(digit), last_activity }
+}
+
+fn entry(action: &str, before: Option<char>, after: Option<char>) -> proto::ReflogEntry {
+    proto::ReflogEntry {
+        name: "main".into(),
+        kind: proto::RefKind::Branch.into(),
+        action: action.into(),
+        time: Some(Timestamp { seconds: 60, nanos: 500_000_000 }),
+        user: "ann".into(),
+        old_commit_id: before.map(id).unwrap_or_default(),
+        commit_id: after.map(id).unwrap_or_default(),
+    }
+}
+
+fn page(entries: Vec<proto::ReflogEntry>, token: &str) -> Reply {
+    Reply::ok(&proto::ListReflogResponse { entries, next_page_token: token.into() })
+}
+
+#[tokio::test]
+async fn the_reflog_is_read_in_pages_up_to_the_limit() {
+    let lake = Lake::start().await;
+    lake.on(REFLOG, page(vec![entry("delete", Some('b'), None)], "second"));
+    lake.on(REFLOG, page(vec![entry("reset", Some('a'), Some('b'))], "third"));
+    assert_eq!(
+        ran(&lake, &["reflog", "braid://lake/main", "-n", "2"]).await.stdout,
+        "1970-01-01T00:01:00Z  bbbbbbbbbbbb  -             branch main: delete by ann\n\
+         1970-01-01T00:01:00Z  aaaaaaaaaaaa  bbbbbbbbbbbb  branch main: reset by ann\n"
+    );
+    lake.on(REFLOG, page(vec![entry("create", None, Some('a'))], ""));
+    let expected = serde_json::json!({
+        "time": "1970-01-01T00:01:00.5Z", "name": "main", "kind": "branch", "action": "create", "user": "ann",
+        "old_commit_id": null, "commit_id": id('a'),
+    });
+    assert_eq!(ran(&lake, &["reflog", "lake", "-o", "json"]).await.json(), [expected]);
+    let asked: Vec<proto::ListReflogRequest> = lake.asked(REFLOG);
+    let asked: Vec<_> = asked.iter().map(|asked| [asked.name.as_str(), &asked.page_token]).collect();
+    assert_eq!(asked, [["main", ""], ["main", "second"], ["", ""]]);
+}
+
+#[tokio::test]
+async fn deleting_several_branches_names_each_head_and_stops_at_a_refusal() {
+    let lake = Lake::start().await;
+    lake.on("RefService/DeleteBranch", Reply::ok(&proto::DeleteBranchResponse { commit_id: id('a') }));
+    lake.on("RefService/DeleteBranch", Reply::error(Error::new(Code::DefaultBranch, "main", "no")));
+    let words = ["branch", "delete", "-y", "braid://lake/a", "braid://lake/main", "braid://lake/b"];
+    let ended = ran(&lake, &words).await;
+    assert_eq!(
+        (ended.exit, ended.stdout),
+        (Exit::Refused, format!("deleted braid://lake/a (was {})\n", id('a')))
+    );
+    assert!(ended.stderr.starts_with("to undo this, run: braid branch restore braid://lake/a\n"));
+    assert_eq!(lake.asked::<proto::DeleteBranchRequest>("RefService/DeleteBranch").len(), 2);
+}
+
+#[tokio::test]
+async fn the_command_that_brings_a_tag_back_is_safe_to_paste() {
+    let lake = Lake::start().await;
+    lake.on("RefService/DeleteTag", Reply::ok(&proto::DeleteTagResponse { commit_id: id('a') }));
+    let said = ran(&lake, &["tag", "delete", "braid://lake/it's;v1"]).await.stderr;
+    assert_eq!(said, format!("to undo this, run: braid tag create 'braid://lake/it'\\''s;v1' {}\n", id('a')));
+}
+
+#[tokio::test]
+async fn a_hard_reset_names_the_head_that_it_has_left() {
+    let reflog =
+        || page(vec![entry("commit", Some('c'), Some('d')), entry("reset", Some('b'), Some('c'))], "");
+    let older_server = Reply::error(Error::new(Code::Unimplemented, "", "unknown method"));
+    for (before, reflog, left) in
+        [('a', reflog(), Some('b')), ('a', older_server, Some('a')), ('c', reflog(), None)]
+    {
+        let lake = Lake::start().await;
+        lake.on("RefService/GetBranch", Reply::ok(&branch("main", before, None)));
+        lake.on("RefService/HardResetBranch", Reply::ok(&branch("main", 'c', None)));
+        lake.on(REFLOG, reflog);
+        let ended =
+            ran(&lake, &["branch", "reset", "-y", "braid://lake/main", "--hard", "v1", "-o", "json"]).await;
+        let expected =
+            serde_json::json!({"name": "main", "commit_id": id('c'), "old_commit_id": left.map(id)});
+        assert_eq!(ended.json(), [expected]);
+    }
+}
+
+#[tokio::test]
+async fn idle_branches_are_selected_only_if_the_server_tells_their_activity() {
+    let lake = Lake::start().await;
+    let list =
+        |branches| Reply::ok(&proto::ListBranchesResponse { branches, next_page_token: String::new() });
+    let words = ["branch", "list", "lake", "--idle", "1970-01-02"];
+    lake.on(
+        "RefService/ListBranches",
+        list(vec![branch("busy", 'a', Some(90_000)), branch("idle", 'b', Some(0))]),
+    );
+    assert_eq!(
+        ran(&lake, &words).await.stdout,
+        format!("{}  {:<20}  1970-01-01T00:00:00Z\n", id('b'), "idle")
+    );
+    lake.on("RefService/ListBranches", list(vec![branch("unknown", 'a', None)]));
+    let refused = ran(&lake, &words).await;
+    assert_eq!((refused.exit, refused.stdout.as_str()), (Exit::Refused, ""));
+}

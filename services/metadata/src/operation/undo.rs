@@ -1,0 +1,141 @@
+//! The reflog, and the requests that return a branch to an earlier state.
+
+use std::collections::HashSet;
+
+use braid_catalog::{Page, PageRequest, ReflogEntry, ReflogFilter, RequestContext};
+use braid_policy::{Action, Resource, Rights};
+use braid_types::{BranchName, Error, RefKind, RepositoryName, TagName};
+use braid_wire as wire;
+use futures::future::try_join_all;
+
+use crate::call::{Reply, call};
+use crate::convert;
+use crate::service::Service;
+use crate::service::caller::Caller;
+
+/// Number of deleted branches whose state is looked up concurrently.
+const LOOKUPS: usize = 32;
+
+impl Service {
+    /// Lists a page of the changes of the refs that the caller may read.
+    pub fn list_reflog<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::ListReflog,
+    ) -> Reply<'a, wire::Page<wire::ReflogEntry>> {
+        let call = call!(LIST_REFLOG, request.repository).scan();
+        let handle = move |request: wire::ListReflog| async move {
+            request.name.as_deref().map_or(Ok(()), check_ref_name)?;
+            let accepts = |entry: &ReflogEntry| {
+                is_requested(&request, entry) && is_visible(&caller.principal.rights, &request, entry)
+            };
+            let filter = ReflogFilter { name: request.name.as_deref(), accepts: &accepts };
+            let page = convert::page_request(request.page_size, request.page_token.clone());
+            let page = match request.deleted_branches {
+                true => self.last_deletions(&request.repository, filter, page).await?,
+                false => self.catalog.reflog(&request.repository, filter, &page).await?,
+            };
+            convert::page(page, |entry| Ok(reflog_entry(entry)))
+        };
+        self.read(caller, call, request, handle)
+    }
+
+    /// Creates a deleted branch again at its last head.
+    pub fn restore_branch<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::RestoreBranch,
+    ) -> Reply<'a, wire::Branch> {
+        let call = call!(RESTORE_BRANCH, request.repository).revocable();
+        let handle = move |request: wire::RestoreBranch, by: RequestContext| async move {
+            let restored =
+                self.guarded(caller).restore_branch(&request.repository, &request.branch, &by).await?;
+            Ok(convert::branch(restored))
+        };
+        self.write(caller, call, request, handle)
+    }
+
+    /// Gives a branch the content of another ref, by a new commit.
+    pub fn rollback<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::Rollback,
+    ) -> Reply<'a, wire::CommitInfo> {
+        let call =
+            call!(ROLLBACK, request.repository).revocable().about(format!("to '{}'", request.reference));
+        let handle = move |request: wire::Rollback, by: RequestContext| async move {
+            let repository = request.repository.clone();
+            let rollback = convert::rollback(request, &by.principal);
+            let id = self.guarded(caller).rollback(&repository, &rollback, &by).await?;
+            self.merged(caller, &repository, &rollback.branch, id).await
+        };
+        self.write(caller, call, request, handle)
+    }
+
+    /// Returns a page of those of the `deletions` after which their branches were not created again.
+    async fn last_deletions(
+        &self,
+        repository: &RepositoryName,
+        deletions: ReflogFilter<'_>,
+        mut request: PageRequest,
+    ) -> Result<Page<ReflogEntry>, Error> {
+        let size = request.size;
+        let mut items = Vec::new();
+        let mut names = HashSet::new();
+        loop {
+            let mut page = self.catalog.reflog(repository, deletions, &request).await?;
+            page.items.retain(|deletion| names.insert(deletion.name.clone()));
+            for some in page.items.chunks(LOOKUPS) {
+                let lookups: Vec<_> =
+                    some.iter().map(|deletion| self.last_change(repository, &deletion.name)).collect();
+                let last_changes = try_join_all(lookups).await?;
+                items.extend(last_changes.into_iter().flatten().filter(|last| some.contains(last)));
+            }
+            if items.len() == size || page.next_token.is_empty() {
+                return Ok(Page { items, next_token: page.next_token });
+            }
+            request = PageRequest { token: page.next_token, size: size - items.len(), ..request };
+        }
+    }
+
+    /// Returns the newest entry of a branch.
+    async fn last_change(
+        &self,
+        repository: &RepositoryName,
+        branch: &str,
+    ) -> Result<Option<ReflogEntry>, Error> {
+        let filter = ReflogFilter { name: Some(branch), accepts: &is_of_branch };
+        let newest = PageRequest { size: 1, unpinned: true, ..PageRequest::default() };
+        Ok(self.catalog.reflog(repository, filter, &newest).await?.items.pop())
+    }
+}
+
+fn check_ref_name(name: &str) -> Result<(), Error> {
+    BranchName::new(name).map(drop).or_else(|_| TagName::new(name).map(drop))
+}
+
+fn is_of_branch(entry: &ReflogEntry) -> bool {
+    entry.kind == RefKind::Branch
+}
+
+fn is_requested(request: &wire::ListReflog, entry: &ReflogEntry) -> bool {
+    let includes_hidden = request.include_hidden || request.name.is_some();
+    let is_branch_deletion = is_of_branch(entry) && entry.after.is_none();
+    (includes_hidden || !entry.is_hidden) && (is_branch_deletion || !request.deleted_branches)
+}
+
+/// Returns whether the caller may read an entry's ref. Unless the request names that ref, the caller must also be allowed to list it.
+fn is_visible(rights: &Rights, request: &wire::ListReflog, entry: &ReflogEntry) -> bool {
+    let may =
+        |action: Action| rights.allows(&action.on(Resource::Ref(request.repository.as_str(), &entry.name)));
+    let is_named = request.name.is_some();
+    match is_of_branch(entry) {
+        true => may(Action::ReadBranch) && (is_named || may(Action::ListBranches)),
+        false => may(Action::ReadTag) && (is_named || may(Action::ListTags)),
+    }
+}
+
+fn reflog_entry(entry: ReflogEntry) -> wire::ReflogEntry {
+    let ReflogEntry { name, kind, action, time, user, before, after, .. } = entry;
+    wire::ReflogEntry::new(name, kind, action.name(), time, user, before, after)
+}
