@@ -111,6 +111,8 @@ pub struct Settings {
     pub most_lanes: u16,
     /// Approximate number of staged entries in one layer at which a branch is folded without a commit.
     pub fold_entries: u64,
+    /// Number of uncommitted deletions that one read may skip. If it skips more, the branch is folded too.
+    pub fold_deletions: u64,
     /// Maximum number of a tree's entries that such a fold rewrites. If it would be more, the staged entries become a delta.
     pub flatten_entries: u64,
     /// Minimum number of staged entries in each part of a large tree that a worker computes.
@@ -201,6 +203,7 @@ impl Default for Settings {
             fold_wait: Duration::from_secs(5),
             most_lanes: 512,
             fold_entries: 100_000,
+            fold_deletions: 2_000,
             flatten_entries: 400_000,
             // At each boundary between parts, about 10,000 entries are built into ranges twice.
             part_entries: 100_000,

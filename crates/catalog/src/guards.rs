@@ -10,4 +10,5 @@ pub(crate) mod packed;
 pub(crate) mod paged_trees;
 pub(crate) mod ref_names;
 pub(crate) mod refs;
+pub(crate) mod reuse;
 pub(crate) mod script_authors;

@@ -32,12 +32,12 @@ pub use features::backups::store_usage::StoreUsage;
 pub use features::checks::runs::RunFilter;
 pub use features::checks::trees::{CommitDiff, CommitFiles};
 pub use features::exchange::dump::{Dump, DumpEvent, Dumped};
-pub use features::exchange::import::record::{ImportRecord, ImportSource, ImportState};
+pub use features::exchange::import::record::{ImportChanges, ImportRecord, ImportSource, ImportState};
 pub use features::exchange::import::{ImportRequest, ImportStore, Importable};
 pub use features::exchange::restore::{CreateOver, Restore, RestoreEvent, RestoreRequest, Restored};
 pub use features::feed::watch::WatchRequest;
 pub use features::feed::webhooks::{WebhookAuthor, WebhookHandle};
-pub use features::gc::GcStore;
+pub use features::gc::{GcPlanOptions, GcPlanReport, GcStore, IdleBranch, RefShare};
 pub use features::preview::Preview;
 pub use features::pulls::record::{PullRecord, PullState};
 pub use features::pulls::reviews::Review;
@@ -50,8 +50,11 @@ pub use guards::script_authors::{is_script_path, script_data_id};
 pub use maintenance::clean_up::CleanUpReport;
 pub use maintenance::copies::{CopyBacklog, CopyReport};
 pub use maintenance::data::DataProgress;
-pub use maintenance::fsck::{CommitTables, EntryScan, FaultPlace, Fsck, FsckEvent, FsckFault, FsckRequest};
+pub use maintenance::fsck::{
+    CommitTables, EntryBatch, EntryScan, FaultPlace, Fsck, FsckEvent, FsckFault, FsckRequest,
+};
 pub use model::branch_address::{BranchAddress, is_transaction};
+pub use model::branch_expiry::{BranchExpiry, BranchExpiryRule};
 pub use model::choices::Choices;
 pub use model::commit_text::CommitText;
 pub use model::creator::{Creator, UserId};

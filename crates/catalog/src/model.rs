@@ -1,6 +1,7 @@
 //! The values and rules that all operations share. Nothing here reads the key-value store.
 
 pub(crate) mod branch_address;
+pub(crate) mod branch_expiry;
 pub(crate) mod choices;
 pub(crate) mod commit_text;
 pub(crate) mod creator;

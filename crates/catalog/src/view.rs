@@ -30,6 +30,7 @@ pub(crate) use directories::{add_directories, first_under};
 pub(crate) use fold_plan::FoldPlan;
 pub(crate) use layers::{FIRST_PAGE, Layers, Staged};
 pub(crate) use lookup::value_in;
+pub(crate) use overlay::DeletionAlarm;
 pub(crate) use path_interval::{LayerInterval, PathInterval};
 pub(crate) use reads::{Reads, impl_reads, scan_all, scan_rows};
 pub(crate) use stack::{Stack, Trace};
@@ -64,22 +65,34 @@ pub(crate) struct View {
     pub(crate) stack: Stack,
     /// The store of the trees' ranges.
     pub(crate) ranges: Arc<dyn RangeStore>,
+    /// Raised by its cursors.
+    alarm: Option<DeletionAlarm>,
 }
 
 impl View {
+    /// Creates a view of any stack.
+    pub(crate) fn new(stack: Stack, ranges: Arc<dyn RangeStore>) -> Self {
+        Self { stack, ranges, alarm: None }
+    }
+
+    /// Returns the same view, whose cursors raise an alarm if deletions slow them down.
+    pub(crate) fn with_alarm(self, alarm: DeletionAlarm) -> Self {
+        Self { alarm: Some(alarm), ..self }
+    }
+
     /// Creates a view of a branch with its uncommitted changes.
     pub(crate) fn staged(branch: &BranchRecord, ranges: Arc<dyn RangeStore>) -> Self {
-        Self { stack: Stack::staged(branch), ranges }
+        Self::new(Stack::staged(branch), ranges)
     }
 
     /// Creates a view of a branch with only its sealed, immutable layers.
     pub(crate) fn sealed(branch: &BranchRecord, ranges: Arc<dyn RangeStore>) -> Self {
-        Self { stack: Stack::sealed(branch), ranges }
+        Self::new(Stack::sealed(branch), ranges)
     }
 
     /// Creates a view of a committed tree.
     pub(crate) fn committed(tree: TreeId, ranges: Arc<dyn RangeStore>) -> Self {
-        Self { stack: Stack::committed(tree), ranges }
+        Self::new(Stack::committed(tree), ranges)
     }
 
     /// Returns the keys of the staged entries that may determine the value of `path`.
@@ -116,10 +129,10 @@ impl View {
         if self.stack.is_plain_tree() {
             return Box::new(TreeCursor::new(Arc::clone(&self.ranges), self.stack.base));
         }
-        Box::new(Composed::new(
-            Arc::clone(snapshot),
-            Arc::clone(&self.ranges),
-            self.stack.pieces_under(prefix),
-        ))
+        let pieces = self.stack.pieces_under(prefix);
+        Box::new(
+            Composed::new(Arc::clone(snapshot), Arc::clone(&self.ranges), pieces)
+                .with_alarm(self.alarm.clone()),
+        )
     }
 }

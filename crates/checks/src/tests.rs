@@ -56,7 +56,7 @@ fn a_wrong_action_is_refused_by_its_cause() {
         (ACTION.replace("url", "uri"), "hook 1: 'url' is missing"),
         (format!("{ACTION}      timeout: soon\n"), "not a time with a unit"),
         (format!("{ACTION}    if: always()\n"), "'if: always()'"),
-        (format!("{ACTION}name: twice\n"), "not valid YAML"),
+        (format!("{ACTION}name: twice\n"), "not valid YAML: the key 'name' comes a second time in line"),
         (format!("{ACTION}---\n{ACTION}"), "several YAML documents"),
         (format!("{ACTION}a0: &a0 x\n{aliases}"), "not valid YAML"),
         (format!("{ACTION}deep: {}", "[".repeat(100_000)), "not valid YAML"),

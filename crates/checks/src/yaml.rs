@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
-use serde_saphyr::{NonFiniteFloatPolicy, Spanned};
+use serde_saphyr::{Error, NonFiniteFloatPolicy, Spanned, UserMessageFormatter};
 
 pub(crate) use self::node::Node;
 use self::node::Parsed;
@@ -51,11 +51,22 @@ fn only_document<T: DeserializeOwned>(
     let mut options = serde_saphyr::options! { strict_booleans: true, with_snippet: false };
     (options.null_as_string, options.non_finite_float_policy) = (true, non_finite);
     let mut documents: Vec<T> = serde_saphyr::from_multiple_with_options(source, options)
-        .map_err(|error| format!("it is not valid YAML: {error}"))?;
+        .map_err(|error| format!("it is not valid YAML: {}", describe(&error)))?;
     if documents.len() > 1 {
         return Err("it has several YAML documents: give each a file".to_owned());
     }
     Ok(documents.pop())
+}
+
+/// The library's default messages advise programmers on its options.
+fn describe(error: &Error) -> String {
+    match error.without_snippet() {
+        Error::DuplicateMappingKey { key, location } => {
+            let key = key.as_ref().map_or_else(|| "a key".to_owned(), |key| format!("the key '{key}'"));
+            format!("{key} comes a second time in line {}: remove one of the two", location.line())
+        }
+        other => other.render_with_formatter(&UserMessageFormatter),
+    }
 }
 
 /// A mapping whose keys are taken one by one. A key that may be left out counts as left out if its value is `null` or `~`.

@@ -1,7 +1,9 @@
 //! Calls about imports of objects that are already in a bucket.
 
 use braid_types::{Error, ImportId, RepositoryName};
-use braid_wire::{CancelImport, GetImport, Import, ListImports, StartImportWithOptions, rpc};
+use braid_wire::{
+    CancelImport, GetImport, Import, ImportReport, ListImports, Page, StartImportWithOptions, rpc,
+};
 
 use crate::call::Entries;
 use crate::client::Client;
@@ -16,6 +18,14 @@ impl Client {
         self.call(rpc::START_IMPORT, request.into()).await
     }
 
+    /// Like [`start_import`](Self::start_import), with the report of an import that has finished at once.
+    pub async fn start_import_with_report(
+        &self,
+        request: StartImportWithOptions,
+    ) -> Result<ImportReport, Error> {
+        self.call(rpc::START_IMPORT, request).await
+    }
+
     /// Returns the current state of an import.
     ///
     /// # Errors
@@ -23,6 +33,20 @@ impl Client {
     pub async fn get_import(&self, repository: &RepositoryName, id: ImportId) -> Result<Import, Error> {
         let request = GetImport { repository: repository.clone(), id };
         self.call(rpc::GET_IMPORT, request).await
+    }
+
+    /// Like [`get_import`](Self::get_import), with what a finished import did to the objects that were there.
+    pub async fn get_import_report(
+        &self,
+        repository: &RepositoryName,
+        id: ImportId,
+    ) -> Result<ImportReport, Error> {
+        self.call(rpc::GET_IMPORT, GetImport { repository: repository.clone(), id }).await
+    }
+
+    /// Lists a page of a repository's imports.
+    pub async fn list_imports(&self, request: ListImports) -> Result<Page<Import>, Error> {
+        self.call(rpc::LIST_IMPORTS, request).await
     }
 
     /// Streams all running and recently ended imports of a repository, ordered by id.

@@ -56,6 +56,7 @@ mod deprecated;
 mod encoded;
 mod feed;
 mod gather;
+mod gc;
 mod imports;
 mod liveness;
 mod login;

@@ -1,12 +1,12 @@
 //! Calls about repositories.
 
-use braid_types::{Error, RepositoryName};
+use braid_types::{Code, Error, RepositoryName};
 use braid_wire::{
-    DeleteRepository, DeleteRepositoryData, DumpEvent, DumpRefs, Fsck, FsckEvent, GetRepository,
-    ListRepositories, MeasureRepositoryData, Repository, RepositoryDataProgress, RestoreEvent, RestoreRefs,
-    WriteDump, rpc,
+    DeleteRepository, DeleteRepositoryData, DumpEvent, DumpRefs, Fsck, FsckEvent, FsckReport,
+    FsckWithOptions, GetRepository, ListRepositories, MeasureRepositoryData, Repository,
+    RepositoryDataProgress, RestoreEvent, RestoreRefs, WriteDump, rpc,
 };
-use futures::{StreamExt, stream};
+use futures::{StreamExt, TryStreamExt, future, stream};
 
 use crate::call::Entries;
 use crate::client::Client;
@@ -61,7 +61,26 @@ impl Client {
     ///
     /// If its node is lost, the check and its progress start again at another. No fault is reported twice.
     pub fn fsck(&self, request: Fsck) -> Entries<FsckEvent> {
+        self.fsck_with_options(request.into()).map_ok(|report| report.event).boxed()
+    }
+
+    /// Like [`fsck`](Self::fsck), but can also check the data of objects.
+    ///
+    /// # Errors
+    /// `unimplemented` if the server is too old to check data.
+    pub fn fsck_with_options(&self, request: FsckWithOptions) -> Entries<FsckReport> {
+        let wants_data = request.data;
+        let check = move |report: FsckReport| match wants_data && report.checked_objects.is_none() {
+            true => Err(Error::new(
+                Code::Unimplemented,
+                "data",
+                "the server is too old to check the data of objects",
+            )),
+            false => Ok(report),
+        };
         restarting(self, FsckCall::new(request.into()))
+            .and_then(move |report| future::ready(check(report)))
+            .boxed()
     }
 
     /// Dumps a repository's references next to its trees, in lakeFS's format. Streams progress; the last item

@@ -1,8 +1,6 @@
 //! The methods that only pass a request on. Their names, types and documentation are in the table of requests.
 
-use braid_types::{
-    Consumer, DeadLetter, Error, GcPlan, GcStatus, PackProgress, RepositoryOptions, WebhookStatus,
-};
+use braid_types::{Consumer, DeadLetter, Error, GcStatus, PackProgress, RepositoryOptions, WebhookStatus};
 use braid_wire::*;
 
 use crate::call::Entries;

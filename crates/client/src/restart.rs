@@ -7,7 +7,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::time::Duration;
 
 use braid_types::Time;
-use braid_wire::{AuditRecord, DumpEvent, FsckEvent, FsckFault, ReadAudit, proto, rpc};
+use braid_wire::{AuditRecord, DumpEvent, FsckEvent, FsckFault, FsckReport, ReadAudit, proto, rpc};
 use futures::{StreamExt, stream};
 
 use crate::call::Entries;
@@ -147,15 +147,15 @@ impl FsckCall {
 }
 
 impl Restartable for FsckCall {
-    type Item = FsckEvent;
+    type Item = FsckReport;
 
-    fn open(&mut self, client: &Client) -> Entries<FsckEvent> {
+    fn open(&mut self, client: &Client) -> Entries<FsckReport> {
         self.faults.begin_run();
         client.stream(rpc::FSCK, self.request.clone())
     }
 
-    fn accept(&mut self, event: &FsckEvent) -> bool {
-        let FsckEvent::Fault(FsckFault { kind, subject, offset, what }) = event else { return true };
+    fn accept(&mut self, report: &FsckReport) -> bool {
+        let FsckEvent::Fault(FsckFault { kind, subject, offset, what }) = &report.event else { return true };
         self.faults.is_new((kind, subject, offset, what))
     }
 }

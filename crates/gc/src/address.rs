@@ -48,7 +48,7 @@ impl Address {
         u32::from(xxh3_64(&self.partition()) as u8)
     }
 
-    fn digest(self) -> u64 {
+    pub(crate) fn digest(self) -> u64 {
         xxh3_64(self.parts().as_flattened())
     }
 }

@@ -35,7 +35,7 @@ pub(crate) struct Shard {
     #[prost(uint64, tag = "3")]
     bytes: u64,
     #[prost(int64, optional, tag = "4")]
-    oldest: Option<i64>,
+    pub(crate) oldest: Option<i64>,
     /// The fingerprint of the pins, if any row has no references.
     #[prost(fixed64, optional, tag = "5")]
     pub(crate) pins: Option<u64>,

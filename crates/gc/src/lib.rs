@@ -5,19 +5,26 @@
 //! [`Update`] reads only the trees and ranges that became live or dead since the last update. Anything
 //! without references is *condemned*, with the time at which that was detected. Losing the ledger is safe: an
 //! update of an empty one counts everything again.
+//!
+//! That time promises that nothing has used the file since, which backups rely on. An update sees only the present, so its
+//! caller also passes the uses that may have come and gone: [`Reuses`], and trees that were [dropped](Update::found_dropped_trees).
 
 mod address;
 mod export;
+mod holdings;
 mod ledger;
 mod object_rows;
 mod report;
 mod retention;
+mod reuse;
 mod tree_reader;
 mod update;
 
 pub use address::{Address, Partition, Pins};
 pub use export::{commits_csv, uncommitted_parquet};
+pub use holdings::{Holder, Holding, Holdings};
 pub use ledger::{Condemned, Ledger, Manifest};
 pub use retention::{Doubt, FormerHead, Graph, Node, Policy, raise_times};
+pub use reuse::Reuses;
 pub use tree_reader::{Progress, TreeReader};
 pub use update::{Scope, TreeState, Update};

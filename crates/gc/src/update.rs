@@ -17,6 +17,7 @@ use futures::{StreamExt, TryStreamExt, stream};
 use crate::address::Pins;
 use crate::ledger::{FileRow, Ledger};
 use crate::object_rows::{ObjectRow, ObjectRows, Origins, Sums};
+use crate::reuse::Reuses;
 use crate::tree_reader::{Progress, READ_AHEAD, TreeReader, if_present};
 
 /// The liveness of a tree. If a tree has several states, the greatest applies.
@@ -41,6 +42,8 @@ pub struct Scope<'a> {
     pub progress: &'a dyn Progress,
     /// The locations of the repository's own uploads, each ending in `/`. The storage namespace is first.
     pub places: Arc<[String]>,
+    /// The uses of objects that the roots may not show.
+    pub reuses: &'a Reuses,
     /// The current time, in Unix seconds.
     pub now: i64,
     /// Number of seconds for which an upload can be linked. It is not condemned during that time.
@@ -91,6 +94,12 @@ impl<'a> Update<'a> {
         };
         update.change_trees(changes).await?;
         Ok(update)
+    }
+
+    /// Records trees that may have been roots since the last update. Those of their files that are dead are condemned anew.
+    #[boxed]
+    pub async fn found_dropped_trees(&mut self, trees: &[MetarangeId]) -> Result<()> {
+        self.change_trees(trees.iter().map(|tree| (*tree, Change::default())).collect()).await
     }
 
     /// Records an object that a listing found.
@@ -212,7 +221,9 @@ impl<'a> Update<'a> {
     pub async fn finish(mut self, pins: &Pins) -> Result<()> {
         let mut shards: BTreeSet<u32> = self.buffer.keys().chain(self.spilled.keys()).copied().collect();
         for (number, shard) in &self.ledger.manifest.objects {
-            if shard.pins.is_some_and(|before| before != pins.fingerprint(*number)) {
+            let is_reused =
+                shard.oldest.is_some_and(|time| self.scope.reuses.has_use_in_shard(*number, time));
+            if is_reused || shard.pins.is_some_and(|before| before != pins.fingerprint(*number)) {
                 shards.insert(*number);
             }
         }
@@ -251,9 +262,14 @@ impl Scope<'_> {
     fn judge(&self, row: &mut ObjectRow, pins: &Pins) {
         if row.references != 0 || pins.contains(row.address()) {
             (row.condemned, row.origin) = (None, Bytes::new());
-        } else if row.condemned.is_none_or(|time| time == self.now) {
+        } else if row.condemned.is_none_or(|time| time == self.now || self.is_reused(row, time)) {
             row.condemned = Some(self.now.max(row.address().time().min(self.now) + self.grace));
         }
+    }
+
+    fn is_reused(&self, row: &ObjectRow, condemned: i64) -> bool {
+        let place = row.place.and_then(|index| self.places.get(index as usize));
+        place.is_some_and(|place| self.reuses.has_use(place, row.address(), condemned))
     }
 }
 

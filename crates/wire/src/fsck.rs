@@ -2,6 +2,7 @@
 
 use braid_types::{Code, Error, FsckProgress, RefExpression, RepositoryName};
 
+use crate::extension::extension;
 use crate::field::{Field, conversions, enumeration, in_field, message, record};
 use crate::page::batch;
 use crate::proto;
@@ -15,7 +16,26 @@ record! { released:
         reference: Option<RefExpression>,
         /// Whether to also check everything reachable from there.
         history: bool,
+    }, without data;
+
+    /// Checks a repository, with all options. Created from a [`Fsck`].
+    #[non_exhaustive]
+    FsckWithOptions = FsckRequest {
+        /// The repository.
+        repository: RepositoryName,
+        /// The commit to check; the heads of all branches and all tags if it is not given.
+        reference: Option<RefExpression>,
+        /// Whether to also check everything reachable from there.
+        history: bool,
+        /// Whether to also check that the data of each object exists and has its recorded size.
+        data: bool,
     };
+}
+
+impl From<Fsck> for FsckWithOptions {
+    fn from(Fsck { repository, reference, history }: Fsck) -> Self {
+        Self { repository, reference, history, data: false }
+    }
 }
 
 /// The kind of item that has a fault.
@@ -54,8 +74,19 @@ pub enum FsckEvent {
     Progress(FsckProgress),
 }
 
+extension! {
+    /// An event of a check, and how far the check of data has got.
+    FsckReport = FsckEvent {
+        /// The event.
+        event: FsckEvent;
+        /// Number of objects whose data was checked so far; `None` if data is not being checked.
+        checked_objects: Option<u64>,
+    }
+}
+
 message!(FsckProgress = FsckProgress { commits, trees, files, files_total, bytes, entries, faults });
 batch!(FsckEvent = FsckResponse.events);
+batch!(FsckReport = FsckResponse.events);
 conversions!(FsckEvent = FsckEvent);
 enumeration!(FaultSubject = FaultSubject {
     File => File,
@@ -88,6 +119,6 @@ impl Field for FsckEvent {
             Self::Fault(fault) => Event::Fault(fault.write()),
             Self::Progress(progress) => Event::Progress(progress.write()),
         };
-        proto::FsckEvent { event: Some(event) }
+        proto::FsckEvent { event: Some(event), checked_objects: None }
     }
 }

@@ -1,7 +1,11 @@
 //! Garbage collection: deletion of the data and trees that no ref and no retained commit needs.
 
-use braid_types::{Garbage, GcOptions, GcPlan, GcShare, GcState, GcStatus, RepositoryName};
+use braid_types::{
+    BranchName, CommitId, Garbage, GcOptions, GcPlan, GcShare, GcState, GcStatus, RefKind, RepositoryName,
+    Time,
+};
 
+use crate::extension::extension;
 use crate::field::{enumeration, message, record};
 use crate::page::batch;
 
@@ -12,6 +16,17 @@ record! { released:
         repository: RepositoryName,
         /// List the whole storage namespace, too.
         full: bool,
+    }, without by_ref;
+
+    /// Computes what a collection would delete, with all options. Created from a [`PlanGc`].
+    #[non_exhaustive]
+    PlanGcWithOptions = PlanGcRequest {
+        /// The repository.
+        repository: RepositoryName,
+        /// List the whole storage namespace, too.
+        full: bool,
+        /// Find the refs that hold the most data, too. That may read the trees of all branches and tags.
+        by_ref: bool,
     };
 
     /// Starts a collection.
@@ -65,7 +80,90 @@ record! { released:
     };
 }
 
+impl From<PlanGc> for PlanGcWithOptions {
+    fn from(PlanGc { repository, full }: PlanGc) -> Self {
+        Self { repository, full, by_ref: false }
+    }
+}
+
+extension! {
+    /// What collections would delete, and the refs that keep them from deleting more.
+    GcPlanReport = GcPlan {
+        /// The garbage.
+        plan: GcPlan;
+        /// The 100 refs that hold the most data, if that was asked for, among those that the caller may list.
+        by_ref: Vec<RefShare>,
+        /// The first 1,000 branches by name that a collection would delete as idle, among those that the caller may list.
+        idle_branches: Vec<IdleBranch>,
+        /// The number of all branches that it would delete.
+        idle_branch_count: u64,
+    }
+}
+
+record! {
+    /// The objects of a branch or a tag whose data is an upload of the repository that the default branch does not have.
+    RefShare = RefShare {
+        /// The ref's name.
+        name: String,
+        /// Whether it is a branch or a tag.
+        kind: RefKind,
+        /// The number of objects.
+        objects: u64,
+        /// Their size.
+        bytes: u64,
+    } with new
+}
+
+record! {
+    /// A branch that the rules let expire.
+    IdleBranch = IdleBranch {
+        /// Its name.
+        name: BranchName,
+        /// Its head.
+        commit_id: CommitId,
+        /// When its head last moved, or else when the recording of moves began.
+        idle_since: Time as required,
+    } with new
+}
+
+record! {
+    /// Collections delete the branches that match a pattern once their heads have not moved for some days.
+    BranchExpiryRule = BranchExpiryRule {
+        /// A pattern of names, in which `*` stands for any characters and `?` for one.
+        pattern: String,
+        /// The number of days; at least 1.
+        days: u32,
+    } with new
+}
+
+record! {
+    /// The rules by which idle branches expire. If several match a branch, the longest applies.
+    BranchExpiry = BranchExpiry {
+        /// The rules.
+        rules: Vec<BranchExpiryRule>,
+    } with new
+}
+
+record! {
+    /// Returns the rules by which idle branches expire.
+    GetBranchExpiry = GetBranchExpiryRequest {
+        /// The repository.
+        repository: RepositoryName,
+    } with new
+}
+
+record! {
+    /// Replaces the rules by which idle branches expire.
+    SetBranchExpiry = SetBranchExpiryRequest {
+        /// The repository.
+        repository: RepositoryName,
+        /// The rules; none if no branch is to expire.
+        rules: Vec<BranchExpiryRule>,
+    } mutation, new(repository: RepositoryName, rules: Vec<BranchExpiryRule>) without
+}
+
 batch!(GcPlan = PlanGcResponse.items);
+batch!(GcPlanReport = PlanGcResponse.items);
 message!(GcOptions = GcOptions { quarantine_seconds, deletes_per_second, full });
 enumeration!(GcState = GcState {
     NeverRun => NeverRun,
@@ -81,4 +179,4 @@ message!(
         GcStatus { state, note, started_at: optional, files_read, deleted: required, quarantined: required }
 );
 message!(GcShare = GcShare { name, objects, bytes });
-message!(GcPlan = GcPlan { files_read, total: required, uncommitted: required, by_commit, by_prefix });
+message!(GcPlan = GcPlan { files_read, total: required, uncommitted: required, by_commit, by_prefix; by_ref, idle_branches, idle_branch_count });

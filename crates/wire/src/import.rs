@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use braid_types::{BranchName, CommitId, ImportId, MetarangeId, RepositoryName, Time};
 
+use crate::extension::extension;
 use crate::field::{enumeration, record};
 use crate::page::page;
 
@@ -51,7 +52,8 @@ pub struct StartImport {
 }
 
 impl StartImport {
-    /// Returns the same import, but allows prefixes without objects to empty their destinations.
+    /// Returns the same import, but allows prefixes without objects to empty their destinations, and makes its commit
+    /// even if nothing changes.
     #[must_use]
     pub fn allowing_empty(self) -> StartImportWithOptions {
         StartImportWithOptions { allow_empty: true, ..self.into() }
@@ -70,7 +72,8 @@ record! { released:
         sources: Vec<ImportSource>,
         /// The commit to create. Without one, the imported objects stay uncommitted.
         commit: Option<ImportCommit> as optional,
-        /// Whether prefixes without objects may empty their destinations. Otherwise they fail the import.
+        /// Whether prefixes without objects may empty their destinations. Otherwise they fail the import. With this, a commit
+        /// is also made if nothing changes.
         allow_empty: bool,
     } mutation;
 }
@@ -142,7 +145,7 @@ record! { released:
         updated_at: Time as required,
         /// The tree of the imported objects; none if there were none, and before it has finished.
         metarange_id: Option<MetarangeId>,
-        /// The commit that was created, if one was requested.
+        /// The commit that was created, if one was requested. If there was nothing to change, it is the branch's head.
         commit_id: Option<CommitId>,
         /// The name of the error with which it failed or, while it is running, with which the last attempt
         /// failed.
@@ -151,7 +154,22 @@ record! { released:
         error_message: Option<String>,
         /// Once finished, the number of objects that the destinations had before. Older servers do not report it.
         replaced_objects: Option<u64>,
-    };
+    }, without kept_objects, objects_losing_attributes, is_skipped;
+}
+
+extension! {
+    /// An import, and what it did to the objects that its destinations had.
+    ImportReport = Import {
+        /// The import.
+        import: Import;
+        /// Once finished, the number of objects that kept their entries, because their address, size and checksum were the
+        /// same. Older servers keep none.
+        kept_objects: Option<u64>,
+        /// Number of objects that had attributes, and were replaced by other data.
+        objects_losing_attributes: u64,
+        /// Whether it has finished without a change of the branch and without a commit, because there was nothing to change.
+        is_skipped: bool,
+    }
 }
 
 enumeration!(ImportSourceKind = ImportSourceKind { Prefix => Prefix, Object => Object });
@@ -164,3 +182,4 @@ enumeration!(
     }
 );
 page!(Import = ListImportsResponse.imports);
+page!(ImportReport = ListImportsResponse.imports);

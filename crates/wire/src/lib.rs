@@ -19,6 +19,7 @@ mod conflicts;
 mod data_cache;
 mod diff;
 mod diff_batch;
+mod extension;
 mod feed;
 mod field;
 mod file_system;

@@ -15,7 +15,7 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     DELETE_REPOSITORY: Write, Short, delete_repository(DeleteRepository) -> (), custom(client);
     MEASURE_REPOSITORY_DATA: Read, Stream, measure_repository_data(MeasureRepositoryData) -> RepositoryDataProgress, custom(client);
     DELETE_REPOSITORY_DATA: Write, Stream, delete_repository_data(DeleteRepositoryData) -> RepositoryDataProgress, custom(client);
-    FSCK: Read, Stream, fsck(Fsck) -> FsckEvent, custom(client);
+    FSCK: Read, Stream, fsck(FsckWithOptions) -> FsckReport, custom(client);
     DUMP_REFS: Read, Stream, dump_refs(WriteDump) -> DumpEvent, custom(client);
     RESTORE_REFS: Write, Stream, restore_refs(RestoreRefs) -> RestoreEvent, custom(client, handler);
     /// Creates a repository with one branch at an empty first commit.
@@ -267,8 +267,7 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     READ_DEAD_LETTERS: Read, Stream, read_dead_letters(ReadDeadLetters) -> DeadLetter;
 
     // GcService
-    /// Computes what a collection would delete, and deletes nothing. The last item is the result; those before it show progress.
-    PLAN_GC: Read, Stream, plan_gc(PlanGc) -> GcPlan;
+    PLAN_GC: Read, Stream, plan_gc(PlanGcWithOptions) -> GcPlanReport, custom(client);
     /// Starts a collection in the background. It continues if the caller disconnects or the node stops.
     START_GC: Write, Short, start_gc(StartGc) -> GcStatus;
     /// Returns the state of the current or the last collection.
@@ -279,13 +278,20 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     UNDO_GC: WriteOnce, Short, undo_gc(UndoGc) -> RestoredCommits;
     /// Writes a list of roots into the storage namespace, in the format of lakeFS's Spark job.
     EXPORT_GC_ROOTS: Read, Long, export_gc_roots(ExportGcRoots) -> GcExport;
+    /// Returns the rules by which idle branches expire.
+    GET_BRANCH_EXPIRY: Read, Short, get_branch_expiry(GetBranchExpiry) -> BranchExpiry;
+    /// Replaces the rules by which idle branches expire. The default branch, protected branches, and those with uncommitted
+    /// changes or an open pull request never do.
+    ///
+    /// # Errors
+    /// `invalid_argument` names a wrong rule; `precondition_failed` before the key-value store was upgraded.
+    SET_BRANCH_EXPIRY: Write, Short, set_branch_expiry(SetBranchExpiry) -> BranchExpiry;
 
     // ImportService
-    START_IMPORT: Write, Short, start_import(StartImportWithOptions) -> Import, custom(client);
-    GET_IMPORT: Read, Short, get_import(GetImport) -> Import, custom(client);
-    CANCEL_IMPORT: Write, Short, cancel_import(CancelImport) -> Import, custom(client);
-    /// Lists a page of a repository's imports.
-    LIST_IMPORTS: Read, Short, list_imports(ListImports) -> Page<Import>;
+    START_IMPORT: Write, Short, start_import(StartImportWithOptions) -> ImportReport, custom(client);
+    GET_IMPORT: Read, Short, get_import(GetImport) -> ImportReport, custom(client);
+    CANCEL_IMPORT: Write, Short, cancel_import(CancelImport) -> ImportReport, custom(client);
+    LIST_IMPORTS: Read, Short, list_imports(ListImports) -> Page<ImportReport>, custom(client);
 
     // PullRequestService
     GET_PULL_REQUEST: Read, Short, get_pull_request(GetPullRequest) -> PullRequest, custom(client);

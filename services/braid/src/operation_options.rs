@@ -27,7 +27,7 @@ pub(crate) struct OperationOptions {
     #[arg(long, value_name = "N", env = "BRAID_REPOSITORY_RATE")]
     repository_rate: Option<NonZeroU32>,
 
-    /// Longest time of one hook, whatever its own timeout is
+    /// Longest time of one hook, whatever its own timeout is; the hooks that a request waits for also end with it, after 15m
     #[arg(long, value_name = "DURATION", env = "BRAID_HOOK_TIMEOUT", default_value = "10m", value_parser = hook_time)]
     hook_timeout: Duration,
 

@@ -46,6 +46,8 @@ impl Urgency {
 #[derive(Debug, Default)]
 pub(crate) struct FoldQueue {
     branches: Mutex<Branches>,
+    /// The branches in which a reader had to skip many deletions.
+    slowed_by_deletions: Mutex<BTreeSet<BranchAddress>>,
     noted: Notify,
 }
 
@@ -72,6 +74,20 @@ impl FoldQueue {
             tell(due.len());
             self.noted.notify_one();
         }
+    }
+
+    /// Adds a branch in which a reader had to skip many deletions.
+    pub(crate) fn note_deletions(&self, branch: &BranchAddress) {
+        let mut slowed = self.slowed_by_deletions.lock();
+        if slowed.len() < REMEMBERED {
+            slowed.insert(branch.clone());
+            self.note(branch);
+        }
+    }
+
+    /// Returns whether that was the case since the last call.
+    pub(crate) fn take_deletions(&self, branch: &BranchAddress) -> bool {
+        self.slowed_by_deletions.lock().remove(branch)
     }
 
     /// Adds a branch that has many layers.

@@ -1,6 +1,6 @@
 //! Garbage collection.
 //!
-//! A run *expires* the commits that the rules no longer keep, then *marks*: it updates the ledger, which
+//! A run *expires* the idle branches and the commits that the rules no longer keep, then *marks*: it updates the ledger, which
 //! condemns unreferenced objects. Objects condemned for a whole quarantine are then *swept*: the run
 //! announces the sweep, passes a *barrier* after which every writer obeys the [guards](crate::guards::gc),
 //! marks again, and deletes what is still condemned. Each step is idempotent.
@@ -9,11 +9,13 @@ mod barrier;
 mod borrowers;
 mod control;
 mod export;
+mod idle_branches;
 mod job;
 mod latest_dump;
 mod mark;
 mod packing;
 mod plan;
+mod ref_shares;
 mod retention;
 mod roots;
 mod run;
@@ -21,6 +23,9 @@ mod schedule;
 mod sweep;
 mod table_files;
 
+pub use self::idle_branches::IdleBranch;
+pub use self::plan::{GcPlanOptions, GcPlanReport};
+pub use self::ref_shares::RefShare;
 use crate::features::exchange::import::ImportStore;
 use crate::ports::data_store::DataStore;
 

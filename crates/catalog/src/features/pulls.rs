@@ -21,8 +21,9 @@ use self::record::{PullRecord, PullState};
 use crate::context::Context;
 use crate::model::request_context::RequestContext;
 use crate::operation::heads::merge::refuse_same_branch;
+use crate::record::gc::{GcKey, PullsRevision};
 use crate::record::request::Answer;
-use crate::record::{RepositoryRecord, repository};
+use crate::record::{RepositoryRecord, Row, repository};
 use crate::transaction::attempt::{Attempt, retry};
 use crate::transaction::load::{load_branch, load_repository};
 use crate::transaction::page::{Names, Page, PageRequest, PageStart};
@@ -191,7 +192,7 @@ impl Context {
     }
 
     /// Commits a transaction that wrote a pull request. Locks the repository, so that the row cannot outlive
-    /// it.
+    /// it, and so that none of its branches expires meanwhile.
     async fn finish_pull(
         &self,
         mut txn: Write,
@@ -200,6 +201,8 @@ impl Context {
         answer: Answer,
     ) -> Result<Attempt<()>> {
         txn.lock(repository::key(&repository.name));
+        let revision = PullsRevision { stamp: txn.timestamp().into() };
+        txn.put(GcKey::PullsRevision.key(&repository.id, &[]), revision.to_row());
         request.finish(self, txn, answer, repository.name.as_str()).await
     }
 }

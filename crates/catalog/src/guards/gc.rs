@@ -1,7 +1,8 @@
 //! Guards that keep garbage collection from deleting data that other operations need.
 //!
 //! Garbage can become live again in three ways. Use of an expired commit is rejected. A file that a new tree
-//! reuses is taken back from the collection. An import or a link is announced first.
+//! reuses is taken back from the collection. An import or a link is announced first. Each way also leaves a
+//! [trace](super::reuse), in case the use ends before a collection has seen it.
 
 use std::collections::HashSet;
 
@@ -15,6 +16,7 @@ use futures::{StreamExt, TryStreamExt, future, stream};
 
 use crate::context::Context;
 use crate::graph::Commits;
+use crate::guards::reuse::note_uncommitted_trees;
 use crate::record::gc::{Condemnation, Deadline, Expiry, GcKey};
 use crate::record::gc_run::{self, GcRun, Phase};
 use crate::record::{self, RepositoryRecord, RepositoryState, Row};
@@ -199,6 +201,19 @@ impl Context {
         base: TreeId,
         trees: &[MetarangeId],
     ) -> Result<Admission> {
+        note_uncommitted_trees(txn, &planned.id, trees);
+        self.admit_trees_of_commits(txn, planned, current, base, trees).await
+    }
+
+    /// Like [`admit_trees`](Self::admit_trees), for trees that stay roots until a collection expires their commits.
+    pub(crate) async fn admit_trees_of_commits(
+        &self,
+        txn: &mut dyn Transaction,
+        planned: &RepositoryRecord,
+        current: Option<&Bytes>,
+        base: TreeId,
+        trees: &[MetarangeId],
+    ) -> Result<Admission> {
         let current = current.map(|row| RepositoryRecord::decode(planned.name.clone(), row)).transpose()?;
         if current.is_some_and(|current| current.gc_epoch != planned.gc_epoch) {
             return Ok(Admission::Outdated(Vec::new()));
@@ -292,7 +307,7 @@ impl Context {
     #[boxed]
     pub async fn revive_table(&self, repository: &RepositoryRecord, folder: &str) -> Result<()> {
         let key = GcKey::RevivedTable.key(&repository.id, folder.as_bytes());
-        self.extend_deadlines(&[key], self.now().seconds).await?;
+        self.extend_deadlines(&[key], self.now().seconds + LINK_SECONDS).await?;
         let run = load_row::<GcRun>(&self.snapshot().await?, &gc_run::key(&repository.id)).await?;
         match run.is_some_and(|run| run.phase() == Phase::Deleting) {
             true => Err(deleting(repository.name.as_str())),

@@ -19,7 +19,8 @@ use braid_boxed::boxed;
 use braid_tree::{CheckEvent, CheckProgress, FileId};
 use braid_types::{BranchName, CommitId, FsckProgress, RefExpression, RepositoryName, Result, TagName};
 
-pub use self::entries::EntryScan;
+use self::entries::Uncommitted;
+pub use self::entries::{EntryBatch, EntryScan};
 use self::graph::Graph;
 use self::records::Records;
 use self::refs::Refs;
@@ -91,6 +92,7 @@ pub struct Fsck {
     /// Progress, excluding the tree that is being checked.
     progress: FsckProgress,
     includes_packs: bool,
+    uncommitted: Uncommitted,
     ended: bool,
     tables: TablesMet,
     /// The commits whose tables were not returned yet, and the objects of the last one whose tables were.
@@ -106,13 +108,16 @@ impl Context {
         let repository = load_repository(&snapshot, repository).await?;
         let mut graph = Graph::new(request.history);
         let mut trees = Trees::new(self.ranges(&repository).await?, self.pool().clone());
+        let mut uncommitted = Uncommitted::OfAllBranches;
         let refs = match &request.reference {
             None => Some(Refs::default()),
             Some(reference) => {
                 let resolved =
                     resolve(self, &snapshot, &repository, reference).await?.committed(reference)?;
-                graph.add(resolved.commit);
-                trees.add(resolved.branch.and_then(|(_, branch)| branch.base));
+                let staged = resolved.staged_branch().and(resolved.branch.as_ref());
+                uncommitted = staged.map_or(Uncommitted::None, |(name, _)| Uncommitted::Of(name.clone()));
+                graph.add_named(resolved.commit, reference.text());
+                trees.add(resolved.branch.and_then(|(_, branch)| branch.base), reference.text());
                 None
             }
         };
@@ -127,6 +132,7 @@ impl Context {
             found,
             progress,
             includes_packs,
+            uncommitted,
             ended: false,
             tables: TablesMet::default(),
             commits: Vec::new(),

@@ -32,7 +32,7 @@ impl Protection {
             );
             return Err(Error::new(Code::LimitExceeded, "patterns", message));
         }
-        patterns.iter().try_for_each(|pattern| check(pattern))?;
+        patterns.iter().try_for_each(|pattern| check_pattern(pattern))?;
         Ok(Self(patterns.into()))
     }
 
@@ -74,7 +74,7 @@ impl Protection {
     }
 }
 
-fn check(pattern: &str) -> Result<()> {
+pub(crate) fn check_pattern(pattern: &str) -> Result<()> {
     let known = |byte: u8| byte.is_ascii_alphanumeric() || b"_-.*?".contains(&byte);
     if pattern.is_empty() || pattern.len() > limits::REF_NAME_BYTES || !pattern.bytes().all(known) {
         let message = format!(
@@ -88,7 +88,7 @@ fn check(pattern: &str) -> Result<()> {
 
 /// Returns whether a name matches a pattern. A `*` matches as little as possible and grows on a mismatch.
 /// Only the last `*` needs backtracking, so the cost is at most the product of the lengths.
-fn fits(pattern: &[u8], name: &[u8]) -> bool {
+pub(crate) fn fits(pattern: &[u8], name: &[u8]) -> bool {
     let (mut at, mut read) = (0, 0);
     let mut last_star: Option<(usize, usize)> = None;
     while read < name.len() {

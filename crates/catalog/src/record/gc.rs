@@ -14,19 +14,26 @@ use super::value::{self, Row};
 #[derive(Debug, Clone, Copy)]
 #[repr(u8)]
 pub(crate) enum GcKey {
+    /// Id of a deleted repository → [`FormerBorrower`]. These rows belong to [`NO_REPOSITORY`].
+    FormerBorrower = b'd',
     /// Commit id → [`Expiry`].
     Expiry = b'e',
     /// File id → [`Condemnation`], while files are being deleted.
     Condemnation = b'f',
-    /// External address prefix that the repository may refer to → [`Deadline`] of the link in progress.
+    /// External address prefix that the repository may refer to → [`Deadline`] until which a link or an import may have
+    /// begun to use it.
     Borrowed = b'h',
     /// Present once the `Borrowed` rows cover the repository's whole history.
     BorrowedComplete = b'j',
+    /// Id of a tree without a commit, and a unique number → nothing. The next mark removes it.
+    UncommittedTree = b'l',
     /// Present if the storage namespace had a dump when the repository was created.
     Predecessor = b'o',
     /// Partition with uploads → [`Deadline`] after which it receives no more.
     Partition = b'p',
-    /// Name of a table's folder → [`Deadline`] with the last time at which garbage in it was registered again.
+    /// [`PullsRevision`].
+    PullsRevision = b'q',
+    /// Name of a table's folder → [`Deadline`] until which garbage in it may have been registered again.
     RevivedTable = b'r',
     /// [`GcRecord`].
     State = b's',
@@ -34,7 +41,12 @@ pub(crate) enum GcKey {
     TableClaim = b't',
     /// Key of a pack or a feed segment in the storage namespace → [`UsePeriod`].
     UsePeriod = b'u',
+    /// [`Deadline`] by which the repository was restored.
+    Restored = b'v',
 }
+
+/// The owner of rows that outlive their repository.
+pub(crate) const NO_REPOSITORY: RepositoryId = RepositoryId::from_bytes([0; 16]);
 
 impl GcKey {
     pub(crate) fn key(self, repository: &RepositoryId, subject: &[u8]) -> Bytes {
@@ -98,6 +110,25 @@ pub(crate) struct Deadline {
     pub(crate) time: i64,
 }
 
+/// Changes with every change of a pull request, so that the expiry of branches need not read them all for each branch.
+#[derive(Clone, Copy, PartialEq, Message)]
+pub(crate) struct PullsRevision {
+    #[prost(fixed64, tag = "1")]
+    pub(crate) stamp: u64,
+}
+
+/// A deleted repository that may have used the data of others.
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct FormerBorrower {
+    #[prost(int64, tag = "1")]
+    pub(crate) created: i64,
+    #[prost(int64, tag = "2")]
+    pub(crate) deleted: i64,
+    /// The addresses that it may have used begin with one of these.
+    #[prost(string, repeated, tag = "3")]
+    pub(crate) prefixes: Vec<String>,
+}
+
 /// The period in which rows may have named a file.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Message)]
 pub(crate) struct UsePeriod {
@@ -121,6 +152,14 @@ pub(crate) struct TableClaim {
 
 impl Row for TableClaim {
     const WHAT: &str = "claim on a table's file";
+}
+
+impl Row for FormerBorrower {
+    const WHAT: &str = "record of a deleted repository's links";
+}
+
+impl Row for PullsRevision {
+    const WHAT: &str = "revision of pull requests";
 }
 
 impl Row for UsePeriod {

@@ -60,6 +60,14 @@ pub(crate) struct GcRun {
     /// For a deletion of all data: whether it may have begun. Until then, the repository may come back.
     #[prost(bool, optional, tag = "17")]
     pub(crate) is_irrevocable: Option<bool>,
+    /// The number of idle branches that it has deleted, and the names of the first few.
+    #[prost(uint64, tag = "18")]
+    pub(crate) expired_branches: u64,
+    #[prost(string, repeated, tag = "19")]
+    pub(crate) first_expired_branches: Vec<String>,
+    /// Why an idle branch could not be deleted.
+    #[prost(string, optional, tag = "20")]
+    pub(crate) expiry_failure: Option<String>,
 }
 
 impl Row for GcRun {

@@ -9,6 +9,7 @@ use prost::Message;
 
 use super::key::{self, Table};
 use super::value::{self, StoredMap};
+use crate::model::branch_expiry::{BranchExpiry, BranchExpiryRule};
 
 const WHAT: &str = "repository setting";
 
@@ -18,6 +19,8 @@ const WHAT: &str = "repository setting";
 pub(crate) enum Setting {
     /// Required checks.
     Checks = b'c',
+    /// The rules by which idle branches expire. They have their own row, so that no other setting can replace them.
+    BranchExpiry = b'e',
     /// User-defined keys and values.
     Metadata = b'm',
     /// Retention rules for commits.
@@ -45,6 +48,33 @@ struct StoredRetention {
     default_days: u32,
     #[prost(btree_map = "string, uint32", tag = "2")]
     branches: BTreeMap<String, u32>,
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct StoredBranchExpiry {
+    #[prost(message, repeated, tag = "1")]
+    rules: Vec<StoredExpiryRule>,
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct StoredExpiryRule {
+    #[prost(string, tag = "1")]
+    pattern: String,
+    #[prost(uint32, tag = "2")]
+    days: u32,
+}
+
+pub(crate) fn encode_branch_expiry(expiry: &BranchExpiry) -> Bytes {
+    let stored =
+        |rule: &BranchExpiryRule| StoredExpiryRule { pattern: rule.pattern.clone(), days: rule.days };
+    value::encode(&StoredBranchExpiry { rules: expiry.rules.iter().map(stored).collect() })
+}
+
+pub(crate) fn decode_branch_expiry(bytes: &[u8]) -> Result<BranchExpiry> {
+    let rules = value::decode::<StoredBranchExpiry>(bytes, WHAT)?.rules.into_iter();
+    Ok(BranchExpiry {
+        rules: rules.map(|StoredExpiryRule { pattern, days }| BranchExpiryRule { pattern, days }).collect(),
+    })
 }
 
 pub(crate) fn encode_metadata(metadata: &BTreeMap<String, String>) -> Bytes {
@@ -94,5 +124,7 @@ mod tests {
         let branches = BTreeMap::from([(BranchName::new("main").unwrap(), 30)]);
         let rules = RetentionRules { default_days: 7, branches };
         assert_eq!(RetentionRules::decode(&rules.encode()).unwrap(), rules);
+        let expiry = BranchExpiry { rules: vec![BranchExpiryRule { pattern: "job-*".into(), days: 3 }] };
+        assert_eq!(decode_branch_expiry(&encode_branch_expiry(&expiry)).unwrap(), expiry);
     }
 }

@@ -110,9 +110,9 @@ async fn fsck_checks_a_delta_and_takes_no_tombstone_for_an_entry() {
         while let Some(event) = fsck.next().await.unwrap() {
             faults += usize::from(matches!(event, FsckEvent::Fault(_)));
         }
-        let (mut entries, mut paths) = (fsck.into_entries().await.unwrap(), Vec::new());
+        let (mut entries, mut paths) = (fsck.entries().await.unwrap(), Vec::new());
         while let Some(batch) = entries.next_batch().await.unwrap() {
-            paths.extend(batch.into_iter().map(|(path, _)| path));
+            paths.extend(batch.entries.into_iter().map(|(path, _)| path));
         }
         paths.sort();
         (faults, paths.concat())

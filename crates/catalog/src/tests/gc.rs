@@ -6,10 +6,13 @@ mod beside;
 mod bucket;
 mod doubts;
 mod former_heads;
+mod idle_branches;
 mod pages;
 mod prepared;
 mod races;
+mod ref_shares;
 mod restores;
+mod reuse;
 mod roots;
 
 use std::collections::BTreeSet;
@@ -17,7 +20,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_types::{Code, CommitId, Garbage, GcState, Random, RepositoryName, Result, SeededRandom, Time};
-use futures::TryStreamExt;
 
 use self::bucket::{Bucket, DAY};
 use super::backend::Backend;
@@ -32,8 +34,7 @@ use crate::{
 async fn garbage_is_planned_then_quarantined_then_deleted() {
     let (bucket, old) = Bucket::with_garbage().await;
     let (catalog, clock) = (&bucket.lake.catalog, &bucket.lake.world.clock);
-    let plan =
-        catalog.plan_gc(repo(), false, bucket.clone()).try_collect::<Vec<_>>().await.unwrap().pop().unwrap();
+    let plan = bucket.plan().await.plan;
     assert_eq!((plan.total.commits, plan.total.objects), (2, 1));
     assert_eq!(plan.by_commit[0].name, catalog.commit_at(&repo(), &expr("main~1")).await.unwrap().0.to_hex());
     bucket.read(&old).await.unwrap();

@@ -1,5 +1,6 @@
 //! Imports of objects that are already in a bucket.
 
+mod again;
 mod replaced;
 mod unordered;
 
@@ -154,7 +155,7 @@ async fn thousands_of_objects_replace_a_directory_in_one_commit() {
     let before = lake.content("main").await;
     let bucket = Arc::new(Bucket::filled(20, 150));
     let import = import_of(vec![directory("s3://bucket/in/", "raw/")], true);
-    let ImportState::Finished { commit: Some(commit), tree: Some(_), replaced: Some(1) } =
+    let ImportState::Finished { commit: Some(commit), tree: Some(_), replaced: Some(1), .. } =
         lake.done(&import, &bucket).await
     else {
         panic!("it did not finish");

@@ -154,6 +154,37 @@ async fn what_was_folded_is_uncommitted_still() {
 }
 
 #[tokio::test]
+async fn a_read_that_skips_many_deletions_has_them_folded() {
+    for is_listing in [true, false] {
+        let lake = Lake::new().await.restarted_with(|settings| settings.fold_deletions = 200);
+        lake.fill("main", "a/", 600).await;
+        lake.commit("main").await;
+        let paths: Vec<String> = lake.content("main").await.into_keys().collect();
+        let rows_read = async || {
+            let rows = &lake.world.counters.rows;
+            rows.store(0, std::sync::atomic::Ordering::Relaxed);
+            if is_listing {
+                lake.content("main").await;
+            } else {
+                let directory = braid_types::FilePath::new("a").unwrap();
+                lake.catalog.file_status(&repo(), &expr("main"), &directory).await.unwrap();
+            }
+            rows.load(std::sync::atomic::Ordering::Relaxed)
+        };
+        let is_noted = || futures::FutureExt::now_or_never(lake.catalog.next_to_flatten()).is_some();
+        let deletions: Vec<_> = paths.iter().map(|at| delete(at)).collect();
+        lake.stage("main", &deletions[..150]).await.unwrap();
+        assert!(rows_read().await >= 150 && !is_noted());
+
+        lake.stage("main", &deletions[150..590]).await.unwrap();
+        assert!(rows_read().await >= 590 && is_noted());
+        assert!(lake.catalog.fold_if_needed(&repo(), &branch("main")).await.unwrap());
+        assert_eq!(rows_read().await, 0);
+        assert_eq!((lake.content("main").await.len(), lake.uncommitted("main").await.len()), (10, 590));
+    }
+}
+
+#[tokio::test]
 async fn a_layer_with_very_many_entries_is_folded() {
     let lake = Lake::new().await;
     let catalog = Catalog::new(

@@ -8,7 +8,7 @@ use braid_tree::{Cursor, RangeStore, Record, TreeCursor, TreeError, TreeId, Want
 use bytes::Bytes;
 
 use super::Layers;
-use super::overlay::{Overlay, TreePiece};
+use super::overlay::{DeletionAlarm, Overlay, TreePiece};
 use super::path_interval::PathInterval;
 
 /// A cursor over all visible entries of a stack.
@@ -29,6 +29,7 @@ struct Sources {
     ranges: Arc<dyn RangeStore>,
     /// Tree cursors that no interval is using, kept for the data that they have cached.
     idle: Vec<(TreeId, TreeCursor)>,
+    alarm: Option<DeletionAlarm>,
 }
 
 impl Composed {
@@ -38,9 +39,14 @@ impl Composed {
         ranges: Arc<dyn RangeStore>,
         pieces: impl Into<Arc<[PathInterval]>>,
     ) -> Self {
-        let sources = Sources { snapshot, ranges, idle: Vec::new() };
+        let sources = Sources { snapshot, ranges, idle: Vec::new(), alarm: None };
         let wanted = Wanted::default();
         Self { pieces: pieces.into(), sources, wanted, at: 0, entered: None, from: None }
+    }
+
+    pub(crate) fn with_alarm(mut self, alarm: Option<DeletionAlarm>) -> Self {
+        self.sources.alarm = alarm;
+        self
     }
 
     fn leave(&mut self) {
@@ -63,7 +69,8 @@ impl Sources {
         wanted: &Wanted,
     ) -> Result<Overlay, TreeError> {
         let tree = piece.tree().map(|(tree, shift)| TreePiece::new(tree, self.cursor(tree), shift));
-        let mut overlay = Overlay::new(Layers::new(&self.snapshot, &self.ranges, piece), tree);
+        let mut overlay =
+            Overlay::new(Layers::new(&self.snapshot, &self.ranges, piece), tree, self.alarm.clone());
         overlay.expect(wanted);
         overlay.seek(from).await?;
         Ok(overlay)

@@ -1,5 +1,7 @@
 //! An ordered cursor over one interval of a stack: staged layers on top of a tree.
 
+use std::sync::Arc;
+
 use braid_tree::{Cursor, Record, TreeCursor, TreeError, TreeId, Wanted};
 use bytes::Bytes;
 
@@ -13,6 +15,14 @@ pub(crate) struct TreePiece {
     shift: LayerInterval,
 }
 
+/// Tells when a cursor spends most of its time on uncommitted deletions.
+#[derive(Clone)]
+pub(crate) struct DeletionAlarm {
+    /// The number of deletions that a cursor may skip beyond the records that it returns.
+    pub(crate) limit: u64,
+    pub(crate) raise: Arc<dyn Fn() + Send + Sync>,
+}
+
 /// The tree's records with the layers' puts and deletes applied.
 pub(crate) struct Overlay {
     layers: Layers,
@@ -24,6 +34,10 @@ pub(crate) struct Overlay {
     is_tree_done: bool,
     /// No path from here on is wanted.
     end: Option<Bytes>,
+    /// It is raised at most once.
+    alarm: Option<DeletionAlarm>,
+    /// The deletions that were skipped, less the records that were returned after them.
+    skipped: u64,
 }
 
 impl TreePiece {
@@ -68,8 +82,8 @@ impl TreePiece {
 }
 
 impl Overlay {
-    pub(crate) fn new(layers: Layers, tree: Option<TreePiece>) -> Self {
-        Self { layers, tree, ahead: None, is_tree_done: false, end: None }
+    pub(crate) fn new(layers: Layers, tree: Option<TreePiece>, alarm: Option<DeletionAlarm>) -> Self {
+        Self { layers, tree, ahead: None, is_tree_done: false, end: None, alarm, skipped: 0 }
     }
 
     pub(crate) fn into_tree(self) -> Option<TreePiece> {
@@ -94,6 +108,7 @@ impl Overlay {
     }
 
     pub(crate) async fn next(&mut self) -> Result<Option<Record>, TreeError> {
+        self.skipped = self.skipped.saturating_sub(1);
         loop {
             let staged = self.layers.peek().await?;
             let tree = self.tree_peek().await?;
@@ -110,8 +125,15 @@ impl Overlay {
                 Some((key, Some(value))) => return Ok(Some(Record { key, value })),
                 // Any number of deleted paths may follow.
                 Some((key, None)) if self.end.as_ref().is_some_and(|end| key >= *end) => return Ok(None),
-                _ => {}
+                _ => self.count_deletion(),
             }
+        }
+    }
+
+    fn count_deletion(&mut self) {
+        self.skipped += 1;
+        if let Some(alarm) = self.alarm.take_if(|alarm| self.skipped >= alarm.limit) {
+            (alarm.raise)();
         }
     }
 

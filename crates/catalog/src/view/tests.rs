@@ -166,7 +166,7 @@ impl World {
                 },
             });
         }
-        let view = View { stack: Stack::of(layers.into_iter().rev(), tree), ranges };
+        let view = View::new(Stack::of(layers.into_iter().rev(), tree), ranges);
         Self { view, snapshot: kv.snapshot().await.unwrap(), base, expected, format, pool }
     }
 

@@ -1,9 +1,9 @@
 //! `fsck`: checking stored data.
 
-use braid_client::{Fsck as FsckRequest, FsckEvent, FsckProgress};
+use braid_client::{Fsck as FsckRequest, FsckEvent, FsckProgress, FsckWithOptions};
 use braid_types::RefExpression;
 use clap::Args;
-use futures::StreamExt;
+use futures::TryStreamExt;
 
 use crate::address::RepositoryAddress;
 use crate::arguments::reference;
@@ -19,12 +19,13 @@ use crate::view::{FaultView, FsckSummary};
   braid fsck lake                    all branches and tags
   braid fsck lake main~3             one commit
   braid fsck lake main --history     a commit and its ancestors
+  braid fsck lake --data             also the data of all objects
   braid fsck lake --history -o json
 
 Reads the commits and their stored trees, verifies all checksums, hashes and entries, and reports each fault with its file and
 offset. Then it looks for the files that Iceberg tables name, and for the versions and files that Delta tables need. Nothing is
-changed. Uncommitted changes and the data of objects are not checked. The exit code is 0 if no fault was found, 4 if there are
-faults, and 1 if the check could not be completed.")]
+changed. Only --data checks uncommitted objects and the data of objects, with one request to the object store for each address.
+The exit code is 0 if no fault was found, 4 if there are faults, and 1 if the check could not be completed.")]
 pub struct Fsck {
     /// braid://repository, or just its name
     repository: RepositoryAddress,
@@ -36,17 +37,24 @@ pub struct Fsck {
     /// Check all ancestors as well
     #[arg(long)]
     history: bool,
+
+    /// Check that the data of each object exists and has its recorded size
+    #[arg(long)]
+    data: bool,
 }
 
 impl Fsck {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
         let request =
             FsckRequest { repository: self.repository.0, reference: self.reference, history: self.history };
-        let mut events = session.client.fsck(request);
+        let mut request = FsckWithOptions::from(request);
+        request.data = self.data;
+        let mut reports = session.client.fsck_with_options(request);
         let spinner = Spinner::start(session.console);
-        let (mut progress, mut faults) = (FsckProgress::default(), 0);
-        while let Some(event) = events.next().await {
-            match event? {
+        let (mut progress, mut objects, mut faults) = (FsckProgress::default(), None, 0);
+        while let Some(report) = reports.try_next().await? {
+            objects = report.checked_objects;
+            match report.event {
                 FsckEvent::Progress(further) => progress = further,
                 FsckEvent::Fault(fault) => {
                     faults += 1;
@@ -54,10 +62,10 @@ impl Fsck {
                     session.console.flush().await?;
                 }
             }
-            spinner.set_message(&FsckSummary::new(progress, faults));
+            spinner.set_message(&FsckSummary::new(progress, objects, faults));
         }
         session.console.bar.finish_and_clear();
-        session.console.report(&FsckSummary::new(progress, faults)).await?;
+        session.console.report(&FsckSummary::new(progress, objects, faults)).await?;
         Ok(if faults == 0 { Exit::Done } else { Exit::Faulty })
     }
 }

@@ -3,7 +3,10 @@
 use std::num::NonZeroU32;
 use std::time::Duration;
 
-use braid_client::{BranchRetention, GetGcStatus, PauseGc, PlanGc, Retention, StartGc, UndoGc};
+use braid_client::{
+    BranchExpiryRule, BranchRetention, Client, GcPlanReport, GetBranchExpiry, GetGcStatus, PauseGc, PlanGc,
+    PlanGcWithOptions, Retention, SetBranchExpiry, StartGc, UndoGc,
+};
 use braid_types::{
     BranchName, Code, Error, GcOptions, GcPlan, GcState, GcStatus, RepositoryName, parse_duration,
 };
@@ -32,14 +35,20 @@ pub struct Gc {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// Show or set how long commits are kept
+    /// Show or set how long commits and idle branches are kept
     #[command(after_help = "Examples:
   braid gc rules lake
   braid gc rules lake --days 7 --branch main=90
+  braid gc rules lake --expire-idle 'job-*=14'
 
-Without rules, all commits are kept. Heads of branches, tags and their merge bases are always kept.")]
+Without rules, all commits are kept. Heads of branches, tags and their merge bases are always kept.
+
+A GC run deletes the branches that match --expire-idle once their heads have not moved for that many days. It never deletes the
+default branch, a protected one, or one with uncommitted changes or an open pull request. `braid gc plan` lists what would be
+deleted, and `braid branch restore` brings a branch back for at least 7 days. The rules for commits and those for idle branches
+are set and removed independently.")]
     Rules(Rules),
-    /// Show what would be deleted, by commit and by prefix
+    /// Show what would be deleted, and which refs hold the most data
     #[command(after_help = "Example:
   braid gc plan lake")]
     Plan {
@@ -48,6 +57,9 @@ Without rules, all commits are kept. Heads of branches, tags and their merge bas
         /// List the whole storage namespace, too
         #[arg(long)]
         full: bool,
+        /// Do not look for the refs that hold the most data, which may read the trees of all refs
+        #[arg(long)]
+        no_refs: bool,
     },
     /// Put new garbage into quarantine, and delete the garbage whose quarantine is over
     #[command(after_help = "Examples:
@@ -85,15 +97,21 @@ Then tag the commits or change the rules: otherwise the next GC run expires them
 struct Rules {
     /// braid://repository, or just its name
     repository: RepositoryAddress,
-    /// Replace the rules: keep commits for this many days
+    /// Replace the rules for commits: keep commits for this many days
     #[arg(long, value_parser = days::<u32>)]
     days: Option<u32>,
     /// Another number of days for one branch; may be repeated
     #[arg(long, value_name = "NAME=DAYS", requires = "days", value_parser = branch_rule)]
     branch: Vec<BranchRetention>,
-    /// Remove the rules
+    /// Remove the rules for commits
     #[arg(long, conflicts_with = "days")]
     clear: bool,
+    /// Replace the rules for idle branches: delete those that match after this many days; may be repeated
+    #[arg(long, value_name = "PATTERN=DAYS", value_parser = expiry_rule)]
+    expire_idle: Vec<BranchExpiryRule>,
+    /// Remove the rules for idle branches
+    #[arg(long, conflicts_with = "expire_idle")]
+    keep_idle: bool,
 }
 
 #[derive(Debug, Args)]
@@ -123,6 +141,13 @@ fn branch_rule(text: &str) -> Result<BranchRetention, String> {
     Ok(BranchRetention { branch: BranchName::new(name).map_err(|error| error.to_string())?, days })
 }
 
+fn expiry_rule(text: &str) -> Result<BranchExpiryRule, &'static str> {
+    let rule = text
+        .rsplit_once('=')
+        .and_then(|(pattern, time)| Some(BranchExpiryRule::new(pattern, days::<u32>(time).ok()?)));
+    rule.ok_or("expected a pattern of branches and a number of days, such as 'job-*=14'")
+}
+
 fn seconds(text: &str) -> Result<u64, &'static str> {
     parse_duration(text).map(|duration| duration.as_secs()).ok_or("expected a time such as 30m, 12h or 7d")
 }
@@ -131,8 +156,10 @@ impl Gc {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
         match self.action {
             Action::Rules(rules) => rules.run(session).await?,
-            Action::Plan { repository, full } => {
-                plan(PlanGc { repository: repository.0, full }, session).await?;
+            Action::Plan { repository, full, no_refs } => {
+                let mut request = PlanGcWithOptions::from(PlanGc { repository: repository.0, full });
+                request.by_ref = !no_refs;
+                plan(request, session).await?;
             }
             Action::Run(run) => run.run(session).await?,
             Action::Status { repository } => {
@@ -155,6 +182,7 @@ impl Gc {
 impl Rules {
     async fn run(self, mut session: Session<'_>) -> Result<(), Failure> {
         let (client, repository) = (&session.client, &self.repository.0);
+        let idle_branches = self.idle_branch_rules(client).await?;
         let rules = match self.days {
             Some(default_days) => Some(
                 client.set_retention(repository, Retention { default_days, branches: self.branch }).await?,
@@ -169,7 +197,25 @@ impl Rules {
         let stored = rules.iter().filter(|_| self.days.is_none());
         let branches = stored.flat_map(|rules| &rules.branches).map(|rule| rule.branch.as_str());
         note_missing_branches(repository, &branches.collect::<Vec<_>>(), &mut session).await;
-        session.console.show(&RulesView::from(rules)).await
+        session.console.show(&RulesView::new(rules, idle_branches)).await
+    }
+
+    /// Sets or reads the rules for idle branches.
+    async fn idle_branch_rules(&self, client: &Client) -> Result<Vec<BranchExpiryRule>, Error> {
+        let repository = self.repository.0.clone();
+        if self.keep_idle || !self.expire_idle.is_empty() {
+            return Ok(client
+                .set_branch_expiry(SetBranchExpiry::new(repository, self.expire_idle.clone()))
+                .await?
+                .rules);
+        }
+        let sets_retention = self.days.is_some() || self.clear;
+        match client.get_branch_expiry(GetBranchExpiry::new(repository)).await {
+            // An older server has none, and setting rules needs no permission to read them.
+            Err(error) if error.code() == Code::Unimplemented => Ok(Vec::new()),
+            Err(error) if error.code() == Code::PermissionDenied && sets_retention => Ok(Vec::new()),
+            expiry => Ok(expiry?.rules),
+        }
     }
 }
 
@@ -197,11 +243,12 @@ impl Run {
     }
 }
 
-async fn plan(request: PlanGc, session: Session<'_>) -> Result<(), Failure> {
-    let (mut reports, spinner, mut plan) =
-        (session.client.plan_gc(request), Spinner::start(session.console), GcPlan::default());
+async fn plan(request: PlanGcWithOptions, session: Session<'_>) -> Result<(), Failure> {
+    let mut reports = session.client.plan_gc_with_options(request);
+    let spinner = Spinner::start(session.console);
+    let mut plan = GcPlanReport::new(GcPlan::default());
     while let Some(report) = reports.try_next().await? {
-        spinner.set_message(&format!("{} read", Count(report.files_read, "file")));
+        spinner.set_message(&format!("{} read", Count(report.plan.files_read, "file")));
         plan = report;
     }
     session.console.bar.finish_and_clear();

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use braid_client::{
-    Client, Import as Found, ImportCommit, ImportSource, ImportSourceKind, ImportStatus, StartImport,
-    StartImportWithOptions,
+    Client, Import as Found, ImportCommit, ImportReport, ImportSource, ImportSourceKind, ImportStatus,
+    StartImport, StartImportWithOptions,
 };
 use braid_types::{Code, Error, ImportId, RepositoryName};
 use clap::Args;
@@ -37,6 +37,9 @@ the destination directory, under what follows the URI's last slash, and replace 
 committed, and the branch must have no uncommitted changes; without -m it stays uncommitted. If no address begins with the URI, the import
 fails and changes nothing, unless --allow-empty is given.
 
+An object with the same address, size and checksum as before keeps its attributes, content type and time. If nothing has changed, no
+commit is made.
+
 The server does the work. An interrupt cancels it, except with --follow. With --detach the command prints the import's id and returns;
 --follow waits for it. Do not change or delete the imported objects in the bucket.")]
 pub struct Import {
@@ -50,7 +53,7 @@ pub struct Import {
     #[arg(long, conflicts_with = "follow")]
     object: bool,
 
-    /// Empty the destination if no address begins with the URI
+    /// Empty the destination if no address begins with the URI, and commit even if nothing changes
     #[arg(long, conflicts_with_all = ["follow", "object"])]
     allow_empty: bool,
 
@@ -76,14 +79,14 @@ impl Import {
         let repository = self.destination.repository.clone();
         let Self { follow, detach, .. } = self;
         let found = match follow {
-            true => session.client.get_import(&repository, self.source.parse()?).await?,
-            false => session.client.start_import(self.request()?).await?,
+            true => session.client.get_import_report(&repository, self.source.parse()?).await?,
+            false => session.client.start_import_with_report(self.request()?).await?,
         };
         if detach {
             return report(found, session.console).await;
         }
         if !follow {
-            session.on_interrupt.set(cancel(session.client.clone(), repository.clone(), found.id));
+            session.on_interrupt.set(cancel(session.client.clone(), repository.clone(), found.import.id));
         }
         let spinner = Spinner::start(session.console);
         let ended = wait(&session.client, &repository, found, &spinner, session.console).await?;
@@ -115,23 +118,24 @@ impl Import {
 async fn wait(
     client: &Client,
     repository: &RepositoryName,
-    mut found: Found,
+    mut report: ImportReport,
     spinner: &Spinner,
     console: &mut Console,
-) -> Result<Found, Failure> {
-    let (mut delayed_by, mut pause) = (None, FIRST_PAUSE);
-    while found.status == ImportStatus::Running {
-        spinner.set_message(&format_args!("found {}", Count(found.objects, "object")));
-        if found.error_message.is_some() && found.error_message != delayed_by {
-            delayed_by = found.error_message.take();
-            console
-                .note(format_args!("{}; the server will retry", delayed_by.as_deref().unwrap_or_default()));
+) -> Result<ImportReport, Failure> {
+    let mut delayed_by = None;
+    let mut pause = FIRST_PAUSE;
+    while report.import.status == ImportStatus::Running {
+        let Found { id, objects, error_message, .. } = report.import;
+        spinner.set_message(&format_args!("found {}", Count(objects, "object")));
+        if let Some(message) = error_message.filter(|message| delayed_by.as_ref() != Some(message)) {
+            console.note(format_args!("{message}; the server will retry"));
+            delayed_by = Some(message);
         }
         tokio::time::sleep(pause).await;
         pause = (pause * 2).min(LAST_PAUSE);
-        found = client.get_import(repository, found.id).await?;
+        report = client.get_import_report(repository, id).await?;
     }
-    Ok(found)
+    Ok(report)
 }
 
 /// Cancels the import after an interrupt. An import that has already finished is not undone.
@@ -140,8 +144,8 @@ async fn cancel(client: Client, repository: RepositoryName, id: ImportId) {
 }
 
 /// Prints an import unless it has failed. A detached import may have failed already.
-async fn report(found: Found, console: &mut Console) -> Result<Exit, Failure> {
-    if let Some(error) = failure(&found) {
+async fn report(found: ImportReport, console: &mut Console) -> Result<Exit, Failure> {
+    if let Some(error) = failure(&found.import) {
         return Err(error.into());
     }
     console.report(&ImportView::from(found)).await?;

@@ -57,6 +57,8 @@ struct Checked {
     files: u64,
     bytes: u64,
     entries: u64,
+    /// The objects whose data was checked; `None` if data was not checked.
+    objects: Option<u64>,
     faults: u64,
     /// Known only at the end.
     #[serde(skip)]
@@ -64,20 +66,24 @@ struct Checked {
 }
 
 impl FsckSummary {
-    pub(crate) fn new(progress: FsckProgress, faults: u64) -> Self {
+    pub(crate) fn new(progress: FsckProgress, objects: Option<u64>, faults: u64) -> Self {
         let FsckProgress { commits, trees, files, files_total, bytes, entries, .. } = progress;
-        Self { summary: Checked { commits, trees, files, bytes, entries, faults, files_total } }
+        Self { summary: Checked { commits, trees, files, bytes, entries, objects, faults, files_total } }
     }
 }
 
 impl fmt::Display for FsckSummary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Checked { commits, trees, files, bytes, entries, faults, files_total } = &self.summary;
+        let Checked { commits, trees, files, bytes, entries, objects, faults, files_total } = &self.summary;
         write!(f, "checked {}, {}, ", Count(*commits, "commit"), Count(*trees, "tree"))?;
         if files < files_total {
             write!(f, "{files} of ")?;
         }
-        write!(f, "{} ({}, entries: {entries}): ", Count(*files_total.max(files), "file"), Size(*bytes))?;
+        write!(f, "{} ({}, entries: {entries}), ", Count(*files_total.max(files), "file"), Size(*bytes))?;
+        match objects {
+            Some(objects) => write!(f, "and the data of {}: ", Count(*objects, "object"))?,
+            None => write!(f, "but not the data of objects (see --data): ")?,
+        }
         match faults {
             0 => write!(f, "no fault"),
             faults => write!(f, "{}", Count(*faults, "fault")),

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use braid_client::Retention;
-use braid_types::{Garbage, GcPlan, GcShare, GcState, GcStatus};
+use braid_client::{BranchExpiryRule, GcPlanReport, IdleBranch, RefShare, Retention};
+use braid_types::{Garbage, GcShare, GcState, GcStatus, RefKind};
 use serde::Serialize;
 
 use crate::text::{Count, Plain, Size};
@@ -94,10 +94,41 @@ pub(crate) struct GcPlanView {
     uncommitted: Amount,
     by_commit: Vec<Share>,
     by_prefix: Vec<Share>,
+    by_ref: Vec<RefShareView>,
+    idle_branches: Vec<IdleBranchView>,
+    idle_branch_count: u64,
 }
 
-impl From<GcPlan> for GcPlanView {
-    fn from(plan: GcPlan) -> Self {
+#[derive(Serialize)]
+struct RefShareView {
+    name: String,
+    kind: &'static str,
+    objects: u64,
+    bytes: u64,
+}
+
+impl From<RefShare> for RefShareView {
+    fn from(RefShare { name, kind, objects, bytes, .. }: RefShare) -> Self {
+        Self { name, kind: if kind == RefKind::Tag { "tag" } else { "branch" }, objects, bytes }
+    }
+}
+
+#[derive(Serialize)]
+struct IdleBranchView {
+    name: String,
+    commit_id: String,
+    idle_since: String,
+}
+
+impl From<IdleBranch> for IdleBranchView {
+    fn from(branch: IdleBranch) -> Self {
+        let idle_since = branch.idle_since.whole_seconds().to_string();
+        Self { name: branch.name.to_string(), commit_id: branch.commit_id.to_hex(), idle_since }
+    }
+}
+
+impl From<GcPlanReport> for GcPlanView {
+    fn from(GcPlanReport { plan, by_ref, idle_branches, idle_branch_count, .. }: GcPlanReport) -> Self {
         let shares = |shares: Vec<GcShare>| {
             shares
                 .into_iter()
@@ -109,6 +140,9 @@ impl From<GcPlan> for GcPlanView {
             uncommitted: plan.uncommitted.into(),
             by_commit: shares(plan.by_commit),
             by_prefix: shares(plan.by_prefix),
+            by_ref: by_ref.into_iter().map(Into::into).collect(),
+            idle_branches: idle_branches.into_iter().map(Into::into).collect(),
+            idle_branch_count,
         }
     }
 }
@@ -131,7 +165,33 @@ impl fmt::Display for GcPlanView {
                 write!(f, "\n{:>10}  {:>10}  {}", Size(share.bytes), share.objects, Plain(name))?;
             }
         }
-        Ok(())
+        self.write_refs(f)?;
+        self.write_idle_branches(f)
+    }
+}
+
+impl GcPlanView {
+    fn write_refs(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if !self.by_ref.is_empty() {
+            write!(f, "\n\nthese refs keep data that the default branch does not have:")?;
+            write!(f, "\n{:>10}  {:>10}  ref", "size", "objects")?;
+        }
+        self.by_ref.iter().take(SHOWN_SHARES).try_for_each(|RefShareView { name, kind, objects, bytes }| {
+            write!(f, "\n{:>10}  {objects:>10}  {kind} {}", Size(*bytes), Plain(name))
+        })
+    }
+
+    fn write_idle_branches(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.idle_branch_count > 0 {
+            write!(f, "\n\nthe next run would delete these idle branches:")?;
+        }
+        for IdleBranchView { name, idle_since, .. } in &self.idle_branches {
+            write!(f, "\n  {}, idle since {idle_since}", Plain(name))?;
+        }
+        match self.idle_branch_count.saturating_sub(self.idle_branches.len() as u64) {
+            0 => Ok(()),
+            unnamed => write!(f, "\n  {unnamed} not listed here"),
+        }
     }
 }
 
@@ -139,25 +199,39 @@ impl fmt::Display for GcPlanView {
 pub(crate) struct RulesView {
     default_days: Option<u32>,
     branches: BTreeMap<String, u32>,
+    /// The days after which idle branches expire, by pattern.
+    idle_branches: BTreeMap<String, u32>,
 }
 
-impl From<Option<Retention>> for RulesView {
-    fn from(rules: Option<Retention>) -> Self {
+impl RulesView {
+    pub(crate) fn new(rules: Option<Retention>, idle_branches: Vec<BranchExpiryRule>) -> Self {
+        let idle_branches = idle_branches.into_iter().map(|rule| (rule.pattern, rule.days)).collect();
         let branches = rules
             .iter()
             .flat_map(|rules| &rules.branches)
             .map(|rule| (rule.branch.to_string(), rule.days))
             .collect();
-        Self { default_days: rules.map(|rules| rules.default_days), branches }
+        Self { default_days: rules.map(|rules| rules.default_days), branches, idle_branches }
     }
 }
 
 impl fmt::Display for RulesView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Some(days) = self.default_days else { return f.write_str("no rules: all commits are kept") };
-        write!(f, "commits are kept for {}", Count(days.into(), "day"))?;
-        self.branches.iter().try_for_each(|(branch, days)| {
-            write!(f, "\non branch {branch}: {}", Count((*days).into(), "day"))
+        match self.default_days {
+            Some(days) => write!(f, "commits are kept for {}", Count(days.into(), "day"))?,
+            None if self.idle_branches.is_empty() => f.write_str("no rules: all commits are kept")?,
+            None => f.write_str("all commits are kept")?,
+        }
+        for (branch, days) in &self.branches {
+            write!(f, "\non branch {branch}: {}", Count((*days).into(), "day"))?;
+        }
+        self.idle_branches.iter().try_for_each(|(pattern, days)| {
+            write!(
+                f,
+                "\nbranches {} are deleted after {} without activity",
+                Plain(pattern),
+                Count((*days).into(), "day")
+            )
         })
     }
 }

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use braid_client::{Import, ImportStatus};
+use braid_client::{ImportReport, ImportStatus};
 use serde::Serialize;
 
 use crate::text::{Count, Plain};
@@ -20,10 +20,14 @@ pub(crate) struct ImportView {
     metarange_id: Option<String>,
     commit_id: Option<String>,
     replaced_objects: Option<u64>,
+    kept_objects: Option<u64>,
+    objects_losing_attributes: u64,
+    skipped: bool,
 }
 
-impl From<Import> for ImportView {
-    fn from(import: Import) -> Self {
+impl From<ImportReport> for ImportView {
+    fn from(report: ImportReport) -> Self {
+        let import = report.import;
         let status = match import.status {
             ImportStatus::Running => "running",
             ImportStatus::Finished => "finished",
@@ -41,6 +45,9 @@ impl From<Import> for ImportView {
             metarange_id: import.metarange_id.map(|id| id.to_hex()),
             commit_id: import.commit_id.map(|id| id.to_hex()),
             replaced_objects: import.replaced_objects,
+            kept_objects: report.kept_objects,
+            objects_losing_attributes: report.objects_losing_attributes,
+            skipped: report.is_skipped,
         }
     }
 }
@@ -50,14 +57,31 @@ impl fmt::Display for ImportView {
         if self.status == "running" {
             return write!(f, "import {} is still running", Plain(&self.id));
         }
+        if self.skipped {
+            write!(
+                f,
+                "nothing has changed: {} already has the {}",
+                Plain(&self.branch),
+                Count(self.objects, "object")
+            )?;
+            return self.commit_id.iter().try_for_each(|_| write!(f, ", so no commit was made"));
+        }
         write!(f, "imported {} to {}", Count(self.objects, "object"), Plain(&self.branch))?;
         match &self.commit_id {
             Some(id) => write!(f, " in commit {}", Plain(id))?,
             None => write!(f, ", uncommitted")?,
         }
-        match self.replaced_objects {
-            None | Some(0) => Ok(()),
-            Some(replaced) => write!(f, ", in place of {}", Count(replaced, "object")),
+        if let Some(replaced @ 1..) = self.replaced_objects {
+            write!(f, ", in place of {}", Count(replaced, "object"))?;
+        }
+        if let Some(kept @ 1..) = self.kept_objects {
+            write!(f, " ({kept} unchanged)")?;
+        }
+        match self.objects_losing_attributes {
+            0 => Ok(()),
+            changed => {
+                write!(f, "\nthe import removed the attributes of {}", Count(changed, "changed object"))
+            }
         }
     }
 }

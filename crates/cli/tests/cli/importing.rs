@@ -137,3 +137,25 @@ async fn an_interrupt_cancels_it() {
     assert_eq!((got.exit, got.stderr.as_str()), (Exit::Interrupted, "error: interrupted\n"));
     assert_eq!(lake.asked::<proto::CancelImportRequest>("ImportService/CancelImport").len(), 1);
 }
+
+#[tokio::test]
+async fn an_import_tells_what_it_kept_dropped_or_skipped() {
+    let lake = Lake::start().await;
+    let words = ["import", "s3://b/raw/", "braid://lake/main/raw/", "-m", "raw"];
+    let changed = proto::Import {
+        replaced_objects: Some(3),
+        kept_objects: Some(2),
+        objects_losing_attributes: 1,
+        ..import(proto::ImportStatus::Finished, 3)
+    };
+    lake.on("ImportService/StartImport", Reply::ok(&changed));
+    let said = [
+        "imported 3 objects to main, uncommitted, in place of 3 objects (2 unchanged)",
+        "the import removed the attributes of 1 changed object",
+    ];
+    assert_eq!(ran(&lake, &words).await.lines(), said);
+    let skipped = proto::Import { is_skipped: true, commit_id: "1a".repeat(32), ..changed };
+    lake.on("ImportService/StartImport", Reply::ok(&skipped));
+    let said = ["nothing has changed: main already has the 3 objects, so no commit was made"];
+    assert_eq!(ran(&lake, &words).await.lines(), said);
+}

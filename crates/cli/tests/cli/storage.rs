@@ -109,7 +109,7 @@ fn progress(files: u64, faults: u64) -> proto::FsckEvent {
         entries: 100,
         faults,
     };
-    proto::FsckEvent { event: Some(proto::fsck_event::Event::Progress(progress)) }
+    proto::FsckEvent { event: Some(proto::fsck_event::Event::Progress(progress)), checked_objects: None }
 }
 
 fn fault(kind: proto::FaultSubject, subject: &str, offset: Option<u64>) -> proto::FsckEvent {
@@ -119,7 +119,7 @@ fn fault(kind: proto::FaultSubject, subject: &str, offset: Option<u64>) -> proto
         offset,
         what: "it is b\u{1b}ad".into(),
     };
-    proto::FsckEvent { event: Some(proto::fsck_event::Event::Fault(fault)) }
+    proto::FsckEvent { event: Some(proto::fsck_event::Event::Fault(fault)), checked_objects: None }
 }
 
 fn found(events: Vec<proto::FsckEvent>) -> Reply {
@@ -133,13 +133,28 @@ async fn a_sound_repository_is_said_to_be() {
         lake.on("RepositoryService/Fsck", found(vec![progress(1, 0), progress(3, 0)]));
     }
     let sound = ran(&lake, &["fsck", "lake"]).await;
-    let said = "checked 2 commits, 1 tree, 3 files (2.0 KiB, entries: 100): no fault\n";
+    let said = "checked 2 commits, 1 tree, 3 files (2.0 KiB, entries: 100), but not the data of objects (see --data): no fault\n";
     assert_eq!((sound.exit, sound.stdout.as_str(), sound.stderr.as_str()), (Exit::Done, said, ""));
     let quiet = ran(&lake, &["fsck", "braid://lake", "main~1", "--history", "-q"]).await;
     assert_eq!((quiet.exit, quiet.stdout.as_str()), (Exit::Done, ""));
     let asked: Vec<proto::FsckRequest> = lake.asked("RepositoryService/Fsck");
     assert_eq!((asked[0].reference.as_str(), asked[0].history), ("", false));
     assert_eq!((asked[1].reference.as_str(), asked[1].history), ("main~1", true));
+}
+
+#[tokio::test]
+async fn a_check_of_data_counts_objects_and_fails_on_a_server_that_ignores_it() {
+    let lake = Lake::start().await;
+    lake.on(
+        "RepositoryService/Fsck",
+        found(vec![proto::FsckEvent { checked_objects: Some(7), ..progress(3, 0) }]),
+    );
+    let sound = ran(&lake, &["fsck", "lake", "--data"]).await;
+    assert!(sound.stdout.ends_with(", and the data of 7 objects: no fault\n"), "{}", sound.stdout);
+    assert!(lake.asked::<proto::FsckRequest>("RepositoryService/Fsck")[0].data);
+    lake.on("RepositoryService/Fsck", found(vec![progress(3, 0)]));
+    let ignored = ran(&lake, &["fsck", "lake", "--data"]).await;
+    assert!(ignored.stdout.is_empty() && ignored.stderr.contains("too old"), "{}", ignored.stderr);
 }
 
 #[tokio::test]

@@ -70,7 +70,7 @@ fn faults(subjects: &[&str]) -> proto::FsckResponse {
     let event = |subject: &&str| {
         let (kind, subject) = (proto::FaultSubject::File.into(), (*subject).to_owned());
         let fault = proto::FsckFault { kind, subject, offset: None, what: "it is missing".to_owned() };
-        proto::FsckEvent { event: Some(proto::fsck_event::Event::Fault(fault)) }
+        proto::FsckEvent { event: Some(proto::fsck_event::Event::Fault(fault)), checked_objects: None }
     };
     proto::FsckResponse { events: subjects.iter().map(event).collect() }
 }

@@ -2,9 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use braid_types::{
-    CommitId, Consumer, DeadLetter, GcPlan, GcStatus, PackProgress, RepositoryOptions, WebhookStatus,
-};
+use braid_types::{CommitId, Consumer, DeadLetter, GcStatus, PackProgress, RepositoryOptions, WebhookStatus};
 use prost::Message;
 use prost_types::FileDescriptorSet;
 

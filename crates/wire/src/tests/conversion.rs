@@ -511,7 +511,7 @@ fn numbers_outside_an_enum_or_a_second_are_refused() {
     let fault = proto::FsckFault { subject: "s".into(), ..Default::default() };
     assert!(message_of(FsckFault::try_from(fault)).starts_with("kind: "));
     assert!(message_of(DiffItem::try_from(proto::DiffItem { item: None })).starts_with("item: "));
-    assert!(message_of(FsckEvent::try_from(proto::FsckEvent { event: None })).starts_with("event: "));
+    assert!(message_of(FsckEvent::try_from(proto::FsckEvent::default())).starts_with("event: "));
     assert!(message_of(DumpEvent::try_from(proto::DumpRefsEvent { event: None })).starts_with("event: "));
     assert!(
         message_of(RestoreEvent::try_from(proto::RestoreRefsEvent { event: None })).starts_with("event: ")

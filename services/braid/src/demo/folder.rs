@@ -1,7 +1,7 @@
 //! The files that the demonstration uploads.
 
 use std::collections::BTreeSet;
-use std::fs::File;
+use std::fs::{File, FileType};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -38,28 +38,33 @@ pub(super) fn files(folder: Option<&Path>) -> anyhow::Result<Files> {
         Some(folder) => (walk(folder)?, folder),
         None => (tracked(Path::new(".")), Path::new(".")),
     };
+    let (links, found): (Vec<_>, Vec<_>) =
+        found.into_iter().partition(|relative| root.join(relative).is_symlink());
     let count = found.len();
     let mut files: Vec<SourceFile> = found.iter().filter_map(|relative| source(root, relative)).collect();
     let mut what = format!("{} files of {}", files.len(), root.display());
     if files.len() < count {
         what += &format!(" ({} left out: not readable, or not a valid path)", count - files.len());
     }
+    if !links.is_empty() {
+        what += &format!(" (symbolic links left out: {})", links.len());
+    }
     if files.len() < ENOUGH {
         let taken: BTreeSet<ObjectPath> = files.iter().map(|file| file.path.clone()).collect();
         let samples = samples().filter(|sample| !taken.contains(&sample.path));
-        let own = if files.is_empty() { String::new() } else { format!("{what}, and ") };
+        let own = if count == 0 && links.is_empty() { String::new() } else { format!("{what}, and ") };
         files.extend(samples);
         what = format!("{own}{} sample files", files.len() - taken.len());
     }
     Ok(Files { files, what })
 }
 
-/// Returns every regular file below `root`, relative to it. Does not follow links, and skips unreadable
+/// Returns every regular file and symbolic link below `root`, relative to it. Does not follow links, and skips unreadable
 /// folders.
 fn walk(root: &Path) -> anyhow::Result<Vec<PathBuf>> {
     std::fs::read_dir(root).with_context(|| format!("cannot read the folder '{}'", root.display()))?;
     let entries = WalkDir::new(root).sort_by_file_name().into_iter().filter_map(Result::ok);
-    let files = entries.filter(|entry| entry.file_type().is_file());
+    let files = entries.filter(|entry| is_file_or_link(entry.file_type()));
     Ok(files.filter_map(|entry| Some(entry.path().strip_prefix(root).ok()?.to_owned())).collect())
 }
 
@@ -69,7 +74,15 @@ fn tracked(root: &Path) -> Vec<PathBuf> {
     let Some(listed) = listed.ok().filter(|listed| listed.status.success()) else { return Vec::new() };
     let names = listed.stdout.split(|&byte| byte == 0).filter_map(|name| std::str::from_utf8(name).ok());
     let files = names.filter(|name| !name.is_empty()).map(PathBuf::from);
-    files.filter(|name| root.join(name).symlink_metadata().is_ok_and(|found| found.is_file())).collect()
+    files
+        .filter(|name| {
+            root.join(name).symlink_metadata().is_ok_and(|found| is_file_or_link(found.file_type()))
+        })
+        .collect()
+}
+
+fn is_file_or_link(kind: FileType) -> bool {
+    kind.is_file() || kind.is_symlink()
 }
 
 fn source(root: &Path, relative: &Path) -> Option<SourceFile> {
@@ -115,13 +128,14 @@ mod tests {
         let paths: Vec<_> = found.files.iter().map(|file| (file.path.as_str(), file.size)).collect();
         assert_eq!((paths.len(), paths[0]), (10, ("dir/0", 2)));
         assert!(found.what.starts_with("10 files of /"), "{}", found.what);
+        assert!(found.what.ends_with("(symbolic links left out: 1)"), "{}", found.what);
         assert!(files(Some(&root.path().join("absent"))).is_err());
         assert!(files(Some(&root.path().join("dir/0"))).is_err(), "a file is no folder");
     }
 
     #[test]
     fn samples_are_added_where_there_are_too_few_files() {
-        for (number, own) in [(0, ""), (1, "1 files of /")] {
+        for (number, own) in [(0, "0 files of /"), (1, "1 files of /")] {
             let found = files(Some(folder(number).path())).unwrap();
             assert!(
                 found.what.starts_with(own) && found.what.ends_with("120 sample files"),

@@ -1,4 +1,4 @@
-//! Imports of objects that are already in a bucket. An import always becomes a commit here.
+//! Imports of objects that are already in a bucket. An import that changes something always becomes a commit here.
 
 use std::collections::BTreeMap;
 
@@ -66,7 +66,8 @@ struct Commit {
     message: String,
     #[serde(default)]
     metadata: Option<BTreeMap<String, String>>,
-    /// Whether a common prefix without objects may empty its destination; without this it fails the import.
+    /// Whether a common prefix without objects may empty its destination; without this it fails the import. With
+    /// this, a commit is also made if nothing changes; without it, the status then has the head of the branch.
     #[serde(default)]
     allow_empty: bool,
 }
@@ -98,7 +99,7 @@ async fn start(
     let start = StartImport { repository, branch, sources, commit };
     let import = if allow_empty { start.allowing_empty() } else { start.into() };
     let started = service.call(Service::start_import, import).await?;
-    Ok((StatusCode::ACCEPTED, Json(Started { id: started.id.to_hex() })))
+    Ok((StatusCode::ACCEPTED, Json(Started { id: started.import.id.to_hex() })))
 }
 
 impl Place {
@@ -194,7 +195,8 @@ async fn find(
     let (repository, branch) = branch_on(segments)?;
     let text = query.required("id")?;
     let id: ImportId = text.parse().map_err(|_| not_found(text, &branch))?;
-    let found = service.call(Service::get_import, GetImport { repository: repository.clone(), id }).await?;
+    let found =
+        service.call(Service::get_import, GetImport { repository: repository.clone(), id }).await?.import;
     if found.branch != branch {
         return Err(not_found(text, &branch));
     }

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use braid_types::{Consumer, DeadLetter, GcPlan, PackProgress, WebhookStatus};
+use braid_types::{Consumer, DeadLetter, PackProgress, WebhookStatus};
 use braid_wire::{AuditRecord, Group, Policy, SubjectGrant};
 use braid_wire::{
     BlameLine, CommitInfo, DiffItem, Download, DumpEvent, EncodedDiffItem, EncodedListItem, Event, FsckEvent,
-    Import, MergeConflict, MultipartUpload, Object, PrefixUsage, PullRequest, RepositoryDataProgress,
-    RestoreEvent, SearchHit,
+    FsckReport, GcPlanReport, ImportReport, MergeConflict, MultipartUpload, Object, PrefixUsage, PullRequest,
+    RepositoryDataProgress, RestoreEvent, SearchHit,
 };
 
 /// Estimate of an item's size in a message, in bytes.
@@ -73,11 +73,11 @@ impl Weigh for DiffItem {
     }
 }
 
-impl Weigh for FsckEvent {
+impl Weigh for FsckReport {
     fn weight(&self) -> usize {
-        match self {
-            Self::Fault(fault) => 32 + fault.subject.len() + fault.what.len(),
-            Self::Progress(_) => 64,
+        match &self.event {
+            FsckEvent::Fault(fault) => 48 + fault.subject.len() + fault.what.len(),
+            FsckEvent::Progress(_) => 80,
         }
     }
 }
@@ -94,9 +94,13 @@ impl Weigh for PackProgress {
     }
 }
 
-impl Weigh for GcPlan {
+impl Weigh for GcPlanReport {
     fn weight(&self) -> usize {
-        64 + self.by_commit.iter().chain(&self.by_prefix).map(|share| 24 + share.name.len()).sum::<usize>()
+        let shares =
+            self.plan.by_commit.iter().chain(&self.plan.by_prefix).map(|share| 24 + share.name.len());
+        let refs = self.by_ref.iter().map(|share| 32 + share.name.len());
+        let branches = self.idle_branches.iter().map(|branch| 96 + branch.name.as_str().len());
+        80 + shares.chain(refs).chain(branches).sum::<usize>()
     }
 }
 
@@ -188,10 +192,10 @@ impl Weigh for braid_wire::Comment {
     }
 }
 
-impl Weigh for Import {
+impl Weigh for ImportReport {
     fn weight(&self) -> usize {
-        let error = self.error_message.as_ref().map_or(0, String::len);
-        320 + self.branch.as_str().len() + self.started_by.len() + error
+        let error = self.import.error_message.as_ref().map_or(0, String::len);
+        350 + self.import.branch.as_str().len() + self.import.started_by.len() + error
     }
 }
 

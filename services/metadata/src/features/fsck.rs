@@ -1,4 +1,6 @@
-//! The check of a repository, followed by that of the tables in its commits.
+//! The check of a repository, followed by that of the tables in its commits and, on request, of the data of its objects.
+
+pub(crate) mod data;
 
 use std::collections::{HashSet, VecDeque};
 use std::sync::Arc;
@@ -10,12 +12,14 @@ use braid_types::integrity::StorageHistory;
 use braid_types::{Code, FsckProgress, Result};
 use braid_wire::{self as wire, FaultSubject};
 
+use self::data::DataCheck;
 use crate::call::stream::{Batches, items_of};
 use crate::call::{Reply, call};
 use crate::convert::fsck_event;
 use crate::features::tables::{CommitTree, LostFiles, TableFiles, kind_of, lost_from};
 use crate::service::Service;
 use crate::service::caller::Caller;
+use crate::storage::namespaces::Namespaces;
 
 struct FsckWithTables {
     fsck: Fsck,
@@ -99,19 +103,68 @@ impl FsckWithTables {
     }
 }
 
+/// A whole check.
+struct FsckWithData {
+    metadata: FsckWithTables,
+    /// Set if data is to be checked.
+    namespaces: Option<Arc<Namespaces>>,
+    /// Set once that has begun.
+    data: Option<DataCheck>,
+}
+
+#[boxed]
+impl FsckWithData {
+    async fn next(&mut self) -> Result<Option<wire::FsckReport>> {
+        let mut event = self.metadata.next().await?;
+        if event.is_none() {
+            self.check_more_data().await?;
+            event = self.metadata.found.pop_front();
+        }
+        Ok(event.map(|event| {
+            let mut report = wire::FsckReport::new(event);
+            report.checked_objects =
+                self.namespaces.as_ref().map(|_| self.data.as_ref().map_or(0, |data| data.objects));
+            report
+        }))
+    }
+
+    /// Adds the events of one step, unless there is no data left to check.
+    async fn check_more_data(&mut self) -> Result<()> {
+        let Self { metadata, namespaces: Some(namespaces), data } = self else { return Ok(()) };
+        let data = match data {
+            Some(data) => data,
+            None => {
+                let namespace = Arc::clone(metadata.fsck.storage_namespace());
+                let scan = metadata.fsck.entries().await?;
+                data.insert(DataCheck::new(Arc::clone(namespaces), metadata.history, namespace, scan))
+            }
+        };
+        let Some(objects) = data.next_step().await? else { return Ok(()) };
+        for fault in objects.into_iter().filter_map(|object| object.fault) {
+            metadata.report(FaultSubject::File, fault.address, fault.what);
+        }
+        metadata.found.push_back(wire::FsckEvent::Progress(metadata.progress));
+        Ok(())
+    }
+}
+
 impl Service {
-    /// Checks a repository's commits, trees and tables.
+    /// Checks a repository's commits, trees and tables, and on request the data of its objects.
     pub fn fsck<'a>(
         &'a self,
         caller: &'a Caller,
-        request: wire::Fsck,
-    ) -> Reply<'a, Batches<wire::FsckEvent>> {
+        request: wire::FsckWithOptions,
+    ) -> Reply<'a, Batches<wire::FsckReport>> {
         let call = call!(FSCK, request.repository);
-        let open = move |request: wire::Fsck| async move {
+        let open = move |request: wire::FsckWithOptions| async move {
             let check = FsckRequest { reference: request.reference, history: request.history };
             let fsck = self.catalog.fsck(&request.repository, &check).await?;
             let history = self.storage_history(&request.repository).await?;
-            let fsck = FsckWithTables::new(fsck, Arc::clone(self.tables()), history);
+            let fsck = FsckWithData {
+                metadata: FsckWithTables::new(fsck, Arc::clone(self.tables()), history),
+                namespaces: request.data.then(|| Arc::clone(&self.namespaces)),
+                data: None,
+            };
             Ok(items_of(fsck, async |mut fsck| Ok(fsck.next().await?.map(|event| (event, fsck)))))
         };
         self.stream(caller, call, request, open)

@@ -1,28 +1,16 @@
 //! Garbage collection.
 
+mod idle_branches;
+mod plan;
 mod runner;
 
 use braid_wire as wire;
 
-use crate::call::stream::Batches;
 use crate::call::{Reply, call};
 use crate::service::Service;
 use crate::service::caller::Caller;
 
 impl Service {
-    /// Computes what a garbage collection would delete.
-    pub fn plan_gc<'a>(
-        &'a self,
-        caller: &'a Caller,
-        request: wire::PlanGc,
-    ) -> Reply<'a, Batches<braid_types::GcPlan>> {
-        let call = call!(PLAN_GC, request.repository);
-        let handle = move |request: wire::PlanGc| async move {
-            Ok(self.catalog.plan_gc(request.repository, request.full, self.namespaces.clone()))
-        };
-        self.stream(caller, call, request, handle)
-    }
-
     /// Starts a garbage collection.
     pub fn start_gc<'a>(
         &'a self,

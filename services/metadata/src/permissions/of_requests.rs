@@ -88,7 +88,6 @@ fixed! {
     wire::DeleteRepository => [DeleteRepository: Repository(repository)];
     wire::MeasureRepositoryData => [DeleteRepository: Repository(repository)];
     wire::DeleteRepositoryData => [DeleteRepository: Repository(repository), DeleteData: Repository(repository)];
-    wire::Fsck => [MaintainRepository: Repository(repository), ReadTreeFiles: Repository(repository)];
     wire::Pack => [MaintainRepository: Repository(repository)];
     wire::Warm => [MaintainRepository: Repository(repository)];
     wire::WarmData => [MaintainRepository: Repository(repository)];
@@ -109,7 +108,8 @@ fixed! {
     wire::DeleteRetention => [SetGarbageCollectionRules: Repository(repository)];
 
     wire::GetGcStatus => [GetGarbageCollectionRules: Repository(repository)];
-    wire::PlanGc => [PrepareGarbageCollectionCommits: Repository(repository)];
+    wire::GetBranchExpiry => [GetGarbageCollectionRules: Repository(repository)];
+    wire::PlanGcWithOptions => [PrepareGarbageCollectionCommits: Repository(repository)];
     wire::StartGc => [DeleteData: Repository(repository)];
     wire::PauseGc => [DeleteData: Repository(repository)];
     wire::UndoGc => [DeleteData: Repository(repository)];
@@ -253,6 +253,26 @@ fn all<'a, R: Permissions + 'a>(requests: impl IntoIterator<Item = &'a R>) -> Ve
 /// Returns the permission for an action on all paths of all refs.
 pub(crate) fn everywhere(action: Action, repository: &RepositoryName) -> Permission<'_> {
     action.on(Resource::Prefix(repository.name(), EVERY_REF, ""))
+}
+
+impl Permissions for wire::FsckWithOptions {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        let mut needed =
+            needs!(self; MaintainRepository: Repository(repository), ReadTreeFiles: Repository(repository));
+        needed.extend(self.data.then(|| everywhere(Action::ReadObject, &self.repository)));
+        needed
+    }
+}
+
+impl Permissions for wire::SetBranchExpiry {
+    /// A rule deletes branches of any user, also those that do not exist yet.
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        let mut needed = needs!(self; SetGarbageCollectionRules: Repository(repository));
+        if !self.rules.is_empty() {
+            needed.push(Action::DeleteBranch.on(Resource::Ref(self.repository.name(), EVERY_REF)));
+        }
+        needed
+    }
 }
 
 /// Some stores resolve `.` and `..` in keys, so a URI with them can be anywhere.

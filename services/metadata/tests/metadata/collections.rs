@@ -1,14 +1,20 @@
-//! Guards of garbage collection that depend on the object store.
+//! Guards of garbage collection that depend on the object store or on permissions.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_client::{Client, CreateRepository, GetGcStatus, StartGc};
+use braid_client::{
+    BranchExpiryRule, Client, CreateRepository, GetBranchExpiry, GetGcStatus, PlanGc, PlanGcWithOptions,
+    SetBranchExpiry, StartGc,
+};
 use braid_objects::{
     Buckets, Durability, FastCopies, MemoryStore, ObjectStore, Prefixed, PutOptions, SingleStore, StoreSet,
 };
 use braid_types::{Code, GcOptions, GcState, GcStatus, ManualClock};
+use futures::TryStreamExt;
 
+use super::audit::records;
+use super::rights::bo_denied;
 use super::support::*;
 use braid_metadata::Settings;
 
@@ -93,4 +99,29 @@ async fn no_repository_is_created_where_another_keeps_express_data_or_copies() {
     for taken in [format!("{FAST}/ours/lake"), format!("{FAST}/copies/ours/lake"), "s3://ours/pond".into()] {
         assert_eq!(code(create("other", taken).await), Code::NamespaceInUse);
     }
+}
+
+#[tokio::test]
+async fn only_who_may_delete_every_branch_lets_them_expire_and_the_audit_log_has_each() {
+    let (node, client) = Node::with_lake().await;
+    let rules = || SetBranchExpiry::new(lake(), vec![BranchExpiryRule::new("job-*", 2_u32)]);
+    let bo = bo_denied(&node, "fs:DeleteBranch", "arn:lakefs:fs:::repository/lake/branch/job-2").await;
+    assert_eq!(code(bo.set_branch_expiry(rules()).await), Code::PermissionDenied);
+    bo.set_branch_expiry(SetBranchExpiry::new(lake(), Vec::new())).await.unwrap();
+    let expiry = client.set_branch_expiry(rules()).await.unwrap();
+    assert_eq!(client.get_branch_expiry(GetBranchExpiry::new(lake())).await.unwrap(), expiry);
+
+    let job = branch_from(&client, "job-1", "main").await;
+    node.write(&client, &job, "a", "data").await;
+    commit(&client, &job, "a").await.unwrap();
+    node.installation.clock.advance(Duration::from_secs(2 * 24 * 3600));
+    let mut request = PlanGcWithOptions::from(PlanGc { repository: lake(), full: false });
+    request.by_ref = true;
+    let plan = client.plan_gc_with_options(request).try_collect::<Vec<_>>().await.unwrap().pop().unwrap();
+    assert_eq!((plan.by_ref[0].name.as_str(), plan.by_ref[0].bytes), ("job-1", 4));
+    assert_eq!((&plan.idle_branches[0].name, plan.idle_branch_count), (&job, 1));
+
+    assert_eq!(collect(&client).await.state, GcState::Finished);
+    assert_eq!(code(client.get_branch(&lake(), &job).await), Code::BranchNotFound);
+    assert_eq!(records(&client, |request| request.user = "(gc)".into()).await, ["(gc) fs:DeleteBranch  ok"]);
 }

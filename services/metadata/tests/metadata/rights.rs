@@ -19,6 +19,19 @@ pub(super) async fn bo(node: &Node, grant: Grant) -> Client {
     node.client_as(&made.key.id, &made.secret)
 }
 
+/// Creates the user `bo`, who may do everything except one action on one resource.
+pub(super) async fn bo_denied(node: &Node, action: &str, resource: &str) -> Client {
+    let bo = bo(node, Grant::new("admin", "*", "", "")).await;
+    let document =
+        serde_json::json!({"statement": [super::contract::statement("deny", &[action], resource)]});
+    node.client().create_policy(braid_client::CreatePolicy::new("deny", document.to_string())).await.unwrap();
+    node.client()
+        .attach_policy(braid_client::AttachPolicy::new(Subject::User("bo".into()), "deny"))
+        .await
+        .unwrap();
+    bo
+}
+
 pub(super) fn merge(source: &str, destination: &str) -> Merge {
     let (source, destination, strategy) = (reference(source), branch(destination), MergeStrategy::Refuse);
     Merge {

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use braid_client::{
-    Client, Diff, DiffBranch, DiffItem, DiffMode, Fsck, FsckEvent, FsckFault, FsckProgress, GetUsage,
-    ListDiff, StreamUsage, Usage,
+    Client, Diff, DiffBranch, DiffItem, DiffMode, Fsck, FsckEvent, FsckFault, FsckProgress, FsckReport,
+    FsckWithOptions, GetUsage, ListDiff, StreamUsage, Usage,
 };
 use braid_objects::{ObjectStore, PutOptions, SingleStore};
 use braid_types::{Code, Error};
@@ -13,6 +13,7 @@ use futures::{StreamExt, TryStreamExt};
 use tokio::time::timeout;
 
 use super::held_store::{Held, Seen};
+use super::rights::bo_denied;
 use super::support::*;
 use braid_metadata::Settings;
 
@@ -210,6 +211,57 @@ async fn a_damaged_file_is_named_with_the_place_of_the_damage() {
     let refused = Fsck { reference: Some(reference("dev")), ..everything(false) };
     let refused: Result<Vec<_>, Error> = client.fsck(refused).try_collect().await;
     assert_eq!(code(refused), Code::RefNotFound);
+}
+
+#[tokio::test]
+async fn a_check_of_data_names_what_is_missing_or_has_another_size() {
+    let (node, client) = Node::with_lake().await;
+    for at in ["lost", "longer", "sound"] {
+        node.write(&client, &main_branch(), at, "data").await;
+    }
+    commit(&client, &main_branch(), "three").await.unwrap();
+    let side = branch_from(&client, "side", "main").await;
+    node.write(&client, &side, "new", "data").await;
+    commit(&client, &side, "four").await.unwrap();
+    node.write(&client, &side, "staged", "data").await;
+    let check = async |client: &Client, at: Option<&str>| {
+        let mut request = FsckWithOptions::from(Fsck { reference: at.map(reference), ..everything(false) });
+        request.data = true;
+        let reports: Vec<_> = client.fsck_with_options(request).try_collect().await?;
+        let objects = reports.last().unwrap().checked_objects;
+        let fault = |report: FsckReport| match report.event {
+            FsckEvent::Fault(fault) => Some((fault.subject, fault.what)),
+            FsckEvent::Progress(_) => None,
+        };
+        Ok::<_, Error>((objects, reports.into_iter().filter_map(fault).collect::<Vec<_>>()))
+    };
+    assert_eq!(check(&client, None).await.unwrap(), (Some(5), Vec::new()), "each address is checked once");
+
+    let address = async |at| entry(&client, "side", at).await.address;
+    let objects = &node.installation.objects;
+    for at in ["lost", "staged"] {
+        #[expect(clippy::disallowed_methods, reason = "the test loses data")]
+        objects.delete(&address(at).await["s3://".len()..]).await.unwrap();
+    }
+    objects
+        .put(&address("longer").await["s3://".len()..], "more data".into(), PutOptions::default())
+        .await
+        .unwrap();
+    let (_, faults) = check(&client, None).await.unwrap();
+    assert_eq!(faults.len(), 3, "{faults:?}");
+    assert_eq!(
+        faults[0],
+        (address("staged").await, "the data of 'staged' is missing (at 'side')".to_owned())
+    );
+    assert!(faults[1].1.starts_with("the data of 'longer' "), "{faults:?}");
+    assert_eq!(faults[2], (address("lost").await, "the data of 'lost' is missing (at 'main')".to_owned()));
+    for (at, count) in [("side", 3), ("side@", 2), ("main", 2)] {
+        assert_eq!(check(&client, Some(at)).await.unwrap().1.len(), count, "{at}");
+    }
+    assert_eq!(found(&client, everything(false)).await.0, []);
+
+    let bo = bo_denied(&node, "fs:ReadObject", "arn:lakefs:fs:::repository/lake/object/lost").await;
+    assert_eq!(code(check(&bo, None).await), Code::PermissionDenied);
 }
 
 #[tokio::test]

@@ -3,8 +3,10 @@
 use askama::Template;
 use braid_metadata::Service;
 use braid_policy::Action;
-use braid_types::{Garbage, GcOptions, GcPlan, GcShare, GcState, Result};
-use braid_wire::{GetGcStatus, GetRepository, PauseGc, PlanGc, StartGc};
+use braid_types::{Garbage, GcOptions, GcShare, GcState, Result};
+use braid_wire::{
+    GcPlanReport, GetGcStatus, GetRepository, PauseGc, PlanGc, PlanGcWithOptions, RefShare, StartGc,
+};
 use futures::TryStreamExt;
 
 use crate::confirm::{Question, is_confirmed};
@@ -12,7 +14,7 @@ use crate::format::{When, counted, size};
 use crate::link::Link;
 use crate::visit::{Answer, Visit, redirect, when_allowed, within};
 
-/// Number of folders that a plan names.
+/// Number of folders, and of refs, that a plan names.
 const SHARES: usize = 20;
 
 #[derive(Template)]
@@ -37,6 +39,9 @@ struct Plan {
     uncommitted: String,
     /// The folder, its objects and their size.
     shares: Vec<[String; 3]>,
+    /// The same for what refs keep beyond the default branch.
+    refs: Vec<[String; 3]>,
+    idle_branches: Vec<(String, When)>,
 }
 
 fn amount(garbage: &Garbage) -> String {
@@ -76,20 +81,25 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
 }
 
 async fn plan(visit: &Visit) -> Result<Option<Plan>> {
-    let plans = visit
-        .service
-        .stream(Service::plan_gc, PlanGc { repository: visit.repository().clone(), full: false })
-        .await?;
+    let mut request = PlanGcWithOptions::from(PlanGc { repository: visit.repository().clone(), full: false });
+    request.by_ref = true;
+    let plans = visit.service.stream(Service::plan_gc, request).await?;
     // Those before the last tell the progress.
     let last = plans.try_fold(None, |_, plan| std::future::ready(Ok(Some(plan)))).await?;
     let share = |share: GcShare| {
         [braid_preview::one_line(&share.name), counted(share.objects, "object"), size(share.bytes)]
     };
-    Ok(last.map(|plan: GcPlan| Plan {
+    let held = |share: RefShare| [share.name, counted(share.objects, "object"), size(share.bytes)];
+    Ok(last.map(|GcPlanReport { plan, by_ref, idle_branches, .. }| Plan {
         bytes: size(plan.total.bytes),
         total: amount(&plan.total),
         uncommitted: size(plan.uncommitted.bytes),
         shares: plan.by_prefix.into_iter().take(SHARES).map(share).collect(),
+        refs: by_ref.into_iter().take(SHARES).map(held).collect(),
+        idle_branches: idle_branches
+            .iter()
+            .map(|branch| (branch.name.to_string(), visit.when(branch.idle_since)))
+            .collect(),
     }))
 }
 
@@ -100,7 +110,7 @@ pub(crate) async fn change(visit: &Visit) -> Answer {
     } else if is_confirmed(visit) {
         visit.call(Service::start_gc, StartGc { repository, options: GcOptions::default() }).await?;
     } else {
-        let text = "Garbage that has been in quarantine for a day is deleted for good. New garbage goes into quarantine.";
+        let text = "Garbage that has been in quarantine for a day is deleted for good. New garbage goes into quarantine. Idle branches are deleted if a rule says so.";
         return Question::new("Start a GC run?".to_owned(), text, "Start GC run", &back).ask(visit);
     }
     Ok(redirect(&back))

@@ -5,8 +5,9 @@ use braid_metadata::Service;
 use braid_policy::Action;
 use braid_types::{Code, Result};
 use braid_wire::{
-    BranchProtection, BranchRetention, Checks, DeleteRetention, GetBranchProtection, GetChecks,
-    GetRepository, GetRetention, Repository, Retention, SetBranchProtection, SetChecks, SetRetention,
+    BranchExpiry, BranchProtection, BranchRetention, Checks, DeleteRetention, GetBranchExpiry,
+    GetBranchProtection, GetChecks, GetRepository, GetRetention, Repository, Retention, SetBranchProtection,
+    SetChecks, SetRetention,
 };
 
 use crate::fields::{invalid, number};
@@ -22,6 +23,7 @@ struct Page<'a> {
     checks: Option<Checks>,
     /// The days of all branches, and the lines of those with their own.
     retention: Option<(String, String)>,
+    branch_expiry: Option<BranchExpiry>,
     may_protect: bool,
     may_retain: bool,
     collection: Link,
@@ -33,10 +35,12 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     let get_protection =
         || visit.call(Service::get_branch_protection, GetBranchProtection { repository: name() });
     let get_checks = || visit.call(Service::get_checks, GetChecks::new(name()));
+    let get_expiry = || visit.call(Service::get_branch_expiry, GetBranchExpiry::new(name()));
     let page = Page {
         protection: when_allowed(may(Action::GetBranchProtectionRules), get_protection).await?,
         checks: when_allowed(may(Action::GetBranchProtectionRules), get_checks).await?,
         retention: when_allowed(may(Action::GetGarbageCollectionRules), || retention(visit)).await?,
+        branch_expiry: when_allowed(may(Action::GetGarbageCollectionRules), get_expiry).await?,
         may_protect: !repository.read_only && may(Action::SetBranchProtectionRules),
         may_retain: !repository.read_only && may(Action::SetGarbageCollectionRules),
         collection: visit.link("collection"),

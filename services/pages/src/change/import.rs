@@ -4,8 +4,8 @@ use askama::Template;
 use braid_metadata::Service;
 use braid_policy::Action;
 use braid_wire::{
-    CancelImport, GetUsage, Import, ImportCommit, ImportSource, ImportSourceKind, ImportStatus, ListImports,
-    StartImport,
+    CancelImport, GetUsage, Import, ImportCommit, ImportReport, ImportSource, ImportSourceKind, ImportStatus,
+    ListImports, StartImport,
 };
 
 use crate::confirm::{Question, is_confirmed};
@@ -32,6 +32,9 @@ struct Row {
     import: Import,
     status: &'static str,
     objects: String,
+    is_skipped: bool,
+    /// The objects that have lost their attributes.
+    losing_attributes: Option<String>,
     started: When,
     commit: Option<Link>,
     cancel: Option<Link>,
@@ -41,11 +44,11 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     let (place, path) = (visit.place().await?, visit.query.get("path"));
     let asked = ListImports { repository: visit.repository().clone(), page_size: None, page_token: None };
     let mut imports = visit.call(Service::list_imports, asked).await?.items;
-    imports.sort_by_key(|import| std::cmp::Reverse(import.started_at));
+    imports.sort_by_key(|report| std::cmp::Reverse(report.import.started_at));
     imports.truncate(SHOWN);
     let is_running = |import: &Import| import.status == ImportStatus::Running;
-    let refresh = imports.iter().any(is_running).then(|| visit.here_without(&[]));
-    let row = |import: Import| Row {
+    let refresh = imports.iter().any(|report| is_running(&report.import)).then(|| visit.here_without(&[]));
+    let row = |ImportReport { import, objects_losing_attributes, is_skipped, .. }| Row {
         status: match import.status {
             ImportStatus::Running => "running",
             ImportStatus::Finished => "finished",
@@ -53,8 +56,11 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
             ImportStatus::Cancelled => "cancelled",
         },
         objects: counted(import.objects, "object"),
+        is_skipped,
+        losing_attributes: (objects_losing_attributes > 0)
+            .then(|| counted(objects_losing_attributes, "changed object")),
         started: visit.when(import.started_at),
-        commit: import.commit_id.and_then(|id| visit.commit_link(&id)),
+        commit: import.commit_id.filter(|_| !is_skipped).and_then(|id| visit.commit_link(&id)),
         cancel: (is_running(&import) && visit.may_on_ref(Action::ImportCancel, import.branch.as_str()))
             .then(|| place.link("cancel-import", path).with("id", import.id)),
         import,
@@ -80,7 +86,9 @@ pub(crate) async fn start(visit: &Visit) -> Answer {
     let replaced = visit.call(Service::get_usage, usage).await?.objects;
     if replaced > 0 && !is_confirmed(visit) {
         let title = format!("Replace {} in {}/{prefix}?", counted(replaced, "object"), place.reference);
-        let text = format!("Afterwards it has only what {uri} has. What was committed stays in the history.");
+        let text = format!(
+            "Afterwards it has only what {uri} has. Unchanged objects keep their attributes, and what was committed stays in the history."
+        );
         return Question::new(title, text, "Replace and import", &visit.here_without(&[])).ask(visit);
     }
     let source = ImportSource { kind: ImportSourceKind::Prefix, uri, destination: prefix.to_string() };

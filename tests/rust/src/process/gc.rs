@@ -17,7 +17,12 @@ async fn expired_commits_are_collected_and_history_stays_readable() {
     }
     let run = |line: &str| key.run(&server, &line.split(' ').collect::<Vec<_>>());
     assert_eq!(run("gc plan lake -o json").json()[0]["total"]["bytes"], 0);
+    run("gc rules lake --expire-idle job-*=14").ok();
+    run("gc rules lake --expire-idle job-*=0").refused(1, &["at least 1 day"]);
     run("gc rules lake --days 7 --branch main=0").ok();
+    assert_eq!(run("gc rules lake -o json").json()[0]["idle_branches"]["job-*"], 14);
+    let rules = run("gc rules lake --keep-idle -o json").json().remove(0);
+    assert_eq!((&rules["default_days"], &rules["idle_branches"]), (&7.into(), &serde_json::json!({})));
     assert_eq!(run("gc plan lake -o json").json()[0]["by_prefix"][0]["name"], "d/");
     assert_eq!(run("gc run lake --quarantine 7d -o json").json()[0]["quarantined"]["objects"], 1);
     run("cat braid://lake/main~1/d/a").refused(1, &["expired", "braid gc undo lake"]);
@@ -28,7 +33,7 @@ async fn expired_commits_are_collected_and_history_stays_readable() {
     assert_eq!(run("gc run lake --quarantine 0 --yes --rate 100 -o json").json()[0]["deleted"]["files"], 2);
     assert_eq!(read(&client, "main", "d/a").await, "new");
     assert_eq!(run("log -o json braid://lake/main -- d").json().len(), 2);
-    run("fsck braid://lake --history").ok();
+    run("fsck braid://lake --history --data").ok();
     run("pack lake --rebuild").ok();
     run("gc pause lake").refused(1, &["no garbage collection is running"]);
 

@@ -25,7 +25,7 @@ _sym_db = _symbol_database.Default()
 from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x19\x62raid/v1/repository.proto\x12\x08\x62raid.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\x9c\x01\n\nRepository\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\n\n\x02id\x18\x02 \x01(\t\x12\x19\n\x11storage_namespace\x18\x03 \x01(\t\x12\x16\n\x0e\x64\x65\x66\x61ult_branch\x18\x04 \x01(\t\x12.\n\ncreated_at\x18\x05 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x11\n\tread_only\x18\x06 \x01(\x08\"n\n\x17\x43reateRepositoryRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x19\n\x11storage_namespace\x18\x02 \x01(\t\x12\x16\n\x0e\x64\x65\x66\x61ult_branch\x18\x03 \x01(\t\x12\x12\n\nrequest_id\x18\x04 \x01(\t\"*\n\x14GetRepositoryRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\"_\n\x17ListRepositoriesRequest\x12\x0e\n\x06prefix\x18\x01 \x01(\t\x12\x11\n\tpage_size\x18\x02 \x01(\r\x12\x12\n\npage_token\x18\x03 \x01(\t\x12\r\n\x05\x61\x66ter\x18\x04 \x01(\t\"_\n\x18ListRepositoriesResponse\x12*\n\x0crepositories\x18\x01 \x03(\x0b\x32\x14.braid.v1.Repository\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"A\n\x17\x44\x65leteRepositoryRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x12\n\nrequest_id\x18\x02 \x01(\t\"\x1a\n\x18\x44\x65leteRepositoryResponse\"2\n\x1cMeasureRepositoryDataRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\"E\n\x1b\x44\x65leteRepositoryDataRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x12\n\nrequest_id\x18\x02 \x01(\t\"P\n\x16RepositoryDataProgress\x12\x16\n\x0esearched_files\x18\x01 \x01(\x04\x12\x0f\n\x07objects\x18\x02 \x01(\x04\x12\r\n\x05\x62ytes\x18\x03 \x01(\x04\"L\n\x16RepositoryDataResponse\x12\x32\n\x08progress\x18\x01 \x03(\x0b\x32 .braid.v1.RepositoryDataProgress\"E\n\x0b\x46sckRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x11\n\treference\x18\x02 \x01(\t\x12\x0f\n\x07history\x18\x03 \x01(\x08\"p\n\tFsckFault\x12$\n\x04kind\x18\x01 \x01(\x0e\x32\x16.braid.v1.FaultSubject\x12\x0f\n\x07subject\x18\x02 \x01(\t\x12\x13\n\x06offset\x18\x03 \x01(\x04H\x00\x88\x01\x01\x12\x0c\n\x04what\x18\x04 \x01(\tB\t\n\x07_offset\"\x82\x01\n\x0c\x46sckProgress\x12\x0f\n\x07\x63ommits\x18\x01 \x01(\x04\x12\r\n\x05trees\x18\x02 \x01(\x04\x12\r\n\x05\x66iles\x18\x03 \x01(\x04\x12\x13\n\x0b\x66iles_total\x18\x04 \x01(\x04\x12\r\n\x05\x62ytes\x18\x05 \x01(\x04\x12\x0f\n\x07\x65ntries\x18\x06 \x01(\x04\x12\x0e\n\x06\x66\x61ults\x18\x07 \x01(\x04\"f\n\tFsckEvent\x12$\n\x05\x66\x61ult\x18\x01 \x01(\x0b\x32\x13.braid.v1.FsckFaultH\x00\x12*\n\x08progress\x18\x02 \x01(\x0b\x32\x16.braid.v1.FsckProgressH\x00\x42\x07\n\x05\x65vent\"3\n\x0c\x46sckResponse\x12#\n\x06\x65vents\x18\x01 \x03(\x0b\x32\x13.braid.v1.FsckEvent\"i\n\x0cRefsManifest\x12\x1d\n\x15\x63ommits_meta_range_id\x18\x01 \x01(\t\x12\x1e\n\x16\x62ranches_meta_range_id\x18\x02 \x01(\t\x12\x1a\n\x12tags_meta_range_id\x18\x03 \x01(\t\"g\n\x0cRefsProgress\x12\x0f\n\x07\x63ommits\x18\x01 \x01(\x04\x12\x15\n\rcommits_total\x18\x02 \x01(\x04\x12\x10\n\x08\x62ranches\x18\x03 \x01(\x04\x12\x0c\n\x04tags\x18\x04 \x01(\x04\x12\x0f\n\x07\x63hecked\x18\x05 \x01(\x04\":\n\x0f\x44umpRefsRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x13\n\x0b\x61ll_commits\x18\x02 \x01(\x08\"\xb0\x01\n\nDumpedRefs\x12(\n\x08manifest\x18\x01 \x01(\x0b\x32\x16.braid.v1.RefsManifest\x12\x14\n\x0cmanifest_uri\x18\x02 \x01(\t\x12\x0f\n\x07\x63ommits\x18\x03 \x01(\x04\x12\x10\n\x08\x62ranches\x18\x04 \x01(\x04\x12\x0c\n\x04tags\x18\x05 \x01(\x04\x12\x13\n\x0buncommitted\x18\x06 \x01(\x04\x12\x1c\n\x14uncommitted_branches\x18\x07 \x03(\t\"j\n\rDumpRefsEvent\x12*\n\x08progress\x18\x01 \x01(\x0b\x32\x16.braid.v1.RefsProgressH\x00\x12$\n\x04\x64one\x18\x02 \x01(\x0b\x32\x14.braid.v1.DumpedRefsH\x00\x42\x07\n\x05\x65vent\";\n\x10\x44umpRefsResponse\x12\'\n\x06\x65vents\x18\x01 \x03(\x0b\x32\x17.braid.v1.DumpRefsEvent\"\xac\x01\n\x12RestoreRefsRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12(\n\x08manifest\x18\x02 \x01(\x0b\x32\x16.braid.v1.RefsManifest\x12\x19\n\x11storage_namespace\x18\x03 \x01(\t\x12\x16\n\x0e\x64\x65\x66\x61ult_branch\x18\x04 \x01(\t\x12\x11\n\ttake_over\x18\x05 \x01(\x08\x12\x12\n\nrequest_id\x18\x06 \x01(\t\"i\n\x0cRestoredRefs\x12(\n\nrepository\x18\x01 \x01(\x0b\x32\x14.braid.v1.Repository\x12\x0f\n\x07\x63ommits\x18\x02 \x01(\x04\x12\x10\n\x08\x62ranches\x18\x03 \x01(\x04\x12\x0c\n\x04tags\x18\x04 \x01(\x04\"o\n\x10RestoreRefsEvent\x12*\n\x08progress\x18\x01 \x01(\x0b\x32\x16.braid.v1.RefsProgressH\x00\x12&\n\x04\x64one\x18\x02 \x01(\x0b\x32\x16.braid.v1.RestoredRefsH\x00\x42\x07\n\x05\x65vent\"A\n\x13RestoreRefsResponse\x12*\n\x06\x65vents\x18\x01 \x03(\x0b\x32\x1a.braid.v1.RestoreRefsEvent*\x90\x01\n\x0c\x46\x61ultSubject\x12\x1d\n\x19\x46\x41ULT_SUBJECT_UNSPECIFIED\x10\x00\x12\x16\n\x12\x46\x41ULT_SUBJECT_FILE\x10\x01\x12\x18\n\x14\x46\x41ULT_SUBJECT_COMMIT\x10\x02\x12\x18\n\x14\x46\x41ULT_SUBJECT_BRANCH\x10\x03\x12\x15\n\x11\x46\x41ULT_SUBJECT_TAG\x10\x04\x32\xf1\x05\n\x11RepositoryService\x12K\n\x10\x43reateRepository\x12!.braid.v1.CreateRepositoryRequest\x1a\x14.braid.v1.Repository\x12\x45\n\rGetRepository\x12\x1e.braid.v1.GetRepositoryRequest\x1a\x14.braid.v1.Repository\x12Y\n\x10ListRepositories\x12!.braid.v1.ListRepositoriesRequest\x1a\".braid.v1.ListRepositoriesResponse\x12Y\n\x10\x44\x65leteRepository\x12!.braid.v1.DeleteRepositoryRequest\x1a\".braid.v1.DeleteRepositoryResponse\x12\x63\n\x15MeasureRepositoryData\x12&.braid.v1.MeasureRepositoryDataRequest\x1a .braid.v1.RepositoryDataResponse0\x01\x12\x61\n\x14\x44\x65leteRepositoryData\x12%.braid.v1.DeleteRepositoryDataRequest\x1a .braid.v1.RepositoryDataResponse0\x01\x12\x37\n\x04\x46sck\x12\x15.braid.v1.FsckRequest\x1a\x16.braid.v1.FsckResponse0\x01\x12\x43\n\x08\x44umpRefs\x12\x19.braid.v1.DumpRefsRequest\x1a\x1a.braid.v1.DumpRefsResponse0\x01\x12L\n\x0bRestoreRefs\x12\x1c.braid.v1.RestoreRefsRequest\x1a\x1d.braid.v1.RestoreRefsResponse0\x01\x42/\n\x08\x62raid.v1B\x0fRepositoryProtoP\x01Z\x10\x62raid/v1;braidv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x19\x62raid/v1/repository.proto\x12\x08\x62raid.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\x9c\x01\n\nRepository\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\n\n\x02id\x18\x02 \x01(\t\x12\x19\n\x11storage_namespace\x18\x03 \x01(\t\x12\x16\n\x0e\x64\x65\x66\x61ult_branch\x18\x04 \x01(\t\x12.\n\ncreated_at\x18\x05 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x11\n\tread_only\x18\x06 \x01(\x08\"n\n\x17\x43reateRepositoryRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x19\n\x11storage_namespace\x18\x02 \x01(\t\x12\x16\n\x0e\x64\x65\x66\x61ult_branch\x18\x03 \x01(\t\x12\x12\n\nrequest_id\x18\x04 \x01(\t\"*\n\x14GetRepositoryRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\"_\n\x17ListRepositoriesRequest\x12\x0e\n\x06prefix\x18\x01 \x01(\t\x12\x11\n\tpage_size\x18\x02 \x01(\r\x12\x12\n\npage_token\x18\x03 \x01(\t\x12\r\n\x05\x61\x66ter\x18\x04 \x01(\t\"_\n\x18ListRepositoriesResponse\x12*\n\x0crepositories\x18\x01 \x03(\x0b\x32\x14.braid.v1.Repository\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"A\n\x17\x44\x65leteRepositoryRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x12\n\nrequest_id\x18\x02 \x01(\t\"\x1a\n\x18\x44\x65leteRepositoryResponse\"2\n\x1cMeasureRepositoryDataRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\"E\n\x1b\x44\x65leteRepositoryDataRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x12\n\nrequest_id\x18\x02 \x01(\t\"P\n\x16RepositoryDataProgress\x12\x16\n\x0esearched_files\x18\x01 \x01(\x04\x12\x0f\n\x07objects\x18\x02 \x01(\x04\x12\r\n\x05\x62ytes\x18\x03 \x01(\x04\"L\n\x16RepositoryDataResponse\x12\x32\n\x08progress\x18\x01 \x03(\x0b\x32 .braid.v1.RepositoryDataProgress\"S\n\x0b\x46sckRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x11\n\treference\x18\x02 \x01(\t\x12\x0f\n\x07history\x18\x03 \x01(\x08\x12\x0c\n\x04\x64\x61ta\x18\x04 \x01(\x08\"p\n\tFsckFault\x12$\n\x04kind\x18\x01 \x01(\x0e\x32\x16.braid.v1.FaultSubject\x12\x0f\n\x07subject\x18\x02 \x01(\t\x12\x13\n\x06offset\x18\x03 \x01(\x04H\x00\x88\x01\x01\x12\x0c\n\x04what\x18\x04 \x01(\tB\t\n\x07_offset\"\x82\x01\n\x0c\x46sckProgress\x12\x0f\n\x07\x63ommits\x18\x01 \x01(\x04\x12\r\n\x05trees\x18\x02 \x01(\x04\x12\r\n\x05\x66iles\x18\x03 \x01(\x04\x12\x13\n\x0b\x66iles_total\x18\x04 \x01(\x04\x12\r\n\x05\x62ytes\x18\x05 \x01(\x04\x12\x0f\n\x07\x65ntries\x18\x06 \x01(\x04\x12\x0e\n\x06\x66\x61ults\x18\x07 \x01(\x04\"\x98\x01\n\tFsckEvent\x12$\n\x05\x66\x61ult\x18\x01 \x01(\x0b\x32\x13.braid.v1.FsckFaultH\x00\x12*\n\x08progress\x18\x02 \x01(\x0b\x32\x16.braid.v1.FsckProgressH\x00\x12\x1c\n\x0f\x63hecked_objects\x18\x03 \x01(\x04H\x01\x88\x01\x01\x42\x07\n\x05\x65ventB\x12\n\x10_checked_objects\"3\n\x0c\x46sckResponse\x12#\n\x06\x65vents\x18\x01 \x03(\x0b\x32\x13.braid.v1.FsckEvent\"i\n\x0cRefsManifest\x12\x1d\n\x15\x63ommits_meta_range_id\x18\x01 \x01(\t\x12\x1e\n\x16\x62ranches_meta_range_id\x18\x02 \x01(\t\x12\x1a\n\x12tags_meta_range_id\x18\x03 \x01(\t\"g\n\x0cRefsProgress\x12\x0f\n\x07\x63ommits\x18\x01 \x01(\x04\x12\x15\n\rcommits_total\x18\x02 \x01(\x04\x12\x10\n\x08\x62ranches\x18\x03 \x01(\x04\x12\x0c\n\x04tags\x18\x04 \x01(\x04\x12\x0f\n\x07\x63hecked\x18\x05 \x01(\x04\":\n\x0f\x44umpRefsRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x13\n\x0b\x61ll_commits\x18\x02 \x01(\x08\"\xb0\x01\n\nDumpedRefs\x12(\n\x08manifest\x18\x01 \x01(\x0b\x32\x16.braid.v1.RefsManifest\x12\x14\n\x0cmanifest_uri\x18\x02 \x01(\t\x12\x0f\n\x07\x63ommits\x18\x03 \x01(\x04\x12\x10\n\x08\x62ranches\x18\x04 \x01(\x04\x12\x0c\n\x04tags\x18\x05 \x01(\x04\x12\x13\n\x0buncommitted\x18\x06 \x01(\x04\x12\x1c\n\x14uncommitted_branches\x18\x07 \x03(\t\"j\n\rDumpRefsEvent\x12*\n\x08progress\x18\x01 \x01(\x0b\x32\x16.braid.v1.RefsProgressH\x00\x12$\n\x04\x64one\x18\x02 \x01(\x0b\x32\x14.braid.v1.DumpedRefsH\x00\x42\x07\n\x05\x65vent\";\n\x10\x44umpRefsResponse\x12\'\n\x06\x65vents\x18\x01 \x03(\x0b\x32\x17.braid.v1.DumpRefsEvent\"\xac\x01\n\x12RestoreRefsRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12(\n\x08manifest\x18\x02 \x01(\x0b\x32\x16.braid.v1.RefsManifest\x12\x19\n\x11storage_namespace\x18\x03 \x01(\t\x12\x16\n\x0e\x64\x65\x66\x61ult_branch\x18\x04 \x01(\t\x12\x11\n\ttake_over\x18\x05 \x01(\x08\x12\x12\n\nrequest_id\x18\x06 \x01(\t\"i\n\x0cRestoredRefs\x12(\n\nrepository\x18\x01 \x01(\x0b\x32\x14.braid.v1.Repository\x12\x0f\n\x07\x63ommits\x18\x02 \x01(\x04\x12\x10\n\x08\x62ranches\x18\x03 \x01(\x04\x12\x0c\n\x04tags\x18\x04 \x01(\x04\"o\n\x10RestoreRefsEvent\x12*\n\x08progress\x18\x01 \x01(\x0b\x32\x16.braid.v1.RefsProgressH\x00\x12&\n\x04\x64one\x18\x02 \x01(\x0b\x32\x16.braid.v1.RestoredRefsH\x00\x42\x07\n\x05\x65vent\"A\n\x13RestoreRefsResponse\x12*\n\x06\x65vents\x18\x01 \x03(\x0b\x32\x1a.braid.v1.RestoreRefsEvent*\x90\x01\n\x0c\x46\x61ultSubject\x12\x1d\n\x19\x46\x41ULT_SUBJECT_UNSPECIFIED\x10\x00\x12\x16\n\x12\x46\x41ULT_SUBJECT_FILE\x10\x01\x12\x18\n\x14\x46\x41ULT_SUBJECT_COMMIT\x10\x02\x12\x18\n\x14\x46\x41ULT_SUBJECT_BRANCH\x10\x03\x12\x15\n\x11\x46\x41ULT_SUBJECT_TAG\x10\x04\x32\xf1\x05\n\x11RepositoryService\x12K\n\x10\x43reateRepository\x12!.braid.v1.CreateRepositoryRequest\x1a\x14.braid.v1.Repository\x12\x45\n\rGetRepository\x12\x1e.braid.v1.GetRepositoryRequest\x1a\x14.braid.v1.Repository\x12Y\n\x10ListRepositories\x12!.braid.v1.ListRepositoriesRequest\x1a\".braid.v1.ListRepositoriesResponse\x12Y\n\x10\x44\x65leteRepository\x12!.braid.v1.DeleteRepositoryRequest\x1a\".braid.v1.DeleteRepositoryResponse\x12\x63\n\x15MeasureRepositoryData\x12&.braid.v1.MeasureRepositoryDataRequest\x1a .braid.v1.RepositoryDataResponse0\x01\x12\x61\n\x14\x44\x65leteRepositoryData\x12%.braid.v1.DeleteRepositoryDataRequest\x1a .braid.v1.RepositoryDataResponse0\x01\x12\x37\n\x04\x46sck\x12\x15.braid.v1.FsckRequest\x1a\x16.braid.v1.FsckResponse0\x01\x12\x43\n\x08\x44umpRefs\x12\x19.braid.v1.DumpRefsRequest\x1a\x1a.braid.v1.DumpRefsResponse0\x01\x12L\n\x0bRestoreRefs\x12\x1c.braid.v1.RestoreRefsRequest\x1a\x1d.braid.v1.RestoreRefsResponse0\x01\x42/\n\x08\x62raid.v1B\x0fRepositoryProtoP\x01Z\x10\x62raid/v1;braidv1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -33,8 +33,8 @@ _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'braid.v1.repository_pb2', _
 if not _descriptor._USE_C_DESCRIPTORS:
   _globals['DESCRIPTOR']._loaded_options = None
   _globals['DESCRIPTOR']._serialized_options = b'\n\010braid.v1B\017RepositoryProtoP\001Z\020braid/v1;braidv1'
-  _globals['_FAULTSUBJECT']._serialized_start=2517
-  _globals['_FAULTSUBJECT']._serialized_end=2661
+  _globals['_FAULTSUBJECT']._serialized_start=2582
+  _globals['_FAULTSUBJECT']._serialized_end=2726
   _globals['_REPOSITORY']._serialized_start=73
   _globals['_REPOSITORY']._serialized_end=229
   _globals['_CREATEREPOSITORYREQUEST']._serialized_start=231
@@ -58,35 +58,35 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_REPOSITORYDATARESPONSE']._serialized_start=881
   _globals['_REPOSITORYDATARESPONSE']._serialized_end=957
   _globals['_FSCKREQUEST']._serialized_start=959
-  _globals['_FSCKREQUEST']._serialized_end=1028
-  _globals['_FSCKFAULT']._serialized_start=1030
-  _globals['_FSCKFAULT']._serialized_end=1142
-  _globals['_FSCKPROGRESS']._serialized_start=1145
-  _globals['_FSCKPROGRESS']._serialized_end=1275
-  _globals['_FSCKEVENT']._serialized_start=1277
-  _globals['_FSCKEVENT']._serialized_end=1379
-  _globals['_FSCKRESPONSE']._serialized_start=1381
-  _globals['_FSCKRESPONSE']._serialized_end=1432
-  _globals['_REFSMANIFEST']._serialized_start=1434
-  _globals['_REFSMANIFEST']._serialized_end=1539
-  _globals['_REFSPROGRESS']._serialized_start=1541
-  _globals['_REFSPROGRESS']._serialized_end=1644
-  _globals['_DUMPREFSREQUEST']._serialized_start=1646
-  _globals['_DUMPREFSREQUEST']._serialized_end=1704
-  _globals['_DUMPEDREFS']._serialized_start=1707
-  _globals['_DUMPEDREFS']._serialized_end=1883
-  _globals['_DUMPREFSEVENT']._serialized_start=1885
-  _globals['_DUMPREFSEVENT']._serialized_end=1991
-  _globals['_DUMPREFSRESPONSE']._serialized_start=1993
-  _globals['_DUMPREFSRESPONSE']._serialized_end=2052
-  _globals['_RESTOREREFSREQUEST']._serialized_start=2055
-  _globals['_RESTOREREFSREQUEST']._serialized_end=2227
-  _globals['_RESTOREDREFS']._serialized_start=2229
-  _globals['_RESTOREDREFS']._serialized_end=2334
-  _globals['_RESTOREREFSEVENT']._serialized_start=2336
-  _globals['_RESTOREREFSEVENT']._serialized_end=2447
-  _globals['_RESTOREREFSRESPONSE']._serialized_start=2449
-  _globals['_RESTOREREFSRESPONSE']._serialized_end=2514
-  _globals['_REPOSITORYSERVICE']._serialized_start=2664
-  _globals['_REPOSITORYSERVICE']._serialized_end=3417
+  _globals['_FSCKREQUEST']._serialized_end=1042
+  _globals['_FSCKFAULT']._serialized_start=1044
+  _globals['_FSCKFAULT']._serialized_end=1156
+  _globals['_FSCKPROGRESS']._serialized_start=1159
+  _globals['_FSCKPROGRESS']._serialized_end=1289
+  _globals['_FSCKEVENT']._serialized_start=1292
+  _globals['_FSCKEVENT']._serialized_end=1444
+  _globals['_FSCKRESPONSE']._serialized_start=1446
+  _globals['_FSCKRESPONSE']._serialized_end=1497
+  _globals['_REFSMANIFEST']._serialized_start=1499
+  _globals['_REFSMANIFEST']._serialized_end=1604
+  _globals['_REFSPROGRESS']._serialized_start=1606
+  _globals['_REFSPROGRESS']._serialized_end=1709
+  _globals['_DUMPREFSREQUEST']._serialized_start=1711
+  _globals['_DUMPREFSREQUEST']._serialized_end=1769
+  _globals['_DUMPEDREFS']._serialized_start=1772
+  _globals['_DUMPEDREFS']._serialized_end=1948
+  _globals['_DUMPREFSEVENT']._serialized_start=1950
+  _globals['_DUMPREFSEVENT']._serialized_end=2056
+  _globals['_DUMPREFSRESPONSE']._serialized_start=2058
+  _globals['_DUMPREFSRESPONSE']._serialized_end=2117
+  _globals['_RESTOREREFSREQUEST']._serialized_start=2120
+  _globals['_RESTOREREFSREQUEST']._serialized_end=2292
+  _globals['_RESTOREDREFS']._serialized_start=2294
+  _globals['_RESTOREDREFS']._serialized_end=2399
+  _globals['_RESTOREREFSEVENT']._serialized_start=2401
+  _globals['_RESTOREREFSEVENT']._serialized_end=2512
+  _globals['_RESTOREREFSRESPONSE']._serialized_start=2514
+  _globals['_RESTOREREFSRESPONSE']._serialized_end=2579
+  _globals['_REPOSITORYSERVICE']._serialized_start=2729
+  _globals['_REPOSITORYSERVICE']._serialized_end=3482
 # @@protoc_insertion_point(module_scope)

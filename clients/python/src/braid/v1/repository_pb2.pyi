@@ -117,14 +117,16 @@ class RepositoryDataResponse(_message.Message):
     def __init__(self, progress: _Optional[_Iterable[_Union[RepositoryDataProgress, _Mapping]]] = ...) -> None: ...
 
 class FsckRequest(_message.Message):
-    __slots__ = ("repository", "reference", "history")
+    __slots__ = ("repository", "reference", "history", "data")
     REPOSITORY_FIELD_NUMBER: _ClassVar[int]
     REFERENCE_FIELD_NUMBER: _ClassVar[int]
     HISTORY_FIELD_NUMBER: _ClassVar[int]
+    DATA_FIELD_NUMBER: _ClassVar[int]
     repository: str
     reference: str
     history: bool
-    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., history: bool = ...) -> None: ...
+    data: bool
+    def __init__(self, repository: _Optional[str] = ..., reference: _Optional[str] = ..., history: bool = ..., data: bool = ...) -> None: ...
 
 class FsckFault(_message.Message):
     __slots__ = ("kind", "subject", "offset", "what")
@@ -157,12 +159,14 @@ class FsckProgress(_message.Message):
     def __init__(self, commits: _Optional[int] = ..., trees: _Optional[int] = ..., files: _Optional[int] = ..., files_total: _Optional[int] = ..., bytes: _Optional[int] = ..., entries: _Optional[int] = ..., faults: _Optional[int] = ...) -> None: ...
 
 class FsckEvent(_message.Message):
-    __slots__ = ("fault", "progress")
+    __slots__ = ("fault", "progress", "checked_objects")
     FAULT_FIELD_NUMBER: _ClassVar[int]
     PROGRESS_FIELD_NUMBER: _ClassVar[int]
+    CHECKED_OBJECTS_FIELD_NUMBER: _ClassVar[int]
     fault: FsckFault
     progress: FsckProgress
-    def __init__(self, fault: _Optional[_Union[FsckFault, _Mapping]] = ..., progress: _Optional[_Union[FsckProgress, _Mapping]] = ...) -> None: ...
+    checked_objects: int
+    def __init__(self, fault: _Optional[_Union[FsckFault, _Mapping]] = ..., progress: _Optional[_Union[FsckProgress, _Mapping]] = ..., checked_objects: _Optional[int] = ...) -> None: ...
 
 class FsckResponse(_message.Message):
     __slots__ = ("events",)

@@ -13,10 +13,15 @@
 //! same path, the later one wins. An empty prefix fails the import unless the caller allows it: it is usually
 //! a typo, and would empty its directory.
 //!
+//! An object that the branch has with the same address, size and checksum keeps its entry. If that holds for all, and none is
+//! removed, the branch stays as it is.
+//!
 //! If a run crashes, the next one lists from the start. Trees are canonical, so ranges that were already
 //! written are not written again.
 
+mod compare;
 mod gather;
+mod gathered;
 mod intervals;
 mod listing;
 mod order;
@@ -97,7 +102,7 @@ pub struct ImportRequest {
     /// Text of the commit to create, which requires a branch without uncommitted changes. With `None`, the
     /// import stays uncommitted.
     pub commit: Option<CommitText>,
-    /// Whether a prefix without objects may empty its destination.
+    /// Whether a prefix without objects may empty its destination, and whether a commit is made even if nothing changes.
     pub allow_empty: bool,
 }
 

@@ -6,23 +6,29 @@
 
 use std::collections::{HashMap, HashSet};
 
-use braid_gc::{Address, Pins, Progress, TreeReader};
+use braid_gc::{Address, Pins, Progress, Reuses, TreeReader};
 use braid_tree::FileId;
 use braid_types::{Code, Error, RepositoryId, RepositoryName, Result};
+use bytes::Bytes;
 use futures::TryStreamExt;
 
 use super::roots::{Roots, load_imports};
 use crate::context::Context;
+use crate::guards::deletion::FileUsage;
 use crate::guards::gc::{deleting, is_gone, overlap};
-use crate::record::gc::{self, Deadline, GcKey};
+use crate::record::gc::{self, Deadline, FormerBorrower, GcKey, NO_REPOSITORY};
 use crate::record::{RepositoryRecord, Row};
-use crate::transaction::load::load_repositories;
-use crate::view::scan_rows;
+use crate::transaction::load::{load_repositories, load_row};
+use crate::view::{scan_all, scan_rows};
 
 /// The borrowed data. Grows with each search, which reads only new files.
 #[derive(Default)]
 pub(super) struct Borrowed {
     pub(super) pins: Pins,
+    /// What others [may have used](crate::guards::reuse) since the previous mark.
+    pub(super) reuses: Reuses,
+    /// The keys of deleted borrowers that are in no backup, and so do not matter any more.
+    pub(super) forgotten: Vec<Bytes>,
     /// Another repository with a running import that the sweep could damage.
     pub(super) importer: Option<RepositoryName>,
     seen: HashMap<RepositoryId, HashSet<FileId>>,
@@ -51,12 +57,18 @@ impl Borrowed {
                 self.importer = Some(other.name.clone());
             }
             let mut must_read = snapshot.get(&GcKey::BorrowedComplete.key(&other.id, &[])).await?.is_none();
+            let restored: Deadline =
+                load_row(&snapshot, &GcKey::Restored.key(&other.id, &[])).await?.unwrap_or_default();
             let mut rows = scan_rows(&snapshot, GcKey::Borrowed.range(&other.id));
             while let Some((key, row)) = rows.try_next().await? {
                 let prefix = String::from_utf8_lossy(gc::subject(&key)?);
-                must_read |= is_own(&prefix);
+                let deadline = Deadline::from_row(&row)?.time;
+                if is_own(&prefix) {
+                    must_read = true;
+                    self.reuses.insert(&prefix, deadline.max(restored.time));
+                }
                 if let Some((_, address)) = Address::parse(&prefix)
-                    && Deadline::from_row(&row)?.time > context.now().seconds
+                    && deadline > context.now().seconds
                 {
                     self.pins.insert(address);
                 }
@@ -67,6 +79,30 @@ impl Borrowed {
                 && !is_gone(&context.snapshot().await?, &other).await?
             {
                 return Err(in_repository(&other, &error));
+            }
+        }
+        // This comes last, so that it includes the repositories that were deleted during the search.
+        self.search_deleted(context, owner, &is_own).await
+    }
+
+    /// Adds what deleted repositories may have used, if a backup has them.
+    async fn search_deleted(
+        &mut self,
+        context: &Context,
+        owner: &RepositoryRecord,
+        is_own: &(dyn Fn(&str) -> bool + Sync),
+    ) -> Result<()> {
+        let range = GcKey::FormerBorrower.range(&NO_REPOSITORY);
+        let decode = |key: &Bytes, row: &Bytes| Ok((key.clone(), FormerBorrower::from_row(row)?));
+        let borrowers = scan_all(&context.snapshot().await?, range, decode).await?;
+        let guard = context.deletion_guard(&owner.storage_namespace);
+        for (key, FormerBorrower { created, deleted, prefixes }) in borrowers {
+            if guard.backups_needing(FileUsage::named_between(created, deleted)).await?.is_empty() {
+                self.forgotten.push(key);
+                continue;
+            }
+            for prefix in prefixes.iter().filter(|prefix| is_own(prefix)) {
+                self.reuses.insert(prefix, deleted);
             }
         }
         Ok(())

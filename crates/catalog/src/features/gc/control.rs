@@ -108,7 +108,14 @@ impl Context {
             bytes: run.deleted_bytes,
         };
         let quarantined = Garbage { commits: record.quarantined, ..record.ledger.condemned() };
-        Ok(GcStatus { state, note: run.note, started_at, files_read: run.files_read, deleted, quarantined })
+        Ok(GcStatus {
+            state,
+            note: run.full_note(),
+            started_at,
+            files_read: run.files_read,
+            deleted,
+            quarantined,
+        })
     }
 
     /// Restores the commits in quarantine and those whose missing trees are back, and returns their number. Unless the rules change, the next collection expires them again.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use braid_gc::{Address, Ledger, Partition, Pins, Progress, Scope, Update};
 use braid_tree::FileId;
-use braid_types::{Result, Time, xid};
+use braid_types::{MetarangeId, Result, Time, xid};
 use bytes::Bytes;
 
 use super::GcStore;
@@ -85,7 +85,7 @@ impl<'a> Marker<'a> {
         self.context.check_time_in(&self.repository.storage_namespace, Time::from_seconds(self.now)).await
     }
 
-    /// Updates the ledger. Returns the keys of the partitions that need not be listed again once it is stored.
+    /// Updates the ledger. Returns the keys of the rows that are not needed once it is stored.
     pub(super) async fn mark(
         &mut self,
         ledger: &mut Ledger,
@@ -95,6 +95,7 @@ impl<'a> Marker<'a> {
         // Read from the snapshot first: it may expire before the rest is done.
         let mut pinned = roots.multipart_uploads().await?;
         let partitions = self.closed_partitions(roots, &pinned).await?;
+        let (mut done, dropped): (Vec<_>, Vec<_>) = self.noted_trees(roots).await?.into_iter().unzip();
         roots
             .visit_staged(self.progress, &mut |address| {
                 pinned.extend(Address::parse(address).map(|(_, address)| address));
@@ -108,8 +109,21 @@ impl<'a> Marker<'a> {
         pinned.into_iter().for_each(|address| pins.insert(address));
 
         let listed = (!full && !ledger.manifest.is_new()).then_some(&partitions[..]);
-        Box::pin(self.update(ledger, roots, &pins, listed)).await?;
-        Ok(partitions.iter().map(|partition| GcKey::Partition.key(&self.repository.id, partition)).collect())
+        // A new ledger has no dates to correct.
+        let dropped = if ledger.manifest.is_new() { &[] } else { &dropped[..] };
+        Box::pin(self.update(ledger, roots, &pins, listed, dropped)).await?;
+        done.extend(partitions.iter().map(|partition| GcKey::Partition.key(&self.repository.id, partition)));
+        done.append(&mut self.borrowed.forgotten);
+        Ok(done)
+    }
+
+    /// Returns the trees that have been roots without a commit since the previous mark, each with the key of its row.
+    async fn noted_trees(&self, roots: &Roots) -> Result<Vec<(Bytes, MetarangeId)>> {
+        scan_all(&roots.snapshot, GcKey::UncommittedTree.range(&self.repository.id), |key, _| {
+            let subject: [u8; 40] = gc::subject(key)?;
+            Ok((key.clone(), MetarangeId::from_slice(&subject[..32]).expect("an id has 32 bytes")))
+        })
+        .await
     }
 
     /// Returns the registered partitions that receive no more objects.
@@ -133,17 +147,20 @@ impl<'a> Marker<'a> {
         roots: &Roots,
         pins: &Pins,
         partitions: Option<&[Partition]>,
+        dropped: &[MetarangeId],
     ) -> Result<()> {
         let reader = tree_reader(self.context, self.repository).await?;
         let scope = Scope {
             reader: &reader,
             progress: self.progress,
             places: Arc::clone(&self.places),
+            reuses: &self.borrowed.reuses,
             now: self.now,
             grace: self.grace(),
             buffer_rows: self.context.settings.gc_buffer_rows,
         };
         let mut update = Update::begin(ledger, scope, &roots.trees()).await?;
+        update.found_dropped_trees(dropped).await?;
         let folders = match partitions {
             Some(partitions) => {
                 partitions.iter().map(|partition| format!("data/{}/", xid::encode(*partition))).collect()

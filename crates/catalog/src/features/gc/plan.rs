@@ -10,7 +10,9 @@ use braid_types::{GcPlan, RepositoryName, Result};
 use futures::Stream;
 
 use super::GcStore;
+use super::idle_branches::IdleBranch;
 use super::mark::Marker;
+use super::ref_shares::RefShare;
 use super::roots::Roots;
 use crate::context::Context;
 use crate::guards::deletion::FileUsage;
@@ -18,6 +20,26 @@ use crate::model::progress::with_ticks;
 use crate::ports::storage::Folder;
 use crate::record::RepositoryRecord;
 use crate::transaction::load::load_writable;
+
+/// The optional parts of a plan.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct GcPlanOptions {
+    /// List the whole storage namespace.
+    pub full: bool,
+    /// Find the refs that hold the most data.
+    pub by_ref: bool,
+}
+
+/// What collections would do.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct GcPlanReport {
+    /// The garbage.
+    pub plan: GcPlan,
+    /// What the refs hold, the largest share first; empty unless it was asked for.
+    pub by_ref: Vec<RefShare>,
+    /// The branches that would expire, ordered by name.
+    pub idle_branches: Vec<IdleBranch>,
+}
 
 /// Counts the files that are read.
 #[derive(Default)]
@@ -36,15 +58,16 @@ impl Context {
     pub fn plan_gc(
         &self,
         name: RepositoryName,
-        full: bool,
+        options: GcPlanOptions,
         store: Arc<dyn GcStore>,
-    ) -> impl Stream<Item = Result<GcPlan>> + Send + use<> {
+    ) -> impl Stream<Item = Result<GcPlanReport>> + Send + use<> {
         let context = self.clone();
         async_stream::try_stream! {
             let read = FilesRead::default();
-            for await plan in with_ticks(context.compute_plan(&name, full, &*store, &read)) {
-                let plan = plan?.unwrap_or_default();
-                yield GcPlan { files_read: read.0.load(Ordering::Relaxed), ..plan };
+            for await report in with_ticks(context.compute_plan(&name, options, &*store, &read)) {
+                let mut report = report?.unwrap_or_default();
+                report.plan.files_read = read.0.load(Ordering::Relaxed);
+                yield report;
             }
         }
     }
@@ -52,22 +75,30 @@ impl Context {
     async fn compute_plan(
         &self,
         name: &RepositoryName,
-        full: bool,
+        options: GcPlanOptions,
         store: &dyn GcStore,
         read: &FilesRead,
-    ) -> Result<GcPlan> {
+    ) -> Result<GcPlanReport> {
         let repository = load_writable(self, &self.snapshot().await?, name).await?;
         let (mut marker, ledger) = Marker::open(self, &repository, store, read).await?;
         let mut ledger = ledger.for_plan(marker.now);
-        let mut plan = self.mark_for_plan(&repository, &mut marker, &mut ledger, full, read).await;
+        let mut plan = self.mark_for_plan(&repository, &mut marker, &mut ledger, options.full, read).await;
         if plan.as_ref().is_err_and(is_damage) {
             ledger.manifest = Manifest::default();
-            plan = self.mark_for_plan(&repository, &mut marker, &mut ledger, full, read).await;
+            plan = self.mark_for_plan(&repository, &mut marker, &mut ledger, options.full, read).await;
+        }
+        let mut by_ref = Ok(Vec::new());
+        if options.by_ref && plan.is_ok() {
+            by_ref = self.ref_shares(&repository, &mut ledger, Arc::clone(&marker.places), read).await;
         }
         let (written, guard) =
             (ledger.new_files().await?, self.deletion_guard(&repository.storage_namespace));
         guard.permit(FileUsage::Scratch).await?.delete_files(Folder::Gc, &written).await?;
-        plan
+        Ok(GcPlanReport {
+            plan: plan?,
+            by_ref: by_ref?,
+            idle_branches: self.idle_branches(&repository).await?,
+        })
     }
 
     async fn mark_for_plan(

@@ -9,6 +9,7 @@ use braid_types::{Code, CommitId, Error, RepositoryName, Result};
 use bytes::Bytes;
 
 use super::GcStore;
+use super::idle_branches::{IdleBranch, OnExpiry};
 use super::job::{BATCH_ROWS, Job};
 use super::mark::Marker;
 use super::roots::Roots;
@@ -16,6 +17,7 @@ use super::sweep::Sweep;
 use crate::context::Context;
 use crate::features::exchange::import::record::ImportRecord;
 use crate::guards::deletion::{DeletionGuard, FileUsage};
+use crate::model::request_context::RequestContext;
 use crate::ports::storage::Folder;
 use crate::record::gc::{Expiry, GcKey};
 use crate::record::gc_run::{GcRun, Phase};
@@ -30,14 +32,25 @@ impl Context {
     /// attempt is in flight.
     #[boxed]
     pub async fn run_gc(&self, name: &RepositoryName, store: &dyn GcStore) -> Result<bool> {
+        self.run_gc_reporting(name, store, &|_, _| {}).await
+    }
+
+    /// Like [`run_gc`](Self::run_gc), and calls `on_expiry` with each idle branch that it has deleted, and the request that did it.
+    #[boxed]
+    pub async fn run_gc_reporting(
+        &self,
+        name: &RepositoryName,
+        store: &dyn GcStore,
+        on_expiry: &(dyn for<'e> Fn(&'e IdleBranch, &'e RequestContext) + Sync),
+    ) -> Result<bool> {
         let Some(job) = Job::claim(self, name).await? else { return Ok(false) };
-        let mut ended = Box::pin(collect(&job, store)).await;
+        let mut ended = Box::pin(collect(&job, store, on_expiry)).await;
         if let Err(error) = &ended
             && is_damage(error)
         {
             tracing::warn!(repository = %name, %error, "garbage collection is recounting all references");
             job.change_record(|_, record| record.ledger = Manifest::default()).await?;
-            ended = Box::pin(collect(&job, store)).await;
+            ended = Box::pin(collect(&job, store, on_expiry)).await;
         }
         let phase = match ended {
             Ok(()) => Phase::Finished,
@@ -57,12 +70,13 @@ impl Context {
     }
 }
 
-async fn collect(job: &Job<'_>, store: &dyn GcStore) -> Result<()> {
+async fn collect(job: &Job<'_>, store: &dyn GcStore, on_expiry: OnExpiry<'_>) -> Result<()> {
     job.run.lock().set_phase(Phase::Marking);
     job.context.check_owner(&job.repository.storage_namespace).await?;
     job.end_deletion_of_files().await?;
     let (marker, ledger) = Marker::open(job.context, &job.repository, store, job).await?;
     marker.check_clock().await?;
+    job.expire_idle_branches(on_expiry).await?;
     let GcRun { quarantine_seconds, full, .. } = *job.run.lock();
     let cutoff = marker.now.saturating_sub(quarantine_seconds);
     let mut collection = Collection { job, marker, ledger, cutoff };
@@ -171,14 +185,14 @@ impl Collection<'_> {
     }
 
     async fn mark(&mut self, roots: &Roots, full: bool) -> Result<()> {
-        let listed = self.marker.mark(&mut self.ledger, roots, full).await?;
+        let done = self.marker.mark(&mut self.ledger, roots, full).await?;
         let quarantined = roots.quarantined(i64::MAX).len() as u64;
         self.job
             .change_record(|_, record| {
                 (record.ledger, record.quarantined) = (self.ledger.manifest.clone(), quarantined);
             })
             .await?;
-        self.job.write(listed.into_iter().map(|key| (key, None)).collect()).await
+        self.job.write(done.into_iter().map(|key| (key, None)).collect()).await
     }
 
     /// Packs the changes of expired commits while their trees still exist, so that path logs and blame still

@@ -14,7 +14,7 @@ use crate::record::{RepositoryRecord, gc_run};
 use crate::transaction::clock::is_waiting;
 
 impl Context {
-    /// Advances a round of all repositories. Starts a collection in each that has retention rules, and had none for `interval`.
+    /// Advances a round of all repositories. Starts a collection in each that has rules for commits or for idle branches, and had none for `interval`.
     #[boxed]
     pub async fn start_due_collections(&self, interval: Duration) -> Result<()> {
         if self.is_standby().await? || self.take_lease(Task::Collections).await?.is_none() {
@@ -29,10 +29,11 @@ impl Context {
 
     async fn start_collection_if_due(&self, repository: &RepositoryRecord, interval: Duration) -> Result<()> {
         let (snapshot, now) = (self.snapshot().await?, self.now().seconds);
-        let rows = snapshot
-            .get_many(&[setting::key(&repository.id, Setting::Retention), gc_run::key(&repository.id)])
-            .await?;
-        if rows[0].is_none() || rows[1].is_some() {
+        let rules =
+            [Setting::Retention, Setting::BranchExpiry].map(|rules| setting::key(&repository.id, rules));
+        let mut rows = snapshot.get_many(&[&rules[..], &[gc_run::key(&repository.id)]].concat()).await?;
+        let is_running = rows.pop().flatten().is_some();
+        if is_running || rows.iter().all(Option::is_none) {
             return Ok(());
         }
         if load_gc(&snapshot, repository).await?.last_run.is_none_or(|run| {

@@ -202,7 +202,9 @@ impl Job<'_> {
         }
         reach.mark_current_roots(marker).await?;
         files.retain(|file| reach.is_garbage(&file.key));
-        let (known, now) = (self.known_garbage(tables).await?, self.context.checked_now().await?.seconds);
+        let revived = self.revived_tables().await?;
+        let known = self.known_garbage(tables, &revived).await?;
+        let now = self.context.checked_now().await?.seconds;
         // The list is in the bucket, so its dates may be from before a restore that brought the files back into use.
         let earliest = match marker.is_first_run {
             true => now,
@@ -223,7 +225,11 @@ impl Job<'_> {
             self.save_progress().await?;
             // A table may have been registered before the phase was stored.
             reach.mark_current_roots(marker).await?;
-            files.retain(|file| reach.is_garbage(&file.key));
+            // It may also have been backed up and dropped again by now.
+            let revived_now = self.revived_tables().await?;
+            let is_revived =
+                |folder: &str| revived_now.get(folder.as_bytes()) != revived.get(folder.as_bytes());
+            files.retain(|file| reach.is_garbage(&file.key) && !folder_of(&file.key).is_some_and(is_revived));
             for files in files.chunks(self.batch()) {
                 self.save_progress().await?;
                 self.step(0).await?;
@@ -247,15 +253,23 @@ impl Job<'_> {
         self.update_claims(reach, &garbage, Time::from_seconds(marker.now)).await
     }
 
-    /// Returns the last run's list, without the folders that have been in use since. A backup from that time may need them.
-    async fn known_garbage(&self, tables: &dyn TableStore) -> Result<TableGarbage> {
-        let mut known = tables.garbage(&self.repository.storage_namespace).await?;
+    /// Returns the folders whose garbage was registered again, each with the time until which that may have happened.
+    async fn revived_tables(&self) -> Result<HashMap<Vec<u8>, i64>> {
         let range = GcKey::RevivedTable.range(&self.repository.id);
-        let revived = scan_all(&self.context.snapshot().await?, range, |key, row| {
+        let snapshot = self.context.snapshot().await?;
+        let revived = scan_all(&snapshot, range, |key, row| {
             Ok((subject::<Vec<u8>>(key)?, Deadline::from_row(row)?.time))
-        })
-        .await?;
-        let revived: HashMap<_, _> = revived.into_iter().collect();
+        });
+        Ok(revived.await?.into_iter().collect())
+    }
+
+    /// Returns the last run's list, without the folders that have been in use since. A backup from that time may need them.
+    async fn known_garbage(
+        &self,
+        tables: &dyn TableStore,
+        revived: &HashMap<Vec<u8>, i64>,
+    ) -> Result<TableGarbage> {
+        let mut known = tables.garbage(&self.repository.storage_namespace).await?;
         known.retain(|key, since| {
             *since > folder_of(key).and_then(|folder| revived.get(folder.as_bytes()).copied())
         });

@@ -1,6 +1,6 @@
 //! Checks of commits: records, parents and generations.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use braid_kv::Snapshot;
@@ -15,17 +15,26 @@ pub(super) struct Graph {
     history: bool,
     waiting: Vec<CommitId>,
     met: HashSet<CommitId>,
+    /// For waiting commits that a ref points at, its name.
+    names: HashMap<CommitId, String>,
 }
 
 impl Graph {
     /// With `history`, parents are checked as well.
     pub(super) fn new(history: bool) -> Self {
-        Self { history, waiting: Vec::new(), met: HashSet::new() }
+        Self { history, waiting: Vec::new(), met: HashSet::new(), names: HashMap::new() }
     }
 
     pub(super) fn add(&mut self, commit: CommitId) {
         if self.met.insert(commit) {
             self.waiting.push(commit);
+        }
+    }
+
+    pub(super) fn add_named(&mut self, commit: CommitId, name: &str) {
+        if !self.met.contains(&commit) {
+            self.names.insert(commit, name.to_owned());
+            self.add(commit);
         }
     }
 
@@ -37,10 +46,11 @@ impl Graph {
 impl Fsck {
     pub(super) async fn check_commit(&mut self, id: CommitId) -> Result<()> {
         let snapshot = self.records.context.snapshot().await?;
+        let name = self.graph.names.remove(&id).unwrap_or_else(|| id.to_hex());
         match self.records.commit(&snapshot, &id).await? {
             Stored::Sound(commit) => {
                 if !is_collected(&snapshot, &self.records.repository, &id).await? {
-                    self.trees.add(commit.metarange);
+                    self.trees.add(commit.metarange, &name);
                     self.commits.push(id);
                 }
                 self.check_parents(&snapshot, id, &commit).await?;

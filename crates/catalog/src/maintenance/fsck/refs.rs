@@ -78,14 +78,15 @@ impl Fsck {
     }
 
     async fn read_branch(&mut self, snapshot: &Arc<dyn Snapshot>, key: &[u8], value: &[u8]) -> Result<()> {
-        let place = FaultPlace::Branch(record::branch::parse_key(&self.records.repository.id, key)?);
+        let name = record::branch::parse_key(&self.records.repository.id, key)?;
+        let place = FaultPlace::Branch(name.clone());
         match BranchRecord::decode(value) {
             Ok(branch) => {
-                self.trees.add(branch.base);
+                self.trees.add(branch.base, name.as_str());
                 for tree in branch.layer_trees() {
-                    self.trees.add(Some(tree));
+                    self.trees.add(Some(tree), name.as_str());
                 }
-                self.take_head(snapshot, place, branch.head).await
+                self.take_head(snapshot, place, name.as_str(), branch.head).await
             }
             Err(error) => {
                 self.tell_of(place, error.message().to_owned());
@@ -95,9 +96,10 @@ impl Fsck {
     }
 
     async fn read_tag(&mut self, snapshot: &Arc<dyn Snapshot>, key: &[u8], value: &[u8]) -> Result<()> {
-        let place = FaultPlace::Tag(record::tag::parse_key(&self.records.repository.id, key)?);
+        let name = record::tag::parse_key(&self.records.repository.id, key)?;
+        let place = FaultPlace::Tag(name.clone());
         match record::tag::decode(value) {
-            Ok(commit) => self.take_head(snapshot, place, commit).await,
+            Ok(commit) => self.take_head(snapshot, place, name.as_str(), commit).await,
             Err(error) => {
                 self.tell_of(place, error.message().to_owned());
                 Ok(())
@@ -135,11 +137,12 @@ impl Fsck {
         &mut self,
         snapshot: &Arc<dyn Snapshot>,
         place: FaultPlace,
+        name: &str,
         commit: CommitId,
     ) -> Result<()> {
         match self.records.commit(snapshot, &commit).await? {
             Stored::Missing => self.tell_of(place, format!("its commit '{commit}' is missing")),
-            Stored::Sound(_) | Stored::Damaged(_) => self.graph.add(commit),
+            Stored::Sound(_) | Stored::Damaged(_) => self.graph.add_named(commit, name),
         }
         Ok(())
     }

@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::sync::{Arc, Mutex};
 
 use braid_tree::{
-    Check, CheckEvent, CheckProgress, FileId, PageDescriptor, Pool, RangeDescriptor, RangeStore, TreeId,
+    Check, CheckEvent, CheckProgress, PageDescriptor, Pool, RangeDescriptor, RangeStore, TreeId,
 };
 use braid_types::{IdentityHasher, MetarangeId, Result};
 
@@ -16,6 +16,8 @@ pub(super) struct Trees {
     pool: Pool,
     waiting: Vec<MetarangeId>,
     met: HashSet<MetarangeId>,
+    /// The trees in the order in which they were met, each with a ref or a commit that has it.
+    places: Vec<(MetarangeId, Arc<str>)>,
     /// Digests of the descriptors of checked ranges.
     known: Arc<Mutex<HashSet<[u8; 32]>>>,
     known_pages: Arc<Mutex<HashSet<PageDescriptor>>>,
@@ -25,22 +27,23 @@ pub(super) struct Trees {
 
 impl Trees {
     pub(super) fn new(ranges: Arc<dyn RangeStore>, pool: Pool) -> Self {
-        let (waiting, met, known, known_pages, tables) = Default::default();
-        Self { ranges, pool, waiting, met, known, known_pages, tables, check: None }
+        let (waiting, met, places, known, known_pages, tables) = Default::default();
+        Self { ranges, pool, waiting, met, places, known, known_pages, tables, check: None }
     }
 
-    /// Queues a tree. The empty tree has no files to check.
-    pub(super) fn add(&mut self, tree: TreeId) {
+    /// Queues a tree of the ref or commit `place`. The empty tree has no files to check.
+    pub(super) fn add(&mut self, tree: TreeId, place: &str) {
         if let Some(tree) = tree
             && self.met.insert(tree)
         {
             self.waiting.push(tree);
+            self.places.push((tree, place.into()));
         }
     }
 
-    /// Returns the metaranges of all trees that were queued.
-    pub(super) fn visited(&self) -> Vec<FileId> {
-        self.met.iter().copied().map(FileId::from).collect()
+    /// Takes all trees that were queued, in that order, with their places.
+    pub(super) fn take_visited(&mut self) -> Vec<(MetarangeId, Arc<str>)> {
+        std::mem::take(&mut self.places)
     }
 
     /// Takes the tables that the checked trees have.

@@ -10,6 +10,7 @@ use super::plan::{BranchUpdate, Plan, PlannedMove, PlannedTag};
 use super::tags;
 use crate::context::Context;
 use crate::guards::gc::Admission;
+use crate::guards::reuse::note_uncommitted_trees;
 use crate::model::branch_address::BranchAddress;
 use crate::operation::layers::deferred_seal::DeferredSeal;
 use crate::ports::checker::write_rows;
@@ -367,7 +368,11 @@ impl BranchUpdate {
                 .iter()
                 .for_each(|(id, _)| txn.delete(GcKey::Expiry.key(&self.repository.id, id.as_bytes())));
         }
-        context.admit_trees(txn, &self.repository, repository, self.found.base, &self.trees()).await
+        let kept = self.kept.as_ref().and_then(|kept| kept.layer.tree());
+        note_uncommitted_trees(txn, &self.repository.id, kept.as_slice());
+        context
+            .admit_trees_of_commits(txn, &self.repository, repository, self.found.base, &self.trees())
+            .await
     }
 
     /// Returns the trees that it brings.

@@ -24,13 +24,15 @@ const TIER_RATIO: u64 = 2;
 
 impl Context {
     /// Returns whether to compact instead of flattening. A flat branch is faster to read and to commit, so that is only if
-    /// flattening would rewrite much more than was staged, and is not needed to get rid of structural layers.
+    /// flattening would rewrite much more than was staged, and is not needed to get rid of structural layers. A branch with deltas
+    /// gets more of them, unless it `has_deletions` that slow down reads: a delta keeps its deletions.
     #[boxed]
     pub(super) async fn prefers_deltas(
         &self,
         repository: &RepositoryRecord,
         branch: &BranchRecord,
         snapshot: &Arc<dyn Snapshot>,
+        has_deletions: bool,
     ) -> Result<bool> {
         let mut left = branch.clone();
         left.sealed.retain(|sealed| sealed.layer.token().is_none());
@@ -38,7 +40,7 @@ impl Context {
         if self.tree_format(repository)?.pages.is_none() || left.has_many_layers(self.settings.fold_layers) {
             return Ok(false);
         }
-        if branch.has_deltas() {
+        if branch.has_deltas() && !has_deletions {
             return Ok(true);
         }
         let view = View::sealed(branch, self.ranges(repository).await?);

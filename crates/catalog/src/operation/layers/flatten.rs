@@ -22,7 +22,7 @@ use crate::record::{self, BranchRecord, Layer, RepositoryRecord, SealedLayer};
 use crate::transaction::attempt::finish;
 use crate::transaction::branch_state::{drop_layers, lock_branch, take_folded};
 use crate::transaction::load::{load_branch, load_row, load_writable};
-use crate::view::Stack;
+use crate::view::{DeletionAlarm, Stack};
 
 impl Context {
     /// Waits for a branch whose uncommitted changes slow down reads. Each is returned once until it is
@@ -34,7 +34,8 @@ impl Context {
 
     /// Flattens or compacts a branch's uncommitted changes if it has more layers than
     /// [`fold_layers`](crate::Settings::fold_layers), or about as many staged entries as
-    /// [`fold_entries`](crate::Settings::fold_entries). Returns whether it did. A deleted branch needs nothing.
+    /// [`fold_entries`](crate::Settings::fold_entries), or if a read had to skip
+    /// [many deletions](crate::Settings::fold_deletions). Returns whether it did. A deleted branch needs nothing.
     ///
     /// # Errors
     /// Store errors. The content that readers see never changes.
@@ -48,7 +49,18 @@ impl Context {
         }
     }
 
+    /// Returns an alarm that has a branch folded.
+    pub(crate) fn deletion_alarm(&self, repository: &RepositoryName, branch: &BranchName) -> DeletionAlarm {
+        let fold_queue = Arc::clone(self.hints().fold_queue());
+        let at = BranchAddress::new(repository, branch);
+        DeletionAlarm {
+            limit: self.settings.fold_deletions,
+            raise: Arc::new(move || fold_queue.note_deletions(&at)),
+        }
+    }
+
     async fn fold_existing(&self, repository: &RepositoryName, branch: &BranchName) -> Result<bool> {
+        let has_deletions = self.hints().fold_queue().take_deletions(&BranchAddress::new(repository, branch));
         let snapshot = self.snapshot().await?;
         let repository = load_writable(self, &snapshot, repository).await?;
         let record = load_branch(&snapshot, &repository, branch).await?;
@@ -57,16 +69,20 @@ impl Context {
         if job.is_some_and(|job| job.is_running()) {
             return Ok(false);
         }
-        if record.open.fence().numbers_given(&*snapshot).await? >= self.settings.fold_entries {
+        // Deletions that a delta holds may raise the alarm again and again, which must not seal a few writes each time.
+        let enough =
+            if has_deletions { self.settings.fold_deletions / 2 } else { self.settings.fold_entries };
+        if record.open.fence().numbers_given(&*snapshot).await? >= enough.min(self.settings.fold_entries) {
             self.seal(&repository, branch).await?;
-        } else if !record.has_many_layers(self.settings.fold_layers)
+        } else if !has_deletions
+            && !record.has_many_layers(self.settings.fold_layers)
             && !self.is_heavy(&snapshot, &record).await?
         {
             return Ok(false);
         }
         let snapshot = self.snapshot().await?;
         let record = load_branch(&snapshot, &repository, branch).await?;
-        match self.prefers_deltas(&repository, &record, &snapshot).await? {
+        match self.prefers_deltas(&repository, &record, &snapshot, has_deletions).await? {
             true => self.compact(&repository, branch, record, &snapshot).await,
             false => self.flatten(&repository, branch).await,
         }

@@ -143,7 +143,7 @@ impl Context {
         let ranges = bases.scratch.reader();
         Ok([(Stack::committed(base), refs[0]), (sides.right, refs[1])].map(|(stack, reference)| {
             let (snapshot, repository) = (Arc::clone(&snapshot), Arc::clone(&repository));
-            let view = View { stack, ranges: Arc::clone(&ranges) };
+            let view = View::new(stack, Arc::clone(&ranges));
             let open =
                 OpenRef { snapshot, repository, view, head: None, reset_at: None, is_remembered: false };
             ObjectLookup { open, reference: reference.clone() }

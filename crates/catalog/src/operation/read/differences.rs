@@ -105,7 +105,7 @@ impl Compared {
         if self.right.is_plain_tree() {
             return Source::Trees(Box::new(self.trees.diff(query)));
         }
-        let view = View { stack: self.right.clone(), ranges: Arc::clone(&self.trees.ranges) };
+        let view = View::new(self.right.clone(), Arc::clone(&self.trees.ranges));
         Source::Staged(Box::new(StagedDiff::new(self.trees.clone(), view, &self.snapshot, query)))
     }
 }

@@ -15,7 +15,7 @@ use tokio::time::Instant;
 use crate::context::Context;
 use crate::context::read_lease::{KnownRef, Moment, ReadLeases, Target};
 use crate::record::gc::GcKey;
-use crate::record::{self, RepositoryRecord};
+use crate::record::{self, RepositoryRecord, RepositoryState};
 use crate::transaction::attempt::finish;
 use crate::transaction::load::{load_repository, reload_repository};
 use crate::transaction::resolve::{Resolved, full_commit_id, resolve};
@@ -168,8 +168,12 @@ impl Context {
             None => {}
         }
         let ranges = self.ranges(repository).await?;
-        if let Some(branch) = resolved.staged_branch() {
-            return Ok(View::staged(branch, ranges));
+        if let Some((name, branch)) = resolved.staged_branch().and(resolved.branch.as_ref()) {
+            let view = View::staged(branch, ranges);
+            return Ok(match repository.state {
+                RepositoryState::Active => view.with_alarm(self.deletion_alarm(&repository.name, name)),
+                _ => view,
+            });
         }
         let tree = match leased.and_then(|leased| leased.commit) {
             Some((id, tree)) if id == resolved.commit => tree,

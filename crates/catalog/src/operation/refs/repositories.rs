@@ -11,6 +11,7 @@ use braid_types::{
 use bytes::Bytes;
 
 use crate::context::{Context, FORMAT_VERSION};
+use crate::guards::reuse::note_deletion;
 use crate::model::protection::{DirectChange, Protection};
 use crate::model::request_context::RequestContext;
 use crate::record::gc::{Deadline, GcKey};
@@ -278,6 +279,7 @@ impl Context {
             // Hold the fence exclusively, so that no more branches or tags are created.
             let held = repository.fence().exclusive(&mut *txn, self.settings.lock_wait).await?;
             held.seal(&mut *txn);
+            note_deletion(&mut *txn, &repository, self.now()).await?;
             txn.delete(record::repository::key(name));
             txn.delete(record::gc_run::deletion_key(&repository.id));
             txn.delete(record::repository::namespace_key(&repository.storage_namespace));

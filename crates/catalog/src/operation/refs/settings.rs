@@ -208,7 +208,7 @@ impl Context {
     }
 
     /// Logs the change of a setting. Locks the repository, so that the row cannot outlive it.
-    fn log_setting(&self, txn: &mut Write, repository: &RepositoryRecord, request: &Request<'_>) {
+    pub(crate) fn log_setting(&self, txn: &mut Write, repository: &RepositoryRecord, request: &Request<'_>) {
         txn.lock(record::repository::key(&repository.name));
         self.log_change(txn, repository, request);
     }

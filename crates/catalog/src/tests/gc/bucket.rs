@@ -7,11 +7,15 @@ use std::time::Duration;
 use braid_boxed::boxed;
 use braid_tree::FileId;
 use braid_types::{Code, Error, GcOptions, GcState, GcStatus, MetarangeId, Result, Time, xid};
+use futures::TryStreamExt;
 use parking_lot::Mutex;
 
 use crate::ports::storage::Folder;
 use crate::tests::lake::{Lake, branch, path, repo};
-use crate::{DataStore, ImportRequest, ImportSource, ImportStore, Importable, RetentionRules, StoredObject};
+use crate::{
+    DataStore, GcPlanOptions, GcPlanReport, ImportRequest, ImportSource, ImportStore, Importable,
+    RetentionRules, StoredObject,
+};
 
 pub(super) const DAY: Duration = Duration::from_secs(24 * 3600);
 const NAMESPACE: &str = "mem://lake/";
@@ -37,7 +41,7 @@ impl Bucket {
         Self::over(lake.restarted()).await
     }
 
-    async fn over(lake: Lake) -> Arc<Self> {
+    pub(super) async fn over(lake: Lake) -> Arc<Self> {
         lake.catalog.set_retention(&repo(), Some(&RetentionRules::default()), &lake.by()).await.unwrap();
         Arc::new(Self {
             created: lake.catalog.now(),
@@ -79,6 +83,12 @@ impl Bucket {
 
     pub(super) async fn put(&self, on: &str, at: &str) {
         self.lake.put(on, at, &self.upload().await["data/".len()..]).await;
+    }
+
+    pub(super) async fn plan(self: &Arc<Self>) -> GcPlanReport {
+        let reports =
+            self.lake.catalog.plan_gc(repo(), GcPlanOptions { full: false, by_ref: true }, self.clone());
+        reports.try_collect::<Vec<_>>().await.unwrap().pop().unwrap()
     }
 
     pub(super) async fn start(&self, quarantine: Duration) {

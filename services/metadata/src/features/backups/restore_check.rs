@@ -1,25 +1,16 @@
 //! Checks that the bucket has everything that the restored rows of a backup refer to.
 
 use std::collections::HashSet;
+use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_cache::{DataError, StoredData};
-use braid_catalog::{EntryScan, FaultPlace, Folder, FsckEvent, FsckFault, FsckRequest, RepositoryRecord};
-use braid_objects::ObjectError;
-use braid_types::integrity::{Recorded, StorageHistory, is_etag_of};
-use braid_types::{Entry, Result, inline};
-use futures::{StreamExt, TryStreamExt, stream};
+use braid_catalog::{FaultPlace, Folder, FsckEvent, FsckFault, FsckRequest, RepositoryRecord};
+use braid_types::Result;
 
 use crate::convert::fsck_fault;
+use crate::features::fsck::data::{CheckedObject, DataCheck};
 use crate::features::tables::{LostFiles, kind_of, lost_from};
-use crate::service::storage_histories::recorded_in;
-use crate::service::{Metadata, Service};
-use crate::storage::namespaces::Location;
-
-/// Number of objects that are looked up concurrently.
-const LOOKUPS_AT_ONCE: usize = 64;
-/// Number of objects that are remembered as checked. Successive commits share most of theirs.
-const REMEMBERED: usize = 500_000;
+use crate::service::Metadata;
 
 /// What a check covers besides the trees of branches and tags, the packs, and the files of the change feed.
 #[derive(Debug, Clone, Copy)]
@@ -76,20 +67,37 @@ impl Metadata {
         }
         if scope.data {
             let history = self.service.storage_history(&repository.name).await?;
-            let (seen_data, table_files) = Default::default();
-            let mut check = DataCheck {
-                service: &self.service,
-                history,
-                namespace,
-                report,
-                seen_data,
-                table_files,
-                objects: 0,
-            };
-            Box::pin(check.run(fsck.into_entries().await?)).await?;
-            totals.objects = check.objects + check.table_files.checked;
+            let namespaces = Arc::clone(&self.service.namespaces);
+            let check = DataCheck::new(namespaces, history, namespace.into(), fsck.entries().await?);
+            totals.objects = self.check_restored_data(check, namespace, report).await?;
         }
         Ok(totals)
+    }
+
+    /// Checks the data of objects, and follows each Iceberg table to its data files. Returns the number of objects and files.
+    #[boxed]
+    async fn check_restored_data(
+        &self,
+        mut check: DataCheck,
+        namespace: &str,
+        report: &mut (dyn FnMut(BackupFault) + Send),
+    ) -> Result<u64> {
+        let mut table_files = LostFiles::default();
+        let mut lost = |subject, what| report(BackupFault { subject, what, is_data_loss: true });
+        while let Some(objects) = check.next_step().await? {
+            for CheckedObject { path, entry, fault } in objects {
+                if let Some(fault) = fault {
+                    lost(fault.address, fault.what);
+                } else if let Some((kind, _)) = kind_of(&entry) {
+                    for uri in
+                        table_files.search(self.service.tables(), namespace, kind, &entry.address).await?
+                    {
+                        lost(uri, lost_from(&path));
+                    }
+                }
+            }
+        }
+        Ok(check.objects + table_files.checked)
     }
 
     /// Reads the files of the audit log, and returns their faults.
@@ -127,94 +135,4 @@ fn described(fault: FsckFault, namespace: &str, can_rebuild_packs: bool) -> Back
     };
     let fault = fsck_fault(fault, namespace);
     BackupFault { subject: fault.subject, what: fault.what, is_data_loss }
-}
-
-/// The check of one repository's data.
-struct DataCheck<'a> {
-    service: &'a Service,
-    history: StorageHistory,
-    namespace: &'a str,
-    report: &'a mut (dyn FnMut(BackupFault) + Send),
-    /// Addresses with their checksums.
-    seen_data: HashSet<(String, String)>,
-    table_files: LostFiles,
-    objects: u64,
-}
-
-impl DataCheck<'_> {
-    async fn run(&mut self, mut scan: EntryScan) -> Result<()> {
-        let (service, history, namespace) = (self.service, self.history, self.namespace);
-        while let Some(mut entries) = scan.next_batch().await? {
-            if self.seen_data.len() > REMEMBERED {
-                self.seen_data.clear();
-            }
-            entries.retain(|(_, entry)| {
-                !entry.address.starts_with(inline::PREFIX)
-                    && self.seen_data.insert((entry.address.clone(), entry.checksum.clone()))
-            });
-            let lookups: Vec<_> =
-                entries.iter().map(|(_, entry)| data_fault(service, history, namespace, entry)).collect();
-            let faults: Vec<_> = stream::iter(lookups).buffered(LOOKUPS_AT_ONCE).try_collect().await?;
-            self.objects += entries.len() as u64;
-            for ((path, entry), fault) in entries.into_iter().zip(faults) {
-                match fault {
-                    Some(fault) => self.lost(
-                        Recorded::of(&entry, namespace).address,
-                        format!("the data of '{path}' {fault}"),
-                    ),
-                    None => self.check_table(&path, &entry).await?,
-                }
-            }
-        }
-        Ok(())
-    }
-
-    /// Follows an Iceberg table from its metadata file to its data files.
-    async fn check_table(&mut self, path: &str, entry: &Entry) -> Result<()> {
-        let Some((kind, _)) = kind_of(entry) else { return Ok(()) };
-        for uri in
-            self.table_files.search(self.service.tables(), self.namespace, kind, &entry.address).await?
-        {
-            self.lost(uri, lost_from(path));
-        }
-        Ok(())
-    }
-
-    fn lost(&mut self, subject: String, what: String) {
-        (self.report)(BackupFault { subject, what, is_data_loss: true });
-    }
-}
-
-/// Returns what is wrong with the data of an entry. An outage of the store is an error instead.
-#[boxed]
-async fn data_fault(
-    service: &Service,
-    history: StorageHistory,
-    namespace: &str,
-    entry: &Entry,
-) -> Result<Option<String>> {
-    let recorded = recorded_in(history, service.stores.storage_map(), entry, namespace);
-    let checked = match service.namespaces.locate(&*service.namespaces.open(namespace)?, entry) {
-        Ok(location) => check_data(location, &recorded).await,
-        Err(error) => return Ok(Some(format!("cannot be read: {error}"))),
-    };
-    Ok(match checked {
-        Ok(()) => None,
-        Err(DataError::Refused(error)) => Some(format!("cannot be used: {error}")),
-        Err(DataError::Store(ObjectError::NotFound { .. })) => Some("is missing".to_owned()),
-        Err(DataError::Store(ObjectError::Damaged { reason, .. })) => Some(format!("is damaged: {reason}")),
-        Err(DataError::Store(error @ (ObjectError::Denied { .. } | ObjectError::InvalidRequest { .. }))) => {
-            Some(format!("cannot be read: {error}"))
-        }
-        Err(error) => return Err(error.about(&recorded.address)),
-    })
-}
-
-/// Accepts data that has the recorded size and ETag. Anything else is left to the rule of readers, which may read it.
-async fn check_data(Location { store, key }: Location, recorded: &Recorded) -> Result<(), DataError> {
-    let found = store.head(&key).await?;
-    if found.size == recorded.size && is_etag_of(&found.etag, &recorded.checksum) {
-        return Ok(());
-    }
-    StoredData::new(store, key, recorded.clone(), &recorded.address).check_before_copies().await
 }

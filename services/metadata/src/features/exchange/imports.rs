@@ -20,7 +20,7 @@ impl Service {
         &'a self,
         caller: &'a Caller,
         request: wire::StartImportWithOptions,
-    ) -> Reply<'a, wire::Import> {
+    ) -> Reply<'a, wire::ImportReport> {
         let call = call!(START_IMPORT, request.repository);
         let handle = move |request: wire::StartImportWithOptions, by: RequestContext| async move {
             let sources = request.sources.into_iter().map(source).collect::<Result<_, _>>()?;
@@ -45,7 +45,11 @@ impl Service {
     }
 
     /// Returns an import.
-    pub fn get_import<'a>(&'a self, caller: &'a Caller, request: wire::GetImport) -> Reply<'a, wire::Import> {
+    pub fn get_import<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::GetImport,
+    ) -> Reply<'a, wire::ImportReport> {
         let call = call!(GET_IMPORT, request.repository);
         let handle = move |request: wire::GetImport| async move {
             let record = self.import(&request.repository, request.id).await?;
@@ -61,7 +65,7 @@ impl Service {
         &'a self,
         caller: &'a Caller,
         request: wire::ListImports,
-    ) -> Reply<'a, wire::Page<wire::Import>> {
+    ) -> Reply<'a, wire::Page<wire::ImportReport>> {
         let call = call!(LIST_IMPORTS, request.repository);
         let handle = move |request: wire::ListImports| async move {
             let repository = &request.repository;
@@ -89,7 +93,7 @@ impl Service {
         &'a self,
         caller: &'a Caller,
         request: wire::CancelImport,
-    ) -> Reply<'a, wire::Import> {
+    ) -> Reply<'a, wire::ImportReport> {
         let call = call!(CANCEL_IMPORT, request.repository);
         let handle = move |request: wire::CancelImport, _: RequestContext| async move {
             let branch = self.catalog.import(&request.repository, request.id).await?.branch;
@@ -132,17 +136,31 @@ fn source(source: wire::ImportSource) -> Result<ImportSource, Error> {
 }
 
 /// The error of an import can name any path, so others see it only if they may list all.
-fn shown_to(caller: &Caller, repository: &RepositoryName, record: ImportRecord) -> wire::Import {
+fn shown_to(caller: &Caller, repository: &RepositoryName, record: ImportRecord) -> wire::ImportReport {
     let all = Action::ListObjects.on(Resource::Prefix(repository.as_str(), record.branch.as_str(), ""));
     let may_see = is_creator(&caller.principal, record.creator()) || caller.principal.rights.allows(&all);
     let mut shown = shown(record);
     if !may_see {
-        shown.error_message.clone_from(&shown.error_code);
+        shown.import.error_message.clone_from(&shown.import.error_code);
     }
     shown
 }
 
-fn shown(record: ImportRecord) -> wire::Import {
+fn shown(record: ImportRecord) -> wire::ImportReport {
+    let changes = match record.state {
+        ImportState::Finished { changes, .. } => changes,
+        _ => None,
+    };
+    let mut report = wire::ImportReport::new(progress(record));
+    if let Some(changes) = changes {
+        report.kept_objects = Some(changes.kept);
+        report.objects_losing_attributes = changes.losing_attributes;
+        report.is_skipped = changes.is_skipped;
+    }
+    report
+}
+
+fn progress(record: ImportRecord) -> wire::Import {
     let mut shown = wire::Import {
         id: record.id,
         branch: record.branch,
@@ -164,7 +182,7 @@ fn shown(record: ImportRecord) -> wire::Import {
     match record.state {
         ImportState::Running => record.trouble.iter().for_each(explain),
         ImportState::Cancelled => shown.status = ImportStatus::Cancelled,
-        ImportState::Finished { tree, commit, replaced } => {
+        ImportState::Finished { tree, commit, replaced, .. } => {
             (shown.status, shown.metarange_id, shown.commit_id) = (ImportStatus::Finished, tree, commit);
             shown.replaced_objects = replaced;
         }

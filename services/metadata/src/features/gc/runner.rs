@@ -2,10 +2,12 @@
 
 use std::sync::Arc;
 
+use braid_catalog::{IdleBranch, RequestContext};
 use braid_objects::PresignGetOptions;
 use braid_types::{Code, Error, GcState, RepositoryName};
 use braid_wire::{ExportGcRoots, GcExport};
 
+use super::idle_branches::audit_expiry;
 use crate::service::Service;
 use crate::service::blocking::may_block;
 use crate::service::periodic::count;
@@ -15,11 +17,16 @@ use crate::storage::store_error::store_error;
 impl Service {
     /// Runs a collection until it ends or the process stops, in which case another process resumes it.
     pub(crate) fn spawn_collection(&self, repository: RepositoryName) {
-        let (catalog, store) = (self.catalog.clone(), Arc::clone(&self.namespaces));
+        // The deletion of an idle branch passes checks and hooks like any other.
+        let catalog = self.checkers.catalog(self.catalog.clone(), None);
+        let store = Arc::clone(&self.namespaces);
+        let audit = Arc::clone(&self.audit);
         let copies = self.inline_copies.clone();
         let run = async move {
             let ended = async {
-                let is_done_here = catalog.run_gc(&repository, &*store).await?;
+                let on_expiry =
+                    |branch: &IdleBranch, by: &RequestContext| audit_expiry(&audit, &repository, branch, by);
+                let is_done_here = catalog.run_gc_reporting(&repository, &*store, &on_expiry).await?;
                 if is_done_here {
                     copies.delete_expired(&catalog, &store, &catalog.repository(&repository).await?).await?;
                     // A failure that a retry cannot fix ends the run, and is only in its status.

@@ -1,43 +1,48 @@
 //! Publishing of an import: as a commit through the branch's queue, or as uncommitted layers. Either way the
 //! transaction also ends the import, so that it takes effect once, and never after it was cancelled.
+//!
+//! The import is first [compared](super::compare) with the branch, while nothing waits for it. If the branch has changed by the time of
+//! publishing, it is compared again.
 
 use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_kv::{Snapshot, Transaction};
-use braid_tree::{Change, TreeId, Value, insert_tree};
-use braid_types::{BranchName, CommitId, IdentityHasher, PathPrefix, RepositoryName, Result};
+use braid_tree::{Change, TreeId, insert_tree};
+use braid_types::{BranchName, Code, CommitId, Error, IdentityHasher, RepositoryName, Result};
 use bytes::Bytes;
-use futures::{StreamExt, stream};
+use futures::stream;
 
+use super::compare::Compared;
+use super::gathered::Gathered;
 use super::run::Claim;
 use crate::context::Context;
 use crate::features::exchange::import::record::{ImportRecord, ImportState};
 use crate::guards::paged_trees::is_paged;
+use crate::guards::reuse::note_uncommitted_trees;
 use crate::model::commit_text::CommitText;
 use crate::model::request_context::RequestContext;
 use crate::operation::heads::head_update::HeadUpdate;
 use crate::operation::heads::plan::{Plan, PlannedRow, ReaderView, StepContext};
 use crate::operation::heads::queue::BranchQueues;
 use crate::operation::structure::change::{BranchSnapshot, Decision, StructuralChange};
-use crate::operation::structure::graft::layer;
 use crate::ports::checker::ChangeKind;
 use crate::record::{BranchRecord, RepositoryRecord};
-use crate::transaction::load::{load_branch, load_repository};
+use crate::transaction::attempt::{finish, retry};
+use crate::transaction::branch_state::is_clean;
 use crate::view::View;
 
-/// Number of concurrent path lookups.
-const LOOKS: usize = 16;
+/// Maximum number of attempts to publish. The last one ignores changes of the branch, so that a busy branch can import too.
+const ATTEMPTS: usize = 3;
 
-/// The content of an import.
-#[derive(Debug, Clone)]
-pub(super) struct Gathered {
-    /// The objects, keyed by destination path.
-    pub(super) tree: TreeId,
-    /// Directories that are replaced with the tree's content.
-    pub(super) replaced: Vec<PathPrefix>,
-    /// Objects of the tree outside those directories.
-    pub(super) beside: Vec<(Bytes, Value)>,
+/// The publishing of one import.
+pub(super) struct Publisher<'a> {
+    pub(super) context: &'a Context,
+    pub(super) queues: &'a BranchQueues,
+    pub(super) repository: &'a RepositoryName,
+    pub(super) record: &'a ImportRecord,
+    pub(super) claim: &'a Claim,
+    pub(super) listed: Gathered,
 }
 
 /// An import that becomes a commit.
@@ -45,56 +50,140 @@ pub(super) struct Gathered {
 struct ImportStep {
     branch: BranchName,
     claim: Claim,
-    gathered: Gathered,
+    listed: Gathered,
+    compared: Compared,
+    /// The tree that it was compared with.
+    base: TreeId,
     text: CommitText,
+    allow_unchanged: bool,
 }
 
 /// An import that stays uncommitted.
 struct Uncommitted<'a> {
     claim: &'a Claim,
-    gathered: &'a Gathered,
-    /// Number of objects that were at its destinations.
-    replaced: u64,
+    compared: &'a Compared,
+    /// The state that the branch must still have.
+    expected: Option<BranchState>,
 }
 
-impl Context {
-    /// Publishes the imported objects to the branch.
-    pub(super) async fn publish_import(
-        &self,
-        queues: &BranchQueues,
-        repository: &RepositoryName,
-        record: &ImportRecord,
-        claim: &Claim,
-        gathered: Gathered,
-    ) -> Result<()> {
-        if let Some(tree) = gathered.tree.filter(is_paged) {
-            self.note_pages(&load_repository(&self.snapshot().await?, repository).await?, &[tree]).await?;
+/// What tells one state of a branch from every later one.
+#[derive(PartialEq, Eq)]
+struct BranchState {
+    record: BranchRecord,
+    writes: u64,
+}
+
+impl BranchState {
+    async fn of(scene: &BranchSnapshot<'_>) -> Result<Self> {
+        let writes = scene.branch.open.fence().numbers_given(&*scene.snapshot).await?;
+        Ok(Self { record: scene.branch.clone(), writes })
+    }
+}
+
+#[boxed]
+impl Publisher<'_> {
+    /// Publishes the imported objects to the branch, unless it has them already.
+    pub(super) async fn publish(&self) -> Result<()> {
+        for _ in 1..ATTEMPTS {
+            match self.attempt(false).await {
+                Err(error) if error == outdated(self.claim) => {}
+                ended => return ended,
+            }
         }
-        // Use a separate request: the one that started the import has already completed.
-        let by = RequestContext { request: claim.request(), ..record.by.clone() };
-        let Some(text) = record.commit.clone() else {
-            let replaced = self.count_replaced(repository, &record.branch, &gathered).await?;
-            let plan = Uncommitted { claim, gathered: &gathered, replaced };
-            let request = by.with(claim.identity());
-            return self.restructure(repository, &record.branch, &request, &plan).await.map(drop);
-        };
-        let step = ImportStep { branch: record.branch.clone(), claim: claim.clone(), gathered, text };
-        queues.update(self, repository, Box::new(step), &by).await.map(drop)
+        self.attempt(true).await
     }
 
-    /// Counts the objects that a branch has at the destinations. Called before the branch is locked, since
-    /// reading uncommitted changes is slow.
-    async fn count_replaced(
-        &self,
-        repository: &RepositoryName,
-        branch: &BranchName,
-        gathered: &Gathered,
-    ) -> Result<u64> {
-        let snapshot = self.snapshot().await?;
-        let repository = load_repository(&snapshot, repository).await?;
-        let record = load_branch(&snapshot, &repository, branch).await?;
-        gathered.count_replaced(&View::staged(&record, self.ranges(&repository).await?), &snapshot).await
+    async fn attempt(&self, is_last: bool) -> Result<()> {
+        let scene = self.context.newest_scene(self.repository, &self.record.branch).await?;
+        match &self.record.commit {
+            Some(text) => self.commit(&scene, text, is_last).await,
+            None => self.stage(&scene, is_last).await,
+        }
     }
+
+    async fn commit(&self, scene: &BranchSnapshot<'_>, text: &CommitText, is_last: bool) -> Result<()> {
+        let base = scene.branch.base;
+        let is_clean = is_clean(&scene.snapshot, &scene.branch).await?;
+        let compared = self.compare(scene, &View::committed(base, Arc::clone(&scene.view.ranges))).await?;
+        if compared.is_unchanged() && is_clean && !self.record.allow_empty {
+            return self.end_unchanged(&compared, Some(scene.branch.head)).await;
+        }
+        let step = ImportStep {
+            branch: self.record.branch.clone(),
+            claim: self.claim.clone(),
+            listed: self.listed.clone(),
+            compared,
+            base,
+            text: text.clone(),
+            allow_unchanged: self.record.allow_empty || is_last,
+        };
+        self.queues.update(self.context, self.repository, Box::new(step), &self.by()).await.map(drop)
+    }
+
+    async fn stage(&self, scene: &BranchSnapshot<'_>, is_last: bool) -> Result<()> {
+        let state = BranchState::of(scene).await?;
+        let compared = self.compare(scene, &scene.view).await?;
+        if compared.is_unchanged() {
+            return self.end_unchanged(&compared, None).await;
+        }
+        let expected = (compared.replaced > 0 && !is_last).then_some(state);
+        let change = Uncommitted { claim: self.claim, compared: &compared, expected };
+        let by = self.by();
+        let request = by.with(self.claim.identity());
+        self.context.restructure(self.repository, &self.record.branch, &request, &change).await.map(drop)
+    }
+
+    async fn compare(&self, scene: &BranchSnapshot<'_>, view: &View) -> Result<Compared> {
+        let BranchSnapshot { context, repository, snapshot, .. } = scene;
+        let compared = context.compare_import(repository, &self.listed, view, snapshot).await?;
+        if let Some(tree) = compared.gathered.tree.filter(is_paged) {
+            context.note_pages(repository, &[tree]).await?;
+        }
+        if compared.gathered.tree != self.listed.tree {
+            self.leave_listed_tree_to_gc(repository).await?;
+        }
+        Ok(compared)
+    }
+
+    /// Lets GC find the files of the listed tree, which nothing will refer to.
+    async fn leave_listed_tree_to_gc(&self, repository: &RepositoryRecord) -> Result<()> {
+        retry(self.context, || async {
+            let mut txn = self.context.begin().await?;
+            note_uncommitted_trees(&mut *txn, &repository.id, self.listed.tree.as_slice());
+            finish(txn, &self.claim.subject()).await
+        })
+        .await
+    }
+
+    /// Ends the import without touching the branch. Clients expect a commit if they asked for one, so they get the `head`.
+    async fn end_unchanged(&self, compared: &Compared, head: Option<CommitId>) -> Result<()> {
+        let Self { context, claim, .. } = self;
+        retry(context, || async {
+            let mut txn = context.begin().await?;
+            let record = claim.check(txn.get(claim.key()).await?)?;
+            txn.put(claim.key().clone(), claim.ended(context, record, finished(compared, head, false)));
+            finish(txn, &claim.subject()).await
+        })
+        .await
+    }
+
+    /// Returns a request of its own: the one that started the import has already completed.
+    fn by(&self) -> RequestContext {
+        RequestContext { request: self.claim.request(), ..self.record.by.clone() }
+    }
+}
+
+fn finished(compared: &Compared, commit: Option<CommitId>, is_published: bool) -> ImportState {
+    let changes = Some(compared.changes(is_published));
+    ImportState::Finished { tree: compared.gathered.tree, commit, replaced: Some(compared.replaced), changes }
+}
+
+fn outdated(claim: &Claim) -> Error {
+    Error::new(
+        Code::PreconditionFailed,
+        claim.subject(),
+        "the branch has changed since the import was compared with it",
+    )
 }
 
 #[boxed]
@@ -114,25 +203,25 @@ impl HeadUpdate for ImportStep {
         let branch = plan.clean_branch(repository, &self.branch).await?;
         let head = context.load_commit(&plan.draft, repository, &branch.head).await?;
         let parent = (branch.head, head.generation);
-        let before = View::committed(head.metarange, plan.ranges(repository).await?);
-        let replaced = self.gathered.count_replaced(&before, plan.draft.snapshot()).await?;
+        let before = View::committed(branch.base, plan.ranges(repository).await?);
+        let compared = self.compared_with(context, repository, &before, plan.draft.snapshot()).await?;
+        if compared.is_unchanged() && !self.allow_unchanged {
+            return Err(outdated(&self.claim));
+        }
         let mut inserted = None;
-        if replaced == 0 {
+        if compared.replaced == 0 {
             let format = context.tree_format(repository)?;
             inserted =
-                insert_tree(&before.ranges, context.pool(), &format, branch.base, self.gathered.tree).await?;
+                insert_tree(&before.ranges, context.pool(), &format, branch.base, compared.gathered.tree)
+                    .await?;
         }
         let tree = match inserted {
             Some(inserted) => inserted.tree,
-            None => self.gathered.fold_into(plan, repository, &self.branch, branch).await?,
+            None => compared.gathered.fold_into(plan, repository, &self.branch, branch).await?,
         };
         let made = self.text.clone().commit(context.now(), &[parent], tree);
         let commit = plan.advance(step, &self.branch, made, ReaderView::Changed).await?;
-        let state = ImportState::Finished {
-            tree: self.gathered.tree,
-            commit: Some(commit),
-            replaced: Some(replaced),
-        };
+        let state = finished(&compared, Some(commit), true);
         let (claim, context) = (self.claim.clone(), context.clone());
         let end = move |found: Option<&Bytes>| {
             let record = claim.check(found.cloned()).ok()?;
@@ -148,6 +237,22 @@ impl HeadUpdate for ImportStep {
 
     fn text(&self) -> Option<&CommitText> {
         Some(&self.text)
+    }
+}
+
+impl ImportStep {
+    /// Returns the comparison with the tree that the commit builds on.
+    async fn compared_with(
+        &self,
+        context: &Context,
+        repository: &RepositoryRecord,
+        before: &View,
+        snapshot: &Arc<dyn Snapshot>,
+    ) -> Result<Compared> {
+        match self.listed.differs_in(&before.ranges, context.pool(), [self.base, before.stack.base]).await? {
+            true => context.compare_import(repository, &self.listed, before, snapshot).await,
+            false => Ok(self.compared.clone()),
+        }
     }
 }
 
@@ -168,31 +273,19 @@ impl Gathered {
         let (format, puts) = (context.tree_format(repository)?, stream::iter(puts.collect::<Vec<_>>()));
         Ok(braid_tree::fold(&ranges, context.pool(), &format, folded.tree, puts).await?.tree)
     }
-
-    fn layers(&self) -> Vec<crate::Layer> {
-        self.replaced.iter().map(|prefix| layer(prefix, self.tree)).collect()
-    }
-
-    /// Counts the objects that a view has at the destinations.
-    async fn count_replaced(&self, view: &View, snapshot: &Arc<dyn Snapshot>) -> Result<u64> {
-        let mut count = 0;
-        for prefix in &self.replaced {
-            count += view.count(snapshot, prefix.as_bytes()).await?;
-        }
-        let looks: Vec<_> = self.beside.iter().map(|(path, _)| view.get(snapshot, path)).collect();
-        let mut found = stream::iter(looks).buffer_unordered(LOOKS);
-        while let Some(found) = found.next().await {
-            count += u64::from(found?.is_some());
-        }
-        Ok(count)
-    }
 }
 
 #[boxed]
 impl StructuralChange for Uncommitted<'_> {
-    async fn decide(&self, _: &BranchSnapshot<'_>) -> Result<Decision> {
-        let beside = self.gathered.beside.iter().cloned().map(|(path, value)| (path, Some(value))).collect();
-        let layers = self.gathered.layers();
+    async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<Decision> {
+        if let Some(expected) = &self.expected
+            && *expected != BranchState::of(scene).await?
+        {
+            return Err(outdated(self.claim));
+        }
+        let gathered = &self.compared.gathered;
+        let beside = gathered.beside.iter().cloned().map(|(path, value)| (path, Some(value))).collect();
+        let layers = gathered.layers();
         Ok(match layers.is_empty() {
             true => Decision::Rewrite(beside),
             false => Decision::Stack(beside, layers),
@@ -202,9 +295,10 @@ impl StructuralChange for Uncommitted<'_> {
     async fn write_alongside(&self, context: &Context, txn: &mut dyn Transaction) -> Result<()> {
         let found = txn.lock_for_update(self.claim.key(), context.settings.lock_wait).await?;
         let record = self.claim.check(found)?;
-        let state =
-            ImportState::Finished { tree: self.gathered.tree, commit: None, replaced: Some(self.replaced) };
-        txn.put(self.claim.key().clone(), self.claim.ended(context, record, state));
+        txn.put(
+            self.claim.key().clone(),
+            self.claim.ended(context, record, finished(self.compared, None, true)),
+        );
         Ok(())
     }
 }

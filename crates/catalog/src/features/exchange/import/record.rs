@@ -49,15 +49,28 @@ pub enum ImportState {
     Finished {
         /// The tree of the imported objects, keyed by destination path; `None` if there were none.
         tree: Option<MetarangeId>,
-        /// The new commit, if one was requested.
+        /// The new commit, if one was requested. It is the branch's head if the import was skipped.
         commit: Option<CommitId>,
         /// Number of objects that the destinations had before; `None` if not counted, as in earlier versions.
         replaced: Option<u64>,
+        /// What became of those objects; `None` if an earlier version has replaced them all.
+        changes: Option<ImportChanges>,
     },
     /// It failed without changing anything.
     Failed(Error),
     /// It was cancelled before it changed anything.
     Cancelled,
+}
+
+/// What an import did to the objects that its destinations had.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct ImportChanges {
+    /// Number of objects that kept their entries, because their address, size and checksum were the same.
+    pub kept: u64,
+    /// Number of objects that had attributes, and were replaced by other data.
+    pub losing_attributes: u64,
+    /// Whether the import neither changed the branch nor made a commit, because there was nothing to change.
+    pub is_skipped: bool,
 }
 
 /// An import.
@@ -142,10 +155,11 @@ mod tests {
 
     fn states(id: [u8; 32], text: String) -> [ImportState; 4] {
         let (tree, commit) = (Some(MetarangeId::from_bytes(id)), Some(CommitId::from_bytes(id)));
+        let changes = Some(ImportChanges { kept: 5, losing_attributes: 1, is_skipped: id[0] < 128 });
         [
             ImportState::Running,
             ImportState::Cancelled,
-            ImportState::Finished { tree, commit, replaced: Some(7) },
+            ImportState::Finished { tree, commit, replaced: Some(7), changes },
             ImportState::Failed(Error::new(Code::DirtyBranch, text.clone(), text)),
         ]
     }

@@ -18,12 +18,14 @@ use bytes::Bytes;
 use futures::StreamExt;
 
 use super::gather::{Places, gather};
+use super::gathered::Gathered;
 use super::order::OrderedStore;
-use super::publish::Gathered;
+use super::publish::Publisher;
 use super::record::{self, ImportRecord, ImportState};
 use super::{ImportStore, no_import};
 use crate::context::Context;
 use crate::guards::gc::refuse_deleted_places;
+use crate::guards::reuse::{note_end_of_use, note_uncommitted_trees};
 use crate::jobs::lease;
 use crate::operation::heads::queue::BranchQueues;
 use crate::record::RepositoryRecord;
@@ -150,7 +152,7 @@ impl Context {
                 let (of, id) = record::parse_key(key)?;
                 let record = ImportRecord::decode(id, row)?;
                 if !record.is_running() {
-                    self.forget_import(key, &record).await?;
+                    self.forget_import(&of, &record).await?;
                 } else if record.lease.is_none_or(|held| !lease::is_before(held.expires, self.now(), LEASE)) {
                     found.push((of, id));
                 }
@@ -171,14 +173,18 @@ impl Context {
         Ok(named)
     }
 
-    async fn forget_import(&self, key: &Bytes, record: &ImportRecord) -> Result<()> {
+    async fn forget_import(&self, repository: &RepositoryId, record: &ImportRecord) -> Result<()> {
         let now = self.now();
         // A failed check only delays this, and must not keep other imports from being resumed.
         if record.updated.plus(REMEMBERED) > now || self.check_time(now).await.is_err() {
             return Ok(());
         }
         let mut txn = self.begin().await?;
-        txn.delete(key.clone());
+        if let ImportState::Finished { tree, .. } = record.state {
+            note_uncommitted_trees(&mut *txn, repository, tree.as_slice());
+            note_end_of_use(&mut *txn, repository, &record.collectable_sources(), now).await?;
+        }
+        txn.delete(record::key(repository, &record.id));
         // After a lost race, the winner has removed it.
         finish(txn, &record.id.to_hex()).await.map(drop)
     }
@@ -221,10 +227,12 @@ impl Context {
             let sorted = OrderedStore::sorting(store, &record.sources).await?;
             gathered = self.gather_import(repository, record, Arc::new(sorted), found).await;
         }
-        let gathered = gathered?;
+        let listed = gathered?;
         let count = |record: &mut ImportRecord| record.updated = self.now();
         self.write_import(claim, found, count).await?;
-        self.publish_import(queues, &repository.name, record, claim, gathered).await
+        Publisher { context: self, queues, repository: &repository.name, record, claim, listed }
+            .publish()
+            .await
     }
 
     /// Waits while a garbage collection deletes anything that the import may list or write. A later
@@ -259,15 +267,9 @@ impl Context {
         let records = Box::pin(records.map(|record| record.map_err(TreeError::from)));
         let format = self.tree_format(repository)?;
         let built = braid_tree::build(&ranges, self.pool(), &format, records).await?;
-        let tree = built.tree;
         // A path that several sources yield was counted more than once.
         found.store(built.summary.added, Ordering::Relaxed);
-        let mut beside = Vec::with_capacity(places.beside.len());
-        for path in places.beside {
-            let record = braid_tree::lookup(&*ranges, tree, &path).await?;
-            beside.push((path, record.expect("what was just written is there").value));
-        }
-        Ok(Gathered { tree, replaced: places.replaced, beside })
+        Gathered::new(&*ranges, built.tree, built.summary.added, places).await
     }
 
     /// Stores the import's progress periodically. Returns when the run must stop.

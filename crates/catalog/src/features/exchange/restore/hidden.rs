@@ -12,6 +12,7 @@ use braid_types::{Code, Error, RepositoryId, Result, Time};
 use bytes::Bytes;
 
 use crate::context::Context;
+use crate::guards::reuse::note_restore;
 use crate::jobs::lease::Lease;
 use crate::operation::refs::repositories::refuse_taken;
 use crate::record::pending_deletion::{self, PendingDeletion};
@@ -61,6 +62,7 @@ impl UnpublishedRepository {
     pub(super) async fn reveal(&self, txn: &mut dyn Transaction) -> Result<()> {
         self.refuse_dead(txn.get(&self.key()).await?.as_ref())?;
         txn.delete(self.key());
+        note_restore(txn, &self.repository.id, self.context.now());
         Ok(())
     }
 

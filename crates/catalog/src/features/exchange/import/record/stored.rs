@@ -4,7 +4,7 @@ use braid_types::{BranchName, Code, Error, ImportId, ObjectPath, PathPrefix, Req
 use bytes::Bytes;
 use prost::Message;
 
-use super::{ImportRecord, ImportSource, ImportState, WHAT};
+use super::{ImportChanges, ImportRecord, ImportSource, ImportState, WHAT};
 use crate::model::commit_text::CommitText;
 use crate::model::creator::UserId;
 use crate::model::request_context::RequestContext;
@@ -49,6 +49,12 @@ struct StoredImport {
     replaced: Option<u64>,
     #[prost(message, optional, tag = "18")]
     user_id: Option<UserId>,
+    #[prost(uint64, optional, tag = "19")]
+    kept: Option<u64>,
+    #[prost(uint64, tag = "20")]
+    losing_attributes: u64,
+    #[prost(bool, tag = "21")]
+    is_skipped: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, prost::Enumeration)]
@@ -151,7 +157,12 @@ impl StoredImport {
         let phase = match state {
             ImportState::Running => Phase::Running,
             ImportState::Cancelled => Phase::Cancelled,
-            ImportState::Finished { tree, commit, replaced } => {
+            ImportState::Finished { tree, commit, replaced, changes } => {
+                if let Some(changes) = changes {
+                    self.kept = Some(changes.kept);
+                    self.losing_attributes = changes.losing_attributes;
+                    self.is_skipped = changes.is_skipped;
+                }
                 self.replaced = *replaced;
                 self.tree = value::tree_bytes(*tree);
                 self.made = commit.map(|id| id.as_bytes().to_vec()).unwrap_or_default();
@@ -189,6 +200,11 @@ impl StoredImport {
                     bytes => Some(value::commit_id(bytes, WHAT)?),
                 },
                 replaced: self.replaced,
+                changes: self.kept.map(|kept| ImportChanges {
+                    kept,
+                    losing_attributes: self.losing_attributes,
+                    is_skipped: self.is_skipped,
+                }),
             },
             Phase::Failed => ImportState::Failed(self.error()),
         })

@@ -1,0 +1,280 @@
+//! The expiry of idle branches, with which a collection begins.
+//!
+//! A branch is *idle* since its head last moved. The default branch, protected ones, those with uncommitted changes and those of open pull
+//! requests never expire. A snapshot gives the candidates, and the deleting transaction decides again.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+
+use braid_boxed::boxed;
+use braid_gc::Progress;
+use braid_types::{BranchName, Code, CommitId, Error, RepositoryName, RequestId, Result, Time, limits};
+use bytes::Bytes;
+use futures::TryStreamExt;
+use parking_lot::Mutex;
+
+use super::job::Job;
+use crate::context::Context;
+use crate::features::pulls::record::{self as pulls, PullRecord, PullState};
+use crate::model::branch_expiry::BranchExpiry;
+use crate::model::request_context::RequestContext;
+use crate::operation::refs::branches::ExpiryCondition;
+use crate::record::gc::GcKey;
+use crate::record::gc_run::GcRun;
+use crate::record::request::Answer;
+use crate::record::setting::{self, Setting};
+use crate::record::{self, BranchRecord, RepositoryRecord};
+use crate::transaction::branch_state::is_clean;
+use crate::transaction::load::{load_all_branches, load_repository, load_writable};
+use crate::transaction::reflog::load_reflog_start;
+use crate::transaction::write::Write;
+use crate::view::{Reads, scan_rows};
+
+/// The user of an expiry in the reflog, the change feed and the audit log.
+const COLLECTOR: &str = "(gc)";
+
+/// Number of expired branches that the status of a collection names.
+const NAMED: usize = 5;
+
+/// A branch that the rules let expire.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct IdleBranch {
+    /// Its name.
+    pub name: BranchName,
+    /// Its head.
+    pub head: CommitId,
+    /// When its head last moved, or else when the recording of moves began.
+    pub idle_since: Time,
+}
+
+/// Is told of each branch that has expired, and of the request that deleted it.
+pub(super) type OnExpiry<'a> = &'a (dyn for<'e> Fn(&'e IdleBranch, &'e RequestContext) + Sync);
+
+/// All that decides whether a branch expires, apart from the branch itself.
+struct Judge {
+    repository: RepositoryRecord,
+    expiry: BranchExpiry,
+    /// The time from which all moves of branches are known.
+    recorded_since: Time,
+    pulls: Arc<OpenPulls>,
+    now: Time,
+}
+
+/// The sources and destinations of open pull requests.
+struct OpenPulls {
+    revision: Option<Bytes>,
+    branches: HashSet<BranchName>,
+}
+
+/// The decision in a deleting transaction.
+struct StillIdle<'a> {
+    context: &'a Context,
+    /// As they were in the previous transaction.
+    pulls: Mutex<Option<Arc<OpenPulls>>>,
+}
+
+impl Judge {
+    /// Returns `None` if no branch can expire. `known` spares reading the pull requests, unless they have changed.
+    async fn load(
+        context: &Context,
+        reads: &dyn Reads,
+        name: &RepositoryName,
+        known: Option<Arc<OpenPulls>>,
+    ) -> Result<Option<Self>> {
+        let repository = load_writable(context, reads, name).await?;
+        let expiry = load_expiry(reads, &repository).await?;
+        if expiry.rules.is_empty() {
+            return Ok(None);
+        }
+        let Some(recorded_since) = load_reflog_start(reads, &repository).await? else { return Ok(None) };
+        let revision = reads.get(&GcKey::PullsRevision.key(&repository.id, &[])).await?;
+        let pulls = match known.filter(|known| known.revision == revision) {
+            Some(known) => known,
+            None => {
+                Arc::new(OpenPulls { revision, branches: branches_of_open_pulls(reads, &repository).await? })
+            }
+        };
+        Ok(Some(Self { repository, expiry, recorded_since, pulls, now: context.now() }))
+    }
+
+    /// Returns the branch if it expires, provided that it has no uncommitted changes.
+    fn idle(&self, name: &BranchName, branch: &BranchRecord) -> Option<IdleBranch> {
+        let idle_since = branch.moved_at().unwrap_or(self.recorded_since);
+        let is_exempt = *name == self.repository.default_branch
+            || self.repository.protection.covers(name)
+            || self.pulls.branches.contains(name);
+        let is_due = !is_exempt && self.expiry.is_due(name, idle_since, self.now);
+        is_due.then(|| IdleBranch { name: name.clone(), head: branch.head, idle_since })
+    }
+}
+
+async fn load_expiry(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<BranchExpiry> {
+    let row = reads.get(&setting::key(&repository.id, Setting::BranchExpiry)).await?;
+    row.map_or_else(|| Ok(BranchExpiry::default()), |row| setting::decode_branch_expiry(&row))
+}
+
+async fn branches_of_open_pulls(
+    reads: &dyn Reads,
+    repository: &RepositoryRecord,
+) -> Result<HashSet<BranchName>> {
+    let mut rows = scan_rows(reads, pulls::range(&repository.id, ""));
+    let mut branches = HashSet::new();
+    while let Some((key, row)) = rows.try_next().await? {
+        let pull = PullRecord::decode(pulls::parse_key(&repository.id, &key)?, &row)?;
+        if pull.state == PullState::Open {
+            branches.extend([pull.source, pull.destination]);
+        }
+    }
+    Ok(branches)
+}
+
+#[boxed]
+impl ExpiryCondition for StillIdle<'_> {
+    async fn check(
+        &self,
+        txn: &mut Write,
+        repository: &RepositoryRecord,
+        name: &BranchName,
+        branch: &BranchRecord,
+    ) -> Result<()> {
+        // Every change of a pull request, of the protection or of the rules locks or writes this row.
+        let key = record::repository::key(&repository.name);
+        txn.lock_for_update(&key, self.context.settings.lock_wait).await?;
+        txn.lock(key);
+        let known = self.pulls.lock().clone();
+        let judge = Judge::load(self.context, &*txn, &repository.name, known).await?;
+        *self.pulls.lock() = judge.as_ref().map(|judge| Arc::clone(&judge.pulls));
+        match judge.and_then(|judge| judge.idle(name, branch)) {
+            Some(_) => Ok(()),
+            None => Err(not_idle(name)),
+        }
+    }
+}
+
+fn not_idle(name: &BranchName) -> Error {
+    Error::new(Code::PreconditionFailed, name.as_str(), format!("branch '{name}' is no longer idle"))
+}
+
+impl Context {
+    /// Returns the rules by which a repository's idle branches expire.
+    #[boxed]
+    pub async fn branch_expiry(&self, name: &RepositoryName) -> Result<BranchExpiry> {
+        let snapshot = self.snapshot().await?;
+        load_expiry(&snapshot, &load_repository(&snapshot, name).await?).await
+    }
+
+    /// Replaces those rules.
+    ///
+    /// # Errors
+    /// [`Code::InvalidArgument`] names a wrong rule. [`Code::PreconditionFailed`] if the moves of branches are not recorded yet.
+    #[boxed]
+    pub async fn set_branch_expiry(
+        &self,
+        name: &RepositoryName,
+        expiry: &BranchExpiry,
+        by: &RequestContext,
+    ) -> Result<()> {
+        expiry.check()?;
+        let row = &setting::encode_branch_expiry(expiry);
+        let request = by.of("set branch expiry", &[name.as_str(), &hex::encode(row)]);
+        self.write(&request, name, name.as_str(), &|txn, request, repository| {
+            Box::pin(async move {
+                let key = setting::key(&repository.id, Setting::BranchExpiry);
+                if expiry.rules.is_empty() {
+                    txn.delete(key);
+                } else if load_reflog_start(&*txn, &repository).await?.is_some() {
+                    txn.put(key, row.clone());
+                } else {
+                    let message = "idle branches can expire only once all servers record their moves: run `braid kv upgrade`";
+                    return Err(Error::new(Code::PreconditionFailed, name.as_str(), message));
+                }
+                self.log_setting(txn, &repository, request);
+                Ok(Answer::Done)
+            })
+        })
+        .await
+        .map(drop)
+    }
+
+    /// Returns the branches that would expire now, ordered by name.
+    #[boxed]
+    pub(super) async fn idle_branches(&self, repository: &RepositoryRecord) -> Result<Vec<IdleBranch>> {
+        let snapshot = self.snapshot().await?;
+        if load_expiry(&snapshot, repository).await?.rules.is_empty() {
+            return Ok(Vec::new());
+        }
+        let Some(judge) = Judge::load(self, &snapshot, &repository.name, None).await? else {
+            return Ok(Vec::new());
+        };
+        let mut found = Vec::new();
+        for (name, branch) in load_all_branches(&snapshot, &repository.id).await? {
+            if let Some(idle) = judge.idle(&name, &branch)
+                && is_clean(&snapshot, &branch).await?
+            {
+                found.push(idle);
+            }
+        }
+        Ok(found)
+    }
+}
+
+impl Job<'_> {
+    /// Deletes the idle branches. One that cannot be deleted, for example because a hook refuses, does not stop the collection.
+    #[boxed]
+    pub(super) async fn expire_idle_branches(&self, on_expiry: OnExpiry<'_>) -> Result<()> {
+        let Job { context, repository, .. } = self;
+        let condition = StillIdle { context, pulls: Mutex::default() };
+        for idle in context.idle_branches(repository).await? {
+            self.step(0).await?;
+            let request = RequestId::new(format!("expire-{}", hex::encode(context.random().bytes::<16>())))?;
+            let by = RequestContext { principal: COLLECTOR.to_owned(), request, user_id: None };
+            match context.expire_branch(&repository.name, &idle.name, &condition, &by).await {
+                Ok(_) => {
+                    on_expiry(&idle, &by);
+                    self.run.lock().count_expired(&idle.name);
+                }
+                Err(error) if has_become_exempt(&error, &idle.name) => {}
+                Err(error) => {
+                    let failure = format!("idle branch '{}' was not deleted: {error}", idle.name);
+                    tracing::warn!(repository = %repository.name, "{failure}");
+                    self.run.lock().expiry_failure.get_or_insert(failure);
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+fn has_become_exempt(error: &Error, name: &BranchName) -> bool {
+    matches!(
+        error.code(),
+        Code::BranchNotFound | Code::DefaultBranch | Code::DirtyBranch | Code::ProtectedBranch
+    ) || *error == not_idle(name)
+}
+
+impl GcRun {
+    fn count_expired(&mut self, name: &BranchName) {
+        self.expired_branches += 1;
+        if self.first_expired_branches.len() < NAMED {
+            self.first_expired_branches.push(name.to_string());
+        }
+    }
+
+    /// Returns its note, after what it did to idle branches.
+    pub(super) fn full_note(&self) -> Option<String> {
+        let expired = (self.expired_branches > 0).then(|| {
+            let more = match self.expired_branches - self.first_expired_branches.len() as u64 {
+                0 => String::new(),
+                more => format!(" and {more} more"),
+            };
+            format!(
+                "deleted the idle branches '{}'{more}, which `braid branch restore` brings back for at least {} days",
+                self.first_expired_branches.join("', '"),
+                limits::EXPIRED_BRANCH_DAYS
+            )
+        });
+        let notes: Vec<_> =
+            expired.into_iter().chain(self.expiry_failure.clone()).chain(self.note.clone()).collect();
+        (!notes.is_empty()).then(|| notes.join("; "))
+    }
+}

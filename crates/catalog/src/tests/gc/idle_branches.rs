@@ -1,0 +1,167 @@
+//! The expiry of idle branches.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use braid_types::{Code, EventKind, limits};
+
+use super::bucket::{Bucket, DAY};
+use crate::tests::lake::{Lake, branch, repo};
+use crate::{BranchExpiry, BranchExpiryRule, CreatePull, Protection, RetentionRules, UpdatePull};
+
+fn rule(pattern: &str, days: u32) -> BranchExpiry {
+    BranchExpiry { rules: vec![BranchExpiryRule { pattern: pattern.to_owned(), days }] }
+}
+
+/// Returns a repository in which all branches expire after 3 days, and whose branches `names` have been idle for that long.
+async fn with_idle(names: &[&str]) -> Arc<Bucket> {
+    let bucket = Bucket::new().await;
+    let lake = &bucket.lake;
+    lake.catalog.use_newest_format().await.unwrap();
+    lake.catalog.set_branch_expiry(&repo(), &rule("*", 3), &lake.by()).await.unwrap();
+    for name in names {
+        lake.branch(name, "main").await;
+    }
+    lake.world.clock.advance(3 * DAY);
+    bucket
+}
+
+async fn exists(lake: &Lake, name: &str) -> bool {
+    lake.catalog.branch(&repo(), &branch(name)).await.is_ok()
+}
+
+async fn open_pull(lake: &Lake, source: &str, destination: &str) -> braid_types::Result<braid_types::PullId> {
+    let create = CreatePull {
+        title: "Title".into(),
+        description: String::new(),
+        author: "ada".into(),
+        source: branch(source),
+        destination: branch(destination),
+    };
+    Ok(lake.catalog.create_pull(&repo(), &create, &lake.by()).await?.id)
+}
+
+async fn protect(lake: &Lake, name: &str) {
+    let protection = Protection::new(vec![name.into()]).unwrap();
+    lake.catalog.set_branch_protection(&repo(), &protection, None, &lake.by()).await.unwrap();
+}
+
+#[tokio::test]
+async fn only_branches_that_nothing_uses_expire() {
+    let kept = ["protected", "source", "destination", "dirty", "moved"];
+    let bucket = with_idle(&[&kept[..], &["idle", "closed"]].concat()).await;
+    let lake = &bucket.lake;
+    protect(lake, "protected").await;
+    open_pull(lake, "source", "destination").await.unwrap();
+    let close = UpdatePull { open: Some(false), ..UpdatePull::default() };
+    let closed = open_pull(lake, "closed", "destination").await.unwrap();
+    lake.catalog.update_pull(&repo(), closed, &close, &lake.by()).await.unwrap();
+    lake.put("dirty", "a", "1").await;
+    lake.put("moved", "a", "1").await;
+    lake.commit("moved").await;
+    lake.branch("new", "main").await;
+
+    let planned = bucket.plan().await.idle_branches;
+    assert_eq!(planned.iter().map(|idle| idle.name.as_str()).collect::<Vec<_>>(), ["closed", "idle"]);
+    assert!(exists(lake, "idle").await);
+    let note = bucket.collect(DAY).await.note.unwrap();
+    assert!(note.starts_with("deleted the idle branches 'closed', 'idle', which"), "{note}");
+    for name in kept.into_iter().chain(["main", "new"]) {
+        assert!(exists(lake, name).await, "{name}");
+    }
+    let events = lake.events().await;
+    let deleted = events.iter().filter(|event| event.kind == EventKind::BranchDeleted);
+    assert_eq!(deleted.map(|event| event.reference.as_str()).collect::<Vec<_>>(), ["closed", "idle"]);
+}
+
+#[tokio::test]
+async fn the_deleting_transaction_decides_again() {
+    for change in ["commit", "write", "pull", "protect", "default", "rule", "none"] {
+        let bucket = with_idle(&["first", "second"]).await;
+        let lake = &bucket.lake;
+        bucket.start(DAY).await;
+        // Both are candidates by the time the first has expired.
+        let interrupt = |_: &crate::IdleBranch, _: &crate::RequestContext| {
+            let other = lake.restarted();
+            lake.world.interrupt_begin(move || async move { Box::pin(use_second(&other, change)).await });
+        };
+        lake.catalog.run_gc_reporting(&repo(), &*bucket, &interrupt).await.unwrap();
+        assert_eq!(
+            (exists(lake, "first").await, exists(lake, "second").await),
+            (false, change != "none"),
+            "{change}"
+        );
+        let note = lake.catalog.gc_status(&repo()).await.unwrap().note.unwrap();
+        assert!(!note.contains("was not deleted"), "{note}");
+    }
+}
+
+async fn use_second(lake: &Lake, change: &str) {
+    if !exists(lake, "second").await {
+        return;
+    }
+    match change {
+        "commit" => {
+            lake.put("second", "a", "1").await;
+            lake.commit("second").await;
+        }
+        "write" => lake.put("second", "a", "1").await,
+        "pull" => drop(open_pull(lake, "main", "second").await.unwrap()),
+        "protect" => protect(lake, "second").await,
+        "default" => {
+            lake.catalog.set_default_branch(&repo(), &branch("second"), &lake.by()).await.unwrap();
+        }
+        "rule" => lake.catalog.set_branch_expiry(&repo(), &rule("*", 4), &lake.by()).await.unwrap(),
+        _ => {}
+    }
+}
+
+#[tokio::test]
+async fn a_pull_request_that_loses_the_race_with_an_expiry_is_refused() {
+    let bucket = with_idle(&["idle"]).await;
+    let collector = Arc::clone(&bucket);
+    bucket.lake.world.interrupt(move || async move {
+        collector.start(DAY).await;
+        // Later steps of a collection would also write the repository's row.
+        let pause = |_: &crate::IdleBranch, _: &crate::RequestContext| collector.lake.world.fuse.set(0);
+        let _ = collector.lake.catalog.run_gc_reporting(&repo(), &*collector, &pause).await;
+        collector.lake.world.fuse.off();
+    });
+    assert_eq!(open_pull(&bucket.lake, "idle", "main").await.unwrap_err().code(), Code::BranchNotFound);
+}
+
+#[tokio::test]
+async fn an_expired_branch_can_be_restored_for_a_week_although_no_history_is_kept() {
+    for (days, is_restored) in
+        [(limits::EXPIRED_BRANCH_DAYS - 1, true), (limits::EXPIRED_BRANCH_DAYS + 1, false)]
+    {
+        let bucket = with_idle(&["job"]).await;
+        let lake = &bucket.lake;
+        bucket.put("job", "a").await;
+        lake.commit("job").await;
+        for wait in [3, days] {
+            lake.world.clock.advance(wait * DAY);
+            bucket.collect(Duration::ZERO).await;
+            lake.clean_up().await;
+            assert!(!exists(lake, "job").await);
+        }
+        let restored = lake.catalog.restore_branch(&repo(), &branch("job"), &lake.by()).await;
+        assert_eq!((restored.is_ok(), bucket.stored().len()), (is_restored, usize::from(is_restored)));
+        if is_restored {
+            bucket.collect(Duration::ZERO).await;
+            assert_eq!(bucket.read("job").await.unwrap().len(), 1, "a restore counts as activity");
+        }
+    }
+}
+
+#[tokio::test]
+async fn the_rules_outlast_those_for_commits_and_suffice_for_the_schedule() {
+    let bucket = with_idle(&[]).await;
+    let lake = &bucket.lake;
+    for retention in [Some(&RetentionRules::default()), None] {
+        lake.catalog.set_retention(&repo(), retention, &lake.by()).await.unwrap();
+        assert_eq!(lake.catalog.branch_expiry(&repo()).await, Ok(rule("*", 3)));
+    }
+    lake.catalog.start_due_collections(DAY).await.unwrap();
+    assert_eq!(lake.catalog.collections_to_run().await.unwrap(), [repo()]);
+}

@@ -1,0 +1,124 @@
+//! The check that the data of entries exists in the object store, and is what they have recorded.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+
+use braid_boxed::boxed;
+use braid_cache::{DataError, StoredData};
+use braid_catalog::{EntryBatch, EntryScan};
+use braid_objects::ObjectError;
+use braid_types::integrity::{Recorded, StorageHistory, is_etag_of};
+use braid_types::{Entry, Result, inline};
+use futures::{StreamExt, TryStreamExt, stream};
+
+use crate::service::storage_histories::recorded_in;
+use crate::storage::namespaces::{Location, Namespaces};
+
+/// Number of objects that are looked up concurrently.
+const LOOKUPS_AT_ONCE: usize = 64;
+/// Number of objects that are looked up in one step.
+const STEP: usize = 1024;
+/// Number of objects that are remembered as checked. Successive commits share most of theirs.
+const REMEMBERED: usize = 500_000;
+
+/// Looks up the data of a scan's entries, step by step.
+pub(crate) struct DataCheck {
+    namespaces: Arc<Namespaces>,
+    history: StorageHistory,
+    namespace: Arc<str>,
+    scan: EntryScan,
+    /// What is left of the scan's last batch.
+    pending: EntryBatch,
+    /// The addresses, sizes and checksums that were checked.
+    seen: HashSet<(String, u64, String)>,
+    /// Number of objects that were looked up.
+    pub(crate) objects: u64,
+}
+
+/// An object whose data was looked up.
+pub(crate) struct CheckedObject {
+    pub(crate) path: String,
+    pub(crate) entry: Entry,
+    pub(crate) fault: Option<DataFault>,
+}
+
+/// Data that cannot be read.
+pub(crate) struct DataFault {
+    pub(crate) address: String,
+    /// Names the path, the ref and the problem.
+    pub(crate) what: String,
+}
+
+#[boxed]
+impl DataCheck {
+    pub(crate) fn new(
+        namespaces: Arc<Namespaces>,
+        history: StorageHistory,
+        namespace: Arc<str>,
+        scan: EntryScan,
+    ) -> Self {
+        let pending = EntryBatch { reference: Arc::default(), entries: Vec::new() };
+        Self { namespaces, history, namespace, scan, pending, seen: HashSet::new(), objects: 0 }
+    }
+
+    /// Checks more objects, possibly none; `None` at the end. An outage of the store is an error, not a fault.
+    pub(crate) async fn next_step(&mut self) -> Result<Option<Vec<CheckedObject>>> {
+        if self.pending.entries.is_empty() {
+            let Some(batch) = self.scan.next_batch().await? else { return Ok(None) };
+            self.pending = batch;
+            self.drop_checked();
+        }
+        let count = self.pending.entries.len().min(STEP);
+        let entries: Vec<_> = self.pending.entries.drain(..count).collect();
+        self.objects += count as u64;
+        let lookups: Vec<_> = entries.into_iter().map(|(path, entry)| self.check(path, entry)).collect();
+        stream::iter(lookups).buffered(LOOKUPS_AT_ONCE).try_collect().await.map(Some)
+    }
+
+    fn drop_checked(&mut self) {
+        if self.seen.len() > REMEMBERED {
+            self.seen.clear();
+        }
+        self.pending.entries.retain(|(_, entry)| {
+            !entry.address.starts_with(inline::PREFIX)
+                && self.seen.insert((entry.address.clone(), entry.size, entry.checksum.clone()))
+        });
+    }
+
+    async fn check(&self, path: String, entry: Entry) -> Result<CheckedObject> {
+        let fault = self.problem_of(&entry).await?.map(|problem| DataFault {
+            address: Recorded::of(&entry, &self.namespace).address,
+            what: format!("the data of '{path}' {problem} (at '{}')", self.pending.reference),
+        });
+        Ok(CheckedObject { path, entry, fault })
+    }
+
+    async fn problem_of(&self, entry: &Entry) -> Result<Option<String>> {
+        let recorded = recorded_in(self.history, self.namespaces.storage_map(), entry, &self.namespace);
+        let checked = match self.namespaces.locate(&*self.namespaces.open(&self.namespace)?, entry) {
+            Ok(location) => check_data(location, &recorded).await,
+            Err(error) => return Ok(Some(format!("cannot be read: {error}"))),
+        };
+        Ok(match checked {
+            Ok(()) => None,
+            Err(DataError::Refused(error)) => Some(format!("cannot be used: {error}")),
+            Err(DataError::Store(ObjectError::NotFound { .. })) => Some("is missing".to_owned()),
+            Err(DataError::Store(ObjectError::Damaged { reason, .. })) => {
+                Some(format!("is damaged: {reason}"))
+            }
+            Err(DataError::Store(
+                error @ (ObjectError::Denied { .. } | ObjectError::InvalidRequest { .. }),
+            )) => Some(format!("cannot be read: {error}")),
+            Err(error) => return Err(error.about(&recorded.address)),
+        })
+    }
+}
+
+/// Accepts data that has the recorded size and ETag. Anything else is left to the rule of readers, which may read it.
+async fn check_data(Location { store, key }: Location, recorded: &Recorded) -> Result<(), DataError> {
+    let found = store.head(&key).await?;
+    if found.size == recorded.size && is_etag_of(&found.etag, &recorded.checksum) {
+        return Ok(());
+    }
+    StoredData::new(store, key, recorded.clone(), &recorded.address).check_before_copies().await
+}

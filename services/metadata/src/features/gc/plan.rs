@@ -1,0 +1,53 @@
+//! Plans of garbage collections.
+
+use braid_catalog::{GcPlanOptions, GcPlanReport, IdleBranch, RefShare};
+use braid_policy::{Action, Resource, Rights};
+use braid_types::{RefKind, RepositoryName};
+use braid_wire as wire;
+use futures::TryStreamExt;
+
+use crate::call::stream::Batches;
+use crate::call::{Reply, call};
+use crate::service::Service;
+use crate::service::caller::Caller;
+
+/// Maximum number of refs whose shares a plan has.
+const REF_SHARES: usize = 100;
+/// Maximum number of idle branches that a plan names.
+const IDLE_BRANCHES: usize = 1000;
+
+impl Service {
+    /// Computes what a garbage collection would delete.
+    pub fn plan_gc<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::PlanGcWithOptions,
+    ) -> Reply<'a, Batches<wire::GcPlanReport>> {
+        let call = call!(PLAN_GC, request.repository);
+        let handle = move |request: wire::PlanGcWithOptions| async move {
+            let options = GcPlanOptions { full: request.full, by_ref: request.by_ref };
+            let reports = self.catalog.plan_gc(request.repository.clone(), options, self.namespaces.clone());
+            let rights = caller.principal.rights.clone();
+            Ok(reports.map_ok(move |report| shown(report, &request.repository, &rights)))
+        };
+        self.stream(caller, call, request, handle)
+    }
+}
+
+/// Converts a report, without the refs that the caller may not list.
+fn shown(report: GcPlanReport, repository: &RepositoryName, rights: &Rights) -> wire::GcPlanReport {
+    let may_list = |kind, name: &str| {
+        let action = if kind == RefKind::Tag { Action::ListTags } else { Action::ListBranches };
+        rights.allows(&action.on(Resource::Ref(repository.as_str(), name)))
+    };
+    let mut shown = wire::GcPlanReport::new(report.plan);
+    let shares = report.by_ref.into_iter().filter(|share| may_list(share.kind, &share.name));
+    let share = |RefShare { name, kind, objects, bytes }| wire::RefShare::new(name, kind, objects, bytes);
+    shown.by_ref = shares.take(REF_SHARES).map(share).collect();
+    shown.idle_branch_count = report.idle_branches.len() as u64;
+    let branches =
+        report.idle_branches.into_iter().filter(|branch| may_list(RefKind::Branch, branch.name.as_str()));
+    let branch = |IdleBranch { name, head, idle_since }| wire::IdleBranch::new(name, head, idle_since);
+    shown.idle_branches = branches.take(IDLE_BRANCHES).map(branch).collect();
+    shown
+}
