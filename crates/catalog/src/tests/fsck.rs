@@ -186,7 +186,10 @@ async fn missing_commits_are_told_where_they_are_named() {
     let told: BTreeSet<_> =
         faults(&lake).await.into_iter().map(|(place, what)| (format!("{place:?}"), what)).collect();
     let expected = [main, side].map(|child| (format!("{:?}", FaultPlace::Commit(child)), what.clone()));
-    assert_eq!(told, BTreeSet::from(expected));
+    let of_reflog = format!("the commit '{second}' of its reflog is missing");
+    let left =
+        ["main", "side"].map(|name| (format!("{:?}", FaultPlace::Branch(branch(name))), of_reflog.clone()));
+    assert_eq!(told, expected.into_iter().chain(left).collect());
 
     write_commit(&lake, &main, None).await;
     let first = id(&lake, "v1").await;

@@ -52,7 +52,7 @@ async fn each_result_lasts_a_day_and_goes_without_being_read() {
         done.push((create(&lake.catalog, &by).await, by));
         let before = counters.rows.load(Ordering::Relaxed);
         pass(&lake, 1).await;
-        assert_eq!(counters.rows.load(Ordering::Relaxed), before);
+        assert_eq!(counters.rows.load(Ordering::Relaxed), before + 1, "only the repository is read");
         for (answer, by) in done.iter().rev().take(23).step_by(22) {
             assert_eq!(create(&other.catalog, by).await, *answer);
         }

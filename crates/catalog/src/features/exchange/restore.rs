@@ -277,7 +277,6 @@ impl Restore {
             Stage::Publish => {
                 self.restore_settings().await?;
                 self.adopt_packs().await?;
-                self.start_reflog().await?;
                 self.publish().await?;
                 Stage::Done
             }

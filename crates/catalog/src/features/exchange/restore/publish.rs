@@ -10,7 +10,8 @@ use crate::record::request::Answer;
 use crate::record::{self, RepositoryRecord};
 use crate::transaction::attempt::{Attempt, Attempts, lost_race};
 use crate::transaction::branch_state::lock_branch;
-use crate::transaction::write::Opened;
+use crate::transaction::reflog::start_row;
+use crate::transaction::write::{Opened, Write};
 
 impl Restore {
     /// Points the repository's name at the restored data. A lost response is resolved here, from the
@@ -53,6 +54,7 @@ impl Restore {
             return Ok(Attempt::Done(()));
         }
         self.hidden.insert(&mut txn).await?;
+        self.start_reflog(&mut txn);
         self.asked().finish(context, txn, Answer::Done, made.name.as_str()).await
     }
 
@@ -82,6 +84,13 @@ impl Restore {
         txn.put(record::repository::key(&empty.name), restored.encode());
         let namespace = record::repository::namespace_key(&empty.storage_namespace);
         txn.put(namespace, restored.id.as_bytes().to_vec().into());
+        self.start_reflog(&mut txn);
         self.asked().finish(context, txn, Answer::Done, empty.name.as_str()).await
+    }
+
+    /// Makes the reflog begin now, since a dump has none.
+    fn start_reflog(&self, txn: &mut Write) {
+        let (key, row) = start_row(&self.hidden.repository.id, self.hidden.context.now());
+        txn.put(key, row);
     }
 }

@@ -13,7 +13,6 @@ use crate::context::FORMAT_VERSION;
 use crate::guards::paged_trees::is_paged;
 use crate::model::refs_dump::{invalid, read_branch, read_commit, read_tag};
 use crate::record::{self, BranchRecord};
-use crate::transaction::reflog::start_row;
 use crate::view::Reads;
 
 /// Maximum number of records in a batch.
@@ -108,11 +107,6 @@ impl Restore {
         self.targets.extend(targets);
         self.progress.tags += rows.len() as u64;
         put(&self.hidden, rows).await
-    }
-
-    /// Makes the reflog begin now, since a dump has none.
-    pub(super) async fn start_reflog(&self) -> Result<()> {
-        self.hidden.put(&[start_row(&self.hidden.repository.id, self.hidden.context.now())]).await
     }
 
     /// Writes the settings, and the attributes of refs.
