@@ -17,6 +17,7 @@ mod object_rows;
 mod report;
 mod retention;
 mod reuse;
+mod squashes;
 mod tree_reader;
 mod update;
 
@@ -26,5 +27,6 @@ pub use holdings::{Holder, Holding, Holdings};
 pub use ledger::{Condemned, Ledger, Manifest};
 pub use retention::{Doubt, FormerHead, Graph, Node, Policy, raise_times};
 pub use reuse::Reuses;
+pub use squashes::add_bases_of_squashes;
 pub use tree_reader::{Progress, TreeReader};
 pub use update::{Scope, TreeState, Update};

@@ -136,7 +136,7 @@ fn first_parents(graph: &Graph, head: CommitId) -> impl Iterator<Item = (CommitI
 
 /// Adds merge bases to `kept`. A commit can be a merge base only if more kept commits descend from it than
 /// from any one of its children.
-fn add_merge_bases(graph: &Graph, kept: &mut HashSet<CommitId>) {
+pub(crate) fn add_merge_bases(graph: &Graph, kept: &mut HashSet<CommitId>) {
     let mut order: Vec<_> = graph.iter().collect();
     order.sort_unstable_by_key(|(_, node)| Reverse(node.generation));
     let (mut reached, mut bits) = (HashMap::<CommitId, Descendants>::new(), 0);

@@ -3,8 +3,9 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
-use braid_gc::{Address, Graph, Node, Progress, TreeState, raise_times};
+use braid_gc::{Address, Graph, Node, Progress, TreeState, add_bases_of_squashes, raise_times};
 use braid_kv::Snapshot;
+use braid_packs::{Link, LinkKind};
 use braid_tree::{FileId, Record};
 use braid_types::{BranchName, Commit, CommitId, MetarangeId, RepositoryId, Result};
 use futures::TryStreamExt;
@@ -27,6 +28,8 @@ use crate::view::{Reads, scan_all, scan_rows};
 pub(super) struct Roots {
     pub(super) snapshot: Arc<dyn Snapshot>,
     pub(super) graph: Graph,
+    /// The source of each squash.
+    squashes: HashMap<CommitId, CommitId>,
     pub(super) expired: HashMap<CommitId, Expiry>,
     /// Commits that are stored as expired only because their trees were missing, and whose trees are back.
     returned: HashSet<CommitId>,
@@ -93,11 +96,15 @@ impl Roots {
         }
         let commits = scan_all(&snapshot, record::commit::range(&id), |key, row| {
             let id = record::commit::parse_key(&id, key)?;
-            let Commit { parents, generation, time, metarange, .. } = record::commit::decode(&id, row)?;
+            let commit = record::commit::decode(&id, row)?;
+            let squash = Link::of(&commit).filter(|link| link.kind == LinkKind::Squash);
+            let Commit { parents, generation, time, metarange, .. } = commit;
             let time = record::commit::made_at(row)?.unwrap_or(time.seconds);
-            Ok((id, Node { parents, generation, time, tree: metarange }))
+            Ok(((id, Node { parents, generation, time, tree: metarange }), squash.map(|link| link.target)))
         });
-        let mut graph: Graph = commits.await?.into_iter().collect();
+        let commits = commits.await?;
+        let squashes = commits.iter().filter_map(|((id, _), source)| Some((*id, (*source)?))).collect();
+        let mut graph: Graph = commits.into_iter().map(|(node, _)| node).collect();
         raise_times(&mut graph, context.now().seconds);
         let mut expired = load_expired(&snapshot, &id).await?;
         let (branches, imports) =
@@ -106,7 +113,7 @@ impl Roots {
         let returned = find_returned(context, &snapshot, repository, &expired).await?;
         expired.retain(|id, _| !returned.contains(id));
         let prepared = load_prepared_trees(&snapshot, &id, context.now().seconds).await?;
-        Ok(Self { snapshot, graph, expired, returned, imports, pending, prepared, branches, id })
+        Ok(Self { snapshot, graph, squashes, expired, returned, imports, pending, prepared, branches, id })
     }
 
     /// Returns the commits that the rules keep at `now`: all if there are no rules.
@@ -122,7 +129,9 @@ impl Roots {
         let rules = RetentionRules::decode(&rules)?;
         let mut policy = retention::policy(&self.snapshot, repository, &rules, &self.branches, now).await?;
         policy.pinned.extend(LatestDump::refs(context, repository).await?);
-        Ok(policy.retained(&self.graph))
+        let mut retained = policy.retained(&self.graph);
+        add_bases_of_squashes(&self.graph, &self.squashes, &mut retained);
+        Ok(retained)
     }
 
     /// Takes retained commits out of quarantine, and returns all commits whose expiries have ended.
