@@ -2,8 +2,8 @@
 
 Clients put, commit and merge, and repeat a call on the other node with the same request id. Afterwards the branches
 and the change feed must have exactly what was acknowledged, by both programs, and `fsck` must be clean. Then the new
-program makes a backup. An old program with the same data format must go on serving, and any other must refuse the
-installation. If it has no permissions, it must also refuse one with a restricted user.
+program makes a backup. An old program with data format 4 must go on serving, and any other must refuse the
+installation. Each must refuse it after `braid kv upgrade`, and one without permissions also with a restricted user.
 
 Variables, besides those of tests/harness/cluster.py:
     BRAID, BEFORE  the new program, and release 0.2, 0.3 or 0.4
@@ -93,7 +93,7 @@ def has_permissions(braid: str) -> bool:
     return subprocess.run([braid, "help", "grant"], capture_output=True).returncode == 0
 
 
-def has_current_format(braid: str) -> bool:
+def has_format_4(braid: str) -> bool:
     return subprocess.run([braid, "help", "kv", "upgrade"], capture_output=True).returncode == 0
 
 
@@ -136,10 +136,11 @@ def old_program_serves_after_backup(old: str, new: str) -> None:
 def main() -> None:
     old, new = program("BEFORE"), program("BRAID")
     upgrade_and_go_back(old, new)
-    if has_current_format(old):
+    if has_format_4(old):
         old_program_serves_after_backup(old, new)
     else:
         old_program_refuses(old, new, "a backup", "backup")
+    old_program_refuses(old, new, "raising the format", "kv", "upgrade")
     if not has_permissions(old):
         old_program_refuses(old, new, "a restricted user", "user", "create", "ada", "--role", "none")
 

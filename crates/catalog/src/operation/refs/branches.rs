@@ -103,7 +103,6 @@ impl Context {
     ///
     /// # Errors
     /// [`Code::ProtectedBranch`], [`Code::DirtyBranch`] and the error of the condition.
-    #[cfg_attr(not(test), expect(dead_code, reason = "no rule expires branches yet"))]
     #[boxed]
     pub(crate) async fn expire_branch(
         &self,
