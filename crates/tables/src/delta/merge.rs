@@ -188,13 +188,17 @@ impl<'a> Merge<'a> {
             comparison.write_versions(&mut self.draft, shared == Some(theirs.log.last), self.stamp).await?;
             self.compared_files = comparison.into_added_files();
         }
+        // Undoing a cleanup brings old versions back, but only if they reach those that the destination has.
+        let restores_versions = self.options.is_undoing
+            && base.is_none_or(|base| base.log.first >= ours.log.first)
+            && shared.is_some_and(|last| last.saturating_add(1) >= ours.log.first);
         let upkeep = Upkeep {
             changes: &self.in_log,
             shared: if is_one_log { Some(u64::MAX) } else { shared },
             continues_base: with_base == base_last
                 && (self.options.is_undoing || base.is_none_or(|base| theirs.log.first >= base.log.first)),
             cleaned_until: base.filter(|base| theirs.log.first > base.log.first).map(|_| theirs.log.first),
-            first: if self.options.is_undoing { 0 } else { ours.log.first },
+            first: if restores_versions { 0 } else { ours.log.first },
         };
         upkeep.carry_over(&mut self.draft, self.stamp).await?;
         let losses = self.losses(ours, theirs).await?;

@@ -63,6 +63,18 @@ fn a_log_with_a_gap_is_a_conflict_and_a_revert_repairs_it() {
 }
 
 #[test]
+fn undoing_a_cleanup_brings_versions_back_only_if_that_leaves_no_gap() {
+    let good = Commit::table();
+    let whole = good.append("a1").append("a2");
+    let cleaned = whole.clean();
+    let first_version = |sides: [&Commit; 3]| merge(sides, REVERT).unwrap().log().unwrap().first;
+    assert_eq!(first_version([&cleaned, &cleaned, &whole]), 0);
+    assert_eq!(first_version([&cleaned, &cleaned, &good]), cleaned.version());
+    let cleaned_again = cleaned.append("a3").clean();
+    assert_eq!(first_version([&cleaned, &cleaned_again, &whole]), cleaned_again.version());
+}
+
+#[test]
 fn a_table_beyond_the_limits_is_merged_only_if_it_continues_the_destination() {
     let base = Commit::table();
     let mut theirs = base.append("a1");
