@@ -2,8 +2,8 @@
 
 use std::collections::HashSet;
 
-use braid_catalog::{Page, PageRequest, ReflogEntry, ReflogFilter, RequestContext};
-use braid_policy::{Action, Resource, Rights};
+use braid_catalog::{Page, PageRequest, ReflogEntry, ReflogFilter, RequestContext, is_transaction};
+use braid_policy::{Action, EVERY_REF, Resource, Rights};
 use braid_types::{BranchName, Error, RefKind, RepositoryName, TagName};
 use braid_wire as wire;
 use futures::future::try_join_all;
@@ -129,6 +129,11 @@ fn is_visible(rights: &Rights, request: &wire::ListReflog, entry: &ReflogEntry) 
     let may =
         |action: Action| rights.allows(&action.on(Resource::Ref(request.repository.as_str(), &entry.name)));
     let is_named = request.name.is_some();
+    // Whoever begins a transaction may read its branch, and must not thereby learn of an earlier one of that name.
+    let on_every_ref = Action::ReadBranch.on(Resource::Ref(request.repository.as_str(), EVERY_REF));
+    if is_transaction(&entry.name) && !rights.allows(&on_every_ref) {
+        return false;
+    }
     match is_of_branch(entry) {
         true => may(Action::ReadBranch) && (is_named || may(Action::ListBranches)),
         false => may(Action::ReadTag) && (is_named || may(Action::ListTags)),

@@ -113,6 +113,22 @@ async fn it_shows_no_ref_that_a_policy_keeps_from_being_listed_or_read() {
 }
 
 #[tokio::test]
+async fn a_transaction_tells_nothing_of_an_earlier_one_of_its_name() {
+    let (node, client) = Node::with_lake().await;
+    let name = "tx-0f8fad5b-d9cb-469f-a165-70867728950e";
+    create_and_delete(&node, &client, name).await;
+    branch_from(&client, "dev", "main").await;
+    let mut on_dev = statement("allow", &["fs:*"], "*");
+    on_dev["condition"] = serde_json::json!({"StringLike": {"braid:Ref": ["dev"]}});
+    let limited = node.client_with_policy(&[on_dev]).await;
+    let begin =
+        CreateBranch { repository: lake(), name: branch(name), source: reference("dev"), hidden: true };
+    limited.create_branch(begin).await.unwrap();
+    assert_eq!(entries(&client, |request| request.name = Some(name.into())).await.len(), 3);
+    assert_eq!(entries(&limited, |request| request.name = Some(name.into())).await, [""; 0]);
+}
+
+#[tokio::test]
 async fn hidden_branches_are_shown_on_request() {
     let (node, client) = Node::with_lake().await;
     later(&node);
