@@ -155,7 +155,8 @@ async fn what_was_dumped_is_restored_with_the_same_ids() {
     lake.clean_up().await;
     lake.clean_up().await;
     // Three of them are the log of the put, the commit and the merge. The reflog has two starts and two entries of two rows.
-    assert_eq!(rows(&lake).await, 2 + 7 + 3 + 3 + 6, "nothing of the empty one is left");
+    // One row tells GC of the restore.
+    assert_eq!(rows(&lake).await, 2 + 7 + 3 + 3 + 6 + 1, "nothing of the empty one is left");
 }
 
 #[tokio::test]

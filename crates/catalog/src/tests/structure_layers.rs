@@ -171,7 +171,7 @@ async fn a_read_that_skips_many_deletions_has_them_folded() {
             }
             rows.load(std::sync::atomic::Ordering::Relaxed)
         };
-        let is_noted = || futures::FutureExt::now_or_never(lake.catalog.next_to_flatten()).is_some();
+        let is_noted = || lake.catalog.next_to_flatten().now_or_never().is_some();
         let deletions: Vec<_> = paths.iter().map(|at| delete(at)).collect();
         lake.stage("main", &deletions[..150]).await.unwrap();
         assert!(rows_read().await >= 150 && !is_noted());
