@@ -14,6 +14,7 @@ mod ref_shares;
 mod restores;
 mod reuse;
 mod roots;
+mod squashes;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
