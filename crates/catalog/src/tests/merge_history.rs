@@ -44,7 +44,7 @@ impl Lake {
         self.content(at).await.into_values().collect()
     }
 
-    async fn listed(&self, at: &str) -> Vec<String> {
+    async fn file_paths(&self, at: &str) -> Vec<String> {
         self.content(at).await.into_keys().collect()
     }
 

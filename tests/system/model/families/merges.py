@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from ..expectations import must_fail
 from ..registry import step
-from ..state import changed_paths
+from ..state import Entry, changed_paths
 from ..world import NotNow
 from .refs import make_clean, record_commit
 from .tables import depends_on_snapshots, with_merged_table
@@ -27,9 +27,20 @@ def with_merged_label(base, ours, theirs):
     return theirs if ours.address == theirs.address else replace(ours, label=theirs.label)
 
 
+def may_dispute_a_move(base: dict[str, Entry], mover: dict[str, Entry], other: dict[str, Entry]) -> bool:
+    """Returns whether one side has moved a file, and lacks one that the other has changed."""
+    removed = base.keys() - mover.keys()
+    addresses = {base[path].address for path in removed}
+    has_moved = any(mover[path].address in addresses for path in changed_paths(base, mover) if path in mover)
+    return has_moved and not removed.isdisjoint(changed_paths(base, other))
+
+
 def apply_changes(world, repository, branch, base, source, method, request, *other_parents):
     """Makes a call that applies the changes from the tree `base` to the tree `source`."""
     if depends_on_snapshots(base, branch.tree, source):
+        raise NotNow
+    # The catalog's tests have a model of such merges.
+    if may_dispute_a_move(base, branch.tree, source) or may_dispute_a_move(base, source, branch.tree):
         raise NotNow
     make_clean(world, repository, branch)
     changed = changed_paths(base, source)
@@ -53,7 +64,7 @@ def apply_changes(world, repository, branch, base, source, method, request, *oth
 def merge(world):
     repository, branch = world.branch()
     bases = {other: merge_bases(other.head, branch.head) for other in repository.branches.values()}
-    # The choice among several merge bases depends on commit ids, which a seed does not fix.
+    # The catalog's tests compare merges over several bases with Git's.
     source = world.choose(other for other, found in bases.items() if len(found) == 1 and found != [other.head])
     request = {"source": source.name, "destination": branch.name}
     apply_changes(world, repository, branch, bases[source][0].tree, source.head.tree, "Merge", request, source.head)

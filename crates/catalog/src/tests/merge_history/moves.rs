@@ -39,7 +39,7 @@ async fn a_file_that_was_deleted_and_moved_conflicts_at_its_new_path() {
         assert!(error.message().contains(&format!("the {mover} moved 'raw/1' to 'bronze/1'")), "{error}");
     }
     lake.try_merge("tidy", "main", Strategy::DestWins).await.unwrap();
-    assert_eq!(lake.listed("main").await, ["bronze/2", "bronze/3"]);
+    assert_eq!(lake.file_paths("main").await, ["bronze/2", "bronze/3"]);
 }
 
 #[tokio::test]
@@ -76,7 +76,7 @@ async fn a_new_file_stays_in_the_old_directory_and_is_named_to_those_who_may_see
         let lake = tidied().await;
         lake.edit("main", &["raw/monday/4=0"]).await;
         let merged = lake.merge(source, destination).await;
-        assert_eq!(lake.listed(destination).await, ["bronze/1", "bronze/2", "bronze/3", "raw/monday/4"]);
+        assert_eq!(lake.file_paths(destination).await, ["bronze/1", "bronze/2", "bronze/3", "raw/monday/4"]);
         let expected =
             LeftBehind { path: "raw/monday/4".into(), directory: "raw/".into(), moved_to: "bronze/".into() };
         assert_eq!(lake.catalog.left_behind(&repo(), merged).await.unwrap(), [expected]);
