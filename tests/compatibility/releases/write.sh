@@ -236,9 +236,8 @@ write_reflog() {
   braid branch reset braid://undo/main --hard main~1 --yes
   braid branch delete braid://undo/gone --yes
   for branch in main gone; do ask cat "braid://undo/$branch@..$time/a"; done
+  ask reflog -o json braid://undo
 }
-
-has_reflog() { braid show "braid://lake/main@{$(date -u +%FT%T.%NZ)}" 2>/dev/null; }
 
 # shift_clock HOURS MINUTES: sets the offsets of the date and of the timers, which the harness's clock.c applies.
 shift_clock() {
@@ -264,7 +263,7 @@ write_all() {
   fi
   write_lake
   if has_command repo upgrade; then write_deltas; fi
-  if has_reflog; then write_reflog; fi
+  if has_command reflog; then write_reflog; fi
   if has_command backup; then
     write_checks_and_hooks
     write_permissions

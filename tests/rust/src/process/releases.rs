@@ -217,3 +217,29 @@ async fn a_backup_of_format_3_keeps_its_namespaces_without_its_master_key() {
     upgraded.run("backup take-over --yes").ok();
     commits_collects_and_restores_a_dump(&upgraded);
 }
+
+/// Uses the reflog that `write.sh` stores from format 5 on.
+fn keeps_and_restores_former_heads(upgraded: &Upgraded) {
+    upgraded.run("gc run undo --quarantine 0 --full --yes").ok();
+    let time = upgraded.read("before-mistakes");
+    assert_eq!(upgraded.run(&format!("cat braid://undo/main@..{}/a", time.trim())).ok(), "on main\n");
+    upgraded.run("branch restore braid://undo/gone").ok();
+    assert_eq!(upgraded.run("cat braid://undo/gone/a").ok(), "on gone\n");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_folder_of_format_5_opens_whole() {
+    keeps_and_restores_former_heads(&Upgraded::open(unpack("format-5").path()).await);
+    opens_with_all_features("format-5").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_backup_of_format_5_restores_whole() {
+    let unpacked = unpack("format-5");
+    let (upgraded, _store) = restored(unpacked.path().join("backup"), true).await;
+    answers_as_before(&upgraded).await;
+    upgraded.run("backup take-over --yes").ok();
+    keeps_and_restores_former_heads(&upgraded);
+    commits_collects_and_restores_a_dump(&upgraded);
+    features::all_work(&upgraded).await;
+}
