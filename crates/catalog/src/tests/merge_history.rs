@@ -29,7 +29,7 @@ impl Dice {
 
 impl Lake {
     /// Commits changes such as `a=1`, and `a` for a deletion. The path is part of the content, so that no two files share data.
-    pub(super) async fn edit(&self, on: &str, changes: &[&str]) -> CommitId {
+    async fn edit(&self, on: &str, changes: &[&str]) -> CommitId {
         for change in changes {
             match change.split_once('=') {
                 Some((at, _)) => self.put(on, at, change).await,
@@ -60,10 +60,11 @@ impl Lake {
     }
 
     async fn pick_onto(&self, on: &str, commit: CommitId) -> CommitId {
+        self.world.clock.advance(Duration::from_secs(1));
         self.catalog.cherry_pick(&repo(), &self.pick_request(on, &commit.to_hex()), &self.by()).await.unwrap()
     }
 
-    async fn conflicting_paths(&self, source: &str, destination: &str) -> Vec<String> {
+    pub(super) async fn conflicting_paths(&self, source: &str, destination: &str) -> Vec<String> {
         let mut conflicts =
             self.catalog.ref_conflicts(&repo(), &expr(source), &expr(destination)).await.unwrap();
         let mut paths = Vec::new();

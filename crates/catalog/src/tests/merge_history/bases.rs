@@ -108,19 +108,21 @@ async fn too_many_bases_are_refused_until_an_earlier_commit_is_merged() {
 }
 
 #[tokio::test]
-async fn branches_that_have_crossed_for_long_still_merge() {
+async fn beyond_64_rounds_of_crossing_merges_what_the_bases_differ_in_is_disputed() {
     let lake = Lake::new().await;
     lake.edit("main", &["a=0"]).await;
     lake.branch("side", "main").await;
-    for round in 0..30 {
+    for round in 0..66 {
         let main = lake.edit("main", &[&format!("main={round}")]).await;
         let side = lake.edit("side", &[&format!("side={round}")]).await;
-        lake.merge(&side.to_hex(), "main").await;
-        lake.merge(&main.to_hex(), "side").await;
+        if round < 65 {
+            lake.merge(&side.to_hex(), "main").await;
+            lake.merge(&main.to_hex(), "side").await;
+            let expected = ["a=0".to_owned(), format!("main={round}"), format!("side={round}")];
+            assert_eq!(lake.files("main").await, expected);
+        }
     }
-    lake.edit("side", &["main"]).await;
-    lake.merge("side", "main").await;
-    assert_eq!(lake.files("main").await, ["a=0", "side=29"]);
+    lake.assert_conflicts("side", "main", &["main", "side"]).await;
 }
 
 #[tokio::test]

@@ -188,5 +188,5 @@ async fn each_file_ends_as_the_side_that_changed_it_has_it() {
         conflicts += usize::from(is_conflict);
         warnings += usize::from(warns);
     }
-    assert!(conflicts > 15 && warnings > 10, "{conflicts} conflicts, {warnings} warnings");
+    assert!(conflicts > 15 && warnings > 5, "{conflicts} conflicts, {warnings} warnings");
 }

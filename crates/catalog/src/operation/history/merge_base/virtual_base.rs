@@ -25,7 +25,7 @@ use crate::view::Reads;
 const MERGE_BASES: usize = 500;
 
 /// The bases of bases are followed to this depth, and for this many merges in all. Beyond that, all differences are disputed.
-const DEPTH: usize = 24;
+const DEPTH: usize = 64;
 const MERGES: u32 = 2_000;
 
 /// The beginning of a disputed path's identity. An entry's is a hash, which is longer.
