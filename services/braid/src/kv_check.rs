@@ -131,7 +131,7 @@ mod tests {
             .await
             .unwrap();
         let kv = open().open_kv().await.unwrap().kv;
-        assert_eq!(kv.snapshot().await.unwrap().get(b"v").await.unwrap().unwrap()[4], 4);
+        assert_eq!(kv.snapshot().await.unwrap().get(b"v").await.unwrap().unwrap()[4], 5);
     }
 
     #[tokio::test]
@@ -146,9 +146,9 @@ mod tests {
         assert!(error.to_string().contains("the master key does not match the one"), "{error}");
 
         let mut txn = kv.begin(Mode::Optimistic).await.unwrap();
-        txn.put(Bytes::from_static(b"v"), Bytes::from_static(b"\x01\0\0\0\x05whatever"));
+        txn.put(Bytes::from_static(b"v"), Bytes::from_static(b"\x01\0\0\0\x06whatever"));
         assert!(matches!(txn.commit().await, Outcome::Committed(_)));
         let error = has_records(place.uri(), key("5")).await.unwrap_err();
-        assert!(error.to_string().contains("have format 5"), "{error}");
+        assert!(error.to_string().contains("have format 6"), "{error}");
     }
 }

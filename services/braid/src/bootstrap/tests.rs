@@ -62,5 +62,5 @@ async fn a_spread_store_shuts_out_older_versions_even_if_a_reply_is_lost() {
     let server = place.server().unwrap();
     server.inject(Filter::on(Call::KvPrewrite).times(1), Effect::LoseReply);
     assert_eq!(copies(&place, ON, "first").await, Ok(8));
-    assert_eq!(server.value(b"Bv").unwrap()[1..5], 4u32.to_be_bytes());
+    assert_eq!(server.value(b"Bv").unwrap()[1..5], 5u32.to_be_bytes());
 }

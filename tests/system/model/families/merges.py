@@ -4,10 +4,22 @@ from dataclasses import replace
 
 from ..expectations import must_fail
 from ..registry import step
-from ..state import Entry, changed_paths
+from ..state import Commit, Entry, Repository, changed_paths
 from ..world import NotNow
 from .refs import make_clean, record_commit
 from .tables import depends_on_snapshots, with_merged_table
+
+
+class Picks(dict[Commit, Commit]):
+    """The commit that first made the change of each cherry-pick."""
+
+
+def share_a_pick(repository: Repository, left: Commit, right: Commit) -> bool:
+    """Returns whether each side has a commit of its own with the same change."""
+    picks = repository.part(Picks)
+    only_left = left.ancestors() - right.ancestors()
+    only_right = right.ancestors() - left.ancestors()
+    return not {picks.get(one, one) for one in only_left}.isdisjoint(picks.get(one, one) for one in only_right)
 
 
 def merge_bases(left, right):
@@ -64,8 +76,9 @@ def apply_changes(world, repository, branch, base, source, method, request, *oth
 def merge(world):
     repository, branch = world.branch()
     bases = {other: merge_bases(other.head, branch.head) for other in repository.branches.values()}
-    # The catalog's tests compare merges over several bases with Git's.
-    source = world.choose(other for other, found in bases.items() if len(found) == 1 and found != [other.head])
+    # The catalog's tests judge merges over several bases, and over cherry-picks.
+    sources = [other for other, found in bases.items() if len(found) == 1 and found != [other.head]]
+    source = world.choose(other for other in sources if not share_a_pick(repository, other.head, branch.head))
     request = {"source": source.name, "destination": branch.name}
     apply_changes(world, repository, branch, bases[source][0].tree, source.head.tree, "Merge", request, source.head)
 
@@ -78,3 +91,6 @@ def revert_or_cherry_pick(world):
     method, trees = world.choose(["Revert", "CherryPick"]), [commit.parents[0].tree, commit.tree]
     request = {"branch": branch.name, "reference": commit.id, "parent_number": 1}
     apply_changes(world, repository, branch, *(trees[::-1] if method == "Revert" else trees), method, request)
+    if method == "CherryPick":
+        picks = repository.part(Picks)
+        picks[branch.head] = picks.get(commit, commit)
