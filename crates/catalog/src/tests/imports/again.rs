@@ -106,6 +106,11 @@ async fn an_import_that_changes_nothing_makes_a_commit_only_on_request() {
     assert!(matches!(ended, ImportState::Failed(error) if error.code() == Code::DirtyBranch));
 }
 
+/// Returns a lake whose imports begin their transactions one after the other, however slow the test is.
+async fn without_heartbeats() -> Lake {
+    Lake::with_layers().await.restarted_with(|settings| settings.import_beat = Duration::from_secs(3600))
+}
+
 /// Runs `interruption` before the transaction of an import that begins after `skipped` others.
 fn interrupt_after(lake: &Lake, skipped: usize, interruption: futures::future::BoxFuture<'static, ()>) {
     let next = lake.restarted();
@@ -121,7 +126,7 @@ fn interrupt_after(lake: &Lake, skipped: usize, interruption: futures::future::B
 async fn a_label_that_arrives_before_the_import_is_published_stays() {
     for is_committed in [true, false] {
         for skipped in 0.. {
-            let lake = Lake::with_layers().await;
+            let lake = without_heartbeats().await;
             lake.done(&all(true), &pictures(&[("1", "a")])).await;
             let later = pictures(&[("1", "a"), ("2", "b")]);
             let id = lake.start(&all(is_committed), &later).await.unwrap();
@@ -143,6 +148,46 @@ async fn a_label_that_arrives_before_the_import_is_published_stays() {
             assert_eq!(lake.entry_at("raw/1").await.metadata.len(), 1, "after {skipped} transactions");
             assert_eq!(lake.content("main").await.len(), 3);
         }
+    }
+}
+
+/// Changes the branch before each transaction: by a new attribute of `at`, and perhaps by a commit.
+fn keep_labelling(lake: &Lake, at: &'static str, commits: bool, rounds: Arc<AtomicU64>) {
+    let other = lake.restarted();
+    lake.world.interrupt_begin(move || async move {
+        let round = rounds.fetch_add(1, Ordering::Relaxed) + 1;
+        let entry =
+            Entry { metadata: [("round".into(), round.to_string())].into(), ..other.entry_at(at).await };
+        let put = StagedOperation::Put { path: path(at), entry, condition: Condition::Always };
+        other.stage("main", &[put]).await.unwrap();
+        if commits {
+            other.commit("main").await;
+        }
+        keep_labelling(&other, at, commits, rounds);
+    });
+}
+
+#[tokio::test]
+async fn an_uncommitted_import_on_a_busy_branch_fails_only_if_it_would_lose_a_label() {
+    for (at, commits) in
+        [("raw/1", false), ("single", false), ("raw/1", true), ("other", false), ("other", true)]
+    {
+        let lake = without_heartbeats().await;
+        lake.done(&all(true), &pictures(&[("1", "a")])).await;
+        lake.put("main", "other", "1").await;
+        let later = pictures(&[("1", "a"), ("2", "b")]);
+        let id = lake.start(&all(false), &later).await.unwrap();
+        let rounds = Arc::new(AtomicU64::new(0));
+        keep_labelling(&lake, at, commits, Arc::clone(&rounds));
+        lake.run(id, &later).await.unwrap();
+        lake.world.interrupt_begin(|| async {});
+        match lake.import_state(id).await {
+            ImportState::Failed(error) => {
+                assert!(at != "other" && error.message().contains("kept changing"), "{error}")
+            }
+            ended => assert!(at == "other" && !changes(&ended).is_skipped, "{at}"),
+        }
+        assert_eq!(lake.entry_at(at).await.metadata["round"], rounds.load(Ordering::Relaxed).to_string());
     }
 }
 

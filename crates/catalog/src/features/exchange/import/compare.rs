@@ -6,7 +6,7 @@ use braid_boxed::boxed;
 use braid_kv::Snapshot;
 use braid_tree::{Change, Cursor, EntryView, Record, TreeCursor, TreeError, TreeId};
 use braid_types::Result;
-use futures::Stream;
+use futures::{Stream, TryStreamExt};
 
 use super::gathered::Gathered;
 use super::record::ImportChanges;
@@ -31,6 +31,14 @@ impl Compared {
     /// Returns whether the import would leave the branch as it is.
     pub(super) fn is_unchanged(&self) -> bool {
         self.changes.kept == self.gathered.objects && self.changes.kept == self.replaced
+    }
+
+    /// Returns whether each object that is unchanged in another view has the entry that it has there.
+    pub(super) async fn keeps_entries_of(&self, view: &View, snapshot: &Arc<dyn Snapshot>) -> Result<bool> {
+        let mut changes = ImportChanges::default();
+        let mut differing = Box::pin(kept_entries(self.gathered.tree, view, snapshot, &mut changes));
+        let first = differing.try_next().await?;
+        Ok(first.is_none())
     }
 
     pub(super) fn changes(&self, is_published: bool) -> ImportChanges {

@@ -3,15 +3,15 @@
 use std::sync::Arc;
 
 use braid_kv::Snapshot;
-use braid_tree::{Diff, Pool, RangeStore, TreeId, Value};
-use braid_types::{PathPrefix, Result};
+use braid_tree::{Diff, Pool, RangeStore, TreeId, Value, prefix_end};
+use braid_types::{IdentityHasher, PathPrefix, Result, StagingToken};
 use bytes::Bytes;
-use futures::{StreamExt, stream};
+use futures::{StreamExt, TryStreamExt, stream};
 
 use super::gather::Places;
 use crate::operation::structure::graft::layer;
-use crate::record::Layer;
-use crate::view::View;
+use crate::record::{Layer, staged};
+use crate::view::{View, scan_rows};
 
 /// Number of concurrent path lookups.
 const LOOKS: usize = 16;
@@ -66,6 +66,28 @@ impl Gathered {
             count += u64::from(found?.is_some());
         }
         Ok(count)
+    }
+
+    /// Returns a digest of the rows that a staged layer has at the destinations.
+    pub(super) async fn digest_staged(
+        &self,
+        snapshot: &Arc<dyn Snapshot>,
+        token: &StagingToken,
+    ) -> Result<[u8; 32]> {
+        let mut hasher = IdentityHasher::new();
+        for prefix in &self.replaced {
+            let end = prefix_end(prefix.as_bytes());
+            let mut rows =
+                scan_rows(snapshot, staged::range_between(token, prefix.as_bytes(), end.as_deref()));
+            while let Some((key, row)) = rows.try_next().await? {
+                hasher = hasher.bytes(&key).bytes(&row);
+            }
+        }
+        let keys: Vec<_> = self.beside.iter().map(|(path, _)| staged::key(token, path)).collect();
+        for row in snapshot.get_many(&keys).await? {
+            hasher = hasher.bytes(&row.unwrap_or_default());
+        }
+        Ok(hasher.finish())
     }
 
     /// Returns whether two trees differ at the destinations, or at paths that begin like those of single objects.

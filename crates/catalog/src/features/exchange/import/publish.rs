@@ -2,7 +2,7 @@
 //! transaction also ends the import, so that it takes effect once, and never after it was cancelled.
 //!
 //! The import is first [compared](super::compare) with the branch, while nothing waits for it. If the branch has changed by the time of
-//! publishing, it is compared again.
+//! publishing, it is compared again. An uncommitted import fails if that keeps happening.
 
 use std::sync::Arc;
 
@@ -32,8 +32,11 @@ use crate::transaction::attempt::{finish, retry};
 use crate::transaction::branch_state::is_clean;
 use crate::view::View;
 
-/// Maximum number of attempts to publish. The last one ignores changes of the branch, so that a busy branch can import too.
+/// Maximum number of attempts to publish.
 const ATTEMPTS: usize = 3;
+
+/// Maximum number of objects in an import that is compared again while the branch's writers wait.
+const COMPARED_UNDER_LOCK: u64 = 100_000;
 
 /// The publishing of one import.
 pub(super) struct Publisher<'a> {
@@ -62,21 +65,21 @@ struct ImportStep {
 struct Uncommitted<'a> {
     claim: &'a Claim,
     compared: &'a Compared,
-    /// The state that the branch must still have.
-    expected: Option<BranchState>,
+    /// The state that it was compared with.
+    seen: DestinationState,
 }
 
-/// What tells one state of a branch from every later one.
+/// If two of these are equal, so is the content of an import's destinations.
 #[derive(PartialEq, Eq)]
-struct BranchState {
-    record: BranchRecord,
-    writes: u64,
+struct DestinationState {
+    branch: BranchRecord,
+    open_rows: [u8; 32],
 }
 
-impl BranchState {
-    async fn of(scene: &BranchSnapshot<'_>) -> Result<Self> {
-        let writes = scene.branch.open.fence().numbers_given(&*scene.snapshot).await?;
-        Ok(Self { record: scene.branch.clone(), writes })
+impl DestinationState {
+    async fn of(scene: &BranchSnapshot<'_>, import: &Gathered) -> Result<Self> {
+        let open_rows = import.digest_staged(&scene.snapshot, &scene.branch.open.token).await?;
+        Ok(Self { branch: scene.branch.clone(), open_rows })
     }
 }
 
@@ -97,7 +100,7 @@ impl Publisher<'_> {
         let scene = self.context.newest_scene(self.repository, &self.record.branch).await?;
         match &self.record.commit {
             Some(text) => self.commit(&scene, text, is_last).await,
-            None => self.stage(&scene, is_last).await,
+            None => self.stage(&scene).await,
         }
     }
 
@@ -120,14 +123,13 @@ impl Publisher<'_> {
         self.queues.update(self.context, self.repository, Box::new(step), &self.by()).await.map(drop)
     }
 
-    async fn stage(&self, scene: &BranchSnapshot<'_>, is_last: bool) -> Result<()> {
-        let state = BranchState::of(scene).await?;
+    async fn stage(&self, scene: &BranchSnapshot<'_>) -> Result<()> {
+        let seen = DestinationState::of(scene, &self.listed).await?;
         let compared = self.compare(scene, &scene.view).await?;
         if compared.is_unchanged() {
             return self.end_unchanged(&compared, None).await;
         }
-        let expected = (compared.replaced > 0 && !is_last).then_some(state);
-        let change = Uncommitted { claim: self.claim, compared: &compared, expected };
+        let change = Uncommitted { claim: self.claim, compared: &compared, seen };
         let by = self.by();
         let request = by.with(self.claim.identity());
         self.context.restructure(self.repository, &self.record.branch, &request, &change).await.map(drop)
@@ -178,12 +180,11 @@ fn finished(compared: &Compared, commit: Option<CommitId>, is_published: bool) -
     ImportState::Finished { tree: compared.gathered.tree, commit, replaced: Some(compared.replaced), changes }
 }
 
+/// Returns the error of an attempt that came too late. Users see it only if the last attempt of an uncommitted import does.
 fn outdated(claim: &Claim) -> Error {
-    Error::new(
-        Code::PreconditionFailed,
-        claim.subject(),
-        "the branch has changed since the import was compared with it",
-    )
+    let message = "the branch kept changing while the import was compared with it, so attributes could have been lost and nothing \
+                   was imported: start it again while the branch is quiet, or import into a new branch and merge that";
+    Error::new(Code::PreconditionFailed, claim.subject(), message)
 }
 
 #[boxed]
@@ -275,12 +276,25 @@ impl Gathered {
     }
 }
 
+impl Uncommitted<'_> {
+    /// Returns whether the import is known to keep the entries of all unchanged objects in this state of the branch.
+    #[boxed]
+    async fn is_current(&self, scene: &BranchSnapshot<'_>) -> Result<bool> {
+        let gathered = &self.compared.gathered;
+        if self.seen == DestinationState::of(scene, gathered).await?
+            || gathered.count_replaced(&scene.view, &scene.snapshot).await? == 0
+        {
+            return Ok(true);
+        }
+        Ok(gathered.objects <= COMPARED_UNDER_LOCK
+            && self.compared.keeps_entries_of(&scene.view, &scene.snapshot).await?)
+    }
+}
+
 #[boxed]
 impl StructuralChange for Uncommitted<'_> {
     async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<Decision> {
-        if let Some(expected) = &self.expected
-            && *expected != BranchState::of(scene).await?
-        {
+        if !self.is_current(scene).await? {
             return Err(outdated(self.claim));
         }
         let gathered = &self.compared.gathered;
