@@ -63,6 +63,7 @@ async fn an_entry_at_any_path_keeps_its_files_and_registering_garbage_restarts_i
     lake.ok("POST main/namespaces/db/register", register.clone()).await;
     lake.ok("DELETE main/namespaces/db/tables/again", Null).await;
     assert_eq!(lake.collect(100, 100).await.0, "a b");
+    assert_eq!(lake.collect(3600, 100).await.0, "a b", "a registration may take an hour");
     assert_eq!(lake.collect(100, 100).await.0, "a");
     assert_eq!(lake.status("POST main/namespaces/db/register", register).await, 400);
 }
