@@ -64,7 +64,7 @@ async fn deletions_name_the_commit_that_the_reflog_has() {
     assert_eq!(entries(&client, |request| request.name = Some("side".into())).await, all[..3]);
     let newest = client.list_reflog(ListReflog::new(lake())).await.unwrap().items.remove(0);
     assert_eq!((newest.user.as_str(), newest.old_commit_id, newest.commit_id), ("ada", Some(head), None));
-    for (name, expected) in [("typo", Code::RefNotFound), ("main~1", Code::InvalidName)] {
+    for (name, expected) in [("typo", Code::RefNotFound), ("a b", Code::InvalidName)] {
         let mut request = ListReflog::new(lake());
         request.name = Some(name.into());
         assert_eq!(code(client.list_reflog(request).await), expected);
