@@ -78,6 +78,8 @@ fn the_page_of_limits_has_the_limits_of_the_code() {
         ("WATCHED_REFS", "refs of one watch", count(limits::WATCHED_REFS)),
         ("WEBHOOKS", "webhooks", count(limits::WEBHOOKS)),
         ("DEAD_LETTERS", "webhooks", count(limits::DEAD_LETTERS)),
+        ("REFLOG_DAYS", "time for which the reflog", limits::REFLOG_DAYS.to_string()),
+        ("EXPIRED_BRANCH_DAYS", "time for which GC keeps", limits::EXPIRED_BRANCH_DAYS.to_string()),
         ("PULL_TITLE_BYTES", "title and description", size(limits::PULL_TITLE_BYTES)),
         ("PULL_DESCRIPTION_BYTES", "title and description", size(limits::PULL_DESCRIPTION_BYTES)),
     ];
