@@ -119,6 +119,7 @@ impl<'a> Plan<'a> {
             plan.check_delete_files(files)?;
         }
         plan.check_deleted_rows()?;
+        plan.check_withdrawn_rows()?;
         let is_possible = |file: &FileId, count| match plan.has(file) {
             true => count == -1,
             false => count == 1 && theirs.files.get(file) == Some(&1),
@@ -205,7 +206,20 @@ impl<'a> Plan<'a> {
         Ok(())
     }
 
-    /// After a squash, the source still offers rows that the destination may have deleted since.
+    /// A file that came and went in the source is not in its difference, but a cherry-pick may have brought it to the destination.
+    fn check_withdrawn_rows(&self) -> Result<()> {
+        let deleted = self.history.deleted_by(&self.theirs.own);
+        let deleted_before = self.history.deleted_by(&self.theirs.of_base);
+        let is_withdrawn = |file: &&FileId| deleted.contains(&***file) && !deleted_before.contains(&***file);
+        match added(&self.kept.files).find(is_withdrawn) {
+            Some(file) => Err(conflict(format_args!(
+                "the source has deleted the rows of '{file}', which the destination has got by another way"
+            ))),
+            None => Ok(()),
+        }
+    }
+
+    /// After a cherry-pick, the source still offers rows that the destination may have deleted since.
     fn check_deleted_rows(&self) -> Result<()> {
         let (ours, before) =
             (self.history.deleted_by(&self.ours.own), self.history.deleted_by(&self.ours.of_base));

@@ -133,6 +133,13 @@ def test_a_delete_after_a_squash_arrives(writes, merges):
     assert merges.apply(merges.merge("job", squash=True))
 
 
+def test_a_delete_after_a_cherry_pick_is_not_dropped(writes, merges):
+    writes.append("main", "thu")
+    assert merges.apply(merges.cherry_pick(writes.append("job", "tue 2")))
+    writes.overwrite_day("job", "tue 2")
+    assert not merges.apply(merges.merge("job"))
+
+
 def test_a_revert_spares_the_write_that_was_under_way(writes, merges):
     middle = writes.begin_write("main")
     appended = writes.append("main")

@@ -61,7 +61,7 @@ impl Search<'_> {
             let known = tips.each_ref().map(Vec::len);
             for (index, side) in painted.sides.iter().enumerate() {
                 for (_, target) in standing_links(side, LinkKind::Squash) {
-                    if followed[index].insert(target) && self.has(target).await? {
+                    if followed[index].insert(target) && self.find(target).await?.is_some() {
                         tips[index].push(target);
                     }
                 }
@@ -72,8 +72,35 @@ impl Search<'_> {
             let Some(again) = paint(self, &tips).await? else { return Ok(None) };
             painted = again;
         }
-        let picks = shared_picks(&painted);
+        let picks = self.shared_picks(&painted).await?;
         Ok(Some(Fork { bases: painted.bases, common_ancestors, picks, has_links }))
+    }
+
+    async fn shared_picks(self, painted: &Painted) -> Result<Vec<SharedPick>> {
+        let picks = painted.sides.each_ref().map(|side| standing_links(side, LinkKind::Pick));
+        let mut shared = Vec::new();
+        for (index, own) in picks.iter().enumerate().filter(|(_, own)| !own.is_empty()) {
+            let other = 1 - index;
+            let picked_by_other = picks[other].iter().map(|(_, origin)| origin);
+            let of_other = painted.sides[other].commits.iter().chain(picked_by_other).copied().collect();
+            for &(commit, origin) in own {
+                if self.is_copy_of_any(origin, &of_other).await? {
+                    shared.push(SharedPick { commit, origin });
+                }
+            }
+        }
+        Ok(shared)
+    }
+
+    /// Returns whether a commit is one of these, or a squash or a cherry-pick of one, also by way of others.
+    async fn is_copy_of_any(self, mut id: CommitId, commits: &HashSet<CommitId>) -> Result<bool> {
+        while !commits.contains(&id) {
+            match self.find(id).await?.and_then(|node| node.link) {
+                Some(link) if link.kind != LinkKind::Revert => id = link.target,
+                _ => return Ok(false),
+            }
+        }
+        Ok(true)
     }
 }
 
@@ -93,19 +120,6 @@ fn standing_links(side: &Side, kind: LinkKind) -> Vec<(CommitId, CommitId)> {
         }
     }
     standing
-}
-
-fn shared_picks(painted: &Painted) -> Vec<SharedPick> {
-    let picks = painted.sides.each_ref().map(|side| standing_links(side, LinkKind::Pick));
-    let mut shared = Vec::new();
-    for (index, own) in picks.iter().enumerate().filter(|(_, own)| !own.is_empty()) {
-        let other = 1 - index;
-        let picked_by_other = picks[other].iter().map(|(_, origin)| origin);
-        let of_other: HashSet<_> = painted.sides[other].commits.iter().chain(picked_by_other).collect();
-        let is_shared = |(_, origin): &&(CommitId, CommitId)| of_other.contains(origin);
-        shared.extend(own.iter().filter(is_shared).map(|&(commit, origin)| SharedPick { commit, origin }));
-    }
-    shared
 }
 
 #[cfg(test)]

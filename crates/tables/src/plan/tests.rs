@@ -69,6 +69,17 @@ fn merge([base, ours, theirs]: [&Table; 3], is_vacuumed: bool) -> Result<Table> 
     Ok(plan.steps(&missing).into_iter().fold(ours.clone(), Table::after))
 }
 
+#[test]
+fn rows_that_the_source_deleted_after_they_were_picked_are_a_conflict() {
+    let base = Table::default().with(Append, "", "a0,0");
+    let ours = base.with(Append, "", "b1,1").with(Append, "", "c2,2");
+    let theirs = base.with(Append, "", "b1,1").with(Overwrite, "b1,1", "");
+    for ours in [ours.with(Compaction, "b1,1", "b3,1"), ours] {
+        let error = merge([&base, &ours, &theirs], false).unwrap_err();
+        assert!(error.message().contains("the source has deleted the rows of 'b1,1'"), "{error}");
+    }
+}
+
 fn kinds([base, ours, theirs]: [&Table; 3], is_vacuumed: bool) -> Vec<OperationKind> {
     let merged = merge([base, ours, theirs], is_vacuumed).unwrap();
     merged.log[ours.log.len()..].iter().map(|step| step.kind).collect()

@@ -36,10 +36,10 @@ pub(super) struct Side {
 }
 
 /// What a walk needs of a commit.
-struct Node {
+pub(super) struct Node {
     rank: Rank,
     parents: Vec<CommitId>,
-    link: Option<Link>,
+    pub(super) link: Option<Link>,
     /// Whether there may be links further down.
     leads_to_links: bool,
 }
@@ -89,11 +89,11 @@ impl Search<'_> {
         })
     }
 
-    /// Returns whether the repository has a commit. A dump need not have the targets of links.
-    pub(super) async fn has(self, id: CommitId) -> Result<bool> {
+    /// Returns a commit, if the repository has it. A dump need not have the targets of links.
+    pub(super) async fn find(self, id: CommitId) -> Result<Option<Node>> {
         match self.node(id).await {
-            Err(error) if error.code() == Code::CommitNotFound => Ok(false),
-            node => node.map(|_| true),
+            Err(error) if error.code() == Code::CommitNotFound => Ok(None),
+            node => node.map(Some),
         }
     }
 }

@@ -116,3 +116,11 @@ async fn a_commit_that_both_sides_picked_is_shared_and_a_reverted_pick_is_not() 
     lake.merge("job", "main").await;
     assert_eq!(lake.files("main").await, ["bad=1", "good=1", "readme=0"]);
 }
+
+#[tokio::test]
+async fn the_cherry_pick_of_a_squash_is_shared_with_the_squashed_branch() {
+    let lake = with_job().await;
+    lake.pick_onto("staging", lake.try_squash("job", "main").await.unwrap()).await;
+    lake.edit("job", &["bad"]).await;
+    lake.assert_conflicts("job", "staging", &["bad"]).await;
+}

@@ -51,6 +51,17 @@ async fn a_file_that_was_rewritten_after_its_directory_moved_is_still_followed()
 }
 
 #[tokio::test]
+async fn one_copied_file_does_not_make_a_new_directory_a_move() {
+    let lake = lake(true).await;
+    lake.edit("main", &["monday/rows=1", "monday/schema=0"]).await;
+    lake.branch("job", "main").await;
+    lake.move_object("job", ["monday/schema", "tuesday/schema"], false).await.unwrap();
+    lake.edit("job", &["monday/rows", "tuesday/rows=2"]).await;
+    lake.edit("main", &["monday/rows", "monday/schema"]).await;
+    lake.assert_conflicts("job", "main", &["tuesday/schema"]).await;
+}
+
+#[tokio::test]
 async fn a_revert_does_not_miss_a_file_that_has_moved_since() {
     let lake = tidied().await;
     let request = lake.pick_request("tidy", "main");

@@ -63,12 +63,23 @@ fn common_ending(left: &[u8], right: &[u8]) -> usize {
     left.iter().rev().zip(right.iter().rev()).take_while(|(left, right)| left == right).count()
 }
 
-/// Returns the new name of a directory, by the first of its files that kept its place in it.
-fn new_name(directory: &Bytes, targets: &BTreeMap<Bytes, Target>) -> Option<Bytes> {
-    targets.range(directory.clone()..end_of(directory)).find_map(|(from, to)| {
-        let name = to.path.strip_suffix(&from[directory.len()..])?;
-        (name.is_empty() || name.ends_with(b"/")).then(|| to.path.slice(..name.len()))
-    })
+/// Returns the new name of a directory, if most of its samples went there and kept their places in it. One file proves little,
+/// because jobs copy a schema or a marker from one directory to the next.
+fn new_name(
+    directory: &Bytes,
+    samples: &BTreeSet<Bytes>,
+    targets: &BTreeMap<Bytes, Target>,
+) -> Option<Bytes> {
+    let name_by = |from: &Bytes| {
+        let to = &targets.get(from)?.path;
+        let name = to.strip_suffix(&from[directory.len()..])?;
+        (name.is_empty() || name.ends_with(b"/")).then(|| to.slice(..name.len()))
+    };
+    let own = samples.range(directory.clone()..end_of(directory)).take(SAMPLES as usize);
+    let names: Vec<_> = own.map(name_by).collect();
+    let has_majority =
+        |name: &&Option<Bytes>| 2 * names.iter().filter(|other| other == name).count() > names.len();
+    names.iter().find(has_majority)?.clone()
 }
 
 /// Returns the path that the innermost moved directory around a file gives it.
@@ -96,9 +107,10 @@ impl MoveSearch {
             emptied.entry(directory).or_insert(None);
         }
         let mut sought = self.samples(&emptied).await?;
+        let samples = sought.iter().map(|file| file.path.clone()).collect();
         sought.extend(removed.iter().cloned());
         let targets = self.targets(sought, &emptied).await?;
-        let named = |directory: &Bytes| Some((directory.clone(), new_name(directory, &targets)?));
+        let named = |directory: &Bytes| Some((directory.clone(), new_name(directory, &samples, &targets)?));
         let moved: BTreeMap<_, _> = emptied.keys().filter_map(named).collect();
         for (directory, moved_to) in &moved {
             let is_outermost =
