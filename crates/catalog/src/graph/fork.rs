@@ -52,10 +52,25 @@ impl Fork {
 
 impl Search<'_> {
     /// Returns the fork of the destination and the source, each given by its tips. `None` if the search gave up.
-    pub(crate) async fn fork(self, mut tips: [Vec<CommitId>; 2]) -> Result<Option<Fork>> {
-        let Some(mut painted) = paint(self, &tips).await? else { return Ok(None) };
-        let common_ancestors = painted.bases.clone();
-        let has_links = painted.sides.each_ref().map(Side::has_links);
+    pub(crate) async fn fork(self, tips: [Vec<CommitId>; 2]) -> Result<Option<Fork>> {
+        let Some(by_parents) = paint(self, &tips).await? else { return Ok(None) };
+        let common_ancestors = by_parents.bases.clone();
+        let has_links = by_parents.sides.each_ref().map(Side::has_links);
+        let Some(painted) = self.follow_squashes(by_parents, tips).await? else { return Ok(None) };
+        let picks = self.shared_picks(&painted).await?;
+        let bases = match painted.bases == common_ancestors {
+            true => Some(painted.bases),
+            false => self.without_squashed(painted.bases).await?,
+        };
+        Ok(bases.map(|bases| Fork { bases, common_ancestors, picks, has_links }))
+    }
+
+    /// Repeats the walk from `tips` with the sources of each side's squashes as further tips, until there are no new ones.
+    async fn follow_squashes(
+        self,
+        mut painted: Painted,
+        mut tips: [Vec<CommitId>; 2],
+    ) -> Result<Option<Painted>> {
         let mut followed = [HashSet::new(), HashSet::new()];
         while !painted.has_side_within_other(&tips) {
             let known = tips.each_ref().map(Vec::len);
@@ -72,8 +87,24 @@ impl Search<'_> {
             let Some(again) = paint(self, &tips).await? else { return Ok(None) };
             painted = again;
         }
-        let picks = self.shared_picks(&painted).await?;
-        Ok(Some(Fork { bases: painted.bases, common_ancestors, picks, has_links }))
+        Ok(Some(painted))
+    }
+
+    /// Drops the bases that another one has through a squash. They add nothing, and GC does not keep them.
+    async fn without_squashed(self, mut bases: Vec<CommitId>) -> Result<Option<Vec<CommitId>>> {
+        for base in bases.clone() {
+            let others: Vec<_> = bases.iter().copied().filter(|other| *other != base).collect();
+            if others.is_empty() {
+                break;
+            }
+            let tips = [others, vec![base]];
+            let Some(by_parents) = paint(self, &tips).await? else { return Ok(None) };
+            let Some(painted) = self.follow_squashes(by_parents, tips).await? else { return Ok(None) };
+            if painted.bases.contains(&base) {
+                bases.retain(|other| *other != base);
+            }
+        }
+        Ok(Some(bases))
     }
 
     async fn shared_picks(self, painted: &Painted) -> Result<Vec<SharedPick>> {

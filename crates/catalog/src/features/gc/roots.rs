@@ -28,8 +28,7 @@ use crate::view::{Reads, scan_all, scan_rows};
 pub(super) struct Roots {
     pub(super) snapshot: Arc<dyn Snapshot>,
     pub(super) graph: Graph,
-    /// The source of each squash.
-    squashes: HashMap<CommitId, CommitId>,
+    links: Vec<(CommitId, Link)>,
     pub(super) expired: HashMap<CommitId, Expiry>,
     /// Commits that are stored as expired only because their trees were missing, and whose trees are back.
     returned: HashSet<CommitId>,
@@ -97,13 +96,13 @@ impl Roots {
         let commits = scan_all(&snapshot, record::commit::range(&id), |key, row| {
             let id = record::commit::parse_key(&id, key)?;
             let commit = record::commit::decode(&id, row)?;
-            let squash = Link::of(&commit).filter(|link| link.kind == LinkKind::Squash);
+            let link = Link::of(&commit);
             let Commit { parents, generation, time, metarange, .. } = commit;
             let time = record::commit::made_at(row)?.unwrap_or(time.seconds);
-            Ok(((id, Node { parents, generation, time, tree: metarange }), squash.map(|link| link.target)))
+            Ok(((id, Node { parents, generation, time, tree: metarange }), link))
         });
         let commits = commits.await?;
-        let squashes = commits.iter().filter_map(|((id, _), source)| Some((*id, (*source)?))).collect();
+        let links = commits.iter().filter_map(|((id, _), link)| Some((*id, (*link)?))).collect();
         let mut graph: Graph = commits.into_iter().map(|(node, _)| node).collect();
         raise_times(&mut graph, context.now().seconds);
         let mut expired = load_expired(&snapshot, &id).await?;
@@ -113,7 +112,7 @@ impl Roots {
         let returned = find_returned(context, &snapshot, repository, &expired).await?;
         expired.retain(|id, _| !returned.contains(id));
         let prepared = load_prepared_trees(&snapshot, &id, context.now().seconds).await?;
-        Ok(Self { snapshot, graph, squashes, expired, returned, imports, pending, prepared, branches, id })
+        Ok(Self { snapshot, graph, links, expired, returned, imports, pending, prepared, branches, id })
     }
 
     /// Returns the commits that the rules keep at `now`: all if there are no rules.
@@ -130,8 +129,23 @@ impl Roots {
         let mut policy = retention::policy(&self.snapshot, repository, &rules, &self.branches, now).await?;
         policy.pinned.extend(LatestDump::refs(context, repository).await?);
         let mut retained = policy.retained(&self.graph);
-        add_bases_of_squashes(&self.graph, &self.squashes, &mut retained);
+        self.add_bases_of_links(&mut retained);
         Ok(retained)
+    }
+
+    /// A squash counts as a merge on the branches that have not reverted it, so the bases of both cases are kept.
+    fn add_bases_of_links(&self, retained: &mut HashSet<CommitId>) {
+        let of_kind = |kind: LinkKind| self.links.iter().filter(move |(_, link)| link.kind == kind);
+        let mut squashes: HashMap<_, _> =
+            of_kind(LinkKind::Squash).map(|(id, link)| (*id, link.target)).collect();
+        add_bases_of_squashes(&self.graph, &squashes, retained);
+        let count = squashes.len();
+        for (_, revert) in of_kind(LinkKind::Revert) {
+            squashes.remove(&revert.target);
+        }
+        if squashes.len() < count {
+            add_bases_of_squashes(&self.graph, &squashes, retained);
+        }
     }
 
     /// Takes retained commits out of quarantine, and returns all commits whose expiries have ended.
