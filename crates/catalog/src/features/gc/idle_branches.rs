@@ -185,7 +185,7 @@ impl Context {
                 } else if load_reflog_start(&*txn, &repository).await?.is_some() {
                     txn.put(key, row.clone());
                 } else {
-                    let message = "idle branches can expire only once all servers record their moves: run `braid kv upgrade`";
+                    let message = "idle branches can expire only once all servers record their moves: run `braid kv upgrade`, and wait 10 seconds";
                     return Err(Error::new(Code::PreconditionFailed, name.as_str(), message));
                 }
                 self.log_setting(txn, &repository, request);
