@@ -38,8 +38,13 @@ pub(crate) async fn look_ahead(
         _ => "`braid pull --keep` keeps yours there, `braid pull --force` takes the branch's",
     };
     let (count, reference) = (Count(preview.plan.conflicts.len() as u64, "path"), &goal.source.reference);
+    let moves = preview.plan.moved.iter().take(NAMED);
+    let moves: Vec<String> = moves
+        .map(|(new, old)| format!("; '{reference}' moved '{old}' to '{new}', and you deleted or moved it"))
+        .collect();
+    let moves = moves.concat();
     Err(Failure::Unfit(format!(
-        "{count} changed here and on '{reference}', so nothing was done: {paths}. {way_out}"
+        "{count} changed here and on '{reference}', so nothing was done: {paths}{moves}. {way_out}"
     )))
 }
 

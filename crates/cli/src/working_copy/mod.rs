@@ -19,6 +19,7 @@ mod decide;
 mod disk;
 mod index;
 mod link;
+mod moves;
 mod names;
 mod paths;
 mod plan;

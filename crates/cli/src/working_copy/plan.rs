@@ -6,6 +6,7 @@ use crate::transfer::is_of_git;
 use crate::working_copy::changes::{Change, Changes};
 use crate::working_copy::decide::{Prefer, Step, step};
 use crate::working_copy::index::Rows;
+use crate::working_copy::moves::deleted_and_moved;
 use crate::working_copy::remote::Targets;
 use crate::working_copy::version::Version;
 
@@ -20,6 +21,8 @@ pub(crate) struct Plan {
     pub(crate) clear: BTreeSet<String>,
     /// Paths at which local changes would be lost. The plan may be applied only if there are none.
     pub(crate) conflicts: BTreeSet<String>,
+    /// The conflicts at which the target has moved a file that the user deleted, each with its former path.
+    pub(crate) moved: BTreeMap<String, String>,
     /// Local changes that are preserved.
     pub(crate) kept: BTreeSet<String>,
 }
@@ -82,10 +85,29 @@ pub(crate) fn plan(
             (Step::Conflict, _) => drop(plan.conflicts.insert(path)),
         }
     }
+    plan.dispute_moves(deleted_and_moved(rows, changes, targets), prefer);
     plan
 }
 
 impl Plan {
+    /// Decides about the new paths of files that the user deleted. If the folder wins, they are not written, and count as removed.
+    fn dispute_moves(&mut self, moves: BTreeMap<String, String>, prefer: Prefer) {
+        if matches!(prefer, Prefer::Target | Prefer::TargetEverywhere) {
+            return;
+        }
+        for (new, old) in moves {
+            if self.fetch.remove(&new).is_none() {
+                continue;
+            }
+            if prefer == Prefer::Folder {
+                self.kept.insert(new);
+            } else {
+                self.conflicts.insert(new.clone());
+                self.moved.insert(new, old);
+            }
+        }
+    }
+
     /// Returns whether there is nothing to do.
     pub(crate) fn is_empty(&self) -> bool {
         self.fetch.is_empty() && self.delete.is_empty()
@@ -191,6 +213,27 @@ mod tests {
         }
         let (swapped, plan) = moved(&files("a=1"), &files("a=1"), &files("a/b=2"), Prefer::Neither);
         assert_eq!((swapped, plan.conflicts), (files("a/b=2"), BTreeSet::new()));
+    }
+
+    #[test]
+    fn a_deleted_file_that_the_target_moved_conflicts_at_its_new_path() {
+        for (base, folder, target) in [
+            ("d/1=a d/2=b", "d/2=b", "e/1=a e/2=b"),
+            ("d/1=a d/2=a", "d/2=a", "e/1=a e/2=a"),
+            ("d/1=a d/2=a", "d/2=a", "e/0=a e/1=a e/2=a"),
+        ] {
+            let with = |prefer| moved(&files(base), &files(folder), &files(target), prefer);
+            let (_, refused) = with(Prefer::Neither);
+            assert!(refused.conflicts.iter().eq(["e/1"]) && refused.moved["e/1"] == "d/1", "{refused:?}");
+            assert_eq!(with(Prefer::Target).0, files(target));
+            let (kept, plan) = with(Prefer::Folder);
+            assert!(
+                !kept.contains_key("e/1") && kept.contains_key("e/2") && plan.kept.contains("e/1"),
+                "{plan:?}"
+            );
+        }
+        let (_, same_move) = moved(&files("d/1=a"), &files("e/1=a"), &files("e/1=a"), Prefer::Neither);
+        assert_eq!(same_move, Plan::default());
     }
 
     #[test]

@@ -52,6 +52,20 @@ async fn nothing_is_overwritten_unless_it_is_forced() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_deletion_is_not_lost_when_the_branch_moves_the_file() {
+    let user = User::with(&[("d/1", "one"), ("d/2", "two")]).await;
+    let folder = user.cloned("folder").await;
+    let at = folder.to_str().unwrap();
+    user.run(&["mv", "braid://lake/main/d/", "braid://lake/main/e/"]).await.done();
+    user.publish(&[("other", "1")]).await;
+    fs::remove_file(folder.join("d/1")).unwrap();
+    user.run(&["commit", "-m", "Delete", at]).await.refused("'main' moved 'd/1' to 'e/1'");
+    user.run(&["pull", at, "--keep"]).await.done();
+    assert_eq!(files(&folder), pairs("e/2=two other=1"));
+    assert_eq!(user.status(&folder, &["-r"]).await, ["- e/1"]);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_checkout_follows_another_ref() {
     let user = User::with(&[("a", "1"), ("b", "1")]).await;
     let first = history(&user.client, "main").await[0].to_hex();
