@@ -25,7 +25,7 @@ pub(crate) const NOTICES: [(&str, &str); 15] = [
     ("rolled-back", "Rolled back by this new commit."),
     ("restored", "The branch is back at its last commit."),
     ("merged", "Merged."),
-    ("conflicts", "Nothing was merged yet, because both sides changed the same paths."),
+    ("conflicts", "Nothing was merged yet, because the changes of the two sides conflict."),
     ("revoked", "Revoked."),
     ("signed-out", "You are signed out."),
 ];

@@ -255,6 +255,20 @@ test('a deleted branch is restored, and a branch is browsed as of a time and rol
   assert.equal(await reader.page.locator('main button').count(), 0);
 });
 
+test('a conflict that a move causes names the move', async (t) => {
+  server.run('repo create moves');
+  await server.put('moves/main', { 'd/1': 'one', 'd/2': 'two' }, 'Base');
+  server.run('branch create braid://moves/side');
+  server.run('mv braid://moves/side/d/ braid://moves/side/e/');
+  server.run('commit braid://moves/side -m Move');
+  server.run('rm braid://moves/main/d/1');
+  server.run('commit braid://moves/main -m Delete');
+  const admin = await Session.open(t, server, server.admin);
+  await admin.page.goto('/ui/r/moves/compare?ref=side');
+  await admin.press('Merge into main');
+  await admin.sees("the source moved 'd/1' to 'e/1'", 'not at this path');
+});
+
 test('a review shows what would be merged, and a commit takes only what is selected', async (t) => {
   server.run('repo create exact');
   await server.put('exact/main', { f: 'a\n', n: 'x' }, 'Base');

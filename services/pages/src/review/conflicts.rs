@@ -4,11 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use askama::Template;
 use braid_metadata::{Service, table_of_log_file};
+use braid_policy::Action;
 use braid_preview::one_line;
 use braid_types::{Code, DiffMode, Error, PathPattern, RefExpression, Result};
 use braid_wire::{
-    ConflictChoice, ListConflicts, ListMergeConflicts, Merge, MergeConflict, MergeSide, MergeStrategy,
-    MergeWithChoices, Object,
+    ConflictChoice, HeadChange, ListConflicts, ListMergeConflicts, Merge, MergeConflict, MergeSide,
+    MergeStrategy, MergeWithChoices, Object, Preview,
 };
 use http::StatusCode;
 
@@ -44,6 +45,8 @@ struct Page {
     sees_all: bool,
     /// Why the choices that were sent give no result.
     failure: Option<String>,
+    /// Why paths conflict that only one side seems to have changed.
+    causes: Option<String>,
     message: String,
     metadata: String,
     squashes: bool,
@@ -103,6 +106,9 @@ pub(super) async fn page(visit: &Visit, failure: Option<&Error>) -> Answer {
     conflicts.truncate(CONFLICTS);
     let count = counted(conflicts.len() as u64, "conflict");
     let rows = rows(visit, &pinned.sides(onto, DiffMode::TwoDot), &conflicts);
+    let needs_causes =
+        failure.is_none() && conflicts.iter().filter_map(|conflict| conflict.1).any(seems_one_sided);
+    let causes = if needs_causes { causes(visit, &proposal).await } else { None };
     let typed = if visit.form.0.is_empty() { &visit.query } else { &visit.form };
     let page = Page {
         here: proposal.link(visit, "conflicts"),
@@ -112,6 +118,7 @@ pub(super) async fn page(visit: &Visit, failure: Option<&Error>) -> Answer {
         count: if is_cut { format!("At least {count}") } else { count },
         sees_all: visit.sees_all(destination.base()) && visit.sees_all(proposal.source.base()),
         failure: failure.map(explained),
+        causes,
         message: typed.text("message"),
         metadata: typed.text("metadata"),
         squashes: typed.has("squash"),
@@ -133,28 +140,45 @@ fn explained(error: &Error) -> String {
     }
 }
 
-/// Returns the paths that need a choice, up to one more than [`PATHS`].
-async fn find(visit: &Visit, proposal: &Proposal) -> Result<Vec<MergeConflict>> {
-    let (repository, source) = (visit.repository().clone(), by_id(proposal.head));
-    let destination = proposal.destination.clone();
-    let plain = ListMergeConflicts {
-        repository: repository.clone(),
-        source: source.clone(),
-        destination: destination.clone(),
-    };
-    if visit.first(1, Service::list_merge_conflicts, plain).await?.is_empty() {
-        return Ok(Vec::new());
+/// Returns whether one side has a path as the base has it. Then a move, a cherry-pick or several merge bases cause its conflict.
+fn seems_one_sided(conflict: &MergeConflict) -> bool {
+    conflict.base == conflict.source || conflict.base == conflict.destination
+}
+
+/// Returns the error of a preview, which names such causes; `None` if the user may not merge.
+async fn causes(visit: &Visit, proposal: &Proposal) -> Option<String> {
+    if !visit.may_on_ref(Action::MergeBranch, proposal.destination.as_str()) {
+        return None;
     }
-    let merge = Merge {
-        repository,
-        source,
-        destination,
+    let merge = MergeWithChoices { merge: plain_merge(visit, proposal), choices: Vec::new() };
+    let error = visit.call(Service::preview, Preview::new(HeadChange::Merge(merge))).await.err()?;
+    (error.code() == Code::MergeConflict).then(|| sentence(&error))
+}
+
+fn plain_merge(visit: &Visit, proposal: &Proposal) -> Merge {
+    Merge {
+        repository: visit.repository().clone(),
+        source: by_id(proposal.head),
+        destination: proposal.destination.clone(),
         strategy: MergeStrategy::Refuse,
         message: None,
         metadata: BTreeMap::new(),
         squash: false,
         allow_empty: false,
+    }
+}
+
+/// Returns the paths that need a choice, up to one more than [`PATHS`].
+async fn find(visit: &Visit, proposal: &Proposal) -> Result<Vec<MergeConflict>> {
+    let plain = ListMergeConflicts {
+        repository: visit.repository().clone(),
+        source: by_id(proposal.head),
+        destination: proposal.destination.clone(),
     };
+    if visit.first(1, Service::list_merge_conflicts, plain).await?.is_empty() {
+        return Ok(Vec::new());
+    }
+    let merge = plain_merge(visit, proposal);
     // A merge with any choice needs one for every table that both sides changed. No commit has a path that is its own id.
     let choices =
         vec![ConflictChoice { pattern: PathPattern::new(proposal.head.to_hex())?, side: MergeSide::Source }];
@@ -230,8 +254,12 @@ fn row(visit: &Visit, sides: &Sides, (path, conflict): Conflict<'_>) -> Row {
 }
 
 fn what_happened(base: Option<&Object>, side: Option<&Object>) -> String {
-    let verb = if base.is_some() { "changed" } else { "added" };
-    side.map_or_else(|| "removed".to_owned(), |object| format!("{verb}, {}", catalog::size_of(object)))
+    match (base, side) {
+        (None, None) => "not at this path".to_owned(),
+        (Some(_), None) => "removed".to_owned(),
+        (None, Some(object)) => format!("added, {}", catalog::size_of(object)),
+        (Some(_), Some(object)) => format!("changed, {}", catalog::size_of(object)),
+    }
 }
 
 #[cfg(test)]
