@@ -71,7 +71,7 @@ fn warn_of_hidden_directories(caller: &Caller, branch: &BranchName, names: &[Str
 
 fn warn_of_files_left_behind(caller: &Caller, branch: &BranchName, files: &[LeftBehind]) {
     let warn = |what: &str| {
-        caller.warnings.add(&format!("{what}: move them on '{branch}' if they belong with the others"))
+        caller.warnings.add(&format!("{what}: move them on '{branch}' if they belong with the others"));
     };
     for LeftBehind { path, directory, moved_to } in files.iter().take(NAMED) {
         let moved_to = if moved_to.is_empty() { "/" } else { moved_to };

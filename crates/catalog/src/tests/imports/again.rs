@@ -183,7 +183,7 @@ async fn an_uncommitted_import_on_a_busy_branch_fails_only_if_it_would_lose_a_la
         lake.world.interrupt_begin(|| async {});
         match lake.import_state(id).await {
             ImportState::Failed(error) => {
-                assert!(at != "other" && error.message().contains("kept changing"), "{error}")
+                assert!(at != "other" && error.message().contains("kept changing"), "{error}");
             }
             ended => assert!(at == "other" && !changes(&ended).is_skipped, "{at}"),
         }

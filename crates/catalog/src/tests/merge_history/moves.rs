@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use braid_policy::{Action, Rights};
-use braid_types::SeededRandom;
+use braid_types::{Entry, SeededRandom, Time, inline};
 
 use super::Dice;
 use crate::tests::lake::*;
 use crate::tests::observer::Recorder;
-use crate::{LEFT_BEHIND_KEY, LeftBehind, Strategy};
+use crate::{Condition, LEFT_BEHIND_KEY, LeftBehind, StagedOperation, Strategy};
 
 /// With a store of tables, the search for tables feeds the one for moves.
 async fn lake(has_tables: bool) -> Lake {
@@ -59,6 +59,24 @@ async fn one_copied_file_does_not_make_a_new_directory_a_move() {
     lake.edit("job", &["monday/rows", "tuesday/rows=2"]).await;
     lake.edit("main", &["monday/rows", "monday/schema"]).await;
     lake.assert_conflicts("job", "main", &["tuesday/schema"]).await;
+}
+
+#[tokio::test]
+async fn inline_files_are_followed_by_their_data_unless_they_are_empty() {
+    let lake = lake(true).await;
+    let inline = |at: &str, data: &str, seconds| {
+        let address = inline::address(data.as_bytes());
+        let entry =
+            Entry { address, size: data.len() as u64, mtime: Time::from_seconds(seconds), ..entry("sum") };
+        StagedOperation::Put { path: path(at), entry, condition: Condition::Always }
+    };
+    lake.stage("main", &[inline("a", "data", 1), inline("b", "", 1)]).await.unwrap();
+    lake.commit("main").await;
+    lake.branch("job", "main").await;
+    lake.stage("job", &[inline("c", "data", 2), inline("d", "", 2)]).await.unwrap();
+    lake.edit("job", &["a", "b"]).await;
+    lake.edit("main", &["a", "b"]).await;
+    lake.assert_conflicts("job", "main", &["c"]).await;
 }
 
 #[tokio::test]

@@ -48,14 +48,12 @@ impl Origin {
 
 fn data_of(record: &Record) -> Option<u64> {
     let entry = record.entry_view().ok().filter(|_| !record.key.ends_with(b"/"))?;
+    // The address of an inline file is its data, and empty files are alike without being related.
+    if entry.size == 0 && inline::data(entry.address).is_some() {
+        return None;
+    }
     let mut hasher = DefaultHasher::new();
     (entry.address, entry.checksum).hash(&mut hasher);
-    // The address of an inline file is its data, which unrelated files can share.
-    match inline::data(entry.address) {
-        Some(data) if data.is_empty() => return None,
-        Some(_) => (entry.mtime.seconds, entry.mtime.nanos).hash(&mut hasher),
-        None => {}
-    }
     Some(hasher.finish())
 }
 
