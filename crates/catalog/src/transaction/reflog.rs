@@ -1,4 +1,4 @@
-//! Writing the [reflog](crate::record::reflog), and the time from which it is complete.
+//! Writing the [reflog], and the time from which it is complete.
 //!
 //! Entries are written in every data format. Earlier releases write none, so the reflog counts as complete only from the
 //! time at which [they were shut out](Context::begin_reflog).
