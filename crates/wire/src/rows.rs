@@ -7,7 +7,7 @@ use crate::page::batch;
 use crate::proto;
 
 record! {
-    /// Compares the rows of a file, a folder of Parquet files or a table at two refs.
+    /// Compares the rows of a file, a folder of files or a table at two refs.
     DiffRows = DiffRowsRequest {
         /// The repository.
         repository: RepositoryName,
@@ -90,7 +90,7 @@ record! {
         /// The number of rows that were read on both sides.
         unchanged: u64,
         /// The first changed rows, then the first removed and added ones. If there are none, a few unchanged rows show the values of
-        /// added and removed columns.
+        /// added and removed columns. Within each kind, rows that differ only in spelling come last.
         examples: Vec<RowChange>,
         /// Sentences on differences that are not in cells, such as order, encoding and compression.
         other_differences: Vec<String>,
@@ -104,6 +104,10 @@ record! {
         bytes_read: u64,
         /// Whether a row or a column was found to differ.
         differs: bool,
+        /// How many of the changed rows differ only in spelling, such as `4.50` and `4.5`.
+        respelled: u64,
+        /// How many of the removed rows are among the added ones in another spelling.
+        respelled_pairs: u64,
     }
 }
 
@@ -130,7 +134,10 @@ record! {
         is_key: bool,
         /// The number of changed rows in which it differs.
         changed_cells: u64,
-    } with new
+    } with new and {
+        /// How many of the changed cells differ only in spelling.
+        respelled_cells: u64,
+    }
 }
 
 record! {
@@ -158,7 +165,10 @@ record! {
         after: Option<Row> as optional,
         /// The indexes of the changed cells.
         changed: Vec<u32>,
-    } with new
+    } with new and {
+        /// The indexes of those changed cells that differ only in spelling.
+        respelled: Vec<u32>,
+    }
 }
 
 /// A row on one side.
@@ -214,7 +224,7 @@ mod tests {
 
     #[test]
     fn only_examples_without_any_count_are_uncounted() {
-        let example = RowChange { before: None, after: Some(Row::new(Vec::new())), changed: Vec::new() };
+        let example = RowChange::new(None, Row::new(Vec::new()), []);
         let diff = RowDiff { examples: vec![example], ..RowDiff::default() };
         assert!(diff.is_uncounted());
         assert!(!RowDiff { added: 1, ..diff.clone() }.is_uncounted());

@@ -22,21 +22,29 @@ class ColumnSummary:
 
 @dataclass(frozen=True)
 class ColumnDiff:
-    """A column on both sides. `before` is None if it was added, and `after` if it was removed."""
+    """A column on both sides. `before` is None if it was added, and `after` if it was removed.
+
+    `respelled_cells` is how many of the changed cells differ only in spelling.
+    """
 
     before: ColumnSummary | None
     after: ColumnSummary | None
     is_key: bool
     changed_cells: int
+    respelled_cells: int = 0
 
 
 @dataclass(frozen=True)
 class RowChange:
-    """A row that differs. Each side has its cells as text by column, and `changed` names the columns that differ."""
+    """A row that differs. Each side has its cells as text by column, and `changed` names the columns that differ.
+
+    `respelled` names those of them that differ only in spelling.
+    """
 
     before: Mapping[str, str | None] | None
     after: Mapping[str, str | None] | None
     changed: tuple[str, ...]
+    respelled: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
@@ -59,7 +67,11 @@ class RowDiffProgress:
 
 @dataclass(frozen=True)
 class RowDiff:
-    """How the rows of two sides differ. Counts and statistics leave out the files that both sides have."""
+    """How the rows of two sides differ. Counts and statistics leave out the files that both sides have.
+
+    `respelled` is how many of the changed rows differ only in spelling, such as `4.50` and `4.5`.
+    `respelled_pairs` is how many of the removed rows are among the added ones in another spelling.
+    """
 
     differs: bool
     added: int
@@ -76,6 +88,8 @@ class RowDiff:
     notes: tuple[str, ...]
     skipped_files: int
     bytes_read: int
+    respelled: int = 0
+    respelled_pairs: int = 0
 
     @property
     def is_same(self) -> bool:
@@ -117,6 +131,8 @@ def _diff_of(diff: rows_pb2.RowDiff) -> RowDiff:
         notes=tuple(diff.notes),
         skipped_files=diff.skipped_files,
         bytes_read=diff.bytes_read,
+        respelled=diff.respelled,
+        respelled_pairs=diff.respelled_pairs,
     )
 
 
@@ -130,6 +146,7 @@ def _column_of(column: rows_pb2.ColumnDiff) -> ColumnDiff:
         after if column.HasField("after") else None,
         column.is_key,
         column.changed_cells,
+        column.respelled_cells,
     )
 
 
@@ -138,6 +155,7 @@ def _change_of(change: rows_pb2.RowChange, columns: tuple[ColumnDiff, ...]) -> R
         _cells_of(change.before, [column.before for column in columns]) if change.HasField("before") else None,
         _cells_of(change.after, [column.after for column in columns]) if change.HasField("after") else None,
         tuple(column.name for index in change.changed if (column := columns[index].after)),
+        tuple(column.name for index in change.respelled if (column := columns[index].after)),
     )
 
 

@@ -65,7 +65,7 @@ class RowDiffProgress(_message.Message):
     def __init__(self, pass_number: _Optional[int] = ..., rows: _Optional[int] = ..., bytes_read: _Optional[int] = ..., result: _Optional[_Union[RowDiff, _Mapping]] = ...) -> None: ...
 
 class RowDiff(_message.Message):
-    __slots__ = ("before", "after", "columns", "reordered", "added", "removed", "changed", "unchanged", "examples", "other_differences", "not_compared", "notes", "skipped_files", "bytes_read", "differs")
+    __slots__ = ("before", "after", "columns", "reordered", "added", "removed", "changed", "unchanged", "examples", "other_differences", "not_compared", "notes", "skipped_files", "bytes_read", "differs", "respelled", "respelled_pairs")
     BEFORE_FIELD_NUMBER: _ClassVar[int]
     AFTER_FIELD_NUMBER: _ClassVar[int]
     COLUMNS_FIELD_NUMBER: _ClassVar[int]
@@ -81,6 +81,8 @@ class RowDiff(_message.Message):
     SKIPPED_FILES_FIELD_NUMBER: _ClassVar[int]
     BYTES_READ_FIELD_NUMBER: _ClassVar[int]
     DIFFERS_FIELD_NUMBER: _ClassVar[int]
+    RESPELLED_FIELD_NUMBER: _ClassVar[int]
+    RESPELLED_PAIRS_FIELD_NUMBER: _ClassVar[int]
     before: RowSource
     after: RowSource
     columns: _containers.RepeatedCompositeFieldContainer[ColumnDiff]
@@ -96,7 +98,9 @@ class RowDiff(_message.Message):
     skipped_files: int
     bytes_read: int
     differs: bool
-    def __init__(self, before: _Optional[_Union[RowSource, _Mapping]] = ..., after: _Optional[_Union[RowSource, _Mapping]] = ..., columns: _Optional[_Iterable[_Union[ColumnDiff, _Mapping]]] = ..., reordered: bool = ..., added: _Optional[int] = ..., removed: _Optional[int] = ..., changed: _Optional[int] = ..., unchanged: _Optional[int] = ..., examples: _Optional[_Iterable[_Union[RowChange, _Mapping]]] = ..., other_differences: _Optional[_Iterable[str]] = ..., not_compared: _Optional[_Iterable[str]] = ..., notes: _Optional[_Iterable[str]] = ..., skipped_files: _Optional[int] = ..., bytes_read: _Optional[int] = ..., differs: bool = ...) -> None: ...
+    respelled: int
+    respelled_pairs: int
+    def __init__(self, before: _Optional[_Union[RowSource, _Mapping]] = ..., after: _Optional[_Union[RowSource, _Mapping]] = ..., columns: _Optional[_Iterable[_Union[ColumnDiff, _Mapping]]] = ..., reordered: bool = ..., added: _Optional[int] = ..., removed: _Optional[int] = ..., changed: _Optional[int] = ..., unchanged: _Optional[int] = ..., examples: _Optional[_Iterable[_Union[RowChange, _Mapping]]] = ..., other_differences: _Optional[_Iterable[str]] = ..., not_compared: _Optional[_Iterable[str]] = ..., notes: _Optional[_Iterable[str]] = ..., skipped_files: _Optional[int] = ..., bytes_read: _Optional[int] = ..., differs: bool = ..., respelled: _Optional[int] = ..., respelled_pairs: _Optional[int] = ...) -> None: ...
 
 class RowSource(_message.Message):
     __slots__ = ("format", "files", "rows")
@@ -109,16 +113,18 @@ class RowSource(_message.Message):
     def __init__(self, format: _Optional[str] = ..., files: _Optional[int] = ..., rows: _Optional[int] = ...) -> None: ...
 
 class ColumnDiff(_message.Message):
-    __slots__ = ("before", "after", "is_key", "changed_cells")
+    __slots__ = ("before", "after", "is_key", "changed_cells", "respelled_cells")
     BEFORE_FIELD_NUMBER: _ClassVar[int]
     AFTER_FIELD_NUMBER: _ClassVar[int]
     IS_KEY_FIELD_NUMBER: _ClassVar[int]
     CHANGED_CELLS_FIELD_NUMBER: _ClassVar[int]
+    RESPELLED_CELLS_FIELD_NUMBER: _ClassVar[int]
     before: ColumnSummary
     after: ColumnSummary
     is_key: bool
     changed_cells: int
-    def __init__(self, before: _Optional[_Union[ColumnSummary, _Mapping]] = ..., after: _Optional[_Union[ColumnSummary, _Mapping]] = ..., is_key: bool = ..., changed_cells: _Optional[int] = ...) -> None: ...
+    respelled_cells: int
+    def __init__(self, before: _Optional[_Union[ColumnSummary, _Mapping]] = ..., after: _Optional[_Union[ColumnSummary, _Mapping]] = ..., is_key: bool = ..., changed_cells: _Optional[int] = ..., respelled_cells: _Optional[int] = ...) -> None: ...
 
 class ColumnSummary(_message.Message):
     __slots__ = ("name", "kind", "nulls", "min", "max")
@@ -135,14 +141,16 @@ class ColumnSummary(_message.Message):
     def __init__(self, name: _Optional[str] = ..., kind: _Optional[str] = ..., nulls: _Optional[int] = ..., min: _Optional[str] = ..., max: _Optional[str] = ...) -> None: ...
 
 class RowChange(_message.Message):
-    __slots__ = ("before", "after", "changed")
+    __slots__ = ("before", "after", "changed", "respelled")
     BEFORE_FIELD_NUMBER: _ClassVar[int]
     AFTER_FIELD_NUMBER: _ClassVar[int]
     CHANGED_FIELD_NUMBER: _ClassVar[int]
+    RESPELLED_FIELD_NUMBER: _ClassVar[int]
     before: Row
     after: Row
     changed: _containers.RepeatedScalarFieldContainer[int]
-    def __init__(self, before: _Optional[_Union[Row, _Mapping]] = ..., after: _Optional[_Union[Row, _Mapping]] = ..., changed: _Optional[_Iterable[int]] = ...) -> None: ...
+    respelled: _containers.RepeatedScalarFieldContainer[int]
+    def __init__(self, before: _Optional[_Union[Row, _Mapping]] = ..., after: _Optional[_Union[Row, _Mapping]] = ..., changed: _Optional[_Iterable[int]] = ..., respelled: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class Row(_message.Message):
     __slots__ = ("cells",)
