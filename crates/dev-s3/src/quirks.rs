@@ -27,8 +27,22 @@ pub enum Quirk {
     RefusesMultipartEtags,
     /// Content without a checksum is refused, as in a bucket of AWS with Object Lock.
     NeedsChecksums,
-    /// The response to a write has a version id, as in a versioned bucket. No versions are kept.
-    ReportsVersions,
+    /// Writes and deletions leave versions, which can be listed, as in a versioned bucket.
+    KeepsVersions,
+    /// A copy ignores the conditions on its source, as in Ceph 16.
+    IgnoresCopyConditions,
+    /// The completion of a multipart upload ignores `If-None-Match`, as in Ceph 16.
+    IgnoresCompletionConditions,
+    /// Listing the parts of an upload that has ended gives `NoSuchKey`, as in Ceph 16.
+    MisnamesEndedUploads,
+    /// A copy gets the tags and the metadata of its source despite `REPLACE`, as in SeaweedFS 4.18.
+    IgnoresCopyDirectives,
+    /// A listing ignores its prefix if `start-after` is before it, as in SeaweedFS 4.18.
+    ListsBeyondPrefix,
+    /// A listing of one key ends there if that key is the prefix, as in MinIO 2025-01-20.
+    EndsListingAtPrefix,
+    /// A read of an empty object succeeds with any range, as in MinIO 2025-01-20.
+    ServesEmptyRanges,
 }
 
 impl FromStr for Quirk {

@@ -207,7 +207,9 @@ async fn middleware(
     service.set_auth(keys.clone());
     service.set_access(BucketsOnly(Arc::clone(&buckets)));
     Ok(Middleware {
-        front: Front::new(service.build(), keys.clone(), Encryption::Always, Arc::clone(&random)),
+        front: Front::new(service.build(), keys.clone(), Encryption::Always, Arc::clone(&random))
+            .with_tags()
+            .with_version_listings(),
         authentication: Authentication { keys, sessions: Sessions::new(clock, random) },
         settings,
         counters: Counters::default(),

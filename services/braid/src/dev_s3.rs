@@ -63,7 +63,9 @@ pub struct DevS3Command {
     fault: Vec<(Fault, f64)>,
 
     /// Behaviour of another store to imitate; can be repeated. Quirks: ignores-conditions, completes-without-etag,
-    /// needs-content-length, repeats-start-after, refuses-multipart-etags, needs-checksums, reports-versions
+    /// needs-content-length, repeats-start-after, refuses-multipart-etags, needs-checksums, keeps-versions,
+    /// ignores-copy-conditions, ignores-completion-conditions, misnames-ended-uploads, ignores-copy-directives, lists-beyond-prefix,
+    /// ends-listing-at-prefix, serves-empty-ranges
     #[arg(long, value_name = "QUIRK")]
     quirk: Vec<Quirk>,
 }

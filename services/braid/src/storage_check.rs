@@ -230,6 +230,12 @@ mod tests {
             Quirk::NeedsContentLength,
             Quirk::RepeatsStartAfter,
             Quirk::RefusesMultipartEtags,
+            Quirk::IgnoresCopyConditions,
+            Quirk::IgnoresCopyDirectives,
+            Quirk::MisnamesEndedUploads,
+            Quirk::ListsBeyondPrefix,
+            Quirk::EndsListingAtPrefix,
+            Quirk::ServesEmptyRanges,
         ];
         let server = serve(&quirks).await;
         assert_eq!(remarks(&server.config()).await, [""; 0]);
@@ -240,7 +246,7 @@ mod tests {
     async fn ignored_conditions_versions_and_object_lock_are_named() {
         for (quirk, expected) in [
             (Quirk::IgnoresConditions, &["missing  write only what is absent", "missing  sign URLs"][..]),
-            (Quirk::ReportsVersions, &["ok       delete objects: the bucket keeps versions"]),
+            (Quirk::KeepsVersions, &["ok       delete objects: the bucket keeps versions"]),
             (
                 Quirk::NeedsChecksums,
                 &["ok       sign URLs: the bucket needs checksums", "ok       delete objects: "],

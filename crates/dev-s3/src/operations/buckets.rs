@@ -1,14 +1,16 @@
 //! Bucket operations. Buckets are created and deleted by requests, as on AWS.
 
 use s3s::dto::{
-    Bucket, CreateBucketInput, CreateBucketOutput, DeleteBucketInput, DeleteBucketOutput,
-    GetBucketLocationInput, GetBucketLocationOutput, GetBucketVersioningInput, GetBucketVersioningOutput,
-    ListBucketsInput, ListBucketsOutput, ListDirectoryBucketsInput, ListDirectoryBucketsOutput,
+    Bucket, BucketVersioningStatus, CreateBucketInput, CreateBucketOutput, DeleteBucketInput,
+    DeleteBucketOutput, GetBucketLocationInput, GetBucketLocationOutput, GetBucketVersioningInput,
+    GetBucketVersioningOutput, ListBucketsInput, ListBucketsOutput, ListDirectoryBucketsInput,
+    ListDirectoryBucketsOutput,
 };
 use s3s::{S3Error, S3Request, S3Response, S3Result, s3_error};
 
 use super::{Operations, only_ordinary};
 use crate::bucket::{BucketKind, BucketName, InvalidBucketName};
+use crate::quirks::Quirk;
 
 impl Operations {
     pub(super) async fn new_bucket(
@@ -34,6 +36,7 @@ impl Operations {
         }
         self.buckets.end_uploads(&bucket).await.map_err(S3Error::internal_error)?;
         self.buckets.remove(&bucket).await.map_err(S3Error::internal_error)?;
+        self.versions.forget(&bucket);
         Ok(S3Response::new(DeleteBucketOutput::default()))
     }
 
@@ -69,7 +72,10 @@ impl Operations {
         request: S3Request<GetBucketVersioningInput>,
     ) -> S3Result<S3Response<GetBucketVersioningOutput>> {
         only_ordinary(&request.input.bucket, "versions")?;
-        self.inner.get_bucket_versioning(request).await
+        let keeps_versions = self.has_quirk(&request.input.bucket, Quirk::KeepsVersions);
+        let status =
+            keeps_versions.then(|| BucketVersioningStatus::from_static(BucketVersioningStatus::ENABLED));
+        Ok(S3Response::new(GetBucketVersioningOutput { status, ..GetBucketVersioningOutput::default() }))
     }
 }
 

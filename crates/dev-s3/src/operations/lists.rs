@@ -34,12 +34,9 @@ impl Operations {
         &self,
         request: S3Request<ListObjectsV2Input>,
     ) -> S3Result<S3Response<ListObjectsV2Output>> {
-        let mut input = request.input;
-        if self.has_quirk(&input.bucket, Quirk::RepeatsStartAfter) {
-            input.start_after = input.start_after.map(just_before);
-        }
+        let input = request.input;
         if BucketKind::of(&input.bucket) == BucketKind::Ordinary {
-            return self.inner.list_objects_v2(ask(input)).await;
+            return self.list_ordinary(input).await;
         }
         check(&input)?;
         let names = Names::asked(input.encoding_type.as_ref())?;
@@ -58,6 +55,30 @@ impl Operations {
             }
         }
         Ok(lines.into_v2(input, names))
+    }
+
+    async fn list_ordinary(
+        &self,
+        mut input: ListObjectsV2Input,
+    ) -> S3Result<S3Response<ListObjectsV2Output>> {
+        let ListObjectsV2Input { bucket, prefix, start_after, continuation_token, max_keys, .. } = &mut input;
+        if self.has_quirk(bucket, Quirk::ListsBeyondPrefix) && start_after.is_some() && start_after < prefix {
+            *prefix = None;
+        }
+        if self.has_quirk(bucket, Quirk::RepeatsStartAfter) {
+            *start_after = start_after.take().map(just_before);
+        }
+        let ends = self.has_quirk(bucket, Quirk::EndsListingAtPrefix)
+            && *max_keys == Some(1)
+            && start_after.is_none()
+            && continuation_token.is_none()
+            && self.stored(bucket, prefix.as_deref().unwrap_or_default()).await.is_ok();
+        let mut response = self.inner.list_objects_v2(ask(input)).await?;
+        if ends {
+            response.output.is_truncated = Some(false);
+            response.output.next_continuation_token = None;
+        }
+        Ok(response)
     }
 
     async fn all_lines(&self, input: &ListObjectsV2Input, names: Names) -> S3Result<Vec<Line>> {

@@ -4,7 +4,9 @@ mod access;
 mod buckets;
 mod lists;
 mod objects;
+mod tags;
 mod uploads;
+mod versions;
 
 use std::sync::Arc;
 
@@ -18,6 +20,8 @@ use s3s::{S3, S3Request, S3Result, s3_error};
 
 pub(crate) use access::BucketsOnly;
 use lists::Line;
+use tags::Tags;
+use versions::Versions;
 
 use crate::bucket::BucketKind;
 use crate::conflicts::WritesInProgress;
@@ -33,6 +37,9 @@ pub(crate) struct Operations {
     writes: WritesInProgress,
     objects: Listings<Line>,
     uploads: Listings<MultipartUpload>,
+    tags: Tags,
+    upload_tags: Tags,
+    versions: Versions,
 }
 
 impl Operations {
@@ -49,6 +56,9 @@ impl Operations {
             writes: WritesInProgress::default(),
             objects: Listings::new(Arc::clone(random)),
             uploads: Listings::new(Arc::clone(random)),
+            tags: Tags::default(),
+            upload_tags: Tags::default(),
+            versions: Versions::default(),
         }
     }
 }
@@ -84,31 +94,34 @@ macro_rules! operations {
 
 operations! {
     passed_on {
-        abort_multipart_upload(AbortMultipartUploadInput) -> AbortMultipartUploadOutput;
-        create_multipart_upload(CreateMultipartUploadInput) -> CreateMultipartUploadOutput;
         head_bucket(HeadBucketInput) -> HeadBucketOutput;
-        list_parts(ListPartsInput) -> ListPartsOutput;
         upload_part(UploadPartInput) -> UploadPartOutput;
-        upload_part_copy(UploadPartCopyInput) -> UploadPartCopyOutput;
     }
     done_here {
+        abort_multipart_upload => abort(AbortMultipartUploadInput) -> AbortMultipartUploadOutput;
         complete_multipart_upload => complete(CompleteMultipartUploadInput) -> CompleteMultipartUploadOutput;
         copy_object => copy(CopyObjectInput) -> CopyObjectOutput;
         create_bucket => new_bucket(CreateBucketInput) -> CreateBucketOutput;
+        create_multipart_upload => begin(CreateMultipartUploadInput) -> CreateMultipartUploadOutput;
         delete_bucket => remove_bucket(DeleteBucketInput) -> DeleteBucketOutput;
         delete_object => delete(DeleteObjectInput) -> DeleteObjectOutput;
+        delete_object_tagging => delete_tags(DeleteObjectTaggingInput) -> DeleteObjectTaggingOutput;
         delete_objects => delete_many(DeleteObjectsInput) -> DeleteObjectsOutput;
         get_bucket_location => location(GetBucketLocationInput) -> GetBucketLocationOutput;
         get_bucket_versioning => versioning(GetBucketVersioningInput) -> GetBucketVersioningOutput;
         get_object => get(GetObjectInput) -> GetObjectOutput;
-        get_object_tagging => tags(GetObjectTaggingInput) -> GetObjectTaggingOutput;
+        get_object_tagging => get_tags(GetObjectTaggingInput) -> GetObjectTaggingOutput;
         head_object => head(HeadObjectInput) -> HeadObjectOutput;
         list_buckets => ordinary_buckets(ListBucketsInput) -> ListBucketsOutput;
         list_directory_buckets => directory_buckets(ListDirectoryBucketsInput) -> ListDirectoryBucketsOutput;
         list_multipart_uploads => list_uploads(ListMultipartUploadsInput) -> ListMultipartUploadsOutput;
+        list_object_versions => list_versions(ListObjectVersionsInput) -> ListObjectVersionsOutput;
         list_objects => list_v1(ListObjectsInput) -> ListObjectsOutput;
         list_objects_v2 => list_v2(ListObjectsV2Input) -> ListObjectsV2Output;
+        list_parts => page_of_parts(ListPartsInput) -> ListPartsOutput;
         put_object => put(PutObjectInput) -> PutObjectOutput;
+        put_object_tagging => put_tags(PutObjectTaggingInput) -> PutObjectTaggingOutput;
+        upload_part_copy => copy_part(UploadPartCopyInput) -> UploadPartCopyOutput;
     }
 }
 

@@ -2,13 +2,15 @@
 
 use braid_s3_server::protocol::{Names, page_limit, uploads_output};
 use s3s::dto::{
-    CompleteMultipartUploadInput, CompleteMultipartUploadOutput, ETag, ListMultipartUploadsInput,
-    ListMultipartUploadsOutput, ListPartsInput, MultipartUpload, Part,
+    AbortMultipartUploadInput, AbortMultipartUploadOutput, CompleteMultipartUploadInput,
+    CompleteMultipartUploadOutput, CreateMultipartUploadInput, CreateMultipartUploadOutput, ETag,
+    ListMultipartUploadsInput, ListMultipartUploadsOutput, ListPartsInput, ListPartsOutput, MultipartUpload,
+    Part, UploadPartCopyInput, UploadPartCopyOutput,
 };
-use s3s::{S3Request, S3Response, S3Result, s3_error};
+use s3s::{S3ErrorCode, S3Request, S3Response, S3Result, s3_error};
 
 use super::lists::check_prefix;
-use super::{Operations, ask};
+use super::{Operations, ask, tags};
 use crate::bucket::BucketKind;
 use crate::listing::Length;
 use crate::quirks::Quirk;
@@ -17,11 +19,55 @@ use crate::quirks::Quirk;
 const LEAST_PART: i64 = 5 << 20;
 
 impl Operations {
+    pub(super) async fn begin(
+        &self,
+        request: S3Request<CreateMultipartUploadInput>,
+    ) -> S3Result<S3Response<CreateMultipartUploadOutput>> {
+        let tags = tags::parse(request.input.tagging.as_deref())?;
+        let bucket = request.input.bucket.clone();
+        let response = self.inner.create_multipart_upload(request).await?;
+        self.upload_tags.replace(&bucket, response.output.upload_id.as_deref().unwrap_or_default(), tags);
+        Ok(response)
+    }
+
+    pub(super) async fn abort(
+        &self,
+        request: S3Request<AbortMultipartUploadInput>,
+    ) -> S3Result<S3Response<AbortMultipartUploadOutput>> {
+        self.upload_tags.replace(&request.input.bucket, &request.input.upload_id, Vec::new());
+        self.inner.abort_multipart_upload(request).await
+    }
+
+    pub(super) async fn copy_part(
+        &self,
+        mut request: S3Request<UploadPartCopyInput>,
+    ) -> S3Result<S3Response<UploadPartCopyOutput>> {
+        if self.has_quirk(&request.input.bucket, Quirk::IgnoresCopyConditions) {
+            request.input.copy_source_if_match = None;
+        }
+        self.inner.upload_part_copy(request).await
+    }
+
+    pub(super) async fn page_of_parts(
+        &self,
+        request: S3Request<ListPartsInput>,
+    ) -> S3Result<S3Response<ListPartsOutput>> {
+        let misnames = self.has_quirk(&request.input.bucket, Quirk::MisnamesEndedUploads);
+        match self.inner.list_parts(request).await {
+            Err(error) if misnames && *error.code() == S3ErrorCode::NoSuchUpload => Err(s3_error!(NoSuchKey)),
+            page => page,
+        }
+    }
+
     pub(super) async fn complete(
         &self,
-        request: S3Request<CompleteMultipartUploadInput>,
+        mut request: S3Request<CompleteMultipartUploadInput>,
     ) -> S3Result<S3Response<CompleteMultipartUploadOutput>> {
-        let input = &request.input;
+        let ignoring = [Quirk::IgnoresConditions, Quirk::IgnoresCompletionConditions];
+        if ignoring.into_iter().any(|quirk| self.has_quirk(&request.input.bucket, quirk)) {
+            request.input.if_none_match = None;
+        }
+        let input = &request.input.clone();
         let asked = input.multipart_upload.iter().flat_map(|upload| upload.parts.iter().flatten());
         let numbers: Vec<i32> = asked.filter_map(|part| part.part_number).collect();
         if BucketKind::of(&input.bucket) == BucketKind::Directory
@@ -37,6 +83,8 @@ impl Operations {
         let _write = self.writes.begin(&input.bucket, &input.key, is_conditional)?;
         let omits_etag = self.has_quirk(&input.bucket, Quirk::CompletesWithoutEtag);
         let mut response = self.inner.complete_multipart_upload(request).await?;
+        let tags = self.upload_tags.replace(&input.bucket, &input.upload_id, Vec::new());
+        response.output.version_id = self.note_write(&input.bucket, &input.key, tags).await;
         if omits_etag {
             response.output.e_tag = Some(ETag::Strong(String::new()));
         }

@@ -6,6 +6,7 @@ mod credentials;
 mod faults;
 mod listing;
 mod parts;
+mod quirks;
 mod refusing;
 mod sessions;
 mod urls;

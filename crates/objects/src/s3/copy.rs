@@ -3,10 +3,9 @@
 use futures::{StreamExt, TryStreamExt};
 
 use super::bucket::{S3Bucket, bare, size};
-use super::transfers::about_source;
 use super::upload::Upload;
 use crate::transfers::check_source;
-use crate::{ByteRange, MAX_PART_NUMBER, ObjectError, ObjectMeta, ObjectStore, PutResult, Source, Transfers};
+use crate::{ByteRange, MAX_PART_NUMBER, ObjectError, PutResult, Source, Transfers};
 
 /// Minimum part size of a copy.
 const PART_BYTES: u64 = 256 << 20;
@@ -14,38 +13,37 @@ const PART_BYTES: u64 = 256 << 20;
 /// Number of parts copied concurrently.
 const AT_ONCE: usize = 8;
 
-/// Copies the object at `from` to `key` with a multipart upload.
+/// Copies an object to `key` with a multipart upload.
 pub(super) async fn copy_in_parts(
     bucket: &S3Bucket,
-    from: &str,
+    source: &Inspected<'_>,
     key: &str,
-    if_etag: Option<&str>,
 ) -> Result<PutResult, ObjectError> {
-    let source = bucket.head(from).await.map_err(|error| about_source(error, from))?;
-    check_source(from, &source.etag, if_etag)?;
-    let ranges = ranges(source.size, PART_BYTES);
-    copy_ranges(bucket, &source, key, ranges).await
+    copy_ranges(bucket, source, key, ranges(source.size, PART_BYTES)).await
 }
 
 /// What a copy must know of its source.
-pub(super) struct Inspected {
+pub(super) struct Inspected<'a> {
+    pub(super) key: &'a str,
+    pub(super) etag: String,
     pub(super) size: u64,
     /// Whether it has tags or an encoding, which a copy must not get.
     pub(super) has_properties: bool,
 }
 
 /// Looks at the source of a copy, and refuses it unless it has the expected entity tag.
-pub(super) async fn inspect_source(
+pub(super) async fn inspect_source<'a>(
     bucket: &S3Bucket,
-    from: &str,
+    from: &'a str,
     if_etag: Option<&str>,
-) -> Result<Inspected, ObjectError> {
+) -> Result<Inspected<'a>, ObjectError> {
     let head = bucket.client().await.head_object().bucket(&bucket.bucket).key(from).send().await;
     let head = head.map_err(|error| super::request_error(from, error))?;
-    check_source(from, &bare(head.e_tag()), if_etag)?;
+    let etag = bare(head.e_tag());
+    check_source(from, &etag, if_etag)?;
     let has_properties = head.tag_count().is_some_and(|count| count > 0)
         || head.content_encoding().is_some_and(|name| !name.is_empty());
-    Ok(Inspected { size: size(head.content_length()), has_properties })
+    Ok(Inspected { key: from, etag, size: size(head.content_length()), has_properties })
 }
 
 /// Reads the source of a copy that passes through this process, if its entity tag is the expected one. That also follows a
@@ -73,7 +71,7 @@ pub(super) async fn unchanged_source(
 
 async fn copy_ranges(
     bucket: &S3Bucket,
-    source: &ObjectMeta,
+    source: &Inspected<'_>,
     key: &str,
     ranges: Vec<ByteRange>,
 ) -> Result<PutResult, ObjectError> {
@@ -98,8 +96,8 @@ mod tests {
     use bytes::Bytes;
 
     use super::*;
-    use crate::PutOptions;
     use crate::testing::{clock, serve};
+    use crate::{ObjectStore, PutOptions};
 
     #[test]
     fn the_parts_of_a_copy_are_all_of_it() {
@@ -116,7 +114,7 @@ mod tests {
         let content = Bytes::from((0..11 << 20).map(|i: u32| (i % 251) as u8).collect::<Vec<_>>());
         let options = PutOptions { content_type: Some("text/csv".to_owned()), ..PutOptions::default() };
         bucket.put("from", content.clone(), options).await.unwrap();
-        let source = bucket.head("from").await.unwrap();
+        let source = inspect_source(&bucket, "from", None).await.unwrap();
         copy_ranges(&bucket, &source, "to", ranges(source.size, 5 << 20)).await.unwrap();
         assert_eq!(bucket.get("to", None).await.unwrap(), content);
         assert_ne!(bucket.head("to").await.unwrap().content_type.as_deref(), Some("text/csv"));

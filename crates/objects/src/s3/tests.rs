@@ -3,6 +3,7 @@
 mod conformance;
 mod credentials;
 mod directory;
+mod other_stores;
 mod put;
 mod retries;
 
@@ -120,20 +121,6 @@ async fn a_copy_asks_for_none_of_its_sources_tags_and_metadata() {
     store.put("from", "body".into(), options).await.unwrap();
     store.copy("from", "to", None).await.unwrap();
     assert_ne!(store.head("to").await.unwrap().content_type.as_deref(), Some("text/html"));
-}
-
-#[tokio::test]
-async fn a_source_with_tags_is_not_left_to_a_foreign_store_to_copy() {
-    let tag = async |request: Request, next: Next| {
-        assert!(!request.headers().contains_key("x-amz-copy-source"));
-        ([("x-amz-tagging-count", "1")], next.run(request).await)
-    };
-    let served = serve_behind(clock(), |router| router.layer(from_fn(tag))).await;
-    let store = served.over_s3(clock());
-    let source = store.put("from", "body".into(), PutOptions::default()).await.unwrap();
-    assert!(matches!(store.copy("from", "to", Some("other")).await, Err(ObjectError::Changed { .. })));
-    store.copy("from", "to", Some(&source.etag)).await.unwrap();
-    assert_eq!(store.get("to", None).await.unwrap(), "body");
 }
 
 #[tokio::test]

@@ -19,7 +19,7 @@ use md5::{Digest, Md5};
 
 use super::body::{carrying, streamed, working};
 use super::bucket::{S3Bucket, bare, size, tagged};
-use super::copy::{copy_in_parts, inspect_source, unchanged_source};
+use super::copy::{Inspected, copy_in_parts, inspect_source, unchanged_source};
 use super::listing::check_advance;
 use super::{decode_name, encode_name, gather, request_error};
 use crate::{
@@ -124,7 +124,9 @@ impl Transfers for S3Bucket {
         check_key(key)?;
         let streamed =
             async || self.write(key, unchanged_source(self, from, None, if_etag).await?, None).await;
-        if !self.copies_like_aws() && inspect_source(self, from, if_etag).await?.has_properties {
+        let inspect = || inspect_source(self, from, if_etag);
+        let source = if self.copies_like_aws() { None } else { Some(inspect().await?) };
+        if source.as_ref().is_some_and(|source| source.has_properties) {
             return streamed().await;
         }
         let request = self.client().await.copy_object().bucket(&self.bucket).key(key);
@@ -140,7 +142,11 @@ impl Transfers for S3Bucket {
         let copied = request.config_override(working(&self.timeouts)).send().await;
         let copied = match copied.map_err(|error| about_source(request_error(key, error), from)) {
             Err(ObjectError::InvalidRequest { rule, .. }) if is_too_large(&rule) => {
-                return copy_in_parts(self, from, key, if_etag).await;
+                let source = match source {
+                    Some(source) => source,
+                    None => inspect().await?,
+                };
+                return copy_in_parts(self, &source, key).await;
             }
             Err(ObjectError::Changed { .. }) => return streamed().await,
             copied => copied?,
@@ -303,10 +309,10 @@ impl S3Bucket {
     pub(super) async fn copy_span(
         &self,
         part: PartPlace<'_>,
-        source: &ObjectMeta,
+        source: &Inspected<'_>,
         range: ByteRange,
     ) -> Result<PutResult, ObjectError> {
-        self.copy_part_if(part, &source.key, Some(range), Some(&source.etag)).await
+        self.copy_part_if(part, source.key, Some(range), Some(&source.etag)).await
     }
 
     async fn copy_part_if(
@@ -382,7 +388,7 @@ fn is_too_large(rule: &str) -> bool {
 }
 
 /// Attributes a "not found" error or a failed condition to the source of the copy.
-pub(super) fn about_source(error: ObjectError, from: &str) -> ObjectError {
+fn about_source(error: ObjectError, from: &str) -> ObjectError {
     match error {
         ObjectError::NotFound { .. } => ObjectError::NotFound { key: from.to_owned() },
         ObjectError::AlreadyExists { .. } => ObjectError::Changed { key: from.to_owned(), found: None },

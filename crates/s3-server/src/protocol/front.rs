@@ -13,7 +13,7 @@ use tower::Service;
 use super::contents::with_contents;
 use super::headers::{ENCRYPTION, Encryption};
 use super::parameters::Addressing;
-use super::refusal::{refusal, refused};
+use super::refusal::{Extras, refusal, refused};
 use super::request_id::RequestId;
 use super::{documents, forbid_scripts, signed, version_2};
 
@@ -24,7 +24,7 @@ pub struct Front {
     service: S3Service,
     keys: Arc<dyn S3Auth>,
     encryption: Encryption,
-    has_tags: bool,
+    extras: Extras,
     random: Arc<dyn Random>,
 }
 
@@ -36,13 +36,19 @@ impl Front {
         encryption: Encryption,
         random: Arc<dyn Random>,
     ) -> Self {
-        Self { service, keys: Arc::new(keys), encryption, has_tags: false, random }
+        Self { service, keys: Arc::new(keys), encryption, extras: Extras::default(), random }
     }
 
     /// Allows object tags, for a service that stores them.
     #[must_use]
     pub fn with_tags(self) -> Self {
-        Self { has_tags: true, ..self }
+        Self { extras: Extras { tags: true, ..self.extras }, ..self }
+    }
+
+    /// Allows `ListObjectVersions`, for a service that has it.
+    #[must_use]
+    pub fn with_version_listings(self) -> Self {
+        Self { extras: Extras { version_listings: true, ..self.extras }, ..self }
     }
 
     /// Handles a request, rejecting it if the library would misinterpret it. `bucket` is the bucket in the
@@ -61,7 +67,7 @@ impl Front {
             return refused(error);
         }
         let addressing = if bucket.is_some() { Addressing::Host } else { Addressing::Path };
-        if let Some(refusal) = refusal(&parts, addressing, self.encryption, self.has_tags) {
+        if let Some(refusal) = refusal(&parts, addressing, self.encryption, self.extras) {
             return refused(refusal.into());
         }
         if version_2::is_in_url(&parts.uri)

@@ -38,13 +38,20 @@ pub fn refused(error: S3Error) -> Response<Body> {
     }
 }
 
+/// The features that only some services have.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Extras {
+    pub(super) tags: bool,
+    pub(super) version_listings: bool,
+}
+
 /// Returns the reason to reject the request, if any.
 #[must_use]
 pub(super) fn refusal(
     request: &Parts,
     addressing: Addressing,
     encryption: Encryption,
-    has_tags: bool,
+    extras: Extras,
 ) -> Option<Refusal> {
     let Parts { method, uri, headers, .. } = request;
     let names: Vec<&str> = parameters(uri).map(|(name, _)| name).collect();
@@ -63,19 +70,24 @@ pub(super) fn refusal(
     if let Some(refusal) = refused_header(headers, encryption) {
         return Some(refusal);
     }
-    if !has_tags && let Some(refusal) = TAGGING.refuse(headers) {
+    if !extras.tags
+        && let Some(refusal) = TAGGING.refuse(headers)
+    {
         return Some(refusal);
     }
     let is_tagging = |name| {
-        has_tags
+        extras.tags
             && target == Target::Object
             && name == "tagging"
             && method != Method::POST
             && !names.contains(&"uploadId")
     };
-    if let Some((name, _)) =
-        parameters(uri).find(|parameter| !is_known(method, target, *parameter) && !is_tagging(parameter.0))
-    {
+    let lists_versions = |name| {
+        extras.version_listings && target == Target::Bucket && method == Method::GET && name == "versions"
+    };
+    if let Some((name, _)) = parameters(uri).find(|parameter| {
+        !is_known(method, target, *parameter) && !is_tagging(parameter.0) && !lists_versions(parameter.0)
+    }) {
         return Some(not_implemented(&format!("parameter \"{name}\" of {method}")));
     }
     if names.contains(&"partNumber") != names.contains(&"uploadId") && method == Method::PUT {
@@ -119,7 +131,7 @@ mod tests {
 
     fn refusal_at(method: &str, uri: &str, addressing: Addressing) -> Option<Refusal> {
         let (request, ()) = Request::builder().method(method).uri(uri).body(()).unwrap().into_parts();
-        refusal(&request, addressing, Encryption::None, false)
+        refusal(&request, addressing, Encryption::None, Extras::default())
     }
 
     fn refused(method: &str, uri: &str) -> Option<&'static str> {
@@ -203,7 +215,7 @@ mod tests {
         }
         let request = Request::get("/b.local/key").header("authorization", "AWS key:signature");
         let (request, ()) = request.body(()).unwrap().into_parts();
-        let refusal = refusal(&request, Addressing::Path, Encryption::None, false).unwrap();
+        let refusal = refusal(&request, Addressing::Path, Encryption::None, Extras::default()).unwrap();
         assert_eq!(refusal.code, "InvalidRequest");
     }
 }
