@@ -22,6 +22,7 @@ mod transaction;
 mod view;
 
 pub use braid_files::FileStore;
+pub use braid_gc::Address as UploadAddress;
 pub use braid_packs::{Fingerprint, Sizes as PackSizes};
 pub use braid_search::Query;
 pub use braid_tree::{DifferenceKind, FileId, Side as MergeSide, Strategy, Usage};
@@ -66,7 +67,7 @@ pub use model::protection::{DirectChange, Protection};
 pub use model::refs_dump::RefsManifest;
 pub use model::request_context::RequestContext;
 pub use model::restriction::{ChangeGuard, PathLimits};
-pub use model::table::table_of_log_file;
+pub use model::unit::UnitPatterns;
 pub use operation::heads::commit::CommitRequest;
 pub use operation::heads::commit_job::CommitJob;
 pub use operation::heads::commit_paths::CommitPaths;

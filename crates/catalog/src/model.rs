@@ -15,3 +15,4 @@ pub(crate) mod refs_dump;
 pub(crate) mod request_context;
 pub(crate) mod restriction;
 pub(crate) mod table;
+pub(crate) mod unit;

@@ -66,6 +66,7 @@ mod structure_races;
 mod table_discovery;
 mod tables;
 mod take_over;
+mod units;
 mod uploads;
 mod visits;
 mod world;

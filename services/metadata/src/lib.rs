@@ -22,7 +22,7 @@ mod installation;
 pub use access::login::{BrowserLogin, BrowserRedirect};
 pub use braid_cache::{CacheHost, EXTENT_BYTES};
 pub use braid_catalog::{
-    InstallationRole, Settings as CatalogSettings, StoreUsage, spread_layout, table_of_log_file,
+    InstallationRole, Settings as CatalogSettings, StoreUsage, UnitPatterns, UploadAddress, spread_layout,
 };
 pub use braid_checks::HookSettings;
 pub use call::Reply;

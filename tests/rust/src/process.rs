@@ -37,6 +37,7 @@ mod stores;
 mod tls;
 mod traces;
 mod typed_values;
+mod units;
 mod upload_costs;
 mod webhooks;
 mod whole_cluster;

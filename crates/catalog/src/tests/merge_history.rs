@@ -14,16 +14,16 @@ use futures::TryStreamExt;
 use super::lake::*;
 use crate::{MergeRequest, Strategy};
 
-struct Dice(SeededRandom);
+pub(super) struct Dice(pub(super) SeededRandom);
 
 impl Dice {
-    fn below(&self, limit: usize) -> usize {
+    pub(super) fn below(&self, limit: usize) -> usize {
         let mut bytes = [0; 4];
         self.0.fill(&mut bytes);
         u32::from_be_bytes(bytes) as usize % limit
     }
 
-    fn one_of<'a, T>(&self, items: &'a [T]) -> &'a T {
+    pub(super) fn one_of<'a, T>(&self, items: &'a [T]) -> &'a T {
         &items[self.below(items.len())]
     }
 }

@@ -20,9 +20,10 @@ macro_rules! conflict_help {
     () => {
         "Paths that both sides changed are conflicts. Without --strategy or --take they are listed,
 nothing is changed, and the exit code is 1. --take affects only conflicts. It takes precedence
-over --strategy, and the last pattern that matches a path counts. A table of Delta Lake, Iceberg
-or Hudi that both sides changed is taken whole from one side, which drops the other side's new rows.
---tables combine keeps the rows of both where that is safe.
+over --strategy, and the last pattern that matches a path counts. A table that both sides changed
+is taken whole from one side, which drops the other side's new rows. So is a directory that
+`repo options --unit` names. For Delta Lake and the Iceberg catalog, --tables combine keeps the
+rows of both where that is safe.
 
 In a pattern, `*` matches any characters except `/`, `**` any characters, and `?` one character
 except `/`. `models/` matches everything in that directory."

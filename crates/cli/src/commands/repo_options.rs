@@ -17,6 +17,9 @@ use crate::failure::Failure;
 use crate::session::Session;
 use crate::text::{Count, Plain, Size};
 
+/// The key of the repository's metadata that has the patterns of units, as a JSON array.
+const UNITS_KEY: &str = ".braid.merge.units";
+
 #[derive(Debug, Args)]
 pub(super) struct Options {
     /// The repository
@@ -31,6 +34,13 @@ pub(super) struct Options {
     /// What merges do if both sides appended to an Iceberg or Delta table
     #[arg(long, value_enum)]
     tables: Option<Tables>,
+    /// Merge each directory that matches a pattern, such as '**/*.zarr', as one unit: changes on both sides conflict, and a chosen side is
+    /// taken whole. Repeatable; replaces the earlier patterns
+    #[arg(long, value_name = "PATTERN")]
+    unit: Vec<String>,
+    /// Remove all patterns of --unit
+    #[arg(long, conflicts_with = "unit")]
+    no_units: bool,
     /// Whether the presigned upload URLs of lakeFS's API stop working once their upload is linked, which is the default. With plain, they
     /// work until they expire, and readers refuse data that was replaced
     #[arg(long, value_name = "KIND", allow_hyphen_values = true, value_parser = [upload_urls::PLAIN, upload_urls::WRITE_ONCE])]
@@ -56,12 +66,19 @@ fn size(text: &str) -> Result<u64, &'static str> {
     parse_size(text).ok_or("it must be a size such as 512 or 4KiB")
 }
 
+/// A value that is no list, which an older server has let through, is shown as it is.
+fn patterns(list: &str) -> Vec<String> {
+    serde_json::from_str(list).unwrap_or_else(|_| vec![list.to_owned()])
+}
+
 #[derive(Serialize)]
 struct OptionsView {
     inline_limit: u64,
     event_retention_days: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     tables: Option<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    units: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     upload_urls: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -79,6 +96,7 @@ impl fmt::Display for OptionsView {
             days => write!(f, "event retention:  {}", Count(days, "day")),
         }?;
         self.tables.iter().try_for_each(|tables| write!(f, "\ntables:           {}", Plain(tables)))?;
+        self.units.iter().try_for_each(|unit| write!(f, "\nunit:             {}", Plain(unit)))?;
         self.upload_urls.iter().try_for_each(|kind| write!(f, "\nupload URLs:      {}", Plain(kind)))?;
         self.storage_copied_at.iter().try_for_each(|time| write!(f, "\nstorage copied:   {}", Plain(time)))
     }
@@ -97,11 +115,16 @@ impl Options {
                 time.unwrap_or_else(|| session.clock.now()).whole_seconds().to_string(),
             );
         }
+        if !self.unit.is_empty() {
+            set.insert(UNITS_KEY.to_owned(), serde_json::json!(self.unit).to_string());
+        }
+        let remove = Vec::from_iter(self.no_units.then(|| UNITS_KEY.to_owned()));
         let mut metadata = match with_tables(set, self.tables) {
-            set if set.is_empty() => session.client.get_repository_metadata(&repository).await?,
+            set if set.is_empty() && remove.is_empty() => {
+                session.client.get_repository_metadata(&repository).await?
+            }
             set => {
-                let request =
-                    UpdateRepositoryMetadata { repository: repository.clone(), set, remove: Vec::new() };
+                let request = UpdateRepositoryMetadata { repository: repository.clone(), set, remove };
                 session.client.update_repository_metadata(request).await?
             }
         };
@@ -115,6 +138,7 @@ impl Options {
                 inline_limit: options.inline_limit.unwrap_or(0),
                 event_retention_days: options.event_days(),
                 tables: metadata.remove(TABLES_KEY),
+                units: metadata.get(UNITS_KEY).map(|list| patterns(list)).unwrap_or_default(),
                 upload_urls: metadata.remove(upload_urls::KEY),
                 storage_copied_at: metadata.remove(COPIED_AT_KEY),
             })

@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use askama::Template;
-use braid_metadata::{Service, table_of_log_file};
+use braid_metadata::{Service, UnitPatterns};
 use braid_policy::Action;
 use braid_preview::one_line;
 use braid_types::{Code, DiffMode, Error, PathPattern, RefExpression, Result};
 use braid_wire::{
-    ConflictChoice, HeadChange, ListConflicts, ListMergeConflicts, Merge, MergeConflict, MergeSide,
-    MergeStrategy, MergeWithChoices, Object, Preview,
+    ConflictChoice, GetRepositoryMetadata, HeadChange, ListConflicts, ListMergeConflicts, Merge,
+    MergeConflict, MergeSide, MergeStrategy, MergeWithChoices, Object, Preview,
 };
 use http::StatusCode;
 
@@ -101,7 +101,7 @@ pub(super) async fn page(visit: &Visit, failure: Option<&Error>) -> Answer {
     let (onto, newest) = (visit.head(&destination).await?, visit.head(&proposal.source).await?);
     let pinned = Pinned::new(visit, &proposal.source, newest, Some(proposal.head), &proposal.review(visit));
     let found = within(60, "the search for conflicts", find(visit, &proposal)).await?;
-    let mut conflicts = grouped(&found);
+    let mut conflicts = grouped(&found, &units(visit).await);
     let is_cut = found.len() > PATHS || conflicts.len() > CONFLICTS;
     conflicts.truncate(CONFLICTS);
     let count = counted(conflicts.len() as u64, "conflict");
@@ -187,14 +187,21 @@ async fn find(visit: &Visit, proposal: &Proposal) -> Result<Vec<MergeConflict>> 
         .await
 }
 
+/// Returns the folders that the repository names as units. A user who may not read that sees their files one by one.
+async fn units(visit: &Visit) -> UnitPatterns {
+    let request = GetRepositoryMetadata { repository: visit.repository().clone() };
+    let found = visit.call(Service::get_repository_metadata, request).await;
+    found.and_then(|found| UnitPatterns::of(&found.metadata)).unwrap_or_default()
+}
+
 /// Makes one conflict of all that are in the folder of a table, because a merge takes that whole.
-fn grouped(found: &[MergeConflict]) -> Vec<Conflict<'_>> {
-    let tables: BTreeSet<String> =
-        found.iter().filter_map(|conflict| table_of_log_file(conflict.path.as_str())).collect();
+fn grouped<'a>(found: &'a [MergeConflict], units: &UnitPatterns) -> Vec<Conflict<'a>> {
+    let tables: BTreeSet<&str> =
+        found.iter().filter_map(|conflict| units.whole_directory_of(conflict.path.as_str())).collect();
     let mut conflicts: Vec<Conflict<'_>> = Vec::new();
     for conflict in found {
         let path = conflict.path.as_str();
-        conflicts.push(match tables.iter().find(|table| path.starts_with(table.as_str())) {
+        conflicts.push(match tables.iter().find(|table| path.starts_with(**table)) {
             Some(table) => (&path[..table.len()], None),
             None => (path, Some(conflict)),
         });
@@ -270,8 +277,18 @@ mod tests {
 
     #[test]
     fn all_conflicts_in_a_table_are_one() {
-        let paths =
-            ["a", "t/NOTES", "t/_delta_log/1.json", "t/in/_delta_log/1.json", "t/part", "t2/metadata/x.json"];
+        let paths = [
+            "a",
+            "t/NOTES",
+            "t/_delta_log/1.json",
+            "t/in/_delta_log/1.json",
+            "t/part",
+            "t2/metadata/x.json",
+            "z.zarr/0",
+            "z.zarr/1",
+        ];
+        let named = BTreeMap::from([(".braid.merge.units".to_owned(), r#"["*.zarr"]"#.to_owned())]);
+        let units = UnitPatterns::of(&named).unwrap();
         let found = paths.map(|path| MergeConflict {
             path: ObjectPath::new(path).unwrap(),
             base: None,
@@ -279,7 +296,7 @@ mod tests {
             destination: None,
         });
         let shown: Vec<_> =
-            grouped(&found).into_iter().map(|(path, conflict)| (path, conflict.is_none())).collect();
-        assert_eq!(shown, [("a", false), ("t/", true), ("t2/metadata/x.json", false)]);
+            grouped(&found, &units).into_iter().map(|(path, conflict)| (path, conflict.is_none())).collect();
+        assert_eq!(shown, [("a", false), ("t/", true), ("t2/metadata/x.json", false), ("z.zarr/", true)]);
     }
 }

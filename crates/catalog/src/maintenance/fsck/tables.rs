@@ -7,7 +7,7 @@ use braid_types::{Code, CommitId, Result};
 
 use super::Fsck;
 use crate::features::checks::trees::CommitFiles;
-use crate::model::table::{DELTA_LOG, TableFormat, possible_logs};
+use crate::model::table::{DELTA_LOG, possible_logs};
 use crate::ports::table_store::TABLE_ENTRIES;
 use crate::view::Object;
 
@@ -37,8 +37,7 @@ impl TablesMet {
 
     pub(super) fn add(&mut self, path: &str) {
         self.has_entries |= path.starts_with(TABLE_ENTRIES);
-        let logs = possible_logs(path).filter(|table| table.format == TableFormat::Delta);
-        self.delta_directories.extend(logs.map(|table| table.directory));
+        self.delta_directories.extend(possible_logs(path).map(|table| table.directory));
     }
 }
 

@@ -53,7 +53,7 @@ pub(super) fn meets(spans: &[Span], first: &[u8], last: &[u8]) -> bool {
 }
 
 pub(super) fn end_of(directory: impl AsRef<[u8]>) -> Bytes {
-    prefix_end(directory.as_ref()).expect("a directory ends in a slash")
+    prefix_end(directory.as_ref()).expect("it ends in a character")
 }
 
 impl ChangedRanges {

@@ -6,14 +6,14 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_policy::PathFilter;
-use braid_tree::{Side, Strategy, TreeId};
+use braid_tree::{RangeStore, Side, Strategy, TreeId};
 use braid_types::{Code, CommitId, Error, Result};
 use bytes::Bytes;
 
 use super::changed_ranges::ChangedRanges;
 use super::merge::{Rules, Sides};
 use super::moves::{Move, MoveSearch, Moves};
-use super::tables::{MergeSite, TableDecisions};
+use super::tables::{MergeSite, Searches, TableDecisions, UnitSearch};
 use super::taken_back::{Carrier, TakenBack};
 use crate::graph::Fork;
 use crate::model::choices::Choices;
@@ -57,6 +57,19 @@ impl<'a> Merger<'a> {
     pub(crate) async fn base(&self, fork: Fork) -> Result<MergeBase> {
         self.bases.base(fork, Some(self)).await
     }
+
+    fn site<'s>(&'s self, ranges: &'s Arc<dyn RangeStore>, is_base: bool) -> MergeSite<'s> {
+        let BaseBuilder { context, reads, repository, .. } = self.bases;
+        MergeSite {
+            context,
+            reads,
+            repository,
+            ranges,
+            is_trial: self.is_trial,
+            is_base,
+            unwritten: &self.unwritten,
+        }
+    }
 }
 
 #[boxed]
@@ -68,10 +81,7 @@ impl Merger<'_> {
         base: &MergeBase,
         rules: Rules<'_>,
     ) -> Result<(Decisions, Sides)> {
-        let decisions = self.decide(sides, base, rules, false).await?;
-        let disputed: Vec<_> = decisions.disputed().cloned().collect();
-        let base = self.bases.dispute(sides.base, &disputed).await?;
-        Ok((decisions, Sides { base, ..sides }))
+        self.decide(sides, base, rules, false).await
     }
 
     async fn decide(
@@ -80,30 +90,58 @@ impl Merger<'_> {
         base: &MergeBase,
         rules: Rules<'_>,
         is_base: bool,
-    ) -> Result<Decisions> {
-        let BaseBuilder { context, reads, repository, .. } = self.bases;
+    ) -> Result<(Decisions, Sides)> {
         let ranges = &self.bases.scratch.reader();
-        let Self { is_trial, ref unwritten, .. } = *self;
-        let site = MergeSite { context, reads, repository, ranges, is_trial, is_base, unwritten };
+        let site = self.site(ranges, is_base);
         let trees = [sides.base, sides.destination, sides.source];
-        let has_store = context.parts.tables.is_some();
         let mut decisions = Decisions::default();
+        let mut units = None;
         let brings_changes = sides.source != sides.base && sides.source != sides.destination;
-        if brings_changes && (has_store || sides.destination != sides.base) {
+        if brings_changes && (site.context.parts.tables.is_some() || sides.destination != sides.base) {
             let changed = Arc::new(ChangedRanges::new(&**ranges, trees).await?);
-            let mut moves = MoveSearch::new(ranges, context.pool(), trees, &changed);
+            let moves = MoveSearch::new(ranges, site.context.pool(), trees, &changed);
+            let mut searches = Searches { moves, units: UnitSearch::new(&changed) };
             decisions.tables =
-                TableDecisions::new(site, sides, rules, &base.disputed, &changed, &mut moves).await?;
-            if !has_store {
-                moves.scan().await?;
-            }
-            decisions.moves = moves.finish().await?;
+                TableDecisions::new(site, sides, rules, &base.disputed, &changed, &mut searches).await?;
+            decisions.moves = searches.moves.finish().await?;
+            units = Some(searches.units);
         }
         let TakenBack { paths, unknown } = TakenBack::find(site, base, trees, &decisions.tables).await?;
-        match unknown.filter(|_| self.is_strict) {
-            Some(commit) => Err(unknown_changes(commit)),
-            None => Ok(Decisions { taken_back: paths, ..decisions }),
+        if let Some(commit) = unknown.filter(|_| self.is_strict) {
+            return Err(unknown_changes(commit));
         }
+        decisions.taken_back = paths;
+        let sides = self.add_disputes(&decisions, sides, &mut units).await?;
+        if let Some(units) = units {
+            let ranges = &self.bases.scratch.reader();
+            decisions.tables.decide_units(self.site(ranges, is_base), sides, rules, &units).await?;
+        }
+        Ok((decisions, sides))
+    }
+
+    /// Returns the sides with the disputed paths in their base, and gives those paths to the search for units.
+    async fn add_disputes(
+        &self,
+        decisions: &Decisions,
+        sides: Sides,
+        units: &mut Option<UnitSearch>,
+    ) -> Result<Sides> {
+        let disputed: Vec<_> = decisions.disputed().cloned().collect();
+        if disputed.is_empty() {
+            return Ok(sides);
+        }
+        let units = match units {
+            Some(units) => units,
+            None => {
+                let trees = [sides.base, sides.destination, sides.source];
+                units
+                    .insert(UnitSearch::new(&ChangedRanges::new(&*self.bases.scratch.reader(), trees).await?))
+            }
+        };
+        for path in &disputed {
+            units.add_disputed(path);
+        }
+        Ok(Sides { base: self.bases.dispute(sides.base, &disputed).await?, ..sides })
     }
 }
 
@@ -120,7 +158,7 @@ impl BaseRules for Merger<'_> {
         let sides = Sides { base: base.tree, destination, source, commits, pick: None };
         let no_choices = Choices::default();
         let rules = Rules { strategy: Strategy::Refuse, choices: &no_choices, combines: Some(true) };
-        let decisions = self.decide(sides, base, rules, true).await?;
+        let (decisions, _) = self.decide(sides, base, rules, true).await?;
         let choices = decisions.tables.outcomes.choices(&no_choices)?;
         let changes = decisions.tables.outcomes.changes();
         let mut disputed: Vec<_> = decisions.disputed().cloned().collect();

@@ -22,7 +22,7 @@ use crate::graph::Commits;
 use crate::guards::gc::refuse_expired;
 use crate::model::choices::Choices;
 use crate::model::commit_text::{CommitText, LINKS_KEY, STRATEGY_KEY};
-use crate::model::table::asks_to_combine;
+use crate::model::table::{asks_to_combine, check_table_options};
 use crate::operation::history::merge_base::{BaseBuilder, MergeBase, no_base};
 use crate::ports::checker::ChangeKind;
 use crate::record::RepositoryRecord;
@@ -101,7 +101,7 @@ impl HeadUpdate for MergeRequest {
     fn check(&self) -> Result<()> {
         self.text.check()?;
         self.choices.check()?;
-        asks_to_combine(&self.text.metadata)?;
+        check_table_options(&self.text.metadata)?;
         refuse_same_branch(&self.source, &self.destination)
     }
 

@@ -17,7 +17,7 @@ use crate::graph::Commits;
 use crate::guards::gc::refuse_expired;
 use crate::model::choices::Choices;
 use crate::model::commit_text::{CommitText, ORIGIN_KEY};
-use crate::model::table::asks_to_combine;
+use crate::model::table::{asks_to_combine, check_table_options};
 use crate::ports::checker::ChangeKind;
 use crate::record::RepositoryRecord;
 use crate::transaction::resolve::resolve;
@@ -90,7 +90,7 @@ impl HeadUpdate for Pick {
 
     fn check(&self) -> Result<()> {
         self.request.text.check()?;
-        asks_to_combine(&self.request.text.metadata)?;
+        check_table_options(&self.request.text.metadata)?;
         self.request.choices.check()
     }
 

@@ -3,14 +3,18 @@
 //! The [`TableStore`] merges each Delta table and each table of the Iceberg catalog that the source changed, so that the
 //! destination's table only moves forward. What it refuses is a conflict, which a choice of sides resolves for the whole table.
 //!
-//! Other tables are known only by the paths of their logs. Merged path by path, one that both sides changed would have rows that
-//! neither had, so a choice of sides takes it whole too. Its *disputed* paths decide: its conflicts or, if it has none, the files
-//! in which the two logs differ. The choices and the strategy must name one side for all of them.
+//! Merged path by path, a table of another format would get a state that neither side had. So it is a [unit](crate::model::unit):
+//! changes on both sides conflict, and a choice of sides takes it whole, with any tables inside it.
+//!
+//! A directory's *disputed* paths decide which side that is: its conflicts or, if it has none, the files in which the two logs differ,
+//! or else all that differ. The choices and the strategy must name one side for all of them.
 
 mod discovery;
 mod disputes;
 mod outcomes;
 mod site;
+mod unit_changes;
+mod unit_search;
 
 use std::collections::BTreeSet;
 
@@ -24,13 +28,15 @@ use futures::future::try_join_all;
 use self::discovery::{Found, changed_on_both_sides};
 use self::outcomes::Outcomes;
 pub(crate) use self::site::MergeSite;
+use self::unit_changes::Dispute;
+use self::unit_search::Unit;
+pub(super) use self::unit_search::UnitSearch;
 use super::changed_paths::span_of;
 use super::changed_ranges::{ChangedRanges, end_of};
 use super::merge::{Rules, Sides};
 use super::moves::MoveSearch;
-use super::pick::Direction;
 use crate::model::path_set::PathSet;
-use crate::model::table::{Table, TableFormat, asks_to_combine, literal_pattern};
+use crate::model::table::{Table, asks_to_combine, literal_pattern};
 use crate::ports::storage::Folder;
 use crate::ports::table_merge::{FirstParents, MergedTree, TableMerge};
 use crate::ports::table_store::{TABLE_ENTRIES, TableOutcome, TableStore};
@@ -62,8 +68,24 @@ pub(crate) struct TableDecisions {
 struct Refusal {
     table: String,
     disputed: Vec<Conflict>,
-    /// Whether a choice of the source can resolve it.
-    may_take_source: bool,
+    cause: Cause,
+}
+
+/// Why a table has no side.
+#[derive(Debug, Clone, Copy)]
+enum Cause {
+    /// None was chosen.
+    NoChoice,
+    /// None was chosen, and a choice of the source would fail too.
+    UnfitSource,
+    /// It is a unit, with the name of its format unless only the repository names it.
+    Unit(Option<&'static str>),
+}
+
+/// The searches that share one pass over the source's changes.
+pub(super) struct Searches {
+    pub(super) moves: MoveSearch,
+    pub(super) units: UnitSearch,
 }
 
 /// How merging a table went before any side was chosen.
@@ -84,7 +106,7 @@ struct Decider<'a> {
 }
 
 impl TableDecisions {
-    /// Decides about the tables of a merge. If there is a store of tables, `moves` is given the source's changes on the way.
+    /// Decides about Delta tables and those of the Iceberg catalog. The searches are given the source's changes on the way.
     #[boxed]
     pub(super) async fn new(
         site: MergeSite<'_>,
@@ -92,43 +114,31 @@ impl TableDecisions {
         rules: Rules<'_>,
         disputed: &BTreeSet<Bytes>,
         changed: &ChangedRanges,
-        moves: &mut MoveSearch,
+        searches: &mut Searches,
     ) -> Result<Self> {
-        let Sides { base, destination, source, commits, pick } = sides;
-        let MergeSite { context, repository, ranges, is_trial, is_base, unwritten, .. } = site;
-        let parents = commits.map(FirstParents::new);
-        let store = context.parts.tables.as_deref();
-        let merge = TableMerge {
-            repository,
-            is_trial,
-            is_base,
-            unwritten,
-            may_combine: rules.combines == Some(true),
-            is_undoing: pick == Some(Direction::Revert),
-            site: &site,
-            ranges,
-            pool: context.pool(),
-            trees: [base, destination, source],
-            parents: parents.each_ref(),
-        };
+        let Sides { base, destination, pick, .. } = sides;
+        let parents = sides.commits.map(FirstParents::new);
+        let store = site.context.parts.tables.as_deref();
+        let merge = site.merge(sides, rules, &parents);
         let decisions = Self { is_one_sided: base == destination && pick.is_none(), ..Self::default() };
         let mut decider = Decider { merge, rules, disputed, decisions };
         let (mut merged, mut others) = (Vec::new(), Vec::new());
         if let Some(store) = store {
             let source_may_win = rules.strategy == Strategy::SourceWins || !rules.choices.is_empty();
-            let mut found = Found::new(&merge, changed, source_may_win, moves).await?;
+            let mut found = Found::new(&merge, changed, source_may_win, searches).await?;
             decider.decisions.clashes.extend(std::mem::take(&mut found.clashes));
             decider.decisions.entries.clone_from(&found.entries);
             (merged, others) = decider.merge_all(store, found).await?;
+        } else {
+            searches.moves.scan().await?;
+            searches.units.scan(&merge).await?;
         }
         let chooses = rules.strategy != Strategy::Refuse || !rules.choices.is_empty();
         if (chooses || store.is_none() || !others.is_empty()) && changed.may_share_a_log() {
             let mut tables = changed_on_both_sides(&merge).await?;
-            // Delta numbers its versions, so taking one out or putting one in leaves a gap without any conflict.
-            tables.retain(|table| {
-                !merged.contains(&table.directory) && (chooses || table.format == TableFormat::Delta)
-            });
+            tables.retain(|table| !merged.contains(&table.directory));
             for table in outermost(tables) {
+                // Delta numbers its versions, so taking one out or putting one in leaves a gap without any conflict.
                 if chooses || pick.is_some() || merge.breaks_sequence(&table).await? {
                     decider.take_by_paths(&table).await?;
                 }
@@ -137,7 +147,42 @@ impl TableDecisions {
         Ok(Self { delta: merged, ..decider.decisions })
     }
 
-    /// Returns whether a path belongs to a table.
+    /// Decides about the units. The base of `sides` has all disputes, so that a disputed path counts as a change of both sides.
+    #[boxed]
+    pub(super) async fn decide_units(
+        &mut self,
+        site: MergeSite<'_>,
+        sides: Sides,
+        rules: Rules<'_>,
+        search: &UnitSearch,
+    ) -> Result<()> {
+        let parents = sides.commits.map(FirstParents::new);
+        let merge = site.merge(sides, rules, &parents);
+        let mut outer = None::<String>;
+        for unit in search.finish(&merge).await? {
+            let is_nested = outer.as_ref().is_some_and(|outer| unit.directory.starts_with(outer));
+            if is_nested || self.side_around(&unit.directory).is_some() {
+                continue;
+            }
+            if let Some(dispute) = Dispute::about(&merge, &unit, rules).await? {
+                self.decide_unit(&unit, dispute);
+            }
+            outer = Some(unit.directory);
+        }
+        Ok(())
+    }
+
+    fn decide_unit(&mut self, Unit { directory, format }: &Unit, dispute: Dispute) {
+        self.outcomes.forget(directory);
+        self.taken.retain(|(table, _)| !table.starts_with(directory));
+        self.refused.retain(|refusal| !refusal.table.starts_with(directory));
+        match dispute.side {
+            Some(side) => self.taken.push((directory.clone(), side)),
+            None => self.refuse(directory, dispute.paths, Cause::Unit(format.map(|format| format.name))),
+        }
+    }
+
+    /// Returns whether a path belongs to a table that tells from its own history what was taken back.
     pub(super) fn covers(&self, path: &str) -> bool {
         path.starts_with(TABLE_ENTRIES)
             || Table::of_log_file(path).is_some()
@@ -156,19 +201,38 @@ impl TableDecisions {
 
     /// Rejects the merge if a table has no side.
     pub(crate) fn check(&self, branch: &BranchName) -> Result<()> {
-        let Some(Refusal { table, may_take_source, .. }) = self.refused.first() else { return Ok(()) };
-        let (name, pattern) = (if table.is_empty() { "/" } else { table }, literal_pattern(table));
-        let how = format!("by a strategy alone or by '{pattern}' as the last pattern");
-        let way_out = match may_take_source {
-            _ if self.is_one_sided => "change the table in the source, and merge again".to_owned(),
-            true => {
-                format!("choosing one side for all of it, {how}, drops the rows that only the other side has")
+        let Some(Refusal { table, cause, .. }) = self.refused.first() else { return Ok(()) };
+        let name = if table.is_empty() { "/" } else { table };
+        let how = format!("by a strategy alone or by '{}' as the last pattern", literal_pattern(table));
+        let choice = |lost| {
+            format!("choosing one side for all of it, {how}, drops the {lost} that only the other side has")
+        };
+        let redo = "to keep both changes, repeat one of them on top of the other";
+        let way_out = match cause {
+            Cause::Unit(Some(_)) => {
+                format!(
+                    "both sides changed it, and such tables are never combined; {redo}; {}",
+                    choice("rows")
+                )
             }
-            false => format!(
+            Cause::Unit(None) => {
+                format!(
+                    "both sides changed it, and the repository names it as a unit; {redo}; {}",
+                    choice("changes")
+                )
+            }
+            _ if self.is_one_sided => "change the table in the source, and merge again".to_owned(),
+            Cause::NoChoice => choice("rows"),
+            Cause::UnfitSource => format!(
                 "choosing the destination for all of it, {how}, drops the rows that only the source has"
             ),
         };
-        let message = format!("the table '{name}' conflicts on branch '{branch}': {way_out}");
+        let kind = match cause {
+            Cause::Unit(Some(format)) => format!("{format} table"),
+            Cause::Unit(None) => "directory".to_owned(),
+            Cause::NoChoice | Cause::UnfitSource => "table".to_owned(),
+        };
+        let message = format!("the {kind} '{name}' conflicts on branch '{branch}': {way_out}");
         Err(Error::new(Code::MergeConflict, name, message))
     }
 
@@ -192,8 +256,8 @@ impl TableDecisions {
         paths
     }
 
-    fn refuse(&mut self, table: &str, disputed: Vec<Conflict>, may_take_source: bool) {
-        self.refused.push(Refusal { table: table.to_owned(), disputed, may_take_source });
+    fn refuse(&mut self, table: &str, disputed: Vec<Conflict>, cause: Cause) {
+        self.refused.push(Refusal { table: table.to_owned(), disputed, cause });
     }
 
     /// Returns the side that was chosen for a directory around this one.
@@ -298,7 +362,7 @@ impl Decider<'_> {
                 }
             }
         }
-        self.decisions.refuse(path, merge.differences(path, 1).await?, false);
+        self.decisions.refuse(path, merge.differences(path, 1).await?, Cause::UnfitSource);
         Ok(())
     }
 
@@ -331,7 +395,11 @@ impl Decider<'_> {
             && let Some(outcome) = store.merge_delta(&merge.taking_source(), &table.directory).await?
             && !self.decisions.outcomes.add(&table.directory, None, outcome)
         {
-            self.decisions.refuse(&table.directory, merge.table_differences(table).await?, false);
+            self.decisions.refuse(
+                &table.directory,
+                merge.table_differences(table).await?,
+                Cause::UnfitSource,
+            );
         }
         Ok(())
     }
@@ -350,7 +418,7 @@ impl Decider<'_> {
                 .any(|path| self.rules.choices.side(&String::from_utf8_lossy(&path.key)).is_some()))
     }
 
-    /// Decides about a table that the store does not know.
+    /// Decides about a Delta table that the store does not know.
     async fn take_by_paths(&mut self, table: &Table) -> Result<()> {
         if self.decisions.side_around(&table.directory).is_none() {
             self.choose_side(table, self.merge.differences(&table.log, usize::MAX).await?).await?;
@@ -374,7 +442,7 @@ impl Decider<'_> {
             (true, None)
                 if has_conflicts
                     && disputed.iter().any(|path| path.key.starts_with(table.log.as_bytes())) => {}
-            _ => self.decisions.refuse(&table.directory, disputed, true),
+            _ => self.decisions.refuse(&table.directory, disputed, Cause::NoChoice),
         }
         Ok(None)
     }

@@ -3,7 +3,7 @@
 //! Compared with the base, that side has done nothing, so a merge by path would drop its deletion or its revert without a word. These
 //! paths are disputed. Most squashes make their source a base instead, so this concerns only those whose source is unknown or has expired.
 //!
-//! A table tells from its own history whether rows were taken back. That history may be gone with the commits that have expired.
+//! A table that Braid combines tells from its own history whether rows were taken back. That history may be gone with the commits that have expired.
 
 use std::collections::BTreeMap;
 

@@ -11,6 +11,7 @@ use crate::context::{Context, FORMAT_VERSION};
 use crate::model::protection::Protection;
 use crate::model::request_context::RequestContext;
 use crate::model::table::asks_to_combine;
+use crate::model::unit::UnitPatterns;
 use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::request::Answer;
 use crate::record::setting::{self, RetentionRules, Setting};
@@ -146,6 +147,7 @@ impl Context {
         by: &RequestContext,
     ) -> Result<BTreeMap<String, String>> {
         asks_to_combine(set)?;
+        UnitPatterns::of(set)?;
         let removed: Vec<&str> = remove.iter().map(String::as_str).collect();
         let hasher = IdentityHasher::new().strings(&["update repository metadata", name.as_str()]);
         let request = by.with(hasher.map(set).strings(&removed));

@@ -11,6 +11,7 @@ use futures::{FutureExt, StreamExt, stream};
 
 use super::request::HeadRequest;
 use crate::context::Context;
+use crate::record::setting::{self, Setting};
 use crate::record::{self, staged};
 use crate::view::FIRST_PAGE;
 
@@ -33,6 +34,8 @@ pub(super) async fn read(
                 let source = step.update.source().and_then(|source| BranchName::new(source.base()).ok());
                 let branches = step.update.branch().into_iter().chain(&source);
                 keys.extend(branches.map(|name| record::branch::key(&repository.id, name)));
+                // A merge reads the repository's options for tables.
+                keys.extend(step.update.source().map(|_| setting::key(&repository.id, Setting::Metadata)));
                 let committed = step.update.branch().filter(|_| step.update.commits_layers());
                 keys.extend(committed.map(|name| record::commit_job::key(&repository.id, name)));
             }

@@ -1,5 +1,5 @@
 //! Finding the tables that a merge changes, in as few ranges as possible. The same pass notes where a file may
-//! [hide a directory](crate::operation::heads::hidden_directories), and feeds the search for moves.
+//! [hide a directory](crate::operation::heads::hidden_directories), and feeds the searches for moves and units.
 
 use std::collections::BTreeSet;
 
@@ -9,10 +9,11 @@ use braid_types::Result;
 use bytes::Bytes;
 use futures::future::try_join_all;
 
-use crate::model::table::{DELTA_LOG, Table, TableFormat, possible_logs};
+use super::Searches;
+use crate::model::table::{DELTA_LOG, Table, possible_logs};
+use crate::model::unit::directories_around;
 use crate::operation::heads::changed_ranges::{ChangedRanges, Span, end_of, joined, meets};
 use crate::operation::heads::diff_pair::DiffPair;
-use crate::operation::heads::moves::MoveSearch;
 use crate::ports::table_merge::{MergedTree, TableMerge};
 use crate::ports::table_store::TABLE_ENTRIES;
 
@@ -43,7 +44,7 @@ pub(super) struct Found {
 }
 
 fn delta_table_of(path: &str) -> Option<Table> {
-    possible_logs(path).find(|table| table.format == TableFormat::Delta)
+    possible_logs(path).next()
 }
 
 /// Returns the directories around a path that a Delta log may name. That leaves out markers and hidden files of other
@@ -51,8 +52,7 @@ fn delta_table_of(path: &str) -> Option<Table> {
 fn around_data_file(path: &str) -> impl Iterator<Item = &str> {
     let name = path.rsplit('/').next().unwrap_or_default();
     let is_data = name.ends_with(".parquet") || name.starts_with(|first| !matches!(first, '_' | '.'));
-    let ends = [0].into_iter().chain(path.match_indices('/').map(|(slash, _)| slash + 1));
-    ends.take_while(move |_| is_data).map(|end| &path[..end])
+    directories_around(path).take_while(move |_| is_data)
 }
 
 /// Returns the names at which an unread range of the source may clash with the destination's changes, which are all outside of it.
@@ -84,7 +84,7 @@ impl ChangedRanges {
                 || spans.flat_map(|(first, last)| [first, last]).any(is_of_table))
     }
 
-    /// Returns whether both sides can have changed one log.
+    /// Returns whether both sides can have changed one Delta log.
     pub(super) fn may_share_a_log(&self) -> bool {
         let ours = joined(self.of_destination.concat());
         self.of_source.iter().flatten().any(|(first, last)| {
@@ -107,12 +107,12 @@ impl Found {
         merge: &TableMerge<'_>,
         changed: &ChangedRanges,
         source_may_win: bool,
-        moves: &mut MoveSearch,
+        searches: &mut Searches,
     ) -> Result<Self> {
         let (mut found, [old, new]) = (Self { source_may_win, ..Self::default() }, &changed.of_source);
         let (ours, theirs) = (joined(changed.of_destination.concat()), joined(changed.of_source.concat()));
         if changed.are_few() {
-            found.scan(merge, &[(Bytes::new(), None)], moves).await?;
+            found.scan(merge, &[(Bytes::new(), None)], searches).await?;
             found.probe_candidates(merge).await?;
             return Ok(found);
         }
@@ -131,7 +131,7 @@ impl Found {
         let runs = ranges.chunk_by(|left, right| !meets(&skipped, &left.1, &right.0));
         let runs: Vec<_> =
             runs.map(|run| (run[0].0.clone(), Some(key_after(&run[run.len() - 1].1)))).collect();
-        found.scan(merge, &runs, moves).await?;
+        found.scan(merge, &runs, searches).await?;
         for span in new.iter().filter(|span| !is_read(span)) {
             found.clashes.extend(clashes_across_edges(span, &ours));
         }
@@ -160,7 +160,7 @@ impl Found {
         &mut self,
         merge: &TableMerge<'_>,
         intervals: &[(Bytes, Option<Bytes>)],
-        moves: &mut MoveSearch,
+        searches: &mut Searches,
     ) -> Result<()> {
         // A directory that is a candidate with all around it. Its other files can tell nothing new.
         let mut settled = None::<Bytes>;
@@ -169,7 +169,8 @@ impl Found {
         for (from, until) in intervals {
             let mut diff = merge.diff(MergedTree::Source).between(from.clone(), until.clone());
             while let Some(difference) = diff.next().await? {
-                moves.add(&difference).await?;
+                searches.moves.add(&difference).await?;
+                searches.units.add(&difference.key);
                 if difference.left.is_none() || self.source_may_win && difference.right.is_some() {
                     clashes.add(difference.key.clone()).await?;
                 }
@@ -228,7 +229,7 @@ async fn with_delta_log(merge: &TableMerge<'_>, directories: &[&str]) -> Result<
     Ok(tables)
 }
 
-/// Finds the tables whose log both sides changed. Each side's diff skips ahead to the other's, so the
+/// Finds the Delta tables whose log both sides changed. Each side's diff skips ahead to the other's, so the
 /// work grows with the smaller one.
 pub(super) async fn changed_on_both_sides(merge: &TableMerge<'_>) -> Result<Vec<Table>> {
     let mut pair =

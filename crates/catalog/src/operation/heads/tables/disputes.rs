@@ -9,10 +9,10 @@ use braid_types::Result;
 use crate::model::table::Table;
 use crate::ports::table_merge::{MergedTree, TableMerge};
 
-/// Maximum number of paths that stand for a table in which no path conflicts and whose logs are equal.
-const NAMED_PATHS: usize = 100;
+/// Maximum number of paths that stand for a unit, or for a table in which no path conflicts and whose logs are equal.
+pub(super) const NAMED_PATHS: usize = 100;
 
-fn differ(left: Option<&Record>, right: Option<&Record>) -> bool {
+pub(super) fn differ(left: Option<&Record>, right: Option<&Record>) -> bool {
     braid_tree::Difference::between(left.cloned(), right.cloned()).is_some()
 }
 

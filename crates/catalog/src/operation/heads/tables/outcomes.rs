@@ -45,6 +45,14 @@ impl Outcomes {
         }
     }
 
+    /// Forgets the tables in a directory.
+    pub(super) fn forget(&mut self, directory: &str) {
+        self.combined.retain(|table| !table.starts_with(directory));
+        self.kept.retain(|path| !path.starts_with(directory));
+        self.changes.retain(|path, _| !path.starts_with(directory));
+        self.refused.retain(|table, _| !table.starts_with(directory));
+    }
+
     /// Returns `choices`, and the destination for the conflicts of merged tables.
     pub(crate) fn choices(&self, choices: &Choices) -> Result<Choices> {
         let mut all = choices.as_slice().to_vec();

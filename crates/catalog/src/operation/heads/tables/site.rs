@@ -9,7 +9,9 @@ use braid_types::{Commit, CommitId, Result};
 
 use crate::context::Context;
 use crate::guards::gc::load_expiry;
-use crate::ports::table_merge::{MergedRepository, UnwrittenFiles};
+use crate::operation::heads::merge::{Rules, Sides};
+use crate::operation::heads::pick::Direction;
+use crate::ports::table_merge::{FirstParents, MergedRepository, TableMerge, UnwrittenFiles};
 use crate::record::RepositoryRecord;
 use crate::transaction::load::load_metadata;
 use crate::view::Reads;
@@ -25,6 +27,30 @@ pub(crate) struct MergeSite<'a> {
     /// Whether two merge bases are merged.
     pub(crate) is_base: bool,
     pub(crate) unwritten: &'a UnwrittenFiles,
+}
+
+impl MergeSite<'_> {
+    /// `parents` begin with the commits of `sides`.
+    pub(super) fn merge<'m>(
+        &'m self,
+        sides: Sides,
+        rules: Rules<'_>,
+        parents: &'m [FirstParents; 3],
+    ) -> TableMerge<'m> {
+        TableMerge {
+            repository: self.repository,
+            is_trial: self.is_trial,
+            is_base: self.is_base,
+            unwritten: self.unwritten,
+            may_combine: rules.combines == Some(true),
+            is_undoing: sides.pick == Some(Direction::Revert),
+            site: self,
+            ranges: self.ranges,
+            pool: self.context.pool(),
+            trees: [sides.base, sides.destination, sides.source],
+            parents: parents.each_ref(),
+        }
+    }
 }
 
 #[boxed]

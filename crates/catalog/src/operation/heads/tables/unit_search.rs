@@ -1,0 +1,242 @@
+//! Finding the [units](crate::model::unit) in which both sides of a merge may have changes.
+//!
+//! The *candidates* are the directories around the source's changes in which the destination has a changed range. A candidate is a
+//! table if a side has changed one of its logs. So logs are sought only in changed ranges, and other ranges are not read.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use braid_boxed::boxed;
+use braid_tree::{Cursor, Wanted, key_after};
+use braid_types::Result;
+use bytes::Bytes;
+use futures::future::try_join_all;
+use futures::try_join;
+
+use crate::model::table::DELTA_LOG;
+use crate::model::unit::{Log, UNIT_FORMATS, UnitFormat, UnitPatterns, directories_around};
+use crate::operation::heads::changed_ranges::{ChangedRanges, Span, end_of, joined, meets};
+use crate::ports::table_merge::{MergedTree, TableMerge};
+
+/// Number of candidates whose logs one cursor seeks, and of the cursors that work on a tree concurrently.
+const CANDIDATES_OF_CURSOR: usize = 64;
+const CURSORS: usize = 16;
+
+const SIDES: [MergedTree; 2] = [MergedTree::Destination, MergedTree::Source];
+
+/// A directory that is taken whole.
+pub(super) struct Unit {
+    pub(super) directory: String,
+    /// `None` if only the repository names it.
+    pub(super) format: Option<&'static UnitFormat>,
+}
+
+/// The search for units, which is given the source's changes where the destination has some too.
+pub(crate) struct UnitSearch {
+    /// Where the destination has changes, and where any side has.
+    ours: Vec<Span>,
+    changed: Vec<Span>,
+    /// Where both have.
+    contested: Vec<Span>,
+    candidates: BTreeSet<String>,
+    /// The directory of the last change.
+    last: Option<Bytes>,
+}
+
+/// A place where a log may be.
+struct Probe<'a> {
+    prefix: String,
+    /// The end of the changed ranges around it, or its own end if that is later.
+    until: Bytes,
+    directory: &'a str,
+    format: &'static UnitFormat,
+    log: &'static Log,
+}
+
+/// Returns a key after all paths that begin with `prefix`. No path has the byte.
+fn after_all(prefix: &str) -> Vec<u8> {
+    [prefix.as_bytes(), b"\xff"].concat()
+}
+
+impl UnitSearch {
+    pub(crate) fn new(changed: &ChangedRanges) -> Self {
+        let ours = joined(changed.of_destination.concat());
+        let theirs = changed.of_source.concat();
+        let all = joined([&ours[..], &theirs[..]].concat());
+        let (contested, apart): (Vec<_>, Vec<_>) =
+            theirs.into_iter().partition(|(first, last)| meets(&ours, first, last));
+        let mut search = Self {
+            ours,
+            changed: all,
+            contested: joined(contested),
+            candidates: BTreeSet::new(),
+            last: None,
+        };
+        // A directory with changes of the destination reaches across an edge of such a range.
+        for edge in apart.iter().flat_map(|(first, last)| [first, last]) {
+            search.add(edge);
+        }
+        search
+    }
+
+    /// Takes a path that the source may have changed.
+    pub(super) fn add(&mut self, path: &Bytes) {
+        let end = path.iter().rposition(|byte| *byte == b'/').map_or(0, |slash| slash + 1);
+        if self.ours.is_empty() || self.last.as_deref() == Some(&path[..end]) {
+            return;
+        }
+        self.last = Some(path.slice(..end));
+        for directory in directories_around(&String::from_utf8_lossy(path)) {
+            if !self.candidates.contains(directory)
+                && meets(&self.ours, directory.as_bytes(), &after_all(directory))
+            {
+                self.candidates.insert(directory.to_owned());
+            }
+        }
+    }
+
+    /// Takes a path that counts as changed on both sides, whatever they have there.
+    pub(crate) fn add_disputed(&mut self, path: &[u8]) {
+        self.candidates.extend(directories_around(&String::from_utf8_lossy(path)).map(str::to_owned));
+    }
+
+    /// Returns the places of the candidates' logs that are in changed ranges, in order.
+    fn probes<'a>(&self, candidates: &[&'a str]) -> Vec<Probe<'a>> {
+        let mut probes = Vec::new();
+        for &directory in candidates {
+            for format in &UNIT_FORMATS {
+                for log in format.logs {
+                    let prefix = [directory, log.prefix].concat();
+                    let end = end_of(&prefix);
+                    let next = self.changed.partition_point(|span| span.1 < prefix.as_bytes());
+                    if let Some((_, last)) = self.changed.get(next).filter(|(first, _)| *first < end) {
+                        probes.push(Probe {
+                            prefix,
+                            until: key_after(last).max(end),
+                            directory,
+                            format,
+                            log,
+                        });
+                    }
+                }
+            }
+        }
+        probes.sort_by(|left, right| left.prefix.cmp(&right.prefix));
+        probes
+    }
+}
+
+#[boxed]
+impl UnitSearch {
+    /// Reads the source's changes, for a caller that has no other use for them.
+    pub(super) async fn scan(&mut self, merge: &TableMerge<'_>) -> Result<()> {
+        for (first, last) in std::mem::take(&mut self.contested) {
+            let mut diff = merge.diff(MergedTree::Source).between(first, Some(key_after(&last)));
+            while let Some(change) = diff.next().await? {
+                self.add(&change.key);
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the candidates that are units. One comes before those inside it.
+    pub(super) async fn finish(&self, merge: &TableMerge<'_>) -> Result<Vec<Unit>> {
+        if self.candidates.is_empty() {
+            return Ok(Vec::new());
+        }
+        let candidates: Vec<_> = self.candidates.iter().map(String::as_str).collect();
+        let (metadata, tables) = try_join!(merge.site.metadata(), self.tables(merge, &candidates))?;
+        let patterns = UnitPatterns::of(&metadata)?;
+        let unit = |directory: &str| {
+            let format = tables.get(directory).copied();
+            (format.is_some() || patterns.names(directory))
+                .then(|| Unit { directory: directory.to_owned(), format })
+        };
+        Ok(candidates.into_iter().filter_map(unit).collect())
+    }
+
+    async fn tables(
+        &self,
+        merge: &TableMerge<'_>,
+        candidates: &[&str],
+    ) -> Result<BTreeMap<String, &'static UnitFormat>> {
+        let mut tables = BTreeMap::new();
+        for batch in candidates.chunks(CANDIDATES_OF_CURSOR * CURSORS) {
+            let shares: Vec<_> = batch.chunks(CANDIDATES_OF_CURSOR).map(|share| self.probes(share)).collect();
+            let mut searches = Vec::new();
+            for probes in &shares {
+                searches.push(tables_at(merge, probes));
+            }
+            tables.extend(try_join_all(searches).await?.into_iter().flatten());
+        }
+        Ok(tables)
+    }
+}
+
+async fn tables_at(
+    merge: &TableMerge<'_>,
+    probes: &[Probe<'_>],
+) -> Result<Vec<(String, &'static UnitFormat)>> {
+    let [ours, theirs] = SIDES.map(|side| with_files(merge, side, probes));
+    let (ours, theirs) = try_join!(ours, theirs)?;
+    let mut tables = Vec::new();
+    for (at, probe) in probes.iter().enumerate() {
+        if (ours[at] || theirs[at]) && is_table(merge, probe).await? {
+            tables.push((probe.directory.to_owned(), probe.format));
+        }
+    }
+    Ok(tables)
+}
+
+/// Returns for each of the ordered probes whether a side may have a file there. One seek usually answers several.
+async fn with_files(merge: &TableMerge<'_>, side: MergedTree, probes: &[Probe<'_>]) -> Result<Vec<bool>> {
+    let mut cursor = merge.cursor(side);
+    // There is no path from the last seek to this key.
+    let mut next = Bytes::new();
+    let mut found = Vec::new();
+    for Probe { prefix, until, .. } in probes {
+        if next < prefix.as_bytes() {
+            cursor.expect(Wanted::one_before(Some(until.clone())));
+            cursor.seek(prefix.as_bytes()).await?;
+            next = cursor.next().await?.map_or_else(|| until.clone(), |record| record.key);
+        }
+        found.push(next.starts_with(prefix.as_bytes()));
+    }
+    Ok(found)
+}
+
+async fn is_table(merge: &TableMerge<'_>, probe: &Probe<'_>) -> Result<bool> {
+    if !is_log_changed(merge, probe).await? {
+        return Ok(false);
+    }
+    for log in probe.format.logs.iter().filter(|log| log.prefix != probe.log.prefix) {
+        if !has_file(merge, &[probe.directory, log.prefix].concat()).await? {
+            return Ok(false);
+        }
+    }
+    Ok(!(probe.format.may_mirror_delta && has_file(merge, &[probe.directory, DELTA_LOG].concat()).await?))
+}
+
+async fn is_log_changed(merge: &TableMerge<'_>, probe: &Probe<'_>) -> Result<bool> {
+    for side in SIDES {
+        let mut diff = merge.diff(side).under(probe.prefix.as_bytes());
+        while let Some(change) = diff.next().await? {
+            if probe.log.has(&String::from_utf8_lossy(&change.key[probe.directory.len()..])) {
+                return Ok(true);
+            }
+        }
+    }
+    Ok(false)
+}
+
+/// Returns whether a side has a path that goes on after `prefix`.
+async fn has_file(merge: &TableMerge<'_>, prefix: &str) -> Result<bool> {
+    for side in SIDES {
+        let mut cursor = merge.cursor(side);
+        cursor.expect(Wanted::one_before(Some(end_of(prefix))));
+        cursor.seek(&key_after(prefix.as_bytes())).await?;
+        if cursor.next().await?.is_some_and(|record| record.key.starts_with(prefix.as_bytes())) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
