@@ -8,6 +8,7 @@
 
 use std::sync::Arc;
 
+use braid_catalog::UploadAddress;
 use braid_types::{Random, Time, xid};
 use parking_lot::Mutex;
 
@@ -50,8 +51,7 @@ impl Addresses {
 
 /// Returns the time at which an address was made, if it has the form of an upload's.
 pub(crate) fn issued_at(address: &str) -> Option<Time> {
-    let name = xid::decode(address.rsplit('/').next()?)?;
-    Some(Time::from_seconds(u32::from_be_bytes(*name.first_chunk()?).into()))
+    UploadAddress::parse(address).map(|(_, address)| Time::from_seconds(address.time()))
 }
 
 impl Batch {

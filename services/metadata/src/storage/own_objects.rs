@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_catalog::{DataStore, StoredObject};
+use braid_catalog::{DataStore, StoredObject, UploadAddress};
 use braid_objects::{MAX_PAGE, ObjectError, ObjectMeta, ObjectStore};
 use braid_tree::FileId;
 use braid_types::{Code, Result};
@@ -127,11 +127,9 @@ impl Folder {
 /// Returns whether a key in one of the folders has a form that Braid or lakeFS generates. Other writers may
 /// have added objects there.
 fn is_own(key: &str) -> bool {
-    let is_id =
-        |part: &str| part.len() == 20 && part.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'v'));
-    match key.strip_prefix("data/") {
-        Some(address) => address.split_once('/').is_some_and(|(batch, id)| is_id(batch) && is_id(id)),
-        None => key != MARKER,
+    match key.starts_with(DATA) {
+        true => UploadAddress::parse(key).is_some_and(|(place, _)| place.is_empty()),
+        false => key != MARKER,
     }
 }
 
@@ -149,6 +147,7 @@ mod tests {
             format!("data/{id}"),
             format!("data/{id}/{id}/x"),
             format!("data/2024/{id}"),
+            format!("data/other/data/{id}/{id}"),
             format!("data/_lakefs/{id}"),
             MARKER.to_owned(),
         ] {

@@ -24,11 +24,13 @@ impl Service {
     ) -> Reply<'a, Upload> {
         let call = call!(CREATE_UPLOAD, request.repository);
         let handle = move |CreateUpload { repository, branch, target, .. }| async move {
-            let upload =
-                self.new_uploads(&repository, &branch, vec![target], Route::Direct, false).await?.remove(0);
-            let (id, address) = (self.catalog.repository(&repository).await?.id, &upload.physical_address);
+            self.check_target(&target)?;
+            let record = self.catalog.check_upload(&repository, &branch).await?;
+            let namespace = self.namespaces.open(&record.storage_namespace)?;
+            let upload = self.new_upload(&record, &branch, &namespace, target, Route::Direct, false).await?;
+            let address = &upload.physical_address;
             let expires = self.note_expiry(address).expect("it was just issued");
-            self.catalog.note_part(&id, address, expires, INTENT, upload.intent.as_bytes()).await?;
+            self.catalog.note_part(&record.id, address, expires, INTENT, upload.intent.as_bytes()).await?;
             Ok(upload)
         };
         self.read(caller, call, request, handle)

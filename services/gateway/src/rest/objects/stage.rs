@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use axum::Json;
 use axum::extract::{Extension, State};
-use braid_metadata::{FindIntent, Service};
-use braid_types::{Code, Time, xid};
+use braid_metadata::{FindIntent, Service, UploadAddress};
+use braid_types::{Code, Time};
 use braid_wire::{CreateUpload, Link, LinkObject, LinkUpload, Object, Upload};
 use http::{HeaderMap, StatusCode};
 use serde::{Deserialize, Serialize};
@@ -234,13 +234,7 @@ fn proof(address: &str) -> Option<&str> {
 }
 
 fn has_issued_form(address: &str) -> bool {
-    let mut parts = address.rsplit('/');
-    let is_given = [parts.next(), parts.next()].into_iter().all(|part| part.is_some_and(is_xid));
-    is_given && parts.next() == Some("data")
-}
-
-fn is_xid(text: &str) -> bool {
-    xid::decode(text).is_some()
+    UploadAddress::parse(address).is_some_and(|(place, _)| place.is_empty() || place.ends_with('/'))
 }
 
 #[cfg(test)]
@@ -256,6 +250,7 @@ mod tests {
             format!("s3://b/lake/{id}/{other},proof"),
             format!("s3://b/lake/data/{id}/x,proof"),
             format!("s3://b/lake/data/x/{id},proof"),
+            format!("s3://b/metadata/{id}/{other},proof"),
             "s3://b/a,b".to_owned(),
             ",".to_owned(),
         ] {
