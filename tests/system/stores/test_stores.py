@@ -4,6 +4,7 @@ import base64
 import json
 import os
 import random
+import shutil
 import subprocess
 import sys
 from contextlib import closing
@@ -13,7 +14,8 @@ from pathlib import Path
 import boto3
 import botocore.config
 import pytest
-from harness import BUCKET, Cluster, Failure, Server, program
+from harness import BUCKET, Cluster, Failure, Key, Server, program
+from harness.clock import DAY, Clock
 from harness.cluster import S3_LOGIN
 from harness.connection import Connection
 from harness.stores import KEY, start_store
@@ -23,6 +25,8 @@ NAMES = [f"{kind}{suffix}" for kind in os.environ["STORES"].split() for suffix i
 # Braid refuses it, because it ignores conditional writes.
 UNSAFE = "ceph-versioned"
 LARGE = random.Random(1).randbytes(17 << 20)
+# More than one page of a listing, and more than one request deletes.
+GARBAGE = 1010
 
 # The tests of the port that a store cannot pass, and which Braid does not rely on there.
 EXCEPTIONS = {
@@ -68,25 +72,40 @@ class Store:
     def client(self):
         return s3_client(self.cluster.variables["BRAID_S3_ENDPOINT"], KEY)
 
-    def keys(self, prefix):
+    def sizes(self, prefix):
         pages = self.client.get_paginator("list_objects_v2").paginate(Bucket=BUCKET, Prefix=prefix)
-        return [item["Key"] for page in pages for item in page.get("Contents", [])]
+        return {item["Key"]: item["Size"] for page in pages for item in page.get("Contents", [])}
+
+    def keys(self, prefix):
+        return list(self.sizes(prefix))
 
 
 @dataclass
 class Lake:
     store: Store
     server: Server
+    key: Key | None = None
+
+    def __post_init__(self):
+        self.key = self.key or self.server.first_key()
 
     def run(self, *arguments):
-        return self.store.cluster.command(self.server, self.server.first_key(), *arguments)
+        return self.store.cluster.command(self.server, self.key, *arguments)
+
+    def output(self, *arguments):
+        """Returns what a command prints for people, with its warnings."""
+        variables = self.store.cluster.variables | self.key.variables()
+        command = [self.store.cluster.braid, "--endpoint", f"http://{self.server.grpc}", *arguments]
+        ended = subprocess.run(command, env=variables, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        assert ended.returncode == 0, ended.stdout
+        return ended.stdout
 
     def create(self, name):
         self.run("repo", "create", name, "--storage-namespace", f"s3://{BUCKET}/{name}")
 
     @property
     def gateway(self):
-        return s3_client(self.server.url, self.server.first_key())
+        return s3_client(self.server.url, self.key)
 
 
 @pytest.fixture(scope="module", params=NAMES)
@@ -101,6 +120,48 @@ def lake(store):
     if store.name == UNSAFE:
         pytest.skip("no repository can be created")
     return Lake(store, store.cluster.up())
+
+
+@pytest.fixture(scope="module")
+def past():
+    """A stopped server and its bucket's objects. Two days ago, it committed GARBAGE files and then removed them.
+
+    GC spares young uploads, and a real store's clock cannot be moved, so this happened on the local S3.
+    """
+    with Cluster(program("BRAID")) as cluster:
+        clock = Clock(cluster)
+        clock.advance(-2 * DAY)
+        cluster.s3()
+        lake = Lake(Store("local", cluster), cluster.up())
+        files = cluster.folder / "files"
+        (files / "old").mkdir(parents=True)
+        (files / "kept").write_bytes(LARGE[:50_000])
+        for number in range(GARBAGE):
+            (files / "old" / str(number)).write_text(str(number))
+        lake.create("aged")
+        lake.run("put", "--recursive", str(files), "braid://aged/main/")
+        lake.run("commit", "braid://aged/main", "-m", "Add files")
+        lake.run("rm", "--recursive", "--yes", "braid://aged/main/old/")
+        lake.run("commit", "braid://aged/main", "-m", "Remove most")
+        lake.server.stop()
+        clock.advance(2 * DAY)
+        bucket = lake.store.client
+        yield lake, {key: bucket.get_object(Bucket=BUCKET, Key=key)["Body"].read() for key in lake.store.keys("aged/")}
+
+
+@pytest.fixture
+def aged_lake(store, past):
+    """The installation of `past`, after its objects have moved to the store."""
+    if store.name == UNSAFE:
+        pytest.skip("no repository can be created")
+    before, objects = past
+    bucket = store.client
+    for key, data in objects.items():
+        bucket.put_object(Bucket=BUCKET, Key=key, Body=data)
+    data = shutil.copytree(before.store.cluster.folder / before.server.name, store.cluster.folder / "aged")
+    server = store.cluster.up("--data", str(data))
+    yield Lake(store, server, before.key)
+    server.stop()
 
 
 def test_the_check_tells_whether_the_store_can_be_used(store):
@@ -136,7 +197,7 @@ def test_the_port_keeps_its_promises(store):
 def test_an_upload_of_unknown_length_can_be_copied_whole_and_in_parts(lake):
     for name in ("large", "copies"):
         lake.create(name)
-    key = lake.server.first_key()
+    key = lake.key
     login = {"authorization": "Basic " + base64.b64encode(f"{key.id}:{key.secret}".encode()).decode()}
     with closing(Connection(lake.server.http)) as connection:
         connection.send("POST", "/api/v1/repositories/large/branches/main/objects?path=a", iter([LARGE]), login)
@@ -168,6 +229,25 @@ def test_gc_ends_and_the_data_of_a_repository_can_be_deleted(lake):
     assert len(lake.store.keys("collected/data/")) == 1
     lake.run("repo", "delete", "collected", "--data", "--yes")
     assert lake.store.keys("collected/") == []
+
+
+def test_gc_deletes_only_garbage_and_tells_what_it_freed(aged_lake):
+    lake = aged_lake
+    for _ in range(2):
+        lake.gateway.put_object(Bucket="aged", Key="main/young", Body=LARGE[:60_000])
+    lake.run("gc", "rules", "aged", "--days", "0")
+    before = lake.store.sizes("aged/")
+    said = lake.output("gc", "run", "aged", "--quarantine", "0", "--yes")
+    after = lake.store.sizes("aged/")
+
+    assert sorted(size for key, size in after.items() if key.startswith("aged/data/")) == [50_000, 60_000, 60_000]
+    gone = [size for key, size in before.items() if key not in after]
+    deleted = json.loads(lake.run("gc", "status", "aged", "-o", "json"))["deleted"]
+    assert (deleted["objects"], deleted["files"], deleted["bytes"]) == (GARBAGE, len(gone) - GARBAGE, sum(gone))
+    assert deleted["files"] > 0
+    assert ("frees 0 bytes" in said) == lake.store.name.endswith("-versioned"), said
+    assert lake.gateway.get_object(Bucket="aged", Key="main/kept")["Body"].read() == LARGE[:50_000]
+    lake.run("fsck", "aged")
 
 
 @pytest.mark.parametrize("name", [name for name in NAMES if name != UNSAFE])
