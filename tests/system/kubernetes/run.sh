@@ -46,6 +46,7 @@ manifest() {
 }
 
 build_images() {
+  ENGINE=${ENGINE:-$(command -v docker || command -v podman || command -v buildah)} || die "there is no docker, podman or buildah"
   BRAID=${BRAID:-$(tools/binary braid)}
   TIKV_TEST_SERVER=${TIKV_TEST_SERVER:-$(tools/binary tikv-test-server)}
   make --silent image PROGRAM="$BRAID" IMAGE="$IMAGE" >"$work/image.log" 2>&1 || { cat "$work/image.log"; die "make image"; }
@@ -54,7 +55,7 @@ build_images() {
   TRAEFIK=${TRAEFIK:-$(install_once traefik 3.7.1 conda_install traefik=3.7.1)/bin/traefik}
   cp "$TRAEFIK" "$work/test-image/traefik"
   strip -o "$work/test-image/tikv-test-server" "$TIKV_TEST_SERVER"
-  "${ENGINE:-docker}" build --build-arg "IMAGE=$IMAGE" --tag "$TEST_IMAGE" --file "$here/Containerfile" "$work/test-image" >/dev/null 2>&1
+  "$ENGINE" build --build-arg "IMAGE=$IMAGE" --tag "$TEST_IMAGE" --file "$here/Containerfile" "$work/test-image" >/dev/null 2>&1
   $LOAD "$IMAGE"
   $LOAD "$TEST_IMAGE"
 }
