@@ -2,7 +2,8 @@
 //!
 //! 1. Both sides are surveyed, and their columns are paired.
 //! 2. A *pass* reads both sides at once, and reduces each row to a *fingerprint*. Equal ones cancel, and the rest are paired by key.
-//! 3. The changed rows are read again to count their changed cells, and the first rows of each kind to show them.
+//! 3. The changed rows are read again to count their changed cells, and the first rows of each kind to show them. Rows that
+//!    differ only in spelling are shown last.
 //!
 //! Rows belong to *partitions* by the hash of their key. A pass that runs out of memory leaves partitions to the next one. Only whole
 //! partitions are counted, so the counts are exact for the rows that they cover.
@@ -15,6 +16,8 @@ mod matching;
 mod sample;
 mod statistics;
 mod storage;
+mod tally;
+mod unpaired;
 
 use std::cell::Cell;
 use std::panic::resume_unwind;
@@ -23,9 +26,11 @@ use std::sync::mpsc::sync_channel;
 use std::thread::{self, ScopedJoinHandle};
 
 use self::columns::Pairing;
+use self::examples::Chosen;
 use self::fingerprints::{BATCH_ROWS, Fingerprint};
 use self::matching::{MAX_ROWS, Matching};
 use self::statistics::Statistics;
+use self::tally::Tally;
 use crate::blobs::{Blobs, MAX_READ_BYTES, SMALL_FILE_BYTES};
 use crate::decoder::{FromDecoder, Parent};
 use crate::job::DiffJob;
@@ -90,25 +95,12 @@ impl<'a> Comparison<'a> {
             diff.examples = self.sample()?;
         }
         let mut matching = self.matching();
-        for pass in 1..=self.job.max_passes.max(1) {
-            let sampled = (pass == 1 && !diff.examples.is_empty()).then_some(sample::CAVEAT);
-            self.tell_partial(&diff, &[sampled]);
-            let statistics = self.pass(pass, &mut matching)?;
-            if pass == 1 {
-                describe(&statistics, &mut diff);
-            }
-            let changed = matching.finish_pass(&mut diff);
-            let uncounted = (!changed.is_empty()).then_some("Not all changed cells were counted.");
-            self.tell_partial(&diff, &[uncounted, sampled]);
-            diff.examples = self.examples(&matching.first)?;
-            self.tell_partial(&diff, &[uncounted]);
-            self.count_cells(&changed, &mut diff.columns)?;
-            if matching.is_done() {
-                break;
-            }
+        let chosen = self.count(&mut matching, &mut diff)?;
+        if diff.removed > 0 && diff.added > 0 && self.columns.iter().any(|column| column.has_spellings) {
+            self.rank_unpaired(&matching, chosen, &mut diff)?;
         }
         if diff.examples.is_empty() && !self.columns.iter().all(Pairing::is_shared) {
-            diff.examples = self.examples(&matching.first_unchanged())?;
+            diff.examples = self.examples(&Chosen::by_position(&matching.first_unchanged()))?;
         }
         self.add_caveats(&mut diff);
         matching.explain(&mut diff);
@@ -116,6 +108,59 @@ impl<'a> Comparison<'a> {
             storage::explain_same_rows(&self.sides, &mut diff.other_differences);
         }
         Ok(diff)
+    }
+
+    /// Does all passes, and counts rows and cells. Returns the rows that it gave the diff as examples.
+    fn count(&self, matching: &mut Matching, diff: &mut RowDiff) -> Result<Chosen> {
+        let can_change = |index: &usize| self.columns[*index].is_shared() && !self.columns[*index].is_key;
+        let columns: Vec<_> = (0..self.columns.len()).filter(can_change).collect();
+        let mut tally = Tally::new(self.columns.len(), self.example_limit());
+        let mut shown = Chosen::default();
+        for pass in 1..=self.job.max_passes.max(1) {
+            let sampled = (pass == 1 && !diff.examples.is_empty()).then_some(sample::CAVEAT);
+            self.tell_partial(diff, &[sampled]);
+            let statistics = self.pass(pass, matching)?;
+            if pass == 1 {
+                describe(&statistics, diff);
+            }
+            let changed = matching.finish_pass(diff);
+            let uncounted = (!changed.is_empty()).then_some("Not all changed cells were counted.");
+            self.tell_partial(diff, &[uncounted, sampled]);
+            shown = Chosen::by_position(&matching.first);
+            diff.examples = self.examples(&shown)?;
+            self.tell_partial(diff, &[uncounted]);
+            self.compare_cells(&changed, &columns, &mut tally)?;
+            tally.describe(&mut diff.columns);
+            diff.respelled = tally.respelled;
+            if matching.is_done() {
+                break;
+            }
+        }
+        diff.notes.extend(tally.losses(&diff.columns));
+        let changed = tally.first.into_iter().map(|((_, pair), respelled)| (pair, respelled)).collect();
+        let ranked = Chosen { changed, alone: shown.alone.clone() };
+        self.show(&ranked, &shown, diff)?;
+        Ok(ranked)
+    }
+
+    fn rank_unpaired(&self, matching: &Matching, shown: Chosen, diff: &mut RowDiff) -> Result<()> {
+        let Some(alone) = matching.alone_positions() else {
+            diff.notes.push(unpaired::TOO_MANY.to_owned());
+            return Ok(());
+        };
+        self.tell_partial(diff, &[]);
+        let mut ranked = shown.clone();
+        self.pair_respelled(alone, diff, &mut ranked)?;
+        self.show(&ranked, &shown, diff)
+    }
+
+    /// Replaces the examples, unless they are these already.
+    fn show(&self, chosen: &Chosen, shown: &Chosen, diff: &mut RowDiff) -> Result<()> {
+        if chosen != shown {
+            self.tell_partial(diff, &[]);
+            diff.examples = self.examples(chosen)?;
+        }
+        Ok(())
     }
 
     fn matching(&self) -> Matching {
@@ -193,7 +238,7 @@ impl<'a> Comparison<'a> {
 
     /// Adds what the counts and the examples so far could hide.
     fn add_caveats(&self, diff: &mut RowDiff) {
-        diff.not_compared.extend(self.sentences(Rows::contradictions).into_iter().chain(coverage(diff)));
+        diff.not_compared.extend(self.sentences(Rows::scan_gaps).into_iter().chain(coverage(diff)));
         diff.notes.extend(examples::look_alikes(diff));
     }
 

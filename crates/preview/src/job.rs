@@ -1,6 +1,6 @@
 //! What the decoder is asked to do.
 
-pub use braid_tables::scan::Field;
+pub use braid_tables::scan::{Field, Literal};
 use serde::{Deserialize, Serialize};
 
 use crate::dialect::CsvOptions;
@@ -78,13 +78,13 @@ pub struct DataFile {
     pub blob: Blob,
     /// Its format.
     pub format: Format,
-    /// The values of columns that the file lacks, by name or physical name, as Delta's log writes them. `None` is null.
-    pub partition: Vec<(String, Option<String>)>,
+    /// The values of columns that the file lacks, by name or physical name.
+    pub partition: Vec<(String, Literal)>,
     /// The rows that do not count.
     pub deletes: Vec<Delete>,
 }
 
-/// The format of a file. Text may be compressed with gzip, which its first bytes tell.
+/// The format of a file. Text may be compressed with gzip or Zstandard, which its first bytes tell.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Format {
     /// Parquet.

@@ -15,6 +15,7 @@ mod parquet;
 mod row_diff;
 mod rows;
 mod sentences;
+mod spelling;
 mod table;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;
@@ -27,9 +28,9 @@ pub use self::decoder::{DECODER_ARGUMENT, FromDecoder, Parent, ToDecoder, run_jo
 pub use self::dialect::{CsvOptions, DIALECT_SAMPLE_BYTES, Dialect};
 pub use self::diff::{Line, LineKind, Span, TextDiff, changed_words, diff};
 pub use self::html::{escape, one_line};
-pub use self::job::{Blob, DataFile, Delete, DiffJob, Field, Format, Job, PageJob, RowSet};
+pub use self::job::{Blob, DataFile, Delete, DiffJob, Field, Format, Job, Literal, PageJob, RowSet};
 pub use self::json::indent;
-pub use self::kind::Kind;
+pub use self::kind::{Compression, Kind};
 pub use self::markdown::{Target, markdown};
 pub use self::row_diff::{ColumnDiff, Progress, RowChange, RowDiff};
 pub use self::table::{Column, Table};

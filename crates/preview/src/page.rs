@@ -30,13 +30,13 @@ pub(crate) fn page(job: &PageJob, parent: &Arc<dyn Parent>) -> Result<Table> {
     }
     let positions: Vec<_> = (job.offset..end.min(rows.count)).collect();
     table.header = fields.iter().map(|field| cell(&rows.fields[*field].name)).collect();
-    table.rows = vec![vec![None; fields.len()]; positions.len()];
     // CSV has no nulls to tell from empty cells.
     let null = (!rows.survey.dialects.is_empty()).then(String::new);
+    table.rows = vec![vec![null.clone(); fields.len()]; positions.len()];
     rows.fetch(&positions, &fields, &mut |row, column, value| {
         table.rows[row][column] = value.to_cell().or_else(|| null.clone());
     })?;
-    table.notes.extend(rows.contradictions());
+    table.notes.extend(rows.scan_gaps());
     let mut bytes = 0;
     table.rows.retain(|row| {
         bytes += cells_bytes(row);

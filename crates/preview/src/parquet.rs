@@ -3,15 +3,19 @@
 mod arrow_schema;
 mod assembly;
 mod columns;
+mod encryption;
 mod foreign_fields;
 mod leaf;
 mod scan;
 mod shape;
+mod spark_schema;
 mod values;
+mod variant;
 
 use std::collections::BTreeSet;
 use std::fmt::Display;
 
+use bytes::Bytes;
 use parquet::basic::Compression;
 use parquet::file::metadata::{ParquetMetaData, ParquetMetaDataReader, RowGroupMetaData};
 use xxhash_rust::xxh3::xxh3_64;
@@ -33,15 +37,21 @@ pub(crate) struct ParquetFile {
     /// For each leaf of the schema.
     hints: Vec<Hint>,
     members: Vec<Member>,
+    encrypted_leaves: BTreeSet<usize>,
 }
 
 impl ParquetFile {
     pub(crate) fn open(blobs: &Blobs, blob: &Blob) -> Result<Self> {
         let reader = blobs.open(blob);
-        let metadata = footer(&reader)?;
+        let footer = footer(&reader)?;
+        let encrypted_leaves = encryption::encrypted_leaves(&footer);
+        let metadata = decode_footer(&footer).map_err(|cause| {
+            if encrypted_leaves.is_empty() { cause } else { "it has encrypted columns".to_owned() }
+        })?;
         let hints = arrow_schema::hints(metadata.file_metadata());
-        let members = shape::members(metadata.file_metadata().schema())?;
-        Ok(Self { reader, metadata, hints, members })
+        let mut members = shape::members(metadata.file_metadata().schema())?;
+        spark_schema::mark_variants(metadata.file_metadata(), &mut members);
+        Ok(Self { reader, metadata, hints, members, encrypted_leaves })
     }
 
     /// Returns the number of rows.
@@ -75,10 +85,6 @@ impl ParquetFile {
             .ok_or_else(|| damaged("its numbers of rows disagree"))
     }
 
-    pub(crate) fn has_column(&self, name: &str) -> bool {
-        self.members.iter().any(|member| member.name == name)
-    }
-
     /// Describes each leaf of the schema, with the statistics of the footer.
     pub(crate) fn leaves(&self) -> impl ExactSizeIterator<Item = Column> {
         (0..self.hints.len()).map(|leaf| columns::describe(&self.metadata, leaf, self.meaning(leaf)))
@@ -103,7 +109,7 @@ impl ParquetFile {
     }
 }
 
-fn footer(file: &Reader) -> Result<ParquetMetaData> {
+fn footer(file: &Reader) -> Result<Bytes> {
     let end = file.size.checked_sub(8).ok_or("it is too short for a Parquet file")?;
     file.prefetch_end().map_err(|error| error.to_string())?;
     let length = match file.range(end, 8).map_err(damaged)?.split_first_chunk() {
@@ -119,9 +125,12 @@ fn footer(file: &Reader) -> Result<ParquetMetaData> {
         return Err(format!("its footer is larger than {} MiB", FOOTER_BYTES >> 20));
     }
     let start = end.checked_sub(length).ok_or_else(|| damaged("its footer is larger than the file"))?;
-    let (bytes, decode) =
-        (file.range(start, length).map_err(damaged)?, ParquetMetaDataReader::decode_metadata);
-    decode(&bytes).or_else(|error| decode(&foreign_fields::remove(&bytes).ok_or(error)?)).map_err(damaged)
+    file.range(start, length).map_err(damaged)
+}
+
+fn decode_footer(bytes: &[u8]) -> Result<ParquetMetaData> {
+    let decode = ParquetMetaDataReader::decode_metadata;
+    decode(bytes).or_else(|error| decode(&foreign_fields::remove(bytes).ok_or(error)?)).map_err(damaged)
 }
 
 fn damaged(cause: impl Display) -> String {

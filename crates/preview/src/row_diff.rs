@@ -22,10 +22,14 @@ pub struct RowDiff {
     pub removed: u64,
     /// The number of changed rows.
     pub changed: u64,
+    /// How many of the changed rows differ only in spelling.
+    pub respelled: u64,
+    /// How many of the removed rows are among the added ones in another spelling.
+    pub respelled_pairs: u64,
     /// The number of rows that both sides have.
     pub unchanged: u64,
     /// The first changed rows, then the first removed and added ones. If there are none, a few unchanged rows show the values of
-    /// added and removed columns.
+    /// added and removed columns. Within each kind, rows that differ only in spelling come last.
     pub examples: Vec<RowChange>,
     /// Sentences on differences that are not in cells, such as order, encoding and compression.
     pub other_differences: Vec<String>,
@@ -46,6 +50,8 @@ pub struct ColumnDiff {
     pub is_key: bool,
     /// The number of changed rows in which it differs.
     pub changed_cells: u64,
+    /// How many of those cells differ only in spelling.
+    pub respelled_cells: u64,
 }
 
 /// A row that differs. Its cells are in the order of [`RowDiff::columns`], and `None` is null or a column that the side lacks.
@@ -57,6 +63,8 @@ pub struct RowChange {
     pub after: Option<Vec<Option<String>>>,
     /// The indexes of the changed cells. A long one is cut to the part around its first change, with `…` for the rest.
     pub changed: Vec<usize>,
+    /// Those of them that differ only in spelling.
+    pub respelled: Vec<usize>,
 }
 
 /// How far a diff has come.

@@ -10,14 +10,16 @@ pub(crate) mod deletion_vector;
 mod json;
 mod json_lines;
 mod lines;
+mod segment;
 mod selection;
 mod survey;
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::OnceLock;
+use std::sync::{Mutex, PoisonError};
 
 pub(crate) use self::deletes::Deleted;
 use self::deletes::Deletes;
+pub(crate) use self::segment::{FileColumns, OnValue, Segment};
 pub(crate) use self::selection::Selection;
 pub(crate) use self::survey::{Extent, Survey, distinct_names};
 use crate::blobs::Blobs;
@@ -30,8 +32,6 @@ use crate::value::Value;
 /// An error is a clause for the user.
 pub(crate) type Result<T> = std::result::Result<T, String>;
 
-/// Takes the values of a column, one for each row.
-pub(crate) type OnValue<'a> = &'a mut dyn FnMut(&Value);
 /// Takes the number of rows of a segment, and the columns that its file has.
 pub(crate) type OnSegment<'a> = &'a mut dyn FnMut(usize, &mut dyn FileColumns) -> Result<()>;
 
@@ -39,56 +39,6 @@ pub(crate) type OnSegment<'a> = &'a mut dyn FnMut(usize, &mut dyn FileColumns) -
 const SURVEYED_FILES: usize = 16;
 /// Ends the name of a partition's column if a file stores that column too. Engines disagree on which value counts, so both are read.
 const OF_PARTITION: &str = " (partition)";
-
-/// The cells that a file has for a segment.
-pub(crate) trait FileColumns {
-    /// Gives the values of a field, once at most. A row that lacks it has the value `absent`.
-    fn read(&mut self, field: usize, absent: &Value, on_value: OnValue) -> Result<()>;
-
-    /// Returns whether the file's schema shows that no row has the field. Text files have no schema.
-    fn lacks(&self, _field: usize) -> bool {
-        false
-    }
-}
-
-pub(crate) struct Segment<'a> {
-    pub(crate) rows: usize,
-    columns: &'a mut dyn FileColumns,
-    file: &'a DataFile,
-    fields: &'a [Field],
-    is_of_table: bool,
-    contradiction: &'a OnceLock<String>,
-}
-
-impl Segment<'_> {
-    /// Gives each row's index in the segment, and its value of a field. A field can be read once.
-    pub(crate) fn read(&mut self, index: usize, mut on_value: impl FnMut(usize, &Value)) -> Result<()> {
-        let field = &self.fields[index];
-        let partition = |name: &str| self.file.partition.iter().find(|(known, _)| known == name);
-        let found = partition(field.stored_name())
-            .or_else(|| partition(field.name.strip_suffix(OF_PARTITION).unwrap_or(&field.name)));
-        let absent = Value::literal(found.map_or(&field.default, |(_, text)| text).as_deref(), &field.kind);
-        let must_agree = self.is_of_table && found.is_some() && !self.columns.lacks(index);
-        let mut disagrees = false;
-        let mut row = 0;
-        self.columns.read(index, &absent, &mut |value| {
-            disagrees |= must_agree && !value.equals_literal(&absent);
-            on_value(row, value);
-            row += 1;
-        })?;
-        if disagrees {
-            self.contradiction.get_or_init(|| {
-                format!(
-                    "The table gives '{}' the partition value {} for '{}', but the file stores other values. Those were read, though some engines read the partition value.",
-                    self.file.blob.name,
-                    absent.to_cell().map_or_else(|| "null".to_owned(), |text| format!("'{text}'")),
-                    field.name
-                )
-            });
-        }
-        Ok(())
-    }
-}
 
 /// A list of files that has been surveyed.
 pub(crate) struct Rows<'a> {
@@ -99,14 +49,13 @@ pub(crate) struct Rows<'a> {
     /// The number of rows that the survey saw.
     pub(crate) count: u64,
     files: Vec<SurveyedFile>,
+    scan_gaps: Mutex<Sentences>,
 }
 
 struct SurveyedFile {
     /// The number of its rows that are not deleted.
     count: u64,
     deleted: Deleted,
-    /// A sentence, once a scan has seen it store a value that is not that of its partition in a table.
-    contradiction: OnceLock<String>,
 }
 
 impl<'a> Rows<'a> {
@@ -128,10 +77,10 @@ impl<'a> Rows<'a> {
             let deleted = deletes.of(file, stored, &mut survey)?;
             let live = stored - deleted.count();
             count = count.saturating_add(live);
-            files.push(SurveyedFile { count: live, deleted, contradiction: OnceLock::new() });
+            files.push(SurveyedFile { count: live, deleted });
         }
         let fields = set.schema.clone().unwrap_or_else(|| survey.fields());
-        Ok(Self { blobs, set, fields, survey, count, files })
+        Ok(Self { blobs, set, fields, survey, count, files, scan_gaps: Mutex::default() })
     }
 
     /// Reads the selected rows in their order.
@@ -142,12 +91,12 @@ impl<'a> Rows<'a> {
     ) -> Result<()> {
         let (blobs, fields, selection) = (&self.blobs, &self.fields[..], &mut selection);
         let is_of_table = self.set.schema.is_some();
-        for (file, SurveyedFile { count, deleted, contradiction }) in self.set.files.iter().zip(&self.files) {
+        for (file, SurveyedFile { count, deleted }) in self.set.files.iter().zip(&self.files) {
             if selection.skips(*count) {
                 continue;
             }
             let on_segment: OnSegment = &mut |rows, columns| {
-                on_segment(&mut Segment { rows, columns, file, fields, is_of_table, contradiction })
+                on_segment(&mut Segment { rows, columns, file, fields, is_of_table, gaps: &self.scan_gaps })
             };
             let blob = &file.blob;
             in_file(blob, || match &file.format {
@@ -165,14 +114,20 @@ impl<'a> Rows<'a> {
         Ok(())
     }
 
-    /// Returns sentences on the files in which the scans so far have found values of another partition.
-    pub(crate) fn contradictions(&self) -> Vec<String> {
-        let mut sentences = Sentences::default();
-        self.files.iter().filter_map(|file| file.contradiction.get()).for_each(|text| sentences.add(text));
-        sentences.to_vec()
+    /// Returns sentences on the values that the scans so far could not decode, or found in another partition.
+    pub(crate) fn scan_gaps(&self) -> Vec<String> {
+        self.scan_gaps.lock().unwrap_or_else(PoisonError::into_inner).to_vec()
+    }
+
+    /// Returns the most values that a scan gives for one row.
+    pub(crate) fn width(&self) -> usize {
+        let is_sparse = self.set.files.iter().all(|file| matches!(file.format, Format::JsonLines(_)));
+        let partitions = self.set.files.iter().map(|file| 2 * file.partition.len()).max().unwrap_or(0);
+        if is_sparse { self.survey.widest_object + partitions } else { self.fields.len() }
     }
 
     /// Reads some fields of the rows at ascending positions. Gives an index into each of the two lists, and the value.
+    /// Nulls may be left out.
     pub(crate) fn fetch(
         &self,
         positions: &[u64],
@@ -193,20 +148,18 @@ impl<'a> Rows<'a> {
 /// Returns the number of rows that it saw, with deleted ones.
 fn survey_file(blobs: &Blobs, file: &DataFile, extent: Extent, survey: &mut Survey) -> Result<u64> {
     let blob = &file.blob;
+    survey.unseen_partitions = file.partition.iter().map(|(name, _)| name.clone()).collect();
     let rows = match &file.format {
-        Format::Parquet => {
-            let parquet = ParquetFile::open(blobs, blob)?;
-            let rows = parquet.survey(survey);
-            for (name, _) in file.partition.iter().filter(|(name, _)| parquet.has_column(name)) {
-                survey.column(&format!("{name}{OF_PARTITION}"), "");
-            }
-            rows
-        }
+        Format::Parquet => ParquetFile::open(blobs, blob)?.survey(survey),
         Format::Csv(options) => csv::CsvFile::open(blobs, blob, options)?.survey(&blob.name, extent, survey),
         Format::JsonLines(options) => {
             json_lines::JsonFile::open(blobs, blob, options)?.survey(&blob.name, extent, survey)
         }
     }?;
+    let unseen = std::mem::take(&mut survey.unseen_partitions);
+    for (name, _) in file.partition.iter().filter(|(name, _)| !unseen.contains(name)) {
+        survey.column(&format!("{name}{OF_PARTITION}"), "");
+    }
     file.partition.iter().for_each(|(name, _)| survey.column(name, ""));
     Ok(rows)
 }

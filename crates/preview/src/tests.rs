@@ -2,8 +2,11 @@
 
 mod model;
 mod parquet_files;
+mod parts;
+mod spelling;
 mod tables;
 mod text_files;
+mod variants;
 mod writer;
 
 use crate::testing::{Files, job, set};

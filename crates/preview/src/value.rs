@@ -1,6 +1,7 @@
 //! The value of a cell, whichever format it was read from.
 
 mod hash;
+mod json_text;
 mod literal;
 mod number;
 mod show;
@@ -33,6 +34,10 @@ pub(crate) enum Value<'a> {
     List(Vec<Value<'a>>),
     Struct(Vec<(Cow<'a, str>, Value<'a>)>),
     Map(Vec<[Value<'a>; 2]>),
+    /// The content of a VARIANT, in which null is a value like any other.
+    Variant(Box<Value<'a>>),
+    /// What is stored for a value that cannot be decoded. It equals no value that can.
+    Undecoded(Box<Value<'a>>),
 }
 
 /// What a number of nanoseconds stands for.
@@ -50,6 +55,10 @@ impl Value<'_> {
         matches!(self, Self::Null)
     }
 
+    pub(crate) fn is_undecoded(&self) -> bool {
+        matches!(self, Self::Undecoded(_))
+    }
+
     pub(crate) fn kind(&self) -> &'static str {
         match self {
             Self::Null => "null",
@@ -64,6 +73,8 @@ impl Value<'_> {
             Self::List(_) => "array",
             Self::Struct(_) => "object",
             Self::Map(_) => "map",
+            Self::Variant(content) => content.kind(),
+            Self::Undecoded(_) => "not decoded",
         }
     }
 
@@ -79,7 +90,12 @@ impl Value<'_> {
             Self::Binary(bytes) => Value::Binary(bytes.to_vec().into()),
             Self::Uuid(bytes) => Value::Uuid(*bytes),
             Self::Time(temporal, nanos) => Value::Time(*temporal, *nanos),
-            Self::Null | Self::List(_) | Self::Struct(_) | Self::Map(_) => return None,
+            Self::Null
+            | Self::List(_)
+            | Self::Struct(_)
+            | Self::Map(_)
+            | Self::Variant(_)
+            | Self::Undecoded(_) => return None,
         })
     }
 

@@ -11,7 +11,6 @@ pub(crate) mod manifest_list;
 mod merge;
 mod metadata;
 mod new_snapshots;
-mod partition_value;
 mod relocate;
 mod requirement;
 mod scan;

@@ -49,6 +49,14 @@ async function review(t, repository, old, fresh) {
   return user;
 }
 
+test('a file that a spreadsheet saved again shows its edit first, and its spelling apart', async (t) => {
+  const old = `id,price\n${lines(30, (id) => `${id},${id}.50`)}`;
+  const fresh = `id,price\n${lines(30, (id) => `${id},${id === 27 ? 72 : id}.5`)}`;
+  const user = await review(t, 'spelling', { 'prices.csv': old }, { 'prices.csv': fresh });
+  await user.sees('30 changed', '1 in price', 'Only spelling', '29 in price', 'Nothing but the spelling differs in 29 changed rows.');
+  assert.deepEqual((await rows(user)).slice(0, 2), ['changed|27|27.50 → 72.5', 'respelled|0|0.50 → 0.5']);
+});
+
 test('changed cells are marked and stay text, and choosing a key keeps the commit', async (t) => {
   const name = `name\n${MARKUP}`;
   const old = parquet({ id: [1, 2, 3], [name]: ['tea', 'rye', 'oil'], price: [10, 20, 30], unit: ['g', 'g', 'l'] });

@@ -1,10 +1,12 @@
 """Single files: as people save them, with other columns, and damaged."""
 
+import base64
 import gzip
 import random
 
 import pyarrow as pa
 import pytest
+from pyarrow.parquet import encryption
 from reviews import counts, parquet
 
 import braid
@@ -129,4 +131,25 @@ def test_a_page_with_a_wrong_checksum_is_refused(review):
     data = parquet({"text": ["a", "middle", "z"]}, compression="none", write_page_checksum=True)
     review.replace("t.parquet", data, data.replace(b"middle", b"muddle"))
     with pytest.raises(braid.InvalidArgumentError, match=r"damaged.*checksum"):
+        review.diff("t.parquet")
+
+
+class PlainKeys(encryption.KmsClient):
+    def __init__(self, _):
+        super().__init__()
+
+    def wrap_key(self, key, _):
+        return base64.b64encode(key)
+
+
+@pytest.mark.parametrize(
+    ("is_footer_plain", "cause"), [(True, "its column 'salary' is encrypted"), (False, "it is encrypted")]
+)
+def test_encryption_is_not_called_damage(review, is_footer_plain, cause):
+    how = encryption.EncryptionConfiguration(
+        "footer", column_keys={"key": ["salary"]}, plaintext_footer=is_footer_plain
+    )
+    properties = encryption.CryptoFactory(PlainKeys).file_encryption_properties(encryption.KmsConnectionConfig(), how)
+    review.main.write("t.parquet", parquet({"id": [1], "salary": [10]}, encryption_properties=properties))
+    with pytest.raises(braid.InvalidArgumentError, match=cause):
         review.diff("t.parquet")

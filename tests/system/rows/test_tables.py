@@ -2,6 +2,7 @@
 
 import json
 import random
+import string
 import struct
 import zlib
 from datetime import date, datetime, timezone
@@ -9,11 +10,11 @@ from decimal import Decimal
 
 import pyarrow as pa
 import pytest
-from deltalake import DeltaTable, write_deltalake
+from deltalake import DeltaTable, QueryBuilder, write_deltalake
 from engines import PATH, TABLE, DuckDb, catalog, create, delta_options, load
 from pyiceberg.manifest import DataFile, DataFileContent, FileFormat, ManifestContent, ManifestWriterV2
 from pyiceberg.typedef import Record
-from pyiceberg.types import StringType
+from pyiceberg.types import BinaryType, StringType
 from reviews import Review, counts, parquet
 
 import braid
@@ -275,7 +276,11 @@ def test_delta_with_column_mapping_and_a_deletion_vector(review):
     schema["fields"][1]["name"] = "label"
     schema["fields"][1]["metadata"]["delta.columnMapping.physicalName"] = "in no file"
     table.write_version(3, {"metaData": metadata | {"schemaString": json.dumps(schema)}})
-    assert counts(review.diff("t/", key="number")) == (0, 0, 3)
+    names = [
+        (column.before and column.before.name, column.after and column.after.name)
+        for column in review.diff("t/").columns
+    ]
+    assert names == [("number", "number"), (None, "label"), ("text", None)]
 
 
 def test_a_table_that_was_created_again_has_its_columns_paired_by_name(review, lake):
@@ -312,3 +317,76 @@ def test_a_partition_of_a_delta_table_does_not_pass_for_the_same_after_a_delete(
     review.main.delete_directory("t/_delta_log/")
     review.commit()
     assert review.diff("t/id=1/").is_same
+
+
+def add_file(review, table, name, columns):
+    review.main.write(name, parquet(columns))
+    table.add_files([f"s3://{review.lake.name}/main/{name}"])
+
+
+def test_an_iceberg_column_is_read_under_each_of_its_mapped_names(review, lake):
+    catalog(lake).create_namespace("db")
+    table = catalog(lake).create_table(TABLE, pa.schema([("id", pa.int64()), ("amt", pa.int64())]))
+    add_file(review, load(lake), "a.parquet", {"id": [1], "amt": [10]})
+    load(lake).update_schema().rename_column("amt", "amount").commit()
+    add_file(review, load(lake), "b.parquet", {"id": [2], "amount": [20]})
+    review.commit()
+    load(lake).overwrite(pa.table({"id": [1, 2], "amount": [10, 99]}))
+    assert sorted(table.refresh().scan().to_arrow()["amount"].to_pylist()) == [10, 99]
+    diff = review.diff(PATH, key="id")
+    assert counts(diff) == (0, 0, 1) and diff.examples[0].before["amount"] == "20"
+
+
+def test_a_binary_partition_value_of_iceberg_is_not_null(review, lake):
+    table = create(lake)
+    table.update_schema().add_column("tag", BinaryType()).commit()
+    with table.update_spec() as spec:
+        spec.add_identity("tag")
+    review.commit()
+    data, uri = parquet({"n": [1]}), f"{table.location()}/data/from-hive.parquet"
+    with table.io.new_output(uri).create() as file:
+        file.write(data)
+    add_to_iceberg(table, uri, len(data), partition=Record(b"\xff\x00"))
+    diff = review.diff(PATH)
+    assert counts(diff) == (1, 0, 0) and diff.examples[0].after == {"n": "1", "tag": "0xff00"}
+
+
+def test_delta_in_the_mode_name_ignores_the_ids_in_files(review):
+    table = Delta(review)
+    table.append(pa.table({"a": [1], "b": [2]}))
+    file, metadata = table.first_action("add"), table.first_action("metaData")
+    schema = json.loads(metadata["schemaString"])
+    for id, field in enumerate(schema["fields"], 1):
+        field["metadata"] = {"delta.columnMapping.id": id, "delta.columnMapping.physicalName": field["name"]}
+    metadata |= {"configuration": {"delta.columnMapping.mode": "name"}, "schemaString": json.dumps(schema)}
+    table.write_version(1, {"protocol": {"minReaderVersion": 2, "minWriterVersion": 5}}, {"metaData": metadata})
+    review.commit()
+    swapped = pa.schema(pa.field(name, pa.int64(), metadata={"PARQUET:field_id": id}) for name, id in ["a2", "b1"])
+    review.main.write("t/new.parquet", parquet(pa.table({"a": [1], "b": [2]}, swapped)))
+    table.write_version(2, {"remove": file}, {"add": file | {"path": "new.parquet"}})
+    assert review.diff("t/").is_same
+
+
+def z85(data):
+    """Pads a short last group as delta-rs does."""
+    digits = string.digits + string.ascii_letters + ".-:+=^!/*?&<>()[]{}@%$#"
+    text = ""
+    for start in range(0, len(data), 4):
+        group = data[start : start + 4]
+        number = int.from_bytes(group, "big")
+        text += "".join(digits[number // 85**place % 85] for place in range(len(group), -1, -1)).rjust(5, "#")
+    return text
+
+
+def test_an_inline_deletion_vector_with_padding(review):
+    table = Delta(review)
+    table.append(rows(range(5)), configuration={"delta.enableDeletionVectors": "true"})
+    review.commit()
+    bitmap = struct.pack("<IQIIIHHIH", 1681511377, 1, 0, 12346, 1, 0, 0, 16, 3)
+    vector = {"storageType": "i", "pathOrInlineDv": z85(bitmap), "sizeInBytes": len(bitmap), "cardinality": 1}
+    assert "##" in vector["pathOrInlineDv"]
+    file = table.first_action("add")
+    table.write_version(1, {"remove": file}, {"add": file | {"deletionVector": vector}})
+    left = QueryBuilder().register("t", table.open()).execute("SELECT id FROM t ORDER BY id").read_all()
+    assert pa.table(left)["id"].to_pylist() == [0, 1, 2, 4]
+    assert [row.before["id"] for row in review.diff("t/").examples] == ["3"]

@@ -48,7 +48,7 @@ whether or not there are differences. A table of the Iceberg catalog is one path
 in its rows, files and columns. For a Delta table, that stands beside the first version that
 differs. A table that the merge would combine has no `!`.
 
-With --rows, the address has a path: a file of CSV, JSON Lines or Parquet, a folder of Parquet
+With --rows, the address has a path: a file of CSV, JSON Lines or Parquet, a folder of such
 files or a Delta table with its final `/`, or an Iceberg table as _tables/NAMESPACE/NAME. The exit
 code is then 0 for the same rows and columns, 4 if they differ, 3 if not all was compared, and 1
 for an error.")]

@@ -19,14 +19,18 @@ impl Serialize for RowDiffView<'_> {
         let source =
             |side: &RowSource| json!({"format": side.format, "files": side.files, "rows": side.rows});
         let summary = |ColumnSummary { name, kind, nulls, min, max, .. }: &ColumnSummary| json!({"name": name, "kind": kind, "nulls": nulls, "min": min, "max": max});
-        let columns =
-            diff.columns.iter().map(|ColumnDiff { before, after, is_key, changed_cells, .. }| {
-                let [before, after] = [before, after].map(|side| side.as_ref().map(summary));
-                json!({"before": before, "after": after, "is_key": is_key, "changed_cells": changed_cells})
-            });
-        let examples = diff.examples.iter().map(|RowChange { before, after, changed, .. }| {
+        let columns = diff.columns.iter().map(|column| {
+            json!({
+                "before": column.before.as_ref().map(summary),
+                "after": column.after.as_ref().map(summary),
+                "is_key": column.is_key,
+                "changed_cells": column.changed_cells,
+                "respelled_cells": column.respelled_cells,
+            })
+        });
+        let examples = diff.examples.iter().map(|RowChange { before, after, changed, respelled, .. }| {
             let [before, after] = [before, after].map(|side| side.as_ref().map(|row| &row.cells));
-            json!({"before": before, "after": after, "changed": changed})
+            json!({"before": before, "after": after, "changed": changed, "respelled": respelled})
         });
         let all = json!({
             "differs": diff.differs,
@@ -35,6 +39,8 @@ impl Serialize for RowDiffView<'_> {
             "added": diff.added,
             "removed": diff.removed,
             "changed": diff.changed,
+            "respelled": diff.respelled,
+            "respelled_pairs": diff.respelled_pairs,
             "unchanged": diff.unchanged,
             "reordered": diff.reordered,
             "columns": Vec::from_iter(columns),
@@ -90,7 +96,8 @@ impl RowDiffView<'_> {
                 |row: &Row| row.cells.get(index).and_then(Option::as_deref).map_or("null".to_owned(), quoted);
             let value = match (&example.before, &example.after) {
                 (Some(old), Some(new)) if example.changed.contains(&(index as u32)) => {
-                    format!("{} -> {}", cell(old), cell(new))
+                    let remark = if example.respelled.contains(&(index as u32)) { " (spelling)" } else { "" };
+                    format!("{} -> {}{remark}", cell(old), cell(new))
                 }
                 (Some(_), Some(row)) if column.before.is_none() => format!("{} (added)", cell(row)),
                 (Some(row), Some(_)) if column.after.is_none() => format!("{} (removed)", cell(row)),
@@ -131,6 +138,11 @@ impl RowDiffView<'_> {
         let parts = [
             (diff.is_same(), "same rows".to_owned()),
             (!diff.is_same(), counts),
+            (diff.respelled > 0, format!("{} changed only in spelling", diff.respelled)),
+            (
+                diff.respelled_pairs > 0,
+                format!("{} of the removed added again in another spelling", diff.respelled_pairs),
+            ),
             columns('+', "added"),
             columns('-', "removed"),
             columns('~', "renamed or retyped"),
@@ -174,6 +186,9 @@ fn column_cells(column: &ColumnDiff) -> [String; 6] {
         match sign {
             _ if column.is_key => "key".to_owned(),
             '+' | '-' => "-".to_owned(),
+            _ if column.respelled_cells > 0 => {
+                format!("{} ({} in spelling)", column.changed_cells, column.respelled_cells)
+            }
             _ => column.changed_cells.to_string(),
         },
         both(|side| side.nulls.map_or("-".to_owned(), |nulls| nulls.to_string())),

@@ -8,8 +8,9 @@ use crate::diff::excerpts;
 use crate::job::{DiffJob, Field, Format};
 use crate::row_diff::ColumnDiff;
 use crate::rows::{Result, Rows};
+use crate::spelling::Written;
 use crate::table::{Column, cell};
-use crate::value::Hasher;
+use crate::value::{Hasher, Value};
 
 /// A column of the diff.
 pub(super) struct Pairing {
@@ -17,9 +18,27 @@ pub(super) struct Pairing {
     pub(super) fields: [Option<usize>; 2],
     pub(super) is_key: bool,
     pub(super) hasher: Hasher,
+    /// Whether its cells can differ in spelling. They cannot if both sides give them one type.
+    pub(super) has_spellings: bool,
+    has_type: [bool; 2],
 }
 
 impl Pairing {
+    fn new(fields: [Option<usize>; 2], sides: &[Rows; 2], hasher: Hasher) -> Self {
+        let kinds =
+            [BEFORE, AFTER].map(|side| fields[side].map(|index| sides[side].fields[index].kind.as_str()));
+        let has_spellings = match kinds {
+            [Some(old), Some(new)] => old != new || old.is_empty() || old.contains(" or "),
+            _ => false,
+        };
+        Self { fields, is_key: false, hasher, has_spellings, has_type: kinds.map(|kind| kind != Some("")) }
+    }
+
+    /// Returns the text of a cell that could be spelled in another way.
+    pub(super) fn written<'a>(&self, side: usize, value: &'a Value) -> Option<Written<'a>> {
+        self.has_spellings.then(|| Written::of(value, self.has_type[side]))?
+    }
+
     pub(super) fn is_shared(&self) -> bool {
         self.fields.iter().all(Option::is_some)
     }
@@ -38,7 +57,7 @@ impl Pairing {
             [before.kind, after.kind] = excerpts(&old.kind, &new.kind);
         }
         let [before, after] = columns;
-        ColumnDiff { before, after, is_key: self.is_key, changed_cells: 0 }
+        ColumnDiff { before, after, is_key: self.is_key, ..ColumnDiff::default() }
     }
 }
 
@@ -65,7 +84,7 @@ pub(super) fn pair(sides: &mut [Rows; 2], job: &DiffJob) -> Result<Vec<Pairing>>
     let all = origins.iter().zip(0..).map(|(origin, index)| [*origin, Some(index)]).chain(removed);
     let mut columns: Vec<_> = all
         .zip(0..)
-        .map(|(fields, index)| Pairing { fields, is_key: false, hasher: Hasher::new(job.seed, index) })
+        .map(|(fields, index)| Pairing::new(fields, sides, Hasher::new(job.seed, index)))
         .collect();
     for name in &job.key {
         mark_key(&mut columns, sides, name)?;

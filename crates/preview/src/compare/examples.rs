@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use super::matching::FirstRows;
+use super::matching::{FirstRows, Pair};
 use super::{AFTER, BEFORE, Comparison, on_both_sides};
 use crate::diff::{excerpts, hidden_change};
 use crate::row_diff::{RowChange, RowDiff};
@@ -20,6 +20,24 @@ type Place = (usize, usize);
 /// For each side, the cells of each example.
 type Cells = [Vec<Vec<Cell>>; 2];
 
+/// The rows to show, in their order.
+#[derive(Clone, Default, PartialEq, Eq)]
+pub(super) struct Chosen {
+    /// Each with the columns in which it differs only in spelling.
+    pub(super) changed: Vec<(Pair, Vec<usize>)>,
+    /// The removed and the added rows.
+    pub(super) alone: [Vec<u32>; 2],
+}
+
+impl Chosen {
+    pub(super) fn by_position(first: &FirstRows) -> Self {
+        Self {
+            changed: first.changed.iter().map(|pair| (*pair, Vec::new())).collect(),
+            alone: first.alone.each_ref().map(|rows| rows.iter().map(|(position, _)| *position).collect()),
+        }
+    }
+}
+
 #[derive(Clone, Default)]
 struct Cell {
     text: Option<String>,
@@ -34,11 +52,11 @@ impl Comparison<'_> {
         self.job.examples.min(MAX_CELLS.div_ceil(self.columns.len().max(1)))
     }
 
-    pub(super) fn examples(&self, first: &FirstRows) -> Result<Vec<RowChange>> {
-        let removed = first.alone[BEFORE].iter().map(|(position, _)| [Some(*position), None]);
-        let added = first.alone[AFTER].iter().map(|(position, _)| [None, Some(*position)]);
+    pub(super) fn examples(&self, first: &Chosen) -> Result<Vec<RowChange>> {
+        let removed = first.alone[BEFORE].iter().map(|position| [Some(*position), None]);
+        let added = first.alone[AFTER].iter().map(|position| [None, Some(*position)]);
         let rows: Vec<_> =
-            first.changed.iter().map(|pair| pair.map(Some)).chain(removed).chain(added).collect();
+            first.changed.iter().map(|(pair, _)| pair.map(Some)).chain(removed).chain(added).collect();
         let mut cells = on_both_sides(|side| self.cells(side, &rows))?;
         let places =
             (0..first.changed.len()).flat_map(|row| (0..self.columns.len()).map(move |column| (row, column)));
@@ -59,6 +77,9 @@ impl Comparison<'_> {
             });
         }
         changed.into_iter().for_each(|(row, column)| examples[row].changed.push(column));
+        for (example, (_, respelled)) in examples.iter_mut().zip(&first.changed) {
+            example.respelled.clone_from(respelled);
+        }
         Ok(within_size(examples))
     }
 
@@ -135,7 +156,7 @@ fn tell_apart((row, column): Place, cells: &mut Cells) {
 /// Returns sentences on the changed cells of the examples that look as before.
 pub(super) fn look_alikes(diff: &RowDiff) -> Vec<String> {
     let mut sentences = Sentences::default();
-    for RowChange { before, after, changed } in &diff.examples {
+    for RowChange { before, after, changed, .. } in &diff.examples {
         for &column in changed {
             let [old, new] = [before, after].map(|row| row.as_ref()?[column].as_deref());
             if let Some(change) = old.zip(new).and_then(|(old, new)| hidden_change(old, new)) {

@@ -38,9 +38,10 @@ impl Comparison<'_> {
                 let Some(field) = column.fields[side].filter(|_| is_shared || measures) else { continue };
                 let key_mask = if column.is_key || self.job.key.is_empty() { u64::MAX } else { 0 };
                 let fingerprints = &mut fingerprints[..];
-                segment.read(field, move |index, value| {
+                let measured = &mut *statistics;
+                let left_out = segment.read(field, move |index, value| {
                     if measures {
-                        statistics.add(value);
+                        measured.add(value);
                     }
                     if is_shared {
                         let (hash, Fingerprint { key, row }) =
@@ -49,6 +50,7 @@ impl Comparison<'_> {
                             (key.wrapping_add((hash >> 64) as u64 & key_mask), row.wrapping_add(hash as u64));
                     }
                 })?;
+                statistics.add_nulls(left_out as u64);
             }
             fingerprints.chunks(BATCH_ROWS).try_for_each(&mut *on_batch)
         })?;

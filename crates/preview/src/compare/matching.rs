@@ -7,6 +7,7 @@ use std::collections::hash_map::Entry;
 use std::collections::{BTreeSet, HashMap};
 use std::hash::{BuildHasherDefault, Hasher};
 
+use super::cells::ROW_BYTES;
 use super::fingerprints::Fingerprint;
 use super::{AFTER, BEFORE};
 use crate::row_diff::RowDiff;
@@ -92,6 +93,8 @@ pub(super) struct Matching {
     pub(super) first: FirstRows,
     /// The numbers of removed and added rows.
     alone: [u64; 2],
+    /// Their positions, as long as the memory suffices to compare them all.
+    alone_positions: [Vec<u32>; 2],
     /// The number of rows that had to wait.
     waited: u64,
     first_matches: Vec<Pair>,
@@ -259,11 +262,24 @@ impl Matching {
 
     fn count_alone(&mut self, rows: Waiting) {
         self.alone[rows.side()] += u64::from(rows.count.unsigned_abs());
+        if self.can_match && self.can_keep_alone() {
+            let copies = std::iter::repeat_n(rows.position, rows.count.unsigned_abs() as usize);
+            self.alone_positions[rows.side()].extend(copies);
+        }
         for copy in 0..rows.count.unsigned_abs() {
             if !keep_least(&mut self.first.alone[rows.side()], self.first.limit, (rows.position, copy)) {
                 break;
             }
         }
+    }
+
+    fn can_keep_alone(&self) -> bool {
+        self.alone.iter().sum::<u64>() <= (2 * self.memory / ROW_BYTES) as u64
+    }
+
+    /// Returns the positions of all removed and added rows; `None` if they are too many.
+    pub(super) fn alone_positions(&self) -> Option<&[Vec<u32>; 2]> {
+        self.can_keep_alone().then_some(&self.alone_positions)
     }
 
     /// Adds what the counts do not tell.

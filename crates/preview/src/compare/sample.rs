@@ -1,5 +1,6 @@
 //! Examples from the first rows of large data, for a diff that reaches a limit before it has counted anything.
 
+use super::examples::Chosen;
 use super::{AFTER, BEFORE, Comparison, on_both_sides};
 use crate::decoder::FromDecoder;
 use crate::job::DiffJob;
@@ -51,6 +52,6 @@ impl Comparison<'_> {
         for alone in &mut matching.first.alone {
             alone.retain(|(position, _)| u64::from(*position) < rows / 2);
         }
-        self.examples(&matching.first)
+        self.examples(&Chosen::by_position(&matching.first))
     }
 }

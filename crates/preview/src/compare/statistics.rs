@@ -30,6 +30,10 @@ impl Statistics {
         }
     }
 
+    pub(super) fn add_nulls(&mut self, count: u64) {
+        self.nulls += count;
+    }
+
     fn add_as_number(&mut self, value: &Value) {
         let number = if let Value::Text(text) = value { Value::number(text) } else { None };
         match (&mut self.numeric, number) {

@@ -46,9 +46,9 @@ pub(super) fn explain_same_rows([before, after]: &[Rows; 2], reasons: &mut Vec<S
     if let Some(file) = after.set.files.first().filter(|_| reasons.is_empty()) {
         let such_as = match file.format {
             Format::Parquet => "encodings, pages, statistics, the level of compression or the sign of a zero",
-            Format::Csv(_) => "quoting, line ends, blank lines or the settings of gzip",
+            Format::Csv(_) => "quoting, line ends, blank lines or the level of compression",
             Format::JsonLines(_) => {
-                "spaces, escapes, the order of names, the spelling of numbers, omitted nulls or the settings of gzip"
+                "spaces, escapes, the order of names, the spelling of numbers, omitted nulls or the level of compression"
             }
         };
         reasons.push(format!("The files differ at most in their names and in how they write the same values, such as {such_as}."));

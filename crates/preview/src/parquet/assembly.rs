@@ -1,13 +1,18 @@
 //! Puts nested values together from the levels of their leaves.
 
+use std::borrow::Cow;
+
 use super::leaf::Leaf;
-use super::shape::{Form, Shape};
+use super::shape::{Form, Member, Shape};
+use super::variant;
 use crate::value::Value;
 
 /// A cursor over the batches of all leaves of one column.
 pub(super) struct Assembly<'a> {
     first_leaf: usize,
     cursors: Vec<Cursor<'a>>,
+    /// Whether it has given a value of which a part could not be decoded.
+    pub(super) has_undecoded: bool,
 }
 
 struct Cursor<'a> {
@@ -19,7 +24,7 @@ struct Cursor<'a> {
 impl<'a> Assembly<'a> {
     pub(super) fn new(column: &Shape, leaves: &'a [Box<dyn Leaf>]) -> Self {
         let cursors = leaves.iter().map(|leaf| Cursor { leaf: leaf.as_ref(), entry: 0, value: 0 }).collect();
-        Self { first_leaf: column.leaves.start, cursors }
+        Self { first_leaf: column.leaves.start, cursors, has_undecoded: false }
     }
 
     pub(super) fn is_done(&self) -> bool {
@@ -41,18 +46,18 @@ impl<'a> Assembly<'a> {
                 cursor.leaf.value(cursor.value - 1)
             }
             Form::Struct(members, absent) => {
-                let mut fields = Vec::with_capacity(members.len());
-                for member in members {
-                    let value = self.read(&member.shape)?;
-                    fields.extend((!member.is_hidden).then(|| (member.name.as_str().into(), value)));
-                }
+                let mut fields = self.members(members)?;
                 for field in absent {
                     fields.push((
                         field.name.as_str().into(),
-                        Value::literal(field.default.as_deref(), &field.kind),
+                        self.noted(Value::literal(&field.default, field)),
                     ));
                 }
                 Some(Value::Struct(fields))
+            }
+            Form::Variant(parts) => {
+                let group = self.members(parts)?;
+                Some(self.noted(variant::decode(group)))
             }
             Form::Repeated(level, parts) => match &parts[..] {
                 [key, value] => self
@@ -61,6 +66,25 @@ impl<'a> Assembly<'a> {
                 _ => self.items(shape, *level, |this| this.read(&parts[0])).map(Value::List),
             },
         }
+    }
+
+    fn members(&mut self, members: &'a [Member]) -> Option<Vec<(Cow<'a, str>, Value<'a>)>> {
+        let mut fields = Vec::with_capacity(members.len());
+        for member in members {
+            let had_undecoded = self.has_undecoded;
+            let value = self.read(&member.shape)?;
+            if member.is_hidden {
+                self.has_undecoded = had_undecoded;
+            } else {
+                fields.push((member.name.as_str().into(), value));
+            }
+        }
+        Some(fields)
+    }
+
+    fn noted(&mut self, value: Value<'a>) -> Value<'a> {
+        self.has_undecoded |= value.is_undecoded();
+        value
     }
 
     fn items<T>(

@@ -45,8 +45,15 @@ impl ParquetFile {
         let mut next = 0_u64;
         for metadata in self.metadata.row_groups() {
             let open = fields.iter().map(|_| Vec::new()).collect();
-            let mut group =
-                Group { file: self, metadata, shapes: &shapes, open, runs: Vec::new(), is_fetched: false };
+            let mut group = Group {
+                file: self,
+                metadata,
+                shapes: &shapes,
+                open,
+                runs: Vec::new(),
+                is_fetched: false,
+                has_undecoded: false,
+            };
             let (first, end) = (next, next.saturating_add(metadata.num_rows().try_into().map_err(damaged)?));
             while next < end && !selection.is_done() {
                 let rows =
@@ -72,6 +79,7 @@ struct Group<'a> {
     /// The rows of the current segment.
     runs: Vec<Range<u64>>,
     is_fetched: bool,
+    has_undecoded: bool,
 }
 
 impl Group<'_> {
@@ -81,6 +89,9 @@ impl Group<'_> {
 
     fn open(&mut self, shape: &Shape) -> Result<Vec<Box<dyn Leaf>>> {
         let (file, chunks) = (self.file, self.metadata.columns());
+        if let Some(leaf) = file.encrypted_leaves.range(shape.leaves.clone()).next() {
+            return Err(format!("its column '{}' is encrypted", chunks[*leaf].column_path().string()));
+        }
         if !std::mem::replace(&mut self.is_fetched, true) {
             let all =
                 chunks.iter().filter_map(byte_range).reduce(|a, b| a.start.min(b.start)..a.end.max(b.end));
@@ -145,11 +156,16 @@ impl FileColumns for Group<'_> {
             if read.is_none() || !assembly.is_done() {
                 return Err(damaged("the parts of a nested column do not fit together"));
             }
+            self.has_undecoded |= assembly.has_undecoded;
         }
         if self.is_narrow() {
             self.open[field] = leaves;
         }
         Ok(())
+    }
+
+    fn take_undecoded(&mut self) -> bool {
+        std::mem::take(&mut self.has_undecoded)
     }
 
     fn lacks(&self, field: usize) -> bool {

@@ -3,7 +3,7 @@
 use std::collections::{HashMap, HashSet};
 use std::ops::Range;
 
-use parquet::basic::{ConvertedType, Repetition};
+use parquet::basic::{ConvertedType, LogicalType, Repetition};
 use parquet::schema::types::Type;
 
 use super::damaged;
@@ -11,6 +11,8 @@ use crate::job::Field;
 use crate::rows::{Result, distinct_names};
 
 pub(super) const MAX_DEPTH: usize = 100;
+/// What Delta, Iceberg and diffs call the type.
+const VARIANT: &str = "variant";
 
 /// A column, or a field of a struct.
 #[derive(Clone)]
@@ -38,6 +40,8 @@ pub(super) enum Form {
     Struct(Vec<Member>, Vec<Field>),
     /// The repetition level of further items, and the parts of an item: an element, or a key and a value.
     Repeated(i16, Vec<Shape>),
+    /// The parts in which a VARIANT is stored.
+    Variant(Vec<Member>),
 }
 
 /// Returns the columns of a schema.
@@ -45,7 +49,7 @@ pub(super) fn members(root: &Type) -> Result<Vec<Member>> {
     Builder { next_leaf: 0 }.members(root, Levels::default())
 }
 
-/// Finds each field by its id if the file has ids, and else by its name. Delta's names may differ in case.
+/// Finds each field by its id if the file has ids, and else by its names. Delta's names may differ in case.
 pub(super) fn find(members: &[Member], fields: &[Field]) -> Vec<Option<usize>> {
     let by_id: HashMap<_, _> =
         members.iter().zip(0..).filter_map(|(member, index)| Some((member.id?, index))).collect();
@@ -54,8 +58,9 @@ pub(super) fn find(members: &[Member], fields: &[Field]) -> Vec<Option<usize>> {
     let unclaimed = members.iter().zip(0..).filter(|(member, _)| !claimed.contains(member.name.as_str()));
     let by_lowercase: HashMap<_, _> =
         unclaimed.map(|(member, index)| (member.name.to_lowercase(), index)).collect();
-    let index = |field: &Field| match field.id {
-        Some(id) if !by_id.is_empty() => by_id.get(&id).copied(),
+    let index = |field: &Field| match (field.id, &field.mapped_names) {
+        (Some(id), _) if !by_id.is_empty() => by_id.get(&id).copied(),
+        (_, Some(names)) => names.iter().find_map(|name| by_name.get(name.as_str())).copied(),
         _ => by_name
             .get(field.stored_name())
             .or_else(|| by_lowercase.get(&field.stored_name().to_lowercase()))
@@ -72,6 +77,7 @@ impl Shape {
     pub(super) fn kind(&self, of_leaf: &dyn Fn(usize) -> String) -> String {
         let (name, parts): (_, Vec<_>) = match &self.form {
             Form::Leaf => return of_leaf(self.leaves.start),
+            Form::Variant(_) => return VARIANT.to_owned(),
             Form::Struct(members, _) => (
                 "struct",
                 members
@@ -87,9 +93,17 @@ impl Shape {
         format!("{name}<{}>", parts.join(", "))
     }
 
+    /// Takes a struct for the parts of a VARIANT. Not all writers annotate it.
+    pub(super) fn read_as_variant(&mut self) {
+        if let Form::Struct(members, _) = &mut self.form {
+            self.form = Form::Variant(std::mem::take(members));
+        }
+    }
+
     /// Gives nested fields the names that a table has for them, and hides those that it lacks.
     pub(super) fn fit(&mut self, field: &Field) {
         match &mut self.form {
+            _ if field.kind == VARIANT => self.read_as_variant(),
             Form::Repeated(_, parts) => {
                 parts.iter_mut().zip(&field.children).for_each(|(part, child)| part.fit(child));
             }
@@ -105,7 +119,7 @@ impl Shape {
                     }
                 }
             }
-            Form::Struct(..) | Form::Leaf => {}
+            Form::Struct(..) | Form::Variant(_) | Form::Leaf => {}
         }
     }
 }
@@ -183,6 +197,9 @@ impl Builder {
                 (_, []) => return Err(format!("its struct '{}' has no fields", field.name())),
                 (LIST | MAP | MAP_KEY_VALUE, [item]) if is_repeated(item) => {
                     self.repeated(field, item, levels.within(item))?
+                }
+                _ if matches!(field.get_basic_info().logical_type_ref(), Some(LogicalType::Variant(_))) => {
+                    Form::Variant(self.members(field, levels)?)
                 }
                 _ => Form::Struct(self.members(field, levels)?, Vec::new()),
             }

@@ -1,7 +1,7 @@
 //! CSV as people save it. No byte of a cell is dropped, and what is irregular is reported. An empty cell is null.
 
 use std::borrow::Cow;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use memchr::memchr;
 
@@ -17,6 +17,8 @@ pub(super) struct CsvFile {
     lines: Lines,
     dialect: Dialect,
     header: Vec<String>,
+    /// Whether the caller has said if there is one.
+    is_header_given: bool,
     line: Vec<u8>,
     /// The line in which the last record began.
     first_line: u64,
@@ -56,6 +58,7 @@ impl CsvFile {
             lines: Lines::new(chunks, dialect.encoding),
             dialect,
             header: Vec::new(),
+            is_header_given: options.header.is_some(),
             line: Vec::new(),
             first_line: 0,
             quoted_cells: 0,
@@ -98,8 +101,26 @@ impl CsvFile {
         let effect = "They are shown like \\xe9. Set the encoding to read them.";
         malformed.report(name, "bytes that are not UTF-8", effect, &mut survey.warnings);
         survey.count("rows of unequal length", ragged.count);
+        self.check_header(name, survey);
         self.report(name, survey);
         Ok(rows)
+    }
+
+    /// Parts often have no header. A first row that is taken for one would be missing from the rows.
+    fn check_header(&self, name: &str, survey: &mut Survey) {
+        if self.is_header_given {
+            return;
+        }
+        let (first, known) =
+            survey.first_header.get_or_insert_with(|| (name.to_owned(), self.header.clone()));
+        let names: HashSet<_> = known.iter().collect();
+        let kept = self.header.iter().filter(|name| names.contains(name)).count();
+        // A later part may have more columns, or fewer.
+        if *known != self.header && kept < known.len().min(self.header.len()).max(1) {
+            survey.gaps.add(&format!(
+                "'{first}' and '{name}' do not begin with the same header, so a row may have been taken for one. Say whether they have headers."
+            ));
+        }
     }
 
     fn report(mut self, name: &str, survey: &mut Survey) {

@@ -36,7 +36,8 @@ impl JsonFile {
                 survey.is_cut = true;
                 break;
             }
-            for (column, value) in cells(&line) {
+            for ((column, value), width) in cells(&line).zip(1..) {
+                survey.widest_object = survey.widest_object.max(width);
                 if column == INVALID_LINES {
                     invalid.add(self.lines.number);
                 }
@@ -141,5 +142,9 @@ impl FileColumns for Columns<'_> {
             on_value(cells.next_if(|(next, _)| *next == row).map_or(absent, |(_, value)| value));
         }
         Ok(())
+    }
+
+    fn sparse(&self, field: usize) -> Option<&[(usize, Value<'_>)]> {
+        Some(&self.cells[field])
     }
 }

@@ -9,6 +9,7 @@ use super::{Result, Survey};
 use crate::blobs::Blobs;
 use crate::dialect::DIALECT_SAMPLE_BYTES;
 use crate::job::Blob;
+use crate::kind::Compression;
 
 /// The most bytes of one row.
 pub(super) const MAX_ROW_BYTES: usize = 16 << 20;
@@ -19,7 +20,7 @@ pub(super) const SEGMENT_ROWS: usize = 4096;
 /// The bytes of a text, one chunk at a time. The first chunk is the sample that tells how to read it.
 pub(super) struct Chunks {
     input: Box<dyn Read>,
-    is_gzip: bool,
+    compression: Option<Compression>,
     pub(super) chunk: Vec<u8>,
     pub(super) has_more: bool,
 }
@@ -27,21 +28,25 @@ pub(super) struct Chunks {
 impl Chunks {
     pub(super) fn open(blobs: &Blobs, blob: &Blob) -> Result<Self> {
         let file = blobs.open(blob);
-        let is_gzip = file.range(0, blob.size.min(2)).map_err(|error| error.to_string())?[..] == [0x1f, 0x8b];
-        let input: Box<dyn Read> = if is_gzip { Box::new(MultiGzDecoder::new(file)) } else { Box::new(file) };
-        let mut chunks = Self { input, is_gzip, chunk: Vec::new(), has_more: true };
+        let compression =
+            Compression::of(&file.range(0, blob.size.min(4)).map_err(|error| error.to_string())?);
+        let input: Box<dyn Read> = match compression {
+            None => Box::new(file),
+            Some(Compression::Gzip) => Box::new(MultiGzDecoder::new(file)),
+            Some(Compression::Zstandard) => {
+                Box::new(zstd::Decoder::new(file).map_err(|error| error.to_string())?)
+            }
+        };
+        let mut chunks = Self { input, compression, chunk: Vec::new(), has_more: true };
         chunks.advance()?;
         Ok(chunks)
     }
 
     fn advance(&mut self) -> Result<()> {
         self.chunk.clear();
-        let cause = |error: io::Error| {
-            if self.is_gzip {
-                format!("its gzip data is damaged or cut off ({error})")
-            } else {
-                error.to_string()
-            }
+        let cause = |error: io::Error| match self.compression {
+            Some(compression) => format!("its {} data is damaged or cut off ({error})", compression.name()),
+            None => error.to_string(),
         };
         let length = self
             .input
@@ -127,7 +132,7 @@ impl Lines {
     }
 
     pub(super) fn report(&self, file: &str, survey: &mut Survey) {
-        survey.stored("compression", if self.chunks.is_gzip { "gzip" } else { "none" });
+        survey.stored("compression", self.chunks.compression.map_or("none", Compression::name));
         survey.stored("line end after the last row", if self.end.is_empty() { "absent" } else { "present" });
         if let Some(decoder) = self.decoder.as_ref().filter(|_| self.has_replacements) {
             let encoding = decoder.encoding().name();

@@ -28,6 +28,12 @@ pub(crate) struct Survey {
     /// By name, the index of a column and the types that it has.
     columns: HashMap<String, (usize, BTreeSet<String>)>,
     has_more_columns: bool,
+    /// The partition columns of the current file that it has not been seen to store.
+    pub(super) unseen_partitions: Vec<String>,
+    /// The most names in one line of JSON.
+    pub(super) widest_object: usize,
+    /// The name of the first CSV file, and its header, which is empty if it has none.
+    pub(super) first_header: Option<(String, Vec<String>)>,
     /// Whether there are rows that it did not see.
     pub(crate) is_cut: bool,
     /// How the files are written: for an aspect such as "compression", all that was found.
@@ -49,6 +55,7 @@ pub(crate) struct Survey {
 impl Survey {
     /// Notes a column. An empty type is one that is not known.
     pub(crate) fn column(&mut self, name: &str, kind: &str) {
+        self.unseen_partitions.retain(|partition| partition != name);
         let count = self.columns.len();
         let (_, kinds) = match self.columns.get_mut(name) {
             Some(known) => known,
@@ -72,7 +79,7 @@ impl Survey {
     }
 
     pub(super) fn only_columns(self) -> Self {
-        Self { columns: self.columns, ..Self::default() }
+        Self { columns: self.columns, first_header: self.first_header, ..Self::default() }
     }
 
     pub(super) fn fields(&self) -> Vec<Field> {

@@ -5,7 +5,7 @@ use std::ops::Range;
 use super::writer::{flat, parquet};
 use super::*;
 use crate::rows::deletion_vector;
-use crate::{DataFile, Delete, DiffJob, Field, RowSet};
+use crate::{DataFile, Delete, DiffJob, Field, Literal, RowSet};
 
 fn ids(files: &Files, ids: Range<u32>) -> DataFile {
     files.add("a", parquet("required int64 id;", &[flat(ids)]))
@@ -48,7 +48,7 @@ fn columns_are_followed_by_their_ids() {
     let file = files.add("a", parquet(fields, &[flat([1]), flat([2]), flat([3])]));
     let sides = [(1, "s", "x"), (5, "t", "y")].map(|(id, outer, inner)| {
         let nested = Field { children: vec![field(inner, "int", 3)], ..field(outer, "struct", 2) };
-        let first = Field { default: Some("8".to_owned()), ..field("a", "int", id) };
+        let first = Field { default: Literal::Json("8".to_owned()), ..field("a", "int", id) };
         RowSet { schema: Some(vec![first, nested]), ..set([file.clone()]) }
     });
     assert_eq!(lines(&files.page(sides[1].clone(), 0, 9).unwrap()), ["a/t", "8/{y: 2}"]);
@@ -93,7 +93,10 @@ fn a_partition_value_equals_the_stored_one() {
         ("string", "01", "binary p (STRING)", "01"),
     ] {
         let files = Files::new();
-        let old = DataFile { partition: vec![("p".to_owned(), Some(text.to_owned()))], ..ids(&files, 0..1) };
+        let old = DataFile {
+            partition: vec![("p".to_owned(), Literal::Text(text.to_owned()))],
+            ..ids(&files, 0..1)
+        };
         let new = files.add("b", parquet(&format!("required {column};"), &[flat([stored])]));
         let new = DataFile { partition: old.partition.clone(), ..new };
         let sides = [old, new].map(|file| RowSet { schema: Some(vec![field("p", kind, 1)]), ..set([file]) });
@@ -147,7 +150,10 @@ fn a_deletion_vector_has_runs_and_bitsets_and_must_be_whole() {
 fn a_partition_counts_beside_a_stored_column_of_its_name() {
     let files = Files::new();
     let sides = ["0", "7"].map(|value| {
-        set([DataFile { partition: vec![("id".to_owned(), Some(value.to_owned()))], ..ids(&files, 0..1) }])
+        set([DataFile {
+            partition: vec![("id".to_owned(), Literal::Text(value.to_owned()))],
+            ..ids(&files, 0..1)
+        }])
     });
     assert_eq!(lines(&files.page(sides[1].clone(), 0, 9).unwrap()), ["id/id (partition)", "0/7"]);
     assert_eq!(counts(&files.diff(&job(sides, &["id"])).unwrap()), [0, 0, 1, 0]);
@@ -158,7 +164,8 @@ fn a_file_that_contradicts_its_partition_in_a_table_is_named() {
     for (wrong, shown) in [(Some("7"), "'7'"), (None, "null")] {
         let files = Files::new();
         let sides = [Some("0"), wrong].map(|value| {
-            let partition = vec![("id".to_owned(), value.map(str::to_owned))];
+            let partition =
+                vec![("id".to_owned(), value.map_or(Literal::Null, |text| Literal::Text(text.to_owned())))];
             RowSet {
                 schema: Some(vec![field("id", "long", 1)]),
                 ..set([DataFile { partition, ..ids(&files, 0..1) }])
@@ -169,5 +176,30 @@ fn a_file_that_contradicts_its_partition_in_a_table_is_named() {
         let diff = files.diff(&job(sides, &[])).unwrap();
         assert_eq!(diff.not_compared.len(), 1);
         assert_says(&diff.not_compared, &format!("After: {sentence}"));
+    }
+}
+
+#[test]
+fn a_column_is_found_by_each_of_its_mapped_names_and_by_no_other() {
+    let files = Files::new();
+    let all = ["amt", "amount", "sum"]
+        .map(|name| files.add(name, parquet(&format!("required int64 {name};"), &[flat([7])])));
+    let mapped_names = Some(vec!["amt".to_owned(), "amount".to_owned()]);
+    let schema = Some(vec![Field { mapped_names, ..field("sum", "long", 1) }]);
+    assert_eq!(lines(&files.page(RowSet { schema, ..set(all) }, 0, 9).unwrap()), ["sum", "7", "7", "null"]);
+}
+
+#[test]
+fn a_partition_value_or_a_default_that_cannot_be_decoded_is_named() {
+    let files = Files::new();
+    let bad = Field { default: Literal::Json("true".to_owned()), ..field("bad", "date", 3) };
+    let nested = Field { children: vec![field("x", "int", 2), bad.clone()], ..field("s", "struct", 1) };
+    let file = files.add("a", parquet("required group s { required int32 x; }", &[flat([1])]));
+    let file = DataFile { partition: vec![("p".to_owned(), Literal::Text("seven".to_owned()))], ..file };
+    for column in [bad, nested, field("p", "long", 4)] {
+        let side = RowSet { schema: Some(vec![column.clone()]), ..set([file.clone()]) };
+        assert!(lines(&files.page(side.clone(), 0, 9).unwrap())[1].contains("(not decoded)"));
+        let diff = files.diff(&job([side.clone(), side], &[])).unwrap();
+        assert_says(&diff.not_compared, &format!("values of '{}' in 'a' cannot be decoded", column.name));
     }
 }

@@ -27,6 +27,8 @@ enum Domain {
     Duration,
     List,
     Struct,
+    Variant,
+    Undecoded,
     Map,
 }
 
@@ -59,6 +61,29 @@ impl Hasher {
             Value::List(items) => self.items(Domain::List, items),
             Value::Map(entries) => self.items(Domain::Map, entries.as_flattened()),
             Value::Struct(fields) => self.fields(fields),
+            Value::Variant(content) => self.variant(content),
+            Value::Undecoded(stored) => self.items(Domain::Undecoded, std::slice::from_ref(stored)),
+        }
+    }
+
+    /// No schema tells the types within a VARIANT, so each value has its own, and a null differs from a missing field.
+    fn variant(&self, content: &Value) -> u128 {
+        let typed = |kind: u128| self.sequence(Domain::Variant, [kind, self.hash(content)].into_iter());
+        match content {
+            Value::Null => typed(0),
+            Value::Binary(_) => typed(1),
+            Value::Uuid(_) => typed(2),
+            Value::Time(temporal, _) => typed(3 + *temporal as u128),
+            Value::List(items) => self.sequence(Domain::List, items.iter().map(|item| self.variant(item))),
+            Value::Struct(fields) => {
+                let hashes = fields
+                    .iter()
+                    .map(|(name, value)| [self.bytes(Domain::Bytes, name.as_bytes()), self.variant(value)]);
+                let mut hashes: Vec<_> = hashes.collect();
+                hashes.sort_unstable();
+                self.sequence(Domain::Struct, hashes.into_iter().flatten())
+            }
+            scalar => self.hash(scalar),
         }
     }
 
@@ -134,6 +159,7 @@ mod tests {
     fn values_are_equal_within_each_group_and_in_no_other_case() {
         let number = |text: &'static str| Value::number(text.as_bytes()).unwrap();
         let list = Value::List;
+        let variant = |content| Value::Variant(Box::new(content));
         let groups = [
             vec![Value::Null],
             vec![Value::Double(0.0), Value::Float(-0.0), Value::Decimal(0, 30), number("-0.0e5")],
@@ -160,6 +186,14 @@ mod tests {
             vec![list(vec![Value::Null])],
             vec![list(vec![list(vec![])])],
             vec![Value::Struct(vec![]), Value::Struct(vec![("a".into(), Value::Null)])],
+            vec![variant(Value::Null)],
+            vec![variant(Value::Struct(vec![("a".into(), Value::Null)]))],
+            vec![variant(Value::Binary(b"0".into()))],
+            vec![variant(Value::Time(Temporal::Utc, 0))],
+            vec![variant(Value::Time(Temporal::Date, 0))],
+            vec![variant(Value::Decimal(7, 0)), variant(Value::Decimal(700, 2))],
+            vec![Value::Undecoded(Box::new(Value::Null))],
+            vec![Value::Undecoded(Box::new(Value::Text(b"0".into())))],
         ];
         let all = || {
             groups

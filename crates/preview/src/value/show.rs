@@ -4,7 +4,7 @@ use jiff::SignedDuration;
 use jiff::civil::{DateTime, date};
 
 use super::number::with_point;
-use super::{DAY_NANOS, SECOND_NANOS, Temporal, Value};
+use super::{DAY_NANOS, SECOND_NANOS, Temporal, Value, json_text};
 use crate::table::cell;
 
 pub(super) const EPOCH: DateTime = date(1970, 1, 1).at(0, 0, 0, 0);
@@ -63,6 +63,8 @@ impl Value<'_> {
                     entries.iter().map(|[key, value]| format!("{}: {}", nested(key), nested(value)));
                 format!("{{{}}}", joined(&mut entries))
             }
+            Self::Variant(content) => json_text::of(content),
+            Self::Undecoded(stored) => format!("(not decoded) {}", stored.text(extent)),
         }
     }
 }

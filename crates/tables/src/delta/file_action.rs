@@ -61,13 +61,31 @@ fn vector_path(name: &str) -> Option<String> {
     Some(format!("{directory}{slash}deletion_vector_{}.bin", format_uuid(id)))
 }
 
+/// In the last group, delta-rs writes `#` for each byte that the data lacks. No whole group begins with that digit.
 pub(super) fn decode_z85(text: &str) -> Option<Vec<u8>> {
     let mut bytes = Vec::new();
-    for digits in text.as_bytes().chunks(5) {
-        let number = digits.iter().try_fold(0_u32, |number, digit| {
+    for (index, group) in text.as_bytes().chunks(5).enumerate() {
+        let is_last = index + 1 == text.len() / 5;
+        let padding =
+            group.iter().take(if is_last { 3 } else { 0 }).take_while(|digit| **digit == b'#').count();
+        let number = group[padding..].iter().try_fold(0_u32, |number, digit| {
             number.checked_mul(85)?.checked_add(Z85.iter().position(|known| known == digit)? as u32)
         })?;
-        bytes.extend(number.to_be_bytes());
+        bytes.extend(number.to_be_bytes().strip_prefix(&[0; 3][..padding])?);
     }
     text.len().is_multiple_of(5).then_some(bytes)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_last_group_of_z85_can_be_padded() {
+        assert_eq!(decode_z85("Hello##031"), Some(vec![0x86, 0x4f, 0xd2, 0x6f, 1, 0]));
+        assert_eq!(decode_z85("###01"), Some(vec![1]));
+        for damaged in ["##031Hello", "###99", "#####", "Hell"] {
+            assert_eq!(decode_z85(damaged), None, "{damaged}");
+        }
+    }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use braid_types::Result;
 use serde_json::Value;
 
-use crate::error::{conflict, invalid};
+use crate::error::conflict;
 
 /// The features that the writer versions before 7 imply, each with the first that has it.
 const IMPLIED: [(u64, &str); 7] = [
@@ -47,18 +47,6 @@ pub(super) fn features(protocol: &Value) -> BTreeSet<&str> {
 
 fn is_known(feature: &str) -> bool {
     NAMED.contains(&feature) || IMPLIED.iter().any(|(_, known)| *known == feature)
-}
-
-/// Refuses a protocol under which Braid could misread rows.
-pub(super) fn check_readable(protocol: &Value) -> Result<()> {
-    if versions(protocol)[0] > 3 {
-        return Err(invalid("its protocol has a version that this version of Braid does not know"));
-    }
-    let mut needed = protocol["readerFeatures"].as_array().into_iter().flatten().filter_map(Value::as_str);
-    match needed.find(|name| !is_known(name)) {
-        Some(name) => Err(invalid(format_args!("it has the feature '{name:.64}', which Braid cannot read"))),
-        None => Ok(()),
-    }
 }
 
 /// Refuses a protocol for which Braid cannot write.

@@ -1,5 +1,7 @@
 //! The files and columns that a reader of rows needs.
 
+mod reader_features;
+
 use std::collections::BTreeMap;
 
 use braid_types::Result;
@@ -8,19 +10,35 @@ use serde_json::Value;
 use super::contents::type_name;
 use super::definition::{COLUMN_ID, MAPPING_MODE, fields, physical_name};
 use super::file_action::{FileAction, decode_z85};
-use super::protocol;
 use super::state::{Definition, State};
 use crate::error::invalid;
-use crate::scan::{DataFile, Delete, Field, FileRef, OUTSIDE, Scan, TABLE_ID};
+use crate::scan::{DataFile, Delete, Field, FileRef, Literal, OUTSIDE, Scan, TABLE_ID};
+
+/// What finds a column in a data file.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Mapping {
+    Name,
+    PhysicalName,
+    Id,
+}
+
+impl Mapping {
+    fn of(definition: &Definition) -> Self {
+        match definition.property(MAPPING_MODE).map(str::to_ascii_lowercase).as_deref() {
+            None | Some("none") => Self::Name,
+            Some("id") => Self::Id,
+            Some(_) => Self::PhysicalName,
+        }
+    }
+}
 
 impl State {
     /// Returns its columns and data files. Fails if its readers need a feature that is not known here.
     pub fn scan(&self) -> Result<Scan> {
         let definition = &self.definition;
-        protocol::check_readable(&definition.protocol)?;
-        let mapping = definition.property(MAPPING_MODE).filter(|mode| !mode.eq_ignore_ascii_case("none"));
+        reader_features::check(&definition.protocol)?;
         Ok(Scan {
-            fields: children(&definition.schema(), mapping.is_some()),
+            fields: children(&definition.schema(), Mapping::of(definition)),
             files: self.files.values().map(data_file).collect::<Result<_>>()?,
             settings: settings(definition),
             ..Scan::default()
@@ -28,16 +46,19 @@ impl State {
     }
 }
 
-fn children(kind: &Value, is_mapped: bool) -> Vec<Field> {
+fn children(kind: &Value, mapping: Mapping) -> Vec<Field> {
     let plain = |name: &str, kind: &Value| Field {
         name: name.to_owned(),
         kind: type_name(kind),
-        children: children(kind, is_mapped),
+        children: children(kind, mapping),
         ..Field::default()
     };
     let members = fields(kind).iter().map(|field| Field {
-        id: field["metadata"][COLUMN_ID].as_i64().filter(|_| is_mapped).and_then(|id| id.try_into().ok()),
-        physical_name: is_mapped.then(|| physical_name(field).to_owned()),
+        id: field["metadata"][COLUMN_ID]
+            .as_i64()
+            .filter(|_| mapping == Mapping::Id)
+            .and_then(|id| id.try_into().ok()),
+        physical_name: (mapping != Mapping::Name).then(|| physical_name(field).to_owned()),
         ..plain(field["name"].as_str().unwrap_or_default(), &field["type"])
     });
     let elements = ["element", "key", "value"].into_iter();
@@ -62,11 +83,18 @@ fn data_file(action: &FileAction) -> Result<DataFile> {
         }
         (None, None) => Vec::new(),
     };
-    let text = |value: &Value| value.as_str().filter(|text| !text.is_empty()).map(str::to_owned);
     let values = action["partitionValues"].as_object().into_iter().flatten();
-    let mut partition: Vec<_> = values.map(|(name, value)| (name.clone(), text(value))).collect();
-    partition.sort();
+    let mut partition: Vec<_> = values.map(|(name, value)| (name.clone(), literal(value))).collect();
+    partition.sort_by(|(a, _), (b, _)| a.cmp(b));
     Ok(DataFile { file, partition, deletes })
+}
+
+fn literal(value: &Value) -> Literal {
+    match value {
+        Value::String(text) if !text.is_empty() => Literal::Text(text.clone()),
+        Value::String(_) | Value::Null => Literal::Null,
+        _ => Literal::Malformed,
+    }
 }
 
 fn settings(Definition { protocol, metadata }: &Definition) -> BTreeMap<String, String> {
@@ -93,8 +121,23 @@ mod tests {
             json!({"path": "a%20b", "partitionValues": {"x": "1", "y": ""}, "deletionVector": vector});
         let found = data_file(&FileAction::new(&action).unwrap().1).unwrap();
         assert_eq!(found.file.path, "a b");
-        assert_eq!(found.partition, [("x".to_owned(), Some("1".to_owned())), ("y".to_owned(), None)]);
+        assert_eq!(
+            found.partition,
+            [("x".to_owned(), Literal::Text("1".to_owned())), ("y".to_owned(), Literal::Null)]
+        );
         assert_eq!(found.deletes, [Delete::InlineVector(vec![0x86, 0x4f, 0xd2, 0x6f, 0xb5, 0x59])]);
+    }
+
+    #[test]
+    fn ids_count_only_in_their_own_mode() {
+        let metadata = json!({"delta.columnMapping.id": 7, "delta.columnMapping.physicalName": "col-1"});
+        let schema =
+            json!({"type": "struct", "fields": [{"name": "a", "type": "long", "metadata": metadata}]});
+        for (mode, id, name) in [("none", None, "a"), ("name", None, "col-1"), ("ID", Some(7), "col-1")] {
+            let metadata = json!({"configuration": {MAPPING_MODE: mode}});
+            let field = &children(&schema, Mapping::of(&Definition { protocol: Value::Null, metadata }))[0];
+            assert_eq!((field.id, field.stored_name()), (id, name));
+        }
     }
 
     #[test]

@@ -208,7 +208,7 @@ impl Schema {
 
 fn scan_field(field: &Field) -> scan::Field {
     let default = field.other.get("initial-default").filter(|value| !value.is_null());
-    let default = default.map(|value| value.as_str().map_or_else(|| value.to_string(), str::to_owned));
+    let default = default.map_or(scan::Literal::Null, |value| scan::Literal::Json(value.to_string()));
     scan::Field { default, ..scan_member(field.id, &field.name, &field.kind) }
 }
 

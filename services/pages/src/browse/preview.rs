@@ -2,7 +2,7 @@
 
 use askama::Template;
 use braid_metadata::{ObjectData, Service};
-use braid_preview::{Column, CsvOptions, Kind, Table, Target};
+use braid_preview::{Column, Compression, CsvOptions, Kind, Table, Target};
 use braid_tables::TableSummary;
 use braid_types::{Code, Error, ObjectPath, RefExpression, Result};
 use braid_wire::StatObject;
@@ -158,11 +158,7 @@ pub(crate) async fn read_as(visit: &Visit, data: &ObjectData) -> Result<Kind> {
 
 /// Returns whether a file of rows can be shown as text, too.
 pub(crate) fn has_lines(data: &ObjectData, kind: Kind) -> bool {
-    kind != Kind::Parquet && !is_gzipped(data.object.path.as_str())
-}
-
-pub(super) fn is_gzipped(path: &str) -> bool {
-    path.to_ascii_lowercase().ends_with(".gz")
+    kind != Kind::Parquet && Compression::split(data.object.path.as_str()).1.is_none()
 }
 
 /// Runs a parser beside the threads that serve requests.

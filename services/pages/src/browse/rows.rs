@@ -1,4 +1,4 @@
-//! A page of the rows of a file, a table, or a folder of Parquet files.
+//! A page of the rows of a file, a table, or a folder of such files.
 
 use askama::Template;
 use braid_metadata::{ReadRows, Service};
@@ -108,7 +108,10 @@ fn is_parquet(path: &str) -> bool {
 
 /// Returns whether the name of a file or a folder suggests that its parent can be read as one table.
 pub(crate) fn suggests_table(name: &str) -> bool {
-    name == LOG || is_parquet(name) || (name.ends_with('/') && name.contains('='))
+    name == LOG
+        || is_parquet(name)
+        || Kind::of_part(name).is_some()
+        || (name.ends_with('/') && name.contains('='))
 }
 
 /// Returns the folder of the table that a file is evidently a part of, by the names that Delta, Hive and query engines give.
@@ -121,11 +124,8 @@ pub(crate) fn table_of(path: &str) -> Option<&str> {
     while folder[parent(folder).len()..].contains('=') {
         folder = parent(folder);
     }
-    let is_numbered = ["part-", "part.", "data_"]
-        .iter()
-        .filter_map(|prefix| name.strip_prefix(prefix))
-        .any(|rest| rest.starts_with(|first: char| first.is_ascii_digit()));
-    (is_parquet(name) && !folder.is_empty() && (is_numbered || folder != parent(path))).then_some(folder)
+    let is_part = Kind::of_part(name).is_some() || is_parquet(name) && folder != parent(path);
+    (is_part && !folder.is_empty()).then_some(folder)
 }
 
 #[cfg(test)]
@@ -134,7 +134,12 @@ mod tests {
 
     #[test]
     fn only_evident_parts_belong_to_a_table() {
-        for path in ["a/t/part-0.parquet", "a/t/year=1/day=2/x.parquet", "a/t/_delta_log/1.json"] {
+        for path in [
+            "a/t/part-0.parquet",
+            "a/t/part-0.json.gz",
+            "a/t/year=1/day=2/x.parquet",
+            "a/t/_delta_log/1.json",
+        ] {
             assert_eq!(table_of(path), Some("a/t/"), "{path}");
         }
         for path in ["a/users.parquet", "a/day=1/x.csv", "part-0.parquet"] {

@@ -1,9 +1,7 @@
 //! The lines of Python, Spark and shell that read an object. They take the access key from the variables that `braid up` prints,
 //! and name in a first comment what they need beside Braid. `tests/clients/snippets` runs them.
 
-use braid_preview::{CsvOptions, Kind, one_line};
-
-use super::preview::is_gzipped;
+use braid_preview::{Compression, CsvOptions, Kind, one_line};
 
 /// What Spark 3.5 needs for objects, and for tables of the catalog.
 const S3A_PACKAGES: &str = "org.apache.hadoop:hadoop-aws:3.3.4";
@@ -86,7 +84,10 @@ impl Source<'_> {
             (header == Some(false)).then(|| ", header=None".to_owned()),
             (quoting == Some(false)).then(|| ", quoting=3".to_owned()),
             skip_lines.filter(|lines| *lines > 0).map(|lines| format!(", skiprows={lines}")),
-            is_gzipped(self.path).then(|| ", compression=\"gzip\"".to_owned()),
+            Compression::split(self.path).1.map(|compression| match compression {
+                Compression::Gzip => ", compression=\"gzip\"".to_owned(),
+                Compression::Zstandard => ", compression=\"zstd\"".to_owned(),
+            }),
         ];
         options.into_iter().flatten().collect()
     }
@@ -102,15 +103,15 @@ impl Source<'_> {
     }
 
     fn python(&self) -> String {
+        let for_text = match Compression::split(self.path).1 {
+            Some(Compression::Zstandard) => "# Needs: pip install pandas zstandard\nimport braid, pandas",
+            _ => "# Needs: pip install pandas\nimport braid, pandas",
+        };
         let (imports, read) = match self.kind {
-            Kind::Csv => (
-                "# Needs: pip install pandas\nimport braid, pandas",
-                format!("table = pandas.read_csv(file{})", self.pandas_options()),
-            ),
-            Kind::JsonLines => (
-                "# Needs: pip install pandas\nimport braid, pandas",
-                format!("table = pandas.read_json(file, lines=True{})", self.pandas_options()),
-            ),
+            Kind::Csv => (for_text, format!("table = pandas.read_csv(file{})", self.pandas_options())),
+            Kind::JsonLines => {
+                (for_text, format!("table = pandas.read_json(file, lines=True{})", self.pandas_options()))
+            }
             Kind::Parquet => (
                 "# Needs: pip install pandas pyarrow\nimport braid, pandas",
                 "table = pandas.read_parquet(file)".to_owned(),

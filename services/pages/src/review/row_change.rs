@@ -142,9 +142,28 @@ impl RowChange {
         self.diff.columns.iter().filter(is_shared).filter(|column| !column.name().is_empty())
     }
 
-    fn changed_cells(&self) -> Vec<(String, &str)> {
-        let changed = self.diff.columns.iter().filter(|column| column.changed_cells > 0);
-        changed.map(|column| (number(column.changed_cells), column.name())).collect()
+    /// Returns the counts of cells that are not 0, each with the name of its column.
+    fn cells(&self, count: fn(&ColumnDiff) -> u64) -> Vec<(String, &str)> {
+        let counted = self.diff.columns.iter().filter(|column| count(column) > 0);
+        counted.map(|column| (number(count(column)), column.name())).collect()
+    }
+
+    fn edited_cells(&self) -> Vec<(String, &str)> {
+        self.cells(|column| column.changed_cells - column.respelled_cells)
+    }
+
+    fn respelled_cells(&self) -> Vec<(String, &str)> {
+        self.cells(|column| column.respelled_cells)
+    }
+
+    /// Returns sentences on the rows that differ only in spelling.
+    fn respelled_rows(&self) -> Vec<String> {
+        let all = [
+            (self.diff.respelled, "Nothing but the spelling differs in", "changed row"),
+            (self.diff.respelled_pairs, "The added rows include another spelling of", "removed row"),
+        ];
+        let found = all.into_iter().filter(|(count, ..)| *count > 0);
+        found.map(|(count, start, noun)| format!("{start} {}.", counted(count, noun))).collect()
     }
 
     /// Returns a sentence if rows differ that are not shown.

@@ -25,7 +25,7 @@ pub(super) struct RowOptions {
     #[arg(long, value_name = "N")]
     examples: Option<u64>,
 
-    /// Format of a file whose name does not tell it
+    /// Format of files whose names do not tell it
     #[arg(long, value_parser = ["csv", "jsonl", "parquet"], allow_hyphen_values = true)]
     format: Option<String>,
 

@@ -32,6 +32,8 @@ const MEMORY_BYTES: usize = 512 << 20;
 const MESSAGE_BYTES: u64 = 64 << 20;
 /// A process that has lost its parent ends after its time limit on this many cores.
 const CORES: u64 = 8;
+/// The usual reason for which a process runs out of memory.
+const LARGE_PAGES: &str = "A page of Parquet is decoded whole, so write large values in small pages";
 
 /// What the requests for rows of one server share.
 pub(crate) struct Decoders {
@@ -67,6 +69,9 @@ pub(super) enum Stop {
     Seconds(u32),
     Bytes(u64),
     Memory,
+    /// It alone needs more than the pool for child processes, which has this many bytes.
+    Pool(u64),
+    /// Other work has taken the memory that it needs.
     Budget,
 }
 
@@ -79,7 +84,14 @@ impl fmt::Display for Stop {
                 write!(f, "it reads more than the limit of {} MiB", bytes >> 20)
             }
             Self::Bytes(bytes) => write!(f, "it reads more than the limit of {bytes} bytes"),
-            Self::Memory => write!(f, "it needs more than {} MiB of memory", MEMORY_BYTES >> 20),
+            Self::Memory => {
+                write!(f, "it needs more than {} MiB of memory. {LARGE_PAGES}", MEMORY_BYTES >> 20)
+            }
+            Self::Pool(bytes) => write!(
+                f,
+                "it needs more than the {} MiB that the server's --memory-budget leaves for it. {LARGE_PAGES}",
+                bytes >> 20
+            ),
             Self::Budget => f.write_str(
                 "the server has no memory left for it; try again later, or raise its --memory-budget",
             ),
@@ -139,14 +151,18 @@ impl Decoders {
         let mut child = self.spawn()?;
         let outgrown = memory.outgrown(child.id().unwrap_or_default(), MEMORY_BYTES);
         let request = ToDecoder { job, cpu_seconds: u64::from(limits.seconds) * CORES };
-        tokio::select! {
-            ended = converse(&mut child, request, blobs, limits.bytes, status) => ended,
-            () = sleep_until(limits.deadline()) => Ok(Some(Stop::Seconds(limits.seconds))),
-            cause = outgrown => Ok(Some(match cause {
-                Outgrown::Limit => Stop::Memory,
-                Outgrown::Budget(_) => Stop::Budget,
-            })),
-        }
+        let cause = tokio::select! {
+            ended = converse(&mut child, request, blobs, limits.bytes, status) => return ended,
+            () = sleep_until(limits.deadline()) => return Ok(Some(Stop::Seconds(limits.seconds))),
+            cause = outgrown => cause,
+        };
+        drop((child, memory));
+        let pool = budget().scripts.usage();
+        Ok(Some(match cause {
+            Outgrown::Limit => Stop::Memory,
+            Outgrown::Budget(_) if pool.used == 0 => Stop::Pool(pool.limit),
+            Outgrown::Budget(_) => Stop::Budget,
+        }))
     }
 
     fn spawn(&self) -> Result<Child> {

@@ -1,17 +1,21 @@
 //! How a file is read: by what the caller says, or else by its name.
 
 use braid_preview::{CsvOptions, Format, Kind};
-use braid_types::Result;
+use braid_types::{Error, Result};
 use braid_wire::ReadOptions;
 
 use super::invalid;
 
-/// Returns the format of a file; `None` if only its first bytes can tell. An option that does not apply is refused.
-pub(super) fn format_of(path: &str, content_type: &str, options: &ReadOptions) -> Result<Option<Format>> {
+/// The endings of compressions that are not read.
+const OTHER_COMPRESSIONS: [&str; 8] = ["br", "bz2", "deflate", "lz4", "lzo", "snappy", "xz", "zip"];
+
+/// Returns the format of data whose names suggest a kind; `None` if only its first bytes can tell. An option that does not apply is
+/// refused.
+pub(super) fn format_of(path: &str, suggested: Kind, options: &ReadOptions) -> Result<Option<Format>> {
     let text = text_options(options)?;
     let has_csv_options = CsvOptions { encoding: None, ..text.clone() } != CsvOptions::default();
     let kind = match options.format.as_deref() {
-        None => Kind::of(path, content_type),
+        None => suggested,
         Some("csv") => Kind::Csv,
         Some("jsonl") => Kind::JsonLines,
         Some("parquet") => Kind::Parquet,
@@ -34,6 +38,16 @@ pub(super) fn format_of(path: &str, content_type: &str, options: &ReadOptions) -
     }
 }
 
+/// Returns the error for a file whose format is not known.
+pub(super) fn unknown_format(path: &str) -> Error {
+    let ending = path.rsplit('.').next().unwrap_or_default().to_ascii_lowercase();
+    let remedy = match OTHER_COMPRESSIONS.contains(&ending.as_str()) {
+        true => "of compressed text, only gzip and Zstandard are read",
+        false => "give its format, csv or jsonl",
+    };
+    invalid(path, format!("'{path}' is not known as a file of rows: {remedy}"))
+}
+
 /// Refuses options that are not for Parquet.
 pub(super) fn check_for_parquet(path: &str, options: &ReadOptions) -> Result<()> {
     let is_parquet = options.format.as_deref().is_none_or(|format| format == "parquet");
@@ -42,7 +56,7 @@ pub(super) fn check_for_parquet(path: &str, options: &ReadOptions) -> Result<()>
     }
     Err(invalid(
         path,
-        format!("'{path}' is read as Parquet: the options for text apply only to a single text file"),
+        format!("'{path}' is read as Parquet: the options for text apply only to CSV and JSON Lines"),
     ))
 }
 

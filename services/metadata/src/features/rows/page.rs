@@ -26,7 +26,7 @@ use crate::service::caller::Caller;
 const SECONDS: u32 = 15;
 const READ_BYTES: u64 = 1 << 30;
 
-/// Returns consecutive rows of a file, a folder of Parquet files or a table.
+/// Returns consecutive rows of a file, a folder or a table.
 #[derive(Debug, Clone)]
 pub struct ReadRows {
     /// The repository.

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
-use braid_preview::Field;
-use braid_tables::scan::TABLE_ID;
+use braid_preview::{Field, Literal};
+use braid_tables::scan::{self, TABLE_ID};
 
 use super::folder::is_bookkeeping;
 use super::side::{Deletion, Layout, RowFile, Side, content_of};
@@ -25,7 +25,7 @@ pub(super) struct Plan {
 #[derive(PartialEq, Eq, Hash)]
 struct Identity<'a> {
     content: (&'a str, u64),
-    partition: Vec<(&'a str, Option<&'a str>)>,
+    partition: Vec<(&'a str, &'a Literal)>,
     deletes: BTreeSet<(&'a [u8], u64)>,
 }
 
@@ -34,6 +34,7 @@ impl Plan {
         let (other_differences, not_compared) = Default::default();
         let skipped_files = sides[1].shared_files;
         let mut plan = Self { sides, skipped_files, columns_of: None, other_differences, not_compared };
+        plan.leave_out_bystanders();
         plan.compare_definitions();
         plan.compare_objects();
         if !read_alike(&plan.sides) {
@@ -46,6 +47,15 @@ impl Plan {
                 .push(format!("Data files or their deletes differ: {before} before and {after} after."));
         }
         plan
+    }
+
+    /// A text file that stays while a folder gets data of another format was not its data.
+    fn leave_out_bystanders(&mut self) {
+        let [before, after] = &mut self.sides;
+        if [before.layout, after.layout] == [Layout::Folder; 2] && before.format != after.format {
+            before.files.retain(|file| !after.objects.contains_key(&file.input.name));
+            after.files.retain(|file| !before.objects.contains_key(&file.input.name));
+        }
     }
 
     fn has_files(&self) -> bool {
@@ -141,10 +151,8 @@ impl Plan {
 fn identity(file: &RowFile, layout: Layout) -> Identity<'_> {
     // Iceberg can rename the column of a partition.
     let is_named = layout != Layout::Iceberg;
-    let partition = file
-        .partition
-        .iter()
-        .map(|(name, value)| (if is_named { name.as_str() } else { "" }, value.as_deref()));
+    let partition =
+        file.partition.iter().map(|(name, value)| (if is_named { name.as_str() } else { "" }, value));
     let deletes = file.deletes.iter().map(|deletion| match deletion {
         Deletion::Positions(input) => (input.content().0.as_bytes(), 0),
         Deletion::Vector(input, offset) => (input.content().0.as_bytes(), *offset),
@@ -156,19 +164,7 @@ fn identity(file: &RowFile, layout: Layout) -> Identity<'_> {
 /// Returns whether a file gives the same values on both sides, in the columns that both have.
 fn read_alike([before, after]: &[Side; 2]) -> bool {
     let [old, new] = [before, after].map(|side| side.schema.as_deref().unwrap_or_default());
-    before.format_name() == after.format_name() && fields_read_alike(old, new)
-}
-
-fn fields_read_alike(before: &[Field], after: &[Field]) -> bool {
-    let by_name: HashMap<_, _> = before.iter().map(|field| (&field.name, field)).collect();
-    let by_id: HashMap<_, _> = before.iter().filter_map(|field| Some((field.id?, field))).collect();
-    after.iter().all(|new| {
-        by_name.get(&new.name).or_else(|| by_id.get(&new.id?)).is_none_or(|old| {
-            (old.id, &old.default) == (new.id, &new.default)
-                && (old.physical_name == new.physical_name || old.stored_name() == new.stored_name())
-                && fields_read_alike(&old.children, &new.children)
-        })
-    })
+    before.format_name() == after.format_name() && before.format == after.format && scan::read_alike(old, new)
 }
 
 /// Returns sentences on the data files that cannot be read.

@@ -31,6 +31,8 @@ pub(super) fn complete(diff: &mut RowDiff, found: preview::RowDiff) {
     }
     (diff.added, diff.removed, diff.changed) = (found.added, found.removed, found.changed);
     (diff.unchanged, diff.reordered) = (found.unchanged, found.reordered);
+    diff.respelled = found.respelled;
+    diff.respelled_pairs = found.respelled_pairs;
     diff.columns = found.columns.into_iter().map(column).collect();
     diff.examples = found.examples.into_iter().map(example).collect();
     diff.other_differences.extend(found.other_differences);
@@ -42,12 +44,22 @@ fn column(found: preview::ColumnDiff) -> ColumnDiff {
     let summary = |column: preview::Column| {
         ColumnSummary::new(column.name, column.kind, column.nulls, column.min, column.max)
     };
-    ColumnDiff::new(found.before.map(summary), found.after.map(summary), found.is_key, found.changed_cells)
+    let mut column = ColumnDiff::new(
+        found.before.map(summary),
+        found.after.map(summary),
+        found.is_key,
+        found.changed_cells,
+    );
+    column.respelled_cells = found.respelled_cells;
+    column
 }
 
 fn example(found: preview::RowChange) -> RowChange {
-    let changed: Vec<_> = found.changed.into_iter().map(|index| index as u32).collect();
-    RowChange::new(found.before.map(Row::new), found.after.map(Row::new), changed)
+    let indexes = |found: Vec<usize>| Vec::from_iter(found.into_iter().map(|index| index as u32));
+    let mut example =
+        RowChange::new(found.before.map(Row::new), found.after.map(Row::new), indexes(found.changed));
+    example.respelled = indexes(found.respelled);
+    example
 }
 
 /// Leaves out the examples that make a result larger than `bytes`. Each kind of change gets an equal share.

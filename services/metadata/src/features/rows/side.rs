@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use braid_catalog::Object;
-use braid_preview::{Field, Format};
+use braid_preview::{Field, Format, Literal};
 use braid_tables::scan::{self, FileRef, Scan};
 
 /// Objects by their paths.
@@ -39,7 +39,7 @@ pub(super) struct Side {
 #[derive(Debug, Clone)]
 pub(super) struct RowFile {
     pub(super) input: Input,
-    pub(super) partition: Vec<(String, Option<String>)>,
+    pub(super) partition: Vec<(String, Literal)>,
     pub(super) deletes: Vec<Deletion>,
     /// Whether only its first bytes can tell that it is Parquet.
     pub(super) is_doubtful: bool,

@@ -6,7 +6,7 @@ use braid_boxed::boxed;
 use braid_catalog::{Catalog, ListRequest, Listing, Object, ObjectLookup};
 use braid_memory_budget::{Reservation, budget};
 use braid_policy::PathFilter;
-use braid_preview::Format;
+use braid_preview::{Format, Kind};
 use braid_tables::delta::{LOG, Log, Tree};
 use braid_tables::scan::FileRef;
 use braid_types::{Code, Entry, Error, ObjectPath, PathPrefix, RepositoryName, Result};
@@ -15,9 +15,9 @@ use bytes::Bytes;
 
 use super::blobs::{FILE_MEMORY, Reader};
 use super::decoder::Decoders;
-use super::folder::{above_partitions, is_folder, parquet_folder};
+use super::folder::{above_partitions, is_folder, plain_folder};
 use super::invalid;
-use super::options::{check_for_parquet, format_of};
+use super::options::{check_for_parquet, format_of, unknown_format};
 use super::side::{Input, Layout, Objects, RowFile, Side};
 use crate::features::tables::is_table;
 use crate::permissions::Sight;
@@ -112,7 +112,9 @@ impl Source {
         if sides.iter().all(|side| side.schema.is_none() && side.files.is_empty()) {
             return Err(invalid(
                 path,
-                format!("the folder '{path}' has no Parquet files: give the path of a file or a table"),
+                format!(
+                    "the folder '{path}' has no files of Parquet, CSV or JSON Lines: give their format, or the path of a file or a table"
+                ),
             ));
         }
         Ok(())
@@ -128,6 +130,14 @@ impl Source {
 
     fn count(&mut self, files: usize) -> Result<()> {
         self.listed += files as u64;
+        let most = budget().streams.usage().limit / FILE_MEMORY;
+        if self.listed > most {
+            let message = format!(
+                "'{}' needs more than the {most} files that the server has memory for: give a folder within it, compact the table, or raise --memory-budget",
+                self.path
+            );
+            return Err(Error::new(Code::LimitExceeded, self.path.as_str(), message));
+        }
         Ok(budget().streams.grow(&mut self.memory, self.listed * FILE_MEMORY)?)
     }
 
@@ -141,17 +151,12 @@ impl Source {
 
     async fn file(&self, object: &Arc<Object>) -> Result<Side> {
         let (path, file) = (self.path.as_str(), RowFile::of(object));
-        let format = match format_of(path, &object.entry.content_type, &self.options)? {
+        let format = match format_of(path, Kind::of(path, &object.entry.content_type), &self.options)? {
             Some(format) => format,
             None if self.reader.is_parquet(&file.input).await? => {
                 check_for_parquet(path, &self.options).map(|()| Format::Parquet)?
             }
-            None => {
-                return Err(invalid(
-                    path,
-                    format!("'{path}' is not known as a file of rows: give its format, csv or jsonl"),
-                ));
-            }
+            None => return Err(unknown_format(path)),
         };
         Ok(Side { layout: Layout::File, format, files: vec![file], ..Side::default() })
     }
@@ -168,10 +173,10 @@ impl Source {
     }
 
     async fn folder(&mut self, lookup: &ObjectLookup) -> Result<Side> {
-        check_for_parquet(self.path.as_str(), &self.options)?;
         let _turn = self.decoders.turn_to_list().await;
         let objects = self.list(lookup).await?;
         if let Some(side) = self.delta(&objects).await.map_err(|error| self.about_table(error))? {
+            check_for_parquet(self.path.as_str(), &self.options)?;
             return Ok(Side { objects, ..side });
         }
         if let Some(table) = above_partitions(self.path.as_str())
@@ -179,7 +184,7 @@ impl Source {
         {
             self.partition_of = Some(table.to_owned());
         }
-        parquet_folder(self.path.as_str(), objects)
+        plain_folder(&self.reader, self.path.as_str(), objects, &self.options).await
     }
 
     async fn has_delta_log(&self, lookup: &ObjectLookup, folder: &str) -> Result<bool> {

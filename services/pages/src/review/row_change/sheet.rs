@@ -33,6 +33,7 @@ pub(super) enum Cell {
     Added(Option<String>),
     Removed(Option<String>),
     Changed(Option<String>, Option<String>),
+    Respelled(Option<String>, Option<String>),
     Reworded(Vec<Span>, Vec<Span>),
 }
 
@@ -40,7 +41,12 @@ impl Sheet {
     pub(super) fn of(diff: &RowDiff) -> Self {
         let mut shown: Vec<_> = diff.columns.iter().enumerate().collect();
         shown.sort_by_key(|(_, column)| {
-            (!column.is_key, column.changed_cells == 0, column.before == column.after)
+            (
+                !column.is_key,
+                column.changed_cells == column.respelled_cells,
+                column.changed_cells == 0,
+                column.before == column.after,
+            )
         });
         shown.truncate(COLUMNS);
         shown.sort_by_key(|(at, _)| *at);
@@ -49,6 +55,7 @@ impl Sheet {
                 (None, _) => "added",
                 (_, None) => "removed",
                 _ if row.changed.is_empty() => "kept",
+                _ if row.changed.len() == row.respelled.len() => "respelled",
                 _ => "changed",
             };
             (word, shown.iter().map(|(at, column)| cell(row, *at, column)).collect())
@@ -65,6 +72,7 @@ fn cell(row: &RowChange, at: usize, column: &ColumnDiff) -> Cell {
         .map(|(row, column)| column.as_ref().and(row.as_ref())?.cells.get(at).cloned());
     let is_paired = row.before.is_some() && row.after.is_some();
     match (old, new) {
+        (Some(old), Some(new)) if row.respelled.contains(&(at as u32)) => Cell::Respelled(old, new),
         (Some(old), Some(new)) if row.changed.contains(&(at as u32)) => changed(old, new),
         (None, Some(new)) if is_paired => Cell::Added(new),
         (Some(old), None) if is_paired => Cell::Removed(old),
