@@ -61,7 +61,8 @@ def test_any_shredding_has_the_same_values_and_shows_them_as_json(review, write,
     assert diff.columns[1].after.kind == "variant" and counts(diff) == (200, 0, 0)
     shown = [(row.after["v"], value) for row, value in zip(diff.examples, documents, strict=True)]
     whole = [(json.loads(text), value) for text, value in shown if not text.endswith("…")]
-    assert len(whole) > 190 and all(found == value for found, value in whole)
+    assert len(whole) > 190
+    assert [(found, value) for found, value in whole if found != value] == []
 
     review.commit()
     review.main.write("t.parquet", write(select(documents), "DATE"))
