@@ -20,12 +20,17 @@ pub(crate) struct ConflictView {
     /// Origin of the incoming change.
     #[serde(skip)]
     incoming: &'static str,
+    /// The changes of the source and of the destination, for a human reader.
+    #[serde(skip)]
+    in_words: [&'static str; 2],
 }
 
 impl ConflictView {
     /// Creates the view. `incoming` describes the origin of the incoming change, such as "in the source".
     pub(crate) fn new(conflict: MergeConflict, incoming: &'static str) -> Self {
         Self {
+            in_words: [&conflict.source, &conflict.destination]
+                .map(|side| in_words(conflict.base.as_ref(), side.as_ref())),
             path: conflict.path.as_str().to_owned(),
             source_did: what_was_done(conflict.base.as_ref(), conflict.source.as_ref()),
             destination_did: what_was_done(conflict.base.as_ref(), conflict.destination.as_ref()),
@@ -37,7 +42,16 @@ impl ConflictView {
     }
 }
 
-/// Describes one side's change. Both sides of a conflict differ from the base.
+/// A path of a table is listed even if one side has left it alone.
+fn in_words(base: Option<&Object>, side: Option<&Object>) -> &'static str {
+    match side {
+        _ if side != base => what_was_done(base, side),
+        Some(_) => "unchanged",
+        None => "absent",
+    }
+}
+
+/// Describes the change of a side that differs from the base.
 fn what_was_done(base: Option<&Object>, side: Option<&Object>) -> &'static str {
     match (base, side) {
         (None, Some(_)) => "added",
@@ -48,7 +62,7 @@ fn what_was_done(base: Option<&Object>, side: Option<&Object>) -> &'static str {
 
 impl fmt::Display for ConflictView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (source, destination, incoming) = (self.source_did, self.destination_did, self.incoming);
+        let Self { in_words: [source, destination], incoming, .. } = self;
         write!(f, "conflict: {} ({source} {incoming}, {destination} in the branch)", Plain(&self.path))
     }
 }
