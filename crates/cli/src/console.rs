@@ -85,6 +85,14 @@ impl Console {
         }
     }
 
+    /// Prints a warning of the server on standard error. Omitted in quiet mode.
+    pub(crate) fn warn(&mut self, warning: &str) {
+        if self.format == OutputFormat::Json && !self.quiet {
+            return self.say(&serde_json::json!({"warning": warning}));
+        }
+        self.note(format_args!("warning: {warning}"));
+    }
+
     /// Prints a note with the command that undoes what was just reported.
     pub(crate) async fn note_undo(&mut self, command: &str) -> Result<(), Failure> {
         self.flush().await?;

@@ -89,7 +89,10 @@ async fn run_command(command: Command, options: GlobalOptions, io: Io) -> Exit {
             };
             let ended = unless_interrupted(interrupted, Box::pin(command.run(session))).await;
             for warning in warnings.take() {
-                console.note(format_args!("warning: {warning}"));
+                // In JSON, the error is all that a failed command prints on standard error.
+                if ended.is_ok() || options.output == OutputFormat::Text {
+                    console.warn(&warning);
+                }
             }
             if matches!(ended, Err(Failure::Interrupted)) {
                 advice = interrupted_work.run().await;

@@ -106,6 +106,9 @@ async fn under_object_lock_lakefs_clients_use_the_gateway_and_gc_says_that_it_fr
             let ended = lake.key.run(&lake.server, &["gc", command, "lake"]);
             assert_eq!(ended.stderr.contains("frees 0 bytes"), is_locked, "{ended:?}");
         }
+        let ended = lake.key.run(&lake.server, &["gc", "status", "lake", "-o", "json"]);
+        let said: Value = serde_json::from_str(&ended.stderr).unwrap_or_default();
+        assert_eq!(said["warning"].as_str().is_some_and(|text| text.contains("frees 0 bytes")), is_locked);
     }
 }
 
