@@ -63,3 +63,11 @@ def test_sync_from_a_mistyped_ref_keeps_the_local_files(s5cmd, lake, tmp_path, s
     said = s5cmd("sync", "--delete", f"s3://{lake.name}/{source}", "copy/", succeeds=False)
     assert read_local(tmp_path / "copy") == AWKWARD
     assert "NoSuchBucket" in said and "jbo" in said
+
+
+@pytest.mark.parametrize("source", ["*", "job*", "jbo*", "*/data/*"])
+def test_sync_from_above_the_refs_keeps_the_local_files(s5cmd, lake, tmp_path, source):
+    write_local(tmp_path / "copy", AWKWARD)
+    said = s5cmd("sync", "--delete", f"s3://{lake.name}/{source}", "copy/", succeeds=False)
+    assert read_local(tmp_path / "copy") == AWKWARD
+    assert "must begin with a branch" in said

@@ -53,6 +53,18 @@ impl Query {
             self.bucket
         ))
     }
+
+    /// Refuses a sync tool's listing of all keys above the refs. It would get only the names of branches, and delete its copies.
+    fn check_above_refs(&self) -> S3Result<()> {
+        if self.delimiter.is_some() || self.limit <= PROBED_KEYS || !self.is_from_sync_tool {
+            return Ok(());
+        }
+        Err(refuse!(
+            NoSuchBucket,
+            "a recursive listing must begin with a branch, tag or commit and a slash, such as s3://{}/main/",
+            self.bucket
+        ))
+    }
 }
 
 fn is_sync_tool(headers: &HeaderMap) -> bool {
@@ -141,6 +153,7 @@ async fn branches(
     query: &Query,
     names: Names,
 ) -> S3Result<ListingPage> {
+    query.check_above_refs()?;
     let after = query.after.clone().unwrap_or_default();
     let later = service.branches(repository, prefix).try_filter_map(|branch| {
         let name = format!("{}/", branch.name);
@@ -251,6 +264,29 @@ mod tests {
         assert!(!is_refused("gone/", 1000, "Boto3/1") && !is_refused("gone/", 1, "rclone/v1"));
         assert!(
             !is_refused("_delta_log/", 2, "Hadoop") && !is_refused(".hoodie/hoodie.properties/", 2, "Hadoop")
+        );
+    }
+
+    #[test]
+    fn only_a_sync_tools_recursive_listing_is_refused_above_the_refs() {
+        let is_refused = |delimiter: Option<&str>, limit, is_from_sync_tool| {
+            let delimiter = delimiter.map(str::to_owned);
+            Query {
+                bucket: "lake".into(),
+                prefix: "job".into(),
+                delimiter,
+                after: None,
+                limit,
+                is_from_sync_tool,
+            }
+            .check_above_refs()
+            .is_err()
+        };
+        assert!(is_refused(None, 1000, true));
+        assert!(
+            !is_refused(Some("/"), 1000, true)
+                && !is_refused(None, 2, true)
+                && !is_refused(None, 1000, false)
         );
     }
 
