@@ -12,6 +12,8 @@ from pyiceberg.table.update.snapshot import _FastAppendFiles
 from pyiceberg.typedef import Record
 from reviews import Review, counts, parquet
 
+import braid
+
 
 @pytest.fixture
 def review(cluster):
@@ -33,7 +35,8 @@ def test_large_values_need_small_pages_and_the_refusal_says_so(review):
     assert "--memory-budget" in said and "small pages" in said and "try again" not in said
 
 
-def test_one_changed_file_among_a_million_of_an_iceberg_table(review, monkeypatch):
+def large_table(review, monkeypatch, files):
+    """Returns a table with so many files and one more, which each append replaces. Only that one exists."""
     table = create(review.lake)
     with table.transaction() as transaction, transaction.update_snapshot().fast_append() as append:
         for number in range(5000):
@@ -46,13 +49,24 @@ def test_one_changed_file_among_a_million_of_an_iceberg_table(review, monkeypatc
     (first,) = table.current_snapshot().manifests(table.io)
     with table.io.new_input(first.manifest_path).open() as file:
         data = file.read()
-    manifests = [copy.deepcopy(first) for _ in range(200)]
+    manifests = [copy.deepcopy(first) for _ in range(files // 5000)]
     for number, manifest in enumerate(manifests):
         manifest[0] = f"{table.location()}/metadata/copy-{number}.avro"
         with table.io.new_output(manifest.manifest_path).create() as file:
             file.write(data)
     monkeypatch.setattr(_FastAppendFiles, "_existing_manifests", lambda _: manifests)
     table.append(rows(1))
+    return table
+
+
+def test_more_files_than_the_budget_holds_are_refused_for_good(review, monkeypatch):
+    large_table(review, monkeypatch, 150_000)
+    with pytest.raises(braid.BraidError, match="files that the server has memory for"):
+        review.diff(PATH)
+
+
+def test_one_changed_file_among_a_million_of_an_iceberg_table(review, monkeypatch):
+    table = large_table(review, monkeypatch, 1_000_000)
     review.commit()
     table.append(rows(2))
     diff = review.diff(PATH)
