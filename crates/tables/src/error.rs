@@ -4,6 +4,9 @@ use std::fmt::Display;
 
 use braid_types::{Code, Error};
 
+/// The subject of an error about the memory budget.
+const MEMORY: &str = "memory budget";
+
 /// Returns the error for input that breaks a rule.
 pub(crate) fn invalid(message: impl Display) -> Error {
     Error::new(Code::InvalidArgument, "table", message.to_string())
@@ -24,8 +27,21 @@ pub(crate) fn too_large(message: impl Display) -> Error {
     Error::new(Code::LimitExceeded, "table", message.to_string())
 }
 
+/// Returns the error for a table that needs more memory than this server has. That is no conflict, which a strategy would resolve.
+pub(crate) fn out_of_memory(message: impl Display) -> Error {
+    Error::new(Code::LimitExceeded, MEMORY, message.to_string())
+}
+
+/// Returns whether a table needs more memory than this server has.
+pub fn is_out_of_memory(error: &Error) -> bool {
+    error.code() == Code::LimitExceeded && error.subject() == MEMORY
+}
+
 /// Puts a subject before an error's message.
 pub(crate) fn about(subject: impl Display, error: &Error) -> Error {
+    if error.code() == Code::Busy || is_out_of_memory(error) {
+        return error.clone();
+    }
     Error::new(error.code(), error.subject(), format!("{subject} {error}"))
 }
 
@@ -33,4 +49,5 @@ pub(crate) fn about(subject: impl Display, error: &Error) -> Error {
 pub fn is_in_files(error: &Error) -> bool {
     use Code::*;
     matches!(error.code(), MergeConflict | InvalidArgument | LimitExceeded | DataNotFound | UnsupportedFormat)
+        && !is_out_of_memory(error)
 }

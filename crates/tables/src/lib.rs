@@ -5,7 +5,9 @@
 mod avro;
 pub mod delta;
 mod error;
+mod fingerprints;
 pub mod iceberg;
+mod memory;
 mod name;
 mod plan;
 pub mod scan;
@@ -14,7 +16,7 @@ mod summary;
 #[cfg(any(test, feature = "testing"))]
 pub mod testing;
 
-pub use error::is_in_files;
+pub use error::{is_in_files, is_out_of_memory};
 pub use name::{ENTRIES, Namespace, TableName};
 pub use plan::MergeOptions;
 pub use stamp::Stamp;

@@ -4,6 +4,8 @@
 //! same rows have the same file names on both sides, even after a squash or a cherry-pick. What remains is *appended* if a side's
 //! history says so, and otherwise counts as *overwritten*. Missing history can therefore cause a conflict, but no wrong rows.
 
+mod compactions;
+mod copies;
 mod history;
 mod partitions;
 mod steps;
@@ -28,12 +30,20 @@ pub(crate) type FileId = Arc<str>;
 /// Has 1 for each file that is added, and -1 for each that is removed.
 pub(crate) type FileChanges = BTreeMap<FileId, i32>;
 
+/// The memory that planning takes for each file, beside its id and what its format keeps of it.
+pub(crate) const PLANNING_BYTES: usize = 200;
+
 /// What a format knows about the files of a merge.
 pub(crate) trait Describe: Sync {
     fn partition(&self, file: &str) -> Partition;
 
     /// Returns whether it deletes rows of other files.
     fn is_delete_file(&self, file: &str) -> bool;
+
+    /// Returns what is equal for all copies of one object, if it is such a copy.
+    fn origin<'f>(&self, _file: &'f str) -> Option<&'f str> {
+        None
+    }
 }
 
 /// How a table is merged.
@@ -43,6 +53,17 @@ pub struct MergeOptions {
     pub may_combine: bool,
     /// Whether the merge undoes changes, as a revert does. Files that the source lacks were then not vacuumed.
     pub is_undoing: bool,
+    /// Whether the sides share changes that the base lacks, as they do after a cherry-pick; `None` if that is not known.
+    pub shares_changes: Option<bool>,
+}
+
+/// Which changes of the other side an overwrite tolerates in its partitions.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Isolation {
+    /// None.
+    Serializable,
+    /// Appends, which count as having come after it.
+    WriteSerializable,
 }
 
 /// The changes of the source that the destination lacks.
@@ -50,6 +71,13 @@ pub(crate) struct Plan<'a> {
     ours: &'a Divergence,
     theirs: &'a Divergence,
     history: History<'a>,
+    options: MergeOptions,
+    /// How the files of the destination and of the source differ from the base, once that has the changes which they share.
+    differences: [FileChanges; 2],
+    /// Whether the base has got such changes.
+    has_moved_base: bool,
+    /// The indexes of the destination's compactions that are undone, because the source changes their inputs.
+    undone: Vec<usize>,
     /// What only the destination did, and what only the source did.
     kept: RowChanges,
     carried: RowChanges,
@@ -105,24 +133,46 @@ pub(crate) fn added(changes: &FileChanges) -> impl Iterator<Item = &FileId> {
 
 impl<'a> Plan<'a> {
     /// Plans a merge from how the destination and the source differ from the base.
-    pub(crate) fn new(ours: &'a Divergence, theirs: &'a Divergence, files: &dyn Describe) -> Result<Self> {
-        let history = History::new(&[ours, theirs], files);
-        let (mut kept, mut carried) = (history.row_changes(&ours.files), history.row_changes(&theirs.files));
-        let common = kept.take_common(&mut carried);
-        let mut result = carried.files.clone();
-        for (index, count) in &carried.compactions {
-            history.compactions[*index].apply(&mut result, *count);
+    pub(crate) fn new(
+        [ours, theirs]: [&'a Divergence; 2],
+        files: &dyn Describe,
+        options: MergeOptions,
+        isolation: Isolation,
+    ) -> Result<Self> {
+        let mut plan = Self {
+            ours,
+            theirs,
+            history: History::new(&[ours, theirs], files),
+            options,
+            differences: [ours.files.clone(), theirs.files.clone()],
+            has_moved_base: false,
+            undone: Vec::new(),
+            kept: RowChanges::default(),
+            carried: RowChanges::default(),
+            result: FileChanges::new(),
+        };
+        let mut common = plan.separate();
+        if plan.move_base() {
+            common = plan.separate();
         }
-        let plan = Self { ours, theirs, history, kept, carried, result };
-        if !ours.files.is_empty() && !theirs.files.is_empty() {
-            plan.check_overwrites(&common, files)?;
+        if plan.differences.iter().all(|side| !side.is_empty()) {
+            plan.check_overwrites(&common, files, isolation)?;
             plan.check_delete_files(files)?;
         }
-        plan.check_deleted_rows()?;
-        plan.check_withdrawn_rows()?;
-        let is_possible = |file: &FileId, count| match plan.has(file) {
+        plan.check_deleted_rows(files)?;
+        plan.check_withdrawn_rows(files)?;
+        plan.check_histories()?;
+        plan.check_unknown_files(files)?;
+        if plan.combines_after_all() {
+            options.allow_combining()?;
+        }
+        plan.leave_out_second_copies(files);
+        plan.undo_blocking_compactions();
+        plan.sum_up();
+        let restored = plan.restored_files();
+        let is_possible = |file: &FileId, count: i32| match plan.has(file) {
             true => count == -1,
-            false => count == 1 && theirs.files.get(file) == Some(&1),
+            false => count == 1 && (plan.differences[1].get(file) == Some(&1) || restored.contains(file)),
         };
         match plan.result.iter().find(|(file, count)| !is_possible(file, **count)) {
             Some((file, _)) => Err(conflict(format_args!(
@@ -130,6 +180,30 @@ impl<'a> Plan<'a> {
             ))),
             None => Ok(plan),
         }
+    }
+
+    /// Finds what only one side did. Returns the changes of rows that both made.
+    fn separate(&mut self) -> FileChanges {
+        self.kept = self.history.row_changes(&self.differences[0]);
+        self.carried = self.history.row_changes(&self.differences[1]);
+        self.kept.take_common(&mut self.carried)
+    }
+
+    fn sum_up(&mut self) {
+        self.result = self.carried.files.clone();
+        for (index, count) in &self.carried.compactions {
+            self.history.compactions[*index].apply(&mut self.result, *count);
+        }
+    }
+
+    /// Returns whether it has no steps.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.carried.files.is_empty() && self.carried.compactions.is_empty()
+    }
+
+    /// Returns whether both sides changed rows, although the source may have the files of the base again.
+    pub(crate) fn combines_after_all(&self) -> bool {
+        self.has_moved_base && !self.differences[0].is_empty()
     }
 
     /// Returns the files with rows that only the destination has added, and those that only the source has.
@@ -144,14 +218,22 @@ impl<'a> Plan<'a> {
 
     /// Returns whether the destination has a file. One that is in neither difference came and went on one side.
     fn has(&self, file: &str) -> bool {
-        match self.ours.files.get(file) {
+        match self.differences[0].get(file) {
             Some(count) => *count > 0,
-            None => self.theirs.files.get(file).is_some_and(|count| *count < 0),
+            None => self.differences[1].get(file).is_some_and(|count| *count < 0),
         }
     }
 
     /// An overwrite depends on the rows that its partitions had, so the other side must have left those alone.
-    fn check_overwrites(&self, common: &FileChanges, files: &dyn Describe) -> Result<()> {
+    fn check_overwrites(
+        &self,
+        common: &FileChanges,
+        files: &dyn Describe,
+        isolation: Isolation,
+    ) -> Result<()> {
+        // Where the sides may share changes, an overwritten file can have the very rows that the other side appends.
+        let tolerates_appends =
+            isolation == Isolation::WriteSerializable && self.options.shares_changes == Some(false);
         let is_overwritten = |file: &&FileId| !self.is_appended(file);
         let removed_twice = || common.iter().filter(|(_, count)| **count < 0).map(|(file, _)| file);
         let sides =
@@ -162,7 +244,13 @@ impl<'a> Plan<'a> {
                 continue;
             }
             let changed = Partitions::of(other.files.keys().chain(removed_twice()), files);
-            if let Some(file) = overwritten.find(|file| changed.overlaps(&files.partition(file))) {
+            let rewrites = other.files.iter().filter(|(file, count)| **count < 0 || !self.is_appended(file));
+            let rewritten = Partitions::of(rewrites.map(|(file, _)| file).chain(removed_twice()), files);
+            let is_disputed = |file: &&FileId| match tolerates_appends && self.history.knows(file) {
+                true => rewritten.overlaps(&files.partition(file)),
+                false => changed.overlaps(&files.partition(file)),
+            };
+            if let Some(file) = overwritten.find(is_disputed) {
                 return Err(conflict(match self.history.knows(file) {
                     true => format!(
                         "{name} deleted or overwrote rows in a partition that the other side changed too ('{file}')"
@@ -174,7 +262,11 @@ impl<'a> Plan<'a> {
                 }));
             }
         }
-        // If both also added the same files, it is one overwrite that was merged before.
+        // If a writer removed it and both added the same files, it is one overwrite that was merged before. Otherwise, it may be a
+        // compaction that was undone, and another file that one side added may have some of its rows.
+        let by_writers =
+            self.ours.own.iter().chain(&self.theirs.own).filter(|operation| !operation.is_merged);
+        let deleted_by_writer = self.history.deleted_by(by_writers);
         let shared = Partitions::of(added(common).filter(is_overwritten), files);
         let others = || self.kept.files.keys().chain(self.carried.files.keys());
         // Overwrites of a whole table, and updates that move rows, also write to other partitions.
@@ -183,7 +275,8 @@ impl<'a> Plan<'a> {
         let changed = LazyCell::new(|| Partitions::of(others(), files));
         let is_disputed = |file: &&FileId| {
             let partition = files.partition(file);
-            !shared.overlaps(&partition) && (may_have_moved || changed.overlaps(&partition))
+            let is_one_overwrite = shared.overlaps(&partition) && deleted_by_writer.contains(&***file);
+            !is_one_overwrite && (may_have_moved || changed.overlaps(&partition))
         };
         match removed_twice().filter(is_overwritten).find(is_disputed) {
             Some(file) => Err(conflict(format_args!("both sides deleted or overwrote rows of '{file}'"))),
@@ -204,41 +297,5 @@ impl<'a> Plan<'a> {
             }
         }
         Ok(())
-    }
-
-    /// A file that came and went in the source is not in its difference, but a cherry-pick may have brought it to the destination.
-    fn check_withdrawn_rows(&self) -> Result<()> {
-        let deleted = self.history.deleted_by(&self.theirs.own);
-        let deleted_before = self.history.deleted_by(&self.theirs.of_base);
-        let is_withdrawn = |file: &&FileId| deleted.contains(&***file) && !deleted_before.contains(&***file);
-        match added(&self.kept.files).find(is_withdrawn) {
-            Some(file) => Err(conflict(format_args!(
-                "the source has deleted the rows of '{file}', which the destination has got by another way"
-            ))),
-            None => Ok(()),
-        }
-    }
-
-    /// After a cherry-pick, the source still offers rows that the destination may have deleted since.
-    fn check_deleted_rows(&self) -> Result<()> {
-        let (ours, before) =
-            (self.history.deleted_by(&self.ours.own), self.history.deleted_by(&self.ours.of_base));
-        // If the destination has the files back that an overwrite replaced, it has reverted that overwrite.
-        let is_undone = |write: &&Operation| {
-            write.kind == OperationKind::Overwrite
-                && !write.removed.is_empty()
-                && write.removed.iter().all(|file| self.has(file))
-        };
-        let repeated: BTreeSet<_> =
-            self.theirs.own.iter().filter(is_undone).flat_map(|write| &write.added).collect();
-        let is_deleted = |file: &&FileId| {
-            !repeated.contains(file) && ours.contains(&***file) && !before.contains(&***file)
-        };
-        match added(&self.carried.files).find(is_deleted) {
-            Some(file) => {
-                Err(conflict(format_args!("the destination has had '{file}', and deleted its rows")))
-            }
-            None => Ok(()),
-        }
     }
 }

@@ -61,6 +61,9 @@ pub struct TableMerge<'a> {
     pub may_combine: bool,
     /// Whether it undoes changes of the destination, as a revert and a choice of the source do.
     pub is_undoing: bool,
+    /// Whether a cherry-pick, or a squash without a source, has given the sides changes that the base lacks. It is `None` if that
+    /// is not known, and if the merge was told to ignore what expired history hides.
+    pub shares_changes: Option<bool>,
     pub(crate) site: &'a dyn MergedRepository,
     pub(crate) ranges: &'a Arc<dyn RangeStore>,
     pub(crate) pool: &'a Pool,
@@ -92,6 +95,7 @@ impl TableMerge<'_> {
     /// Returns the merge that gives the destination all that the source has, and nothing else.
     pub(crate) fn taking_source(mut self) -> Self {
         (self.trees[0], self.parents[0], self.is_undoing) = (self.trees[1], self.parents[1], true);
+        self.shares_changes = Some(false);
         self
     }
 

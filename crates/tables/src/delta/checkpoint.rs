@@ -16,6 +16,7 @@ mod write;
 mod tests;
 
 pub use self::read::read_checkpoint;
+pub(super) use self::write::CheckpointWriter;
 pub use self::write::write_checkpoint;
 
 /// Returns the error for a file that cannot be read. `problem` continues a sentence about it.

@@ -4,11 +4,12 @@ use std::collections::BTreeSet;
 
 use braid_boxed::boxed;
 use braid_types::Result;
-use serde::Deserialize;
 use serde_json::Value;
 
 use super::definition::{COLUMN_ID, fields, physical_name};
+use super::file_action::stored_rows;
 use super::log::{Log, READ_AT_ONCE};
+use super::replay::Action;
 use super::state::{Definition, State};
 use super::version::{MARK, for_each_action};
 use crate::error::about;
@@ -31,16 +32,9 @@ pub struct VersionSummary {
     pub is_combined: bool,
 }
 
-#[derive(Deserialize)]
-struct Statistics {
-    #[serde(rename = "numRecords")]
-    rows: u64,
-}
-
 /// Returns the rows of an action's file, less those that its deletion vector hides.
 fn rows_of(action: &Value) -> Option<u64> {
-    let statistics: Statistics = serde_json::from_str(action["stats"].as_str()?).ok()?;
-    Some(statistics.rows.saturating_sub(action["deletionVector"]["cardinality"].as_u64().unwrap_or(0)))
+    Some(stored_rows(action)?.saturating_sub(action["deletionVector"]["cardinality"].as_u64().unwrap_or(0)))
 }
 
 fn sum(left: Option<u64>, right: Option<u64>) -> Option<u64> {
@@ -92,15 +86,15 @@ impl Definition {
     }
 }
 
-impl State {
-    /// Returns the rows of the data files whose paths in the table begin with `prefix`; `None` if one has no statistics.
-    pub fn rows_under(&self, prefix: &str) -> Option<u64> {
-        let mut files = self.files.iter().filter(|(id, _)| id.starts_with(prefix));
-        files.try_fold(0, |rows, (_, file)| sum(Some(rows), rows_of(&file.fields())))
-    }
-}
-
 impl Log<'_> {
+    /// Returns the rows of the data files whose paths in the table begin with `prefix`; `None` if one has no statistics.
+    #[boxed]
+    pub async fn rows_under(&self, prefix: &str) -> Result<Option<u64>> {
+        let rows = |file: &Action<'_>| file.key.starts_with(prefix).then(|| rows_of(&file.fields));
+        let (_, files) = self.describe_files(&rows).await?;
+        Ok(files.values().try_fold(0, |all, rows| sum(Some(all), *rows)))
+    }
+
     /// Returns the summary of its table, which is in `state`.
     pub fn summary(&self, state: &State) -> TableSummary {
         let (mut rows, mut bytes) = (Some(0), Some(0));
@@ -126,12 +120,14 @@ impl Log<'_> {
     #[boxed]
     pub async fn summaries_until(&self, newest: u64) -> Result<Vec<VersionSummary>> {
         let versions = self.versions(newest.saturating_sub(READ_AT_ONCE as u64 - 1)..=newest).await?;
-        let files = self.read_all(&versions).await?;
-        let summaries = versions.iter().zip(files).rev().map(|((version, (path, entry)), file)| {
-            VersionSummary::parse(*version, entry.mtime.seconds, &file)
-                .map_err(|error| about(format_args!("'{path}'"), &error))
-        });
-        summaries.collect()
+        let mut summaries = Vec::new();
+        self.read_each(&versions, &mut |version, (path, entry), file| {
+            let summary = VersionSummary::parse(version, entry.mtime.seconds, file);
+            summaries.insert(0, summary.map_err(|error| about(format_args!("'{path}'"), &error))?);
+            Ok(())
+        })
+        .await?;
+        Ok(summaries)
     }
 }
 

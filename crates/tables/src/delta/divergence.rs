@@ -1,18 +1,21 @@
 //! How the table of one side differs from the base's. Usually the versions that only one of them has tell that. If some of those
 //! were cleaned away, the two tables are compared as a whole.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashSet};
 
 use braid_boxed::boxed;
 use braid_types::Result;
-use serde_json::{Value, json};
+use serde_json::Value;
 
-use super::file_action::FileAction;
+use super::known_files::{Actions, KnownFiles};
 use super::log::{Object, READ_AT_ONCE};
+use super::replay::{NO_FILE, Selection};
+use super::row_ids::ROW_TRACKING;
 use super::sides::SideLog;
+use super::state::State;
 use super::version::Version;
 use crate::error::{about, conflict};
-use crate::plan::{Describe, Divergence, FileId, Partition, add_to, added};
+use crate::plan::{Divergence, Operation, add_to, added};
 
 /// Maximum number and size of the versions that are read to compare two logs.
 const VERSIONS: u64 = 100_000;
@@ -21,19 +24,22 @@ const VERSION_BYTES: u64 = 128 << 20;
 /// Two logs that have each gone on for more versions than this are compared as whole tables, which then reads less.
 const LONG_FORK: u64 = 500;
 
-/// The actions of the files that a merge has met.
-#[derive(Default)]
-pub(super) struct KnownFiles {
-    pub(super) adds: HashMap<FileId, FileAction>,
-    removes: HashMap<FileId, FileAction>,
+/// What is needed of a side.
+#[derive(Clone, Copy)]
+pub(super) struct Reading<'a> {
+    /// The files that may be added to the destination, and so keep all their statistics.
+    pub(super) with_statistics: &'a Selection<'a>,
+    /// Whether versions are read even if the later ones explain the difference.
+    pub(super) needs_all_versions: bool,
     /// The physical names and the types of the destination's partition columns.
-    partition_columns: BTreeMap<String, Value>,
+    pub(super) partition_columns: &'a BTreeMap<String, Value>,
 }
 
 /// What one side did since the base.
 #[derive(Debug, Default)]
 pub(super) struct SideChanges {
     pub(super) rows: Divergence,
+    pub(super) actions: Actions,
     /// Whether its protocol or metadata can differ from the base's.
     pub(super) redefines: bool,
     /// Whether its domain metadata differs.
@@ -45,7 +51,7 @@ pub(super) struct SideChanges {
 /// Reads the versions of a side and of the base.
 struct Reader<'a, 'l> {
     logs: [&'a SideLog<'l>; 2],
-    known: &'a mut KnownFiles,
+    reading: Reading<'a>,
     changes: SideChanges,
     /// The last `txn` action of each application in the base, as far as it was read.
     base_transactions: BTreeMap<String, Value>,
@@ -56,71 +62,29 @@ struct Reader<'a, 'l> {
 const BASE: usize = 0;
 const SIDE: usize = 1;
 
-/// The domain with the high-water mark of row ids, which belongs to one log.
-pub(super) const ROW_TRACKING: &str = "delta.rowTracking";
-
 pub(super) fn progress(transaction: &Value) -> Option<i64> {
     transaction["version"].as_i64()
-}
-
-impl KnownFiles {
-    pub(super) fn new(partition_columns: BTreeMap<String, Value>) -> Self {
-        Self { partition_columns, ..Self::default() }
-    }
-
-    pub(super) fn action(&self, file: &str) -> &FileAction {
-        self.adds.get(file).unwrap_or_else(|| &self.removes[file])
-    }
-}
-
-impl Describe for KnownFiles {
-    /// Writers differ in how they print times and fractions, so columns of such types tell no partitions apart.
-    fn partition(&self, file: &str) -> Partition {
-        if self.partition_columns.is_empty() {
-            return Partition::UNKNOWN;
-        }
-        let fields = self.action(file).fields();
-        let values = self.partition_columns.iter().map(|(name, kind)| {
-            let value = fields["partitionValues"].get(name)?.as_str().unwrap_or_default();
-            Some(match kind.as_str() {
-                _ if value == "__HIVE_DEFAULT_PARTITION__" => String::new(),
-                Some("string" | "date") => value.to_owned(),
-                Some("boolean") => value.to_lowercase(),
-                Some("byte" | "short" | "integer" | "long") if !value.is_empty() => {
-                    value.parse::<i64>().ok()?.to_string()
-                }
-                _ => String::new(),
-            })
-        });
-        values
-            .collect::<Option<Vec<_>>>()
-            .map_or(Partition::UNKNOWN, |values| Partition { spec: 0, values: json!(values).to_string() })
-    }
-
-    fn is_delete_file(&self, _: &str) -> bool {
-        false
-    }
 }
 
 impl SideChanges {
     pub(super) async fn read<'l>(
         base: &SideLog<'l>,
         side: &SideLog<'l>,
-        known: &mut KnownFiles,
+        reading: Reading<'_>,
     ) -> Result<Self> {
-        let (changes, base_transactions) = Default::default();
-        let mut reader =
-            Reader { logs: [base, side], known, changes, base_transactions, needs_state: false, bytes: 0 };
+        let mut reader = Reader {
+            logs: [base, side],
+            reading,
+            changes: Self::default(),
+            base_transactions: BTreeMap::new(),
+            needs_state: false,
+            bytes: 0,
+        };
         let shared = base.last_shared(side).await?;
-        let is_read = reader.read_since(shared).await?;
-        // A `remove` action has too little to add its file again.
-        if !is_read
-            || reader.needs_state
-            || added(&reader.changes.rows.files).any(|file| !reader.known.adds.contains_key(file))
-        {
-            reader.compare_states().await?;
-        }
-        if !is_read {
+        if reader.read_since(shared).await? {
+            reader.complete_named_files().await?;
+        } else {
+            reader.compare_tables().await?;
             reader.read_backwards(shared).await?;
         }
         let Reader { mut changes, base_transactions, .. } = reader;
@@ -148,9 +112,10 @@ impl Reader<'_, '_> {
         if !found.iter().map(|versions| versions.len() as u64).eq(counts) || !self.has_room(&found.concat()) {
             return Ok(false);
         }
-        self.read(BASE, &found[BASE]).await?;
-        self.read(SIDE, &found[SIDE]).await?;
-        let Divergence { files, own, of_base } = &mut self.changes.rows;
+        self.read(BASE, &found[BASE], true).await?;
+        self.read(SIDE, &found[SIDE], true).await?;
+        let Divergence { files, own, of_base, is_complete } = &mut self.changes.rows;
+        *is_complete = true;
         for (operations, sign) in [(own, 1), (of_base, -1)] {
             for operation in operations {
                 add_to(files, &operation.added, sign);
@@ -162,11 +127,41 @@ impl Reader<'_, '_> {
         Ok(true)
     }
 
+    /// Looks up the files that the versions name, if those do not tell enough about them. The tables differ in no others.
+    async fn complete_named_files(&mut self) -> Result<()> {
+        let [base, side] = self.logs;
+        let SideChanges { rows, actions, .. } = &self.changes;
+        // A `remove` action has too little to add its file again.
+        if self.needs_state || added(&rows.files).any(|file| !actions.adds.contains_key(file)) {
+            let operations = rows.own.iter().chain(&rows.of_base);
+            let named: HashSet<_> = operations.flat_map(Operation::files).map(|file| &**file).collect();
+            let is_named = |file: &str| named.contains(file);
+            let states = [
+                base.state_of(&is_named, NO_FILE).await?,
+                side.state_of(&is_named, self.reading.with_statistics).await?,
+            ];
+            self.compare_states(states)?;
+        } else if self.changes.changes_domains {
+            self.changes.changes_domains = base.state_without_files().await?.own_domains()
+                != side.state_without_files().await?.own_domains();
+        }
+        Ok(())
+    }
+
+    async fn compare_tables(&mut self) -> Result<()> {
+        let [base, side] = self.logs;
+        let found = base.log.difference_with(&side.log, NO_FILE, self.reading.with_statistics).await;
+        let subject = format!("in {} or {},", base.name(), side.name());
+        self.compare_states(found.map_err(|error| about(subject, &error))?.states)
+    }
+
     /// Reads ever older versions, until they tell how the tables came to differ.
     async fn read_backwards(&mut self, shared: Option<u64>) -> Result<()> {
         let (mut ends, floor) =
             (self.logs.map(|side| side.log.last + 1), shared.map_or(0, |shared| shared + 1));
         let (mut count, continues) = (READ_AT_ONCE as u64, ends[BASE] == floor);
+        let changes_domains = self.changes.changes_domains;
+        let mut unread_of_side = ends[SIDE].saturating_sub(floor);
         while ends.iter().any(|end| *end > floor) && count <= VERSIONS {
             for index in [SIDE, BASE] {
                 if ends[index] <= floor {
@@ -176,15 +171,22 @@ impl Reader<'_, '_> {
                 let versions = self.logs[index].versions(start..=ends[index] - 1).await?;
                 ends[index] = floor;
                 if !versions.is_empty() && self.has_room(&versions) {
-                    self.read(index, &versions).await?;
+                    self.read(index, &versions, false).await?;
                     ends[index] = start;
+                    unread_of_side -= if index == SIDE { versions.len() as u64 } else { 0 };
                 }
             }
-            if !continues && self.changes.rows.is_explained(self.known) {
+            let SideChanges { rows, actions, .. } = &self.changes;
+            let known =
+                KnownFiles { sides: vec![actions], partition_columns: self.reading.partition_columns };
+            if !continues && !self.reading.needs_all_versions && rows.is_explained(&known) {
                 break;
             }
             count *= 2;
         }
+        self.changes.rows.is_complete = unread_of_side == 0;
+        // The tables were compared, which tells more than their versions.
+        self.changes.changes_domains = changes_domains;
         Ok(())
     }
 
@@ -194,26 +196,28 @@ impl Reader<'_, '_> {
             && sizes.all(|size| size <= crate::FILE_BYTES)
     }
 
-    /// Reads versions that are older than those read so far.
-    async fn read(&mut self, index: usize, versions: &[(u64, Object)]) -> Result<()> {
-        let (side, mut operations) = (self.logs[index], Vec::new());
-        for versions in versions.chunks(READ_AT_ONCE) {
-            for (file, (number, _)) in side.log.read_all(versions).await?.iter().zip(versions) {
+    /// Reads versions that are older than those read of their log so far. `is_newer` says whether their actions replace known ones.
+    async fn read(&mut self, index: usize, versions: &[(u64, Object)], is_newer: bool) -> Result<()> {
+        let side = self.logs[index];
+        let mut operations = Vec::new();
+        side.log
+            .read_each(versions, &mut |number, _, file| {
                 let name = format!("version {number} of {}", side.name());
-                let version = Version::parse(file).map_err(|error| about(&name, &error))?;
+                let version = Version::parse_with(file, self.reading.with_statistics);
+                let version = version.map_err(|error| about(&name, &error))?;
                 if let Some(action) = version.unknown_action {
                     return Err(conflict(format_args!("{name} has the unknown action '{action}'")));
                 }
-                let [adds, removes] = version.files;
-                self.known.adds.extend(adds);
-                self.known.removes.extend(removes);
+                self.changes.actions.extend(version.files, is_newer, side.log.tree.budget())?;
                 self.bytes += file.len() as u64;
                 self.needs_state |= version.needs_state;
                 self.changes.redefines |= version.redefines;
+                self.changes.changes_domains |= version.changes_domains;
                 self.note_transactions(index, version.transactions);
                 operations.push(version.operation);
-            }
-        }
+                Ok(())
+            })
+            .await?;
         let Divergence { own, of_base, .. } = &mut self.changes.rows;
         if index == SIDE { own } else { of_base }.splice(..0, operations);
         Ok(())
@@ -229,23 +233,25 @@ impl Reader<'_, '_> {
         }
     }
 
-    async fn compare_states(&mut self) -> Result<()> {
-        let (base, side) = (self.logs[BASE].state().await?, self.logs[SIDE].state().await?);
-        self.changes.rows.files.clear();
-        for (index, state, other, sign) in [(BASE, base, side, -1), (SIDE, side, base, 1)] {
-            for (file, action) in state.files.iter().filter(|(file, _)| !other.files.contains_key(*file)) {
-                self.changes.rows.files.insert(file.clone(), sign);
-                self.known.adds.insert(file.clone(), action.clone());
-            }
-            self.note_transactions(index, state.transactions.clone());
-        }
+    /// Takes the tables of the base and the side, which have at least the files in which they differ.
+    fn compare_states(&mut self, [base, side]: [State; 2]) -> Result<()> {
+        let budget = self.logs[SIDE].log.tree.budget();
         self.changes.redefines |= base.definition != side.definition;
         self.changes.changes_domains = base.own_domains() != side.own_domains();
+        let files = &mut self.changes.rows.files;
+        files.clear();
+        add_to(files, base.files.keys(), -1);
+        add_to(files, side.files.keys(), 1);
+        for (index, state) in [(BASE, base), (SIDE, side)] {
+            let State { files, transactions, .. } = { state };
+            self.changes.actions.extend([files.into_iter().collect(), Vec::new()], true, budget)?;
+            self.note_transactions(index, transactions);
+        }
         Ok(())
     }
 }
 
-impl super::State {
+impl State {
     /// Returns the configurations of the domains that users set.
     pub(super) fn own_domains(&self) -> BTreeMap<String, Value> {
         let domains = self.domains.iter().filter(|(domain, _)| *domain != ROW_TRACKING);

@@ -3,15 +3,18 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use braid_boxed::boxed;
+use braid_memory_budget::Budget;
 use braid_types::{AddressType, Entry, Result, Time};
 use bytes::Bytes;
 
 use super::LOG;
-use super::file_action::FileAction;
-use super::log::{Log, READ_AT_ONCE, Tree, is_same};
+use super::file_action::{FileAction, paths_of};
+use super::log::{Log, Tree, is_same};
+use super::replay::{EVERY_FILE, FILES, NO_FILE};
 use super::sides::{PathChange, SideLog};
 use super::version::Version;
 use crate::error::{about, conflict};
+use crate::memory::Held;
 
 /// The destination's log and the other files as a merge by path leaves them, with changes on top.
 pub(super) struct Draft<'a> {
@@ -52,6 +55,10 @@ impl Tree for Draft<'_> {
             Some(file) => Ok(file.clone()),
             None => self.trees[1].read(path, entry).await,
         }
+    }
+
+    fn budget(&self) -> &'static Budget {
+        self.trees[1].budget()
     }
 }
 
@@ -151,29 +158,52 @@ impl Draft<'_> {
         }
         log.segment().await?;
         let versions = if ours.is_some() { log.versions(next..=log.last).await? } else { Vec::new() };
+        let mut memory = Held::default();
         let mut new_files = BTreeMap::new();
-        for versions in versions.chunks(READ_AT_ONCE) {
-            for (file, (_, (path, _))) in log.read_all(versions).await?.iter().zip(versions) {
-                let version =
-                    Version::parse(file).map_err(|error| about(format_args!("'{path}'"), &error))?;
-                let [added, removed] = version.files;
-                removed.iter().for_each(|(file, _)| drop(new_files.remove(file)));
-                new_files.extend(added);
-            }
-        }
+        log.read_each(&versions, &mut |_, (path, _), file| {
+            let version = Version::parse(file).map_err(|error| about(format_args!("'{path}'"), &error))?;
+            let [added, removed] = version.files;
+            memory.add(self.budget(), added.iter().map(|(file, action)| action.memory(file)).sum())?;
+            removed.iter().for_each(|(file, _)| drop(new_files.remove(file)));
+            new_files.extend(added);
+            Ok(())
+        })
+        .await?;
         let losses = losses
             .iter()
             .filter(|(path, _)| !path.starts_with(&self.prefix) && !self.changes.contains_key(path));
         let losses: HashMap<_, _> =
             losses.map(|(path, [_, new])| (&path[self.directory.len()..], new)).collect();
         let has_gap = next + versions.len() as u64 != log.last + 1;
-        let files = if has_gap || !losses.is_empty() { log.state().await?.files } else { new_files.clone() };
+        let loss_of = |paths: &[Result<String, String>]| {
+            paths.iter().flatten().find_map(|name| losses.get(name.as_str()).copied())
+        };
+        let mut files = new_files;
+        if has_gap || !losses.is_empty() {
+            let new_files = std::mem::take(&mut files);
+            log.replay(FILES, EVERY_FILE, &mut |action| {
+                let is_in_doubt = has_gap
+                    || new_files.contains_key(&action.key)
+                    || loss_of(&paths_of(&action.fields)).is_some();
+                if action.name == "add" && is_in_doubt {
+                    let file = FileAction::of(action.fields, false);
+                    memory.add(self.budget(), file.memory(&action.key))?;
+                    files.insert(action.key, file);
+                }
+                Ok(())
+            })
+            .await?;
+        }
+        let is_deleted =
+            |file: &str| files.get(file).is_some_and(|action| loss_of(&action.paths()) == Some(&None));
+        let mut in_source = BTreeMap::new();
+        if !losses.is_empty() && files.keys().any(|file| is_deleted(file)) {
+            in_source = theirs.state_of(&is_deleted, NO_FILE).await?.files;
+        }
         for (file, action) in &files {
-            let loss = action.paths().iter().flatten().find_map(|name| losses.get(name.as_str()).copied());
-            let is_whole = match loss {
+            let is_whole = match loss_of(&action.paths()) {
                 Some(Some(replaced)) => action.fields()["size"] == replaced.size,
-                Some(None) if theirs.state().await?.files.contains_key(file) => false,
-                None if !has_gap && !new_files.contains_key(file) => true,
+                Some(None) if in_source.contains_key(file) => false,
                 _ => self.provide(action).await?,
             };
             if !is_whole {

@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 
 use super::file_action::FileAction;
 use super::log::{Log, Object, Tree};
+use super::replay::EVERY_FILE;
 use super::version::{for_each_action, parse_line};
 use crate::error::{about, invalid};
 use crate::plan::FileId;
@@ -45,7 +46,7 @@ impl Log<'_> {
             Some((_, file)) => self.lines_of(file, Some("commitInfo")).await?,
             None => Vec::new(),
         };
-        let state = self.state().await?;
+        let state = self.state_of(EVERY_FILE, EVERY_FILE).await?;
         let files = state.files.into_values().map(|file| {
             let mut fields = file.fields();
             fields["dataChange"] = true.into();

@@ -2,13 +2,17 @@
 
 use braid_types::Result;
 use percent_encoding::percent_decode_str;
-use serde_json::Value;
+use serde::Deserialize;
+use serde_json::{Value, json};
 
 use crate::error::invalid;
 use crate::plan::FileId;
 use crate::stamp::format_uuid;
 
 const Z85: &[u8] = b"0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ.-:+=^!/*?&<>()[]{}@%$#";
+
+/// What an action takes in a map, beside its text and that of its id.
+const ENTRY_BYTES: usize = 80;
 
 /// An `add` or a `remove` action. It is kept as text, which takes a fraction of the memory.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -17,14 +21,25 @@ pub struct FileAction(Box<str>);
 impl FileAction {
     /// Returns an action with the id of its rows, which is the file's path and its deletion vector.
     pub(super) fn new(action: &Value) -> Result<(FileId, Self)> {
+        Ok((Self::id_of(action)?, Self(action.to_string().into())))
+    }
+
+    /// Keeps an action, with all of its statistics or with only the number of rows.
+    pub(super) fn of(mut action: Value, keeps_statistics: bool) -> Self {
+        if !keeps_statistics && action["stats"].is_string() {
+            action["stats"] = stored_rows(&action).map(|rows| json!({"numRecords": rows}).to_string()).into();
+        }
+        Self(action.to_string().into())
+    }
+
+    pub(super) fn id_of(action: &Value) -> Result<FileId> {
         let path =
             action["path"].as_str().ok_or_else(|| invalid("has an action on a file without 'path'"))?;
         let (path, vector) = (percent_decode_str(path).decode_utf8_lossy(), &action["deletionVector"]);
-        let id = match vector["pathOrInlineDv"].as_str() {
+        Ok(match vector["pathOrInlineDv"].as_str() {
             Some(name) => format!("{path}#{name}@{}", vector["offset"].as_i64().unwrap_or(0)).into(),
             None => path.into(),
-        };
-        Ok((id, Self(action.to_string().into())))
+        })
     }
 
     /// Returns its fields.
@@ -32,25 +47,38 @@ impl FileAction {
         serde_json::from_str(&self.0).expect("it was written as JSON")
     }
 
-    pub(super) fn size(&self) -> usize {
-        self.0.len()
+    /// Returns the memory that it takes in a map, together with its id.
+    pub(super) fn memory(&self, id: &str) -> usize {
+        id.len() + self.0.len() + ENTRY_BYTES
     }
 
     /// Returns the paths of the data file and of its deletion vector within the table's directory, or the URI of one elsewhere.
     pub fn paths(&self) -> Vec<Result<String, String>> {
-        let fields = self.fields();
-        let (uri, vector) = (fields["path"].as_str().unwrap_or_default(), &fields["deletionVector"]);
-        let mut paths = vec![match uri.starts_with('/') || uri.contains(":/") {
-            true => Err(uri.to_owned()),
-            false => Ok(percent_decode_str(uri).decode_utf8_lossy().into_owned()),
-        }];
-        if let Some(name) = vector["pathOrInlineDv"].as_str().filter(|_| vector["storageType"] != "i") {
-            paths.push(
-                vector_path(name).filter(|_| vector["storageType"] == "u").ok_or_else(|| name.to_owned()),
-            );
-        }
-        paths
+        paths_of(&self.fields())
     }
+}
+
+/// Returns the number of rows in an action's data file, including those that a deletion vector hides.
+pub(super) fn stored_rows(action: &Value) -> Option<u64> {
+    #[derive(Deserialize)]
+    struct Statistics {
+        #[serde(rename = "numRecords")]
+        rows: u64,
+    }
+    serde_json::from_str::<Statistics>(action["stats"].as_str()?).ok().map(|statistics| statistics.rows)
+}
+
+/// Returns what [`FileAction::paths`] does.
+pub(super) fn paths_of(fields: &Value) -> Vec<Result<String, String>> {
+    let (uri, vector) = (fields["path"].as_str().unwrap_or_default(), &fields["deletionVector"]);
+    let mut paths = vec![match uri.starts_with('/') || uri.contains(":/") {
+        true => Err(uri.to_owned()),
+        false => Ok(percent_decode_str(uri).decode_utf8_lossy().into_owned()),
+    }];
+    if let Some(name) = vector["pathOrInlineDv"].as_str().filter(|_| vector["storageType"] != "i") {
+        paths.push(vector_path(name).filter(|_| vector["storageType"] == "u").ok_or_else(|| name.to_owned()));
+    }
+    paths
 }
 
 /// Decodes the name of a deletion vector's file: a directory, and a UUID in Z85.

@@ -4,19 +4,25 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound::{Excluded, Included};
 
 use braid_boxed::boxed;
+use braid_memory_budget::Budget;
 use braid_types::{Entry, Result};
 use bytes::Bytes;
 
-use super::file_action::FileAction;
-use super::log::{Log, Object, READ_AT_ONCE, Tree, checkpoint_of, version_of};
+use super::file_action::{FileAction, paths_of};
+use super::log::{Log, Object, Tree, checkpoint_of, version_of};
 use super::removals::LogFile;
+use super::replay::{EVERY_FILE, FILES};
 use super::state::{Definition, State};
 use super::version::for_each_action;
 use crate::error::{about, invalid, too_large};
-use crate::plan::FileId;
+use crate::fingerprints::Fingerprints;
+use crate::memory::Held;
 
 /// Number of objects that are listed at once.
 const PAGE: usize = 1000;
+
+/// What a path takes in a set, beside its text.
+const PATH_BYTES: usize = 48;
 
 /// Maximum number of checkpoints of one version.
 const CHECKPOINTS: usize = 4;
@@ -55,13 +61,16 @@ impl Tree for Edited<'_> {
     async fn read(&self, path: &str, entry: &Entry) -> Result<Bytes> {
         self.tree.read(path, entry).await
     }
+
+    fn budget(&self) -> &'static Budget {
+        self.tree.budget()
+    }
 }
 
 /// What some files of a log do together.
-#[derive(Default)]
 struct Effect {
     /// Whether each data file that they name ends up in the table.
-    files: BTreeMap<FileId, bool>,
+    files: Fingerprints<bool>,
     definition: Definition,
 }
 
@@ -73,8 +82,18 @@ fn have_same_columns(left: &Definition, right: &Definition) -> bool {
 impl Log<'_> {
     /// Returns the paths of the data files and deletion vectors that the current version needs and the tree lacks.
     pub async fn absent_files(&self) -> Result<Vec<String>> {
-        let paths = self.state().await?.files.into_values().flat_map(|file| file.paths()).flatten();
-        let mut needed: BTreeSet<_> = paths.map(|path| format!("{}{path}", self.directory())).collect();
+        self.definition().await?;
+        let mut needed = BTreeSet::new();
+        let mut memory = Held::default();
+        self.replay(FILES, EVERY_FILE, &mut |action| {
+            for name in paths_of(&action.fields).into_iter().flatten().filter(|_| action.name == "add") {
+                let path = format!("{}{name}", self.directory());
+                memory.add(self.tree.budget(), path.len() + PATH_BYTES)?;
+                needed.insert(path);
+            }
+            Ok(())
+        })
+        .await?;
         let mut absent = Vec::new();
         while let Some((first, last)) = needed.first().zip(needed.last()) {
             let page = self.tree.list(first, &format!("{last}\0"), PAGE).await?;
@@ -96,14 +115,13 @@ impl Log<'_> {
     ) -> Result<()> {
         let versions = written.iter().filter(|(path, _)| version_of(self.name(path)).is_some());
         let edits = versions.map(|(path, entry)| (path.clone(), Some(entry.clone()))).collect();
-        let expected = earlier.state_with(edits, self.last.max(earlier.last)).await?;
+        let (expected, expected_files) = earlier.state_with(edits, self.last.max(earlier.last)).await?;
         let checkpoints = self.newest_checkpoints().await?;
         for parts in &checkpoints {
             let others = checkpoints.iter().filter(|other| *other != parts).flatten();
-            let found = self.state_with(others.map(|path| (path.clone(), None)).collect(), self.last).await?;
-            if !found.files.keys().eq(expected.files.keys())
-                || !have_same_columns(&found.definition, &expected.definition)
-            {
+            let (found, found_files) =
+                self.state_with(others.map(|path| (path.clone(), None)).collect(), self.last).await?;
+            if found_files != expected_files || !have_same_columns(&found.definition, &expected.definition) {
                 let name = parts.first().unwrap_or(&self.prefix);
                 return Err(invalid(format_args!("'{name}' disagrees with the versions of the log")));
             }
@@ -133,9 +151,15 @@ impl Log<'_> {
         Ok(())
     }
 
-    async fn state_with(&self, edits: BTreeMap<String, Option<Entry>>, last: u64) -> Result<State> {
+    async fn state_with(
+        &self,
+        edits: BTreeMap<String, Option<Entry>>,
+        last: u64,
+    ) -> Result<(State, Fingerprints<()>)> {
         let tree = Edited { tree: self.tree, edits };
-        Log { tree: &tree, prefix: self.prefix.clone(), first: self.first, last }.state().await
+        Log { tree: &tree, prefix: self.prefix.clone(), first: self.first, last }
+            .describe_files(&|_| Some(()))
+            .await
     }
 
     /// Returns the paths of the parts of each checkpoint of the newest version that has one. A log without any has an empty one.
@@ -154,22 +178,22 @@ impl Log<'_> {
     }
 
     async fn effect_of(&self, versions: &[(u64, Object)]) -> Result<Effect> {
-        let mut effect = Effect::default();
-        for versions in versions.chunks(READ_AT_ONCE) {
-            for file in self.read_all(versions).await? {
-                let read = for_each_action(&file, &mut |name, action| {
-                    match name {
-                        "add" | "remove" => {
-                            _ = effect.files.insert(FileAction::new(&action)?.0, name == "add");
-                        }
-                        "metaData" => effect.definition.metadata = action,
-                        _ => {}
+        let mut effect =
+            Effect { files: Fingerprints::new(self.tree.budget()), definition: Definition::default() };
+        self.read_each(versions, &mut |_, _, file| {
+            let read = for_each_action(file, &mut |name, action| {
+                match name {
+                    "add" | "remove" => {
+                        _ = effect.files.insert(&FileAction::id_of(&action)?, name == "add")?
                     }
-                    Ok(())
-                });
-                read.map_err(|error| about("its log", &error))?;
-            }
-        }
+                    "metaData" => effect.definition.metadata = action,
+                    _ => {}
+                }
+                Ok(())
+            });
+            read.map_err(|error| about("its log", &error))
+        })
+        .await?;
         Ok(effect)
     }
 }

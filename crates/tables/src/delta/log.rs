@@ -4,17 +4,21 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use braid_boxed::boxed;
+use braid_memory_budget::{Budget, budget};
 use braid_types::{Entry, Result};
 use bytes::Bytes;
+use futures::future::try_join_all;
 
 use super::LOG;
 use crate::error::{invalid, too_large};
+use crate::memory::reserve_buffer;
 
 /// Maximum number of files of a log that are listed at once.
 pub(super) const LISTED_FILES: usize = 300_000;
 
-/// Number of versions that are read concurrently.
+/// Number of versions that are read concurrently, and their maximum size together.
 pub(super) const READ_AT_ONCE: usize = 16;
+const BYTES_AT_ONCE: u64 = 8 << 20;
 
 /// The objects of a commit or a branch.
 #[boxed]
@@ -27,7 +31,15 @@ pub trait Tree: Send + Sync {
 
     /// Returns the data of an object. Fails for more than [`FILE_BYTES`](crate::FILE_BYTES).
     async fn read(&self, path: &str, entry: &Entry) -> Result<Bytes>;
+
+    /// Returns the budget against which reading its tables counts.
+    fn budget(&self) -> &'static Budget {
+        budget()
+    }
 }
+
+/// Takes a version's number, its file and its content.
+pub(super) type EachVersion<'a> = dyn FnMut(u64, &Object, &[u8]) -> Result<()> + Send + 'a;
 
 /// The log of a table.
 #[derive(Clone)]
@@ -163,6 +175,35 @@ impl<'a> Log<'a> {
     /// Returns those of these versions that it has.
     pub(super) async fn versions(&self, versions: RangeInclusive<u64>) -> Result<Vec<(u64, Object)>> {
         Ok(self.versions_among(self.files(versions).await?))
+    }
+
+    /// Reads versions in the given order, a few at a time.
+    #[boxed]
+    pub(super) async fn read_each(
+        &self,
+        mut versions: &[(u64, Object)],
+        each: &mut EachVersion<'_>,
+    ) -> Result<()> {
+        while !versions.is_empty() {
+            let mut count = 0;
+            let mut bytes = 0_u64;
+            for (_, (_, entry)) in versions.iter().take(READ_AT_ONCE) {
+                if count > 0 && bytes.saturating_add(entry.size) > BYTES_AT_ONCE {
+                    break;
+                }
+                count += 1;
+                bytes = bytes.saturating_add(entry.size);
+            }
+            let (batch, later) = versions.split_at(count);
+            // Parsed actions take about as much again.
+            let _buffer = reserve_buffer(self.tree.budget(), bytes.saturating_mul(2)).await?;
+            let reads: Vec<_> = batch.iter().map(|(_, (path, entry))| self.tree.read(path, entry)).collect();
+            for (content, (number, file)) in try_join_all(reads).await?.into_iter().zip(batch) {
+                each(*number, file, &content)?;
+            }
+            versions = later;
+        }
+        Ok(())
     }
 
     fn versions_among(&self, files: Vec<Object>) -> Vec<(u64, Object)> {

@@ -10,12 +10,13 @@ use bytes::Bytes;
 use super::LOG;
 use super::comparison::Comparison;
 use super::draft::Draft;
-use super::file_action::FileAction;
+use super::file_action::{FileAction, paths_of};
 use super::log::{LISTED_FILES, Log, Object, READ_AT_ONCE, is_same, version_of};
+use super::replay::{EVERY_FILE, FILES, NO_FILE};
 use super::sides::{PathChange, Side, SideLog, Trees};
 use super::upkeep::Upkeep;
 use super::version::Version;
-use crate::error::{conflict, is_in_files, too_large};
+use crate::error::{conflict, is_in_files, is_out_of_memory, too_large};
 use crate::plan::{FileId, MergeOptions};
 use crate::stamp::Stamp;
 
@@ -98,7 +99,10 @@ pub async fn merge(
             let entries = merge.draft.corrections(&merge.in_log).await?;
             Ok(Some(Merged { is_combined: merge.is_combined, entries, files: merge.draft.written }))
         }
-        Err(error) if is_in_files(&error) && merge.may_skip_check(error.code(), ours, theirs).await? => {
+        Err(error)
+            if (is_in_files(&error) || is_out_of_memory(&error))
+                && merge.may_skip_check(error.code(), ours, theirs).await? =>
+        {
             Ok(Some(Merged::default()))
         }
         Err(error) => Err(error),
@@ -156,7 +160,12 @@ async fn effects(log: &Log<'_>, versions: &[(u64, Object)]) -> Result<Vec<(bool,
     let effect = |version: Version| {
         (version.redefines, version.files.map(|files| files.into_iter().map(|(file, _)| file).collect()))
     };
-    log.read_all(versions).await?.iter().map(|file| Version::parse(file).map(effect)).collect()
+    let mut effects = Vec::new();
+    log.read_each(versions, &mut |_, _, file| {
+        Version::parse(file).map(|version| effects.push(effect(version)))
+    })
+    .await?;
+    Ok(effects)
 }
 
 fn within(changes: Vec<PathChange>, limit: usize) -> Result<Vec<PathChange>> {
@@ -166,10 +175,21 @@ fn within(changes: Vec<PathChange>, limit: usize) -> Result<Vec<PathChange>> {
     }
 }
 
-/// Returns the names of a table's data files and deletion vectors, including removed ones that have a tombstone.
-async fn named_files(side: &SideLog<'_>) -> Result<HashSet<String>> {
-    let state = side.state().await?;
-    Ok(state.files.values().chain(state.tombstones.values()).flat_map(FileAction::paths).flatten().collect())
+/// Returns those of some paths that are data files or deletion vectors of a table, including removed ones that have a tombstone.
+async fn named_among<'p>(side: &SideLog<'_>, paths: &[&'p String]) -> Result<HashSet<&'p str>> {
+    let start = side.log.directory().len();
+    let names: HashSet<_> = paths.iter().map(|path| &path[start..]).collect();
+    let mut named = HashSet::new();
+    side.log
+        .replay(FILES, EVERY_FILE, &mut |action| {
+            named.extend(
+                paths_of(&action.fields).iter().flatten().filter_map(|name| names.get(name.as_str())),
+            );
+            Ok(())
+        })
+        .await
+        .map_err(|error| side.about(&error))?;
+    Ok(named)
 }
 
 /// Returns whether Delta's writers give such names. No log has the files of a write that is under way.
@@ -187,10 +207,10 @@ impl<'a> Merge<'a> {
         self.in_log = self.log_changes(Side::Source).await?;
         match (base, ours, theirs) {
             (_, Some(ours), Some(theirs)) => self.continue_log(base, ours, theirs).await,
-            (Some(base), None, Some(theirs)) if Comparison::differ(base, theirs).await? => {
+            (Some(base), None, Some(theirs)) if Comparison::differ(base, theirs, self.options).await? => {
                 Err(conflict("the destination dropped it, and the source changed it"))
             }
-            (Some(base), Some(ours), None) if Comparison::differ(base, ours).await? => {
+            (Some(base), Some(ours), None) if Comparison::differ(base, ours, self.options).await? => {
                 Err(conflict("the source dropped it, and the destination changed it"))
             }
             (Some(_), None, Some(_)) => Ok(()),
@@ -242,7 +262,7 @@ impl<'a> Merge<'a> {
             is_one_log && !self.takes_source_log && base_last.is_some_and(|last| last < theirs.log.last);
         if !is_one_log || is_behind && ours.has_merged_since(theirs.log.last).await? {
             let base = base.ok_or_else(|| conflict("both sides created it"))?;
-            let comparison = Comparison::new([base, ours, theirs]).await?;
+            let comparison = Comparison::new([base, ours, theirs], self.options).await?;
             if comparison.replaces_table()? {
                 return self.replace_log(Some(theirs)).await;
             }
@@ -251,7 +271,7 @@ impl<'a> Merge<'a> {
             if self.is_combined {
                 self.options.allow_combining()?;
             }
-            comparison.write_versions(&mut self.draft, shared == Some(theirs.log.last), self.stamp).await?;
+            self.is_combined |= comparison.write_versions(&mut self.draft, shared, self.stamp).await?;
             self.compared_files = comparison.into_added_files();
         }
         // Undoing a cleanup brings old versions back, but only if they reach those that the destination has.
@@ -299,16 +319,21 @@ impl<'a> Merge<'a> {
             _ if self.options.is_undoing || kept.is_empty() => {}
             None => kept.clear(),
             // After a choice of sides, a source with a log of its own also lacks files that it never had.
-            Some(mut known) => {
-                known.extend(named_files(theirs).await?);
-                kept.retain(|path| !known.contains(&path[self.draft.directory.len()..]));
+            Some(removed) => {
+                let named = named_among(theirs, &kept).await?;
+                kept.retain(|path| {
+                    let name = &path[self.draft.directory.len()..];
+                    !removed.contains(name) && !named.contains(name)
+                });
             }
         }
         if !kept.iter().all(|path| is_named_like_data(path)) {
-            let mut named = named_files(ours).await?;
-            named.extend(self.compared_files.iter().flat_map(FileAction::paths).flatten());
+            let named = named_among(ours, &kept).await?;
+            let compared: HashSet<_> =
+                self.compared_files.iter().flat_map(FileAction::paths).flatten().collect();
             kept.retain(|path| {
-                is_named_like_data(path) || named.contains(&path[self.draft.directory.len()..])
+                let name = &path[self.draft.directory.len()..];
+                is_named_like_data(path) || named.contains(name) || compared.contains(name)
             });
         }
         for path in kept {
@@ -339,6 +364,7 @@ impl<'a> Merge<'a> {
         };
         Ok(is_damaged(ours.log.segment().await.err())
             || is_damaged(ours.log.definition().await.err())
-            || is_damaged(ours.state().await.err()) && theirs.state().await.is_ok())
+            || is_damaged(ours.state_of(NO_FILE, NO_FILE).await.err())
+                && theirs.state_of(NO_FILE, NO_FILE).await.is_ok())
     }
 }

@@ -4,10 +4,10 @@ use braid_types::Result;
 use serde_json::{Value, json};
 
 use super::definition::TIMESTAMPS_SINCE;
-use super::divergence::{KnownFiles, ROW_TRACKING};
 use super::draft::Draft;
+use super::known_files::KnownFiles;
 use super::log::file_name;
-use super::protocol::features;
+use super::row_ids::{RowIds, remove_ids};
 use super::sides::SideLog;
 use super::state::Definition;
 use super::version::{APPEND_FORMAT, MARK, REWRITE_FORMAT, Version};
@@ -41,41 +41,26 @@ pub(super) struct VersionWriter<'a> {
     /// The definition so far, and that of the result.
     current: Definition,
     merged: Definition,
-    /// The last row id, if added files need new ones.
-    last_row_id: Option<i64>,
-}
-
-fn parse_text(text: &Value) -> Value {
-    serde_json::from_str(text.as_str().unwrap_or_default()).unwrap_or_default()
+    /// Absent unless files get row ids.
+    row_ids: Option<RowIds>,
 }
 
 impl<'a> VersionWriter<'a> {
     pub(super) async fn new(
         ours: &SideLog<'_>,
         [current, merged]: [Definition; 2],
-        keeps_row_ids: bool,
+        row_ids: Option<RowIds>,
         stamp: &'a Stamp,
     ) -> Result<Self> {
-        let (log, mut millis, mut last_row_id) = (&ours.log, stamp.millis, None);
+        let (log, mut millis) = (&ours.log, stamp.millis);
         if merged.is_enabled(TIMESTAMPS) || current.is_enabled(TIMESTAMPS) {
-            for file in log.read_all(&log.versions(log.last..=log.last).await?).await? {
-                millis =
-                    millis.max(Version::parse(&file)?.in_commit_timestamp.unwrap_or(0).saturating_add(1));
-            }
+            log.read_each(&log.versions(log.last..=log.last).await?, &mut |_, _, file| {
+                millis = millis.max(Version::parse(file)?.in_commit_timestamp.unwrap_or(0).saturating_add(1));
+                Ok(())
+            })
+            .await?;
         }
-        if features(&merged.protocol).contains("rowTracking") && !keeps_row_ids {
-            if merged.is_enabled("delta.enableRowTracking") && !current.is_enabled("delta.enableRowTracking")
-            {
-                return Err(conflict(
-                    "the source turned on row tracking: turn it on in the destination instead",
-                ));
-            }
-            let domain = ours.state().await?.domains.get(ROW_TRACKING);
-            let mark =
-                domain.and_then(|domain| parse_text(&domain["configuration"])["rowIdHighWaterMark"].as_i64());
-            last_row_id = Some(mark.unwrap_or(-1));
-        }
-        Ok(Self { stamp, version: log.last + 1, millis, current, merged, last_row_id })
+        Ok(Self { stamp, version: log.last + 1, millis, current, merged, row_ids })
     }
 
     /// Writes a version for each step. The first that changes rows also gets the definition and the `others`.
@@ -84,12 +69,16 @@ impl<'a> VersionWriter<'a> {
         draft: &mut Draft<'_>,
         mut steps: Vec<Operation>,
         mut others: Vec<Value>,
-        known: &KnownFiles,
+        known: &KnownFiles<'_>,
     ) -> Result<()> {
         if steps.is_empty() {
             steps.push(Operation::default());
         }
-        let defining = steps.iter().position(|step| step.kind != OperationKind::Compaction).unwrap_or(0);
+        // The files of any step may need a new protocol.
+        let changes_rows = |step: &Operation| step.kind != OperationKind::Compaction;
+        let defining =
+            steps.iter().position(changes_rows).filter(|_| self.current.protocol == self.merged.protocol);
+        let defining = defining.unwrap_or(0);
         for (index, step) in steps.iter().enumerate() {
             let mut actions = if index == defining {
                 [self.redefine(), std::mem::take(&mut others)].concat()
@@ -106,11 +95,8 @@ impl<'a> VersionWriter<'a> {
             for file in &step.added {
                 lines += &format!("{}\n", self.add(step, known.action(file).fields())?);
             }
-            if let Some(mark) = self.last_row_id.filter(|_| !step.added.is_empty()) {
-                let configuration = json!({"rowIdHighWaterMark": mark}).to_string();
-                let domain =
-                    json!({"domain": ROW_TRACKING, "configuration": configuration, "removed": false});
-                lines += &format!("{}\n", json!({"domainMetadata": domain}));
+            if let Some(mark) = self.row_ids.as_mut().and_then(RowIds::new_mark) {
+                lines += &format!("{mark}\n");
             }
             if lines.len() as u64 > crate::FILE_BYTES {
                 return Err(conflict(
@@ -163,6 +149,9 @@ impl<'a> VersionWriter<'a> {
         if self.current.metadata.to_string().len() <= REPEATED_BYTES {
             info[MARK]["metaData"] = self.current.metadata.clone();
         }
+        if let Some(row_ids) = self.row_ids.as_ref().filter(|_| !is_append) {
+            row_ids.describe(&mut info);
+        }
         if self.current.is_enabled(TIMESTAMPS) {
             info["inCommitTimestamp"] = self.millis.into();
         }
@@ -177,16 +166,9 @@ impl<'a> VersionWriter<'a> {
             return Err(conflict(format_args!("the source adds a file with the unknown field '{key:.64}'")));
         }
         file["dataChange"] = (step.kind != OperationKind::Compaction).into();
-        if let Some(last) = &mut self.last_row_id {
-            // A rewritten file stores the ids that its rows have in the source.
-            let rows = parse_text(&file["stats"])["numRecords"]
-                .as_i64()
-                .filter(|_| step.kind == OperationKind::Append);
-            let rows = rows
-                .ok_or_else(|| conflict("it has row tracking, with which only appends are carried over"))?;
-            file["baseRowId"] = last.saturating_add(1).into();
-            file["defaultRowCommitVersion"] = self.version.into();
-            *last = last.saturating_add(rows.max(0));
+        match &mut self.row_ids {
+            Some(row_ids) => row_ids.assign(&mut file, self.version)?,
+            None => remove_ids(&mut file),
         }
         Ok(json!({"add": file}))
     }
@@ -196,6 +178,9 @@ impl<'a> VersionWriter<'a> {
             .expect("an action is an object")
             .retain(|key, _| FILE_FIELDS.contains(&key.as_str()));
         file["dataChange"] = (step.kind != OperationKind::Compaction).into();
+        if let Some(row_ids) = &self.row_ids {
+            row_ids.recall(&mut file);
+        }
         file["deletionTimestamp"] = self.millis.into();
         file["extendedFileMetadata"] =
             (file["partitionValues"].is_object() && file["size"].is_number()).into();

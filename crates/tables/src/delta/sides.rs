@@ -4,9 +4,10 @@ use std::ops::RangeInclusive;
 use std::sync::OnceLock;
 
 use braid_boxed::boxed;
-use braid_types::{Entry, Result};
+use braid_types::{Entry, Error, Result};
 
 use super::log::{Log, Object, READ_AT_ONCE, Tree, is_same};
+use super::replay::Selection;
 use super::state::State;
 use super::version::Version;
 use crate::error::about;
@@ -59,14 +60,27 @@ impl<'a> SideLog<'a> {
         }
     }
 
-    /// Returns the whole table, which is read once.
-    pub(super) async fn state(&self) -> Result<&State> {
+    /// Returns the table without its files, which is read once.
+    pub(super) async fn state_without_files(&self) -> Result<&State> {
         if let Some(state) = self.state.get() {
             return Ok(state);
         }
-        let state =
-            self.log.state().await.map_err(|error| about(format_args!("in {},", self.name()), &error))?;
+        let state = self.log.state_without_files().await.map_err(|error| self.about(&error))?;
         Ok(self.state.get_or_init(|| state))
+    }
+
+    /// Returns what [`Log::state_of`] does.
+    pub(super) async fn state_of(
+        &self,
+        selection: &Selection<'_>,
+        with_statistics: &Selection<'_>,
+    ) -> Result<State> {
+        self.log.state_of(selection, with_statistics).await.map_err(|error| self.about(&error))
+    }
+
+    /// Adds the side to an error.
+    pub(super) fn about(&self, error: &Error) -> Error {
+        about(format_args!("in {},", self.name()), error)
     }
 
     /// Returns the last version that both logs have alike; `None` if there is none, or if that cannot be told any more.
@@ -112,14 +126,19 @@ impl<'a> SideLog<'a> {
     #[boxed]
     pub(super) async fn has_merged_since(&self, version: u64) -> Result<bool> {
         let later = self.versions(version + 1..=self.log.last).await?;
+        let mut has_merged = version + later.len() as u64 != self.log.last;
         for versions in later.chunks(READ_AT_ONCE) {
-            for file in self.log.read_all(versions).await? {
-                if Version::parse(&file)?.is_merged {
-                    return Ok(true);
-                }
+            if has_merged {
+                break;
             }
+            self.log
+                .read_each(versions, &mut |_, _, file| {
+                    has_merged |= Version::parse(file)?.operation.is_merged;
+                    Ok(())
+                })
+                .await?;
         }
-        Ok(version + later.len() as u64 != self.log.last)
+        Ok(has_merged)
     }
 
     /// Returns how many commits ago the log last reached back to a version.

@@ -3,13 +3,16 @@
 mod definitions;
 mod exports;
 mod logs;
+mod memory;
 mod merging;
+mod row_tracking;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use braid_boxed::boxed;
+use braid_memory_budget::{Budget, budget};
 use braid_types::{AddressType, Entry, Result, SeededRandom, Time};
 use bytes::Bytes;
 use futures::FutureExt;
@@ -21,9 +24,11 @@ use crate::{MergeOptions, Stamp, is_in_files};
 
 const LOG: &str = "t/_delta_log/";
 
-const COMBINE: MergeOptions = MergeOptions { may_combine: true, is_undoing: false };
-const PLAIN: MergeOptions = MergeOptions { may_combine: false, is_undoing: false };
-const REVERT: MergeOptions = MergeOptions { may_combine: true, is_undoing: true };
+const COMBINE: MergeOptions = MergeOptions { may_combine: true, is_undoing: false, shares_changes: None };
+const PLAIN: MergeOptions = MergeOptions { may_combine: false, is_undoing: false, shares_changes: None };
+const FORKED: MergeOptions = MergeOptions { shares_changes: Some(false), ..COMBINE };
+const AFTER_PICK: MergeOptions = MergeOptions { shares_changes: Some(true), ..COMBINE };
+const REVERT: MergeOptions = MergeOptions { may_combine: true, is_undoing: true, shares_changes: None };
 
 /// A commit with the table `t/`. The first letter of a data file's name is its partition.
 #[derive(Debug, Clone, Default)]
@@ -33,6 +38,7 @@ struct Commit {
     /// The data of all commits by address, and how often any was read.
     data: Arc<std::sync::Mutex<Vec<Bytes>>>,
     reads: Arc<AtomicU64>,
+    budget: Option<&'static Budget>,
 }
 
 struct Merge<'a>([&'a Commit; 3]);
@@ -54,6 +60,10 @@ impl Tree for Commit {
             return Err(crate::error::too_large("a file is too large"));
         }
         Ok(self.data.lock().unwrap()[entry.checksum.parse::<usize>().unwrap()].clone())
+    }
+
+    fn budget(&self) -> &'static Budget {
+        self.budget.unwrap_or_else(budget)
     }
 }
 

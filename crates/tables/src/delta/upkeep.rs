@@ -4,14 +4,16 @@ use braid_boxed::boxed;
 use braid_types::Result;
 use serde_json::{Value, json};
 
-use super::checkpoint::write_checkpoint;
+use super::checkpoint::CheckpointWriter;
 use super::draft::Draft;
 use super::log::{Log, Tree, belongs_to, checkpoint_of, is_same};
 use super::protocol;
+use super::replay::{ALL, Action, EVERY_FILE};
 use super::sides::PathChange;
-use super::state::State;
+use super::state::Definition;
 use super::version::parse_line;
-use crate::error::is_in_files;
+use crate::error::{is_in_files, is_out_of_memory, too_large};
+use crate::memory::Held;
 use crate::stamp::Stamp;
 
 const HINT: &str = "_last_checkpoint";
@@ -78,6 +80,9 @@ impl Upkeep<'_> {
             _ => log.segment_at(wanted.min(shared + 1)).await?.checkpoint.map_or(0, |(version, _)| version),
         };
         let Some(last) = until.checked_sub(1) else { return Ok(()) };
+        if shared != u64::MAX && until < log.definition().await?.protected_before() {
+            return Ok(());
+        }
         let mut old: Vec<_> = log.files(0..=last).await?.into_iter().map(|(path, _)| path).collect();
         old.extend(self.changes.iter().map(|(path, _)| path.clone()));
         old.retain(|path| belongs_to(log.name(path)).is_some_and(|version| version <= last));
@@ -116,7 +121,7 @@ async fn write_due_checkpoint(draft: &mut Draft<'_>, is_owed: bool, stamp: &Stam
     let log = draft.log().await?;
     let (version, (file, size)) = match due_checkpoint(&log, is_owed, stamp).await {
         Ok(Some(checkpoint)) => (log.last, checkpoint),
-        Err(error) if !is_in_files(&error) => return Err(error),
+        Err(error) if !is_in_files(&error) && !is_out_of_memory(&error) => return Err(error),
         _ => return Ok(()),
     };
     draft
@@ -137,34 +142,41 @@ async fn due_checkpoint(log: &Log<'_>, is_owed: bool, stamp: &Stamp) -> Result<O
     let bytes = files.fold(0, |sum, (_, entry)| entry.size.saturating_add(sum));
     let interval = definition.property("delta.checkpointInterval").and_then(|interval| interval.parse().ok());
     let interval = if is_owed { 1 } else { interval.unwrap_or(INTERVALS[usize::from(bytes > SMALL_BYTES)]) };
-    // Statistics that are stored only as columns would be lost.
-    let keeps_statistics = definition.property("delta.checkpoint.writeStatsAsJson") != Some("false");
-    if log.last - previous < interval.max(1) || bytes > CHECKPOINTED_BYTES || !keeps_statistics {
+    // Braid writes statistics only as JSON.
+    let needs_columns = definition.is_enabled("delta.checkpoint.writeStatsAsStruct")
+        || definition.property("delta.checkpoint.writeStatsAsJson") == Some("false");
+    if log.last - previous < interval.max(1) || bytes > CHECKPOINTED_BYTES || needs_columns {
         return Ok(None);
     }
-    checkpoint(log.state().await?, stamp).map(Some)
+    checkpoint(log, &definition, stamp).await.map(Some)
 }
 
-fn checkpoint(state: State, stamp: &Stamp) -> Result<(Vec<u8>, usize)> {
-    let retention = state.definition.property("delta.deletedFileRetentionDuration").unwrap_or("1 week");
+async fn checkpoint(log: &Log<'_>, definition: &Definition, stamp: &Stamp) -> Result<(Vec<u8>, usize)> {
+    let retention = definition.property("delta.deletedFileRetentionDuration").unwrap_or("1 week");
     let oldest = interval_millis(retention).map(|age| stamp.millis.saturating_sub(age));
-    let tombstones = state.tombstones.values().map(|file| ("remove", file.fields()));
-    let tombstones = tombstones.filter(|(_, file)| file["deletionTimestamp"].as_i64() >= oldest);
-    let files =
-        state.files.values().map(|file| ("add", file.fields())).chain(tombstones).map(|(name, mut file)| {
-            file["dataChange"] = false.into();
-            (name, file)
-        });
-    let mut count = 0;
-    let mut actions = [("protocol", state.definition.protocol), ("metaData", state.definition.metadata)]
-        .into_iter()
-        .chain(state.transactions.into_values().map(|action| ("txn", action)))
-        .chain(state.domains.into_values().map(|action| ("domainMetadata", action)))
-        .chain(files)
-        .inspect(|_| count += 1);
-    let file = write_checkpoint(&mut actions)?;
-    drop(actions);
-    Ok((file, count))
+    let mut writer = CheckpointWriter::new()?;
+    let mut memory = Held::default();
+    log.replay(ALL, EVERY_FILE, &mut |Action { name, mut fields, .. }| {
+        if name == "remove" {
+            if fields["deletionTimestamp"].as_i64() < oldest {
+                return Ok(());
+            }
+            fields["stats"].take();
+            fields["tags"].take();
+        }
+        if name == "add" || name == "remove" {
+            fields["dataChange"] = false.into();
+        }
+        writer.push(name, fields)?;
+        memory.raise_to(log.tree.budget(), writer.memory())
+    })
+    .await?;
+    let rows = writer.rows();
+    let file = writer.finish()?;
+    if file.len() as u64 > crate::FILE_BYTES {
+        return Err(too_large("its checkpoint would be too large to be read again"));
+    }
+    Ok((file, rows))
 }
 
 /// Parses a period such as `interval 7 days`.

@@ -4,6 +4,8 @@ use braid_types::Result;
 use serde_json::{Map, Value};
 
 use super::file_action::FileAction;
+use super::replay::{NO_FILE, Selection};
+use super::row_ids::{ROW_TRACKING, StoredIds};
 use crate::error::invalid;
 use crate::plan::{FileId, Operation, OperationKind};
 
@@ -46,8 +48,10 @@ pub(super) struct Version {
     pub(super) redefines: bool,
     /// Whether only a comparison of whole states tells what it changes.
     pub(super) needs_state: bool,
-    /// Whether a merge wrote it.
-    pub(super) is_merged: bool,
+    /// Whether it sets or removes domain metadata, other than the mark of row ids.
+    pub(super) changes_domains: bool,
+    /// The row ids that its new files store.
+    pub(super) stored_ids: StoredIds,
     pub(super) unknown_action: Option<String>,
     pub(super) in_commit_timestamp: Option<i64>,
 }
@@ -57,7 +61,7 @@ pub fn check_version(file: &[u8]) -> Result<()> {
     Version::parse(file).map(drop)
 }
 
-pub(super) fn lines(file: &[u8]) -> impl Iterator<Item = &[u8]> {
+pub(super) fn lines(file: &[u8]) -> impl DoubleEndedIterator<Item = &[u8]> {
     file.split(|byte| *byte == b'\n').filter(|line| !line.trim_ascii().is_empty())
 }
 
@@ -77,7 +81,13 @@ pub(super) fn for_each_action(file: &[u8], each: &mut dyn FnMut(&str, Value) -> 
 }
 
 impl Version {
+    /// Of the statistics of a file, it keeps the number of rows.
     pub(super) fn parse(file: &[u8]) -> Result<Self> {
+        Self::parse_with(file, NO_FILE)
+    }
+
+    /// `with_statistics` chooses the added files that keep all their statistics.
+    pub(super) fn parse_with(file: &[u8], with_statistics: &Selection<'_>) -> Result<Self> {
         let (mut version, mut info, mut changes_rows) = (Self::default(), Value::Null, false);
         for_each_action(file, &mut |name, action| {
             match name {
@@ -85,7 +95,9 @@ impl Version {
                 "add" | "remove" => {
                     changes_rows |= action["dataChange"] != false;
                     version.needs_state |= name == "remove" && action["partitionValues"].is_null();
-                    version.files[usize::from(name == "remove")].push(FileAction::new(&action)?);
+                    let id = FileAction::id_of(&action)?;
+                    let action = FileAction::of(action, name == "add" && with_statistics(&id));
+                    version.files[usize::from(name == "remove")].push((id, action));
                 }
                 "txn" => {
                     let application =
@@ -93,7 +105,7 @@ impl Version {
                     version.transactions.push((application.to_owned(), action));
                 }
                 "metaData" | "protocol" => version.redefines = true,
-                "domainMetadata" => version.needs_state = true,
+                "domainMetadata" => version.changes_domains |= action["domain"] != ROW_TRACKING,
                 "cdc" => {}
                 _ => version.unknown_action = Some(format!("{name:.64}")),
             }
@@ -114,8 +126,9 @@ impl Version {
         });
         let mut properties = info.as_object().cloned().unwrap_or_default();
         properties.retain(|key, _| !COMMIT_KEYS.contains(&key.as_str()));
-        version.operation = Operation { kind, added, removed, properties, applications };
-        version.is_merged = info[MARK].is_object();
+        let is_merged = info[MARK].is_object();
+        version.operation = Operation { kind, added, removed, properties, applications, is_merged };
+        version.stored_ids = StoredIds::of(&info);
         version.in_commit_timestamp = info["inCommitTimestamp"].as_i64();
         Ok(version)
     }

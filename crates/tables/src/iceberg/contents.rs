@@ -77,7 +77,7 @@ impl Contents {
         manifests.load(wanted).await?;
         let mut contents = Self::default();
         for listed in wanted {
-            for file in manifests.get(listed).files() {
+            for file in manifests.get(listed)?.files() {
                 let file = file?;
                 let (path, bytes) = (file.path.to_owned(), u64::try_from(file.bytes).unwrap_or(0));
                 contents.size = contents.size.plus(Size { files: 1, bytes });

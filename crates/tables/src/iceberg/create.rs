@@ -136,6 +136,14 @@ impl Metadata {
         let mut json: Value = parse_json(file)?;
         if json["format-version"] == 1 {
             complete_format_1(&mut json, stamp);
+            let mut snapshots = json["snapshots"].as_array().into_iter().flatten();
+            if let Some(snapshot) = snapshots.find(|snapshot| snapshot["manifest-list"].is_null()) {
+                return Err(invalid(format_args!(
+                    "the snapshot {} of '{uri}' has no manifest list: write to the table with a current engine, and expire that \
+                     snapshot, before you register it",
+                    snapshot["snapshot-id"]
+                )));
+            }
         }
         let mut table = TableMetadata::deserialize(json)
             .map_err(|error| invalid(format_args!("'{uri}' is no table: {error}")))?

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use braid_boxed::boxed;
-use braid_types::Result;
+use braid_types::{Error, Result};
 use serde_json::{Map, Value};
 
 use super::file_changes::{Manifests, unshared};
@@ -12,7 +12,9 @@ use super::manifest::Numbers;
 use super::manifest_list::Listed;
 use super::table::{Snapshot, TableMetadata};
 use crate::error::{conflict, is_in_files};
-use crate::plan::{Describe, Divergence, FileId, Operation, OperationKind, Partition};
+use crate::fingerprints::Fingerprints;
+use crate::memory::Held;
+use crate::plan::{Describe, Divergence, FileId, Operation, OperationKind, PLANNING_BYTES, Partition};
 
 /// The beginnings of the keys in a summary that describe one snapshot's files, and so are not carried over to another.
 const COUNTED: [&str; 12] = [
@@ -30,6 +32,9 @@ const COUNTED: [&str; 12] = [
     "total-",
 ];
 
+/// What the directory of a copied object begins with. The name in it is the same for all copies of that object.
+const COPIES: &str = "braid-";
+
 /// A data file or a delete file, as one snapshot has it.
 #[derive(Debug, Clone)]
 pub(super) struct FileFacts {
@@ -44,6 +49,9 @@ pub(super) struct FileFacts {
 
 pub(super) type FileSet = HashMap<FileId, FileFacts>;
 
+/// Chooses files by their ids.
+type Selection<'a> = dyn FnMut(&str) -> Result<bool> + Send + 'a;
+
 /// Compares the versions of a table, and remembers the files that it meets.
 pub(super) struct Comparer<'a> {
     pub(super) manifests: Manifests<'a>,
@@ -53,6 +61,9 @@ pub(super) struct Comparer<'a> {
     /// The manifest lists of the snapshots that have not expired, and the files found in them. GC may delete all others.
     retained_lists: HashSet<&'a str>,
     pub(super) retained: HashSet<FileId>,
+    /// Whether it reads all history, even if the latest explains the difference.
+    needs_all_history: bool,
+    memory: Held,
 }
 
 /// What one side did since the base.
@@ -88,6 +99,26 @@ impl Describe for FileSet {
     fn is_delete_file(&self, file: &str) -> bool {
         !self[file].is_data
     }
+
+    fn origin<'f>(&self, file: &'f str) -> Option<&'f str> {
+        let mut parts = file.rsplit('/');
+        let name = parts.next()?;
+        // The directory of a partition has a `=`.
+        let is_copy =
+            parts.next().is_some_and(|directory| directory.starts_with(COPIES) && !directory.contains('='));
+        (is_copy && parts.next() == Some("data")).then_some(name)
+    }
+}
+
+impl FileFacts {
+    /// Returns the memory that it takes in a set.
+    fn memory(&self, id: &str) -> usize {
+        id.len() + self.partition.values.len() + size_of::<(FileId, Self)>()
+    }
+}
+
+fn appended_twice(file: &str) -> Error {
+    conflict(format_args!("'{file}' was appended twice"))
 }
 
 fn properties(snapshot: &Snapshot) -> Map<String, Value> {
@@ -146,6 +177,7 @@ impl<'a> Past<'a> {
         all.sort_by_key(|(position, _)| *position);
         let with_properties = |(position, operation): (Option<&usize>, _)| Operation {
             properties: position.map(|index| properties(&self.table.snapshots[*index])).unwrap_or_default(),
+            is_merged: position.is_none_or(|index| self.table.snapshots[*index].is_combined()),
             ..operation
         };
         all.into_iter().map(with_properties).collect()
@@ -153,10 +185,37 @@ impl<'a> Past<'a> {
 }
 
 impl<'a> Comparer<'a> {
-    pub(super) fn new(manifests: Manifests<'a>, [ours, theirs]: [&'a TableMetadata; 2]) -> Self {
+    pub(super) fn new(
+        manifests: Manifests<'a>,
+        [ours, theirs]: [&'a TableMetadata; 2],
+        needs_all_history: bool,
+    ) -> Self {
         let specs = ours.layout.exact_specs().chain(theirs.layout.exact_specs()).collect();
         let retained_lists = ours.manifest_lists().chain(theirs.manifest_lists()).collect();
-        Self { manifests, known: FileSet::new(), specs, retained_lists, retained: HashSet::new() }
+        Self {
+            manifests,
+            known: FileSet::new(),
+            specs,
+            retained_lists,
+            retained: HashSet::new(),
+            needs_all_history,
+            memory: Held::default(),
+        }
+    }
+
+    /// Remembers files. `replaces` says whether their facts take the place of known ones.
+    fn remember(&mut self, files: FileSet, replaces: bool) -> Result<()> {
+        for (file, facts) in files {
+            let is_new = !self.known.contains_key(&file);
+            self.memory.add(
+                self.manifests.budget(),
+                PLANNING_BYTES + if is_new { facts.memory(&file) } else { 0 },
+            )?;
+            if is_new || replaces {
+                self.known.insert(file, facts);
+            }
+        }
+        Ok(())
     }
 }
 
@@ -164,12 +223,26 @@ impl<'a> Comparer<'a> {
 impl Comparer<'_> {
     /// Returns the files in some manifests of one snapshot.
     pub(super) async fn files(&mut self, manifests: &[&Listed]) -> Result<FileSet> {
+        self.selected_files(manifests, &mut |_| Ok(true)).await
+    }
+
+    /// Returns some of those.
+    pub(super) async fn selected_files(
+        &mut self,
+        manifests: &[&Listed],
+        is_selected: &mut Selection<'_>,
+    ) -> Result<FileSet> {
         self.manifests.load(manifests).await?;
         let mut files = FileSet::new();
+        let mut memory = Held::default();
         for listed in manifests {
-            let (manifest, shared) = (self.manifests.get(listed), std::sync::Arc::new((*listed).clone()));
+            let (manifest, shared) = (self.manifests.get(listed)?, std::sync::Arc::new((*listed).clone()));
             for file in manifest.numbered(listed) {
                 let (file, numbers) = file?;
+                let id = manifest.id(&file);
+                if !is_selected(&id)? {
+                    continue;
+                }
                 let values = if self.specs.contains(&listed.spec_id) {
                     manifest.partition(&file)
                 } else {
@@ -184,8 +257,9 @@ impl Comparer<'_> {
                     is_data: file.is_data && listed.content == 0,
                     deletes_by_equality: file.deletes_by_equality,
                 };
-                if files.insert(manifest.id(&file), facts).is_some() {
-                    return Err(conflict(format_args!("'{}' was appended twice", file.path)));
+                memory.add(self.manifests.budget(), facts.memory(&id))?;
+                if files.insert(id, facts).is_some() {
+                    return Err(appended_twice(file.path));
                 }
             }
         }
@@ -199,8 +273,28 @@ impl Comparer<'_> {
 
     /// Returns the files that only the first of two snapshots has, and those that only the second has.
     async fn difference(&mut self, old: &[Listed], new: &[Listed]) -> Result<[FileSet; 2]> {
-        let [mut removed, mut added] = self.unshared_files(old, new).await?;
-        removed.retain(|file, _| added.remove(file).is_none());
+        let (old, new) = (unshared(old, new), unshared(new, old));
+        if old.is_empty() || new.is_empty() {
+            return Ok([self.files(&old).await?, self.files(&new).await?]);
+        }
+        // A rewritten manifest has mostly the same files, so at first only their names are compared.
+        let mut is_in_both = Fingerprints::new(self.manifests.budget());
+        self.selected_files(&old, &mut |file| match is_in_both.insert(file, false)? {
+            true => Ok(false),
+            false => Err(appended_twice(file)),
+        })
+        .await?;
+        let added = self
+            .selected_files(&new, &mut |file| match is_in_both.get(file) {
+                None => Ok(true),
+                Some(false) => is_in_both.insert(file, true),
+                Some(true) => Err(appended_twice(file)),
+            })
+            .await?;
+        let mut removed = FileSet::new();
+        if is_in_both.values().any(|is_in_both| !is_in_both) {
+            removed = self.selected_files(&old, &mut |file| Ok(is_in_both.get(file) == Some(&false))).await?;
+        }
         Ok([removed, added])
     }
 
@@ -214,7 +308,7 @@ impl Comparer<'_> {
         pasts[1].note_appends(&added);
         for (files, sign) in [(&removed, -1), (&added, 1)] {
             changes.rows.files.extend(files.keys().map(|file| (file.clone(), sign)));
-            self.known.extend(files.clone());
+            self.remember(files.clone(), true)?;
         }
         // Two long-lived branches have many rewrites apart, of which only the latest matter.
         let (continues, mut is_complete, mut count) =
@@ -237,7 +331,11 @@ impl Comparer<'_> {
                 pasts[0].note_appends(&removed);
             }
             [changes.rows.of_base, changes.rows.own] = pasts.each_ref().map(Past::operations);
-            if is_read || !continues && changes.rows.is_explained(&self.known) {
+            changes.rows.is_complete = is_read && is_complete;
+            if is_read && self.needs_all_history {
+                self.read_reverts(&pasts, &mut changes.rows).await?;
+            }
+            if is_read || !continues && !self.needs_all_history && changes.rows.is_explained(&self.known) {
                 return Ok(changes);
             }
             count *= 2;
@@ -246,6 +344,33 @@ impl Comparer<'_> {
 }
 
 impl Comparer<'_> {
+    /// Adds the snapshots in which a side took back appends. They are not in its journal.
+    async fn read_reverts(&mut self, [base, side]: &[Past<'_>; 2], rows: &mut Divergence) -> Result<()> {
+        let is_revert = |snapshot: &&Snapshot| {
+            let id = &snapshot.snapshot_id;
+            snapshot.is_combined()
+                && snapshot.operation() == "delete"
+                && !side.rewriting.contains(id)
+                && !base.positions.contains_key(id)
+        };
+        for snapshot in side.table.history().into_iter().filter(is_revert) {
+            let Some(parent) = snapshot.parent_snapshot_id.and_then(|id| side.table.snapshot(id).ok()) else {
+                rows.is_complete = false;
+                continue;
+            };
+            let before = self.manifests.list_at(Some(&parent.manifest_list)).await?;
+            let after = self.manifests.list_at(Some(&snapshot.manifest_list)).await?;
+            let [files, _] = self.difference(&before, &after).await?;
+            rows.own.push(Operation {
+                removed: files.keys().cloned().collect(),
+                is_merged: true,
+                ..Operation::default()
+            });
+            self.remember(files, false)?;
+        }
+        Ok(())
+    }
+
     async fn read_rewrite(
         &mut self,
         past: &mut Past<'_>,
@@ -263,9 +388,7 @@ impl Comparer<'_> {
             if uri.is_some_and(|uri| self.retained_lists.contains(uri.as_str())) {
                 self.retained.extend(files.keys().cloned());
             }
-            for (file, facts) in files {
-                self.known.entry(file).or_insert(facts);
-            }
+            self.remember(files, false)?;
         }
         let kind = if rewrite.is_compaction { OperationKind::Compaction } else { OperationKind::Overwrite };
         let operation = Operation { kind, added, removed, ..Operation::default() };

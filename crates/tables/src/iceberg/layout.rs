@@ -196,6 +196,16 @@ impl Layout {
             .flatten()
             .ok_or_else(|| disputed("sort order"))?;
         merged.include(theirs)?;
+        let is_taken =
+            |id: &&i32| (base.last_column_id.saturating_add(1)..=ours.last_column_id).contains(*id);
+        if brings_files[0]
+            && let Some(id) = schema.ids().difference(&ours.schema()?.ids()).find(is_taken)
+        {
+            return Err(conflict(format_args!(
+                "the source adds '{}' with the id of a column that the destination has dropped, whose values would come back",
+                schema.name_of(*id).unwrap_or_default()
+            )));
+        }
         merged.current_schema_id = merged.add_schema(schema);
         (merged.default_spec_id, merged.default_sort_order_id) = (spec.spec_id, order.order_id);
         for (side, _) in [ours, theirs].into_iter().zip(brings_files).filter(|(_, brings)| *brings) {

@@ -81,13 +81,29 @@ impl Manifest {
 
     /// Decodes the files one by one. The caller stops at the first error.
     pub(crate) fn files(&self) -> impl Iterator<Item = Result<DataFile<'_>>> {
-        let files = self.0.records().enumerate().map(|(index, record)| match index {
+        self.entries().filter(|file| !file.as_ref().is_ok_and(|file| file.status == DELETED))
+    }
+
+    /// Includes the files that are marked as deleted.
+    fn entries(&self) -> impl Iterator<Item = Result<DataFile<'_>>> {
+        self.0.records().enumerate().map(|(index, record)| match index {
             ENTRIES.. => Err(invalid(format_args!("a manifest has more than {ENTRIES} files"))),
             _ => self
                 .file(record?)
                 .ok_or_else(|| invalid("a manifest lacks the status, the path or the size of a file")),
-        });
-        files.filter(|file| !file.as_ref().is_ok_and(|file| file.status == DELETED))
+        })
+    }
+
+    /// Sets the numbers of its files and rows in its entry of a list.
+    pub(crate) fn count_into(&self, listed: &mut Listed) -> Result<()> {
+        listed.files = [0; 3];
+        listed.rows = [0; 3];
+        for file in self.entries() {
+            let file = file?;
+            listed.files[file.status] += 1;
+            listed.rows[file.status] = listed.rows[file.status].saturating_add(file.rows);
+        }
+        Ok(())
     }
 
     fn file<'a>(&self, record: Value<'a>) -> Option<DataFile<'a>> {

@@ -17,6 +17,9 @@ const PARTITIONS: i64 = 507;
 const KEY_METADATA: i64 = 519;
 const FIRST_ROW_ID: i64 = 520;
 
+/// Stands for a count that a list of format 1 leaves out.
+const UNCOUNTED: i64 = -1;
+
 /// The fields of the range of a partition field, with their types.
 const BOUNDS: [(i64, &str, &str); 4] = [
     (509, "contains_null", "boolean"),
@@ -100,8 +103,8 @@ pub(crate) fn read_list(file: &[u8]) -> Result<Vec<Listed>> {
             sequence_number: optional(515).unwrap_or(0),
             min_sequence_number: optional(516).unwrap_or(0),
             added_snapshot_id: number(503)?,
-            files: [number(505)?, number(504)?, number(506)?],
-            rows: [number(513)?, number(512)?, number(514)?],
+            files: [505, 504, 506].map(|id| optional(id).unwrap_or(UNCOUNTED)),
+            rows: [513, 512, 514].map(|id| optional(id).unwrap_or(UNCOUNTED)),
             partitions,
             first_row_id: optional(FIRST_ROW_ID),
         })
@@ -109,6 +112,11 @@ pub(crate) fn read_list(file: &[u8]) -> Result<Vec<Listed>> {
 }
 
 impl Listed {
+    /// Returns whether only the manifest tells how many files or rows it has.
+    pub(crate) fn lacks_counts(&self) -> bool {
+        self.files.contains(&UNCOUNTED) || self.rows.contains(&UNCOUNTED)
+    }
+
     /// Returns its fields: the first format that has each, its id, its name and its value.
     fn fields(&self) -> [(u8, i64, &'static str, Value<'_>); 16] {
         let partitions = self.partitions.as_ref().map_or(Value::Null, |fields| {

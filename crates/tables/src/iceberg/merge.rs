@@ -12,15 +12,19 @@ use super::file_changes::{Files, Manifests};
 use super::layout::Layout;
 use super::manifest_list::Listed;
 use super::metadata::Metadata;
-use super::new_snapshots::SnapshotWriter;
+use super::new_snapshots::{SnapshotWriter, has_files};
 use super::table::TableMetadata;
 use super::upkeep::{carry_over, named_refs};
 use crate::error::conflict;
-use crate::plan::{FileId, MergeOptions, OperationKind, Partitions, Plan, added, merge_maps};
+use crate::plan::{FileId, Isolation, MergeOptions, OperationKind, Partitions, Plan, added, merge_maps};
 use crate::stamp::Stamp;
 
 /// Maximum size of the manifests that one merge of a table reads, after decompression.
 const MANIFEST_BYTES: usize = 512 << 20;
+
+/// The properties with the isolation levels of a table's writers.
+const ISOLATION_LEVELS: [&str; 3] =
+    ["write.delete.isolation-level", "write.merge.isolation-level", "write.update.isolation-level"];
 
 /// The result of a merge.
 #[derive(Debug)]
@@ -80,14 +84,19 @@ pub async fn merge(
     if base == ours && theirs.descends_from(ours, uri) && theirs.check_follows(ours).is_ok() {
         return one_sided(MergedVersion::Source);
     }
-    let mut comparer = Comparer::new(Manifests::new(files, ours, MANIFEST_BYTES), [ours, theirs]);
+    let needs_all_history = options.shares_changes == Some(true);
+    let mut comparer =
+        Comparer::new(Manifests::new(files, ours, MANIFEST_BYTES), [ours, theirs], needs_all_history);
     let comparison = Comparison::new(&mut comparer, tables).await?;
     let is_combined = comparison.changed() == [true, true];
     if is_combined {
         options.allow_combining()?;
     }
     check_features(tables, is_combined)?;
-    let (mut table, written) = comparison.carry_rows(comparer, stamp).await?;
+    let sides = [&comparison.ours.rows, &comparison.theirs.rows];
+    let plan = Plan::new(sides, &comparer.known, options, ours.isolation())?;
+    let is_combined = is_combined || plan.combines_after_all();
+    let (mut table, written) = comparison.carry_rows(&plan, comparer, stamp).await?;
     carry_over(&mut table, tables, comparison.ours.rows.files.is_empty(), options)?;
     if table == *ours {
         return Ok(Merged { version: MergedVersion::Destination, is_combined });
@@ -102,7 +111,8 @@ pub async fn merge(
 pub async fn differ(files: &dyn Files, base: &Metadata, side: &Metadata) -> Result<bool> {
     match (base.table(), side.table()) {
         (Some(base), Some(side)) if base != side && base.is_same_table(side) => {
-            let mut comparer = Comparer::new(Manifests::new(files, side, MANIFEST_BYTES), [side, base]);
+            let mut comparer =
+                Comparer::new(Manifests::new(files, side, MANIFEST_BYTES), [side, base], false);
             Ok(Comparison::new(&mut comparer, [base, side, base]).await?.changed()[0])
         }
         _ => Ok(base != side),
@@ -135,6 +145,15 @@ impl Metadata {
 }
 
 impl TableMetadata {
+    fn isolation(&self) -> Isolation {
+        let is_snapshot =
+            |key| self.properties.get(key).is_some_and(|level| level.eq_ignore_ascii_case("snapshot"));
+        match ISOLATION_LEVELS.into_iter().all(is_snapshot) {
+            true => Isolation::WriteSerializable,
+            false => Isolation::Serializable,
+        }
+    }
+
     fn is_same_table(&self, other: &Self) -> bool {
         (&self.table_uuid, &self.location) == (&other.table_uuid, &other.location)
     }
@@ -169,10 +188,11 @@ impl TableMetadata {
             return Err(conflict("one of its snapshots would have other files"));
         }
         let (history, old) = (self.history(), older.current_snapshot());
-        // An expiry can cut the chain of parents.
-        let is_cut = |old_number| {
+        // An expiry can cut the chain of parents. In format 1, some writers give each snapshot the number 0, and others none.
+        let is_cut = |old_number: Option<i64>| {
             history.last().is_some_and(|oldest| {
-                oldest.parent_snapshot_id.is_some() && oldest.sequence_number >= old_number
+                oldest.parent_snapshot_id.is_some()
+                    && oldest.sequence_number.unwrap_or(0) >= old_number.unwrap_or(0)
             })
         };
         match old.filter(|old| !history.iter().any(|snapshot| snapshot.snapshot_id == old.snapshot_id)) {
@@ -209,15 +229,16 @@ impl<'a> Comparison<'a> {
     /// Returns the destination with the source's changes of the definition and of the rows, and the files that this needs.
     async fn carry_rows(
         &self,
+        plan: &Plan<'_>,
         mut comparer: Comparer<'_>,
         stamp: &Stamp,
     ) -> Result<(TableMetadata, Vec<(String, Vec<u8>)>)> {
         let [_, ours, theirs] = self.tables;
-        let (plan, mut table) =
-            (Plan::new(&self.ours.rows, &self.theirs.rows, &comparer.known)?, ours.clone());
+        let mut table = ours.clone();
+        let restored = plan.restored_files();
         let brings_files = [
             added(&self.ours.rows.files).any(|file| !self.theirs.rows.files.contains_key(file)),
-            added(&plan.result).next().is_some(),
+            added(&plan.result).any(|file| !restored.contains(file)),
         ];
         table.upgrade(ours.format_version.max(theirs.format_version))?;
         table.layout = Layout::merged(self.tables.map(|table| &table.layout), brings_files)?;
@@ -227,8 +248,23 @@ impl<'a> Comparison<'a> {
                 "both sides added rows, which may have the same values in its identifier fields",
             ));
         }
-        let missing =
-            plan.passing_files().into_iter().filter(|file| !comparer.retained.contains(*file)).collect();
+        let is_in_source = |file: &FileId| {
+            self.ours.rows.files.get(file) == Some(&-1) && !self.theirs.rows.files.contains_key(file)
+        };
+        let exists = |file: &FileId| comparer.retained.contains(file) || is_in_source(file);
+        if let Some(file) = restored.first()
+            && self.lists.iter().flatten().any(|listed| listed.content != 0 && has_files(listed))
+        {
+            return Err(conflict(format_args!(
+                "the destination's compaction of '{file}' would have to be undone, and it has delete files"
+            )));
+        }
+        if let Some(file) = restored.iter().find(|file| plan.result.contains_key(**file) && !exists(file)) {
+            return Err(conflict(format_args!(
+                "a compaction would have to be undone, and '{file}' has expired since"
+            )));
+        }
+        let missing = plan.passing_files().into_iter().filter(|file| !exists(file)).collect();
         let steps = plan.steps(&missing);
         let is_own_past = ours.has_had(theirs.current_snapshot_id);
         if table.next_row_id.is_some() && !is_own_past {

@@ -54,7 +54,7 @@ fn manifests_of(files: &FileSet) -> BTreeMap<&str, &Listed> {
     files.values().map(|file| (file.manifest.path.as_str(), &*file.manifest)).collect()
 }
 
-fn has_files(listed: &Listed) -> bool {
+pub(super) fn has_files(listed: &Listed) -> bool {
     listed.files[..2] != [0, 0]
 }
 
@@ -93,15 +93,16 @@ impl SnapshotWriter<'_> {
             let removed = self.find(&step.removed).await?;
             let numbering = self.numbering(&added, &removed).await?;
             self.begin(numbering.snapshot);
-            let (snapshot, file_sequence, keeps_row_ids) =
-                (self.stamp.number(), self.sequence_number, self.keeps_row_ids);
+            let (snapshot, file_sequence) = (self.stamp.number(), self.sequence_number);
+            let mut with_row_ids: HashSet<_> = added.values().map(|file| file.numbers.snapshot).collect();
+            with_row_ids.retain(|id| self.keeps_row_ids || self.table.has_had(Some(*id)));
             self.rewrite(&removed, Some(Status::Deleted))?;
             for listed in manifests_of(&added).into_values() {
                 self.copy(listed, &|file, old| {
                     added.get(file).filter(|facts| facts.manifest.path == listed.path)?;
                     let (sequence, first_row_id) = (
                         numbering.files[file].min(file_sequence),
-                        old.first_row_id.filter(|_| keeps_row_ids),
+                        old.first_row_id.filter(|_| with_row_ids.contains(&old.snapshot)),
                     );
                     Some((Status::Added, Numbers { snapshot, sequence, file_sequence, first_row_id }))
                 })?;
@@ -135,7 +136,9 @@ impl SnapshotWriter<'_> {
         if files.is_empty() {
             return Ok(FileSet::new());
         }
-        let mut all = self.comparer.files(&unshared(&self.list, self.source.1)).await?;
+        let wanted: HashSet<_> = files.iter().map(|file| &**file).collect();
+        let manifests = unshared(&self.list, self.source.1);
+        let mut all = self.comparer.selected_files(&manifests, &mut |file| Ok(wanted.contains(file))).await?;
         let found = files.iter().map(|file| {
             all.remove_entry(file).ok_or_else(|| conflict(format_args!("the destination lacks '{file}'")))
         });
@@ -188,7 +191,7 @@ impl SnapshotWriter<'_> {
         let (sequence_number, added_snapshot_id) = (self.sequence_number, self.stamp.number());
         let mut copy =
             Listed { path, sequence_number, added_snapshot_id, first_row_id: None, ..listed.clone() };
-        let file = self.comparer.manifests.get(listed).copy(listed, &mut copy, &self.stamp, edit)?;
+        let file = self.comparer.manifests.get(listed)?.copy(listed, &mut copy, &self.stamp, edit)?;
         if copy.files != [0; 3] {
             self.comparer.manifests.add(&copy, &file)?;
             self.written.push((copy.path.clone(), file));

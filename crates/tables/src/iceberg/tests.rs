@@ -25,9 +25,11 @@ use crate::{MergeOptions, Stamp};
 
 const LOCATION: &str = "s3://b/t";
 
-const COMBINE: MergeOptions = MergeOptions { may_combine: true, is_undoing: false };
-const PLAIN: MergeOptions = MergeOptions { may_combine: false, is_undoing: false };
-const REVERT: MergeOptions = MergeOptions { may_combine: true, is_undoing: true };
+const COMBINE: MergeOptions = MergeOptions { may_combine: true, is_undoing: false, shares_changes: None };
+const PLAIN: MergeOptions = MergeOptions { may_combine: false, is_undoing: false, shares_changes: None };
+const FORKED: MergeOptions = MergeOptions { shares_changes: Some(false), ..COMBINE };
+const AFTER_PICK: MergeOptions = MergeOptions { shares_changes: Some(true), ..COMBINE };
+const REVERT: MergeOptions = MergeOptions { may_combine: true, is_undoing: true, shares_changes: None };
 
 struct Lake {
     files: Mutex<BTreeMap<String, Vec<u8>>>,

@@ -28,6 +28,8 @@ pub(crate) struct Operation {
     pub(crate) properties: Map<String, Value>,
     /// The streaming applications that recorded their progress with it.
     pub(crate) applications: BTreeSet<String>,
+    /// Whether a merge or a revert wrote it, or may have.
+    pub(crate) is_merged: bool,
 }
 
 /// How one side differs from the base.
@@ -37,18 +39,21 @@ pub(crate) struct Divergence {
     /// The operations that only the side has, and those that only the base has: oldest first, and as far as they are known.
     pub(crate) own: Vec<Operation>,
     pub(crate) of_base: Vec<Operation>,
+    /// Whether all deletes and overwrites among them are known.
+    pub(crate) is_complete: bool,
 }
 
 /// Two sets of files with the same rows.
 #[derive(Debug, Default)]
 pub(super) struct Compaction<'a> {
-    inputs: BTreeSet<&'a FileId>,
-    outputs: BTreeSet<&'a FileId>,
+    pub(super) inputs: BTreeSet<&'a FileId>,
+    pub(super) outputs: BTreeSet<&'a FileId>,
     /// The length of the chain of compactions before it, and the number of its operation.
     pub(super) order: (usize, usize),
 }
 
 /// A difference in files, split into changes of rows and compactions.
+#[derive(Default)]
 pub(super) struct RowChanges {
     pub(super) files: FileChanges,
     /// Has 1 for the index of each compaction that is made, and -1 for each that is undone.

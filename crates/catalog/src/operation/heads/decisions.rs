@@ -31,6 +31,8 @@ pub(crate) struct Merger<'a> {
     is_trial: bool,
     /// Whether it fails if it cannot tell what a side has taken back.
     is_strict: bool,
+    /// Whether it was told not to.
+    ignores_expired: bool,
     unwritten: UnwrittenFiles,
 }
 
@@ -45,12 +47,19 @@ pub(crate) struct Decisions {
 
 impl<'a> Merger<'a> {
     pub(crate) fn new(bases: BaseBuilder<'a>, is_trial: bool) -> Self {
-        Self { bases, is_trial, is_strict: false, unwritten: UnwrittenFiles::default() }
+        Self {
+            bases,
+            is_trial,
+            is_strict: false,
+            ignores_expired: false,
+            unwritten: UnwrittenFiles::default(),
+        }
     }
 
     /// Makes it refuse a merge that needs the unknown changes of an expired commit, unless the merge's metadata says to ignore those.
     pub(crate) fn with_metadata(self, metadata: &BTreeMap<String, String>) -> Self {
-        Self { is_strict: metadata.get(EXPIRED_KEY).is_none_or(|value| value != "ignore"), ..self }
+        let ignores_expired = metadata.get(EXPIRED_KEY).is_some_and(|value| value == "ignore");
+        Self { is_strict: !ignores_expired, ignores_expired, ..self }
     }
 
     /// Returns the base of a merge, in which the tables of several bases are combined.
@@ -58,7 +67,9 @@ impl<'a> Merger<'a> {
         self.bases.base(fork, Some(self)).await
     }
 
-    fn site<'s>(&'s self, ranges: &'s Arc<dyn RangeStore>, is_base: bool) -> MergeSite<'s> {
+    fn site<'s>(&'s self, ranges: &'s Arc<dyn RangeStore>, base: &MergeBase, is_base: bool) -> MergeSite<'s> {
+        let shares_changes = !base.picks.is_empty()
+            || base.squashes.iter().any(|squashes| !squashes.edits_of_other.is_empty());
         let BaseBuilder { context, reads, repository, .. } = self.bases;
         MergeSite {
             context,
@@ -67,6 +78,7 @@ impl<'a> Merger<'a> {
             ranges,
             is_trial: self.is_trial,
             is_base,
+            shares_changes: Some(shares_changes).filter(|shares| !(*shares && self.ignores_expired)),
             unwritten: &self.unwritten,
         }
     }
@@ -92,7 +104,7 @@ impl Merger<'_> {
         is_base: bool,
     ) -> Result<(Decisions, Sides)> {
         let ranges = &self.bases.scratch.reader();
-        let site = self.site(ranges, is_base);
+        let site = self.site(ranges, base, is_base);
         let trees = [sides.base, sides.destination, sides.source];
         let mut decisions = Decisions::default();
         let mut units = None;
@@ -114,7 +126,7 @@ impl Merger<'_> {
         let sides = self.add_disputes(&decisions, sides, &mut units).await?;
         if let Some(units) = units {
             let ranges = &self.bases.scratch.reader();
-            decisions.tables.decide_units(self.site(ranges, is_base), sides, rules, &units).await?;
+            decisions.tables.decide_units(self.site(ranges, base, is_base), sides, rules, &units).await?;
         }
         Ok((decisions, sides))
     }

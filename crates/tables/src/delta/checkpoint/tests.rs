@@ -11,7 +11,7 @@ use proptest::test_runner::RngSeed;
 use serde_json::{Value, json};
 
 use super::budget::{ACTION_BYTES, ROWS};
-use super::write::{GROUP_ROWS, write_with};
+use super::write::{CheckpointWriter, GROUP_ROWS};
 use super::write_checkpoint;
 use crate::testing::{CHECKPOINT_ACTIONS, any_checkpoint, checkpoint_actions};
 
@@ -63,8 +63,9 @@ fn encoded(actions: &Actions) -> [Vec<u8>; 4] {
     let stats = ColumnPath::new(vec!["add".to_owned(), "stats".to_owned()]);
     let deltas =
         v2().set_dictionary_enabled(false).set_column_encoding(stats, Encoding::DELTA_LENGTH_BYTE_ARRAY);
-    [v1(), v1().set_dictionary_enabled(false), v2(), deltas]
-        .map(|properties| write_with(&mut actions.iter().cloned(), properties.build()).unwrap())
+    [v1(), v1().set_dictionary_enabled(false), v2(), deltas].map(|properties| {
+        CheckpointWriter::with(properties.build()).unwrap().write_all(&mut actions.iter().cloned()).unwrap()
+    })
 }
 
 #[test]

@@ -124,34 +124,66 @@ struct RowGroup {
 /// # Errors
 /// [`Code::InvalidArgument`](braid_types::Code::InvalidArgument) names an action or a field that a checkpoint has no place for.
 pub fn write_checkpoint(actions: &mut dyn Iterator<Item = (&str, Value)>) -> Result<Vec<u8>> {
-    let properties = WriterProperties::builder()
-        .set_compression(Compression::SNAPPY)
-        .set_statistics_enabled(EnabledStatistics::Chunk);
-    write_with(actions, properties.build())
+    CheckpointWriter::new()?.write_all(actions)
 }
 
-pub(super) fn write_with(
-    actions: &mut dyn Iterator<Item = (&str, Value)>,
-    properties: WriterProperties,
-) -> Result<Vec<u8>> {
-    let schema =
-        parse_message_type(&format!("message checkpoint {{ {} }}", declare(ACTIONS))).map_err(unwritable)?;
-    let mut file =
-        SerializedFileWriter::new(Vec::new(), Arc::new(schema), Arc::new(properties)).map_err(unwritable)?;
-    let mut group = RowGroup::default();
-    for (row, (name, action)) in actions.enumerate() {
-        if row == ROWS {
+/// Writes a checkpoint action by action.
+pub(crate) struct CheckpointWriter {
+    file: SerializedFileWriter<Vec<u8>>,
+    group: RowGroup,
+    rows: usize,
+}
+
+impl CheckpointWriter {
+    pub(crate) fn new() -> Result<Self> {
+        let properties = WriterProperties::builder()
+            .set_compression(Compression::SNAPPY)
+            .set_statistics_enabled(EnabledStatistics::Chunk);
+        Self::with(properties.build())
+    }
+
+    pub(super) fn with(properties: WriterProperties) -> Result<Self> {
+        let schema = format!("message checkpoint {{ {} }}", declare(ACTIONS));
+        let schema = Arc::new(parse_message_type(&schema).map_err(unwritable)?);
+        let file = SerializedFileWriter::new(Vec::new(), schema, Arc::new(properties)).map_err(unwritable)?;
+        Ok(Self { file, group: RowGroup::default(), rows: 0 })
+    }
+
+    /// Returns the number of actions so far.
+    pub(crate) fn rows(&self) -> usize {
+        self.rows
+    }
+
+    /// Returns the memory that it takes now.
+    pub(crate) fn memory(&self) -> usize {
+        self.file.bytes_written() + self.group.bytes
+    }
+
+    pub(crate) fn push(&mut self, name: &str, action: Value) -> Result<()> {
+        if self.rows == ROWS {
             return Err(unwritable(format_args!("it would have more than {ROWS} rows")));
         }
-        group.push_row(name, action)?;
-        if group.rows == GROUP_ROWS || group.bytes >= GROUP_BYTES {
-            std::mem::take(&mut group).write(&mut file).map_err(unwritable)?;
+        self.rows += 1;
+        self.group.push_row(name, action)?;
+        if self.group.rows == GROUP_ROWS || self.group.bytes >= GROUP_BYTES {
+            std::mem::take(&mut self.group).write(&mut self.file).map_err(unwritable)?;
         }
+        Ok(())
     }
-    if group.rows > 0 {
-        group.write(&mut file).map_err(unwritable)?;
+
+    pub(crate) fn finish(mut self) -> Result<Vec<u8>> {
+        if self.group.rows > 0 {
+            self.group.write(&mut self.file).map_err(unwritable)?;
+        }
+        self.file.into_inner().map_err(unwritable)
     }
-    file.into_inner().map_err(unwritable)
+
+    pub(super) fn write_all(mut self, actions: &mut dyn Iterator<Item = (&str, Value)>) -> Result<Vec<u8>> {
+        for (name, action) in actions {
+            self.push(name, action)?;
+        }
+        self.finish()
+    }
 }
 
 fn unwritable(reason: impl std::fmt::Display) -> Error {

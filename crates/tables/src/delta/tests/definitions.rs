@@ -98,5 +98,110 @@ fn timestamps_and_row_ids_go_on_from_those_of_the_destination() {
         [&actions[1], &actions[3]],
         [&domain("own", "x"), &domain("delta.rowTracking", r#"{"rowIdHighWaterMark":29}"#)]
     );
-    assert_refused([&base, &write("a1"), &base.rewrite("a0", "a2", false)], COMBINE, "row tracking");
+}
+
+fn versions(reader: u32, writer: u32) -> Value {
+    json!({"protocol": {"minReaderVersion": reader, "minWriterVersion": writer}})
+}
+
+#[test]
+fn a_constraint_keeps_its_feature_and_does_not_mind_a_compaction() {
+    let base = Commit::default().commit(&[versions(1, 2), metadata(&[], &json!({}))]).append("a0");
+    let checked = base.commit(&[versions(1, 3), metadata(&[], &json!({"delta.constraints.c": "day > 'a'"}))]);
+    let other = base.commit(&[protocol(&["inCommitTimestamp"])]).rewrite("a0", "a1", false);
+    for sides in [[&base, &checked, &other], [&base, &other, &checked]] {
+        let merged = merge(sides, COMBINE).unwrap();
+        let features = json!(["appendOnly", "checkConstraints", "inCommitTimestamp", "invariants"]);
+        assert_eq!(
+            (&*merged.names(), &merged.state().definition.protocol["writerFeatures"]),
+            ("a1", &features)
+        );
+    }
+}
+
+#[test]
+fn files_fit_a_widened_column_and_a_mapping_by_name() {
+    let typed = |kind: &str, notes: Value| {
+        let mut field = column_with("x", "type", json!(kind));
+        field["metadata"] = notes;
+        [field]
+    };
+    let base = Commit::table().commit(&[metadata(&typed("short", json!({})), &json!({}))]);
+    let steps =
+        json!([{"fromType": "short", "toType": "integer"}, {"fromType": "integer", "toType": "long"}]);
+    let widened = metadata(&typed("long", json!({"delta.typeChanges": steps})), &json!({}));
+    let mapped = |mode| {
+        let notes = json!({"delta.columnMapping.id": 2, "delta.columnMapping.physicalName": "x"});
+        metadata(&typed("short", notes), &json!({"delta.columnMapping.mode": mode}))
+    };
+    let appended = base.append("a1");
+    for changed in [[protocol(&["typeWidening"]), widened], [protocol(&["columnMapping"]), mapped("name")]] {
+        assert_eq!(merge([&base, &base.commit(&changed), &appended], COMBINE).unwrap().names(), "a0 a1");
+    }
+    assert_refused(
+        [&base, &base.commit(&[mapped("id")]), &appended],
+        COMBINE,
+        "without 'delta.columnMapping.mode'",
+    );
+}
+
+#[test]
+fn each_feature_refuses_only_what_would_break_it() {
+    let base = Commit::table();
+    let with = |feature, properties| base.commit(&[protocol(&[feature]), metadata(&[], &properties)]);
+    let compatible = with("icebergCompatV2", json!({"delta.enableIcebergCompatV2": "true"}));
+    let (materialized, vectors) = (
+        with("materializePartitionColumns", json!({})),
+        with("deletionVectors", json!({"delta.enableDeletionVectors": "true"})),
+    );
+    for table in [
+        &compatible,
+        &materialized,
+        &with("variantShredding", json!({})),
+        &with("checkpointProtection", json!({})),
+    ] {
+        assert_eq!(
+            merge([table, &table.append("a1"), &table.append("a2")], COMBINE).unwrap().names(),
+            "a0 a1 a2"
+        );
+    }
+    for (one, other, reason) in [
+        (&compatible, &base.append("a1"), "without 'delta.enableIcebergCompatV2'"),
+        (&materialized, &base.append("a1"), "without 'materializePartitionColumns'"),
+        (&compatible, &vectors, "exclude each other"),
+        (&compatible, &base.commit(&[metadata(&[column("x")], &json!({}))]), "the other changed its schema"),
+    ] {
+        assert_refused([&base, one, other], COMBINE, reason);
+        assert_refused([&base, other, one], COMBINE, reason);
+    }
+}
+
+#[test]
+fn a_dropped_feature_stays_dropped_unless_the_source_needs_it() {
+    let base = Commit::table().commit(&[protocol(&["deletionVectors"])]);
+    let protected = json!({"delta.requireCheckpointProtectionBeforeVersion": "3"});
+    let dropped = base.commit(&[protocol(&["checkpointProtection"]), metadata(&[], &protected)]);
+    let merged = merge([&base, &dropped, &base.clean().append("a1")], COMBINE).unwrap();
+    assert_eq!((merged.state().definition, merged.log().unwrap().first), (dropped.state().definition, 0));
+    let mut hiding = file("add", "b1", true);
+    hiding["add"]["deletionVector"] = json!({"storageType": "i", "pathOrInlineDv": "x"});
+    let enabled = metadata(&[], &json!({"delta.enableDeletionVectors": "true"}));
+    for action in [hiding, enabled] {
+        assert_refused(
+            [&base, &dropped, &base.commit(&[action])],
+            COMBINE,
+            "dropped the feature 'deletionVectors'",
+        );
+    }
+    assert_refused([&base, &base.append("a1"), &dropped], COMBINE, "the source dropped a feature");
+}
+
+#[test]
+fn a_reverted_column_does_not_give_its_physical_name_to_another() {
+    let define =
+        |columns: &[Value]| metadata(columns, &json!({"delta.columnMapping.hasDroppedOrRenamed": "false"}));
+    let before = Commit::table().commit(&[define(&[])]);
+    let after = before.commit(&[define(&[column("x")])]);
+    let reverted = merge([&after, &after, &before], REVERT).unwrap();
+    assert!(reverted.state().definition.is_enabled("delta.columnMapping.hasDroppedOrRenamed"));
 }

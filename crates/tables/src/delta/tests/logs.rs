@@ -116,3 +116,19 @@ fn a_deletion_vector_is_a_file_that_the_log_needs() {
     let paths = ["a b", "ab/deletion_vector_d2c639aa-8816-431a-aaf6-d3fe2512ff61.bin"];
     assert_eq!(action.paths(), paths.map(|path| Ok(path.to_owned())));
 }
+
+#[test]
+fn a_checkpoint_has_no_statistics_of_removed_files_and_is_left_to_writers_that_want_columns() {
+    let merged = |properties| {
+        let base = Commit::table().commit(&[metadata(&[], &properties)]);
+        merge([&base, &base.append("b1"), &base.rewrite("a0", "a1", true).checkpoint()], COMBINE).unwrap()
+    };
+    let table = merged(json!({}));
+    let file = now(table.read("", &table.objects[&format!("{LOG}{:020}.checkpoint.parquet", 4)])).unwrap();
+    let actions = crate::testing::checkpoint_actions(&file, &["add", "remove"]).unwrap();
+    let found = Vec::from_iter(actions.iter().map(|(name, action)| (*name, action["stats"].is_string())));
+    assert_eq!(found, [("add", true), ("add", true), ("remove", false)]);
+    assert!(
+        !merged(json!({"delta.checkpoint.writeStatsAsStruct": "true"})).log_names().contains("checkpoint")
+    );
+}

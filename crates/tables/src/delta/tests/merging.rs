@@ -194,6 +194,48 @@ fn two_runs_of_one_batch_are_not_both_kept() {
     }
 }
 
+#[test]
+fn a_picked_row_that_the_source_moves_is_there_once() {
+    let base = Commit::table();
+    let (job, main) = (base.append("b1"), base.append("c1"));
+    let main = merge([&base, &main, &job], COMBINE).unwrap();
+    assert_eq!(
+        merge([&base, &main, &job.rewrite("b1", "d1", true)], AFTER_PICK).unwrap().names(),
+        "a0 c1 d1"
+    );
+    let deleted = job.rewrite("b1", "", true);
+    assert_eq!(merge([&base, &main, &deleted], AFTER_PICK).unwrap().names(), "a0 c1");
+    assert_refused(
+        [&base, &main, &deleted],
+        MergeOptions { may_combine: false, ..AFTER_PICK },
+        "--tables combine",
+    );
+    let forgetful = Commit { parent: None, ..deleted.append("d1").clean() };
+    assert_refused([&base, &main, &forgetful], AFTER_PICK, "no longer shows");
+}
+
+#[test]
+fn a_load_is_reverted_after_its_compaction_if_the_other_inputs_exist() {
+    let before = Commit::table();
+    let loaded = before.append("a1");
+    let compacted = loaded.append("a2").rewrite("a0 a1 a2", "a3", false);
+    let reverted =
+        merge([&loaded, &compacted.without(|path| path == "t/a0.parquet"), &before], REVERT).unwrap();
+    assert_eq!(reverted.names(), "a0 a2");
+    assert!(reverted.actions(&file_name(5)).contains(&file("add", "a2", false)));
+    assert_refused([&loaded, &compacted.vacuum(), &before], REVERT, "'a2.parquet' has been vacuumed");
+}
+
+#[test]
+fn an_upsert_is_combined_with_an_append_if_the_isolation_level_allows_it() {
+    let base =
+        Commit::table().commit(&[metadata(&[], &json!({"delta.isolationLevel": "WriteSerializable"}))]);
+    assert_eq!(
+        merge([&base, &base.append("a1"), &base.rewrite("a0", "a2", true)], FORKED).unwrap().names(),
+        "a1 a2"
+    );
+}
+
 proptest::proptest! {
     #![proptest_config(proptest::prelude::ProptestConfig::with_cases(96))]
 

@@ -40,8 +40,9 @@ impl<'a> Version<'a> {
             let mut manifests = Manifests::new(self.files, self.table, MANIFEST_BYTES);
             manifests.load(group).await?;
             for listed in group {
-                decoded += manifests.get(listed).size() as u64;
-                on_manifest(manifests.get(listed), listed)?;
+                let manifest = manifests.get(listed)?;
+                decoded += manifest.size() as u64;
+                on_manifest(&manifest, listed)?;
             }
             if decoded > DECODED_BYTES {
                 let limit = DECODED_BYTES >> 30;

@@ -93,6 +93,7 @@ fn too_many_bytes_of_manifests_are_a_conflict() {
     let room = file.len() + Manifest::read(&file).unwrap().size();
     let mut manifests = Manifests::new(&lake, table.table().unwrap(), room);
     manifests.load(&[&listed[0]]).now_or_never().unwrap().unwrap();
+    manifests.get(&listed[0]).unwrap();
     let error = manifests.load(&[&listed[1]]).now_or_never().unwrap().unwrap_err();
     assert!(error.code() == Code::MergeConflict && error.message().contains("bytes of manifests"), "{error}");
 }
@@ -212,4 +213,22 @@ proptest::proptest! {
             versions.push(next);
         }
     }
+}
+
+#[test]
+fn counts_that_a_list_of_format_1_lacks_are_taken_from_the_manifests() {
+    let (lake, empty) = Lake::new(1);
+    let table = lake.append(&empty, &["a", "b"]);
+    let whole = listed(&lake, &table).remove(0);
+    let fields = [field(500, "string"), field(501, "long"), field(502, "int"), field(503, "long")];
+    let numbers = [whole.length, 0, whole.added_snapshot_id].map(Value::Long);
+    let bare =
+        avro(&lake, &fields, [Value::Bytes(whole.path.as_bytes())].into_iter().chain(numbers).collect());
+    lake.files
+        .lock()
+        .unwrap()
+        .insert(table.table().unwrap().current_manifest_list().unwrap().to_owned(), bare);
+    let merged = lake.merge(&empty, &table, &lake.append(&empty, &["c"])).unwrap();
+    assert_eq!(lake.names(&merged), ["a", "b", "c"]);
+    assert_eq!((listed(&lake, &merged)[1].files, listed(&lake, &merged)[1].rows), (whole.files, whole.rows));
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use braid_types::{Code, Time};
 use serde_json::json;
 
-use super::{COMBINE, Lake, PLAIN, REVERT};
+use super::{AFTER_PICK, COMBINE, FORKED, Lake, PLAIN, REVERT};
 use crate::Stamp;
 use crate::iceberg::Metadata;
 use crate::iceberg::manifest_list::read_list;
@@ -221,6 +221,84 @@ fn new_rows_of_both_sides_are_not_combined_under_identifier_fields() {
     let schema = json!({"type": "struct", "identifier-field-ids": [1], "fields": [{"id": 1, "name": "n", "required": true, "type": "long"}]});
     let base = lake.update(&empty, &json!([{"action": "add-schema", "schema": schema}, {"action": "set-current-schema", "schema-id": -1}]));
     lake.assert_refused([&base, &lake.add(&base, "a1"), &lake.add(&base, "b1")], "identifier fields");
+}
+
+#[test]
+fn a_picked_row_that_the_source_moves_is_there_once_and_one_that_it_reverts_is_a_conflict() {
+    let (lake, base) = Lake::with_files(2, "a0");
+    let job = lake.add(&base, "b1");
+    let main = lake.merge(&base, &lake.add(&base, "c1"), &job).unwrap();
+    let moved = lake.change(&job, "overwrite", "b1", "d1");
+    assert_eq!(lake.names(&lake.merge_as([&base, &main, &moved], AFTER_PICK).unwrap()), ["a0", "c1", "d1"]);
+    let reverted = lake.merge_as([&job, &job, &base], REVERT).unwrap();
+    let error = lake.merge_as([&base, &main, &reverted], AFTER_PICK).unwrap_err();
+    assert!(error.message().contains("the source has deleted the rows"), "{error}");
+    lake.files
+        .lock()
+        .unwrap()
+        .insert(job.table().unwrap().current_manifest_list().unwrap().to_owned(), Vec::new());
+    let error = lake.merge_as([&base, &main, &lake.expire(&moved)], AFTER_PICK).unwrap_err();
+    assert!(error.message().contains("no longer shows"), "{error}");
+}
+
+#[test]
+fn in_format_1_an_expiry_may_take_the_destination_s_last_snapshot() {
+    let (lake, first) = Lake::with_files(1, "a0");
+    let ours = lake.add(&first, "a1");
+    let mut theirs = lake.expire(&lake.add(&lake.add(&lake.add(&first, "b1"), "b2"), "b3"));
+    let Metadata::Table(table) = &mut theirs else { unreachable!() };
+    table.braid.expired_ms = Some(i64::MAX);
+    let merged = lake.merge(&ours, &ours, &theirs).unwrap();
+    assert!(lake.names(&merged) == ["a0", "b1", "b2", "b3"] && !has(&merged, &ours));
+}
+
+#[test]
+fn an_object_that_both_sides_added_arrives_once() {
+    let (lake, base) = Lake::with_files(2, "a0");
+    let [ours, theirs] = ["braid-1/x", "braid-2/x"].map(|copy| lake.append(&base, &[copy]));
+    assert_eq!(lake.names(&lake.merge(&base, &ours, &theirs).unwrap()), ["a0", "x"]);
+    let [ours, theirs] = ["braid-a=1/x", "braid-a=2/x"].map(|copy| lake.append(&base, &[copy]));
+    assert_eq!(lake.names(&lake.merge(&base, &ours, &theirs).unwrap()), ["a0", "x", "x"]);
+}
+
+#[test]
+fn a_load_is_reverted_after_its_compaction_if_the_other_inputs_exist() {
+    let (lake, before) = Lake::with_files(3, "a0");
+    let loaded = lake.add(&before, "a1");
+    let later = lake.add(&loaded, "a2");
+    let compacted = lake.change(&later, "replace", "a0 a1 a2", "a3");
+    let numbers = lake.numbers(&lake.merge_as([&loaded, &compacted, &before], REVERT).unwrap());
+    let ids = Vec::from_iter(numbers.iter().map(|(name, numbers)| (name.as_str(), numbers.first_row_id)));
+    assert_eq!(ids, ["a0", "a2"].map(|name| (name, lake.numbers(&later)[name].first_row_id)));
+    lake.assert_refused([&loaded, &lake.expire(&compacted), &before], "has expired since");
+    lake.assert_refused(
+        [&loaded, &lake.change(&compacted, "delete", "", "b0.pos"), &before],
+        "has delete files",
+    );
+}
+
+#[test]
+fn an_upsert_is_combined_with_an_append_under_snapshot_isolation() {
+    let (lake, plain) = Lake::with_files(2, "a0");
+    let levels = ["delete", "merge", "update"]
+        .map(|name| (format!("write.{name}.isolation-level"), json!("snapshot")));
+    let base = lake.update(
+        &plain,
+        &json!([{"action": "set-properties", "updates": serde_json::Map::from_iter(levels)}]),
+    );
+    let merge = |base| {
+        lake.merge_as([base, &lake.add(base, "a1"), &lake.change(base, "overwrite", "a0", "a2")], FORKED)
+    };
+    assert_eq!(lake.names(&merge(&base).unwrap()), ["a1", "a2"]);
+    assert!(merge(&plain).is_err());
+}
+
+#[test]
+fn the_values_of_a_dropped_column_do_not_come_back_with_another_of_its_name() {
+    let (lake, base) = Lake::with_files(2, "a0");
+    let filled = lake.add(&lake.add_column(&base, "x", false), "a1");
+    let dropped = lake.update(&filled, &json!([{"action": "set-current-schema", "schema-id": 0}]));
+    lake.assert_refused([&base, &dropped, &lake.add_column(&base, "x", false)], "would come back");
 }
 
 proptest::proptest! {

@@ -82,6 +82,6 @@ impl Run<'_> {
     async fn delta_rows(&self, commit: &CommitFiles, table: &str, prefix: &str) -> Result<Option<u64>> {
         let tree = self.delta_tree(commit).await?;
         let Some(log) = Log::open(&tree, table).await? else { return Ok(Some(0)) };
-        Ok(log.state().await?.rows_under(prefix.strip_prefix(table).unwrap_or_default()))
+        log.rows_under(prefix.strip_prefix(table).unwrap_or_default()).await
     }
 }

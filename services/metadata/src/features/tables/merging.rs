@@ -93,7 +93,8 @@ fn refused(reason: &str) -> Result<TableOutcome> {
 
 impl<'a> Merging<'a> {
     pub(super) fn new(files: &'a TableFiles, merge: &'a TableMerge<'a>) -> Self {
-        let options = MergeOptions { may_combine: merge.may_combine, is_undoing: merge.is_undoing };
+        let TableMerge { may_combine, is_undoing, shares_changes, .. } = *merge;
+        let options = MergeOptions { may_combine, is_undoing, shares_changes };
         Self {
             files,
             merge,

@@ -5,8 +5,9 @@
 use braid_boxed::boxed;
 use braid_catalog::{Folder, TableFile, TableFileKind, TableGarbage, TableMerge, TableOutcome, TableStore};
 use braid_objects::{ObjectError, PutOptions};
+use braid_tables::delta::table_name;
 use braid_tables::iceberg::{self, Metadata};
-use braid_tables::{Kind, Stamp, is_in_files};
+use braid_tables::{Kind, Stamp, is_in_files, is_out_of_memory};
 use braid_types::{Code, Entry, Error, Result};
 use percent_encoding::percent_decode_str;
 use serde::{Deserialize, Serialize};
@@ -27,7 +28,14 @@ struct StoredGarbage<T> {
     files: T,
 }
 
-fn refusal(error: Error) -> Result<TableOutcome> {
+fn refusal(table: &str, error: Error) -> Result<TableOutcome> {
+    if is_out_of_memory(&error) {
+        return Err(Error::new(
+            error.code(),
+            table,
+            format!("the table '{table}' cannot be merged: {error}"),
+        ));
+    }
     if is_in_files(&error) { Ok(TableOutcome::Refused(error.to_string())) } else { Err(error) }
 }
 
@@ -67,13 +75,15 @@ impl TableStore for TableFiles {
         path: &str,
         entries: [Option<Entry>; 3],
     ) -> Result<TableOutcome> {
-        may_block(Box::pin(Merging::new(self, merge).iceberg(path, entries))).await.or_else(refusal)
+        may_block(Box::pin(Merging::new(self, merge).iceberg(path, entries)))
+            .await
+            .or_else(|error| refusal(path, error))
     }
 
     async fn merge_delta(&self, merge: &TableMerge<'_>, directory: &str) -> Result<Option<TableOutcome>> {
         may_block(Box::pin(Merging::new(self, merge).delta(directory)))
             .await
-            .or_else(|error| refusal(error).map(Some))
+            .or_else(|error| refusal(table_name(directory), error).map(Some))
     }
 
     async fn references(&self, namespace: &str, file: &TableFile) -> Result<Option<Vec<TableFile>>> {

@@ -26,6 +26,8 @@ pub(crate) struct MergeSite<'a> {
     pub(crate) is_trial: bool,
     /// Whether two merge bases are merged.
     pub(crate) is_base: bool,
+    /// As [`TableMerge::shares_changes`].
+    pub(crate) shares_changes: Option<bool>,
     pub(crate) unwritten: &'a UnwrittenFiles,
 }
 
@@ -44,6 +46,8 @@ impl MergeSite<'_> {
             unwritten: self.unwritten,
             may_combine: rules.combines == Some(true),
             is_undoing: sides.pick == Some(Direction::Revert),
+            // The base of a cherry-pick does not tell what the destination has got of the source.
+            shares_changes: self.shares_changes.filter(|_| sides.pick != Some(Direction::CherryPick)),
             site: self,
             ranges: self.ranges,
             pool: self.context.pool(),

@@ -1,0 +1,153 @@
+//! The actions that make up a table: those of its versions, the newest first, and then those of its checkpoint. They are handed on one
+//! by one, so the memory is a few bytes for each file that the versions name.
+
+use braid_boxed::boxed;
+use braid_types::Result;
+use percent_encoding::percent_decode_str;
+use serde_json::Value;
+
+use super::checkpoint::read_checkpoint;
+use super::file_action::FileAction;
+use super::log::{Log, Object};
+use super::version::{for_each_action, lines, parse_line};
+use crate::error::{about, invalid};
+use crate::fingerprints::Fingerprints;
+use crate::memory::reserve_buffer;
+use crate::plan::FileId;
+
+/// The names of all actions of a table, of those about files, and of the others.
+pub(super) const ALL: &[&str] = &["protocol", "metaData", "txn", "domainMetadata", "add", "remove"];
+pub(super) const FILES: &[&str] = ALL.split_at(4).1;
+pub(super) const WITHOUT_FILES: &[&str] = ALL.split_at(4).0;
+
+/// What the pages of a checkpoint take beside its file, at most, unless its writer made unusually large ones.
+const PAGES_BYTES: u64 = 16 << 20;
+
+/// Chooses files by their ids.
+pub(super) type Selection<'a> = dyn Fn(&str) -> bool + Sync + 'a;
+pub(super) const EVERY_FILE: &Selection<'static> = &|_| true;
+pub(super) const NO_FILE: &Selection<'static> = &|_| false;
+
+/// An action that no later one replaces.
+pub(super) struct Action<'a> {
+    pub(super) name: &'a str,
+    /// The id of its file, the name of its application or its domain, or else empty.
+    pub(super) key: FileId,
+    pub(super) fields: Value,
+}
+
+pub(super) type EachAction<'a> = dyn FnMut(Action<'_>) -> Result<()> + Send + 'a;
+
+struct Replay<'a, 'e> {
+    wanted: &'a [&'a str],
+    selection: &'a Selection<'a>,
+    /// The keys of the versions' actions so far.
+    seen: Fingerprints<()>,
+    each: &'a mut EachAction<'e>,
+}
+
+impl Replay<'_, '_> {
+    fn take(&mut self, name: &str, fields: Value, is_in_version: bool) -> Result<()> {
+        let text = |field: &str| FileId::from(fields[field].as_str().unwrap_or_default());
+        let key = match name {
+            "add" | "remove" => FileAction::id_of(&fields)?,
+            "txn" => text("appId"),
+            "domainMetadata" => text("domain"),
+            _ => FileId::default(),
+        };
+        let is_file = FILES.contains(&name);
+        if is_file && !(self.selection)(&key) {
+            return Ok(());
+        }
+        let subject = format!("{} {key}", if is_file { "file" } else { name });
+        let is_newest = match is_in_version {
+            true => self.seen.insert(&subject, ())?,
+            false => !self.seen.contains(&subject),
+        };
+        let is_removed_domain = name == "domainMetadata" && fields["removed"] == true;
+        if is_newest && !is_removed_domain { (self.each)(Action { name, key, fields }) } else { Ok(()) }
+    }
+
+    fn take_version(&mut self, file: &[u8]) -> Result<()> {
+        let wanted = self.wanted;
+        let may_matter = |line: &&[u8]| {
+            wanted.contains(&"add")
+                || str::from_utf8(line).is_ok_and(|text| wanted.iter().any(|name| text.contains(name)))
+        };
+        for line in lines(file).rev().filter(may_matter) {
+            for (name, fields) in parse_line(line)?.into_iter().rev() {
+                if fields.is_object() && wanted.contains(&name.as_str()) {
+                    self.take(&name, fields, true)?;
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+#[boxed]
+impl Log<'_> {
+    /// Calls `each` with the wanted actions of the table. Of those about files, it gets the selected ones. A file comes up twice
+    /// only if a checkpoint names it twice.
+    pub(super) async fn replay(
+        &self,
+        wanted: &[&str],
+        selection: &Selection<'_>,
+        each: &mut EachAction<'_>,
+    ) -> Result<()> {
+        let mut segment = self.segment().await?;
+        let mut replay = Replay { wanted, selection, seen: Fingerprints::new(self.tree.budget()), each };
+        segment.versions.reverse();
+        self.read_each(&segment.versions, &mut |_, (path, _), file| {
+            replay.take_version(file).map_err(|error| about(format_args!("'{path}'"), &error))
+        })
+        .await?;
+        let in_parts = [wanted, if wanted.contains(&"add") { &["sidecar"] } else { &[] }].concat();
+        let in_sidecars: Vec<_> = wanted.iter().copied().filter(|name| FILES.contains(name)).collect();
+        for part in segment.checkpoint.iter().flat_map(|(_, parts)| parts) {
+            let mut sidecars = Vec::new();
+            self.read_part(part, &in_parts, &mut |name, fields| {
+                if name != "sidecar" {
+                    return replay.take(name, fields, false);
+                }
+                sidecars.push(self.sidecar_path(&fields));
+                Ok(())
+            })
+            .await?;
+            for path in sidecars {
+                let entry = self.tree.entry(&path).await?;
+                let entry = entry.ok_or_else(|| invalid(format_args!("its log lacks '{path}'")))?;
+                self.read_part(&(path, entry), &in_sidecars, &mut |name, fields| {
+                    replay.take(name, fields, false)
+                })
+                .await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Calls `each` with the wanted actions of a checkpoint's file.
+    pub(super) async fn read_part(
+        &self,
+        part: &Object,
+        wanted: &[&str],
+        each: &mut (dyn FnMut(&str, Value) -> Result<()> + Send + '_),
+    ) -> Result<()> {
+        let (path, entry) = part;
+        let pages = entry.size.saturating_mul(8).min(PAGES_BYTES);
+        let _buffer = reserve_buffer(self.tree.budget(), entry.size.saturating_add(pages)).await?;
+        let file = self.tree.read(path, entry).await?;
+        let read = match path.ends_with(".json") {
+            true => for_each_action(&file, &mut |name, action| {
+                if wanted.contains(&name) { each(name, action) } else { Ok(()) }
+            }),
+            false => read_checkpoint(file, wanted, each),
+        };
+        read.map_err(|error| about(format_args!("'{path}':"), &error))
+    }
+
+    fn sidecar_path(&self, action: &Value) -> String {
+        let name = action["path"].as_str().and_then(|uri| uri.rsplit('/').next()).unwrap_or_default();
+        format!("{}_sidecars/{}", self.prefix, percent_decode_str(name).decode_utf8_lossy())
+    }
+}
