@@ -149,7 +149,7 @@ impl RowComparison {
     /// Returns the job, its files, and what is known without them.
     async fn plan(self) -> Result<(DiffJob, Blobs, RowDiff)> {
         let Self { mut source, lookups: [left, right], refs, job, .. } = self;
-        let sides = [source.side(&left, Some(&right)).await?, source.side(&right, Some(&left)).await?];
+        let sides = source.sides([&left, &right]).await?;
         source.check_found(&sides, &refs)?;
         let mut plan = Plan::new(sides);
         for side in &mut plan.sides {

@@ -1,5 +1,7 @@
 //! Resolving a path at a ref to its data files.
 
+mod delta;
+
 use std::sync::Arc;
 
 use braid_boxed::boxed;
@@ -8,7 +10,7 @@ use braid_memory_budget::{Reservation, budget};
 use braid_policy::PathFilter;
 use braid_preview::{Format, Kind};
 use braid_tables::delta::{LOG, Log, Tree};
-use braid_tables::scan::FileRef;
+use braid_tables::scan::{FileRef, Scan};
 use braid_types::{Code, Entry, Error, ObjectPath, PathPrefix, RepositoryName, Result};
 use braid_wire::ReadOptions;
 use bytes::Bytes;
@@ -85,6 +87,18 @@ impl Service {
 }
 
 impl Source {
+    /// Returns what two refs have at the path. It may leave out files of a table that both have.
+    #[boxed]
+    pub(super) async fn sides(&mut self, lookups: [&ObjectLookup; 2]) -> Result<[Side; 2]> {
+        if is_folder(self.path.as_str())
+            && let Some(sides) = self.delta_sides(lookups).await.map_err(|error| self.about_table(error))?
+        {
+            return Ok(sides);
+        }
+        let [left, right] = lookups;
+        Ok([self.side(left, Some(right)).await?, self.side(right, Some(left)).await?])
+    }
+
     /// Returns what a ref has at the path. It may leave out files of a table that `other` has too.
     #[boxed]
     pub(super) async fn side(&mut self, lookup: &ObjectLookup, other: Option<&ObjectLookup>) -> Result<Side> {
@@ -175,9 +189,8 @@ impl Source {
     async fn folder(&mut self, lookup: &ObjectLookup) -> Result<Side> {
         let _turn = self.decoders.turn_to_list().await;
         let objects = self.list(lookup).await?;
-        if let Some(side) = self.delta(&objects).await.map_err(|error| self.about_table(error))? {
-            check_for_parquet(self.path.as_str(), &self.options)?;
-            return Ok(Side { objects, ..side });
+        if let Some(scan) = self.delta(&objects).await.map_err(|error| self.about_table(error))? {
+            return self.delta_side(scan, objects);
         }
         if let Some(table) = above_partitions(self.path.as_str())
             && self.has_delta_log(lookup, table).await?
@@ -216,21 +229,28 @@ impl Source {
         Err(Error::new(Code::LimitExceeded, self.path.as_str(), message))
     }
 
-    /// A log can name any path, but only the objects that were listed for the caller are found.
-    async fn delta(&self, objects: &Objects) -> Result<Option<Side>> {
+    async fn delta(&self, objects: &Objects) -> Result<Option<Scan>> {
         let tree = ListedTree { objects, reader: &self.reader };
         let Some(log) = Log::open(&tree, self.path.as_str()).await? else { return Ok(None) };
-        let scan = log.state().await?.scan()?;
+        log.state().await?.scan().map(Some)
+    }
+
+    /// A log can name any path, but only the objects that were listed for the caller are found.
+    fn delta_side(&self, scan: Scan, objects: Objects) -> Result<Side> {
+        check_for_parquet(self.path.as_str(), &self.options)?;
         let absence = if self.is_restricted { "is missing, or you may not read it" } else { "is missing" };
         let find = |file: FileRef| match objects.get(&format!("{}{}", self.path, file.path)) {
             Some(object) if file.obstacle.is_none() => Input::of(object),
             _ => Input::at(FileRef { obstacle: file.obstacle.or(Some(absence)), ..file }),
         };
-        Ok(Some(Side::of_table(Layout::Delta, scan, &find)))
+        let side = Side::of_table(Layout::Delta, scan, &find);
+        Ok(Side { objects, ..side })
     }
 
     fn about_table(&self, error: Error) -> Error {
-        if !braid_tables::is_in_files(&error) {
+        // An error about this path has its whole message.
+        let is_about_files = braid_tables::is_in_files(&error) || braid_tables::is_out_of_memory(&error);
+        if !is_about_files || error.subject() == self.path.as_str() {
             return error;
         }
         let code = if error.code() == Code::MergeConflict { Code::InvalidArgument } else { error.code() };
