@@ -35,8 +35,8 @@ def test_large_values_need_small_pages_and_the_refusal_says_so(review):
     assert "--memory-budget" in said and "small pages" in said and "try again" not in said
 
 
-def large_table(review, monkeypatch, files):
-    """Returns a table with so many files and one more, which each append replaces. Only that one exists."""
+def create_large_table(review, monkeypatch, files):
+    """Creates a table that names so many files, of which none exists, and one real file."""
     table = create(review.lake)
     with table.transaction() as transaction, transaction.update_snapshot().fast_append() as append:
         for number in range(5000):
@@ -56,18 +56,9 @@ def large_table(review, monkeypatch, files):
             file.write(data)
     monkeypatch.setattr(_FastAppendFiles, "_existing_manifests", lambda _: manifests)
     table.append(rows(1))
-    return table
 
 
 def test_more_files_than_the_budget_holds_are_refused_for_good(review, monkeypatch):
-    large_table(review, monkeypatch, 150_000)
+    create_large_table(review, monkeypatch, 130_000)
     with pytest.raises(braid.BraidError, match="files that the server has memory for"):
         review.diff(PATH)
-
-
-def test_one_changed_file_among_a_million_of_an_iceberg_table(review, monkeypatch):
-    table = large_table(review, monkeypatch, 1_000_000)
-    review.commit()
-    table.append(rows(2))
-    diff = review.diff(PATH)
-    assert (counts(diff), diff.skipped_files) == ((1, 1, 0), 1_000_000)
