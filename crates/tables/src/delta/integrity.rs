@@ -184,7 +184,7 @@ impl Log<'_> {
             let read = for_each_action(file, &mut |name, action| {
                 match name {
                     "add" | "remove" => {
-                        _ = effect.files.insert(&FileAction::id_of(&action)?, name == "add")?
+                        _ = effect.files.insert(&FileAction::id_of(&action)?, name == "add")?;
                     }
                     "metaData" => effect.definition.metadata = action,
                     _ => {}
