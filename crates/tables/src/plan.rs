@@ -14,7 +14,7 @@ mod steps;
 mod tests;
 
 use std::cell::LazyCell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
 
 use braid_types::Result;
@@ -39,6 +39,11 @@ pub(crate) trait Describe: Sync {
 
     /// Returns whether it deletes rows of other files.
     fn is_delete_file(&self, file: &str) -> bool;
+
+    /// Returns those of some new files that a delete file among them may apply to.
+    fn with_deletes<'f>(&self, _files: &[&'f FileId]) -> Vec<&'f FileId> {
+        Vec::new()
+    }
 
     /// Returns what is equal for all copies of one object, if it is such a copy.
     fn origin<'f>(&self, _file: &'f str) -> Option<&'f str> {
@@ -78,6 +83,8 @@ pub(crate) struct Plan<'a> {
     has_moved_base: bool,
     /// The indexes of the destination's compactions that are undone, because the source changes their inputs.
     undone: Vec<usize>,
+    /// The source's new files of which it may have deleted rows again. They arrive together with those deletes.
+    with_deletes: HashSet<FileId>,
     /// What only the destination did, and what only the source did.
     kept: RowChanges,
     carried: RowChanges,
@@ -147,6 +154,7 @@ impl<'a> Plan<'a> {
             differences: [ours.files.clone(), theirs.files.clone()],
             has_moved_base: false,
             undone: Vec::new(),
+            with_deletes: HashSet::new(),
             kept: RowChanges::default(),
             carried: RowChanges::default(),
             result: FileChanges::new(),
@@ -167,6 +175,8 @@ impl<'a> Plan<'a> {
             options.allow_combining()?;
         }
         plan.leave_out_second_copies(files);
+        let new_files: Vec<_> = added(&plan.carried.files).collect();
+        plan.with_deletes = files.with_deletes(&new_files).into_iter().cloned().collect();
         plan.undo_blocking_compactions();
         plan.sum_up();
         let restored = plan.restored_files();

@@ -10,6 +10,7 @@ use super::file_changes::{Manifests, unshared};
 use super::journal::Rewrite;
 use super::manifest::Numbers;
 use super::manifest_list::Listed;
+use super::sequence_numbers::reach;
 use super::table::{Snapshot, TableMetadata};
 use crate::error::{conflict, is_in_files};
 use crate::fingerprints::Fingerprints;
@@ -98,6 +99,26 @@ impl Describe for FileSet {
 
     fn is_delete_file(&self, file: &str) -> bool {
         !self[file].is_data
+    }
+
+    fn with_deletes<'f>(&self, files: &[&'f FileId]) -> Vec<&'f FileId> {
+        let mut by_partition = HashMap::new();
+        let mut by_spec = HashMap::new();
+        for deletes in files.iter().map(|file| &self[*file]).filter(|file| !file.is_data) {
+            for highest in [
+                by_partition.entry(&deletes.partition).or_default(),
+                by_spec.entry(deletes.partition.spec).or_default(),
+            ] {
+                *highest = Some(reach(deletes)).max(*highest);
+            }
+        }
+        let is_reached = |file: &FileFacts| {
+            let of_other_specs = by_spec.iter().filter(|(spec, _)| **spec != file.partition.spec);
+            let mut reaches =
+                of_other_specs.map(|(_, highest)| highest).chain(by_partition.get(&file.partition));
+            file.is_data && reaches.any(|highest| Some(file.numbers.sequence) <= *highest)
+        };
+        files.iter().copied().filter(|file| is_reached(&self[*file])).collect()
     }
 
     fn origin<'f>(&self, file: &'f str) -> Option<&'f str> {

@@ -16,7 +16,7 @@ pub(super) struct Numbering {
 }
 
 /// Returns the highest number of a data file to which a delete file applies.
-fn reach(deletes: &FileFacts) -> i64 {
+pub(super) fn reach(deletes: &FileFacts) -> i64 {
     deletes.numbers.sequence.saturating_sub(deletes.deletes_by_equality.into())
 }
 

@@ -54,7 +54,9 @@ impl Plan<'_> {
 
     fn row_steps(&self, changes: &FileChanges) -> Vec<Operation> {
         let is_append = |file: &FileId, count: &i32| {
-            self.is_appended(file) && self.carried.files.get(file) == Some(count)
+            self.is_appended(file)
+                && self.carried.files.get(file) == Some(count)
+                && !self.with_deletes.contains(file)
         };
         let (appended, others): (FileChanges, FileChanges) =
             changes.clone().into_iter().partition(|(file, count)| *count > 0 && is_append(file, count));

@@ -1,7 +1,5 @@
 //! Plans against a model of rows. The name of a file is its partition, a number, and its rows.
 
-use std::collections::HashSet;
-
 use proptest::prelude::*;
 
 use super::OperationKind::{Append, Compaction, Overwrite};

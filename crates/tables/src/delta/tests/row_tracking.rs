@@ -4,9 +4,12 @@ use std::sync::Mutex;
 
 use super::*;
 
-/// The rows of each data file, with the ids that it stores.
+/// A row of a data file, with the id that the file stores for it.
+type StoredRow = (String, Option<i64>);
+
+/// The rows of each data file.
 #[derive(Default)]
-struct Engine(Mutex<BTreeMap<String, Vec<(String, Option<i64>)>>>);
+struct Engine(Mutex<BTreeMap<String, Vec<StoredRow>>>);
 
 fn tracked_table() -> Commit {
     let properties =
@@ -62,7 +65,7 @@ impl Engine {
         table: &Commit,
         operation: &str,
         mut actions: Vec<Value>,
-        rows: Vec<(String, Option<i64>)>,
+        rows: Vec<StoredRow>,
     ) -> Commit {
         let mut next = table.without(|_| false);
         if let Some((first, _)) = rows.first() {

@@ -253,6 +253,17 @@ fn in_format_1_an_expiry_may_take_the_destination_s_last_snapshot() {
 }
 
 #[test]
+fn new_rows_that_the_source_may_have_deleted_again_do_not_arrive_as_an_append() {
+    let (lake, base) = Lake::with_files(2, "a0");
+    let theirs = lake.add(&lake.change(&lake.add(&base, "a1 b1"), "delete", "", "a1.pos"), "a2");
+    let merged = lake.merge(&base, &lake.add(&base, "c1"), &theirs).unwrap();
+    let numbers = lake.numbers(&merged);
+    assert!(operations(&merged).ends_with("overwrite append"));
+    let is_appended = ["a1", "a1.pos", "a2", "b1"].map(|name| numbers[name].snapshot == current(&merged));
+    assert_eq!(is_appended, [false, false, true, true]);
+}
+
+#[test]
 fn an_object_that_both_sides_added_arrives_once() {
     let (lake, base) = Lake::with_files(2, "a0");
     let [ours, theirs] = ["braid-1/x", "braid-2/x"].map(|copy| lake.append(&base, &[copy]));
