@@ -97,7 +97,7 @@ impl<'a> Comparison<'a> {
         let mut matching = self.matching();
         let chosen = self.count(&mut matching, &mut diff)?;
         if diff.removed > 0 && diff.added > 0 && self.columns.iter().any(|column| column.has_spellings) {
-            self.rank_unpaired(&matching, chosen, &mut diff)?;
+            self.rank_unpaired(&matching, &chosen, &mut diff)?;
         }
         if diff.examples.is_empty() && !self.columns.iter().all(Pairing::is_shared) {
             diff.examples = self.examples(&Chosen::by_position(&matching.first_unchanged()))?;
@@ -143,7 +143,7 @@ impl<'a> Comparison<'a> {
         Ok(ranked)
     }
 
-    fn rank_unpaired(&self, matching: &Matching, shown: Chosen, diff: &mut RowDiff) -> Result<()> {
+    fn rank_unpaired(&self, matching: &Matching, shown: &Chosen, diff: &mut RowDiff) -> Result<()> {
         let Some(alone) = matching.alone_positions() else {
             diff.notes.push(unpaired::TOO_MANY.to_owned());
             return Ok(());
@@ -151,7 +151,7 @@ impl<'a> Comparison<'a> {
         self.tell_partial(diff, &[]);
         let mut ranked = shown.clone();
         self.pair_respelled(alone, diff, &mut ranked)?;
-        self.show(&ranked, &shown, diff)
+        self.show(&ranked, shown, diff)
     }
 
     /// Replaces the examples, unless they are these already.
