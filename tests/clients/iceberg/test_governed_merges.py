@@ -17,7 +17,7 @@ pytestmark = pytest.mark.parametrize("kind", [Iceberg, Delta])
 
 
 def append(table, branch, n):
-    table.append(branch, 1, State(rows=frozenset([Row(n, "mon", ())])).arrow())
+    table.append(branch, 1, State(rows=frozenset([Row(n, n, "mon", ())])).arrow())
     return table.lake.commit(branch)
 
 

@@ -3,21 +3,27 @@
 import os
 import random
 from collections import Counter
+from functools import partial
 
 import pytest
 from table_model.branches import Branches
 from table_model.delta import Delta
 from table_model.iceberg import Iceberg
 from table_model.merges import Merges
+from table_model.tally import Tally
 from table_model.writes import Writes
 
 BRANCHES = ("main", "left", "right")
 FIRST_SEED = int(os.environ.get("FIRST_SEED") or 0)
 SEEDS = range(FIRST_SEED, FIRST_SEED + int(os.environ.get("SEEDS") or 2))
+# The number of commits in a run.
 STEPS = int(os.environ.get("STEPS") or 60)
 # A run takes the steps of a deck in a random order. Few merges of the first deck conflict, so its histories get long.
 JOBS = Counter(append=14, begin_write=2, upkeep=7, merge=14, squash=2, cherry_pick=2, new_branch=2, tag=1, collect=1)
-EVERYTHING = JOBS + Counter(revert=5, delete_row=2, delete_day=1, overwrite_day=2, change_schema=2, undo_layout=2)
+JOBS += Counter(hand_over=3)
+EVERYTHING = JOBS + Counter(revert=5, change_schema=2, undo_layout=2)
+EDITS = ["update_row", "move_row", "move_row", "delete_row", "delete_day", "overwrite_day"]
+EVERYTHING += Counter(EDITS)
 
 
 class Run:
@@ -30,7 +36,7 @@ class Run:
 
     def play(self):
         deck = []
-        for step in range(STEPS):
+        while (step := self.branches.next_step()) <= STEPS:
             deck = deck or self.random.sample(list(self.deck.elements()), self.deck.total())
             action, branch = deck.pop(), self.random.choice(BRANCHES)
             if action != "merge" and not self.branches.state(branch).rows:
@@ -43,6 +49,8 @@ class Run:
         return self.random.choice([other for other in BRANCHES if other != branch])
 
     def apply(self, request):
+        if not request.is_merge and self.merges.inserts_key_again(request):
+            return
         combines = self.random.random() < 0.85
         if not self.merges.apply(request, combines):
             self.merges.resolve(request, self.random.choice(["dest-wins", "source-wins"]), combines)
@@ -59,6 +67,26 @@ class Run:
 
     def squash(self, branch):
         self.apply(self.merges.merge(self.other_than(branch), branch, squash=True))
+
+    def hand_over(self, branch):
+        """A job's new rows reach the branch by a squash or a cherry-pick. The job goes on, and is merged again."""
+        job = self.random.choice([other for other in BRANCHES[1:] if other != branch])
+        if self.random.random() < 0.7:
+            self.branches.create(job, branch)
+        if self.random.random() < 0.5:
+            self.writes.append(branch)
+        before, commit = self.branches.state(job), self.writes.append(job)
+        day = min(self.branches.state(job).rows - before.rows).day
+        is_squash = self.random.random() < 0.5
+        self.apply(
+            self.merges.merge(job, branch, squash=True) if is_squash else self.merges.cherry_pick(commit, branch)
+        )
+        # Either side may compact the rows, and the job may do so before or after its change.
+        steps = [partial(self.writes.compact, side) for side in (job, branch) if self.random.random() < 0.3]
+        steps.append(partial(getattr(self.writes, self.random.choice([*EDITS, "append"])), job, day))
+        for step in self.random.sample(steps, len(steps)):
+            step()
+        self.apply(self.merges.merge(job, branch, squash=self.random.random() < 0.3))
 
     def cherry_pick(self, branch):
         if self.branches.recent:
@@ -89,10 +117,10 @@ class Run:
 
 @pytest.fixture(scope="module")
 def totals(notes):
-    totals = {Iceberg: Counter(), Delta: Counter()}
+    totals = {Iceberg: Tally(), Delta: Tally()}
     yield totals
-    for kind, counts in totals.items():
-        notes.extend(f"{kind.__name__}: {n:4} {what}" for what, n in counts.most_common())
+    for kind, tally in totals.items():
+        notes.extend(f"{kind.__name__}: {line}" for line in tally.lines())
 
 
 @pytest.mark.parametrize("seed", SEEDS)
@@ -100,5 +128,5 @@ def totals(notes):
 def test_model(lake, duck, totals, kind, seed):
     branches = Branches(lake, kind(lake, duck, seed))
     Run(branches, seed).play()
-    totals[kind] += branches.counts
-    assert kind is Delta or branches.counts["files collected"]
+    totals[kind].add(branches.tally)
+    assert kind is Delta or branches.collected_files

@@ -125,19 +125,47 @@ def test_a_table_whose_bases_conflict_is_taken_from_one_side(writes, merges):
     assert merges.resolve(request, "source-wins")
 
 
-def test_a_delete_after_a_squash_arrives(writes, merges):
+def hand_over(writes, merges, by):
+    """The job's rows of Tuesday reach a `main` that has gone on. Returns their commit on the job."""
     writes.append("main", "thu")
-    writes.append("job", "tue 2")
-    assert merges.apply(merges.merge("job", squash=True))
-    writes.overwrite_day("job", "tue 2")
-    assert merges.apply(merges.merge("job", squash=True))
+    commit = writes.append("job", "tue 2")
+    assert merges.apply(merges.merge("job", squash=True) if by == "squash" else merges.cherry_pick(commit))
+    return commit
 
 
-def test_a_delete_after_a_cherry_pick_is_not_dropped(writes, merges):
-    writes.append("main", "thu")
-    assert merges.apply(merges.cherry_pick(writes.append("job", "tue 2")))
+@pytest.mark.parametrize("by", ["squash", "cherry-pick"])
+def test_a_job_moves_and_deletes_rows_that_it_has_handed_over(writes, merges, by):
+    hand_over(writes, merges, by)
+    writes.move_row("job", "tue 2", to="wed:3")
     writes.overwrite_day("job", "tue 2")
-    assert not merges.apply(merges.merge("job"))
+    # After a cherry-pick the model allows a conflict, and otherwise demands that the old rows are gone.
+    assert merges.apply(merges.merge("job", squash=True)) or by == "cherry-pick"
+
+
+@pytest.mark.parametrize("compacted", ["main", "job"])
+def test_a_compaction_does_not_hide_that_picked_rows_were_deleted(writes, merges, compacted):
+    hand_over(writes, merges, "cherry-pick")
+    writes.append(compacted, "tue 2")
+    writes.compact(compacted)
+    writes.delete_day("job", "tue 2")
+    merges.apply(merges.merge("job"))
+
+
+def test_a_delete_and_a_revert_reach_rows_that_main_has_compacted(writes, merges):
+    loaded = writes.append("main", "mon")
+    writes.compact("main")
+    assert merges.apply(merges.revert(loaded))
+    writes.append("main", "mon")
+    writes.branches.create("job")
+    writes.overwrite_day("job", "mon")
+    writes.compact("main")
+    assert merges.apply(merges.merge("job"))
+
+
+def test_an_insert_that_is_picked_again_does_not_double_an_updated_row(writes, merges):
+    inserted = hand_over(writes, merges, "cherry-pick")
+    writes.move_row("main", "tue 2", to="wed:3")
+    assert not merges.apply(merges.cherry_pick(inserted))
 
 
 def test_a_revert_spares_the_write_that_was_under_way(writes, merges):

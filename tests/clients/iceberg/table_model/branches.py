@@ -1,18 +1,19 @@
 """The branches of one table, in Braid and in the model. Real readers judge each commit that is recorded."""
 
 import random
-from collections import Counter
 from dataclasses import replace
 
 from .history import History
 from .rules import only_appends
 from .state import Kind, State, kinds, value
+from .tally import Tally
 
 
 class Branches:
     def __init__(self, lake, table):
         self.lake, self.table, self.history = lake, table, History()
-        self.counts, self.sampling = Counter(), random.Random(0)
+        self.tally, self.sampling = Tally(), random.Random(0)
+        self.collected_files = 0
         first = lake.commit("main")
         self.history.add(first, [], State(is_partitioned=table.is_partitioned("main"), entries=table.entries("main")))
         self.refs, self.followers = {"main": first}, {}
@@ -52,7 +53,7 @@ class Branches:
     def collect(self):
         before = self.table.count_files()
         self.lake.collect()
-        self.counts["files collected"] += before - self.table.count_files()
+        self.collected_files += before - self.table.count_files()
         self.recent.clear()
         self.unfinished.clear()
         for ref in self.refs:
@@ -64,9 +65,7 @@ class Branches:
         """Checks and returns the branch's new head. `source` is the state from which a merge took the changes."""
         commit, before = self.lake.head(branch), self.state(branch)
         if commit not in self.history.states:
-            inherited = (self.history.states[parent].changes for parent in other_parents)
-            every = before.changes.union(changes, *inherited)
-            state = replace(state, changes=every, entries=self.table.entries(branch))
+            state = replace(state, changes=before.changes | state.changes | changes, entries=self.table.entries(branch))
             self.history.add(commit, [self.refs[branch], *other_parents], state)
             self.recent.append(commit)
         self.refs[branch] = commit
@@ -81,14 +80,18 @@ class Branches:
 
     def check_new_readers(self, ref):
         for reader, found in self.table.read(ref).items():
+            keys = [row["key"] for row in found]
+            assert len(set(keys)) == len(keys), f"{reader} reads a key twice on {ref}: {sorted(keys)}"
             assert self.with_erased(found, self.state(ref)) == self.state(ref).visible(), f"{reader} on {ref}"
         assert self.table.is_partitioned(ref) == self.state(ref).is_partitioned
 
     def check_follower(self, branch, before, changes, source):
         follower, state = self.followers[branch], self.state(branch)
+        # Where a revert or a strategy has rewritten the table, a compaction may arrive as an overwrite.
+        may_reload = Kind.COMPACT in kinds(changes) and Kind.UNDO in kinds(before.changes) and source
         for consumer, (inserted, deleted) in follower.advance(state, changes, source).items():
             assert sorted(before.numbers + inserted) == sorted(state.numbers + deleted), consumer
-            assert not (deleted and only_appends(changes)), f"{consumer} got rows again"
+            assert may_reload or not (deleted and only_appends(changes)), f"{consumer} got rows again"
         assert self.with_erased(follower.rows(), state) == state.visible(), "the open table"
         if source:
             self.check_time_travel(follower)
@@ -100,6 +103,6 @@ class Branches:
 
     def with_erased(self, found, state):
         """Sorts the rows that a reader found, and fills in the values that may be missing."""
-        erased = {(row.n, state.columns.get(column)): value(row, column) for row, column in self.erased}
-        filled = ({name: cell or erased.get((row["n"], name)) for name, cell in row.items()} for row in found)
+        erased = {(row.key, state.columns.get(column)): value(row, column) for row, column in self.erased}
+        filled = ({name: cell or erased.get((row["key"], name)) for name, cell in row.items()} for row in found)
         return sorted(filled, key=lambda row: row["n"])

@@ -61,6 +61,13 @@ class Delta:
     def delete(self, branch, step, condition):
         self.open(branch).delete(condition)
 
+    def update(self, branch, step, row, data):
+        table = self.open(branch)
+        if step % 2:
+            table.update(new_values={"n": row.n, "day": row.day}, predicate=f"key = {row.key}")
+        else:
+            table.merge(data, "old.key = new.key", "new", "old").when_matched_update_all().execute()
+
     def overwrite(self, branch, condition, data):
         write_deltalake(self.open(branch), data, mode="overwrite", predicate=condition)
 

@@ -78,7 +78,8 @@ class DeltaFollower:
         # deltalake reads the whole feed with the latest partition columns.
         if "delta.enableChangeDataFeed" in self.table.metadata().configuration and Kind.REPARTITION not in done:
             rows = pyarrow.table(self.table.load_cdf(versions[0]).read_all()).to_pylist()
-            by_type = ([row["n"] for row in rows if row["_change_type"] == name] for name in ("insert", "delete"))
+            types = ("insert", "update_postimage"), ("delete", "update_preimage")
+            by_type = ([row["n"] for row in rows if row["_change_type"] in names] for names in types)
             feeds["the change data feed"] = tuple(by_type)
         return feeds
 

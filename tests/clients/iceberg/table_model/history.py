@@ -12,6 +12,8 @@ class History:
         self.parents, self.states = {}, {}
         # The source of each squash, and the commit that each revert undoes.
         self.squashed, self.reverted = {}, {}
+        # The squashes and cherry-picks.
+        self.copies = set()
 
     def add(self, commit, parents, state):
         self.parents[commit], self.states[commit] = parents, state

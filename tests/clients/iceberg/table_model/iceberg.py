@@ -66,6 +66,15 @@ class Iceberg:
         else:
             table.delete(condition)
 
+    def update(self, branch, step, row, data):
+        table = self.open(branch)
+        if self.by_duckdb(table, step):
+            change = f"SET n = {row.n}, day = '{row.day}' WHERE key = {row.key}"
+            self.duck.attach(self.lake, branch).sql(f"UPDATE lake.{TABLE} {change}")
+        else:
+            # `upsert` writes the same snapshots, but fails after a change of the schema.
+            table.overwrite(data, f"key = {row.key}")
+
     def overwrite(self, branch, condition, data):
         self.open(branch).overwrite(data, condition)
 

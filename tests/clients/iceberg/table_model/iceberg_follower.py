@@ -63,7 +63,7 @@ class IcebergFollower:
         young = {snapshot.snapshot_id for snapshot in before.snapshots if snapshot.timestamp_ms >= cutoff}
         assert young - asked <= new, "snapshots are gone that nobody expired"
         assert not new & self.expired, "expired snapshots are back"
-        if not kinds(changes) & {Kind.UNDO, Kind.COPY}:
+        if not kinds(changes) & {Kind.UNDO, Kind.COPY, Kind.SQUASH}:
             assert new & asked <= {self.position, before.current_snapshot_id}, "the expiry was dropped"
         self.expired |= old - new
 

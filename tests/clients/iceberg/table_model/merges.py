@@ -1,11 +1,11 @@
 """Merges, reverts, rollbacks and cherry-picks by the command line, each held to the rules."""
 
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from harness import Failure
 
-from .rules import Verdict, both_changed, ids_may_clash, judge, merged
+from .rules import Verdict, applied, both_changed, has_key_twice, ids_may_clash, judge, merged
 from .state import Change, Kind
 
 
@@ -21,6 +21,10 @@ class Request:
     kind: Kind | None
     has_merge_options: bool = True
 
+    @property
+    def is_merge(self):
+        return self.kind in (None, Kind.SQUASH)
+
 
 class Merges:
     def __init__(self, branches):
@@ -30,7 +34,7 @@ class Merges:
         heads = self.branches.refs[branch], self.branches.refs[source]
         command = ["merge", self.lake.address(source), branch, *(["--squash"] if squash else [])]
         bases = self.history.merge_bases(heads[:1], heads[1])
-        return Request(branch, command, bases, heads[1], Kind.COPY if squash else None)
+        return Request(branch, command, bases, heads[1], Kind.SQUASH if squash else None)
 
     def cherry_pick(self, commit, branch="main"):
         parent = self.history.parents[commit][0]
@@ -53,19 +57,36 @@ class Merges:
         base = self.history.base_state(request.bases)
         return base, self.branches.state(request.branch), self.history.states[request.source]
 
+    def result(self, request):
+        """Returns the state that the branch must have, if the request succeeds without a strategy."""
+        if request.is_merge:
+            return merged(*self.sides(request))
+        state = applied(*self.sides(request))
+        if request.command[0] == "revert" and request.bases[0] in self.history.copies:
+            # The next merge brings these rows again.
+            return replace(state, deleted=state.deleted & self.branches.state(request.branch).deleted)
+        return state
+
+    def inserts_key_again(self, request):
+        """Tells whether it inserts a key that the branch has in another row. That is like a job that ran twice."""
+        base, ours, theirs = self.sides(request)
+        return any(row.key in ours.keys - base.keys for row in theirs.rows - base.rows - ours.rows)
+
     def apply(self, request, combines=True):
         """Returns the new commit, or None after a conflict that the rules allow."""
         sides = self.sides(request)
         # Several bases may conflict with each other.
         verdict = judge(*sides, combines) if len(request.bases) == 1 else Verdict.EITHER
+        if has_key_twice(self.result(request)):
+            verdict = Verdict.CONFLICTS
         if not self.run(request, verdict, combines):
             return None
         if combined := self.lake.combined(self.lake.head(request.branch)):
             assert combined == [self.branches.table.path]
             assert combines and both_changed(*sides), "only one side changed the table"
-            self.branches.counts["combined"] += 1
-        self.branches.counts["accepted with several bases"] += len(request.bases) > 1
-        return self.record(request, merged(*sides), self.changes_of(request))
+            self.branches.tally.accepted["by combining"] += 1
+        self.branches.tally.accepted["with several bases"] += len(request.bases) > 1
+        return self.record(request, self.result(request), self.changes_of(request))
 
     def resolve(self, request, strategy, combines=True):
         """Repeats a request that has conflicted, and takes one side's table."""
@@ -80,15 +101,20 @@ class Merges:
     def changes_of(self, request):
         base, _, theirs = self.sides(request)
         changes = base.changes ^ theirs.changes
-        return self.repeated(changes) | {Change(self.branches.next_step(), request.kind)} if request.kind else changes
+        own = {Change(self.branches.next_step(), request.kind)} if request.kind else set()
+        return (changes if request.is_merge else self.repeated(changes)) | own
 
     def repeated(self, changes):
         return {change._replace(step=self.branches.next_step()) for change in changes}
 
     def record(self, request, state, changes):
         parents = [] if request.kind else [request.source]
-        commit = self.branches.record(request.branch, state, changes, self.history.states[request.source], parents)
-        if "--squash" in request.command:
+        source = self.history.states[request.source]
+        state = replace(state, changes=source.changes if request.is_merge else frozenset())
+        commit = self.branches.record(request.branch, state, changes, source, parents)
+        if request.kind in (Kind.SQUASH, Kind.COPY):
+            self.history.copies.add(commit)
+        if request.kind is Kind.SQUASH:
             self.history.squashed[commit] = request.source
         if request.command[0] == "revert":
             self.history.reverted[commit] = request.bases[0]
@@ -108,11 +134,23 @@ class Merges:
             assert ids_clash or verdict is not Verdict.SUCCEEDS, said
             assert "conflict" in said and (table.name in said or table.path in said), said
             assert self.lake.head(request.branch) == self.branches.refs[request.branch]
-            self.branches.counts[f"refused: {reason(said) if combines or options else 'without combining'}"] += 1
+            self.count(request, verdict, combines, options, reason(said))
             return False
-        assert verdict is not Verdict.CONFLICTS, "it did not conflict"
-        self.branches.counts["resolved by a strategy" if options else "accepted"] += 1
+        assert verdict is not Verdict.CONFLICTS, f"it gave {self.branches.table.read(request.branch)}"
+        self.count(request, verdict, combines, options, refusal=None)
         return True
+
+    def count(self, request, verdict, combines, options, refusal):
+        if options:
+            group = "requests with a strategy"
+        elif combines:
+            group = "merges and squashes" if request.is_merge else "reverts and cherry-picks"
+        else:
+            group = "requests that forbid combining"
+            refusal = refusal and "both sides changed the table"
+        if refusal and verdict is Verdict.CONFLICTS:
+            refusal = f"(as the model demands) {refusal}"
+        self.branches.tally.count(group, refusal)
 
 
 def reason(message):

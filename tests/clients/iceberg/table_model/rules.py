@@ -17,19 +17,39 @@ class Verdict(Enum):
 
 
 def merged(base, ours, theirs):
-    """Returns the only right result, unless a strategy chooses a side."""
+    """Returns the only right result, unless a strategy chooses a side.
+
+    A row that one side has deleted is gone, even if the base lacks it and the other side has it by a cherry-pick.
+    """
+    state = applied(base, ours, theirs)
+    deleted = three_way(base.deleted, ours.deleted, theirs.deleted)
+    return replace(state, rows=state.rows - deleted, deleted=deleted)
+
+
+def applied(base, ours, theirs):
+    """Returns the only right result of a revert or a cherry-pick. These may ask for rows that were deleted."""
 
     def pick(old, our, their):
         return our if their == old else their
 
     sides = (base, ours, theirs)
     names = {column: pick(*(side.columns.get(column) for side in sides)) for column in ours.columns | theirs.columns}
+    rows = three_way(base.rows, ours.rows, theirs.rows)
     return replace(
         ours,
-        rows=(ours.rows | (theirs.rows - base.rows)) - (base.rows - theirs.rows),
+        rows=rows,
+        deleted=(ours.deleted | (ours.rows - rows)) - rows,
         columns={column: name for column, name in names.items() if name},
         is_partitioned=pick(*(side.is_partitioned for side in sides)),
     )
+
+
+def three_way(base, ours, theirs):
+    return (ours | (theirs - base)) - (base - theirs)
+
+
+def has_key_twice(state):
+    return len(state.keys) < len(state.rows)
 
 
 def both_changed(base, ours, theirs):
@@ -52,7 +72,7 @@ def ids_may_clash(ours, theirs):
 
 def judge_combining(base, ours, theirs):
     our, their = ours.changes ^ base.changes, theirs.changes ^ base.changes
-    every = kinds(our | their)
+    every = kinds(our | their) - {Kind.SQUASH}
     if every <= {Kind.APPEND, Kind.CHECKPOINT, Kind.COPY}:
         return Verdict.SUCCEEDS
     is_fork = base.changes == ours.changes & theirs.changes
@@ -82,5 +102,5 @@ def deletes_beside_new_rows(base, deleter, writer):
 
 def only_appends(changes):
     """Tells whether consumers must get these changes as nothing but the new rows."""
-    found = kinds(changes) - {Kind.EVOLVE}
+    found = kinds(changes) - {Kind.EVOLVE, Kind.SQUASH}
     return found <= KEEP_FILES | {Kind.COPY} or found <= {Kind.APPEND, Kind.CHECKPOINT, Kind.COMPACT}

@@ -12,7 +12,7 @@ DAYS = ("mon", "tue 2", "wed:3", "thu")
 
 class Kind(Enum):
     APPEND = auto()
-    # A delete or an overwrite.
+    # A delete, an update or an overwrite.
     DELETE = auto()
     COMPACT = auto()
     CHECKPOINT = auto()
@@ -23,7 +23,9 @@ class Kind(Enum):
     EVOLVE = auto()
     DROP_COLUMN = auto()
     REPARTITION = auto()
-    # A squash or a cherry-pick, after which two branches share rows that their common ancestor lacks.
+    # It counts as a merge.
+    SQUASH = auto()
+    # A cherry-pick, after which two branches share rows that their merge base lacks.
     COPY = auto()
     # A revert, or a merge that took one side's table.
     UNDO = auto()
@@ -48,7 +50,10 @@ def kinds(changes):
 
 
 class Row(NamedTuple):
+    """An update gives a row another `n`, and may give it another day. It keeps the key."""
+
     n: int
+    key: int
     day: str
     # The columns that the row was written with.
     written: tuple
@@ -57,7 +62,9 @@ class Row(NamedTuple):
 @dataclass(frozen=True)
 class State:
     rows: frozenset = frozenset()
-    # The names of the columns beside `n` and `day`, by the step that added each.
+    # The rows that were deleted, updated or reverted, and that no merge may bring back.
+    deleted: frozenset = frozenset()
+    # The names of the columns beside `n`, `key` and `day`, by the step that added each.
     columns: dict = field(default_factory=dict)
     is_partitioned: bool = False
     # The changes of this commit and of all its ancestors.
@@ -69,18 +76,24 @@ class State:
     def numbers(self):
         return sorted(row.n for row in self.rows)
 
+    @property
+    def keys(self):
+        return {row.key for row in self.rows}
+
     def visible(self):
         """Returns the rows that a reader must see."""
         return [
-            {"n": row.n, "day": row.day} | {name: value(row, column) for column, name in self.columns.items()}
+            {"n": row.n, "key": row.key, "day": row.day}
+            | {name: value(row, column) for column, name in self.columns.items()}
             for row in sorted(self.rows)
         ]
 
     def arrow(self):
         texts = [(name, pyarrow.string()) for name in ("day", *self.columns.values())]
-        return pyarrow.Table.from_pylist(self.visible(), pyarrow.schema([("n", pyarrow.int64()), *texts]))
+        numbers = [(name, pyarrow.int64()) for name in ("n", "key")]
+        return pyarrow.Table.from_pylist(self.visible(), pyarrow.schema([*numbers, *texts]))
 
 
 def value(row, column):
     """A value names its row and its column, so it is noticed when it is read as another's."""
-    return f"{row.n} in {column}" if column in row.written else None
+    return f"{row.key} in {column}" if column in row.written else None

@@ -10,7 +10,9 @@ class Writes:
         self.branches, self.table, self.random = branches, branches.table, random
 
     def commit(self, branch, *kinds, days=(), expiry=None, **fields):
-        state = replace(self.branches.state(branch), **fields)
+        before = self.branches.state(branch)
+        state = replace(before, **fields)
+        state = replace(state, deleted=before.deleted | (before.rows - state.rows))
         if {Kind.COMPACT, Kind.DELETE} & set(kinds):
             cells = ((row, column) for row in state.rows for column in row.written)
             self.branches.erased |= {(row, column) for row, column in cells if column not in state.columns}
@@ -22,7 +24,8 @@ class Writes:
         """Returns a state that has only some new rows of one day."""
         state, first = self.branches.state(branch), 10 * self.branches.next_step()
         day, count = day or self.random.choice(DAYS), self.random.randint(2, 3)
-        return replace(state, rows=frozenset(Row(first + n, day, tuple(state.columns)) for n in range(count)))
+        rows = (Row(n=n, key=n, day=day, written=tuple(state.columns)) for n in range(first, first + count))
+        return replace(state, rows=frozenset(rows))
 
     def commit_rows(self, branch, new):
         rows = self.branches.state(branch).rows | new.rows
@@ -44,9 +47,27 @@ class Writes:
         self.branches.unfinished[branch] = new, self.table.begin_write(branch, new.arrow())
         return self.commit(branch)
 
-    def delete_row(self, branch):
-        rows = self.branches.state(branch).rows
-        row = self.random.choice(sorted(rows))
+    def some_row(self, branch, day):
+        """Returns a row of this day, or of any."""
+        return self.random.choice(sorted(row for row in self.branches.state(branch).rows if day in (None, row.day)))
+
+    def update_row(self, branch, day=None):
+        old = self.some_row(branch, day)
+        return self.replace_row(branch, old, old.day)
+
+    def move_row(self, branch, day=None, to=None):
+        """Updates a row so that it changes its partition."""
+        old = self.some_row(branch, day)
+        return self.replace_row(branch, old, to or self.random.choice([other for other in DAYS if other != old.day]))
+
+    def replace_row(self, branch, old, day):
+        state, step = self.branches.state(branch), self.branches.next_step()
+        new = old._replace(n=10 * step, day=day)
+        self.table.update(branch, step, new, replace(state, rows={new}).arrow())
+        return self.commit(branch, Kind.DELETE, days=[old.day, day], rows=state.rows - {old} | {new})
+
+    def delete_row(self, branch, day=None):
+        rows, row = self.branches.state(branch).rows, self.some_row(branch, day)
         self.table.delete(branch, self.branches.next_step(), f"day = '{row.day}' AND n = {row.n}")
         return self.commit(branch, Kind.DELETE, days=[row.day], rows=rows - {row})
 
