@@ -8,6 +8,8 @@ from engines import SCHEMA, TABLE, catalog, rows
 from files import Files
 from lakes import start
 
+pytest.register_assert_rewrite("whole_tables")
+
 NUMBERS = itertools.count()
 
 

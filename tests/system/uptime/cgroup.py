@@ -1,8 +1,11 @@
 """A cgroup with a memory limit, for one server."""
 
 import os
+import re
 import secrets
 from pathlib import Path
+
+LIMIT = 1 << 30
 
 
 class Cgroup:
@@ -31,3 +34,7 @@ class Cgroup:
 
     def is_empty(self):
         return not (self.folder / "cgroup.procs").read_text()
+
+
+def peak_mebibytes(server):
+    return int(re.search(r"VmHWM:\s+(\d+)", Path(f"/proc/{server.pid}/status").read_text())[1]) >> 10

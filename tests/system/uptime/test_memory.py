@@ -3,7 +3,6 @@
 import http.client
 import json
 import random
-import re
 import threading
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
@@ -15,13 +14,12 @@ import pytest
 from botocore.auth import S3SigV4QueryAuth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
-from cgroup import Cgroup
+from cgroup import LIMIT, peak_mebibytes
 from harness.client import Client, Refused, at_once
 from harness.failures import Failure, wait_until
 from harness.writers import Load
 from lake import REST, fill, headers, send
 
-LIMIT = 1 << 30
 UPLOADS, LISTINGS, DOWNLOADS, OBJECTS = 1000, 200, 100, 50_000
 # With these, the trees are larger than their caches.
 OTHER_OBJECTS = 80_000
@@ -36,23 +34,6 @@ KINDS = ["webhdfs", "rest", "webhdfs", "rest with length", "append", "webhdfs", 
 LENGTHS = {"s3 with length": 1 << 20, "rest with length": 2 << 20}
 # This kind is not held open: its request to S3 times out in a pause, which a busy machine can also cause.
 STREAMED = "rest with length"
-
-
-@pytest.fixture
-def cgroup(cluster):
-    try:
-        group = Cgroup(LIMIT)
-    except OSError as error:
-        pytest.skip(f"cannot make a cgroup with a memory limit: {error}")
-    yield group
-    for process in cluster.processes:
-        process.kill()
-    wait_until("the cgroup is empty", group.is_empty)
-    group.folder.rmdir()
-
-
-def peak_mebibytes(server):
-    return int(re.search(r"VmHWM:\s+(\d+)", Path(f"/proc/{server.pid}/status").read_text())[1]) >> 10
 
 
 def presigned(server, key, method, path):
