@@ -13,7 +13,7 @@ class Branches:
     def __init__(self, lake, table):
         self.lake, self.table, self.history = lake, table, History()
         self.tally, self.sampling = Tally(), random.Random(0)
-        self.collected_files = 0
+        self.collected_files, self.has_expired_copies = 0, False
         first = lake.commit("main")
         self.history.add(first, [], State(is_partitioned=table.is_partitioned("main"), entries=table.entries("main")))
         self.refs, self.followers = {"main": first}, {}
@@ -54,6 +54,7 @@ class Branches:
         before = self.table.count_files()
         self.lake.collect()
         self.collected_files += before - self.table.count_files()
+        self.has_expired_copies = bool(self.history.copies)
         self.recent.clear()
         self.unfinished.clear()
         for ref in self.refs:

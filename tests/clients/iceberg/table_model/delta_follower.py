@@ -31,6 +31,9 @@ class DeltaFollower:
     def advance(self, state, changes, source):
         """Catches up. Returns the inserted and the deleted row numbers, by each consumer that could continue."""
         done, versions = kinds(changes), log_files(state.entries, "json")
+        if source and Kind.UNDO in kinds(state.changes):
+            # A cleanup that a strategy once left out arrives when the source's table is taken as it is.
+            done |= kinds(source.changes) & {Kind.EXPIRE, Kind.VACUUM}
         new = range(self.position + 1, max(versions) + 1)
         self.check_versions(versions)
         self.check_deletions(state.entries, done)

@@ -131,8 +131,10 @@ class Merges:
             said, table = str(failure).partition(" ended with ")[2], self.branches.table
             print(f"    {said}")
             ids_clash = "uses the id of" in said and ids_may_clash(*self.sides(request)[1:])
-            assert ids_clash or verdict is not Verdict.SUCCEEDS, said
-            assert "conflict" in said and (table.name in said or table.path in said), said
+            # After GC, a merge may not know what became of the rows of a cherry-pick.
+            is_expired = self.branches.has_expired_copies and ".braid.merge.expired=ignore" in said
+            assert is_expired or ids_clash or verdict is not Verdict.SUCCEEDS, said
+            assert is_expired or ("conflict" in said and (table.name in said or table.path in said)), said
             assert self.lake.head(request.branch) == self.branches.refs[request.branch]
             self.count(request, verdict, combines, options, reason(said))
             return False
@@ -147,7 +149,6 @@ class Merges:
             group = "merges and squashes" if request.is_merge else "reverts and cherry-picks"
         else:
             group = "requests that forbid combining"
-            refusal = refusal and "both sides changed the table"
         if refusal and verdict is Verdict.CONFLICTS:
             refusal = f"(as the model demands) {refusal}"
         self.branches.tally.count(group, refusal)
@@ -155,5 +156,5 @@ class Merges:
 
 def reason(message):
     """Returns the reason in a conflict's message, without names and numbers."""
-    line = next(line for line in message.splitlines() if line.startswith("error: "))
+    line = re.search(r"error: (.*)", message)[1]
     return re.sub(r"(?<!\w)'[^']*'|\d+", "…", line.rpartition("is not combined: ")[2])

@@ -61,8 +61,13 @@ def judge(base, ours, theirs, combines):
         return Verdict.SUCCEEDS
     if combines:
         return judge_combining(base, ours, theirs)
-    both_have_new_rows = ours.rows - base.rows - theirs.rows and theirs.rows - base.rows - ours.rows
+    both_have_new_rows = own_rows(base, ours, theirs) and own_rows(base, theirs, ours)
     return Verdict.CONFLICTS if both_have_new_rows else Verdict.EITHER
+
+
+def own_rows(base, side, other):
+    """Returns the new rows of a side that the other has never had."""
+    return side.rows - base.rows - other.rows - other.deleted
 
 
 def ids_may_clash(ours, theirs):
