@@ -42,8 +42,9 @@ async fn conflicts_are_all_listed_with_what_each_side_did() {
             ..proto::Object::default()
         })
     };
+    let changed = object("a").map(|object| proto::Object { checksum: "new".into(), ..object });
     let conflicts = vec![
-        proto::MergeConflict { path: "a".into(), base: object("a"), source: object("a"), destination: None },
+        proto::MergeConflict { path: "a".into(), base: object("a"), source: changed, destination: None },
         proto::MergeConflict { path: "b".into(), base: None, source: object("b"), destination: object("b") },
     ];
     let refuse = |method: &'static str| {
