@@ -36,7 +36,7 @@ pub(super) struct Options {
     tables: Option<Tables>,
     /// Merge each directory that matches a pattern, such as '**/*.zarr', as one unit: changes on both sides conflict, and a chosen side is
     /// taken whole. Repeatable; replaces the earlier patterns
-    #[arg(long, value_name = "PATTERN")]
+    #[arg(long, value_name = "PATTERN", allow_hyphen_values = true)]
     unit: Vec<String>,
     /// Remove all patterns of --unit
     #[arg(long, conflicts_with = "unit")]
