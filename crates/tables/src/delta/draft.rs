@@ -180,6 +180,7 @@ impl Draft<'_> {
         };
         let mut files = new_files;
         if has_gap || !losses.is_empty() {
+            log.definition().await?;
             let new_files = std::mem::take(&mut files);
             log.replay(FILES, EVERY_FILE, &mut |action| {
                 let is_in_doubt = has_gap

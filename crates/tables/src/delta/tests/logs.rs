@@ -63,6 +63,13 @@ fn a_log_with_a_gap_is_a_conflict_and_a_revert_repairs_it() {
 }
 
 #[test]
+fn a_log_without_a_protocol_is_a_conflict() {
+    let empty = Commit::default();
+    let ours = empty.clone().put("t/notes.txt", "text");
+    assert_refused([&empty, &ours, &empty.append("a1")], COMBINE, "no protocol");
+}
+
+#[test]
 fn undoing_a_cleanup_brings_versions_back_only_if_that_leaves_no_gap() {
     let good = Commit::table();
     let whole = good.append("a1").append("a2");
