@@ -1,12 +1,16 @@
-//! Ids of pull requests.
+//! Ids and numbers of pull requests.
 
 use std::fmt;
+use std::num::NonZeroU32;
 use std::str::FromStr;
 
 use crate::{Code, Error, Random, Time, xid};
 
 /// Identifies one pull request of a repository. As in lakeFS, it is an `xid` with an inverted timestamp, so
 /// that the newest sorts first, both as text and as bytes.
+///
+/// In a request, it may instead hold the pull request's [number](Self::from_number), which is written `12` or `#12`. A response always
+/// has the id.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct PullId([u8; 12]);
 
@@ -23,6 +27,20 @@ impl PullId {
         Self(bytes)
     }
 
+    /// Names a pull request by its number. Servers before release 0.5 refuse that.
+    pub fn from_number(number: NonZeroU32) -> Self {
+        // No id begins with eight zeros before the year 2106.
+        let mut bytes = [0; 12];
+        bytes[8..].copy_from_slice(&number.get().to_be_bytes());
+        Self(bytes)
+    }
+
+    /// Returns the number, if the pull request is named by it.
+    pub fn number(&self) -> Option<u32> {
+        let number = self.0.strip_prefix(&[0; 8])?.try_into().ok()?;
+        Some(u32::from_be_bytes(number)).filter(|number| *number > 0)
+    }
+
     /// Creates an id from raw bytes.
     pub const fn from_bytes(bytes: [u8; 12]) -> Self {
         Self(bytes)
@@ -36,7 +54,10 @@ impl PullId {
 
 impl fmt::Display for PullId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&xid::encode(self.0))
+        match self.number() {
+            Some(number) => write!(f, "{number}"),
+            None => f.write_str(&xid::encode(self.0)),
+        }
     }
 }
 
@@ -50,12 +71,17 @@ impl FromStr for PullId {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Self, Error> {
-        xid::decode(text).map(Self).ok_or_else(|| {
+        xid::decode(text).map(Self).or_else(|| parse_number(text).map(Self::from_number)).ok_or_else(|| {
             let message =
-                format!("'{text}' is not a pull request id: 20 digits and lower-case letters up to 'v'");
+                format!("'{text}' is not a pull request id or number: give a number such as 12, or an id of 20 characters");
             Error::new(Code::InvalidArgument, text, message)
         })
     }
+}
+
+fn parse_number(text: &str) -> Option<NonZeroU32> {
+    let digits = text.strip_prefix('#').unwrap_or(text);
+    digits.parse().ok().filter(|_| !digits.starts_with(['0', '+']))
 }
 
 #[cfg(test)]
@@ -76,6 +102,19 @@ mod tests {
         ];
         assert!(ids.is_sorted(), "{ids:?}");
         assert_ne!(at(0, 0), at(0, 0));
+    }
+
+    #[test]
+    fn a_number_stands_in_for_an_id() {
+        for (text, number) in [("1", 1), ("#12", 12), ("4294967295", u32::MAX)] {
+            let named: PullId = text.parse().unwrap();
+            assert_eq!((named.number(), named.to_string()), (Some(number), number.to_string()));
+        }
+        for wrong in ["", "#", "0", "012", "+1", "-1", "##1", "1 ", "4294967296"] {
+            assert!(wrong.parse::<PullId>().is_err(), "{wrong}");
+        }
+        assert_eq!("12345678901234567890".parse::<PullId>().unwrap().number(), None);
+        assert_eq!(PullId::from_bytes([0; 12]).number(), None);
     }
 
     #[test]

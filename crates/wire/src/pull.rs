@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use braid_types::{BranchName, CommitId, PullId, RepositoryName, Time};
 
+use crate::extension::extension;
 use crate::field::{enumeration, record};
 use crate::merge::MergeStrategy;
 use crate::page::page;
@@ -54,7 +55,7 @@ record! { released:
         closed_at: Option<Time> as optional,
         /// The merge commit, if it was merged.
         merged_commit_id: Option<CommitId>,
-    };
+    }, without number;
 
     /// Creates a pull request.
     CreatePullRequest = CreatePullRequestRequest {
@@ -74,7 +75,7 @@ record! { released:
     GetPullRequest = GetPullRequestRequest {
         /// The repository.
         repository: RepositoryName,
-        /// The pull request's id.
+        /// The pull request's id or number.
         id: PullId,
     };
 
@@ -98,7 +99,7 @@ record! { released:
     UpdatePullRequest = UpdatePullRequestRequest {
         /// The repository.
         repository: RepositoryName,
-        /// The pull request's id.
+        /// The pull request's id or number.
         id: PullId,
         /// The new title.
         title: Option<String> as optional,
@@ -112,7 +113,7 @@ record! { released:
     MergePullRequest = MergePullRequestRequest {
         /// The repository.
         repository: RepositoryName,
-        /// The pull request's id.
+        /// The pull request's id or number.
         id: PullId,
         /// The strategy for conflicts.
         strategy: MergeStrategy,
@@ -125,6 +126,18 @@ record! { released:
     } mutation, without choices;
 }
 
+extension! {
+    /// A pull request with its number.
+    PullRequestDetails = PullRequest {
+        /// The pull request.
+        pull: PullRequest;
+        /// Its number, which counts from 1 in each repository. `None` from an older server, and for a pull request of an earlier
+        /// release while the server cannot write.
+        number: Option<u32>,
+    }
+}
+
 enumeration!(PullRequestStatus = PullRequestStatus { Open => Open, Closed => Closed, Merged => Merged });
 enumeration!(PullRequestFilter = PullRequestFilter { Unspecified => All, Open => Open, Closed => Closed });
 page!(PullRequest = ListPullRequestsResponse.pull_requests);
+page!(PullRequestDetails = ListPullRequestsResponse.pull_requests);

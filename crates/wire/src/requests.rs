@@ -294,25 +294,12 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     LIST_IMPORTS: Read, Short, list_imports(ListImports) -> Page<ImportReport>, custom(client);
 
     // PullRequestService
-    GET_PULL_REQUEST: Read, Short, get_pull_request(GetPullRequest) -> PullRequest, custom(client);
+    GET_PULL_REQUEST: Read, Short, get_pull_request(GetPullRequest) -> PullRequestDetails, custom(client);
     LIST_COMMENTS: Read, Short, list_comments(ListComments) -> Page<Comment>, custom(client);
-    /// Creates a pull request.
-    ///
-    /// # Errors
-    /// `branch_not_found`, `same_branch`, `limit_exceeded`.
-    CREATE_PULL_REQUEST: Write, Short, create_pull_request(CreatePullRequest) -> PullRequest;
-    /// Lists a page of a repository's pull requests, without their descriptions.
-    LIST_PULL_REQUESTS: Read, Short, list_pull_requests(ListPullRequests) -> Page<PullRequest>;
-    /// Edits, closes or reopens a pull request.
-    ///
-    /// # Errors
-    /// `pull_request_not_open` if it was merged, `pull_request_not_found`, `limit_exceeded`.
-    UPDATE_PULL_REQUEST: Write, Short, update_pull_request(UpdatePullRequest) -> PullRequest;
-    /// Merges an open pull request. The response includes the merge commit.
-    ///
-    /// # Errors
-    /// Those of [`Client::merge`], and `pull_request_not_open`, `pull_request_not_found`, `branch_not_found`.
-    MERGE_PULL_REQUEST: Write, Long, merge_pull_request(MergePullRequest) -> PullRequest;
+    CREATE_PULL_REQUEST: Write, Short, create_pull_request(CreatePullRequest) -> PullRequestDetails, custom(client);
+    LIST_PULL_REQUESTS: Read, Short, list_pull_requests(ListPullRequests) -> Page<PullRequestDetails>, custom(client);
+    UPDATE_PULL_REQUEST: Write, Short, update_pull_request(UpdatePullRequest) -> PullRequestDetails, custom(client);
+    MERGE_PULL_REQUEST: Write, Long, merge_pull_request(MergePullRequest) -> PullRequestDetails, custom(client);
     /// Lists the commits that a pull request proposes, or proposed when it was closed or merged.
     ///
     /// # Errors

@@ -3,9 +3,12 @@
 //! A pull request is open, closed or merged. A closed one can be reopened. Merging is final, and happens in
 //! the transaction that publishes the merge ([`merge`]). A pull request outlives its branches, and is removed
 //! with its repository.
+//!
+//! Every [`PullId`] that comes in may be a [number](numbers). [`load_pull`] resolves it, and keys are built from the record's id.
 
 mod comments;
 mod merge;
+mod numbers;
 pub(crate) mod record;
 pub(crate) mod reviews;
 
@@ -85,6 +88,7 @@ impl Context {
     ) -> Result<PullRecord> {
         create.check()?;
         let request = by.with(create.identity(repository));
+        self.number_before_creating(repository).await?;
         let made = create.record(self, by);
         retry(self, || async {
             let mut txn = self.begin_write(Mode::Optimistic).await?;
@@ -98,10 +102,11 @@ impl Context {
             load_branch(&txn, &repository, &create.source).await?;
             load_branch(&txn, &repository, &create.destination).await?;
             txn.insert(record::key(&repository.id, made.id), made.encode());
+            let number = Some(numbers::assign(&mut txn, &repository.id, made.id).await?);
             Ok(self
                 .finish_pull(txn, &repository, &request, Answer::Pull(made.id))
                 .await?
-                .map(|()| made.clone()))
+                .map(|()| PullRecord { number, ..made.clone() }))
         })
         .await
     }
@@ -146,6 +151,7 @@ impl Context {
         }
         let more = items.len() > limit;
         items.truncate(limit);
+        numbers::load_numbers(&start.snapshot, &repository.id, &mut items).await?;
         let next_token = match items.last() {
             Some(last) if more => start.token_after(&record::key(&repository.id, last.id)),
             _ => String::new(),
@@ -185,7 +191,7 @@ impl Context {
                 changed.source_head = head_of(&txn, &repository, &changed.source).await?;
                 changed.destination_head = head_of(&txn, &repository, &changed.destination).await?;
             }
-            txn.put(record::key(&repository.id, id), changed.encode());
+            txn.put(record::key(&repository.id, changed.id), changed.encode());
             Ok(self.finish_pull(txn, &repository, &request, Answer::Done).await?.map(|()| changed))
         })
         .await
@@ -222,6 +228,7 @@ impl CreatePull {
     fn record(&self, context: &Context, by: &RequestContext) -> PullRecord {
         PullRecord {
             id: PullId::new(context.now(), context.random()),
+            number: None,
             title: self.title.clone(),
             description: self.description.clone(),
             author: self.author.clone(),
@@ -276,13 +283,16 @@ impl PullFilter {
     }
 }
 
+/// Loads a pull request by its id or its number.
 pub(crate) async fn load_pull(
     reads: &dyn Reads,
     repository: &RepositoryRecord,
-    id: PullId,
+    named: PullId,
 ) -> Result<PullRecord> {
-    let row = reads.get(&record::key(&repository.id, id)).await?;
-    PullRecord::decode(id, &row.ok_or_else(|| no_pull(repository, id))?)
+    let id = numbers::stored_id(reads, repository, named).await?;
+    let row = reads.get(&record::key(&repository.id, id)).await?.ok_or_else(|| no_pull(repository, named))?;
+    let number = numbers::load_number(reads, &repository.id, id).await?;
+    Ok(PullRecord { number, ..PullRecord::decode(id, &row)? })
 }
 
 /// Returns the head of a branch; `None` if it was deleted.
@@ -317,14 +327,14 @@ fn no_pull(repository: &RepositoryRecord, id: PullId) -> Error {
 
 /// Returns the error for a pull request that must be open, or at least not merged.
 pub(crate) fn not_open(found: &PullRecord) -> Error {
-    let id = found.id;
+    let label = found.label();
     let message = match found.state {
         PullState::Merged { commit, .. } => {
-            format!("pull request '{id}' was merged by commit '{commit}' and cannot be changed any more")
+            format!("pull request {label} was merged by commit '{commit}' and cannot be changed any more")
         }
         PullState::Open | PullState::Closed { .. } => {
-            format!("pull request '{id}' is closed: open it again to merge it")
+            format!("pull request {label} is closed: open it again to merge it")
         }
     };
-    Error::new(Code::PullRequestNotOpen, id.to_string(), message)
+    Error::new(Code::PullRequestNotOpen, found.id.to_string(), message)
 }

@@ -13,6 +13,10 @@ use crate::model::creator::Creator;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
 pub(crate) enum CheckKey {
+    /// `pull request id` → its number.
+    PullById = b'I',
+    /// `number` → the id of that pull request.
+    PullByNumber = b'N',
     /// `pull request id | user` → [`Approval`].
     Approval = b'a',
     /// `branch | 0 | run id` → nothing.

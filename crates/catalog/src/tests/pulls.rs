@@ -362,3 +362,120 @@ async fn a_comment_that_is_sent_again_is_added_once() {
         [first]
     );
 }
+
+fn number(number: u32) -> PullId {
+    PullId::from_number(number.try_into().unwrap())
+}
+
+/// Writes the row of a pull request and nothing else, as release 0.4 does.
+async fn write_without_number(lake: &Lake, pulls: &[PullRecord]) {
+    let repository = lake.catalog.repository(&repo()).await.unwrap().id;
+    let mut txn = lake.catalog.begin().await.unwrap();
+    for pull in pulls {
+        txn.put(record::key(&repository, pull.id), pull.encode());
+    }
+    assert!(transaction::attempt::finish(txn, "pulls").await.unwrap().is_done());
+}
+
+/// Creates pull requests as release 0.4 does, and returns them oldest first.
+async fn create_without_numbers(lake: &Lake, like: &PullRecord, count: usize) -> Vec<PullRecord> {
+    let next = |_| {
+        lake.world.clock.advance(Duration::from_secs(1));
+        PullRecord {
+            id: PullId::new(lake.catalog.now(), lake.catalog.random()),
+            number: None,
+            ..like.clone()
+        }
+    };
+    let pulls: Vec<_> = (0..count).map(next).collect();
+    write_without_number(lake, &pulls).await;
+    pulls
+}
+
+async fn numbers(lake: &Lake) -> Vec<Option<u32>> {
+    let page = lake.catalog.list_pulls(&repo(), PullFilter::All, "", &PageRequest::default()).await.unwrap();
+    page.items.into_iter().rev().map(|record| record.number).collect()
+}
+
+#[tokio::test]
+async fn numbers_count_from_1_without_gaps_for_refusals_and_races() {
+    let (lake, first) = proposed().await;
+    assert_eq!(first.number, Some(1));
+    create(&lake, "nowhere", "main").await.unwrap_err();
+    let other = lake.restarted();
+    lake.world.interrupt(move || async move {
+        assert_eq!(create(&other, "main", "side").await.unwrap().number, Some(2));
+    });
+    let last = create(&lake, "side", "main").await.unwrap();
+    assert_eq!(last.number, Some(3));
+    assert_eq!(lake.catalog.pull(&repo(), number(3)).await.unwrap(), last);
+    let error = lake.catalog.pull(&repo(), number(4)).await.unwrap_err();
+    assert_eq!((error.code(), error.subject()), (Code::PullRequestNotFound, "4"));
+}
+
+#[tokio::test]
+async fn a_number_and_an_id_reach_the_same_rows() {
+    let (lake, made) = proposed().await;
+    let (catalog, one) = (&lake.catalog, number(1));
+    let comments = async |id| catalog.comments(&repo(), id, &PageRequest::default()).await.unwrap().items;
+    let comment = catalog.add_comment(&repo(), one, "fine", &lake.by()).await.unwrap();
+    assert_eq!([comments(one).await.len(), comments(made.id).await.len()], [1, 1]);
+    catalog.delete_comment(&repo(), one, &comment.id, &lake.by()).await.unwrap();
+    assert_eq!(comments(made.id).await, []);
+
+    let approval = Approval { commit: lake.branch_head("side").await.to_hex(), ..Approval::default() };
+    let by = RequestContext { principal: "grace".into(), ..lake.by() };
+    catalog.approve_pull(&repo(), one, None, &Review::Approve(approval), &by).await.unwrap();
+    for id in [one, made.id] {
+        assert_eq!(catalog.approvals(&repo(), id).await.unwrap().len(), 1);
+    }
+
+    set_open(&lake, one, false).await.unwrap();
+    let error = merge(&lake, made.id).await.unwrap_err();
+    assert!(error.message().starts_with("pull request #1 is closed"), "{error}");
+    set_open(&lake, one, true).await.unwrap();
+    let commit = merge(&lake, one).await.unwrap();
+    assert_eq!(state(&lake, made.id).await, PullState::Merged { at: catalog.now(), commit });
+    assert_eq!(listed(&lake, PullFilter::All).await, [made.id]);
+}
+
+#[tokio::test]
+async fn those_of_earlier_releases_are_numbered_by_age_before_the_next() {
+    let (lake, first) = proposed().await;
+    write_without_number(&lake, &[PullRecord { title: "rewritten".into(), ..first.clone() }]).await;
+    create_without_numbers(&lake, &first, 600).await;
+    assert_eq!(create(&lake, "side", "main").await.unwrap().number, Some(602));
+    assert_eq!(numbers(&lake).await, (1..=602).map(Some).collect::<Vec<_>>());
+    assert_eq!(lake.catalog.pull(&repo(), number(1)).await.unwrap().title, "rewritten");
+}
+
+#[tokio::test]
+async fn those_of_earlier_releases_are_numbered_once_when_two_processes_show_them() {
+    let (lake, first) = proposed().await;
+    let mut old = create_without_numbers(&lake, &first, 2).await;
+    lake.catalog.set_read_only(&repo(), true, &lake.by()).await.unwrap();
+    assert_eq!(numbers(&lake).await, [Some(1), None, None]);
+    let (other, mut seen) = (lake.restarted(), old.clone());
+    lake.world
+        .interrupt(move || async move { other.catalog.complete_pull_numbers(&repo(), &mut seen).await });
+    lake.catalog.complete_pull_numbers(&repo(), &mut old[1..]).await;
+    assert_eq!(old[1].number, Some(3));
+    assert_eq!(numbers(&lake).await, [Some(1), Some(2), Some(3)]);
+    assert_eq!(lake.catalog.pull(&repo(), number(4)).await.unwrap_err().code(), Code::PullRequestNotFound);
+}
+
+#[tokio::test]
+async fn no_number_outlives_its_repository() {
+    let (lake, first) = proposed().await;
+    let mut old = create_without_numbers(&lake, &first, 1).await;
+    let id = lake.catalog.repository(&repo()).await.unwrap().id;
+    let other = lake.restarted();
+    lake.world.interrupt(move || async move {
+        other.catalog.delete_repository(&repo(), &other.by()).await.unwrap();
+        other.clean_up().await;
+    });
+    lake.catalog.complete_pull_numbers(&repo(), &mut old).await;
+    let snapshot = lake.catalog.snapshot().await.unwrap();
+    assert_eq!(snapshot.scan(&crate::record::check::range(&id), ScanOptions::first(1)).await.unwrap(), []);
+    assert_eq!(old[0].number, None);
+}

@@ -146,8 +146,8 @@ struct Trial {
     /// Try a merge of this ref [default: a commit of what is uncommitted]
     #[arg(long, value_name = "REF", value_parser = reference)]
     merge: Option<RefExpression>,
-    /// Try the merge of this pull request
-    #[arg(long, value_name = "ID", conflicts_with = "merge")]
+    /// Try the merge of the pull request with this number or id
+    #[arg(long, value_name = "NUMBER", conflicts_with = "merge")]
     pr: Option<PullId>,
     /// Commit message
     #[arg(long, short, default_value = "", hide_default_value = true, allow_hyphen_values = true)]

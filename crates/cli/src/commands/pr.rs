@@ -5,7 +5,7 @@ mod review;
 use braid_client::{
     ApprovePullRequest, Client, CommitInfo, CompareRefs, CreatePullRequest, HeadChange, ListApprovals,
     ListConflicts, Merge, MergePullRequest, MergePullRequestWithChoices, MergeWithChoices, Publish,
-    PullRequest, PullRequestFilter, PullRequestStatus, UpdatePullRequest,
+    PullRequest, PullRequestDetails, PullRequestFilter, PullRequestStatus, UpdatePullRequest,
 };
 use braid_types::{BranchName, Code, CommitId, Error, RefExpression, RepositoryName};
 use clap::{Args, Subcommand, ValueEnum};
@@ -62,58 +62,58 @@ enum Action {
     },
     /// Show a pull request
     #[command(after_help = "Example:
-  braid pr show braid://lake/55nrd5vrpb7k5sac9p0g")]
+  braid pr show braid://lake/12")]
     Show {
-        /// braid://repository/id
+        /// braid://repository/number, or its id in place of the number
         pull_request: PullAddress,
     },
     /// Show what a pull request changes
     #[command(after_help = "Example:
-  braid pr diff braid://lake/55nrd5vrpb7k5sac9p0g
+  braid pr diff braid://lake/12
 
 It names the commit whose changes it lists. To approve or merge only that commit, give it to --commit or --expect-source. For a
 merged pull request, it shows the changes of the merge commit, and for a closed one those that it had then.")]
     Diff {
-        /// braid://repository/id
+        /// braid://repository/number, or its id in place of the number
         pull_request: PullAddress,
         #[command(flatten)]
         listing: Listing,
     },
     /// List the commits of a pull request, newest first
     #[command(after_help = "Example:
-  braid pr commits braid://lake/55nrd5vrpb7k5sac9p0g")]
+  braid pr commits braid://lake/12")]
     Commits {
-        /// braid://repository/id
+        /// braid://repository/number, or its id in place of the number
         pull_request: PullAddress,
     },
     /// Show the state of each check that a pull request must pass
     #[command(after_help = "Example:
-  braid pr checks braid://lake/55nrd5vrpb7k5sac9p0g
+  braid pr checks braid://lake/12
 
 A state is passed, waiting, failed, or at_merge if only the merge decides it. The exit code does not depend on the states. To run
 all checks without merging, use `braid check run --pr`.")]
     Checks {
-        /// braid://repository/id
+        /// braid://repository/number, or its id in place of the number
         pull_request: PullAddress,
     },
     /// Comment on a pull request, or delete a comment of yours
     #[command(after_help = "Examples:
-  braid pr comment braid://lake/55nrd5vrpb7k5sac9p0g -m 'Why is run 12 missing?'
-  braid pr comment braid://lake/55nrd5vrpb7k5sac9p0g --delete 06hcaklq3n1g5o8tb2m0")]
+  braid pr comment braid://lake/12 -m 'Why is run 12 missing?'
+  braid pr comment braid://lake/12 --delete 06hcaklq3n1g5o8tb2m0")]
     Comment(review::Commenting),
     /// List the comments on a pull request, oldest first
     #[command(after_help = "Example:
-  braid pr comments braid://lake/55nrd5vrpb7k5sac9p0g")]
+  braid pr comments braid://lake/12")]
     Comments {
-        /// braid://repository/id
+        /// braid://repository/number, or its id in place of the number
         pull_request: PullAddress,
     },
     /// Change the title or description of a pull request
     #[command(after_help = "Example:
-  braid pr edit braid://lake/55nrd5vrpb7k5sac9p0g --title 'Best numbers'")]
+  braid pr edit braid://lake/12 --title 'Best numbers'")]
     #[command(group = clap::ArgGroup::new("change").required(true).multiple(true))]
     Edit {
-        /// braid://repository/id
+        /// braid://repository/number, or its id in place of the number
         pull_request: PullAddress,
         /// New title
         #[arg(long, short, group = "change", allow_hyphen_values = true)]
@@ -124,24 +124,24 @@ all checks without merging, use `braid check run --pr`.")]
     },
     /// Close a pull request without merging it
     #[command(after_help = "Example:
-  braid pr close braid://lake/55nrd5vrpb7k5sac9p0g")]
+  braid pr close braid://lake/12")]
     Close {
-        /// braid://repository/id
+        /// braid://repository/number, or its id in place of the number
         pull_request: PullAddress,
     },
     /// Reopen a closed pull request
     #[command(after_help = "Example:
-  braid pr reopen braid://lake/55nrd5vrpb7k5sac9p0g")]
+  braid pr reopen braid://lake/12")]
     Reopen {
-        /// braid://repository/id
+        /// braid://repository/number, or its id in place of the number
         pull_request: PullAddress,
     },
     /// Approve a pull request as it is now; a new commit voids that
     #[command(after_help = "Examples:
-  braid pr approve braid://lake/55nrd5vrpb7k5sac9p0g
-  braid pr approve braid://lake/55nrd5vrpb7k5sac9p0g --commit 3f2a91c0")]
+  braid pr approve braid://lake/12
+  braid pr approve braid://lake/12 --commit 3f2a91c0")]
     Approve {
-        /// braid://repository/id
+        /// braid://repository/number, or its id in place of the number
         pull_request: PullAddress,
         /// Fail unless the head of its source is the commit that you reviewed
         #[arg(long, value_name = "ID", value_parser = reference)]
@@ -152,9 +152,9 @@ all checks without merging, use `braid check run --pr`.")]
     },
     /// Merge a pull request
     #[command(after_help = "Examples:
-  braid pr merge braid://lake/55nrd5vrpb7k5sac9p0g -m 'Better numbers'
-  braid pr merge braid://lake/55nrd5vrpb7k5sac9p0g --strategy source-wins --dry-run
-  braid pr merge braid://lake/55nrd5vrpb7k5sac9p0g --expect-source 3f2a91c0
+  braid pr merge braid://lake/12 -m 'Better numbers'
+  braid pr merge braid://lake/12 --strategy source-wins --dry-run
+  braid pr merge braid://lake/12 --expect-source 3f2a91c0
 
 Paths that both branches changed are conflicts. Without --strategy they are listed, nothing is merged, the pull request stays open,
 and the exit code is 1.")]
@@ -173,7 +173,7 @@ enum Status {
 
 #[derive(Debug, Args)]
 struct Merging {
-    /// braid://repository/id
+    /// braid://repository/number, or its id in place of the number
     pull_request: PullAddress,
 
     #[command(flatten)]
@@ -201,7 +201,7 @@ impl Pr {
             Action::Create { source, destination, title, description } => {
                 let (repository, source) = (source.repository, source.reference);
                 let request = CreatePullRequest { repository, title, description, source, destination };
-                report(session.client.create_pull_request(request).await?, session).await
+                report(session.client.create_pull_request_with_details(request).await?, session).await
             }
             Action::List { repository, status } => list(&repository, status.into(), session).await,
             Action::Show { pull_request } => show(&pull_request, session).await,
@@ -244,7 +244,7 @@ async fn list(
     filter: PullRequestFilter,
     session: Session<'_>,
 ) -> Result<Exit, Failure> {
-    let mut pulls = session.client.pull_requests(&repository.0, filter);
+    let mut pulls = session.client.pull_request_details(&repository.0, filter);
     while let Some(pull) = pulls.next().await {
         session.console.show(&PullLine::from(pull?)).await?;
     }
@@ -252,13 +252,13 @@ async fn list(
 }
 
 async fn show(at: &PullAddress, session: Session<'_>) -> Result<Exit, Failure> {
-    let found = session.client.get_pull_request(&at.repository, at.reference).await?;
+    let found = session.client.get_pull_request_details(&at.repository, at.reference).await?;
     let approvals =
         match session.client.list_approvals(ListApprovals::new(at.repository.clone(), at.reference)).await {
             Err(error) if error.code() == Code::Unimplemented => Vec::new(),
             approvals => approvals?,
         };
-    let proposal = Box::pin(proposal(&at.repository, &found, &session.client)).await?;
+    let proposal = Box::pin(proposal(&at.repository, &found.pull, &session.client)).await?;
     let mut view = PullView::from(found).with_approvals(approvals);
     if let Some((head, has_hidden_changes)) = proposal {
         view = view.with_proposal(head, has_hidden_changes);
@@ -340,10 +340,10 @@ fn nothing(at: PullAddress) -> UpdatePullRequest {
 }
 
 async fn update(request: UpdatePullRequest, session: Session<'_>) -> Result<Exit, Failure> {
-    report(session.client.update_pull_request(request).await?, session).await
+    report(session.client.update_pull_request_with_details(request).await?, session).await
 }
 
-async fn report(pull: PullRequest, session: Session<'_>) -> Result<Exit, Failure> {
+async fn report(pull: PullRequestDetails, session: Session<'_>) -> Result<Exit, Failure> {
     session.console.report(&PullView::from(pull)).await?;
     Ok(Exit::Done)
 }
@@ -382,7 +382,7 @@ impl Merging {
                 }
                 Box::pin(note_uncommitted_tables(
                     &request.merge.repository,
-                    merged.source.as_str(),
+                    merged.pull.source.as_str(),
                     &mut session,
                 ))
                 .await;
@@ -398,12 +398,12 @@ impl Merging {
 }
 
 /// A merged pull request, and its commit if that could be read. The merge is made, so a failure to read is not one of the command.
-type Merged = (PullRequest, Option<CommitInfo>);
+type Merged = (PullRequestDetails, Option<CommitInfo>);
 
 async fn merge_any_state(request: MergePullRequestWithChoices, client: &Client) -> Result<Merged, Error> {
     let repository = request.merge.repository.clone();
-    let merged = client.merge_pull_request_with_choices(request).await?;
-    let commit = match merged.merged_commit_id.map(|id| expression(&id)) {
+    let merged = client.merge_pull_request_with_details(request).await?;
+    let commit = match merged.pull.merged_commit_id.map(|id| expression(&id)) {
         Some(Ok(id)) => client.get_commit(&repository, &id).await.ok(),
         _ => None,
     };
@@ -417,11 +417,11 @@ async fn merge_expected(
 ) -> Result<Merged, Error> {
     let (repository, id) = (request.merge.repository.clone(), request.merge.id);
     let expected = expectation.resolve(client, &repository).await?;
-    let before = client.get_pull_request(&repository, id).await?;
+    let mut known = client.get_pull_request_details(&repository, id).await?;
     let commit = client.publish(Publish::new(HeadChange::MergePullRequest(request), expected)).await?;
-    let known =
-        PullRequest { status: PullRequestStatus::Merged, merged_commit_id: Some(commit.id), ..before };
-    Ok((client.get_pull_request(&repository, id).await.unwrap_or(known), Some(commit)))
+    known.pull.status = PullRequestStatus::Merged;
+    known.pull.merged_commit_id = Some(commit.id);
+    Ok((client.get_pull_request_details(&repository, id).await.unwrap_or(known), Some(commit)))
 }
 
 /// Returns the request that lists the conflicts of a pull request's merge.

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use braid_client::{Approval, Comment, PullRequest, PullRequestCheck, PullRequestStatus};
+use braid_client::{Approval, Comment, PullRequestCheck, PullRequestDetails, PullRequestStatus};
 use braid_types::CommitId;
 use serde::Serialize;
 
@@ -13,6 +13,8 @@ use crate::text::Plain;
 #[derive(Serialize)]
 pub(crate) struct PullView {
     id: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    number: Option<u32>,
     title: String,
     description: String,
     author: String,
@@ -42,15 +44,21 @@ impl PullView {
         }
     }
 
+    /// Returns `#12`, or the id if there is no number.
+    fn label(&self) -> String {
+        self.number.map_or_else(|| self.id.clone(), |number| format!("#{number}"))
+    }
+
     pub(crate) fn with_approvals(self, approvals: Vec<Approval>) -> Self {
         Self { approvals: approvals.into_iter().map(ApprovalLine::from).collect(), ..self }
     }
 }
 
-impl From<PullRequest> for PullView {
-    fn from(pull: PullRequest) -> Self {
+impl From<PullRequestDetails> for PullView {
+    fn from(PullRequestDetails { pull, number, .. }: PullRequestDetails) -> Self {
         Self {
             id: pull.id.to_string(),
+            number,
             title: pull.title,
             description: pull.description,
             author: pull.author,
@@ -73,7 +81,10 @@ impl From<PullRequest> for PullView {
 
 impl fmt::Display for PullView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "pull request {}", self.id)?;
+        writeln!(f, "pull request {}", self.label())?;
+        if self.number.is_some() {
+            writeln!(f, "id:      {}", self.id)?;
+        }
         writeln!(f, "title:   {}", Plain(&self.title))?;
         writeln!(f, "merges:  {} into {}", self.source, self.destination)?;
         writeln!(f, "author:  {}", Plain(&self.author))?;
@@ -109,8 +120,8 @@ impl fmt::Display for PullView {
 #[serde(transparent)]
 pub(crate) struct PullLine(PullView);
 
-impl From<PullRequest> for PullLine {
-    fn from(pull: PullRequest) -> Self {
+impl From<PullRequestDetails> for PullLine {
+    fn from(pull: PullRequestDetails) -> Self {
         Self(pull.into())
     }
 }
@@ -119,7 +130,13 @@ impl fmt::Display for PullLine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self(pull) = self;
         let (source, destination) = (&pull.source, &pull.destination);
-        write!(f, "{}  {:<6}  {source} into {destination}  {}", pull.id, pull.status, Plain(&pull.title))
+        write!(
+            f,
+            "{:<4}  {:<6}  {source} into {destination}  {}",
+            pull.label(),
+            pull.status,
+            Plain(&pull.title)
+        )
     }
 }
 

@@ -85,6 +85,23 @@ async fn a_pull_request_is_made_listed_and_shown() {
 }
 
 #[tokio::test]
+async fn a_pull_request_goes_by_its_number() {
+    let lake = Lake::start().await;
+    let numbered = proto::PullRequest { number: 12, ..merged() };
+    lake.on("PullRequestService/UpdatePullRequest", Reply::ok(&numbered));
+    let shown = ran(&lake, &["pr", "close", "braid://lake/#12"]).await;
+    assert_eq!(shown.lines()[..2], ["pull request #12", &format!("id:      {ID}")]);
+    let asked: proto::UpdatePullRequestRequest = lake.asked("PullRequestService/UpdatePullRequest").remove(0);
+    assert_eq!(asked.id, "12");
+
+    let page =
+        proto::ListPullRequestsResponse { pull_requests: vec![numbered], next_page_token: String::new() };
+    lake.on("PullRequestService/ListPullRequests", Reply::ok(&page));
+    let listed = ran(&lake, &["pr", "list", "lake", "-o", "json"]).await;
+    assert_eq!((listed.json()[0]["id"].as_str(), listed.json()[0]["number"].as_u64()), (Some(ID), Some(12)));
+}
+
+#[tokio::test]
 async fn a_pull_request_is_edited_closed_and_opened_again() {
     let lake = Lake::start().await;
     let address = format!("braid://lake/{ID}");

@@ -81,6 +81,10 @@ struct PullRequestCreation {
 #[derive(Serialize, ToSchema)]
 struct PullRequestCreationResponse {
     id: String,
+    /// Counts from 1 in each repository, and is accepted in place of the id. lakeFS has none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    number: Option<u32>,
 }
 
 /// Propose that a branch be merged into another.
@@ -102,7 +106,10 @@ async fn create(
         destination: BranchName::new(asked.destination_branch)?,
     };
     let made = service.call(Service::create_pull_request, request).await?;
-    Ok((StatusCode::CREATED, Json(PullRequestCreationResponse { id: made.id.to_string() })))
+    Ok((
+        StatusCode::CREATED,
+        Json(PullRequestCreationResponse { id: made.pull.id.to_string(), number: made.number }),
+    ))
 }
 
 /// Get a pull request.

@@ -6,8 +6,8 @@ use braid_types::{Consumer, DeadLetter, PackProgress, WebhookStatus};
 use braid_wire::{AuditRecord, Group, Policy, SubjectGrant};
 use braid_wire::{
     BlameLine, CommitInfo, DiffItem, Download, DumpEvent, EncodedDiffItem, EncodedListItem, Event, FsckEvent,
-    FsckReport, GcPlanReport, ImportReport, MergeConflict, MultipartUpload, Object, PrefixUsage, PullRequest,
-    RepositoryDataProgress, RestoreEvent, SearchHit,
+    FsckReport, GcPlanReport, ImportReport, MergeConflict, MultipartUpload, Object, PrefixUsage,
+    PullRequestDetails, RepositoryDataProgress, RestoreEvent, SearchHit,
 };
 
 /// Estimate of an item's size in a message, in bytes.
@@ -179,10 +179,11 @@ impl Weigh for CommitInfo {
     }
 }
 
-impl Weigh for PullRequest {
+impl Weigh for PullRequestDetails {
     fn weight(&self) -> usize {
-        let branches = self.source.as_str().len() + self.destination.as_str().len();
-        192 + self.title.len() + self.description.len() + self.author.len() + branches
+        let pull = &self.pull;
+        let branches = pull.source.as_str().len() + pull.destination.as_str().len();
+        192 + pull.title.len() + pull.description.len() + pull.author.len() + branches
     }
 }
 

@@ -24,7 +24,7 @@ impl Service {
         &'a self,
         caller: &'a Caller,
         request: wire::CreatePullRequest,
-    ) -> Reply<'a, wire::PullRequest> {
+    ) -> Reply<'a, wire::PullRequestDetails> {
         let call = call!(CREATE_PULL_REQUEST, request.repository)
             .about(format!("'{}' into '{}'", request.source, request.destination));
         let handle = move |request: wire::CreatePullRequest, by: RequestContext| async move {
@@ -45,10 +45,11 @@ impl Service {
         &'a self,
         caller: &'a Caller,
         request: wire::GetPullRequest,
-    ) -> Reply<'a, wire::PullRequest> {
+    ) -> Reply<'a, wire::PullRequestDetails> {
         let call = call!(GET_PULL_REQUEST, request.repository);
         let handle = move |request: wire::GetPullRequest| async move {
-            Ok(shown(self.catalog.pull(&request.repository, request.id).await?))
+            let pull = self.catalog.pull(&request.repository, request.id).await?;
+            Ok(self.numbered(&request.repository, pull).await)
         };
         self.read(caller, call, request, handle)
     }
@@ -58,13 +59,14 @@ impl Service {
         &'a self,
         caller: &'a Caller,
         request: wire::ListPullRequests,
-    ) -> Reply<'a, wire::Page<wire::PullRequest>> {
+    ) -> Reply<'a, wire::Page<wire::PullRequestDetails>> {
         let call = call!(LIST_PULL_REQUESTS, request.repository);
         let handle = move |request: wire::ListPullRequests| async move {
             let (repository, filter) = (&request.repository, filter(request.filter));
             let names = convert::names(&request.prefix, request.after.as_deref());
             let read = |page| async move {
-                let page = self.catalog.list_pulls(repository, filter, names, &page).await?;
+                let mut page = self.catalog.list_pulls(repository, filter, names, &page).await?;
+                self.catalog.complete_pull_numbers(repository, &mut page.items).await;
                 convert::page(page, |record| Ok(shown(record)))
             };
             size_limited_page(
@@ -82,7 +84,7 @@ impl Service {
         &'a self,
         caller: &'a Caller,
         request: wire::UpdatePullRequest,
-    ) -> Reply<'a, wire::PullRequest> {
+    ) -> Reply<'a, wire::PullRequestDetails> {
         let call =
             call!(UPDATE_PULL_REQUEST, request.repository).about(format!("pull request {}", request.id));
         let handle = move |request: wire::UpdatePullRequest, by: RequestContext| async move {
@@ -92,7 +94,8 @@ impl Service {
                 description: request.description,
                 open: request.status.map(is_open).transpose()?,
             };
-            Ok(shown(self.catalog.update_pull(&request.repository, request.id, &update, &by).await?))
+            let pull = self.catalog.update_pull(&request.repository, request.id, &update, &by).await?;
+            Ok(self.numbered(&request.repository, pull).await)
         };
         self.write(caller, call, request, handle)
     }
@@ -102,7 +105,7 @@ impl Service {
         &'a self,
         caller: &'a Caller,
         request: wire::MergePullRequestWithChoices,
-    ) -> Reply<'a, wire::PullRequest> {
+    ) -> Reply<'a, wire::PullRequestDetails> {
         Box::pin(async move { Ok(self.merge_pull(caller, request).await?.0) })
     }
 
@@ -111,7 +114,7 @@ impl Service {
         &'a self,
         caller: &'a Caller,
         request: wire::MergePullRequestWithChoices,
-    ) -> Reply<'a, (wire::PullRequest, wire::CommitInfo)> {
+    ) -> Reply<'a, (wire::PullRequestDetails, wire::CommitInfo)> {
         let call = call!(MERGE_PULL_REQUEST, request.repository())
             .revocable()
             .about(format!("pull request {}", request.merge.id));
@@ -122,7 +125,7 @@ impl Service {
             let made = self.made(&repository, made).await?;
             let pull = self.catalog.pull(&repository, merge.id).await?;
             self.warn_of_merge(caller, &repository, &pull.destination, &made).await;
-            Ok((shown(pull), made))
+            Ok((self.numbered(&repository, pull).await, made))
         };
         self.write(caller, call, request, handle)
     }
@@ -151,6 +154,12 @@ impl Service {
             ),
             squash: request.squash,
         })
+    }
+
+    /// Returns a pull request as it is shown. One of an earlier release gets its number now.
+    async fn numbered(&self, repository: &RepositoryName, mut pull: PullRecord) -> wire::PullRequestDetails {
+        self.catalog.complete_pull_numbers(repository, std::slice::from_mut(&mut pull)).await;
+        shown(pull)
     }
 
     /// Refuses to change the pull request of another user unless the caller can see all that it proposes.
@@ -231,13 +240,13 @@ fn is_open(status: PullRequestStatus) -> Result<bool, Error> {
     }
 }
 
-fn shown(record: PullRecord) -> wire::PullRequest {
+fn shown(record: PullRecord) -> wire::PullRequestDetails {
     let (status, closed_at, merged_commit_id) = match record.state {
         PullState::Open => (PullRequestStatus::Open, None, None),
         PullState::Closed { at } => (PullRequestStatus::Closed, Some(at), None),
         PullState::Merged { at, commit } => (PullRequestStatus::Merged, Some(at), Some(commit)),
     };
-    wire::PullRequest {
+    let mut details = wire::PullRequestDetails::new(wire::PullRequest {
         id: record.id,
         title: record.title,
         description: record.description,
@@ -248,5 +257,7 @@ fn shown(record: PullRecord) -> wire::PullRequest {
         created_at: record.created,
         closed_at,
         merged_commit_id,
-    }
+    });
+    details.number = record.number;
+    details
 }

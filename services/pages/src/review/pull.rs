@@ -60,8 +60,10 @@ struct Review {
 
 pub(crate) async fn show(visit: &Visit) -> Answer {
     let (repository, id) = (visit.repository(), visit.query.parsed("id")?);
-    let pull =
-        &visit.call(Service::get_pull_request, GetPullRequest { repository: repository.clone(), id }).await?;
+    let pull = &visit
+        .call(Service::get_pull_request, GetPullRequest { repository: repository.clone(), id })
+        .await?
+        .pull;
     let is_read_only = visit
         .call(Service::get_repository, GetRepository { repository: repository.clone() })
         .await?

@@ -37,7 +37,8 @@ pub(crate) async fn list(visit: &Visit) -> Answer {
         page_size: Some(ROWS as u32 + 1),
         page_token: None,
     };
-    let mut pulls = visit.call(Service::list_pull_requests, asked).await?.items;
+    let found = visit.call(Service::list_pull_requests, asked).await?.items;
+    let mut pulls: Vec<_> = found.into_iter().map(|details| details.pull).collect();
     let pager = visit.cut(&mut pulls, |pull| pull.id.to_string());
     let row = |pull: PullRequest| {
         let (status, link, opened) =
@@ -60,6 +61,6 @@ pub(crate) async fn create(visit: &Visit) -> Answer {
         source: visit.query.parsed("ref")?,
         destination: visit.query.parsed("base")?,
     };
-    let pull = visit.call(Service::create_pull_request, asked).await?;
+    let pull = visit.call(Service::create_pull_request, asked).await?.pull;
     done(&visit.link("pull").with("id", pull.id).with("head", visit.query.get("head")), "created")
 }

@@ -44,7 +44,7 @@ impl Context {
         let comment = &with_id(id);
         self.write(&request, name, name.as_str(), &|txn, _, repository| {
             Box::pin(async move {
-                load_pull(txn, &repository, pull).await?;
+                let pull = load_pull(txn, &repository, pull).await?.id;
                 let key = CheckKey::Comment.key(&repository.id, &[pull.as_bytes(), comment.id.as_bytes()]);
                 check_room(txn, CheckKey::Comment.range(&repository.id, &[pull.as_bytes()]), &key).await?;
                 txn.put(key, comment.to_row());
@@ -68,16 +68,18 @@ impl Context {
         let request = by.of("delete comment", &[name.as_str(), &pull.to_string(), id]);
         self.write(&request, name, name.as_str(), &|txn, _, repository| {
             Box::pin(async move {
-                let range = CheckKey::Comment.range(&repository.id, &[pull.as_bytes()]);
+                let pull = load_pull(txn, &repository, pull).await?;
+                let range = CheckKey::Comment.range(&repository.id, &[pull.id.as_bytes()]);
                 let comments = scan_all(txn, range, |_, row| Comment::from_row(row)).await?;
                 if !comments
                     .iter()
                     .any(|comment| comment.id == id && comment.creator().is(&by.principal, by.user_id))
                 {
-                    let message = format!("pull request {pull} has no such comment by '{}'", by.principal);
+                    let message =
+                        format!("pull request {} has no such comment by '{}'", pull.label(), by.principal);
                     return Err(Error::new(Code::InvalidArgument, "comment", message));
                 }
-                txn.delete(CheckKey::Comment.key(&repository.id, &[pull.as_bytes(), id.as_bytes()]));
+                txn.delete(CheckKey::Comment.key(&repository.id, &[pull.id.as_bytes(), id.as_bytes()]));
                 Ok(Answer::Done)
             })
         })
@@ -95,7 +97,7 @@ impl Context {
     ) -> Result<Page<Comment>> {
         let snapshot = self.snapshot().await?;
         let repository = load_repository(&snapshot, name).await?;
-        load_pull(&snapshot, &repository, pull).await?;
+        let pull = load_pull(&snapshot, &repository, pull).await?.id;
         let all = CheckKey::Comment.range(&repository.id, &[pull.as_bytes()]);
         let range = all.after(&[&all.start, page.token.as_bytes()].concat());
         let rows = snapshot.scan(&range, ScanOptions::first(page.limit() + 1)).await?;

@@ -39,7 +39,9 @@ pub struct MergePull {
 /// The merge of a pull request, as a step in its destination's queue.
 #[derive(Debug)]
 pub(crate) struct PullStep {
+    /// The request, with the pull request's id in place of a number.
     merge: MergePull,
+    number: Option<u32>,
     /// The branch that is merged.
     source: RefExpression,
     /// The branch that it is merged into.
@@ -54,7 +56,8 @@ impl Context {
         let found = load_pull(&snapshot, &load_repository(&snapshot, repository).await?, merge.id).await?;
         // The step checks that it is open, so that a retry of a completed merge gets its stored result first.
         let source = RefExpression::parse(found.source.as_str())?;
-        Ok(PullStep { merge: merge.clone(), source, destination: found.destination })
+        let merge = MergePull { id: found.id, ..merge.clone() };
+        Ok(PullStep { merge, number: found.number, source, destination: found.destination })
     }
 }
 
@@ -101,7 +104,7 @@ impl HeadUpdate for PullStep {
         let key = record::key(&repository.id, id);
         // Read from the draft, not the snapshot: an earlier step may have merged it.
         let found = plan.draft.get(&key).await?.ok_or_else(|| no_pull(repository, id))?;
-        let record = PullRecord::decode(id, &found)?;
+        let record = PullRecord { number: self.number, ..PullRecord::decode(id, &found)? };
         if record.state != PullState::Open {
             return Err(not_open(&record));
         }

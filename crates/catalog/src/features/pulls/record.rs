@@ -36,6 +36,8 @@ pub enum PullState {
 pub struct PullRecord {
     /// Its id.
     pub id: PullId,
+    /// Its number, which is stored apart. `None` if an earlier release created it, until it gets one.
+    pub number: Option<u32>,
     /// Its title.
     pub title: String,
     /// Its description.
@@ -93,6 +95,11 @@ impl PullRecord {
         Creator { name: &self.author, id: self.author_id, time: Some(self.created.seconds) }
     }
 
+    /// Returns what messages call it: `#12`, or its id while it has no number.
+    pub fn label(&self) -> String {
+        self.number.map_or_else(|| self.id.to_string(), |number| format!("#{number}"))
+    }
+
     pub(crate) fn encode(&self) -> Bytes {
         let (closed, merged) = match &self.state {
             PullState::Open => (None, Vec::new()),
@@ -125,6 +132,7 @@ impl PullRecord {
         };
         Ok(Self {
             id,
+            number: None,
             title: stored.title,
             description: stored.description,
             author: stored.author,
@@ -175,6 +183,7 @@ mod tests {
             let [title, description, author] = texts;
             let record = PullRecord {
                 id,
+                number: None,
                 title,
                 description,
                 author,

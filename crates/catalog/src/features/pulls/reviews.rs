@@ -45,6 +45,7 @@ impl Context {
         self.write(&request, name, name.as_str(), &|txn, _, repository| {
             Box::pin(async move {
                 let pull = load_pull(txn, &repository, id).await?;
+                let id = pull.id;
                 if pull.state != PullState::Open {
                     return Err(not_open(&pull));
                 }
@@ -58,8 +59,9 @@ impl Context {
                     // The name is enough to refuse: a user who was created again may be the same person.
                     if pull.author == by.principal {
                         return refused(format!(
-                            "'{}' opened pull request {id}, so someone else must approve it",
-                            pull.author
+                            "'{}' opened pull request {}, so someone else must approve it",
+                            pull.author,
+                            pull.label()
                         ));
                     }
                     if approval.commit != head.to_hex() {
@@ -85,11 +87,13 @@ impl Context {
     #[boxed]
     pub async fn approvals(&self, name: &RepositoryName, id: PullId) -> Result<Vec<Approval>> {
         let snapshot = self.snapshot().await?;
-        let range = CheckKey::Approval.range(&load_repository(&snapshot, name).await?.id, &[id.as_bytes()]);
+        let repository = load_repository(&snapshot, name).await?;
+        let id = load_pull(&snapshot, &repository, id).await?.id;
+        let range = CheckKey::Approval.range(&repository.id, &[id.as_bytes()]);
         scan_all(&snapshot, range, |_, row| Approval::from_row(row)).await
     }
 
-    /// Returns the approvals of a pull request and the statuses of a commit, as far as they are asked for.
+    /// Returns the approvals of a pull request and the statuses of a commit, as far as they are asked for. `pull` is not a number.
     #[boxed]
     pub async fn reviews(
         &self,

@@ -16,7 +16,7 @@ use crate::view::{CommentView, CommitLine, DeletedView, PullCheckLine};
 
 #[derive(Debug, Args)]
 pub(super) struct Commenting {
-    /// braid://repository/id
+    /// braid://repository/number, or its id in place of the number
     pull_request: PullAddress,
 
     /// Text of the comment, in Markdown

@@ -1,6 +1,6 @@
 //! Pull requests.
 
-use braid_wire::{PullRequest, PullRequestStatus};
+use braid_wire::{PullRequestDetails, PullRequestStatus};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -11,6 +11,10 @@ use super::Listed;
 #[schema(as = PullRequest)]
 pub(crate) struct PullView {
     pub(crate) id: String,
+    /// Counts from 1 in each repository, and is accepted in place of the id. lakeFS has none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    number: Option<u32>,
     status: StatusView,
     title: String,
     /// Empty in lists.
@@ -41,10 +45,11 @@ enum StatusView {
 /// A page of pull requests.
 pub(crate) type PullList = Listed<PullView>;
 
-impl From<PullRequest> for PullView {
-    fn from(pull: PullRequest) -> Self {
+impl From<PullRequestDetails> for PullView {
+    fn from(PullRequestDetails { pull, number, .. }: PullRequestDetails) -> Self {
         Self {
             id: pull.id.to_string(),
+            number,
             status: match pull.status {
                 PullRequestStatus::Open => StatusView::Open,
                 PullRequestStatus::Closed => StatusView::Closed,

@@ -38,8 +38,8 @@ impl Service {
         let pull = self.catalog.pull(name, id).await?;
         authorize_branches(caller, Action::ReadCommit, name, &pull)?;
         if pull.state != PullState::Open {
-            let message = format!("pull request '{id}' is not open, so no check waits for it");
-            return Err(Error::new(Code::PullRequestNotOpen, id.to_string(), message));
+            let message = format!("pull request {} is not open, so no check waits for it", pull.label());
+            return Err(Error::new(Code::PullRequestNotOpen, pull.id.to_string(), message));
         }
         let head = self.catalog.branch(name, &pull.source).await?.head;
         let attempt = self.last_attempt(caller, name, &pull, head).await?.unwrap_or_default();

@@ -170,6 +170,8 @@ fn unchanged_ranges(id: &RepositoryId) -> Vec<KeyRange> {
         record::tag::range(id, ""),
         record::setting::range(id),
         pulls::record::range(id, ""),
+        CheckKey::PullById.range(id, &[]),
+        CheckKey::PullByNumber.range(id, &[]),
         record::attributes::range(id),
         record::reflog::range(id),
     ];
