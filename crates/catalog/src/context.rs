@@ -2,6 +2,7 @@
 
 pub(crate) mod fold_queue;
 pub(crate) mod hints;
+pub(crate) mod known_stagers;
 pub(crate) mod read_lease;
 pub(crate) mod request_results;
 pub(crate) mod reservations;

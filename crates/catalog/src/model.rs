@@ -16,3 +16,4 @@ pub(crate) mod request_context;
 pub(crate) mod restriction;
 pub(crate) mod table;
 pub(crate) mod unit;
+pub(crate) mod writers;

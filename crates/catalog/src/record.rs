@@ -66,6 +66,7 @@ pub(crate) mod repository;
 pub(crate) mod request;
 pub(crate) mod setting;
 pub(crate) mod staged;
+pub(crate) mod stager;
 pub(crate) mod tag;
 #[cfg(test)]
 mod tests;

@@ -70,4 +70,5 @@ mod units;
 mod uploads;
 mod visits;
 mod world;
+mod writers;
 mod wrong_clock;

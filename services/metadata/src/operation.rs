@@ -19,3 +19,4 @@ mod server;
 mod settings;
 mod undo;
 pub(crate) mod unmatched_branches;
+mod unwritable;

@@ -13,6 +13,7 @@ use braid_types::{BranchName, RepositoryId, RepositoryName, Time};
 use bytes::Bytes;
 
 use crate::context::fold_queue::{FoldQueue, Urgency};
+use crate::context::known_stagers::KnownStagers;
 use crate::model::branch_address::BranchAddress;
 use crate::record::{self, BranchRecord, OpenLayer, RepositoryRecord, staged};
 use crate::view::{FIRST_PAGE, Stack};
@@ -43,6 +44,7 @@ pub(crate) struct Hints {
     /// The time at which an optimistic attempt last lost a race on a branch.
     lost: Cache<BranchAddress, Time>,
     fold_queue: Arc<FoldQueue>,
+    pub(crate) stagers: KnownStagers,
     /// Number of layers above which a branch is queued for folding.
     fold_layers: usize,
 }
@@ -51,6 +53,7 @@ impl Hints {
     pub(crate) fn new(fold_layers: usize) -> Self {
         Self {
             fold_queue: Arc::default(),
+            stagers: KnownStagers::new(),
             fold_layers,
             lost: CacheBuilder::new(BRANCHES).time_to_live(IDLE).build(),
             branches: moka::sync::Cache::builder().max_capacity(BRANCHES).time_to_idle(IDLE).build(),

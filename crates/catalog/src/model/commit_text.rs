@@ -7,6 +7,8 @@ pub(crate) use braid_packs::STRATEGY_KEY;
 use braid_tree::TreeId;
 use braid_types::{COMMIT_VERSION, Commit, CommitId, IdentityHasher, Result, Time};
 
+use crate::model::writers::WRITERS_KEY;
+
 /// Metadata key for the origin of a cherry-picked commit, as in lakeFS.
 pub(crate) const ORIGIN_KEY: &str = LinkKind::Pick.key();
 
@@ -52,9 +54,9 @@ impl CommitText {
     }
 
     /// Builds the commit of `tree` with this text. Its generation is one more than the largest of its
-    /// parents'. It gets none of the keys by which a commit claims to have merged another, even if the text was copied from one.
+    /// parents'. It gets none of the keys by which a commit claims to have merged another or to have other writers, even if the text was copied from one.
     pub(crate) fn commit(mut self, now: Time, parents: &[(CommitId, u32)], tree: TreeId) -> Commit {
-        for key in [LinkKind::Squash.key(), LinkKind::Revert.key(), LINKS_KEY] {
+        for key in [LinkKind::Squash.key(), LinkKind::Revert.key(), LINKS_KEY, WRITERS_KEY] {
             self.metadata.remove(key);
         }
         let largest = parents.iter().map(|(_, generation)| *generation).max().unwrap_or(0);

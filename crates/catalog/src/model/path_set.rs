@@ -16,11 +16,20 @@ impl PathSet {
             if name.is_empty() || name.ends_with('/') {
                 intervals.push(under(name));
             } else {
-                let from = Some(Bytes::copy_from_slice(name.as_bytes()));
-                intervals.push(Bounds { from, until: Some(key_after(name.as_bytes())) });
+                intervals.push(only(name));
                 intervals.push(under(&format!("{name}/")));
             }
         }
+        Self::of_intervals(intervals)
+    }
+
+    /// Creates a set from prefixes, which need not be directories, and the paths of single objects.
+    pub(crate) fn exactly(prefixes: &[String], objects: &[String]) -> Self {
+        let intervals = prefixes.iter().map(|prefix| under(prefix));
+        Self::of_intervals(intervals.chain(objects.iter().map(|path| only(path))).collect())
+    }
+
+    fn of_intervals(mut intervals: Vec<Bounds>) -> Self {
         // Two intervals are apart, or one contains the other. The outer one comes first.
         intervals.sort_by(|left, right| left.from.cmp(&right.from).then_with(|| end(right).cmp(&end(left))));
         intervals.dedup_by(|inner, outer| end(inner) <= end(outer));
@@ -40,6 +49,12 @@ impl PathSet {
         self.interval_of(prefix).is_some_and(|interval| end(&under(prefix)) <= end(interval))
     }
 
+    /// Returns whether the set has any path that begins with `prefix`.
+    pub(crate) fn meets_prefix(&self, prefix: &str) -> bool {
+        let first = self.0.get(self.0.partition_point(|interval| !ends_after(interval, prefix.as_bytes())));
+        first.is_some_and(|first| ends_after(&under(prefix), first.from.as_deref().unwrap_or_default()))
+    }
+
     /// Returns the parts of the set from `from` (inclusive) to `until` (exclusive).
     pub(crate) fn between(&self, from: &Bytes, until: &Bytes) -> Vec<(Bytes, Bytes)> {
         let first = self.0.partition_point(|interval| !ends_after(interval, from));
@@ -55,6 +70,10 @@ impl PathSet {
         let found = self.0.get(self.0.partition_point(|interval| !ends_after(interval, path)))?;
         (found.from.as_deref() <= Some(path)).then_some(found)
     }
+}
+
+fn only(path: &str) -> Bounds {
+    Bounds { from: Some(Bytes::copy_from_slice(path.as_bytes())), until: Some(key_after(path.as_bytes())) }
 }
 
 fn under(prefix: &str) -> Bounds {
@@ -90,6 +109,8 @@ mod tests {
             };
             prop_assert_eq!(set.contains_prefix(&path), names.iter().any(is_inside));
             prop_assert_eq!(set.contains(&path), names.contains(&path) || names.iter().any(is_inside));
+            let meets = |name: &String| is_inside(name) || name.starts_with(&path);
+            prop_assert_eq!(set.meets_prefix(&path), names.iter().any(meets));
             let parts = set.between(&Bytes::from(path.clone()), &key_after(path.as_bytes()));
             prop_assert_eq!(parts.len(), usize::from(set.contains(&path)));
         }

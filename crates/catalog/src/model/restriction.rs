@@ -3,7 +3,7 @@
 use std::fmt::Debug;
 
 use braid_boxed::boxed;
-use braid_policy::{PathFilter, PathScan};
+use braid_policy::{Coverage, PathFilter, PathScan, Verdict};
 use braid_tree::{Cursor, Diff, Record, TreeError, Wanted, prefix_end};
 use braid_types::{BranchName, Error, RepositoryName, Result};
 use bytes::Bytes;
@@ -12,6 +12,9 @@ use bytes::Bytes;
 pub trait ChangeGuard: Debug + Send + Sync {
     /// Returns the id of the caller's user; `None` if it is not a stored user.
     fn user_id(&self) -> Option<u64>;
+
+    /// Returns whether a token limits the caller to a part of its user's permissions.
+    fn is_scoped(&self) -> bool;
 
     /// Returns the caller's limits on a branch.
     fn limits(&self, repository: &RepositoryName, branch: &BranchName) -> PathLimits;
@@ -46,6 +49,14 @@ pub struct PathLimits {
     pub removable: PathFilter,
 }
 
+impl PathLimits {
+    /// Returns how much of a directory may be changed in every way. It is `None` only if no change is allowed there.
+    pub(crate) fn coverage(&self, directory: &str) -> Coverage {
+        let writable = self.writable.coverage(directory);
+        if writable == self.removable.coverage(directory) { writable } else { Coverage::Some }
+    }
+}
+
 /// Checks the changes of one branch, which come in order.
 pub(crate) struct ChangeCheck<'a> {
     guard: &'a dyn ChangeGuard,
@@ -74,15 +85,23 @@ impl<'a> ChangeCheck<'a> {
         })
     }
 
+    /// Returns whether a change is allowed, with a prefix below which that is so for every change.
+    pub(crate) fn judge<'p>(&mut self, path: &'p [u8], is_removal: bool) -> Verdict<'p> {
+        let write = self.writable.test(path);
+        let removal = self.removable.test(path);
+        let regions = write.region.zip(removal.region).filter(|_| write.is_member == removal.is_member);
+        let is_member = if is_removal { removal.is_member } else { write.is_member };
+        Verdict { is_member, region: regions.map(|(one, other)| one.max(other)) }
+    }
+
     /// Checks one change. Returns a prefix below which no other needs a check.
     pub(crate) fn check<'p>(&mut self, path: &'p [u8], is_removal: bool) -> Result<Option<&'p [u8]>> {
-        let (write, removal) = (self.writable.test(path), self.removable.test(path));
-        if !if is_removal { removal.is_member } else { write.is_member } {
+        let verdict = self.judge(path, is_removal);
+        if !verdict.is_member {
             let named = str::from_utf8(path).ok().filter(|path| self.visible.contains(path));
             return Err(self.guard.refusal(self.at.0, self.at.1, named, is_removal));
         }
-        let regions = write.region.zip(removal.region).filter(|_| write.is_member && removal.is_member);
-        Ok(regions.map(|(one, other)| one.max(other)))
+        Ok(verdict.region)
     }
 
     /// Checks all changes of a diff. The inner error is the refusal.

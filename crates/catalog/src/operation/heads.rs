@@ -30,3 +30,4 @@ pub(crate) mod tags;
 mod take_paths;
 mod taken_back;
 pub(crate) mod tree_files;
+pub(crate) mod unwritable;

@@ -3,6 +3,7 @@
 use braid_types::{LayerId, MetarangeId, PathPrefix, Result, StagingToken};
 use prost::Message;
 
+use super::stager::Stager;
 use super::value;
 
 /// One step of a branch's uncommitted change, applied to the layers below it.
@@ -67,9 +68,15 @@ pub struct SealedLayer {
     pub id: LayerId,
     /// The layer.
     pub layer: Layer,
+    /// Who made its changes, apart from the stagers that are stored under its token.
+    pub(crate) stagers: Vec<Stager>,
 }
 
 impl SealedLayer {
+    pub(crate) fn new(id: LayerId, layer: Layer) -> Self {
+        Self { id, layer, stagers: Vec::new() }
+    }
+
     /// Returns the id of the oldest layer that is part of it.
     pub(crate) fn oldest(&self) -> LayerId {
         match self.layer {
@@ -94,6 +101,8 @@ pub(super) struct StoredLayer {
     grafted: Option<StoredGraft>,
     #[prost(message, optional, tag = "6")]
     delta: Option<StoredDelta>,
+    #[prost(message, repeated, tag = "7")]
+    stagers: Vec<Stager>,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -144,13 +153,21 @@ impl From<&Layer> for StoredLayer {
 
 impl From<&SealedLayer> for StoredLayer {
     fn from(sealed: &SealedLayer) -> Self {
-        Self { id: sealed.id.as_bytes().to_vec(), ..Self::from(&sealed.layer) }
+        Self {
+            id: sealed.id.as_bytes().to_vec(),
+            stagers: sealed.stagers.clone(),
+            ..Self::from(&sealed.layer)
+        }
     }
 }
 
 impl StoredLayer {
     pub(super) fn sealed(&self, what: &str) -> Result<SealedLayer> {
-        Ok(SealedLayer { id: layer_id(&self.id, what)?, layer: self.layer(what)? })
+        Ok(SealedLayer {
+            id: layer_id(&self.id, what)?,
+            layer: self.layer(what)?,
+            stagers: self.stagers.clone(),
+        })
     }
 
     pub(super) fn layer(&self, what: &str) -> Result<Layer> {

@@ -15,6 +15,7 @@ use super::key::{self, Table};
 use super::layer::{Layer, StoredLayer};
 use super::value::{self, StoredTime};
 use super::who;
+use crate::model::path_set::PathSet;
 use crate::model::request_context::RequestContext;
 
 const WHAT: &str = "ref change record";
@@ -82,9 +83,27 @@ pub(crate) struct CommittedPaths {
     /// The number of the last layer that it took changes from.
     #[prost(uint64, tag = "1")]
     pub(crate) layer: u64,
-    /// Names of objects and directories.
+    /// Names of objects and directories. The empty name is everything.
     #[prost(string, repeated, tag = "2")]
     pub(crate) paths: Vec<String>,
+    /// What it left out among those.
+    #[prost(message, optional, tag = "3")]
+    pub(crate) unwritable: Option<UnwritablePaths>,
+}
+
+/// The places with changes that a committer may not make.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub(crate) struct UnwritablePaths {
+    #[prost(string, repeated, tag = "1")]
+    pub(crate) prefixes: Vec<String>,
+    #[prost(string, repeated, tag = "2")]
+    pub(crate) objects: Vec<String>,
+}
+
+impl UnwritablePaths {
+    pub(crate) fn to_set(&self) -> PathSet {
+        PathSet::exactly(&self.prefixes, &self.objects)
+    }
 }
 
 /// One change of one ref.

@@ -1,6 +1,6 @@
 //! Staged entries: `s | token | 0 | lane` → fence stripe; `s | token | 1 | path` → entry or tombstone.
 //!
-//! Beside them, `s | token | 2 | …` is the [change log](super::path_change).
+//! Beside them, `s | token | 2 | …` is the [change log](super::path_change), and `s | token | 3 | …` has the [stagers](super::stager).
 //!
 //! An entry is kept in the form that ranges hold, so that folding copies bytes and decodes nothing.
 

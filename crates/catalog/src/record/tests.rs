@@ -33,7 +33,7 @@ fn layer() -> impl Strategy<Value = SealedLayer> {
         (prefix(), any::<[u8; 32]>())
             .prop_map(|(prefix, tree)| Layer::Grafted { prefix, tree: MetarangeId::from_bytes(tree) }),
     ];
-    (id16(), layer).prop_map(|(id, layer)| SealedLayer { id: LayerId::from_bytes(id), layer })
+    (id16(), layer).prop_map(|(id, layer)| SealedLayer::new(LayerId::from_bytes(id), layer))
 }
 
 fn branch() -> impl Strategy<Value = BranchRecord> {
@@ -295,7 +295,7 @@ fn branches_with_staged_layers_alone_are_stored_as_they_always_were() {
         incarnation: Incarnation::from_bytes([1; 16]),
         head: CommitId::from_bytes([2; 32]),
         base: Some(MetarangeId::from_bytes([3; 32])),
-        sealed: vec![SealedLayer { id: LayerId::from_bytes([4; 16]), layer }],
+        sealed: vec![SealedLayer::new(LayerId::from_bytes([4; 16]), layer)],
         open: OpenLayer { token: StagingToken::from_bytes([6; 16]), lanes: 4 },
         hidden: false,
         origin: None,
@@ -305,7 +305,7 @@ fn branches_with_staged_layers_alone_are_stored_as_they_always_were() {
     assert_eq!(BranchRecord::decode(&stored.unwrap()).unwrap(), record);
     assert_eq!(record.encode()[0], 1);
     let erased = Layer::Erased(PathPrefix::default());
-    record.sealed.push(SealedLayer { id: LayerId::from_bytes([7; 16]), layer: erased });
+    record.sealed.push(SealedLayer::new(LayerId::from_bytes([7; 16]), erased));
     assert_eq!(record.encode()[0], 2, "a version that knows staged layers alone refuses it by name");
     record.sealed[0].layer =
         Layer::Delta { tree: MetarangeId::from_bytes([8; 32]), oldest: record.sealed[0].id };

@@ -3,10 +3,12 @@
 use braid_kv::Pass;
 use braid_types::{BranchName, RepositoryId};
 
+use crate::context::known_stagers::{KnownStagers, NewStagers};
 use crate::record::moved_change::Origin;
 use crate::record::path_change::{self, PathChange};
 use crate::record::pending_changes::{self, PendingChanges};
 use crate::record::{BranchRecord, Row};
+use crate::transaction::stagers::store_stagers;
 use crate::transaction::write::Write;
 
 /// Number of changes that one pending row covers. The feed sequences them together, and they fit in one
@@ -14,16 +16,18 @@ use crate::transaction::write::Write;
 const PENDING_CHANGES: usize = 32;
 
 /// Logs changes of a branch's open layer under the numbers that its fence assigned, and queues them for the
-/// feed.
+/// feed. Returns the stagers to note once the transaction has committed.
 pub(crate) fn log_paths(
     txn: &mut Write,
+    known: &KnownStagers,
     repository: &RepositoryId,
     name: &BranchName,
     branch: &BranchRecord,
     pass: Pass,
     mut changes: Vec<PathChange>,
-) {
+) -> NewStagers {
     let (token, lane) = (branch.open.token, pass.lane);
+    let stagers = store_stagers(txn, known, token, &pass, &changes);
     for (first, changes) in (pass.number..).step_by(PENDING_CHANGES).zip(changes.chunks_mut(PENDING_CHANGES))
     {
         let key = pending_changes::key(repository, changes[0].stamp, Origin { token, lane, number: first });
@@ -41,4 +45,5 @@ pub(crate) fn log_paths(
         }
         txn.put(key, pending.to_row());
     }
+    stagers
 }

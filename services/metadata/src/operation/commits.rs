@@ -30,8 +30,9 @@ impl Service {
         let call = call!(COMMIT, request.repository).revocable();
         let handle = move |request: wire::CommitBranch, by: RequestContext| async move {
             let repository = request.repository.clone();
-            let id =
-                self.guarded(caller).commit(&repository, &convert::commit_request(request, &by), &by).await?;
+            let commit = convert::commit_request(request, &by);
+            let made = self.guarded(caller).commit(&repository, &commit, &by).await;
+            let id = self.naming_unwritable(caller, &repository, &commit.branch, made).await?;
             self.made(&repository, id).await
         };
         self.write(caller, call, request, handle)
@@ -48,7 +49,8 @@ impl Service {
             let repository = request.commit.repository.clone();
             let commit =
                 CommitPaths { commit: convert::commit_request(request.commit, &by), paths: request.paths };
-            let id = self.guarded(caller).commit_paths(&repository, &commit, &by).await?;
+            let made = self.guarded(caller).commit_paths(&repository, &commit, &by).await;
+            let id = self.naming_unwritable(caller, &repository, &commit.commit.branch, made).await?;
             self.made(&repository, id).await
         };
         self.write(caller, call, request, handle)
@@ -319,6 +321,10 @@ impl Service {
                 commits.push(match &member.action {
                     SetAction::Merge(merge) => {
                         self.merged(caller, &member.repository, &merge.destination, id).await?
+                    }
+                    SetAction::Commit(commit) => {
+                        self.naming_unwritable(caller, &member.repository, &commit.branch, Ok(id)).await?;
+                        self.made(&member.repository, id).await?
                     }
                     _ => self.made(&member.repository, id).await?,
                 });

@@ -71,6 +71,10 @@ impl ChangeGuard for Changer {
         self.0.id()
     }
 
+    fn is_scoped(&self) -> bool {
+        self.0.is_scoped()
+    }
+
     fn limits(&self, repository: &RepositoryName, branch: &BranchName) -> PathLimits {
         let paths = |action| self.0.rights.paths(action, repository.as_str(), branch.as_str(), "");
         let [visible, writable, removable] =

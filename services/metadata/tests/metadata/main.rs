@@ -49,6 +49,7 @@ mod sign_in;
 mod storage;
 mod structure;
 mod support;
+mod unwritable;
 mod uploads;
 mod users;
 

@@ -8,7 +8,7 @@ use braid_types::{CommitId, Event, EventKind, RepositoryId, Result};
 use crate::model::path_set::PathSet;
 use crate::record::Row;
 use crate::record::feed::{FeedKey, LayerEnd};
-use crate::record::ref_change::CommittedPaths;
+use crate::record::ref_change::{CommittedPaths, UnwritablePaths};
 use crate::view::Reads;
 
 /// Number of ends read in one request.
@@ -63,10 +63,12 @@ pub(super) async fn add_commits(
 fn settle(end: &LayerEnd, waiting: &mut Vec<(u64, &mut Event)>) {
     let layer = end.only.as_ref().map_or(end.layer, |only| only.layer);
     let paths = end.only.as_ref().map(|only| PathSet::new(only.paths.iter().map(String::as_str)));
+    let left = end.only.as_ref().and_then(|only| only.unwritable.as_ref());
+    let left = left.map(UnwritablePaths::to_set).unwrap_or_default();
     waiting.retain_mut(|(offset, event)| {
         let is_ended = *offset < end.offset
             && event.layer <= Some(layer)
-            && paths.as_ref().is_none_or(|paths| is_within(event, paths));
+            && paths.as_ref().is_none_or(|paths| is_within(event, paths, &left));
         if is_ended {
             event.commit = CommitId::from_slice(&end.commit);
         }
@@ -74,13 +76,12 @@ fn settle(end: &LayerEnd, waiting: &mut Vec<(u64, &mut Event)>) {
     });
 }
 
-/// Returns whether a change concerns only these paths.
-fn is_within(event: &Event, paths: &PathSet) -> bool {
+/// Returns whether a change concerns only these paths, and none of those that were `left`.
+fn is_within(event: &Event, paths: &PathSet, left: &PathSet) -> bool {
+    let has_directory = |directory: &str| paths.contains_prefix(directory) && !left.meets_prefix(directory);
     match event.kind {
-        EventKind::DirectoryMoved => {
-            paths.contains_prefix(&event.source) && paths.contains_prefix(&event.path)
-        }
-        EventKind::DirectoryDeleted | EventKind::DirectoryReplaced => paths.contains_prefix(&event.path),
-        _ => paths.contains(&event.path),
+        EventKind::DirectoryMoved => has_directory(&event.source) && has_directory(&event.path),
+        EventKind::DirectoryDeleted | EventKind::DirectoryReplaced => has_directory(&event.path),
+        _ => paths.contains(&event.path) && !left.contains(&event.path),
     }
 }

@@ -1,13 +1,29 @@
 //! Commits: seal, fold, publish. Writers are never blocked, and a retry repeats only the necessary work.
+//!
+//! A commit takes only the paths that it names, and only changes that its user may make. It gets all other paths from the head. The
+//! folded tree then replaces the layers, as after a flattening, so readers see no change.
+
+use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_types::{BranchName, Code, CommitId, Error, IdentityHasher, RepositoryName, Result};
+use braid_policy::Coverage;
+use braid_types::{BranchName, Code, CommitId, Error, IdentityHasher, PathPrefix, RepositoryName, Result};
+use futures::try_join;
 
+use super::commit_paths::refuse_unknown_paths;
 use super::head_update::HeadUpdate;
 use super::plan::{Plan, ReaderView, StepContext};
+use super::take_paths::Addresses;
 use crate::model::commit_text::CommitText;
+use crate::model::path_set::PathSet;
 use crate::model::protection::DirectChange;
+use crate::model::writers::note_writers;
+use crate::operation::layers::flatten::whole;
 use crate::ports::checker::ChangeKind;
+use crate::record::ref_change::{CommittedPaths, UnwritablePaths};
+use crate::record::stager::Stager;
+use crate::record::{self, SealedLayer};
+use crate::transaction::stagers::load_stagers;
 
 /// A request to commit a branch.
 #[derive(Debug, Clone)]
@@ -37,19 +53,8 @@ impl HeadUpdate for CommitRequest {
         self.text.identify_time(hasher)
     }
 
-    /// Folds a branch's sealed layers into a commit. Layers that change nothing are dropped.
     async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
-        let (context, repository) = (plan.context, step.repository);
-        repository.protection.check(&repository.name, &self.branch, DirectChange::Commit)?;
-        let (branch, folded) = plan.fold_own_layers(step, &self.branch).await?;
-        let head = context.load_commit(&plan.draft, repository, &branch.head).await?;
-        if !self.allow_empty && !plan.has_changes(repository, &branch, &folded).await? {
-            plan.settle_layers(repository, &self.branch, &branch, folded.tree).await?;
-            return Err(nothing_to_commit(&self.branch, folded.tree != head.metarange));
-        }
-        let parents = [(branch.head, head.generation)];
-        let made = self.text.clone().commit(context.now(), &parents, folded.tree);
-        plan.advance(step, &self.branch, made, ReaderView::Unchanged).await
+        self.plan_paths(plan, step, &[]).await
     }
 
     fn kind(&self) -> ChangeKind {
@@ -69,10 +74,122 @@ impl HeadUpdate for CommitRequest {
     }
 }
 
-fn nothing_to_commit(branch: &BranchName, has_new_addresses: bool) -> Error {
-    let mut message = format!("branch '{branch}' has no changes to commit");
-    if has_new_addresses {
-        message += "; equal content is read from its newest upload, which an empty commit would record";
+impl CommitRequest {
+    /// Folds a branch's sealed layers, and commits the `named` paths, or all if there are none. Layers that change nothing are dropped.
+    #[boxed]
+    pub(super) async fn plan_paths(
+        &self,
+        plan: &mut Plan<'_>,
+        mut step: StepContext<'_>,
+        named: &[PathPrefix],
+    ) -> Result<CommitId> {
+        let context = plan.context;
+        let repository = step.repository;
+        let name = &self.branch;
+        repository.protection.check(&repository.name, name, DirectChange::Commit)?;
+        let layers = plan.branch(repository, name).await?.sealed;
+        let snapshot = Arc::clone(plan.draft.snapshot());
+        let ((branch, folded), stagers) =
+            try_join!(plan.fold_own_layers(step, name), Box::pin(load_stagers(&snapshot, &layers)))?;
+        let head = context.load_commit(&plan.draft, repository, &branch.head).await?;
+        let mut selection = Selection::of(named);
+        let mut asked = folded.tree;
+        if !named.is_empty() {
+            let ranges = plan.ranges(repository).await?;
+            refuse_unknown_paths(name, named, &ranges, [asked, branch.base], &step.visible(name)).await?;
+            asked =
+                plan.take_paths(repository, branch.base, asked, &selection.paths, Addresses::Taken).await?;
+        }
+        selection.unwritable = plan.unwritable_paths(step, name, [branch.base, asked]).await?;
+        let tree =
+            plan.take_paths(repository, asked, branch.base, &selection.left(), Addresses::Taken).await?;
+        let is_whole = tree == folded.tree;
+        if !self.allow_empty && !is_whole && !plan.differs(repository, branch.base, tree).await? {
+            return Err(selection.nothing_to_commit(name, false));
+        }
+        if !self.allow_empty && is_whole && !plan.has_changes(repository, &branch, &folded).await? {
+            plan.settle_layers(repository, name, &branch, tree).await?;
+            return Err(selection.nothing_to_commit(name, tree != head.metarange));
+        }
+        // The caller has reviewed all the changes that it sees, also those that it may not commit.
+        if let Some(expected) = step.expected.take().and_then(|expected| expected.changes.as_deref()) {
+            Box::pin(plan.check_digest(step, name, [branch.base, asked], expected)).await?;
+        }
+        let mut made = self.text.clone().commit(context.now(), &[(branch.head, head.generation)], tree);
+        let limits = step.guard.filter(|_| !is_whole).map(|guard| guard.limits(&repository.name, name));
+        let may_be_taken = |stager: &&Stager| {
+            selection.paths.meets_prefix(&stager.directory)
+                && limits.as_ref().is_none_or(|limits| limits.coverage(&stager.directory) != Coverage::None)
+        };
+        note_writers(&mut made, stagers.iter().filter(may_be_taken).map(|stager| stager.user.clone()));
+        let made = plan.advance(step, name, made, ReaderView::Unchanged).await?;
+        if !is_whole {
+            let stagers = selection.remaining(stagers);
+            let kept = SealedLayer { stagers, ..context.new_layer(whole(folded.tree)) };
+            self.keep_the_rest(plan, step, kept, selection);
+        }
+        Ok(made)
     }
-    Error::new(Code::NothingToCommit, branch.as_str(), message)
+
+    /// Amends the commit that was planned last: the branch goes on showing `kept`, and the feed is told that
+    /// the layers do not end.
+    fn keep_the_rest(
+        &self,
+        plan: &mut Plan<'_>,
+        step: StepContext<'_>,
+        kept: SealedLayer,
+        taken: Selection<'_>,
+    ) {
+        let key = record::branch::key(&step.repository.id, &self.branch);
+        plan.updates.get_mut(&key).expect("the commit was planned").kept = Some(kept);
+        let logged = &mut plan.log.last_mut().expect("the commit was planned").what;
+        let paths = names_or_all(taken.named).map(str::to_owned).collect();
+        let unwritable = taken.unwritable;
+        logged.committed_paths =
+            logged.layer_number.take().map(|layer| CommittedPaths { layer, paths, unwritable });
+    }
+}
+
+/// The paths that a commit takes.
+struct Selection<'a> {
+    named: &'a [PathPrefix],
+    paths: PathSet,
+    /// What it leaves out among those.
+    unwritable: Option<UnwritablePaths>,
+}
+
+fn names_or_all(named: &[PathPrefix]) -> impl Iterator<Item = &str> {
+    named.iter().map(PathPrefix::as_str).chain(named.is_empty().then_some(""))
+}
+
+impl<'a> Selection<'a> {
+    fn of(named: &'a [PathPrefix]) -> Self {
+        Self { named, paths: PathSet::new(names_or_all(named)), unwritable: None }
+    }
+
+    fn left(&self) -> PathSet {
+        self.unwritable.as_ref().map(UnwritablePaths::to_set).unwrap_or_default()
+    }
+
+    /// Returns the stagers that may have changes outside of it.
+    fn remaining(&self, mut stagers: Vec<Stager>) -> Vec<Stager> {
+        let left = self.left();
+        stagers.retain(|Stager { directory, .. }| {
+            !self.paths.contains_prefix(directory) || left.meets_prefix(directory)
+        });
+        stagers
+    }
+
+    fn nothing_to_commit(&self, branch: &BranchName, has_new_addresses: bool) -> Error {
+        let mut message = format!("branch '{branch}' has no changes to commit");
+        if !self.named.is_empty() {
+            message += " at the named paths";
+        } else if has_new_addresses {
+            message += "; equal content is read from its newest upload, which an empty commit would record";
+        }
+        if self.unwritable.is_some() {
+            message += ", except for changes that the user may not make";
+        }
+        Error::new(Code::NothingToCommit, branch.as_str(), message)
+    }
 }

@@ -1,5 +1,7 @@
 //! Merging a commit into a branch.
 
+use std::collections::BTreeSet;
+
 use braid_boxed::boxed;
 use braid_packs::{Link, LinkKind};
 use braid_tree::{MergeResult, Side, Strategy, TreeId};
@@ -23,6 +25,7 @@ use crate::guards::gc::refuse_expired;
 use crate::model::choices::Choices;
 use crate::model::commit_text::{CommitText, LINKS_KEY, STRATEGY_KEY};
 use crate::model::table::{asks_to_combine, check_table_options};
+use crate::model::writers::note_writers;
 use crate::operation::history::merge_base::{BaseBuilder, MergeBase, no_base};
 use crate::ports::checker::ChangeKind;
 use crate::record::RepositoryRecord;
@@ -132,6 +135,10 @@ impl HeadUpdate for MergeRequest {
             return Err(no_base(branch.head, source));
         }
         let [destination_has_links, source_has_links] = fork.has_links;
+        let squashed_writers = match self.squash {
+            true => plan.writers_between(step.repository, &fork.bases, source).await?,
+            false => BTreeSet::new(),
+        };
         let commits = plan.commits_of(step.repository);
         let (head, merged) = (commits.commit(&branch.head).await?, commits.commit(&source).await?);
         let merger = plan.merger(step.repository).await?.with_metadata(&self.text.metadata);
@@ -151,6 +158,7 @@ impl HeadUpdate for MergeRequest {
             parents.push((source, merged.generation));
         }
         let mut made = text.commit(plan.context.now(), &parents, tree);
+        note_writers(&mut made, squashed_writers);
         if self.squash && upload_branch::is_one(self.source.text()) {
             Link::mark_working_copy(&mut made);
         } else if self.squash {

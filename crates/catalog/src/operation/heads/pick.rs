@@ -18,6 +18,7 @@ use crate::guards::gc::refuse_expired;
 use crate::model::choices::Choices;
 use crate::model::commit_text::{CommitText, ORIGIN_KEY};
 use crate::model::table::{asks_to_combine, check_table_options};
+use crate::model::writers::note_writers;
 use crate::ports::checker::ChangeKind;
 use crate::record::RepositoryRecord;
 use crate::transaction::resolve::resolve;
@@ -138,6 +139,10 @@ impl HeadUpdate for Pick {
         let mut made = text.commit(plan.context.now(), &[(branch.head, head.generation)], tree);
         if direction == Direction::Revert && Link::of(&commit).is_some() {
             Link { kind: LinkKind::Revert, target: picked }.add_to(&mut made);
+        }
+        if direction == Direction::CherryPick {
+            let parent = parent_of(picked, &commit, pick.parent_number)?;
+            note_writers(&mut made, plan.writers_between(step.repository, parent.as_slice(), picked).await?);
         }
         plan.advance(step, &pick.branch, made, ReaderView::Changed).await
     }

@@ -9,9 +9,10 @@
 //! A failed step leaves the plan unchanged. Trees are written during planning ([`Uploads`]), so publishing
 //! writes only records.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use braid_boxed::boxed;
 use braid_kv::Snapshot;
 use braid_tree::{RangeStore, TreeId};
 use braid_types::{BranchName, Commit, CommitId, RepositoryId, RepositoryName, Result, TagName};
@@ -20,10 +21,11 @@ use bytes::Bytes;
 use super::commit_job::AwaitedJob;
 use super::tree_files::Uploads;
 use crate::context::Context;
-use crate::graph::{Commits, Fork, KnownAncestors};
+use crate::graph::{Commits, Fork, KnownAncestors, between};
 use crate::model::expected::Expected;
 use crate::model::request_context::RequestContext;
 use crate::model::restriction::ChangeGuard;
+use crate::model::writers::writers_of;
 use crate::operation::layers::deferred_seal::DeferredSeal;
 use crate::operation::layers::seal_all::Cut;
 use crate::ports::checker::{ChangeKind, Reviews, Rows};
@@ -252,6 +254,18 @@ impl<'a> Plan<'a> {
         RepositoryCommits::new(self.context, &self.draft, repository.id)
     }
 
+    /// Returns the writers of the commits that `head` reaches and no base does.
+    #[boxed]
+    pub(crate) async fn writers_between(
+        &self,
+        repository: &RepositoryRecord,
+        bases: &[CommitId],
+        head: CommitId,
+    ) -> Result<BTreeSet<String>> {
+        let commits = between(&self.commits_of(repository), bases, head, usize::MAX).await?;
+        Ok(commits.iter().flat_map(|(_, commit)| writers_of(commit)).collect())
+    }
+
     /// Returns the fork of the branch's head and `commit`.
     pub(crate) async fn fork(
         &mut self,
@@ -309,10 +323,6 @@ impl<'a> Plan<'a> {
     ) -> Result<CommitId> {
         if view == ReaderView::Changed {
             self.check_changes(step, name, commit.metarange).await?;
-        }
-        if let Some(expected) = step.expected.and_then(|expected| expected.changes.as_deref()) {
-            let before = self.updates[&record::branch::key(&step.repository.id, name)].planned.base;
-            Box::pin(self.check_digest(step, name, [before, commit.metarange], expected)).await?;
         }
         let id = commit.id();
         let key = record::commit::key(&step.repository.id, &id);

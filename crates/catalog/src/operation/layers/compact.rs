@@ -71,11 +71,10 @@ impl Context {
             let rows = Renewal::new(&self.parts.kv, key, &branch).rows(snapshot);
             let tier = tier(&*ranges, &*rows, &branch, first).await?;
             let replaced = &branch.sealed[tier.clone()];
-            let delta =
-                self.write_delta(&ranges, repository, &rows, replaced).await?.map(|tree| SealedLayer {
-                    id: replaced[replaced.len() - 1].id,
-                    layer: Layer::Delta { tree, oldest: replaced[0].oldest() },
-                });
+            let newest = replaced[replaced.len() - 1].id;
+            let tree = self.write_delta(&ranges, repository, &rows, replaced).await?;
+            let delta = tree
+                .map(|tree| SealedLayer::new(newest, Layer::Delta { tree, oldest: replaced[0].oldest() }));
             if !self.replace_layers(repository, name, Replaced::Run(replaced), delta.clone()).await? {
                 break;
             }

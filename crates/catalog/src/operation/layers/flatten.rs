@@ -122,10 +122,8 @@ impl Context {
         tree: TreeId,
         id: Option<LayerId>,
     ) -> Result<bool> {
-        let flat = (tree != folded_from.base).then(|| SealedLayer {
-            id: id.unwrap_or_else(|| LayerId::random(self.random())),
-            layer: whole(tree),
-        });
+        let flat = (tree != folded_from.base)
+            .then(|| SealedLayer::new(id.unwrap_or_else(|| LayerId::random(self.random())), whole(tree)));
         self.replace_layers(repository, branch, Replaced::AllOf(folded_from), flat).await
     }
 }

@@ -169,7 +169,7 @@ impl Join<'_> {
             }
         }
         let run = &self.branch.sealed[run];
-        let joined = SealedLayer { id: run[run.len() - 1].id, layer: Layer::Staged(token) };
+        let joined = SealedLayer::new(run[run.len() - 1].id, Layer::Staged(token));
         Ok(self.write(token, batch).await?
             && self
                 .context

@@ -17,6 +17,7 @@ use crate::record::{self, BranchRecord, RepositoryRecord, SealedLayer};
 use crate::transaction::attempt::finish;
 use crate::transaction::branch_state::{drop_layers, lock_branch, take_folded};
 use crate::transaction::load::load_row;
+use crate::transaction::stagers::load_stagers;
 use crate::view::Reads;
 
 /// The layers that give way to a new one.
@@ -29,14 +30,14 @@ pub(super) enum Replaced<'a> {
 }
 
 impl Context {
-    /// Puts `new` in the place of some layers; nothing if they made no change. Returns whether it did.
+    /// Puts `new`, with their stagers, in the place of some layers; nothing if they made no change. Returns whether it did.
     #[boxed]
     pub(super) async fn replace_layers(
         &self,
         repository: &RepositoryRecord,
         name: &BranchName,
         replaced: Replaced<'_>,
-        new: Option<SealedLayer>,
+        mut new: Option<SealedLayer>,
     ) -> Result<bool> {
         // Structural changes queue for this lock, so an optimistic transaction would lose to them every time.
         let mut txn = self.begin_exclusive().await?;
@@ -45,7 +46,11 @@ impl Context {
             Replaced::AllOf(found) => (0, found.base, take_folded(found, found.sealed.len(), &mut record)),
             Replaced::Run(run) => {
                 let first = job_depth(&txn, repository, name, &record).await?.unwrap_or(0);
-                let found = record.sealed.windows(run.len()).position(|layers| layers == run);
+                let is_same = |(one, other): (&SealedLayer, &SealedLayer)| {
+                    one.id == other.id && one.layer == other.layer
+                };
+                let found =
+                    record.sealed.windows(run.len()).position(|layers| layers.iter().zip(run).all(is_same));
                 let Some(at) = found.filter(|at| *at >= first) else { return Ok(false) };
                 (at, run[0].layer.tree(), Some(record.sealed.drain(at..at + run.len()).collect()))
             }
@@ -63,6 +68,9 @@ impl Context {
         }
         if !keep_rows(&mut *txn, new.as_ref()).await? {
             return Ok(false);
+        }
+        if let Some(new) = &mut new {
+            new.stagers = load_stagers(&txn, &taken).await?;
         }
         record.sealed.splice(at..at, new);
         if has_rows_below_delta(&record) {

@@ -73,6 +73,6 @@ impl Context {
     }
 
     pub(crate) fn new_layer(&self, layer: Layer) -> SealedLayer {
-        SealedLayer { id: LayerId::random(self.random()), layer }
+        SealedLayer::new(LayerId::random(self.random()), layer)
     }
 }

@@ -137,7 +137,7 @@ impl Context {
         refuse_default_branch(&current, name)?;
         if let Some(guard) = self.ref_guard(&txn, &current) {
             Box::pin(guard.check_deletion(name, &branch)).await?;
-            Box::pin(self.check_discarded(&current.name, name)).await?;
+            Box::pin(self.check_discarded(&current, name, &branch)).await?;
         }
         if let Some(condition) = expiry {
             refuse_lasting(&txn, &current, name, &branch).await?;

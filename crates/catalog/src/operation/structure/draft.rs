@@ -13,6 +13,7 @@ use bytes::Bytes;
 
 use super::change::{BranchSnapshot, Decision, StructuralChange};
 use crate::context::fold_queue::Urgency;
+use crate::context::known_stagers::NewStagers;
 use crate::model::branch_address::BranchAddress;
 use crate::model::request_context::RequestContext;
 use crate::operation::layers::join::has_room;
@@ -20,7 +21,8 @@ use crate::operation::staging::stage::staged_states;
 use crate::record::path_change::{PathChange, PathState};
 use crate::record::ref_change::{RefChange, RefMove};
 use crate::record::request::Answer;
-use crate::record::{self, Layer, staged};
+use crate::record::stager::Stager;
+use crate::record::{self, Layer, SealedLayer, staged};
 use crate::transaction::attempt::Attempt;
 use crate::transaction::branch_state::is_empty;
 use crate::transaction::path_log::log_paths;
@@ -47,13 +49,24 @@ pub(super) struct Draft<'a> {
     /// The keys of the results that it stores.
     results: Vec<Bytes>,
     urgency_before: Option<Urgency>,
+    new_stagers: NewStagers,
 }
 
 impl<'a> Draft<'a> {
     pub(super) fn new(txn: Write, at: &'a BranchAddress, fence: Held, scene: BranchSnapshot<'a>) -> Self {
         let rewritten = SnapshotOverlay::new(Arc::clone(&scene.snapshot));
         let urgency_before = Urgency::of(&scene.branch, scene.context.settings.fold_layers);
-        Self { txn, at, fence: Some(fence), scene, rewritten, pushed: 0, results: Vec::new(), urgency_before }
+        Self {
+            txn,
+            at,
+            fence: Some(fence),
+            scene,
+            rewritten,
+            pushed: 0,
+            results: Vec::new(),
+            urgency_before,
+            new_stagers: NewStagers::new(),
+        }
     }
 
     /// Decides a change and applies it. Returns whether it changed anything, or `None` if it must wait for the next
@@ -119,7 +132,9 @@ impl<'a> Draft<'a> {
             changes.push(PathChange { stamp, time: context.now(), by, path, old, new, pending: None });
         }
         *snapshot = self.rewritten.frozen();
-        log_paths(&mut self.txn, &repository.id, &self.at.branch, branch, pass, changes);
+        let known = &context.hints().stagers;
+        let stagers = log_paths(&mut self.txn, known, &repository.id, &self.at.branch, branch, pass, changes);
+        self.new_stagers.extend(stagers);
         Ok(())
     }
 
@@ -141,7 +156,8 @@ impl<'a> Draft<'a> {
     fn push(&mut self, layers: Vec<Layer>, by: &RequestContext) {
         let BranchSnapshot { context, repository, branch, view, .. } = &mut self.scene;
         for layer in layers {
-            branch.sealed.push(context.new_layer(layer.clone()));
+            let stagers = vec![Stager::of_layer(&by.principal, &layer)];
+            branch.sealed.push(SealedLayer { stagers, ..context.new_layer(layer.clone()) });
             branch.last_layer += 1;
             let what = RefMove {
                 layer_number: Some(branch.last_layer),
@@ -167,6 +183,7 @@ impl<'a> Draft<'a> {
         }
         let done = self.txn.finish(name.as_str()).await?;
         if done.is_done() {
+            context.hints().stagers.note(self.new_stagers);
             context.note_new_layers(&repository, name, self.urgency_before, &branch);
             context.tails.wake(&repository.id);
         }

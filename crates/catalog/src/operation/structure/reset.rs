@@ -10,9 +10,9 @@ use crate::model::request_context::RequestContext;
 use crate::model::restriction::ChangeCheck;
 use crate::operation::read::differences::{Changed, DiffQuery};
 use crate::record;
-use crate::record::BranchRecord;
 use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::request::Answer;
+use crate::record::{BranchRecord, RepositoryRecord};
 use crate::transaction::attempt::{Attempt, retry};
 use crate::transaction::branch_state::drop_tokens;
 use crate::transaction::whole_fence::hold_branch;
@@ -61,7 +61,7 @@ impl Context {
         repository.protection.check(&repository.name, branch, DirectChange::Write)?;
         let (current, held) = hold_branch(self, &mut *txn, &repository, branch).await?;
         held.seal(&mut *txn);
-        Box::pin(self.check_discarded(&repository.name, branch)).await?;
+        Box::pin(self.check_discarded(&repository, branch, &current)).await?;
         let key = record::branch::key(&repository.id, branch);
         drop_tokens(&mut *txn, &key, current.tokens(), self.now());
         let record =
@@ -73,13 +73,23 @@ impl Context {
         request.finish(self, txn, Answer::Done, branch.as_str()).await
     }
 
-    /// Refuses to discard changes of paths that the caller may not change. Call it under the branch's fence.
+    /// Refuses to discard changes of paths that the caller may not change, unless it has created the branch. Otherwise anyone could
+    /// block a branch by staging something on it. Call it under the branch's fence.
     pub(crate) async fn check_discarded(
         &self,
-        repository: &RepositoryName,
+        repository: &RepositoryRecord,
         branch: &BranchName,
+        record: &BranchRecord,
     ) -> Result<()> {
-        let Some(mut changes) = ChangeCheck::new(self.guard.as_deref(), repository, branch) else {
+        let guard = self.guard.as_deref();
+        let creator = record.origin.as_ref().and_then(|origin| origin.user_id);
+        let is_owner =
+            guard.is_some_and(|guard| creator.is_some() && guard.user_id() == creator && !guard.is_scoped());
+        if is_owner && *branch != repository.default_branch {
+            return Ok(());
+        }
+        let repository = &repository.name;
+        let Some(mut changes) = ChangeCheck::new(guard, repository, branch) else {
             return Ok(());
         };
         let mut differences = self.diff_branch(repository, branch, &DiffQuery::default()).await?;

@@ -13,6 +13,7 @@ use super::decide::Step;
 use crate::context::Context;
 use crate::context::fold_queue::FoldQueue;
 use crate::context::hints::Hint;
+use crate::context::known_stagers::{KnownStagers, NewStagers};
 use crate::context::tails::Tails;
 use crate::model::branch_address::BranchAddress;
 use crate::model::request_context::RequestContext;
@@ -37,6 +38,8 @@ pub(crate) struct Staging {
     /// Approximate number of staged entries at which a branch is queued for folding.
     fold_entries: u64,
     tails: Tails,
+    known_stagers: KnownStagers,
+    new_stagers: NewStagers,
 }
 
 /// A branch that the transaction writes to.
@@ -86,7 +89,16 @@ impl Context {
         }
         let log = branches.iter().map(|_| Vec::new()).collect();
         let (fold_queue, fold_entries) = (Arc::clone(self.hints().fold_queue()), self.settings.fold_entries);
-        Ok(Attempt::Done(Staging { txn, branches, log, fold_queue, fold_entries, tails: self.tails.clone() }))
+        Ok(Attempt::Done(Staging {
+            txn,
+            branches,
+            log,
+            fold_queue,
+            fold_entries,
+            tails: self.tails.clone(),
+            known_stagers: self.hints().stagers.clone(),
+            new_stagers: NewStagers::new(),
+        }))
     }
 
     /// Returns the hints for these branches. Uncached ones are read, to learn their lanes.
@@ -195,6 +207,9 @@ impl Staging {
             self.pass(index).await?;
         }
         let ended = self.txn.finish_with_conflict(subject).await;
+        if matches!(ended, Ok((Attempt::Done(()), _))) {
+            self.known_stagers.note(self.new_stagers);
+        }
         for branch in &self.branches {
             self.tails.wake(&branch.repository.id);
             if let Ok((_, Some(key))) = &ended
@@ -232,7 +247,16 @@ impl Staging {
         if (pass.number + count) / share > pass.number / share {
             self.fold_queue.note(at);
         }
-        log_paths(&mut self.txn, &repository.id, &at.branch, record, pass, rows);
+        let known = &self.known_stagers;
+        self.new_stagers.extend(log_paths(
+            &mut self.txn,
+            known,
+            &repository.id,
+            &at.branch,
+            record,
+            pass,
+            rows,
+        ));
         Ok(())
     }
 }

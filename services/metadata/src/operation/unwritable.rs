@@ -1,0 +1,63 @@
+//! Telling a committer of the changes that its commit leaves behind, because it may not make them.
+
+use braid_boxed::boxed;
+use braid_catalog::UnwritableChanges;
+use braid_types::{BranchName, Code, CommitId, Error, RepositoryName, Result};
+
+use crate::service::Service;
+use crate::service::caller::Caller;
+
+/// Maximum number of users that are named.
+const USERS: usize = 3;
+
+impl Service {
+    /// Passes on the result of a commit. Such changes are named in a warning, or in the error if there was nothing else to commit.
+    #[boxed]
+    pub(super) async fn naming_unwritable(
+        &self,
+        caller: &Caller,
+        repository: &RepositoryName,
+        branch: &BranchName,
+        made: Result<CommitId>,
+    ) -> Result<CommitId> {
+        if caller.principal.rights.is_full()
+            || made.as_ref().is_err_and(|error| error.code() != Code::NothingToCommit)
+        {
+            return made;
+        }
+        let text =
+            match self.guarded(caller).unwritable_changes(repository, branch, &caller.principal.user).await {
+                Ok(None) => return made,
+                Ok(Some(changes)) => describe(&changes),
+                Err(error) => format!(
+                    "changes that you may not make would stay uncommitted, and cannot be listed now: {error}"
+                ),
+            };
+        let text = format!(
+            "{text}; whoever created the branch can discard them with `braid reset braid://{repository}/{branch}`"
+        );
+        match made {
+            Ok(id) => {
+                caller.warnings.add(&text);
+                Ok(id)
+            }
+            Err(error) => Err(Error::new(error.code(), error.subject(), format!("{error}: {text}"))),
+        }
+    }
+}
+
+fn describe(UnwritableChanges { paths, has_more, users }: &UnwritableChanges) -> String {
+    let quoted =
+        |names: &[String]| names.iter().map(|name| format!("'{name}'")).collect::<Vec<_>>().join(", ");
+    let by = match users.len() {
+        0 => String::new(),
+        1..=USERS => format!(" by {}", quoted(users)),
+        _ => format!(" by {} and others", quoted(&users[..USERS])),
+    };
+    let at = match (paths.is_empty(), has_more) {
+        (true, _) => "paths that you may not list".to_owned(),
+        (false, true) => format!("{} and other paths", quoted(paths)),
+        (false, false) => quoted(paths),
+    };
+    format!("changes{by} at {at} stay uncommitted, because you may not make them")
+}
