@@ -11,7 +11,7 @@ use prost::Message;
 use prost_types::field_descriptor_proto::Type;
 use prost_types::{FileDescriptorSet, MethodDescriptorProto};
 
-const CONTRACTS: [&str; 30] = [
+const CONTRACTS: [&str; 31] = [
     "braid/v1/access.proto",
     "braid/v1/attributes.proto",
     "braid/v1/audit.proto",
@@ -38,6 +38,7 @@ const CONTRACTS: [&str; 30] = [
     "braid/v1/repository.proto",
     "braid/v1/rows.proto",
     "braid/v1/search.proto",
+    "braid/v1/secret.proto",
     "braid/v1/server.proto",
     "braid/v1/settings.proto",
     "braid/v1/undo.proto",

@@ -12,6 +12,7 @@ use bytes::Bytes;
 
 use crate::change::{Change, carry_out};
 use crate::record::{self, StoredKey};
+use crate::repository_secrets::reseal_secrets;
 use crate::seal::Sealer;
 use crate::{AuthError, MasterKey, NewKey, Secret};
 
@@ -22,7 +23,7 @@ const CHECK_OWNER: &str = "check";
 /// Number of access keys read per request.
 const PAGE: usize = 1_000;
 
-/// Seals and opens the secrets of access keys.
+/// Seals and opens the secrets of access keys and of repositories.
 pub(crate) struct KeyRing {
     /// One sealer per master key, in the same order.
     sealers: Vec<Sealer>,
@@ -63,27 +64,40 @@ impl KeyRing {
         user: &str,
         key: &NewKey,
     ) -> Result<Vec<u8>, AuthError> {
+        self.seal_for(txn, &owner(&key.id, user), &key.secret).await
+    }
+
+    /// Seals a secret that `txn` stores. Only the same `owner` opens it.
+    pub(crate) async fn seal_for(
+        &self,
+        txn: &mut dyn Transaction,
+        owner: &str,
+        secret: &Secret,
+    ) -> Result<Vec<u8>, AuthError> {
         let check = txn.get(record::CHECK).await?.unwrap_or_default();
         let sealer = &self.sealers[opener_of(&self.sealers, &check)?];
         // A concurrent reseal would miss this key. Outside a rotation, new keys need not conflict with each other.
         if self.sealers.len() > 1 {
             txn.lock(Bytes::from_static(record::CHECK));
         }
-        Ok(sealer.seal(&owner(&key.id, user), key.secret.expose().as_bytes(), &*self.random))
+        Ok(sealer.seal(owner, secret.expose().as_bytes(), &*self.random))
+    }
+
+    /// Opens a secret that was sealed for `owner`.
+    pub(crate) fn open_for(&self, owner: &str, sealed: &[u8]) -> Option<Secret> {
+        let plain = self.sealers.iter().find_map(|sealer| sealer.open(owner, sealed).ok())?;
+        String::from_utf8(plain.to_vec()).ok().map(Secret::new)
     }
 
     /// Unseals the secret of a stored key.
     pub(crate) fn unseal(&self, id: &str, stored: &StoredKey) -> Result<Secret, AuthError> {
-        let owner = owner(id, &stored.user);
-        let plain = self.sealers.iter().find_map(|sealer| sealer.open(&owner, &stored.sealed_secret).ok());
-        let secret = plain.and_then(|plain| String::from_utf8(plain.to_vec()).ok());
-        secret.map(Secret::new).ok_or_else(|| AuthError::Corrupt {
+        self.open_for(&owner(id, &stored.user), &stored.sealed_secret).ok_or_else(|| AuthError::Corrupt {
             record: format!("access key {id}"),
             reason: "its secret was not sealed for it under this master key".to_owned(),
         })
     }
 
-    /// Seals all secrets under the first master key; returns their number.
+    /// Seals all secrets under the first master key; returns the number of access keys.
     pub(crate) async fn reseal(&self, kv: &Arc<dyn Kv>) -> Result<usize, AuthError> {
         carry_out(kv, "access keys", &Reseal(self)).await
     }
@@ -105,6 +119,7 @@ impl Change for Reseal<'_> {
     async fn attempt(&self, txn: &mut dyn Transaction, _: bool) -> Result<usize, AuthError> {
         let ring = self.0;
         txn.put(Bytes::from_static(record::CHECK), new_check(&ring.sealers[0], &*ring.random));
+        reseal_secrets(ring, txn).await?;
         let (mut rest, mut count) = (KeyRange::prefix(&record::key("")), 0);
         loop {
             let page = txn.scan(&rest, ScanOptions::first(PAGE)).await?;

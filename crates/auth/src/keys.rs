@@ -82,7 +82,7 @@ impl Keys {
         &self.ring.installation
     }
 
-    /// Seals all stored secrets under the first master key, in one transaction. Returns their number.
+    /// Seals all stored secrets under the first master key, in one transaction. Returns the number of access keys.
     #[boxed]
     pub async fn reseal(&self) -> Result<usize, AuthError> {
         self.ring.reseal(&self.kv).await

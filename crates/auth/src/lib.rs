@@ -1,4 +1,4 @@
-//! Users, groups, policies, access keys and tokens: how they are stored, and who a caller is.
+//! Users, groups, policies, access keys, tokens and the secrets of hooks: how they are stored, and who a caller is.
 
 mod access;
 mod administrators;
@@ -20,9 +20,11 @@ mod loader;
 mod master_key;
 mod principal;
 mod record;
+mod repository_secrets;
 mod required_roles;
 mod seal;
 mod secret;
+mod server_bindings;
 mod suspension;
 mod tokens;
 mod upgrade;
@@ -40,8 +42,10 @@ pub use external::{ExternalIdentity, ExternalUser, MembershipChange, SignIn};
 pub use keys::{FIRST_ADMIN_USER, Keys, NewKey};
 pub use master_key::{DerivedKeys, InvalidMasterKey, MasterKey};
 pub use principal::{Author, Principal, Proof};
+pub use repository_secrets::{SecretInfo, SecretOwner};
 pub use required_roles::{RoleChanges, UnrestrictedUsers};
 pub use secret::Secret;
+pub use server_bindings::{Bindable, BindingChange, Scope, ServerBindings};
 pub use tokens::{Session, TemporaryCredentials, TokenInfo};
 pub use upgrade::Upgraded;
 pub use users::{KeyInfo, MOST_LISTED, Part, Span, User};

@@ -15,6 +15,8 @@
 //! | `a t <user> 00 <token id>` | a session or a token: what it was made from, its end, and whether it is revoked |
 //! | `a e <end> <user> 00 <token id>` | nothing: finds the expired ones |
 //! | `a v <user>` | the user's id, the epoch of its tokens, and the latest end of a revoked one |
+//! | `a h <repository> 00 <repository id> <name>` | a secret of that repository, sealed, with who set it and when |
+//! | `a w` | the server's variables and hosts that are bound, each with its repositories |
 //! | `a d` | nothing: new users get no implicit full access |
 //! | `a r` | the number of changes of rights, the latest of them, and the name of an administrator |
 //! | `a o <user> 00 <access key id>` | when that key of the user's was made |
@@ -27,6 +29,7 @@
 //! refuses them.
 
 mod access;
+pub(crate) mod secrets;
 mod sign_in;
 mod tokens;
 

@@ -86,6 +86,11 @@ impl Hook {
         Ok(Some(Self { kind, timeout: properties.text("timeout")?.map_or(Ok(TIMEOUT), parse)? }))
     }
 
+    /// Returns whether it runs a Lua script.
+    pub fn is_script(&self) -> bool {
+        matches!(self.kind, Kind::Lua { .. })
+    }
+
     /// Returns the script of a Lua hook.
     pub fn source(&mut self) -> Option<&mut Source> {
         match &mut self.kind {

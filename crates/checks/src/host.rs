@@ -1,5 +1,6 @@
 //! The port through which hooks reach the world.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use braid_boxed::boxed;
@@ -39,7 +40,11 @@ pub struct Response {
 /// The server that runs one hook.
 #[boxed]
 pub trait Host: Send + Sync {
-    /// Sends a request to a host that the operator allows. It follows no redirect.
+    /// Returns the values of these secrets and variables. It fails if the hook may not use one, or if one with
+    /// [the prefix](crate::VARIABLE_PREFIX) does not exist.
+    async fn variables(&self, names: &BTreeSet<String>) -> Result<BTreeMap<String, String>, String>;
+
+    /// Sends a request to a host that the hook may reach. It follows no redirect.
     async fn send(&self, request: Request) -> Result<Response, String>;
 
     /// Calls lakeFS's REST API with the hook's permissions.

@@ -18,6 +18,7 @@ mod script;
 mod secrets;
 #[cfg(test)]
 mod tests;
+mod variables;
 mod web;
 mod yaml;
 

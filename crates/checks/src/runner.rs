@@ -15,9 +15,10 @@ use crate::hook::{Hook, Kind, Source};
 use crate::host::{Host, within};
 use crate::log::Log;
 use crate::secrets::Secrets;
+use crate::variables::Variables;
 use crate::{script, web};
 
-/// The beginning of the names of the variables that hooks may use.
+/// The beginning of the names of the server's variables that hooks may use.
 pub const VARIABLE_PREFIX: &str = "LAKEFSACTION_";
 /// Maximum size of the reason for a failure.
 const FAILURE_BYTES: usize = 1000;
@@ -31,7 +32,7 @@ pub struct HookSettings {
     pub memory: usize,
     /// Number of scripts that run at once, if the memory budget allows it.
     pub processes: usize,
-    /// The values of `{{ ENV.NAME }}`.
+    /// The server's variables. A hook gets them only through [`Host::variables`].
     pub variables: BTreeMap<String, String>,
     /// The endpoint of a script's S3 client that names none; AWS if `None`.
     pub s3_endpoint: Option<String>,
@@ -84,6 +85,7 @@ pub(crate) struct Job<'a> {
     pub(crate) names: [&'a str; 2],
     pub(crate) log: Log,
     pub(crate) secrets: Secrets,
+    pub(crate) variables: Variables,
 }
 
 impl Runner {
@@ -110,12 +112,15 @@ impl Runner {
             names,
             log: Log::default(),
             secrets: Secrets::default(),
+            variables: Variables::default(),
         };
+        let loaded = job.load_variables(hook).await;
         let time = Some(hook.timeout)
             .filter(|time| !time.is_zero())
             .unwrap_or(Duration::MAX)
             .min(self.settings.timeout);
         let ended = match &hook.kind {
+            _ if loaded.is_err() => loaded,
             Kind::Webhook(webhook) => within(time, web::call_webhook(&mut job, webhook)).await,
             Kind::Airflow(airflow) => within(time, web::run_dag(&mut job, airflow)).await,
             Kind::Lua { source: Source::Path(path), .. } => Err(format!("the script '{path}' was not read")),
@@ -135,7 +140,8 @@ impl Runner {
                 .await
             }
         };
-        let masked = |text: String| job.secrets.mask(&text, self.settings.variables.values());
+        let values = self.settings.variables.values().chain(job.variables.0.values());
+        let masked = |text: String| job.secrets.mask(&text, values.clone());
         let mut outcome = Outcome { failure: ended.err().map(masked), log: masked(job.log.finish()) };
         if let Some(failure) = &mut outcome.failure {
             failure.truncate(failure.floor_char_boundary(FAILURE_BYTES));
@@ -146,39 +152,17 @@ impl Runner {
 }
 
 impl Job<'_> {
-    /// Replaces each `{{ ENV.NAME }}`. As in lakeFS, a name without the prefix is empty.
-    pub(crate) fn expand(&mut self, mut text: &str) -> Result<String, String> {
-        let mut expanded = String::new();
-        while let Some((before, rest)) = text.split_once("{{") {
-            expanded += before;
-            let variable =
-                rest.trim_start_matches(' ').strip_prefix("ENV.").and_then(|rest| rest.split_once("}}"));
-            let Some((name, after)) = variable.map(|(name, after)| (name.trim(), after)) else {
-                (expanded, text) = (expanded + "{{", rest);
-                continue;
-            };
-            text = after;
-            if !name.starts_with(VARIABLE_PREFIX) {
-                self.log.line(format_args!(
-                    "ENV.{name} is empty, because it does not begin with {VARIABLE_PREFIX}"
-                ));
-                continue;
-            }
-            expanded += self
-                .settings
-                .variables
-                .get(name)
-                .ok_or_else(|| format!("the server has no variable {name}"))?;
+    /// Gets the values of the variables that a hook names. As in lakeFS, an unknown name without the prefix is empty.
+    async fn load_variables(&mut self, hook: &Hook) -> Result<(), String> {
+        let names = hook.variables();
+        if names.is_empty() {
+            return Ok(());
         }
-        Ok(expanded + text)
-    }
-
-    pub(crate) fn expand_all(&mut self, value: &mut Value) -> Result<(), String> {
-        match value {
-            Value::String(text) => *text = self.expand(text)?,
-            Value::Array(items) => items.iter_mut().try_for_each(|item| self.expand_all(item))?,
-            Value::Object(fields) => fields.values_mut().try_for_each(|field| self.expand_all(field))?,
-            _ => {}
+        self.variables = Variables(self.host.variables(&names).await?);
+        for name in names.iter().filter(|name| !self.variables.0.contains_key(*name)) {
+            self.log.line(format_args!(
+                "ENV.{name} is empty, because it is no secret of the repository and does not begin with {VARIABLE_PREFIX}"
+            ));
         }
         Ok(())
     }

@@ -30,14 +30,14 @@ pub(crate) async fn call_webhook(job: &mut Job<'_>, webhook: &Webhook) -> Result
     let mut url = webhook.url.split('#').next().unwrap_or_default().to_owned();
     for (name, value) in &webhook.query {
         let separator = if url.contains('?') { '&' } else { '?' };
-        let value = job.expand(value)?;
+        let value = job.variables.expand(value);
         url.push(separator);
         url += &form_urlencoded::Serializer::new(String::new()).append_pair(name, &value).finish();
     }
     let mut headers = Vec::new();
     for (name, value) in webhook.headers.iter().filter(|(name, _)| !name.eq_ignore_ascii_case("content-type"))
     {
-        headers.push((name.clone(), job.expand(value)?));
+        headers.push((name.clone(), job.variables.expand(value)));
     }
     let payload = job.event.payload(job.names, job.host.clock().now());
     exchange(job, url, headers, Some(payload), |status| (200..300).contains(&status)).await.map(drop)
@@ -45,7 +45,7 @@ pub(crate) async fn call_webhook(job: &mut Job<'_>, webhook: &Webhook) -> Result
 
 pub(crate) async fn run_dag(job: &mut Job<'_>, airflow: &Airflow) -> Result<(), String> {
     let runs = format!("{}/api/v1/dags/{}/dagRuns", airflow.url.trim_end_matches('/'), segment(&airflow.dag));
-    let login = STANDARD.encode(format!("{}:{}", airflow.user, job.expand(&airflow.password)?));
+    let login = STANDARD.encode(format!("{}:{}", airflow.user, job.variables.expand(&airflow.password)));
     let headers = vec![("Authorization".to_owned(), format!("Basic {login}"))];
     // Airflow refuses an id that the DAG has had before.
     let suffix = match job.host.count_dag_run(&airflow.dag, job.names[1]) {

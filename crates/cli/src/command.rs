@@ -12,7 +12,7 @@ use crate::commands::{
     admin, apply, audit, blame, branch, can_i, cat, check, checkout, cherry_pick, clone, commit, commit_set,
     completion, contains, cp, diff, du, dump, fsck, gc, get, grant, group, import, info, job, log, login, ls,
     merge, merge_base, mount, mv, pack, policy, pr, pull, put, reflog, repo, reset, restore, revert, rm,
-    show, stat, status, table, tag, token, user, warm, whoami,
+    secret, show, stat, status, table, tag, token, user, warm, whoami,
 };
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -112,6 +112,10 @@ pub enum Command {
     Merge(merge::Merge),
     /// Set required checks and hooks, and show their runs
     Check(check::Check),
+    /// Store secrets for hooks and checks, and bind the server's variables to repositories
+    Secret(secret::Secret),
+    /// Bind the hosts that hooks may reach to repositories
+    Host(secret::Host),
     /// Show the common ancestor of two refs
     MergeBase(merge_base::MergeBase),
     /// Create, list, change and merge pull requests
@@ -212,6 +216,8 @@ impl Command {
             Self::Revert(command) => command.run(session).await,
             Self::CherryPick(command) => command.run(session).await,
             Self::Gc(command) => Box::pin(command.run(session)).await,
+            Self::Secret(command) => Box::pin(command.run(session)).await,
+            Self::Host(command) => Box::pin(command.run(session)).await,
             Self::Job(command) => Box::pin(command.run(session)).await,
             Self::Fsck(command) => command.run(session).await,
             Self::Dump(command) => command.run(session).await,

@@ -208,6 +208,12 @@ actions! {
     ListBackups in braid: Read,
     /// Make and delete backups, and take over after a restore.
     ManageBackups in braid: Administration,
+    /// Write hooks and checks that get a repository's secrets, and reach the hosts that are bound to it.
+    UseSecrets in braid: Administration,
+    /// Set and delete a repository's secrets.
+    ManageSecrets in braid: Administration,
+    /// Bind the server's variables and allowed hosts to repositories.
+    ManageServerBindings in braid: Administration,
 }
 
 /// Actions of lakeFS for features that Braid lacks. A policy may name them.

@@ -46,6 +46,8 @@ const MAINTAIN: &[Action] = &[
     ReadTreeFiles,
     DumpRefs,
     ManageWebhooks,
+    UseSecrets,
+    ManageSecrets,
 ];
 const OWN_KEYS: &[Action] = &[ListCredentials, CreateCredentials, ReadCredentials, DeleteCredentials];
 const OWN_TOKENS: &[Action] = &[ListTokens, RevokeToken];

@@ -115,7 +115,7 @@ impl Action {
         let named = |resource, expected| when(!text.is_empty(), resource, expected);
         match self {
             ListUsers | ListGroups | ListPolicies | ReadConfig | ListBackups | ManageBackups
-            | ReadCluster | ManageCluster | CreateToken => {
+            | ReadCluster | ManageCluster | ManageServerBindings | CreateToken => {
                 when(text.is_empty(), Resource::Installation, "no resource")
             }
             ReadAudit if text.is_empty() => Ok(Resource::Installation),

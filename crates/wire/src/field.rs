@@ -196,6 +196,8 @@ macro_rules! message {
             type Wire = crate::proto::$proto;
 
             fn read(wire: Self::Wire) -> Result<Self, braid_types::Error> {
+                // A message can have no fields.
+                let _ = &wire;
                 Ok(Self {
                     $($field: crate::field::in_field(
                         stringify!($field),

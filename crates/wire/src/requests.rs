@@ -444,6 +444,24 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     /// `precondition_failed` if it has nothing to cancel.
     CANCEL_JOB: WriteOnce, Short, cancel_job(CancelJob) -> JobCancellation;
 
+    // SecretService
+    /// Lists the secrets, variables and hosts that a repository's hooks and checks can use.
+    LIST_SECRETS: Read, Short, list_secrets(ListSecrets) -> Secrets;
+    /// Stores a secret, or replaces its value. It cannot be read back.
+    ///
+    /// # Errors
+    /// `precondition_failed` before `braid kv upgrade`; `unimplemented` from an older server.
+    SET_SECRET: WriteOnce, Short, set_secret(SetSecret) -> Secrets;
+    /// Deletes a secret.
+    ///
+    /// # Errors
+    /// `setting_not_found` if there is none.
+    DELETE_SECRET: WriteOnce, Short, delete_secret(DeleteSecret) -> Secrets;
+    /// Lists the server's variables and allowed hosts, each with the repositories that get it.
+    LIST_SERVER_BINDINGS: Read, Short, list_server_bindings(ListServerBindings) -> ServerBindings;
+    /// Changes which repositories get one of the server's variables or allowed hosts.
+    CHANGE_SERVER_BINDING: WriteOnce, Short, change_server_binding(ChangeServerBinding) -> ServerBindings;
+
     // PublishService
     PUBLISH_SET: Write, Long, publish_set(PublishSet) -> Vec<CommitInfo>, custom(client);
     /// Makes a change if the refs are in the expected state.

@@ -154,7 +154,7 @@ async fn run_command(braid: Braid) -> ExitCode {
             Ok(exit) => return exit,
             Err(error) => Err(error),
         },
-        Command::Config(config) => match config.run(&braid.options) {
+        Command::Config(config) => match config.run(&braid.options).await {
             Ok(exit) => return exit,
             Err(error) => Err(error),
         },

@@ -5,10 +5,10 @@ use std::process::ExitCode;
 
 use braid_cli::GlobalOptions;
 use clap::parser::ValueSource;
-use clap::{Args, Command, Subcommand};
+use clap::{ArgMatches, Args, Command, Subcommand};
 
-use crate::Braid;
 use crate::config_file::{ConfigFile, SERVERS, complete};
+use crate::{Braid, unbound_check};
 
 /// Checks the configuration file of servers, or shows the effective options.
 #[derive(Debug, Args)]
@@ -19,7 +19,7 @@ pub struct Config {
 
 #[derive(Debug, Subcommand)]
 enum ConfigCommand {
-    /// Check a configuration file: names and values of all options
+    /// Check a configuration file: names and values of all options, and unbound variables and hosts
     Check {
         /// The file
         #[arg(value_name = "FILE", default_value = "braid.toml")]
@@ -34,13 +34,17 @@ enum ConfigCommand {
 }
 
 impl Config {
-    pub(crate) fn run(self, options: &GlobalOptions) -> anyhow::Result<ExitCode> {
+    pub(crate) async fn run(self, options: &GlobalOptions) -> anyhow::Result<ExitCode> {
         let root = Braid::definition();
         match self.command {
-            ConfigCommand::Check { file } => {
-                let file = ConfigFile::find(Some(&file), &root)?.expect("a file that is named is read");
+            ConfigCommand::Check { file: path } => {
+                let file = ConfigFile::find(Some(&path), &root)?.expect("a file that is named is read");
                 for server in SERVERS {
                     file.of(&root, server).try_for_each(|setting| file.check(&root, server, setting))?;
+                }
+                let server = options_of(&root, file.server_with_store(), Some(&path))?;
+                for warning in unbound_check::warnings(&root, &path, &server).await {
+                    eprintln!("warning: {warning}");
                 }
                 println!("'{}' is valid.", file.name);
             }
@@ -50,12 +54,17 @@ impl Config {
     }
 }
 
-fn show(root: &Command, server: &str, config: Option<&Path>) -> anyhow::Result<()> {
-    let file = ConfigFile::find(config, root)?;
+/// Returns the options that a server would get from the file and the environment.
+fn options_of(root: &Command, server: &str, config: Option<&Path>) -> anyhow::Result<ArgMatches> {
     let mut line = vec!["braid".into(), server.into()];
     line.extend(config.iter().flat_map(|config| ["--config".into(), config.into()]));
-    let matches = root.clone().ignore_errors(true).try_get_matches_from(complete(line, root)?)?;
-    let (_, matches) = matches.subcommand().expect("the server's command is there");
+    let mut matches = root.clone().ignore_errors(true).try_get_matches_from(complete(line, root)?)?;
+    Ok(matches.remove_subcommand().expect("the server's command is there").1)
+}
+
+fn show(root: &Command, server: &str, config: Option<&Path>) -> anyhow::Result<()> {
+    let file = ConfigFile::find(config, root)?;
+    let matches = options_of(root, server, config)?;
     let command = root.find_subcommand(server).expect("servers are commands");
     for option in command.get_opts() {
         let (Some(name), id) = (option.get_long(), option.get_id().as_str()) else { continue };

@@ -159,7 +159,7 @@ impl ConfigFile {
     }
 
     /// Returns the server whose store the [tools](TOOLS) work on.
-    fn server_with_store(&self) -> &'static str {
+    pub(crate) fn server_with_store(&self) -> &'static str {
         let has_section =
             |server| self.settings.iter().any(|setting| setting.server.as_deref() == Some(server));
         if has_section("metadata") && !has_section("up") { "metadata" } else { "up" }

@@ -65,6 +65,28 @@ pub(crate) struct Store {
     pub(crate) master_key: MasterKeyOptions,
 }
 
+impl Store {
+    /// Opens the data folder, or prepares the connection to the cluster.
+    pub(crate) fn open(&self, operation: &str) -> anyhow::Result<Bootstrap> {
+        if let Some(uri) = &self.kv {
+            return Ok(Bootstrap::open(
+                None,
+                &KvConfig::Cluster(uri.clone()),
+                Some(self.master_key.required()?),
+            )?);
+        }
+        let folder = DataFolder::open_existing(&self.data).map_err(|error| match error {
+            DataFolderError::InUse { folder } => anyhow::anyhow!(
+                "the server of data folder '{}' is running: stop it first{}",
+                folder.display(),
+                if operation == "key.create" { ", or use `braid user key create`" } else { "" }
+            ),
+            other => other.into(),
+        })?;
+        Ok(Bootstrap::open(Some(folder), &KvConfig::Embedded, self.master_key.given()?)?)
+    }
+}
+
 impl Key {
     /// Runs the command.
     pub(crate) async fn run(self) -> anyhow::Result<()> {
@@ -123,23 +145,7 @@ pub(crate) async fn with_store<T>(
     (operation, target): (&str, impl FnOnce(&T) -> Target),
     work: impl AsyncFnOnce(&Bootstrap, &Arc<dyn Kv>) -> anyhow::Result<T>,
 ) -> anyhow::Result<T> {
-    let bootstrap = match &store.kv {
-        Some(uri) => {
-            let kv = KvConfig::Cluster(uri.clone());
-            Bootstrap::open(None, &kv, Some(store.master_key.required()?))?
-        }
-        None => {
-            let folder = DataFolder::open_existing(&store.data).map_err(|error| match error {
-                DataFolderError::InUse { folder } => anyhow::anyhow!(
-                    "the server of data folder '{}' is running: stop it first{}",
-                    folder.display(),
-                    if operation == "key.create" { ", or use `braid user key create`" } else { "" }
-                ),
-                other => other.into(),
-            })?;
-            Bootstrap::open(Some(folder), &KvConfig::Embedded, store.master_key.given()?)?
-        }
-    };
+    let bootstrap = store.open(operation)?;
     let kv = bootstrap.open_kv().await?.kv;
     let done = work(&bootstrap, &kv).await;
     if let Ok(result) = &done {

@@ -44,6 +44,7 @@ mod store;
 mod system_memory;
 mod tls_options;
 mod traces;
+mod unbound_check;
 mod up;
 mod values;
 mod worker;

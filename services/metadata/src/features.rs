@@ -14,5 +14,6 @@ mod publish;
 mod pulls;
 pub(crate) mod rows;
 mod search;
+mod secrets;
 pub(crate) mod tables;
 mod usage;

@@ -72,6 +72,11 @@ pub struct Settings {
 }
 
 impl Settings {
+    /// Returns the names of the server's variables for hooks.
+    pub(crate) fn variable_names(&self) -> Vec<String> {
+        self.hooks.iter().flat_map(|hooks| hooks.variables.keys().cloned()).collect()
+    }
+
     /// Returns whether the data is in this server's own folder, which no other installation can reach.
     pub(crate) fn has_local_storage(&self) -> bool {
         self.storage_kind == "local"

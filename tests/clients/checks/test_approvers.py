@@ -91,3 +91,43 @@ def test_groups_approve_the_changes_of_their_paths(lake):
     assert current(lake, pull) == [owners["docs"].login]
     owners["hr"].run(f"pr approve @{pull}")
     assert not refusal(lake, pull)
+
+
+@pytest.mark.parametrize("way", ["staged", "committed", "squashed", "picked"])
+def test_nobody_approves_what_they_wrote(lake, way):
+    require(lake, {"paths": ["ml/"]})
+    writer = member(lake, "writer --repo LAKE")
+    colleague = member(lake, "writer --repo LAKE")
+    for name in "first", "proposed":
+        lake.run(f"branch create @{name}")
+    branch = "proposed" if way in ("staged", "committed") else "first"
+    writer.put(branch, "ml/unreviewed")
+    (lake if way == "staged" else writer).commit(branch)
+    if way == "squashed":
+        lake.run("merge @first proposed --squash")
+    if way == "picked":
+        lake.run("cherry-pick @proposed first")
+    lake.put("proposed", "docs/a")
+    lake.commit("proposed")
+    body = {"title": "a", "source_branch": "proposed", "destination_branch": "main"}
+    pull = lake.call("POST", "pulls", body).json()["id"]
+    writer.run(f"pr approve @{pull}")
+    assert "staged or committed the change" in refusal(lake, pull)
+    assert current(lake, pull) == []
+    colleague.run(f"pr approve @{pull}")
+    assert not refusal(lake, pull)
+
+
+def test_two_writers_approve_each_others_commits(lake):
+    require(lake, {})
+    writers = [member(lake, "writer --repo LAKE") for _ in range(2)]
+    lake.run("branch create @shared")
+    for user in [*writers, lake]:
+        user.put("shared", getattr(user, "login", "last"))
+        user.commit("shared")
+    body = {"title": "a", "source_branch": "shared", "destination_branch": "main"}
+    pull = lake.call("POST", "pulls", body).json()["id"]
+    writers[0].run(f"pr approve @{pull}")
+    assert "0 of 1" in refusal(lake, pull)
+    writers[1].run(f"pr approve @{pull}")
+    assert not refusal(lake, pull)

@@ -105,10 +105,16 @@ impl Restore {
         written(txn).await
     }
 
-    /// Deletes all access keys, and frees the store for any master key. Users and their permissions stay. So does the record of
+    /// Deletes all access keys and secrets, and frees the store for any master key. Users and their permissions stay. So does the record of
     /// the first key, without which anyone could set the installation up again.
     pub async fn drop_secrets(&self, kv: &dyn Kv) -> Result<()> {
-        for prefix in [record::key(""), record::last_use(""), record::OWNED.into(), record::CHECK.into()] {
+        for prefix in [
+            record::key(""),
+            record::last_use(""),
+            record::OWNED.into(),
+            record::secrets::SECRETS.into(),
+            record::CHECK.into(),
+        ] {
             self.delete(kv, &KeyRange::prefix(&prefix)).await?;
         }
         Ok(())

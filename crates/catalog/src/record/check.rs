@@ -5,6 +5,7 @@ use braid_types::{CommitId, IdentityHasher, Random, RepositoryId, Time, xid};
 use bytes::Bytes;
 use prost::Message;
 
+use super::job_caller::JobCaller;
 use super::key::{self, Table};
 use super::value::Row;
 use crate::model::creator::Creator;
@@ -96,6 +97,9 @@ pub struct RequiredChecks {
     /// The patterns of all branches that they guard.
     #[prost(string, repeated, tag = "2")]
     pub branches: Vec<String>,
+    /// Who has set them; `None` if an earlier release stored them.
+    #[prost(message, optional, tag = "3")]
+    pub author: Option<ScriptAuthor>,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -236,6 +240,9 @@ pub struct HookUser {
     /// What limited the hooks that caused the change.
     #[prost(message, required, tag = "4")]
     pub limits: HookLimits,
+    /// Set in place of `id` if a token limited the user, so that a release which ignores it gives the hooks no rights.
+    #[prost(message, optional, tag = "5")]
+    pub token: Option<JobCaller>,
 }
 
 /// Whose permissions limit a hook and all that it triggers, beside those of the user who triggered it.
@@ -297,7 +304,7 @@ pub struct Approval {
     pub address: String,
 }
 
-/// A user who has written the file of a hook.
+/// A user who has written the file of a hook, or the required checks.
 #[derive(Clone, PartialEq, Eq, Message)]
 pub struct ScriptAuthor {
     /// The user.

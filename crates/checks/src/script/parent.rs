@@ -29,7 +29,7 @@ pub(crate) async fn run(
     time: Duration,
     is_nested: bool,
 ) -> Result<(), String> {
-    job.expand_all(&mut arguments)?;
+    job.variables.expand_all(&mut arguments);
     let (memory, program) =
         (job.settings.memory, job.settings.program.as_ref().ok_or("this server runs no scripts")?);
     let reserved = if is_nested { ChildMemory::reserve_now() } else { ChildMemory::reserve().await };

@@ -57,6 +57,7 @@ pub(crate) mod reset;
 pub(crate) mod restore;
 pub(crate) mod revert;
 pub(crate) mod rm;
+pub(crate) mod secret;
 pub(crate) mod show;
 mod source;
 pub(crate) mod stat;

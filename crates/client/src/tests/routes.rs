@@ -149,6 +149,13 @@ async fn repositories_refs_and_the_server() {
         "JobService/ListJobs" <- first(client.jobs(crate::ListJobs::default()));
         "JobService/GetJob" <- client.get_job(crate::GetJob::new("gc:lake"));
         "JobService/CancelJob" <- client.cancel_job(crate::CancelJob::new("gc:lake"));
+        "SecretService/ListSecrets" <- client.list_secrets(crate::ListSecrets::new(repository()));
+        "SecretService/SetSecret" <- client.set_secret(crate::SetSecret::new(repository(), "KEY", "value"));
+        "SecretService/DeleteSecret" <- client.delete_secret(crate::DeleteSecret::new(repository(), "KEY"));
+        "SecretService/ListServerBindings" <- client.list_server_bindings(crate::ListServerBindings::default());
+        "SecretService/ChangeServerBinding" <- client.change_server_binding(
+            crate::ChangeServerBinding::new("host", "ci.test", "bind", repository())
+        );
         "UndoService/ListReflog" <- first(client.reflog(crate::ListReflog::new(repository())));
         "UndoService/RestoreBranch" <- client.restore_branch(crate::RestoreBranch::new(repository(), branch()));
         "UndoService/Rollback" <- client.rollback(crate::Rollback::new(repository(), branch(), reference()));

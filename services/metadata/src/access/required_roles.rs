@@ -53,6 +53,7 @@ impl Service {
                 }
             };
             self.audit_role_changes(&by, &changes);
+            self.unbound_warnings().await.iter().for_each(|warning| caller.warnings.add(warning));
             Ok(wire::RoleChanges::new(changes.administrators, changes.restricted))
         };
         self.manage(caller, call!(REQUIRE_ROLES).about(about.to_owned()), request, handle)
@@ -70,6 +71,27 @@ impl Service {
             }
             Ok(_) => {}
             Err(error) => tracing::warn!(%error, "cannot look for users with implicit full access"),
+        }
+    }
+
+    /// Logs each variable and host that all repositories get although roles are required.
+    pub(crate) async fn report_unbound(&self) {
+        for warning in self.unbound_warnings().await {
+            tracing::warn!("{warning}");
+        }
+    }
+
+    async fn unbound_warnings(&self) -> Vec<String> {
+        let variables = self.settings.variable_names();
+        let hosts = &self.settings.webhook_hosts;
+        if variables.is_empty() && hosts.is_empty() {
+            return Vec::new();
+        }
+        match self.keys.server_bindings_under_required_roles().await {
+            Ok(bindings) => bindings.map(|bindings| bindings.warnings(&variables, hosts)).unwrap_or_default(),
+            Err(error) => {
+                vec![format!("cannot tell whether the variables and hosts of hooks are bound: {error}")]
+            }
         }
     }
 

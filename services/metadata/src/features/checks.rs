@@ -3,10 +3,13 @@
 mod actions;
 mod amounts;
 mod approvals;
+mod authorship;
 mod changed_files;
+mod clearance;
 mod delta;
 mod delta_rows;
 mod due;
+mod due_warnings;
 mod host;
 mod identity;
 mod parquet;
@@ -24,7 +27,7 @@ use std::sync::{Arc, OnceLock, Weak};
 
 use braid_auth::{Author, Principal};
 use braid_boxed::boxed;
-use braid_catalog::{Catalog, Change, Checker, HookLimits, Phase, Standing, Verdict};
+use braid_catalog::{Catalog, Change, Checker, HookLimits, HookUser, Phase, Standing, Verdict};
 use braid_checks::{Action, HookSettings, RequiredCheck, Rule, Runner, parse_stored_required};
 use braid_memory_budget::{CacheKind, budget};
 use braid_memory_cache::{Cache, CacheBuilder};
@@ -135,19 +138,20 @@ impl Checkers for Checks {
 }
 
 impl CallerChecks {
-    /// Returns who has triggered the checks. In the background, a token's scope is not known, so its user has no permissions.
+    /// Returns who has triggered the checks. In the background, that is the user as it is now, within the scope of its token.
     async fn principal(&self, service: &Service, change: &Change) -> Result<Principal> {
         let user = &change.by.principal;
         let nobody = || Principal::in_process(user, Rights::new([]));
-        let Phase::After(braid_catalog::HookUser { id: Some(id), ref limits, .. }) = change.phase else {
-            return Ok(self.principal.clone().unwrap_or_else(nobody));
+        let (found, limits) = match &change.phase {
+            Phase::After(HookUser { id: Some(id), limits, .. }) => {
+                (service.keys.author(&Author { user: user.clone(), id: *id, expires: None }).await, limits)
+            }
+            Phase::After(HookUser { token: Some(token), limits, .. }) => {
+                (service.keys.caller_of_job(user, token.user_id, &token.credentials).await, limits)
+            }
+            _ => return Ok(self.principal.clone().unwrap_or_else(nobody)),
         };
-        match service
-            .keys
-            .author(&Author { user: user.clone(), id, expires: None })
-            .await
-            .map_err(Error::from)
-        {
+        match found.map_err(Error::from) {
             Err(deleted) if deleted.code() == Code::Unauthenticated => Ok(nobody()),
             principal => service.within_limits(principal?, limits).await,
         }

@@ -92,9 +92,15 @@ impl Service {
             call!(CREATE_WEBHOOK, request.repository).about(format!("webhook '{}'", request.webhook.name));
         let handle = move |request: wire::CreateWebhook, by| async move {
             self.webhooks().check(&request.webhook.url)?;
+            let repository = self.catalog.repository(&request.repository).await?;
+            self.webhooks().check_for(
+                &self.keys.server_bindings().await?,
+                &repository,
+                &request.webhook.url,
+            )?;
             self.catalog
                 .create_webhook(
-                    &self.catalog.repository(&request.repository).await?,
+                    &repository,
                     &request.webhook,
                     request.from,
                     caller.principal.author().map(|Author { user, id, expires }| WebhookAuthor {
@@ -164,6 +170,7 @@ impl Service {
         let handle = move |request: wire::ReadDeadLetters| async move {
             Ok(dead_letters(
                 Arc::clone(self.webhooks()),
+                self.keys.server_bindings().await?,
                 self.catalog.webhook(&request.repository, &request.name).await?,
                 &request,
             ))

@@ -1,8 +1,9 @@
 //! Repositories.
 
+use braid_auth::SecretOwner;
 use braid_catalog::{CreateRepository, RequestContext};
 use braid_policy::{Action, Resource};
-use braid_types::{BranchName, Error, IdentityHasher, RepositoryName};
+use braid_types::{BranchName, Code, Error, IdentityHasher, RepositoryName};
 use braid_wire as wire;
 use futures::FutureExt;
 use futures::TryStreamExt;
@@ -92,7 +93,11 @@ impl Service {
         let handle = move |request: wire::DeleteRepositoryWithOptions, by: RequestContext| async move {
             self.catalog
                 .delete_repository_if(&request.delete.repository, request.only_if_data_deleted, &by)
-                .await
+                .await?;
+            if let Err(error) = Box::pin(self.forget_secrets(&request.delete.repository)).await {
+                tracing::warn!(%error, "the sealed secrets of a deleted repository stay, but no hook can use them");
+            }
+            Ok(())
         };
         self.write(caller, call, request, handle)
     }
@@ -129,6 +134,18 @@ impl Service {
 }
 
 impl Service {
+    /// Deletes the secrets of all former repositories with this name. Their ids are read first, so those of a new one stay.
+    async fn forget_secrets(&self, name: &RepositoryName) -> Result<(), Error> {
+        for id in self.keys.secret_owners(name).await? {
+            match self.catalog.repository(name).await {
+                Ok(present) if present.id == id => {}
+                Err(error) if error.code() != Code::RepositoryNotFound => return Err(error),
+                _ => self.keys.forget_secret_owner(SecretOwner { name, id }).await?,
+            }
+        }
+        Ok(())
+    }
+
     /// Returns the requested namespace, or generates one for the repository.
     fn storage_namespace(
         &self,

@@ -180,6 +180,11 @@ fixed! {
 
     wire::GetChecks => [GetBranchProtectionRules: Repository(repository)];
     wire::SetChecks => [SetBranchProtectionRules: Repository(repository)];
+    wire::ListSecrets => [ReadAction: Repository(repository)];
+    wire::SetSecret => [ManageSecrets: Repository(repository)];
+    wire::DeleteSecret => [ManageSecrets: Repository(repository)];
+    wire::ListServerBindings => [ManageServerBindings: Installation];
+    wire::ChangeServerBinding => [ManageServerBindings: Installation];
     wire::ListCheckRuns => [ReadAction: Repository(repository)];
     wire::GetCheckRun => [ReadAction: Repository(repository)];
     wire::ApprovePullRequest => [ReviewPullRequest: Repository(repository)];

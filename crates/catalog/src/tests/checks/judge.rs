@@ -101,7 +101,8 @@ impl Lake {
     }
 
     pub(in crate::tests) async fn guard(&self) {
-        let required = RequiredChecks { document: "judge".into(), branches: vec!["main*".into()] };
+        let required =
+            RequiredChecks { document: "judge".into(), branches: vec!["main*".into()], author: None };
         self.catalog.set_checks(&repo(), (None, Some(&required)), None, &self.by()).await.unwrap();
     }
 

@@ -11,7 +11,7 @@ use braid_types::{Code, CommitId, Error, ObjectPath, PathPrefix, RefExpression, 
 use bytes::Bytes;
 use futures::future::{join_all, try_join_all};
 
-use super::identity::ScriptFile;
+use super::identity::{Authors, ScriptFile};
 use super::run::{Run, event_name, failed};
 use crate::service::caller::Warnings;
 
@@ -79,18 +79,26 @@ impl Run<'_> {
         Ok(join_all(runs).await.into_iter().flatten().collect())
     }
 
-    /// Returns whether an action is to run when the change is made.
-    pub(super) async fn has_due_hooks(&self) -> Result<bool> {
+    /// Returns whether an action is to run when the change is made. A merge is warned of those that can be seen to fail.
+    pub(super) async fn has_due_hooks(&self, warnings: &Warnings) -> Result<bool> {
         let change = self.change;
         if change.phase != Phase::Before || change.settings.hooks != HookMode::On {
             return Ok(false);
         }
         let (event, at) =
             (format!("post-{}", event_name(change.kind)), named(change.after.or(change.before)));
-        let is_due = |file: &File| {
-            (*file.action).as_ref().is_ok_and(|action| action.matches(&event, &self.event.branch))
-        };
-        Ok(self.files(&at).await?.iter().any(is_due))
+        let mut has_due_hooks = false;
+        for File { path, data_id, action, .. } in self.files(&at).await? {
+            let Ok(action) = &*action else { continue };
+            if action.matches(&event, &self.event.branch) {
+                has_due_hooks = true;
+                if change.kind == ChangeKind::Merge {
+                    let file = ScriptFile { at: at.clone(), path, data_id };
+                    Box::pin(self.warn_of_due_action(file, action, warnings)).await;
+                }
+            }
+        }
+        Ok(has_due_hooks)
     }
 
     /// Returns the refs whose actions guard against the change, and the ref of its own.
@@ -213,8 +221,8 @@ impl Run<'_> {
         let repository = &self.change.repository.name;
         if !path.starts_with(ACTIONS_DIRECTORY) {
             let needed = Right::ReadObject.on(Resource::Object(repository.as_str(), &self.change.name, path));
-            let (authors, limit) = self.authors_of(action).await?;
-            if !authors.iter().all(|author| author.rights.allows(&needed)) {
+            let Authors { users, limit, .. } = self.authors_of(action).await?;
+            if !users.iter().all(|author| author.rights.allows(&needed)) {
                 return Err(Error::new(
                     Code::PermissionDenied,
                     path,

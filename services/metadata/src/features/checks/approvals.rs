@@ -5,7 +5,9 @@ use braid_catalog::Approval;
 use braid_checks::{Approvers, Rule};
 use braid_policy::{Action, Resource};
 use braid_types::{Code, CommitId, Error, RepositoryName, Result};
+use tokio::sync::OnceCell;
 
+use super::authorship::Authorship;
 use super::changed_files::ChangedFiles;
 use crate::permissions::Sight;
 use crate::service::Service;
@@ -19,8 +21,11 @@ pub(crate) struct Proposal<'a> {
     repository: &'a RepositoryName,
     source: &'a str,
     destination: &'a str,
-    /// The head of the source, as approvals store it.
-    head: String,
+    /// The head of the source.
+    head: CommitId,
+    /// The commit that it is merged into, if that need not be the destination's present head.
+    onto: Option<CommitId>,
+    authorship: OnceCell<Authorship<'a>>,
     committer: String,
     files: &'a ChangedFiles,
 }
@@ -46,7 +51,33 @@ impl<'a> Proposal<'a> {
         files: &'a ChangedFiles,
     ) -> Result<Self> {
         let committer = service.catalog.created_commit(repository, head).await?.committer.clone();
-        Ok(Self { service, repository, source, destination, head: head.to_hex(), committer, files })
+        Ok(Self {
+            service,
+            repository,
+            source,
+            destination,
+            head,
+            onto: None,
+            authorship: OnceCell::new(),
+            committer,
+            files,
+        })
+    }
+
+    pub(super) fn onto(self, onto: Option<CommitId>) -> Self {
+        Self { onto, ..self }
+    }
+
+    pub(super) async fn authorship(&self) -> Result<&Authorship<'a>> {
+        let catalog = &self.service.catalog;
+        let load = async {
+            let onto = match self.onto {
+                Some(onto) => onto,
+                None => catalog.branch(self.repository, &self.destination.parse()?).await?.head,
+            };
+            Authorship::load(catalog, catalog.repository(self.repository).await?, onto, self.head).await
+        };
+        self.authorship.get_or_try_init(|| Box::pin(load)).await
     }
 
     /// Returns for each approval whether one of the checks that apply to the proposal counts it.
@@ -82,7 +113,7 @@ impl<'a> Proposal<'a> {
         {
             return Ok(Validity::NotAsked);
         }
-        if approval.commit != self.head {
+        if approval.commit != self.head.to_hex() {
             return Ok(Validity::Outdated);
         }
         Ok(self.objection(approval, check).await?.map_or(Validity::Counts, Validity::Rejected))
@@ -123,7 +154,12 @@ impl<'a> Proposal<'a> {
         }
         let sight = Sight::new(&rights, self.repository, &[self.source, self.destination], "");
         let paths = wanted.and_then(|wanted| wanted.paths.as_ref());
-        Ok((!self.files.are_shown_by(&sight, paths).await?).then_some(UNSEEN))
+        if !self.files.are_shown_by(&sight, paths).await? {
+            return Ok(Some(UNSEEN));
+        }
+        let is_own =
+            check.is_some() && Box::pin(self.authorship().await?.is_all_by(&approval.user, paths)).await?;
+        Ok(is_own.then_some("that user staged or committed the change"))
     }
 }
 

@@ -1,6 +1,6 @@
-//! What hooks reach: the hosts that the operator allows, and the REST API with their [permissions](super::identity).
+//! What hooks reach: the secrets and hosts that they are [cleared for](super::clearance), and the REST API with their [permissions](super::identity).
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Weak;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -18,6 +18,7 @@ use percent_encoding::percent_decode_str;
 use tokio::sync::OnceCell;
 
 use super::changed_files::ChangedFiles;
+use super::clearance::Clearance;
 use super::identity::{ScriptCaller, ScriptFile};
 use super::run::Run;
 use super::{CHAIN, Chain};
@@ -76,6 +77,8 @@ pub(super) struct HookHost<'a> {
     files: Option<&'a [ScriptFile]>,
     /// Who a hook is in its own repository. It is looked up at the first call.
     hook: OnceCell<ScriptCaller>,
+    /// It is looked up at the first use of a secret or a host.
+    clearance: OnceCell<Clearance>,
     has_read_hidden_data: AtomicBool,
     other_refs: Mutex<BTreeSet<String>>,
 }
@@ -86,6 +89,7 @@ impl<'a> HookHost<'a> {
             run,
             files,
             hook: OnceCell::new(),
+            clearance: OnceCell::new(),
             has_read_hidden_data: AtomicBool::new(false),
             other_refs: Mutex::default(),
         }
@@ -113,6 +117,11 @@ impl<'a> HookHost<'a> {
         refs.retain(|name| !own.contains(name));
         self.other_refs.lock().extend(refs.iter().cloned());
         reads_all_of(&self.run.principal.rights, &refs)
+    }
+
+    async fn clearance(&self) -> Result<&Clearance, String> {
+        let found = self.clearance.get_or_try_init(|| Box::pin(self.run.clearance(self.files))).await;
+        found.map_err(|error| error.to_string())
     }
 
     /// Returns who makes a call.
@@ -171,9 +180,13 @@ impl<'a> HookHost<'a> {
 
 #[boxed]
 impl Host for HookHost<'_> {
+    async fn variables(&self, names: &BTreeSet<String>) -> Result<BTreeMap<String, String>, String> {
+        self.run.variables(self.clearance().await?, names).await.map_err(|error| error.to_string())
+    }
+
     async fn send(&self, Request { method, url, headers, body }: Request) -> Result<Response, String> {
         let sender = self.run.service.webhooks();
-        let url = sender.check(&url).map_err(|error| error.to_string())?;
+        let url = self.run.reachable_url(self.clearance().await?, &url).map_err(|error| error.to_string())?;
         let method: Method = method.parse().map_err(|_| format!("'{method}' is no method of HTTP"))?;
         // Another name could reach another site at an allowed address.
         let headers = headers.into_iter().filter(|(name, _)| !name.eq_ignore_ascii_case("host"));

@@ -32,6 +32,26 @@ pub(super) struct ScriptFile {
     pub(super) data_id: String,
 }
 
+/// Who has written a file.
+pub(super) struct Authors {
+    /// At least one, with its present permissions. An unknown author is anonymous.
+    pub(super) users: Vec<Principal>,
+    /// The reason to give for what those refuse.
+    pub(super) limit: String,
+    /// Whether none is known to be deleted or suspended.
+    pub(super) are_active: bool,
+}
+
+impl Authors {
+    pub(super) fn known(users: Vec<Principal>, limit: String) -> Self {
+        Self { users, limit, are_active: true }
+    }
+
+    pub(super) fn unknown(are_active: bool, limit: String) -> Self {
+        Self { users: vec![Principal::anonymous()], limit, are_active }
+    }
+}
+
 /// Who makes a script's call.
 #[derive(Debug, Clone)]
 pub(super) struct ScriptCaller {
@@ -98,8 +118,8 @@ impl Run<'_> {
     pub(super) async fn hook_caller(&self, files: &[ScriptFile]) -> Result<ScriptCaller> {
         let (mut principal, mut limits) = (self.principal.clone(), self.chain.limits.clone());
         for file in files {
-            let (authors, limit) = self.authors_of(file).await?;
-            for author in authors {
+            let Authors { users, limit, .. } = self.authors_of(file).await?;
+            for author in users {
                 principal.rights = principal.rights.and(&author.rights, &limit);
                 limits.authors.extend(author.id().map(|id| HookAuthor { user: author.user, id }));
             }
@@ -125,17 +145,24 @@ impl Run<'_> {
         Ok(hook)
     }
 
-    /// Returns a file's authors with their present permissions, and the reason to give for what those refuse. There is at
-    /// least one: an unknown author is anonymous.
-    pub(super) async fn authors_of(&self, file: &ScriptFile) -> Result<(Vec<Principal>, String)> {
+    /// Returns a file's authors.
+    pub(super) async fn authors_of(&self, file: &ScriptFile) -> Result<Authors> {
         let path = &file.path;
-        let nobody = |reason: &str| Ok((vec![Principal::anonymous()], format!("'{path}' {reason}")));
+        let nobody =
+            |are_active, reason: &str| Ok(Authors::unknown(are_active, format!("'{path}' {reason}")));
         let author = |author: Principal| {
             let limit = format!("'{}', who wrote '{path}', does not have it", author.user);
-            Ok((vec![author], limit))
+            Ok(Authors::known(vec![author], limit))
         };
         if !is_script_path(path) {
-            return nobody("has no known author: end its name in .lua, or keep it in _lakefs_actions/");
+            let is_active = match self.committer_of(file).await? {
+                Some((name, time)) => self.may_be_active(&name, time).await?,
+                None => true,
+            };
+            return nobody(
+                is_active,
+                "has no known author: end its name in .lua, or keep it in _lakefs_actions/",
+            );
         }
         let gone =
             "was written with a token, or by a user who is gone: change it and upload it again as a user";
@@ -143,9 +170,11 @@ impl Run<'_> {
         if let Some(first) =
             self.service.catalog.script_author(&self.change.repository.id, &file.data_id).await?
         {
-            let Some(id) = first.user_id else { return nobody(gone) };
+            let Some(id) = first.user_id else {
+                return nobody(self.service.keys.active_user(&first.user).await?.is_some(), gone);
+            };
             let Some(present) = self.service.present_user(&first.user, id).await? else {
-                return nobody(gone);
+                return nobody(false, gone);
             };
             if !first.has_copied {
                 return author(present);
@@ -155,16 +184,28 @@ impl Run<'_> {
         // The upload is not recorded: it was by an earlier release, outside of Braid, or under another kind of name.
         match (self.committer_of(file).await?, copier) {
             (Some((name, time)), copier) => match (self.present_committer(&name, time).await?, copier) {
-                (None, _) => nobody(gone),
+                (None, _) => nobody(self.may_be_active(&name, time).await?, gone),
                 (Some(committer), None) => author(committer),
                 (Some(committer), Some(copier)) => {
                     let limit =
                         format!("'{name}' or '{}', who committed and copied '{path}', lacks it", copier.user);
-                    Ok((vec![committer, copier], limit))
+                    Ok(Authors::known(vec![committer, copier], limit))
                 }
             },
             (None, Some(copier)) => author(copier),
-            (None, None) => nobody(gone),
+            (None, None) => nobody(true, gone),
+        }
+    }
+
+    /// Returns whether a committer is active, or is from a history that was brought from elsewhere and is no user here.
+    async fn may_be_active(&self, name: &str, time: i64) -> Result<bool> {
+        if self.present_committer(name, time).await?.is_some() {
+            return Ok(true);
+        }
+        match self.service.keys.access(&Subject::User(name.to_owned()), false).await.map_err(Error::from) {
+            Err(error) if error.is_retryable() => Err(error),
+            Err(_) => Ok(time < self.change.repository.created.seconds),
+            Ok(_) => Ok(false),
         }
     }
 

@@ -118,14 +118,22 @@ impl ReviewedChange<'_> {
         };
         let source = RefExpression::parse(self.source)?;
         let refs = [source.base(), self.branch];
-        let proposal = Proposal::new(self.service, &self.repository.name, refs, head, self.files).await?;
+        let proposal = Proposal::new(self.service, &self.repository.name, refs, head, self.files)
+            .await?
+            .onto(self.before);
+        let mut count = 0;
         let (mut counted, mut ignored, mut void) = (Vec::new(), Vec::new(), 0);
         for approval in given {
-            if counted.len() == wanted.count {
+            if count == wanted.count {
                 break;
             }
             match proposal.judge(approval, Some((check, wanted))).await? {
-                Validity::Counts => counted.push(approval.user.as_str()),
+                Validity::Counts => {
+                    counted.push(approval.user.as_str());
+                    count =
+                        Box::pin(proposal.authorship().await?.fewest_others(&counted, wanted.paths.as_ref()))
+                            .await?;
+                }
                 Validity::NotAsked => {}
                 Validity::Outdated => void += 1,
                 Validity::Rejected(reason) => {
@@ -133,8 +141,8 @@ impl ReviewedChange<'_> {
                 }
             }
         }
-        let summary = format!("{} of {} approvals", counted.len(), wanted.count);
-        if counted.len() == wanted.count {
+        let summary = format!("{} of {} approvals", count, wanted.count);
+        if count == wanted.count {
             let text = format!("commit {head} is approved by {}", counted.join(", "));
             return Ok(Finding { summary, ..Finding::passed(&text) });
         }
@@ -143,6 +151,11 @@ impl ReviewedChange<'_> {
         let by = if named.is_empty() { "others".to_owned() } else { named.join(", ") };
         let void = if void == 0 { String::new() } else { format!("; a new commit has voided {void}") };
         ignored.truncate(EXPLAINED);
+        if count < counted.len() {
+            ignored.push(
+                "; an approval does not count for the commits that its user staged or committed".to_owned(),
+            );
+        }
         let summary = format!("{summary} by {by}{void}{}", ignored.concat());
         let text = format!("pull request {pull} has {summary}");
         Ok(Finding { summary, ..Finding::waiting(&text) })

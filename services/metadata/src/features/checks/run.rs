@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use braid_auth::Principal;
 use braid_catalog::{
-    Change, ChangeKind, CheckResult, CheckRun, HookUser, Object, Phase, Verdict, new_run_id,
+    Change, ChangeKind, CheckResult, CheckRun, HookUser, JobCaller, Object, Phase, Verdict, new_run_id,
 };
 use braid_checks::{Event, Hook, Outcome, Runner};
 use braid_types::{COMMIT_VERSION, Commit, CommitId, Result, Time};
@@ -77,7 +77,7 @@ impl<'a> Run<'a> {
         let (actions, required, has_due_hooks) = try_join!(
             Box::pin(self.run_actions(warnings)),
             Box::pin(self.run_required()),
-            Box::pin(self.has_due_hooks())
+            Box::pin(self.has_due_hooks(warnings))
         )?;
         let mut results = Vec::new();
         for (group, of_group) in actions.into_iter().chain([required]).enumerate() {
@@ -122,6 +122,11 @@ impl<'a> Run<'a> {
         }
         let due_hooks = has_due_hooks.then(|| HookUser {
             id: self.principal.author().filter(|_| !self.principal.is_scoped()).map(|author| author.id),
+            token: self.principal.is_scoped().then(|| JobCaller {
+                user: self.principal.user.clone(),
+                user_id: self.principal.id(),
+                credentials: self.principal.job_credentials().into(),
+            }),
             depth: self.chain.depth,
             limits: self.chain.limits.clone(),
             pre_run: run.as_ref().map(|run| run.id.clone()).unwrap_or_default(),

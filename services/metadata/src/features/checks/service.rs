@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use braid_catalog::{
     CheckResult, CheckRun, CheckSettings, Checker, Choices, CommitRequest, HookMode, MergePull, MergeRequest,
-    RequestContext, RequiredChecks, RunFilter, Strategy,
+    RequestContext, RequiredChecks, RunFilter, ScriptAuthor, Strategy,
 };
 use braid_checks::{RequiredCheck, parse_required};
 use braid_policy::{Action, Resource};
@@ -49,7 +49,7 @@ impl Service {
                 return Err(invalid("document", "a document needs 'replace_document'".to_owned()));
             }
             let checks = request.replace_document.then(|| parsed(&request.document)).transpose()?;
-            let required = checks.as_ref().map(|checks| stored(&request.document, checks));
+            let required = checks.as_ref().map(|checks| stored(caller, &request.document, checks));
             let (repository, expected) = (&request.repository, request.expected_revision.as_deref());
             self.catalog.set_checks(repository, (hooks, required.as_ref()), expected, &by).await?;
             if let Some(checks) = checks.filter(|checks| !checks.is_empty()) {
@@ -141,7 +141,7 @@ impl Service {
         if let Some(document) = &request.document {
             let checks = parsed(document)?;
             checks.iter().flat_map(RequiredCheck::warnings).for_each(|warning| caller.warnings.add(&warning));
-            settings.required = stored(document, &checks);
+            settings.required = stored(caller, document, &checks);
         }
         if request.with_hooks || settings.hooks == HookMode::Auto {
             settings.hooks = HookMode::On;
@@ -216,12 +216,15 @@ fn parsed(document: &str) -> Result<Vec<RequiredCheck>, Error> {
         .map_err(|error| invalid("document", format!("invalid required checks: {error}")))
 }
 
-fn stored(document: &str, checks: &[RequiredCheck]) -> RequiredChecks {
+fn stored(caller: &Caller, document: &str, checks: &[RequiredCheck]) -> RequiredChecks {
     let mut branches: Vec<_> =
         checks.iter().flat_map(|check| &check.branches).map(ToString::to_string).collect();
     branches.sort();
     branches.dedup();
-    RequiredChecks { document: document.to_owned(), branches }
+    let principal = &caller.principal;
+    let user_id = principal.id().filter(|_| !principal.is_scoped());
+    let author = ScriptAuthor { user: principal.user.clone(), user_id, has_copied: false };
+    RequiredChecks { document: document.to_owned(), branches, author: Some(author) }
 }
 
 fn invalid(field: &str, message: String) -> Error {

@@ -6,6 +6,7 @@ mod sender;
 
 use std::sync::Arc;
 
+use braid_auth::ServerBindings;
 use braid_catalog::WebhookHandle;
 use braid_types::{Code, DeadLetter, Error, Result};
 use braid_wire::ReadDeadLetters;
@@ -60,6 +61,7 @@ fn is_deleted(error: &Error) -> bool {
 /// Returns the dead letters of a webhook, each after the requested action was applied to it.
 pub(crate) fn dead_letters(
     sender: Arc<WebhookSender>,
+    bindings: ServerBindings,
     handle: WebhookHandle,
     &ReadDeadLetters { redeliver, discard, .. }: &ReadDeadLetters,
 ) -> impl Stream<Item = Result<DeadLetter>> + use<> {
@@ -67,7 +69,7 @@ pub(crate) fn dead_letters(
         let mut last = 0;
         while let Some((number, mut letter)) = handle.dead_letter_after(last).await? {
             if redeliver {
-                letter.error = sender.send(&handle, &letter.id, &letter.body).await.err().map(|failure| failure.reason);
+                letter.error = sender.send(&bindings, &handle, &letter.id, &letter.body).await.err().map(|failure| failure.reason);
             }
             if discard || letter.error.is_none() {
                 handle.remove_dead_letter(number).await?;

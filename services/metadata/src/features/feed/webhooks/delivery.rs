@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_auth::{AuthError, Author, Keys};
+use braid_auth::{AuthError, Author, Keys, ServerBindings};
 use braid_catalog::WebhookAuthor;
 use braid_catalog::{Catalog, WatchRequest, WebhookHandle};
 use braid_policy::{Action, Resource, Rights};
@@ -30,6 +30,8 @@ pub(super) struct Delivery {
     keys: Arc<Keys>,
     random: Arc<dyn Random>,
     from: WatchFrom,
+    /// The bindings of hosts, and when they were read.
+    bindings: Option<(ServerBindings, Instant)>,
 }
 
 /// The end of the attempts for one event.
@@ -48,7 +50,7 @@ impl Delivery {
         keys: Arc<Keys>,
         random: Arc<dyn Random>,
     ) -> Self {
-        Self { handle, sender, keys, random, from: WatchFrom::Latest }
+        Self { handle, sender, keys, random, from: WatchFrom::Latest, bindings: None }
     }
 
     /// Takes the lease, and delivers until `stop`.
@@ -122,6 +124,15 @@ impl Delivery {
         Ok(authorize(&principal, &needed).map(|()| principal.rights).map_err(|error| error.to_string()))
     }
 
+    /// Returns bindings that are at most a second old.
+    async fn bindings(&mut self) -> Result<ServerBindings> {
+        let fresh = match self.bindings.take().filter(|(_, read)| read.elapsed() < SAVE_INTERVAL) {
+            Some(fresh) => fresh,
+            None => (self.keys.server_bindings().await?, Instant::now()),
+        };
+        Ok(self.bindings.insert(fresh).0.clone())
+    }
+
     /// Retries until the event is delivered or becomes a dead letter. Returns `None` if it is not to be sent.
     async fn deliver(&mut self, event: &Event, next: &WatchFrom) -> Result<Option<Outcome>> {
         let (attempts, mut failures) = (self.handle.webhook.attempts.unwrap_or(DEFAULT_ATTEMPTS), 0_u32);
@@ -135,7 +146,8 @@ impl Delivery {
                 return Ok(None);
             };
             let (id, body) = (event_id(&event), cloud_event(&repository, &event).to_string());
-            let Err(failure) = self.sender.send(&self.handle, &id, &body).await else {
+            let bindings = self.bindings().await?;
+            let Err(failure) = self.sender.send(&bindings, &self.handle, &id, &body).await else {
                 return Ok(Some(Outcome::Delivered));
             };
             if failure.is_gone {

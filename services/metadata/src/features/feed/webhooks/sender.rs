@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use braid_auth::DerivedKeys;
-use braid_catalog::WebhookHandle;
+use braid_auth::{Bindable, DerivedKeys, Scope, ServerBindings};
+use braid_catalog::{RepositoryRecord, WebhookHandle};
 use braid_types::{Clock, Code, Error, Reason, limits};
 use braid_wire::WebhookSecret;
 use hmac::Mac;
@@ -72,14 +72,7 @@ impl WebhookSender {
                 ),
             )
         })?;
-        let with_port = format!(
-            "{}:{}",
-            url.host_str().unwrap_or_default(),
-            url.port_or_known_default().unwrap_or_default()
-        );
-        if self.hosts.iter().any(|allowed| {
-            allowed.eq_ignore_ascii_case(url.authority()) || allowed.eq_ignore_ascii_case(&with_port)
-        }) {
+        if self.hosts.iter().any(|allowed| names_host_of(allowed, &url)) {
             return Ok(url);
         }
         let host = url.authority();
@@ -89,6 +82,26 @@ impl WebhookSender {
             format!("this server sends no webhooks to '{host}': start it with --webhook-hosts {host}"),
         )
         .with_reason(Reason::HostNotAllowed))
+    }
+
+    /// Also refuses a host that is bound only to other repositories.
+    pub(crate) fn check_for(
+        &self,
+        bindings: &ServerBindings,
+        repository: &RepositoryRecord,
+        text: &str,
+    ) -> Result<(Url, Scope), Error> {
+        let url = self.check(text)?;
+        let scope = bindings.scope(Bindable::Host, |bound| names_host_of(bound, &url), repository.id);
+        if scope != Scope::Elsewhere {
+            return Ok((url, scope));
+        }
+        let host = url.authority();
+        let name = &repository.name;
+        let message = format!(
+            "the host '{host}' is not bound to repository '{name}': an administrator can run `braid host bind {name} {host}`"
+        );
+        Err(Error::new(Code::PermissionDenied, host, message).with_reason(Reason::HostNotAllowed))
     }
 
     pub(crate) fn secret(&self, webhook: &str) -> WebhookSecret {
@@ -101,9 +114,17 @@ impl WebhookSender {
     }
 
     /// Posts an event.
-    pub(super) async fn send(&self, handle: &WebhookHandle, id: &str, body: &str) -> Result<(), Failure> {
-        let (url, time) =
-            (self.check(&handle.webhook.url).map_err(|error| error.to_string())?, self.clock.now().seconds);
+    pub(super) async fn send(
+        &self,
+        bindings: &ServerBindings,
+        handle: &WebhookHandle,
+        id: &str,
+        body: &str,
+    ) -> Result<(), Failure> {
+        let (url, _) = self
+            .check_for(bindings, &handle.repository, &handle.webhook.url)
+            .map_err(|error| error.to_string())?;
+        let time = self.clock.now().seconds;
         let sign = |key| {
             format!(
                 "v1,{}",
@@ -131,6 +152,13 @@ impl WebhookSender {
             is_gone: status == StatusCode::GONE,
         })
     }
+}
+
+/// Returns whether a name, with or without a default port, is that of a URL's host.
+fn names_host_of(name: &str, url: &Url) -> bool {
+    let with_port =
+        format!("{}:{}", url.host_str().unwrap_or_default(), url.port_or_known_default().unwrap_or_default());
+    name.eq_ignore_ascii_case(url.authority()) || name.eq_ignore_ascii_case(&with_port)
 }
 
 /// The same key signs upload intents, but none of them begins with this prefix.

@@ -1,0 +1,183 @@
+"""Which hooks and required checks get secrets, variables and hosts."""
+
+import json
+
+import pytest
+from lakes import Lake, action, lua, start_braid, webhook
+from servers import Refused, User, eventually
+from test_script_permissions import member
+
+VARIABLE = "LAKEFSACTION_TOKEN"
+
+
+def leaking(name):
+    """Returns a hook that gets past the masking of logs."""
+    return lua("print(args.value) error(string.reverse(args.value))", args={"value": f"{{{{ ENV.{name} }}}}"})
+
+
+def outcome(lake, hook, author=None):
+    """Returns what a commit says whose new hook is by `author`, and discards the hook."""
+    (author or lake).put("main", "_lakefs_actions/guard.yaml", action("pre-commit", hook))
+    response = lake.try_commit()
+    assert response.status_code == 412, response.text
+    lake.run("reset @main --yes")
+    return response.json()["message"]
+
+
+def check(hook):
+    return json.dumps({"checks": [{"name": "script", "branches": ["main"], **hook}]})
+
+
+def required_outcome(lake):
+    lake.put("main", "a")
+    response = lake.try_commit()
+    return "" if response.ok else response.json()["message"]
+
+
+def warnings(user, line):
+    process = user.start(line)
+    _, errors = process.communicate(timeout=120)
+    assert process.returncode == 0, errors
+    return errors
+
+
+@pytest.fixture
+def own_server(cluster, endpoint):
+    """Bindings change a whole installation."""
+    with start_braid(cluster, endpoint) as server:
+        yield server
+
+
+def test_a_secret_reaches_only_the_maintainers_hooks_of_its_repository(lake, server):
+    maintainer = member(lake, "maintainer --repo LAKE")
+    writer = member(lake, "writer --repo LAKE")
+    maintainer.run("secret set LAKE KEY", "stored-value\r\n")
+    with pytest.raises(Refused, match="braid:ManageSecrets"):
+        writer.run("secret set LAKE KEY", "other")
+    assert outcome(writer, leaking("KEY"), maintainer).endswith("stored-value"[::-1])
+    assert "lacks braid:UseSecrets" in outcome(maintainer, leaking("KEY"), writer)
+    assert "eulav" not in outcome(Lake.on(server.admin), leaking("KEY"))
+
+    script = {"type": "lua", "properties": {"script_path": "a.lua", "args": leaking("KEY")["properties"]["args"]}}
+    writer.put("main", "a.lua", "error(string.reverse(args.value))")
+    assert "who wrote 'a.lua', lacks" in outcome(maintainer, script)
+
+    logs = [output for run in lake.runs() for _, output in lake.hooks(run)]
+    shown = [lake.run("secret list LAKE -o json"), lake.run("audit"), server.log.read_text(), *logs]
+    assert "KEY" in shown[0]
+    assert "*******" in "".join(logs)
+    assert not [text for text in shown if "stored-value" in text]
+    lake.run("secret delete LAKE KEY")
+    assert "eulav" not in outcome(maintainer, leaking("KEY"))
+
+
+def test_a_new_repository_of_the_same_name_inherits_nothing(own_server):
+    lake = Lake.on(own_server.admin)
+    lake.run("secret set LAKE KEY", "stored-value")
+    lake.run(f"secret bind LAKE {VARIABLE}")
+    lake.run("repo delete LAKE --yes")
+    lake.run("repo create LAKE")
+    assert lake.run("secret list LAKE") == ""
+    assert "no repository" in lake.run("secret list")
+
+
+def test_variables_and_hosts_are_for_all_until_they_are_bound(own_server, endpoint):
+    finance = Lake.on(own_server.admin)
+    sandbox = Lake.on(own_server.admin)
+    writer = member(finance, "writer --repo LAKE")
+    host = endpoint.url.removeprefix("http://")
+    call = webhook(f"{endpoint.url}/fail")
+    assert "nekot" in outcome(sandbox, leaking(VARIABLE))
+    assert "nekot" in outcome(writer, leaking(VARIABLE))
+    assert "wrong data" in outcome(writer, call)
+    said = warnings(own_server.admin, "user require-roles --yes")
+    assert VARIABLE in said
+    assert host in said
+
+    with pytest.raises(Refused, match="braid:ManageServerBindings"):
+        member(sandbox, "admin --repo LAKE").run(f"secret bind LAKE {VARIABLE}")
+    finance.run(f"secret bind LAKE {VARIABLE}")
+    finance.run(f"host bind LAKE {host}")
+    assert "nekot" in outcome(finance, leaking(VARIABLE))
+    assert "wrong data" in outcome(finance, call)
+    endpoint.calls.clear()
+    assert f"no variable {VARIABLE}" in outcome(sandbox, leaking(VARIABLE))
+    assert "is not bound to repository" in outcome(sandbox, call)
+    assert "lacks braid:UseSecrets" in outcome(writer, call)
+    with pytest.raises(Refused, match="is not bound to repository"):
+        sandbox.run(f"webhook create LAKE events {endpoint.url}/pass")
+    assert not endpoint.calls
+
+    finance.run(f"secret unbind LAKE {VARIABLE}")
+    assert "nekot" not in outcome(finance, leaking(VARIABLE)) + outcome(sandbox, leaking(VARIABLE))
+    finance.run(f"secret share {VARIABLE}")
+    assert "nekot" in outcome(sandbox, leaking(VARIABLE))
+
+
+def test_a_webhook_of_the_feed_stops_when_its_host_is_bound_elsewhere(own_server, endpoint):
+    lake = Lake.on(own_server.admin)
+    lake.run(f"webhook create LAKE events {endpoint.url}/fail")
+    Lake.on(own_server.admin).run(f"host bind LAKE {endpoint.url.removeprefix('http://')}")
+    lake.put("main", "a")
+    eventually(lambda: "is not bound to repository" in lake.run("webhook list LAKE"))
+
+
+def test_config_check_and_the_start_name_what_is_unbound(cluster, endpoint):
+    with start_braid(cluster, endpoint) as server:
+        server.admin.run("user require-roles --yes")
+        Lake.on(server.admin).run(f"secret bind LAKE {VARIABLE}")
+    file = server.folder / "check.toml"
+    file.write_text(f'data = "{server.data}"\nwebhook-hosts = ["ci.test"]\n')
+    said = warnings(User(server, LAKEFSACTION_TOKEN="a", LAKEFSACTION_MORE="b"), f"config check {file}")
+    assert ["LAKEFSACTION_MORE" in said, "ci.test" in said, VARIABLE in said] == [True, True, False]
+    with start_braid(cluster, endpoint, like=server) as again:
+        eventually(lambda: "braid host bind REPOSITORY" in again.log.read_text())
+
+
+@pytest.mark.parametrize(
+    ("line", "reason"),
+    [
+        ("user suspend NAME", "deleted or suspended"),
+        ("user delete NAME --yes", "deleted or suspended"),
+        ("revoke maintainer --repo LAKE --user NAME", "has no access"),
+    ],
+)
+def test_what_a_former_author_wrote_gets_nothing(lake, endpoint, line, reason):
+    author = member(lake, "maintainer --repo LAKE")
+    author.install(action("pre-create-branch", webhook(f"{endpoint.url}/pass")))
+    author.run("check set LAKE -", check(lua("", args={"value": f"{{{{ ENV.{VARIABLE} }}}}"})))
+    assert required_outcome(lake) == ""
+    lake.run("branch create @before")
+    lake.run(line.replace("NAME", author.login))
+    lake.put("main", "b")
+    assert reason in required_outcome(lake)
+    with pytest.raises(Refused, match=reason):
+        lake.run("branch create @after")
+    assert len(endpoint.calls) == 1
+
+
+def test_required_checks_get_nothing_while_hooks_are_off(lake, endpoint):
+    lake.run("check set LAKE -", check(leaking(VARIABLE)))
+    assert "nekot" in required_outcome(lake)
+    lake.run("check hooks LAKE off")
+    assert "hooks are off" in required_outcome(lake)
+    for hook in leaking(VARIABLE), webhook(f"{endpoint.url}/pass"):
+        with pytest.raises(Refused, match="hooks are off"):
+            lake.run("check run @main --hooks --file -", check(hook))
+    assert not endpoint.calls
+
+
+def test_a_hook_after_a_merge_has_the_scope_of_its_token_and_the_merge_says_if_that_may_not_do(lake):
+    script = f'print("status " .. require("lakefs").get_object("{lake.name}", action.commit_id, "hr/pay"))'
+    lake.install(action("post-merge", lua(script, args={"value": f"{{{{ ENV.{VARIABLE} }}}}"})), **{"hr/pay": "1"})
+    for count, (scope, status) in enumerate([("", 200), ("--path docs/", 403)], 1):
+        token = lake.user.json(f"token writer --repo {lake.name} {scope}")[0]["token"]
+        source = lake.side({f"docs/{count}": "1"})
+        said = warnings(User(lake.user.server, BRAID_TOKEN=token), f"merge braid://{lake.name}/{source} main")
+        assert ("an export can fail" in said) == bool(scope), said
+        eventually(lambda count=count: len(lake.runs()) == count)
+        assert f"status {status}" in lake.hooks(lake.runs()[0])[0][1]
+
+    lake.install(action("post-merge", leaking("LAKEFSACTION_ABSENT")))
+    said = warnings(lake.user, f"merge braid://{lake.name}/{lake.side({'c': '1'})} main")
+    assert "will fail after this merge" in said
