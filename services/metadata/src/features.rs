@@ -11,7 +11,7 @@ mod fsck;
 mod gc;
 mod jobs;
 mod publish;
-mod pulls;
+pub(crate) mod pulls;
 pub(crate) mod rows;
 mod search;
 mod secrets;

@@ -24,12 +24,15 @@ pub use braid_cache::{CacheHost, EXTENT_BYTES};
 pub use braid_catalog::{
     InstallationRole, Settings as CatalogSettings, StoreUsage, UnitPatterns, UploadAddress, spread_layout,
 };
-pub use braid_checks::HookSettings;
+pub use braid_checks::{
+    HookSettings, RequiredCheck, Rule as CheckRule, parse_required, parse_stored_required,
+};
 pub use call::Reply;
 pub use call::stream::{Batches, Messages};
 pub use data::{DataError, ObjectData, OpenMultipartUpload, PendingUpload, Staging, TreeFile, UrlForm};
 pub use features::backups::restore_check::{BackupFault, CheckScope, CheckTotals};
 pub use features::checks::RestApi;
+pub use features::pulls::of_runs::ListPullsOfRuns;
 pub use features::rows::ReadRows;
 pub use features::tables::requests::{
     CommitTables, CreateTable, DropNamespace, DropTable, FileAccess, GetNamespace, GetTable, ListTables,

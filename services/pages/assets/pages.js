@@ -95,7 +95,7 @@ function enhance(part) {
 }
 
 /**
- * Sends a form, and shows a refusal in it, so that what was typed stays. Warnings take the place of the page.
+ * Sends a form, and shows a refusal in it, so that what was typed stays. Warnings and questions take the place of the page.
  * @param {HTMLFormElement} form
  * @param {HTMLElement | null} button
  */
@@ -108,9 +108,11 @@ async function send(form, button) {
   const response = await fetch(address, { method: 'POST', body }).catch(() => null);
   if (response?.redirected) return location.assign(response.url);
   const page = response && (await parse(response).catch(() => null));
-  const warned = page?.getElementById('warned')?.parentElement;
-  if (warned) {
-    document.querySelector('main')?.replaceWith(warned);
+  const next = page?.querySelector('main:has(> #warned, > #question)');
+  if (next) {
+    document.querySelector('main')?.replaceWith(next);
+    next.setAttribute('tabindex', '-1');
+    if (next instanceof HTMLElement) next.focus();
     return scrollTo(0, 0);
   }
   const unknown = `${UNREACHABLE} The change may have been made: look before you try again.`;

@@ -3,10 +3,14 @@
 pub(crate) mod access;
 pub(crate) mod audit;
 pub(crate) mod collection;
+pub(crate) mod deletion;
+mod dropped_rules;
+mod effective;
 pub(crate) mod feed;
 pub(crate) mod grants;
 pub(crate) mod groups;
 pub(crate) mod jobs;
+pub(crate) mod policies;
 pub(crate) mod settings;
 mod tokens;
 pub(crate) mod users;

@@ -41,6 +41,11 @@ impl Fields {
         Some(self.text(key)).filter(|text| !text.is_empty())
     }
 
+    /// Returns what a user typed into a field that must not be blank. `hint` says what belongs there.
+    pub(crate) fn required(&self, key: &str, hint: &str) -> Result<String> {
+        self.optional_text(key).ok_or_else(|| invalid(format!("a field is blank: enter {hint}")))
+    }
+
     pub(crate) fn parsed<T: FromStr<Err = Error>>(&self, key: &str) -> Result<T> {
         self.get(key).trim().parse()
     }

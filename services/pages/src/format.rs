@@ -81,11 +81,31 @@ pub(crate) fn short(commit: &CommitId) -> String {
     commit.to_hex()[..8].to_owned()
 }
 
+/// Shortens the commit ids in a message. Those in a path, a file name or a command stay whole.
+pub(crate) fn with_short_ids(message: &str) -> String {
+    let mut is_command = false;
+    let mut shortened = String::new();
+    for word in message.split_inclusive(char::is_whitespace) {
+        let core = word.trim_matches(|mark: char| mark.is_whitespace() || "'\"“”().,:;?".contains(mark));
+        match core.parse::<CommitId>() {
+            Ok(id) if !is_command => shortened.push_str(&word.replacen(core, &short(&id), 1)),
+            _ => shortened.push_str(word),
+        }
+        is_command ^= word.matches('`').count() % 2 == 1;
+    }
+    shortened
+}
+
 /// Returns the first line of a message, of a length that a list can show.
 pub(crate) fn summary(message: &str) -> String {
     let line = message.lines().find(|line| !line.trim().is_empty()).unwrap_or("(no message)");
     let end = line.floor_char_boundary(200);
-    [&line[..end], if end < line.len() { "…" } else { "" }].concat()
+    with_short_ids(&line[..end]) + if end < line.len() { "…" } else { "" }
+}
+
+/// Returns what a form carries to tell whether a stored text has changed since it was shown.
+pub(crate) fn fingerprint(text: &str) -> String {
+    Sha256::digest(text)[..16].iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 /// Returns the name of the part of a page that belongs to a path. Scripts replace it with that of another response.
@@ -96,6 +116,17 @@ pub(crate) fn slot(path: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_commit_ids_that_stand_alone_are_shortened() {
+        let id = "0123456789abcdef".repeat(4);
+        assert_eq!(with_short_ids(&format!("from {id} to '{id}'.\n")), "from 01234567 to '01234567'.\n");
+        for kept in
+            [format!("'data/{id}'"), format!("{id}.csv"), format!("{id}0"), format!("`braid show {id} -v`")]
+        {
+            assert_eq!(with_short_ids(&kept), kept);
+        }
+    }
 
     #[test]
     fn numbers_and_times_are_short() {

@@ -2,20 +2,22 @@
 
 use askama::Template;
 use axum::response::{Html, IntoResponse, Response};
-use braid_policy::{Action, Resource};
 use braid_types::{Code, Error};
 use http::header::LOCATION;
 use http::{HeaderMap, StatusCode};
 
 use crate::assets::{self, Asset};
+use crate::format::with_short_ids;
 use crate::link::Link;
+use crate::tabs::Tabs;
 use crate::visit::Visit;
 
 /// An address names a notice by its key, so that no link can put other words on a page.
-pub(crate) const NOTICES: [(&str, &str); 16] = [
+pub(crate) const NOTICES: [(&str, &str); 17] = [
     ("created", "Created."),
     ("saved", "Saved."),
     ("removed", "Deleted."),
+    ("repository-deleted", "The repository is deleted. Its data is still in the bucket."),
     ("uploaded", "Uploaded. The change is not committed yet."),
     ("moved", "Moved. The change is not committed yet."),
     ("deleted", "Deleted. The change is not committed yet."),
@@ -31,17 +33,11 @@ pub(crate) const NOTICES: [(&str, &str); 16] = [
     ("signed-out", "You are signed out."),
 ];
 
-pub(crate) struct Tab {
-    pub(crate) label: &'static str,
-    pub(crate) link: Link,
-    pub(crate) is_current: bool,
-}
-
 #[derive(Default)]
 pub(crate) struct Frame {
     user: Option<(String, Link)>,
     repository: Option<(String, Link)>,
-    tabs: Vec<Tab>,
+    tabs: Tabs,
     notice: Option<&'static str>,
     warnings: Vec<String>,
 }
@@ -74,7 +70,7 @@ pub(crate) fn with_warnings(visit: &Visit, response: Response) -> Response {
 fn take_warnings(visit: &Visit) -> Vec<String> {
     let mut headers = HeaderMap::new();
     visit.service.caller.warnings.pass_on(&mut headers);
-    headers.values().map(|warning| String::from_utf8_lossy(warning.as_bytes()).into_owned()).collect()
+    headers.values().map(|warning| with_short_ids(&String::from_utf8_lossy(warning.as_bytes()))).collect()
 }
 
 impl Frame {
@@ -92,7 +88,11 @@ impl Frame {
         Self {
             user: Some((visit.user().to_owned(), Link::top("user").with("name", visit.user()))),
             repository: visit.repository.as_ref().map(|name| (name.to_string(), Link::of(name, ""))),
-            tabs: if visit.repository.is_some() { repository_tabs(visit) } else { top_tabs(visit) },
+            tabs: if visit.repository.is_some() {
+                Tabs::of_repository(visit)
+            } else {
+                Tabs::of_installation(visit)
+            },
             notice,
             warnings: take_warnings(visit),
         }
@@ -101,7 +101,7 @@ impl Frame {
     pub(crate) fn for_error(visit: &Visit, error: &Error) -> Self {
         let frame = Self { notice: None, ..Self::of(visit) };
         if error.code() == Code::RepositoryNotFound {
-            Self { repository: None, tabs: top_tabs(visit), ..frame }
+            Self { repository: None, tabs: Tabs::of_installation(visit), ..frame }
         } else {
             frame
         }
@@ -112,51 +112,4 @@ impl Frame {
         let page = Framed { frame: self, title, content: content.to_string(), style, script, icon };
         (status, Html(page.to_string())).into_response()
     }
-}
-
-fn top_tabs(visit: &Visit) -> Vec<Tab> {
-    let may = |action| visit.may(action, Resource::Installation);
-    let all = [
-        ("Repositories", "", true),
-        ("Users", "users", may(Action::ListUsers)),
-        ("Groups", "groups", may(Action::ListGroups)),
-        ("Audit log", "audit", may(Action::ReadAudit)),
-        ("Jobs", "jobs", true),
-        ("Workers", "workers", may(Action::ReadCluster)),
-    ];
-    let offered = all.into_iter().filter(|(.., is_offered)| *is_offered);
-    offered
-        .map(|(label, page, _)| Tab { label, link: Link::top(page), is_current: page == visit.route.tab })
-        .collect()
-}
-
-fn repository_tabs(visit: &Visit) -> Vec<Tab> {
-    let somewhere = |action| visit.may(action, Resource::SomeRef(visit.repository().as_str()));
-    let may = |action| visit.may_in_repository(action);
-    let (reference, none) = (visit.query.get("ref"), "");
-    let all = [
-        ("Objects", "", reference, true),
-        ("Uncommitted", "changes", reference, true),
-        ("Commits", "commits", reference, somewhere(Action::ReadBranch)),
-        ("Branches", "branches", reference, somewhere(Action::ListBranches)),
-        ("Tags", "tags", reference, somewhere(Action::ListTags)),
-        ("Compare", "compare", reference, true),
-        ("Pull requests", "pulls", none, may(Action::ListPullRequests)),
-        ("Checks", "checks", none, may(Action::ReadAction)),
-        ("Activity", "activity", none, somewhere(Action::WatchEvents)),
-        (
-            "Settings",
-            "settings",
-            none,
-            may(Action::GetBranchProtectionRules) || may(Action::GetGarbageCollectionRules),
-        ),
-        ("Access", "access", none, may(Action::ListGrants)),
-        ("Audit log", "audit", none, may(Action::ReadAudit)),
-    ];
-    let tab = |(label, page, reference, _)| Tab {
-        label,
-        link: visit.link(page).with("ref", reference),
-        is_current: page == visit.route.tab,
-    };
-    all.into_iter().filter(|(.., is_offered)| *is_offered).map(tab).collect()
 }

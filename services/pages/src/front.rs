@@ -41,6 +41,8 @@ pub struct Pages(Arc<App>);
 pub(crate) struct App {
     pub(crate) service: Arc<Service>,
     pub(crate) clock: Arc<dyn Clock>,
+    /// Held from comparing a policy until it is replaced, because the service replaces one without a condition.
+    pub(crate) policy_edits: tokio::sync::Mutex<()>,
     operations: Operations,
 }
 
@@ -62,7 +64,7 @@ impl Pages {
     /// Creates the pages.
     pub fn new(Parts { service, clock }: Parts) -> Self {
         let operations = Operations::new("pages", routes::ALL.iter().map(|route| (route.key(), route.key())));
-        Self(Arc::new(App { service, clock, operations }))
+        Self(Arc::new(App { service, clock, policy_edits: tokio::sync::Mutex::default(), operations }))
     }
 
     /// Answers a request that the pages [serve](serves).

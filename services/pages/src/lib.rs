@@ -20,6 +20,7 @@ mod read_options;
 mod review;
 mod routes;
 mod sign_in;
+mod tabs;
 mod visit;
 
 pub use front::{Pages, Parts, serves, unavailable};

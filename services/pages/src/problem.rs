@@ -5,6 +5,7 @@ use axum::response::Response;
 use braid_types::{Code, Error, Reason, RepositoryName};
 use http::StatusCode;
 
+use crate::format::with_short_ids;
 use crate::frame::Frame;
 use crate::link::Link;
 
@@ -20,6 +21,10 @@ struct Problem {
 /// Returns the message of an error as a sentence.
 pub(crate) fn sentence(error: &Error) -> String {
     let mut text = capitalized(&in_page_terms(error.message()));
+    // No prefix finds a commit that is missing or damaged.
+    if status(error) != StatusCode::NOT_FOUND && !status(error).is_server_error() {
+        text = with_short_ids(&text);
+    }
     if !text.ends_with('.') {
         text.push('.');
     }
@@ -49,7 +54,7 @@ pub(crate) fn in_page_terms(message: &str) -> String {
     format!("Nothing was {result}; {failures}")
         .replace("; check '", ".\nThe check '")
         .replace("; hook '", ".\nThe hook '")
-        .replace("`braid pr create` opens one", "open one from the Compare tab")
+        .replace("`braid pr create` opens one", "open one from the Pull requests tab")
 }
 
 /// Turns the lasting failure of a part of a page into words, so that the rest is shown.
@@ -60,8 +65,12 @@ pub(crate) fn in_words<T>(part: Result<T, Error>) -> Result<Result<T, String>, E
     }
 }
 
+pub(crate) fn status(error: &Error) -> StatusCode {
+    StatusCode::from_u16(error.code().http()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
+}
+
 pub(crate) fn page(frame: Frame, error: &Error, repository: Option<&RepositoryName>) -> Response {
-    let status = StatusCode::from_u16(error.code().http()).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
+    let status = status(error);
     let title = match status.as_u16() {
         401 => "You are not signed in",
         403 => "This is not allowed",

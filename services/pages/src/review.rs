@@ -15,4 +15,5 @@ mod pinned;
 mod previews;
 pub(crate) mod pull;
 pub(crate) mod pulls;
+mod ref_labels;
 mod row_change;

@@ -4,7 +4,9 @@ use braid_types::{Code, Error};
 use futures::future::BoxFuture;
 use http::Method;
 
-use crate::admin::{access, audit, collection, feed, grants, groups, jobs, settings, users, workers};
+use crate::admin::{
+    access, audit, collection, deletion, feed, grants, groups, jobs, policies, settings, users, workers,
+};
 use crate::browse::{archive, as_of, blame, folder, object, picker, repositories, rows, search};
 use crate::change::{import, reflog, refs, rollback, selection, uncommitted, upload};
 use crate::read_options;
@@ -112,6 +114,8 @@ pub(crate) static ALL: &[Route] = routes! {
     Repository POST "required-checks" in "settings" => settings::set_checks;
     Repository GET "collection" in "settings" => collection::show;
     Repository POST "collection" in "settings" => collection::change;
+    Repository GET "delete-repository" in "settings" => deletion::ask;
+    Repository POST "delete-repository" in "settings" => deletion::delete;
     Repository GET "access" in "access" => grants::list;
     Repository POST "access" in "access" => grants::change;
     Repository GET "audit" in "audit" => audit::show;
@@ -123,6 +127,11 @@ pub(crate) static ALL: &[Route] = routes! {
     Top POST "groups" in "groups" => groups::create;
     Top GET "group" in "groups" => groups::show;
     Top POST "group" in "groups" => groups::change;
+    Top GET "policies" in "policies" => policies::list;
+    Top GET "new-policy" in "policies" => policies::form;
+    Top POST "new-policy" in "policies" => policies::create;
+    Top GET "policy" in "policies" => policies::show;
+    Top POST "policy" in "policies" => policies::change;
     Top POST "access" in "users" => access::change;
     Top GET "audit" in "audit" => audit::show;
     Top GET "jobs" in "jobs" => jobs::list;

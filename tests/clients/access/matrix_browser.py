@@ -187,10 +187,10 @@ class WebUi(StockClient):
         self.submit("pull", {"id": pull}, "Merge into")
 
     def protect(self, patterns: Any) -> None:
-        self.submit("settings", {}, "Save protection", patterns=" ".join(patterns))
+        self.submit("settings", {}, "Save protection", patterns=" ".join(patterns), confirmed="1")
 
     def grant(self, user: str, path: str) -> None:
-        self.submit("access", {}, "Grant", kind="user", name=user, role="reader", path=path)
+        self.submit("access", {}, "Grant", kind="user", name=user, role="reader", path=path or "*")
 
     def read_audit(self, action: str) -> object:
         return self.browser.open("audit", action=action).text

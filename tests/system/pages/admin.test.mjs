@@ -46,7 +46,7 @@ test('rights are given and taken, and the audit log shows it', async (t) => {
   await analyst.page.reload();
   await analyst.follow('lake');
   await analyst.sees('1 object');
-  for (const tab of ['Objects', 'Activity', 'Commits']) {
+  for (const tab of ['Objects', 'Commits', 'Activity', 'Commits']) {
     await analyst.follow(tab);
     assert.doesNotMatch(await analyst.page.content(), /secret/);
   }
@@ -120,10 +120,11 @@ test("a repository's admin grants there, and reads its audit log", async (t) => 
   const owner = await Session.open(t, server, server.createUser('owner', 'admin --repo lake'));
   const reads = async () => (await guest.context.request.get('/ui/r/lake/')).status();
   await owner.follow('lake');
+  await owner.follow('Settings');
   await owner.follow('Access');
   await owner.fill({ Name: 'guest', Path: 'ml/*' });
   assert.match(await owner.refused('Grant'), /ml\/\*/);
-  await owner.fill({ Path: '' });
+  await owner.fill({ Path: '*' });
   await owner.press('Grant');
   await owner.inspect('grants');
   assert.equal(await reads(), 200);
@@ -156,6 +157,7 @@ test('a folder loads at a rate of five requests a second', async (t) => {
 test('settings take effect, the feed is live, and a plan says what a collection would free', async (t) => {
   const [server, admin] = await session(t);
   await admin.follow('lake');
+  await admin.follow('Commits');
   await admin.follow('Activity');
   const many = Object.fromEntries(Array.from({ length: 12 }, (_, index) => [`many/${index}`, 'x']));
   server.run('branch create braid://lake/side');

@@ -84,6 +84,11 @@ export class Session {
     for (const [label, text] of Object.entries(fields)) await this.page.getByLabel(new RegExp(`^${label}(?! begins)`)).fill(text);
   }
 
+  /** Opens the part of the merge form that has its message, metadata and squash. */
+  unfoldMerge() {
+    return this.page.getByText('Message, metadata and squash').click();
+  }
+
   async select(...names) {
     for (const name of names) await this.control('checkbox', `Select ${name}`).check();
   }

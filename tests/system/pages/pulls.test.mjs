@@ -59,10 +59,12 @@ test('each required check has its state before the merge, and readers give the a
     await reader.sees(`${index + 1} of 2 approvals`);
   }
   await admin.page.goto(pull);
+  await admin.unfoldMerge();
   await admin.fill({ Metadata: 'ticket=T-1' });
   await admin.press('Dry-run the checks');
   assert.deepEqual(new Set(await texts(admin, 'main .badge')), new Set(['passed']));
   await admin.follow('Back to the changes');
+  await admin.unfoldMerge();
   await admin.fill({ Metadata: 'ticket: T-1' });
   assert.match(await admin.refused('Merge into main'), /key=value/);
   await admin.fill({ Metadata: 'ticket=T-1' });
@@ -71,6 +73,31 @@ test('each required check has its state before the merge, and readers give the a
   assert.equal(ticket('gates'), 'T-1');
   assert.deepEqual([await commits(admin), await changes(admin)], [['Raise the price'], ['price.txt']]);
   await admin.inspect('pull-merged');
+});
+
+test('review comes first until the checks pass, and a run leads to its pull request', async (t) => {
+  const [pull] = await propose('order');
+  requireChecks('order', 'name: reviewed, type: approvals, count: 1');
+  const reviewer = await Session.open(t, server, server.createUser('dee', 'writer --repo order'));
+  const { page } = reviewer;
+  const primary = () => texts(reviewer, 'main .primary');
+  await page.goto('/ui/r/order/compare?ref=work');
+  assert.deepEqual(await primary(), ['Open pull request']);
+  await page.goto(pull);
+  assert.deepEqual(await primary(), ['Approve']);
+  await reviewer.inspect('pull-waiting');
+  const box = (selector) => page.locator(selector).first().boundingBox();
+  assert.equal((await box('.change')).width, (await box('.split')).width);
+  await page.setViewportSize({ width: 390, height: 800 });
+  assert.ok((await box('[value="approve"]')).y < (await box('[aria-label="Conversation"]')).y);
+
+  await reviewer.refused('Merge into main');
+  await reviewer.follow('Checks');
+  assert.equal(await reviewer.control('link', 'the pull request').count(), 1);
+  await reviewer.follow('pre-merge on main');
+  await reviewer.follow('the pull request');
+  await reviewer.press('Approve');
+  assert.deepEqual(await primary(), ['Merge into main']);
 });
 
 test('a hook that has refused the merge is listed with the checks', async (t) => {
@@ -145,6 +172,7 @@ test('a commit, a merge with conflicts, a revert and an import take metadata', a
   assert.equal(ticket('meta'), 'commit');
 
   await page.goto('/ui/r/meta/compare?ref=work');
+  await admin.unfoldMerge();
   await admin.fill({ Metadata: 'by=me\nticket=merge' });
   await admin.press('Merge into main');
   await page.getByLabel('Version to keep for price.txt').selectOption('Take work');

@@ -61,7 +61,7 @@ test('a reader sees everything, and is offered no change of data', async (t) => 
   await reader.more('Blame');
   await reader.sees('data/units.json');
   await offersNothing('blame');
-  for (const tab of ['Uncommitted', 'Branches', 'Tags', 'Compare', 'Checks', 'Activity', 'Settings', 'Commits']) {
+  for (const tab of ['Uncommitted', 'Branches', 'Tags', 'Compare', 'Pull requests', 'Checks', 'Commits', 'Activity', 'Settings', 'Commits']) {
     await reader.follow(tab);
     await offersNothing();
   }
@@ -170,6 +170,7 @@ test('an administrator creates a repository, changes a branch and resolves confl
   server.run('commit braid://survey/work -m Work');
   await server.put('survey/main', { 'raw/a.txt': 'main', 'raw/b.txt': 'main' }, 'Main');
 
+  await admin.follow('Branches');
   await admin.follow('Compare');
   await admin.sees('2 conflicts', '2 → 3 (+1)', 'fresh', 'old');
   await admin.inspect('compare');
@@ -280,6 +281,7 @@ test('a review shows what would be merged, and a commit takes only what is selec
   await admin.page.goto('/ui/r/exact/compare?ref=side');
   await admin.settle();
   assert.deepEqual(await admin.page.locator('.diff :is(.added, .removed) td:last-child').allTextContents(), ['committed']);
+  await admin.unfoldMerge();
   await admin.page.getByLabel('Squash').check();
   await admin.press('Merge into main');
   assert.ok(await admin.page.getByLabel('Squash').isChecked());
@@ -349,7 +351,7 @@ test('a pull request is opened with the keyboard alone, and without scripts', as
     await enter(user.control(role, name));
     await user.leave(() => page.keyboard.press('Enter'));
   };
-  for (const name of ['lakes', 'Compare']) await open('link', name);
+  for (const name of ['lakes', 'Branches', 'Compare']) await open('link', name);
   await enter(page.locator('.picker summary').first());
   await page.keyboard.press('Enter');
   for (const name of ['Choose a branch, tag or commit', 'keys']) await open('link', name);

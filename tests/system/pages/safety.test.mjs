@@ -1,7 +1,9 @@
 // What users write stays text, other origins change nothing, and no file harms the server.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
+import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { parquetWriteBuffer } from 'hyparquet-writer';
 import { Session } from './browser.mjs';
@@ -34,6 +36,10 @@ test('markup in names, paths, messages and files is text on every page that link
   server.run('tag create', `braid://markup/"'><x-bad>`, 'main');
   server.run('user create --role none', MARKUP);
   server.run('group create', MARKUP);
+  writeFileSync(join(server.folder, 'policy'), JSON.stringify({ statement: [{ effect: 'deny', action: ['fs:*'], resource: `arn:lakefs:fs:::repository/markup/object/</textarea>${MARKUP}*` }] }));
+  server.run('policy create', MARKUP, join(server.folder, 'policy'));
+  server.run('policy attach', MARKUP, '--group', MARKUP);
+  server.run('group add', MARKUP, MARKUP);
   server.run('grant reader --repo markup --user', MARKUP, '--path', MARKUP);
 
   const admin = await Session.open(t, server, server.admin);
@@ -55,7 +61,7 @@ test('markup in names, paths, messages and files is text on every page that link
     assert.doesNotMatch(await page.content(), /\u202e/, address);
     waiting.push(...(await page.locator('a[href^="/ui/"]').evaluateAll((links) => links.map((link) => link.getAttribute('href')))));
   }
-  assert.ok(routes.size >= 26, [...routes].join(' '));
+  assert.ok(routes.size >= 30, [...routes].join(' '));
 
   await page.goto(`/ui/r/markup/?path=${encodeURIComponent(`${MARKUP}/`)}`);
   await admin.follow(`${MARKUP}.txt`);

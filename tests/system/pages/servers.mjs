@@ -29,6 +29,7 @@ function lake(variables, stop) {
     folder,
     stop,
     url: variables.PROXY_PORT ? `http://lake.test:${variables.PROXY_PORT}` : url,
+    endpoint: variables.BRAID_ENDPOINT,
     admin,
     run,
     /** Writes objects to `REPOSITORY/BRANCH`, and commits them if there is a message. */

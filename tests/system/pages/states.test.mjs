@@ -35,6 +35,7 @@ test('a review stays at its commit, and nothing newer is approved, tried or merg
   assert.match(await reviewer.refused('Merge into main'), /new commits/);
   await reviewer.control('button', 'Approve').click();
   await reviewer.sees('has moved from');
+  assert.doesNotMatch(await page.locator('main').innerText(), /[0-9a-f]{64}/);
   const trial = await reviewer.context.request.post(await reviewer.control('button', 'Dry-run the checks').getAttribute('formaction'));
   assert.equal(trial.status(), 412);
   const merge = await page.locator('form[action*="/merge?"]').getAttribute('action');

@@ -3,6 +3,7 @@
 mod checks;
 mod comments;
 mod commits;
+pub(crate) mod of_runs;
 mod reviews;
 
 use braid_catalog::{CreatePull, MergePull, PullFilter, PullRecord, PullState, RequestContext, UpdatePull};

@@ -2,12 +2,14 @@
 
 use askama::Template;
 use braid_metadata::Service;
-use braid_policy::{Action, Resource};
+use braid_policy::{Action, Resource, Role};
 use braid_types::Result;
 use braid_wire::{
     Access, AddGrant, AttachPolicy, DetachPolicy, GetAccess, Grant, ListPolicies, RemoveGrant, Subject,
 };
 
+use super::policies::ShownPolicy;
+use crate::confirm::{Question, is_confirmed};
 use crate::fields::{Fields, invalid};
 use crate::link::Link;
 use crate::visit::{Answer, Visit, done, when_allowed};
@@ -17,6 +19,8 @@ use crate::visit::{Answer, Visit, done, when_allowed};
 pub(super) struct Rights {
     pub(super) access: Access,
     action: Link,
+    attached: Vec<ShownPolicy>,
+    is_of_user: bool,
     may_give: bool,
     may_take: bool,
     /// The policies that can be attached.
@@ -44,12 +48,18 @@ impl Rights {
         let policies =
             names.filter(|name| access.policies.iter().all(|attached| attached.name != *name)).collect();
         Ok(Self {
+            attached: access.policies.iter().map(|policy| ShownPolicy::new(visit, policy)).collect(),
+            is_of_user: matches!(subject, Subject::User(_)),
             access,
             action: Link::top("access").with(kind(subject), subject.name()),
             may_give,
             may_take,
             policies,
         })
+    }
+
+    fn administers_installation(&self) -> bool {
+        self.access.grants.contains(&installation_admin())
     }
 
     fn removal(&self, grant: &Grant) -> Link {
@@ -66,8 +76,33 @@ pub(super) fn removal(action: &Link, grant: &Grant) -> Link {
         .with("path", &grant.path)
 }
 
-pub(super) fn grant(fields: &Fields) -> Grant {
-    Grant::new(fields.text("role"), fields.text("repository"), fields.text("ref"), fields.get("path"))
+/// Returns the grant that the address of a [`removal`] names.
+pub(super) fn named_grant(query: &Fields) -> Grant {
+    Grant::new(query.text("role"), query.text("repository"), query.text("ref"), query.get("path"))
+}
+
+/// Returns the grant that a form asks for. In a grant, an empty limit means all, but in a form only `*` does.
+pub(super) fn typed_grant(form: &Fields, repository: String) -> Result<Grant> {
+    let role = form.text("role");
+    if role.parse::<Role>()? < Role::Maintainer {
+        form.required("ref", "a branch or tag, or * for all")?;
+        form.required("path", "the beginning of paths, or * for all")?;
+    }
+    let limit =
+        |typed: &str| if ["*", ""].contains(&typed.trim()) { String::new() } else { typed.to_owned() };
+    Ok(Grant::new(role, repository, limit(&form.text("ref")), limit(form.get("path"))))
+}
+
+fn installation_admin() -> Grant {
+    Grant::new(Role::Admin.name(), "", "", "")
+}
+
+fn ask_to_make_admin(visit: &Visit, subject: &Subject, back: &Link) -> Answer {
+    let title =
+        format!("Make the {} {} an administrator of the installation?", kind(subject), subject.name());
+    let text = "An administrator may read and delete all repositories, import from any bucket that the server can read, \
+                and manage all users, their permissions and the cluster.";
+    Question::new(title, text, "Make administrator", back).ask(visit)
 }
 
 pub(crate) async fn change(visit: &Visit) -> Answer {
@@ -79,8 +114,13 @@ pub(crate) async fn change(visit: &Visit) -> Answer {
     };
     let back = Link::top(kind(&subject)).with("name", subject.name());
     let changed = match form.get("do") {
-        "grant" => visit.call(Service::add_grant, AddGrant::new(subject, grant(form))),
-        "revoke" => visit.call(Service::remove_grant, RemoveGrant::new(subject, grant(query))),
+        "grant" => {
+            let repository = form.required("repository", "the name of a repository, or * for all")?;
+            visit.call(Service::add_grant, AddGrant::new(subject, typed_grant(form, repository)?))
+        }
+        "make-admin" if !is_confirmed(visit) => return ask_to_make_admin(visit, &subject, &back),
+        "make-admin" => visit.call(Service::add_grant, AddGrant::new(subject, installation_admin())),
+        "revoke" => visit.call(Service::remove_grant, RemoveGrant::new(subject, named_grant(query))),
         "attach" => visit.call(Service::attach_policy, AttachPolicy::new(subject, form.get("policy"))),
         "detach" => visit.call(Service::detach_policy, DetachPolicy::new(subject, form.get("policy"))),
         other => return Err(invalid(format!("permissions have no action '{other}'"))),

@@ -1,5 +1,7 @@
 //! The audit log of the installation or of a repository, the newest record first.
 
+mod detail;
+
 use std::time::Duration;
 
 use askama::Template;
@@ -9,6 +11,7 @@ use braid_types::{Result, Time};
 use braid_wire::{AuditRecord, ReadAudit};
 use futures::TryStreamExt;
 
+use self::detail::Detail;
 use crate::fields::{Fields, invalid};
 use crate::format::When;
 use crate::visit::{Answer, Pager, ROWS, Visit, within};
@@ -29,6 +32,7 @@ struct Row {
     record: AuditRecord,
     when: When,
     resource: String,
+    detail: Detail,
     /// Number of further rows of its request.
     more: usize,
 }
@@ -71,7 +75,13 @@ async fn read(visit: &Visit, asked: ReadAudit) -> Result<(Vec<Row>, bool)> {
             .into_iter()
             .filter(|part| !part.is_empty());
         let resource = one_line(&parts.map(String::as_str).collect::<Vec<_>>().join("/"));
-        rows.push(Row { when: visit.when(record.time), resource, more: 0, record });
+        rows.push(Row {
+            when: visit.when(record.time),
+            resource,
+            detail: Detail::new(&record.detail),
+            more: 0,
+            record,
+        });
     }
     Ok((rows, false))
 }

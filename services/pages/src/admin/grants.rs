@@ -5,7 +5,7 @@ use braid_metadata::Service;
 use braid_policy::Action;
 use braid_wire::{AddGrant, Grant, ListRepositoryGrants, RemoveGrant, Subject, SubjectGrant};
 
-use super::access::{grant, kind, removal};
+use super::access::{kind, named_grant, removal, typed_grant};
 use crate::fields::{Fields, invalid};
 use crate::link::Link;
 use crate::visit::{Answer, Visit, done};
@@ -53,13 +53,12 @@ pub(crate) async fn change(visit: &Visit) -> Answer {
     let (query, form) = (&visit.query, &visit.form);
     let changed = match form.get("do") {
         "grant" => {
-            let mut given = grant(form);
-            given.repository = visit.repository().to_string();
+            let given = typed_grant(form, visit.repository().to_string())?;
             visit.call(Service::add_grant, AddGrant::new(subject(form, form.text("name")), given))
         }
         "revoke" => {
             let holder = subject(query, query.get("name").to_owned());
-            visit.call(Service::remove_grant, RemoveGrant::new(holder, grant(query)))
+            visit.call(Service::remove_grant, RemoveGrant::new(holder, named_grant(query)))
         }
         other => return Err(invalid(format!("permissions have no action '{other}'"))),
     };

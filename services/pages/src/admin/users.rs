@@ -5,6 +5,7 @@ use std::time::Duration;
 use askama::Template;
 use braid_metadata::{ListUnrestrictedUsers, Service};
 use braid_policy::{Action, Resource};
+use braid_types::Result;
 use braid_wire::{
     AccessKeyInfo, CreateAccessKey, CreateExpiringAccessKey, CreateUserWithGrants, DeleteAccessKey,
     DeleteUser, IssuedAccessKey, ListAccessKeys, ListUsers, ResumeUser, RevokeAllTokens, RevokeToken,
@@ -12,12 +13,16 @@ use braid_wire::{
 };
 
 use super::access::Rights;
+use super::effective::Effective;
 use super::tokens::Tokens;
 use crate::confirm::{Question, is_confirmed};
-use crate::fields::invalid;
+use crate::fields::{Fields, invalid};
 use crate::format::When;
 use crate::link::Link;
 use crate::visit::{Answer, Pager, ROWS, Visit, done, when_allowed};
+
+/// Maximum number of days of a key that ends.
+const KEY_DAYS: u16 = 3650;
 
 /// A list of users or of groups.
 #[derive(Template)]
@@ -46,6 +51,7 @@ pub(super) struct Row {
 struct Page<'a> {
     name: &'a str,
     action: Link,
+    effective: Option<Effective>,
     rights: Option<Rights>,
     groups: Vec<(String, Link)>,
     keys: Option<Vec<Key>>,
@@ -118,6 +124,10 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     // The service refuses the page of another user, and says what is missing.
     let rights =
         when_allowed(may(Action::ReadUser) || name != visit.user(), || Rights::of(visit, &subject)).await?;
+    let effective = match &rights {
+        Some(rights) => Some(Effective::of(visit, name, &rights.access).await?),
+        None => None,
+    };
     let asked = ListAccessKeys {
         user: name.to_owned(),
         prefix: String::new(),
@@ -145,10 +155,21 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         may_delete_key: may(Action::DeleteCredentials),
         may_delete: may(Action::DeleteUser) && name != visit.user(),
         name,
+        effective,
         rights,
         tokens,
     };
     visit.page(name, &page)
+}
+
+/// Returns the days until a new key ends; `None` if it never does.
+fn days_of_key(form: &Fields) -> Result<Option<u16>> {
+    let typed = form.required("days", "the days until the key ends, or 'never'")?;
+    if typed.eq_ignore_ascii_case("never") {
+        return Ok(None);
+    }
+    let days = typed.parse().ok().filter(|days| (1..=KEY_DAYS).contains(days));
+    days.map(Some).ok_or_else(|| invalid(format!("'{typed}' is neither 'never' nor 1 to {KEY_DAYS} days")))
 }
 
 pub(crate) async fn change(visit: &Visit) -> Answer {
@@ -156,7 +177,7 @@ pub(crate) async fn change(visit: &Visit) -> Answer {
     let back = link(&user);
     match (visit.form.get("do"), is_confirmed(visit)) {
         ("create-key", _) => {
-            let issued = match visit.form.number::<u16>("days")? {
+            let issued = match days_of_key(&visit.form)? {
                 Some(days) => {
                     let end = visit
                         .app

@@ -3,16 +3,21 @@
 use askama::Template;
 use braid_metadata::Service;
 use braid_policy::{Action, Resource};
-use braid_wire::{CreateRepository, ListRepositories, Repository};
+use braid_types::{RepositoryName, Result};
+use braid_wire::{CreateRepository, ListJobs, ListRepositories, Repository};
 
 use crate::format::When;
 use crate::link::Link;
 use crate::visit::{Answer, Pager, ROWS, Visit, done, when_allowed};
 
+/// Number of unfinished deletions that are read.
+const DELETIONS: u32 = 1000;
+
 #[derive(Template)]
 #[template(path = "repositories.html")]
 struct List {
-    rows: Vec<(Repository, Link, When)>,
+    /// One that is being deleted has no link.
+    rows: Vec<(Repository, Option<Link>, When)>,
     filter: String,
     may_create: bool,
     pager: Pager,
@@ -37,13 +42,28 @@ pub(crate) async fn list(visit: &Visit) -> Answer {
     let page = when_allowed(may_list, || visit.call(Service::list_repositories, asked)).await?;
     let mut found = page.map(|page| page.items).unwrap_or_default();
     let pager = visit.cut(&mut found, |repository| repository.name.to_string());
+    let deleted = being_deleted(visit, &found).await?;
     let row = |found: Repository| {
-        let (link, created) = (Link::of(&found.name, ""), visit.when(found.created_at));
+        let link = (!deleted.contains(&found.name)).then(|| Link::of(&found.name, ""));
+        let created = visit.when(found.created_at);
         (found, link, created)
     };
     let may_create = visit.may(Action::CreateRepository, Resource::SomeRepository);
     visit
         .page("Repositories", &List { rows: found.into_iter().map(row).collect(), filter, may_create, pager })
+}
+
+/// Returns the repositories whose data is being deleted, as far as the user may see those jobs.
+async fn being_deleted(visit: &Visit, listed: &[Repository]) -> Result<Vec<RepositoryName>> {
+    let may_delete =
+        |one: &Repository| visit.may(Action::DeleteRepository, Resource::Repository(one.name.as_str()));
+    let mut asked = ListJobs::default();
+    asked.kind = Some("delete".to_owned());
+    // A repository stays marked when its job has ended.
+    asked.include_ended = true;
+    asked.page_size = Some(DELETIONS);
+    let jobs = when_allowed(listed.iter().any(may_delete), || visit.call(Service::list_jobs, asked)).await?;
+    Ok(jobs.into_iter().flat_map(|page| page.items).filter_map(|job| job.repository).collect())
 }
 
 pub(crate) async fn form(visit: &Visit) -> Answer {

@@ -77,7 +77,8 @@ pub(crate) async fn start(visit: &Visit) -> Answer {
     let uri = format!("{}/", visit.form.text("source").trim_end_matches('/'));
     let message = visit.form.optional_text("message").unwrap_or_else(|| format!("Import {uri}"));
     let metadata = visit.form.metadata()?;
-    let (place, prefix) = (visit.place().await?, typed_folder(visit.form.get("folder"))?);
+    let place = visit.place().await?;
+    let prefix = typed_folder(&visit.form.required("folder", "a folder, or / for the whole branch")?)?;
     let usage = GetUsage {
         repository: visit.repository().clone(),
         reference: place.reference.clone(),

@@ -44,7 +44,8 @@ pub(crate) struct ChangeList {
     is_selectable: bool,
     details: Option<Link>,
     pager: Pager,
-    previews: Previews,
+    /// A page shows them below the list, in its whole width.
+    pub(crate) previews: Previews,
     /// The page that compares the rows of the whole folder.
     as_table: Option<Link>,
 }

@@ -1,9 +1,9 @@
 //! Runs of checks with their logs, and the verdicts on a commit.
 
 use askama::Template;
-use braid_metadata::Service;
+use braid_metadata::{ListPullsOfRuns, Service};
 use braid_policy::Action;
-use braid_types::{Code, Error, RefExpression, Result};
+use braid_types::{Code, Error, PullId, RefExpression, Result};
 use braid_wire::{CheckRun, CommitStatus, GetCheckRun, ListCheckRuns, ListStatuses, TryChecks};
 
 use super::merge::Proposal;
@@ -26,6 +26,8 @@ struct Run {
     run: CheckRun,
     link: Link,
     when: When,
+    /// The pull request that was to be merged.
+    pull: Option<Link>,
 }
 
 #[derive(Template)]
@@ -48,7 +50,16 @@ struct Page {
 
 impl Run {
     fn new(visit: &Visit, run: CheckRun) -> Self {
-        Self { link: visit.link("check").with("id", &run.id), when: visit.when(run.started_at), run }
+        Self {
+            link: visit.link("check").with("id", &run.id),
+            when: visit.when(run.started_at),
+            pull: None,
+            run,
+        }
+    }
+
+    fn of_pull(self, visit: &Visit, pull: Option<PullId>) -> Self {
+        Self { pull: pull.map(|id| visit.link("pull").with("id", id)), ..self }
     }
 
     fn verdict(&self) -> &'static str {
@@ -85,18 +96,28 @@ pub(crate) async fn list(visit: &Visit) -> Answer {
     (asked.page_size, asked.page_token) = (Some(ROWS as u32), visit.query.optional_text("after"));
     let page = visit.call(Service::list_check_runs, asked).await?;
     let settings = visit.may_in_repository(Action::SetBranchProtectionRules).then(|| visit.link("settings"));
-    let (pager, runs) = (
-        visit.pager(page.next_page_token.as_deref()),
-        page.items.into_iter().map(|run| Run::new(visit, run)),
-    );
+    let pager = visit.pager(page.next_page_token.as_deref());
+    let same = ListPullsOfRuns {
+        repository: visit.repository().clone(),
+        page_size: ROWS as u32,
+        after: visit.query.optional_text("after"),
+    };
+    let pulls = visit.call(Service::list_pulls_of_runs, same).await?;
+    let runs = page.items.into_iter().map(|run| {
+        let pull = pulls.get(&run.id).copied();
+        Run::new(visit, run).of_pull(visit, pull)
+    });
     visit.page("Checks", &List { runs: runs.collect(), settings, pager })
 }
 
 pub(crate) async fn show(visit: &Visit) -> Answer {
-    let run = visit
-        .call(Service::get_check_run, GetCheckRun::new(visit.repository().clone(), visit.query.text("id")))
-        .await?;
-    visit.page("Run of checks", &Page { run: Run::new(visit, run), back: None, tried: String::new() })
+    let asked = GetCheckRun::new(visit.repository().clone(), visit.query.text("id"));
+    let run = visit.call(Service::get_check_run, asked.clone()).await?;
+    let pull = visit.call(Service::get_pull_of_run, asked).await?;
+    visit.page(
+        "Run of checks",
+        &Page { run: Run::new(visit, run).of_pull(visit, pull), back: None, tried: String::new() },
+    )
 }
 
 /// Runs the checks of a merge without making it.

@@ -1,15 +1,17 @@
 //! Comparing two refs, and going on to a merge or a pull request.
 
 use askama::Template;
+use braid_metadata::{CheckRule, Service, parse_stored_required};
 use braid_policy::Action;
-use braid_types::{DiffMode, View};
+use braid_types::{BranchName, DiffMode, Result, View};
+use braid_wire::GetChecks;
 
 use super::changes::{ChangeList, Sides};
 use super::merge::{MergeForm, Proposal};
 use super::pinned::Pinned;
 use crate::link::Link;
 use crate::place::{Picker, by_id};
-use crate::visit::{Answer, Visit};
+use crate::visit::{Answer, Visit, when_allowed};
 
 #[derive(Template)]
 #[template(path = "compare.html")]
@@ -23,6 +25,12 @@ struct Page {
     changes: ChangeList,
     merge: Option<MergeForm>,
     pull: Option<Link>,
+}
+
+impl Page {
+    fn leads_to_review(&self) -> bool {
+        self.merge.as_ref().is_none_or(|merge| merge.is_held)
+    }
 }
 
 pub(crate) async fn show(visit: &Visit) -> Answer {
@@ -43,10 +51,15 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     let head = pinned.as_ref().map(|pinned| pinned.commit.to_hex()).unwrap_or_default();
     let changes = ChangeList::of(visit, &sides, unpinned.with("head", &head)).await?;
     let may_merge = pinned.as_ref().is_some_and(Pinned::is_newest) && base.may_move_head(Action::MergeBranch);
-    let merge = base.branch.clone().filter(|_| may_merge).map(|destination| {
-        Proposal { source: source.reference.clone(), destination, head: source.commit, pull: None }
-            .form(visit)
-    });
+    let merge = match base.branch.clone().filter(|_| may_merge) {
+        Some(destination) => {
+            let is_held = needs_approvals(visit, &destination).await?;
+            let proposal =
+                Proposal { source: source.reference.clone(), destination, head: source.commit, pull: None };
+            Some(proposal.form(visit, is_held))
+        }
+        None => None,
+    };
     let may_propose = !base.repository.read_only && visit.may_in_repository(Action::WritePullRequest);
     let branches = base.branch.as_ref().zip(source.branch.as_ref()).filter(|_| may_propose);
     let page = Page {
@@ -62,4 +75,13 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         }),
     };
     visit.page("Compare", &page)
+}
+
+/// Returns whether a check may refuse a merge into the branch unless a pull request is approved.
+async fn needs_approvals(visit: &Visit, branch: &BranchName) -> Result<bool> {
+    let read = || visit.call(Service::get_checks, GetChecks::new(visit.repository().clone()));
+    let stored = when_allowed(visit.may_in_repository(Action::GetBranchProtectionRules), read).await?;
+    let checks = stored.and_then(|stored| parse_stored_required(stored.document.as_bytes()).ok());
+    let mut guards = checks.into_iter().flatten().filter(|check| check.guards(branch.as_str()));
+    Ok(guards.any(|check| matches!(check.rule, CheckRule::Approvals { .. })))
 }

@@ -7,6 +7,8 @@ use braid_types::{ObjectPath, PathPrefix, RefExpression, Result};
 use braid_wire::Log;
 
 use super::graph::{self, Drawing};
+use super::ref_labels::{Labels, REFS, RefLabels};
+use crate::format::number;
 use crate::link::Link;
 use crate::place::{Bar, CommitLine, Place};
 use crate::visit::{Answer, Pager, ROWS, Visit, when_allowed, within};
@@ -18,7 +20,9 @@ struct Page<'a> {
     path: &'a str,
     width: usize,
     /// With the path as each commit has it.
-    rows: Vec<(Drawing, CommitLine, Option<Link>)>,
+    rows: Vec<(Drawing, CommitLine, Labels, Option<Link>)>,
+    /// The number of refs of each kind that have labels, if there are more.
+    labelled: Option<String>,
     pager: Pager,
 }
 
@@ -70,11 +74,16 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     let (drawings, width) = graph::draw(parents);
     let page = if path.is_empty() || path.ends_with('/') { "" } else { "object" };
     let branch = place.branch.as_ref().map_or("", |branch| branch.as_str());
+    let mut labels = RefLabels::load(visit).await?;
+    let labelled = labels.is_cut.then(|| number(REFS as u64));
     let rows = drawings.into_iter().zip(&commits).map(|(drawing, commit)| {
         let mut line = visit.commit_line(commit);
         line.link = line.link.map(|link| link.with("branch", branch));
         let browse = line.link.is_some().then(|| visit.link(page).with("ref", commit.id).with("path", path));
-        (drawing, line, browse)
+        (drawing, line, labels.take(commit.id, place.reference.base()), browse)
     });
-    visit.page("Commits", &Page { bar: place.bar("commits", path), path, width, rows: rows.collect(), pager })
+    visit.page(
+        "Commits",
+        &Page { bar: place.bar("commits", path), path, width, rows: rows.collect(), labelled, pager },
+    )
 }

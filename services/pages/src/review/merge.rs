@@ -32,6 +32,8 @@ pub(super) struct MergeForm {
     trial: Link,
     destination: String,
     commit: String,
+    /// Whether a required check is waiting or has failed.
+    pub(super) is_held: bool,
 }
 
 impl Proposal {
@@ -54,11 +56,11 @@ impl Proposal {
             .with("pull", pull)
     }
 
-    pub(super) fn form(&self, visit: &Visit) -> MergeForm {
+    pub(super) fn form(&self, visit: &Visit, is_held: bool) -> MergeForm {
         let [action, conflicts, trial] =
             ["merge", "conflicts", "try-checks"].map(|page| self.link(visit, page));
         let (destination, commit) = (self.destination.to_string(), short(&self.head));
-        MergeForm { action, conflicts, trial, destination, commit }
+        MergeForm { action, conflicts, trial, destination, commit, is_held }
     }
 
     /// Returns the page on which it is reviewed, without a commit.

@@ -2,6 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
+use askama::Template;
 use braid_preview::one_line;
 use braid_wire::{DiffEntry, Object};
 
@@ -14,10 +15,12 @@ use crate::visit::Visit;
 /// Number of changes that are shown in full.
 const PREVIEWS: usize = 10;
 
-pub(super) struct Previews {
+#[derive(Template)]
+#[template(path = "previews.html")]
+pub(crate) struct Previews {
     /// The name, the slot and the page of each.
-    pub(super) shown: Vec<(String, String, Link)>,
-    pub(super) has_more: bool,
+    shown: Vec<(String, String, Link)>,
+    has_more: bool,
 }
 
 impl Previews {

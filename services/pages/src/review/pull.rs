@@ -47,6 +47,8 @@ struct Page<'a> {
     has_approved: bool,
     /// Whether the user's approval counts. If not, it can be given again.
     is_counted: bool,
+    /// Whether a required check is waiting or has failed.
+    is_held: bool,
     merge: Option<MergeForm>,
 }
 
@@ -79,6 +81,8 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     let proposal =
         head.filter(|_| may_write && visit.may_on_ref(Action::MergeBranch, pull.destination.as_str()));
     let source = pull.source.as_str().parse()?;
+    let required = review.as_ref().ok().and_then(|review| review.required.as_ref());
+    let is_held = required.is_some_and(RequiredChecks::hold_merge);
     let page = Page {
         status: pulls::status(pull),
         action: visit.link("pull").with("id", id).with("head", shown),
@@ -91,11 +95,13 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         is_counted: approvals.iter().any(|approval| approval.current && approval.user == visit.user()),
         has_approved: approved.is_some() && approved == head,
         merge: proposal.map(|head| {
-            Proposal { source, destination: pull.destination.clone(), head, pull: Some(id) }.form(visit)
+            Proposal { source, destination: pull.destination.clone(), head, pull: Some(id) }
+                .form(visit, is_held)
         }),
         pull,
         approvals,
         review,
+        is_held,
         may_write,
         may_review,
     };

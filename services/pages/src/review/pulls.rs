@@ -6,8 +6,8 @@ use braid_policy::Action;
 use braid_wire::{CreatePullRequest, ListPullRequests, PullRequest, PullRequestFilter, PullRequestStatus};
 
 use crate::format::When;
-use crate::frame::Tab;
 use crate::link::Link;
+use crate::tabs::Tab;
 use crate::visit::{Answer, Pager, ROWS, Visit, done};
 
 #[derive(Template)]

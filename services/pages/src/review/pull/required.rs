@@ -6,6 +6,7 @@ use braid_policy::Action;
 use braid_types::{CommitId, Result};
 use braid_wire::{ListPullRequestChecks, PullRequest, PullRequestCheck};
 
+use crate::format::with_short_ids;
 use crate::link::Link;
 use crate::problem::{capitalized, in_words};
 use crate::visit::{Visit, when_allowed};
@@ -42,6 +43,11 @@ impl RequiredChecks {
         });
         Ok(Self { rows })
     }
+
+    /// Returns whether a check is waiting or has failed.
+    pub(super) fn hold_merge(&self) -> bool {
+        self.rows.iter().flatten().any(|row| matches!(row.state.as_str(), "waiting" | "failed"))
+    }
 }
 
 impl Row {
@@ -49,7 +55,7 @@ impl Row {
         Self {
             name,
             state: if state == "at_merge" { "runs at merge".to_owned() } else { state },
-            detail: capitalized(&detail),
+            detail: capitalized(&with_short_ids(&detail)),
             run: run_id.map(|id| visit.link("check").with("id", id)),
         }
     }

@@ -1,0 +1,222 @@
+// Permissions, policies and settings: what a page tells, and what a form refuses or asks before it takes anything away.
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { connect } from 'node:http2';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { Session } from './browser.mjs';
+import { start } from './servers.mjs';
+
+let server;
+before(async () => (server = await start('up')));
+after(() => server.stop());
+
+const policy = (effect, action, resource = '*') => JSON.stringify({ statement: [{ effect, action: [action], resource }] });
+const texts = async (user, selector) => (await user.page.locator(selector).allInnerTexts()).map((text) => text.replace(/\s+/g, ' ').trim());
+
+function file(text) {
+  const path = join(server.folder, 'document');
+  writeFileSync(path, text);
+  return path;
+}
+
+/** Sends only the first request of `braid repo delete --data`, as if the command were interrupted after it. */
+async function deleteOnlyData(name) {
+  const client = connect(server.endpoint);
+  const authorization = `Basic ${btoa(`${server.admin.id}:${server.admin.secret}`)}`;
+  const headers = { ':method': 'POST', ':path': '/braid.v1.RepositoryService/DeleteRepositoryData', 'content-type': 'application/grpc' };
+  const call = client.request({ ...headers, authorization, te: 'trailers' });
+  call.end(Buffer.from([0, 0, 0, 0, name.length + 2, 0x0a, name.length, ...Buffer.from(name)])).resume();
+  const [trailers] = await once(call, 'trailers', { signal: AbortSignal.timeout(60_000) }).finally(() => client.close());
+  assert.equal(trailers['grpc-status'], '0');
+}
+
+test("a user's page tells where each permission comes from", async (t) => {
+  server.run('repo create ledger');
+  server.createUser('member', 'reader --repo ledger');
+  server.run('policy create no-salaries', file(policy('deny', 'fs:*', 'arn:lakefs:fs:::repository/ledger/object/salaries/*')));
+  for (const line of [
+    'group create finance',
+    'group add finance member',
+    'grant reader --group finance --repo ledger',
+    'grant writer --group finance --repo ledger --path payroll/',
+    'policy attach no-salaries --group finance',
+    'user create legacy',
+  ]) server.run(line);
+  const admin = await Session.open(t, server, server.admin);
+  await admin.page.goto('/ui/user?name=member');
+  assert.deepEqual(await texts(admin, '#effective .item'), [
+    'reader on ledger given directly, through the group finance',
+    'writer on ledger, path payroll/ through the group finance',
+    'policy no-salaries denies through the group finance',
+  ]);
+  server.run('user suspend member');
+  await admin.page.reload();
+  await admin.sees('None while the user is suspended');
+  await admin.inspect('effective');
+  await admin.page.goto('/ui/user?name=legacy');
+  await admin.sees('Full access', 'because roles are not required');
+
+  const key = server.createUser('auditor');
+  server.run('policy create read-users', file(policy('allow', 'auth:ReadUser')));
+  server.run('policy attach read-users --user auditor');
+  const auditor = await Session.open(t, server, key);
+  await auditor.page.goto('/ui/user?name=member');
+  assert.equal((await texts(auditor, '#effective .item'))[1], 'writer on ledger, path payroll/ through a group');
+});
+
+test('a blank field never means everything', async (t) => {
+  server.run('repo create blank');
+  server.run('user create slip --role none');
+  const admin = await Session.open(t, server, server.admin);
+  const grant = { do: 'grant', role: 'writer', repository: 'blank', ref: '*', path: '*' };
+  for (const [address, form] of [
+    ['/ui/access?user=slip', { ...grant, role: 'admin', repository: ' ' }],
+    ['/ui/access?user=slip', { ...grant, ref: '' }],
+    ['/ui/access?user=slip', { ...grant, path: ' ' }],
+    ['/ui/r/blank/access', { ...grant, name: 'slip', path: '' }],
+    ['/ui/user?name=slip', { do: 'create-key', days: '' }],
+    ['/ui/r/blank/import?ref=main', { source: 's3://bucket/prefix/', folder: '' }],
+  ]) {
+    const answer = await admin.context.request.post(address, { form });
+    assert.deepEqual([answer.status(), /A field is blank/.test(await answer.text())], [400, true], JSON.stringify(form));
+  }
+  await admin.page.goto('/ui/user?name=slip');
+  await admin.press('Make administrator of the installation');
+  await admin.sees('may read and delete all repositories');
+  assert.doesNotMatch(server.run('user show slip'), /admin|writer/);
+  await admin.press('Make administrator');
+  assert.deepEqual(await texts(admin, '#effective .item'), ['admin of the installation given directly']);
+});
+
+test('a policy is written, attached, edited and deleted, and no text is lost', async (t) => {
+  server.run('user create holder --role none');
+  const admin = await Session.open(t, server, server.admin, { javaScriptEnabled: false });
+  const typed = () => admin.page.getByLabel('Statements').inputValue();
+  const stored = () => server.run('policy show mine');
+  await admin.follow('Policies');
+  await admin.follow('New policy');
+  const wrong = policy('allow', '</textarea>');
+  await admin.fill({ Name: 'mine', Statements: wrong });
+  await admin.press('Create policy');
+  await admin.sees('matches no action');
+  assert.deepEqual([await admin.page.getByLabel('Name').inputValue(), await typed()], ['mine', wrong]);
+  await admin.fill({ Statements: policy('allow', 'fs:ReadObject') });
+  await admin.press('Create policy');
+
+  await admin.fill({ Statements: wrong });
+  await admin.press('Save policy');
+  assert.equal(await typed(), wrong);
+  server.run('policy update mine', file(policy('allow', 'fs:ListObjects')));
+  await admin.fill({ Statements: policy('allow', 'fs:WriteObject') });
+  await admin.press('Save policy');
+  await admin.sees('nothing was saved', 'The policy as it is now', 'fs:ListObjects');
+  assert.match(stored(), /ListObjects/);
+  await admin.press('Save policy');
+  assert.match(stored(), /WriteObject/);
+
+  const revision = await admin.page.locator('[name="revision"]').inputValue();
+  const save = (action) => admin.context.request.post('/ui/policy?name=mine', { form: { do: 'save', revision, document: policy('allow', action) } });
+  const answers = await Promise.all(['fs:ReadTag', 'fs:ReadBranch', 'fs:ReadCommit', 'fs:ListTags'].map(save));
+  assert.deepEqual(answers.map((answer) => answer.status()).sort(), [200, 412, 412, 412]);
+
+  await admin.page.goto('/ui/user?name=holder');
+  await admin.page.getByRole('combobox', { name: 'Policy' }).selectOption('mine');
+  await admin.press('Attach');
+  assert.deepEqual(await texts(admin, '#effective .item'), ['policy mine given directly']);
+  await admin.press('Detach');
+  assert.doesNotMatch(server.run('user show holder'), /mine/);
+  await admin.page.goto('/ui/policy?name=mine');
+  await admin.press('Delete policy');
+  await admin.press('Delete policy');
+  assert.throws(stored, /mine/);
+  await admin.follow('FSReadAll');
+  assert.equal(await admin.page.locator('main button').count(), 0);
+});
+
+test('the pages of policies fit, and the audit log shows a policy in words', async (t) => {
+  server.run('policy create shown', file(policy('deny', 'fs:DeleteObject')));
+  const admin = await Session.open(t, server, server.admin);
+  await admin.follow('Policies');
+  await admin.inspect('policies');
+  await admin.follow('shown');
+  await admin.inspect('policy');
+  server.run('policy update shown', file(policy('deny', 'fs:WriteObject')));
+  await admin.press('Save policy');
+  await admin.inspect('policy-changed');
+  await admin.follow('Audit log');
+  await admin.sees('action: fs:WriteObject; effect: deny; resource: *');
+});
+
+test('a form names the rules that it would drop, and asks', async (t) => {
+  server.run('repo create rules');
+  const check = (name) => `  - {name: ${name}, branches: [main], type: frozen}\n`;
+  const stored = () => ['repo protection rules', 'check get rules', 'gc rules rules'].map((line) => server.run(line));
+  server.run('branch create braid://rules/release-1');
+  server.run('repo protect rules main');
+  server.run('check set rules', file(`checks:\n${check('first')}${check('second')}`));
+  server.run('gc rules rules --days 30 --branch main=90');
+  const admin = await Session.open(t, server, server.admin);
+  for (const [fields, button, dropped] of [
+    [{ 'Branch names': 'release-*' }, 'Save protection', 'main'],
+    [{ 'Checks in YAML': `checks:\n${check('second')}` }, 'Save checks', 'first on main'],
+    [{ Days: '14', 'Branches with days': '' }, 'Save retention', 'main: 90 days'],
+  ]) {
+    const before = stored();
+    await admin.page.goto('/ui/r/rules/settings');
+    await admin.fill(fields);
+    await admin.control('button', button).click();
+    await admin.sees('Remove and save');
+    assert.deepEqual([await texts(admin, '.paths li'), stored()], [[dropped], before]);
+    await admin.inspect('dropped-rule');
+    await admin.press('Remove and save');
+    assert.notDeepEqual(stored(), before);
+  }
+  server.run('gc rules rules --days 21');
+  assert.match(await admin.refused('Save retention'), /nothing was saved/);
+  await admin.follow('Audit log');
+  await admin.sees('default days', '- {name: second');
+  assert.doesNotMatch(await admin.page.locator('main').innerText(), /\\n|\{"/);
+  await admin.inspect('audit-settings');
+});
+
+test('a repository is deleted only by its name, and one that is being deleted is marked', async (t) => {
+  for (const name of ['doomed', 'emptied']) server.run(`repo create ${name}`);
+  const maintainer = await Session.open(t, server, server.createUser('keeper', 'maintainer --repo doomed'));
+  await maintainer.page.goto('/ui/r/doomed/settings');
+  assert.equal(await maintainer.control('link', 'Delete repository').count(), 0);
+  const admin = await Session.open(t, server, server.admin);
+  for (const name of ['doomed', 'Settings', 'Delete repository']) await admin.follow(name);
+  await admin.sees('Its data stays');
+  await admin.fill({ 'Type its name': 'emptied' });
+  assert.match(await admin.refused('Delete repository'), /Nothing was deleted/);
+  await admin.inspect('delete-repository');
+  for (const line of ['repo delete doomed --yes', 'repo create doomed']) server.run(line);
+  await admin.fill({ 'Type its name': 'doomed' });
+  await admin.control('button', 'Delete repository').click();
+  await admin.sees('another repository');
+  await admin.page.reload();
+  await admin.fill({ 'Type its name': 'doomed' });
+  await deleteOnlyData('emptied');
+  await admin.press('Delete repository');
+  assert.doesNotMatch(server.run('repo list'), /doomed/);
+  assert.deepEqual(await texts(admin, 'tr:has-text("emptied") .badge'), ['being deleted']);
+  await admin.inspect('being-deleted');
+});
+
+test('history shows branches and tags at their commits, as far as the user may list them', async (t) => {
+  server.run('repo create labels');
+  await server.put('labels/main', { a: '1' }, 'First');
+  server.run('tag create braid://labels/v1 main');
+  for (const name of ['a-branch-with-quite-a-long-name', 'dev', 'secret']) server.run(`branch create braid://labels/${name}`);
+  await server.put('labels/main', { a: '2' }, 'Second');
+  const admin = await Session.open(t, server, server.admin);
+  await admin.page.goto('/ui/r/labels/commits');
+  assert.deepEqual(await texts(admin, '.log li:nth-child(1) .badge'), ['branch main']);
+  assert.deepEqual(await texts(admin, '.log li:nth-child(2) .badge'), ['tag v1', 'branch a-branch-with-quite-a-long-name', 'branch dev', '+1']);
+  await admin.inspect('commits-labels');
+  const limited = await Session.open(t, server, server.createUser('limited', 'reader --repo labels --ref main'));
+  await limited.page.goto('/ui/r/labels/commits');
+  assert.deepEqual(await texts(limited, '.log .badge'), ['branch main']);
+});
