@@ -93,11 +93,14 @@ test('review comes first until the checks pass, and a run leads to its pull requ
 
   await reviewer.refused('Merge into main');
   await reviewer.follow('Checks');
-  assert.equal(await reviewer.control('link', 'the pull request').count(), 1);
+  assert.equal(await reviewer.control('link', 'pull request #1').count(), 1);
   await reviewer.follow('pre-merge on main');
-  await reviewer.follow('the pull request');
+  await reviewer.follow('pull request #1');
+  assert.deepEqual([new URL(page.url()).search, await texts(reviewer, 'h1')], ['?id=1', ['New prices #1']]);
   await reviewer.press('Approve');
   assert.deepEqual(await primary(), ['Merge into main']);
+  await reviewer.follow('Pull requests');
+  await reviewer.sees('#1 ·');
 });
 
 test('a hook that has refused the merge is listed with the checks', async (t) => {

@@ -26,8 +26,8 @@ struct Run {
     run: CheckRun,
     link: Link,
     when: When,
-    /// The pull request that was to be merged.
-    pull: Option<Link>,
+    /// The name and the page of the pull request that was to be merged.
+    pull: Option<(String, Link)>,
 }
 
 #[derive(Template)]
@@ -59,7 +59,11 @@ impl Run {
     }
 
     fn of_pull(self, visit: &Visit, pull: Option<PullId>) -> Self {
-        Self { pull: pull.map(|id| visit.link("pull").with("id", id)), ..self }
+        let named = |id: PullId| {
+            let number = id.number().map(|number| format!(" #{number}")).unwrap_or_default();
+            (format!("pull request{number}"), visit.link("pull").with("id", id))
+        };
+        Self { pull: pull.map(named), ..self }
     }
 
     fn verdict(&self) -> &'static str {

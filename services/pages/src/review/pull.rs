@@ -30,6 +30,7 @@ use crate::visit::{Answer, Visit, redirect};
 #[template(path = "pull.html")]
 struct Page<'a> {
     pull: &'a PullRequest,
+    number: Option<u32>,
     status: &'static str,
     action: Link,
     source: Option<Link>,
@@ -61,18 +62,19 @@ struct Review {
 }
 
 pub(crate) async fn show(visit: &Visit) -> Answer {
-    let (repository, id) = (visit.repository(), visit.query.parsed("id")?);
-    let pull = &visit
-        .call(Service::get_pull_request, GetPullRequest { repository: repository.clone(), id })
-        .await?
-        .pull;
+    let repository = visit.repository();
+    let asked = GetPullRequest { repository: repository.clone(), id: visit.query.parsed("id")? };
+    let details = visit.call(Service::get_pull_request, asked).await?;
+    let pull = &details.pull;
+    let id = pull.id;
+    let here = pulls::link(visit, &details);
     let is_read_only = visit
         .call(Service::get_repository, GetRepository { repository: repository.clone() })
         .await?
         .read_only;
     let approvals = visit.call(Service::list_approvals, ListApprovals::new(repository.clone(), id)).await?;
     let approved = approvals.iter().find(|approval| approval.user == visit.user()).map(|own| own.commit_id);
-    let review = in_words(review(visit, pull, approved).await)?;
+    let review = in_words(review(visit, pull, approved, here.clone()).await)?;
     let may_write = !is_read_only && visit.may_in_repository(Action::WritePullRequest);
     let may_review = !is_read_only && visit.may_in_repository(Action::ReviewPullRequest);
     let pinned = review.as_ref().ok().and_then(|review| review.scope.pinned.as_ref());
@@ -85,7 +87,8 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     let is_held = required.is_some_and(RequiredChecks::hold_merge);
     let page = Page {
         status: pulls::status(pull),
-        action: visit.link("pull").with("id", id).with("head", shown),
+        number: details.number,
+        action: here.with("head", shown),
         source: (review.is_ok() && pull.status == PullRequestStatus::Open)
             .then(|| visit.link("").with("ref", &pull.source)),
         destination: visit.link("").with("ref", &pull.destination),
@@ -105,12 +108,13 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         may_write,
         may_review,
     };
-    visit.page(&pull.title, &page)
+    let number = details.number.map(|number| format!("#{number} ")).unwrap_or_default();
+    visit.page(&(number + &pull.title), &page)
 }
 
 /// `approved` is the commit that the user has approved.
-async fn review(visit: &Visit, pull: &PullRequest, approved: Option<CommitId>) -> Result<Review> {
-    let scope = Box::pin(Scope::of(visit, pull, approved)).await?;
+async fn review(visit: &Visit, pull: &PullRequest, approved: Option<CommitId>, here: Link) -> Result<Review> {
+    let scope = Box::pin(Scope::of(visit, pull, approved, here)).await?;
     let required = match &scope.pinned {
         Some(pinned) => Some(RequiredChecks::of(visit, pull, pinned.commit).await?),
         None => None,

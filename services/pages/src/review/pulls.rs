@@ -3,7 +3,10 @@
 use askama::Template;
 use braid_metadata::Service;
 use braid_policy::Action;
-use braid_wire::{CreatePullRequest, ListPullRequests, PullRequest, PullRequestFilter, PullRequestStatus};
+use braid_wire::{
+    CreatePullRequest, ListPullRequests, PullRequest, PullRequestDetails, PullRequestFilter,
+    PullRequestStatus,
+};
 
 use crate::format::When;
 use crate::link::Link;
@@ -14,7 +17,7 @@ use crate::visit::{Answer, Pager, ROWS, Visit, done};
 #[template(path = "pulls.html")]
 struct Page {
     filters: [Tab; 2],
-    rows: Vec<(PullRequest, &'static str, Link, When)>,
+    rows: Vec<(PullRequestDetails, &'static str, Link, When)>,
     new: Option<Link>,
     pager: Pager,
 }
@@ -27,6 +30,12 @@ pub(super) fn status(pull: &PullRequest) -> &'static str {
     }
 }
 
+/// Returns the page of a pull request: by its number, or by its id if it has none yet.
+pub(super) fn link(visit: &Visit, details: &PullRequestDetails) -> Link {
+    let name = details.number.map_or_else(|| details.pull.id.to_string(), |number| number.to_string());
+    visit.link("pull").with("id", name)
+}
+
 pub(crate) async fn list(visit: &Visit) -> Answer {
     let is_closed = visit.query.has("closed");
     let asked = ListPullRequests {
@@ -37,13 +46,13 @@ pub(crate) async fn list(visit: &Visit) -> Answer {
         page_size: Some(ROWS as u32 + 1),
         page_token: None,
     };
-    let found = visit.call(Service::list_pull_requests, asked).await?.items;
-    let mut pulls: Vec<_> = found.into_iter().map(|details| details.pull).collect();
-    let pager = visit.cut(&mut pulls, |pull| pull.id.to_string());
-    let row = |pull: PullRequest| {
-        let (status, link, opened) =
-            (status(&pull), visit.link("pull").with("id", pull.id), visit.when(pull.created_at));
-        (pull, status, link, opened)
+    let mut pulls = visit.call(Service::list_pull_requests, asked).await?.items;
+    let pager = visit.cut(&mut pulls, |details| details.pull.id.to_string());
+    let row = |details: PullRequestDetails| {
+        let status = status(&details.pull);
+        let link = link(visit, &details);
+        let opened = visit.when(details.pull.created_at);
+        (details, status, link, opened)
     };
     let filters = [
         Tab { label: "Open", link: visit.link("pulls"), is_current: !is_closed },
@@ -61,6 +70,6 @@ pub(crate) async fn create(visit: &Visit) -> Answer {
         source: visit.query.parsed("ref")?,
         destination: visit.query.parsed("base")?,
     };
-    let pull = visit.call(Service::create_pull_request, asked).await?.pull;
-    done(&visit.link("pull").with("id", pull.id).with("head", visit.query.get("head")), "created")
+    let created = visit.call(Service::create_pull_request, asked).await?;
+    done(&link(visit, &created).with("head", visit.query.get("head")), "created")
 }

@@ -1,11 +1,13 @@
-//! The pull requests whose merges were checked by runs.
+//! The pull requests whose merges were checked by runs. Each is named by its number, if it has one.
 
 use std::collections::HashMap;
+use std::num::NonZeroU32;
 
 use braid_catalog::{CheckRun, RunFilter};
 use braid_policy::{Action, Permission, Resource};
-use braid_types::{PullId, RepositoryName};
+use braid_types::{PullId, RepositoryName, Result};
 use braid_wire::GetCheckRun;
+use futures::future::try_join_all;
 
 use crate::call::{Reply, call};
 use crate::convert;
@@ -41,7 +43,10 @@ impl Service {
         let call = call!(GET_CHECK_RUN, request.repository);
         let handle = move |GetCheckRun { repository, id, .. }| async move {
             let run = self.catalog.check_run(&repository, &id).await?;
-            Ok(visible_pull(caller, &repository, run).map(|(_, pull)| pull))
+            match visible_pull(caller, &repository, run) {
+                Some((_, pull)) => self.by_number(&repository, pull).await.map(Some),
+                None => Ok(None),
+            }
         };
         self.read(caller, call, request, handle)
     }
@@ -56,9 +61,18 @@ impl Service {
         let handle = move |ListPullsOfRuns { repository, page_size, after }| async move {
             let page = convert::page_request(Some(page_size), after);
             let runs = self.catalog.check_runs(&repository, &RunFilter::All, &page).await?.items;
-            Ok(runs.into_iter().filter_map(|run| visible_pull(caller, &repository, run)).collect())
+            let (runs, pulls): (Vec<_>, Vec<_>) =
+                runs.into_iter().filter_map(|run| visible_pull(caller, &repository, run)).unzip();
+            let reads: Vec<_> = pulls.into_iter().map(|pull| self.by_number(&repository, pull)).collect();
+            Ok(runs.into_iter().zip(try_join_all(reads).await?).collect())
         };
         self.read(caller, call, request, handle)
+    }
+
+    /// Names a pull request by its number, if it has one.
+    async fn by_number(&self, repository: &RepositoryName, id: PullId) -> Result<PullId> {
+        let number = self.catalog.pull(repository, id).await?.number;
+        Ok(number.and_then(NonZeroU32::new).map_or(id, PullId::from_number))
     }
 }
 

@@ -41,8 +41,12 @@ pub(super) struct SinceApproval {
 
 impl Scope {
     /// `approved` is the commit that the user has approved.
-    pub(super) async fn of(visit: &Visit, pull: &PullRequest, approved: Option<CommitId>) -> Result<Self> {
-        let page = visit.link("pull").with("id", pull.id);
+    pub(super) async fn of(
+        visit: &Visit,
+        pull: &PullRequest,
+        approved: Option<CommitId>,
+        page: Link,
+    ) -> Result<Self> {
         match pull.merged_commit_id {
             Some(merge) => Self::merged(visit, pull, approved, page, merge).await,
             None if pull.status == PullRequestStatus::Closed => {
