@@ -59,6 +59,7 @@ fn a_wrong_action_is_refused_by_its_cause() {
         (format!("{ACTION}name: twice\n"), "not valid YAML: the key 'name' comes a second time in line"),
         (format!("{ACTION}---\n{ACTION}"), "several YAML documents"),
         (format!("{ACTION}a0: &a0 x\n{aliases}"), "not valid YAML"),
+        (format!("{ACTION}1: a\n'1': b\n"), "the key '1' comes a second time in line"),
         (format!("{ACTION}deep: {}", "[".repeat(100_000)), "not valid YAML"),
     ] {
         let error = Action::parse(content.as_bytes()).unwrap_err();

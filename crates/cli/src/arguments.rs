@@ -23,7 +23,7 @@ pub(crate) fn pair(text: &str) -> Result<Pair, String> {
     }
 }
 
-/// Collects the pairs into a map; the last value of a repeated key wins.
+/// Collects the pairs into a map. The binary has refused two values for one key when it parsed its arguments.
 pub(crate) fn map(pairs: Vec<Pair>) -> BTreeMap<String, String> {
     pairs.into_iter().map(|pair| (pair.key, pair.value)).collect()
 }
@@ -79,8 +79,8 @@ mod tests {
 
     #[test]
     fn pairs_end_their_key_at_the_first_equals_sign() {
-        let pairs = ["a=1=2", "b=", "a=3"].map(|text| pair(text).unwrap()).to_vec();
-        let expected = [("a", "3"), ("b", "")].map(|(key, value)| (key.to_owned(), value.to_owned()));
+        let pairs = ["a=1=2", "b="].map(|text| pair(text).unwrap()).to_vec();
+        let expected = [("a", "1=2"), ("b", "")].map(|(key, value)| (key.to_owned(), value.to_owned()));
         assert_eq!(map(pairs), BTreeMap::from(expected));
         assert!(pair("a").is_err());
         assert!(pair("=1").is_err());

@@ -136,6 +136,9 @@ fn parse(path: &Path, content: Vec<u8>) -> Result<Layer, Failure> {
     let text = text_of(content).map_err(|reason| refuse(format!("it {reason}")))?;
     toml::from_str(&text).map_err(|error| {
         let line = error.span().map(|span| 1 + text[..span.start].matches('\n').count());
+        if let ("duplicate key", Some(span), Some(line)) = (error.message(), error.span(), line) {
+            return refuse(braid_types::json_keys::RepeatedKey::new(&text[span], line).to_string());
+        }
         let place = line.map(|line| format!("line {line}: ")).unwrap_or_default();
         refuse(format!("{place}{}", error.message()))
     })

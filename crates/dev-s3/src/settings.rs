@@ -97,6 +97,8 @@ impl Settings {
         let invalid = |error: serde_json::Error| InvalidSettings(error.to_string());
         let changes: serde_json::Map<String, serde_json::Value> =
             serde_json::from_slice(json).map_err(invalid)?;
+        braid_types::json_keys::refuse_repeated(json)
+            .map_err(|repeated| InvalidSettings(repeated.to_string()))?;
         let mut all = serde_json::to_value(self).map_err(invalid)?;
         all.as_object_mut().expect("settings have fields").extend(changes);
         let changed: Self = serde_json::from_value(all).map_err(invalid)?;

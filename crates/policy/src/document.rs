@@ -5,7 +5,7 @@ mod warnings;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
-use braid_types::{Code, Error};
+use braid_types::{Code, Error, json_keys};
 use ipnet::IpNet;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
@@ -86,6 +86,7 @@ impl Document {
         }
         let written = serde_json::from_str(json.trim_start_matches('\u{feff}'));
         let Written { statement, .. } = written.map_err(|error| invalid(error.to_string()))?;
+        json_keys::refuse_repeated(json.as_bytes()).map_err(|repeated| invalid(repeated.to_string()))?;
         if statement.is_empty() {
             return Err(invalid("it has no statement".to_owned()));
         }
@@ -95,7 +96,7 @@ impl Document {
         Ok(Self { statement })
     }
 
-    /// Returns the JSON that [`Self::parse`] reads.
+    /// Returns the JSON that [`Self::parse`] reads. Every release has stored this text, which repeats no key.
     pub fn to_json(&self) -> String {
         serde_json::to_string(self).expect("statements are JSON")
     }

@@ -16,6 +16,7 @@ mod hash;
 mod id;
 pub mod inline;
 pub mod integrity;
+pub mod json_keys;
 pub mod limits;
 mod name;
 mod path;

@@ -85,6 +85,7 @@ impl Braid {
         });
         let parsed = root.try_get_matches_from_mut(line).and_then(|mut matches| {
             backup::refuse_unused_options(&matches)?;
+            crate::repeated_keys::refuse(&root, &matches)?;
             Self::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut root))
         });
         parsed.map_err(escaped).unwrap_or_else(|error| {

@@ -31,6 +31,7 @@ mod node_options;
 mod operation_options;
 mod options;
 mod readiness;
+mod repeated_keys;
 mod ring;
 mod serve;
 mod server;

@@ -1,6 +1,7 @@
 """Pull requests, by the generated client: the wrapper has none."""
 
 import datetime
+import json
 
 import pytest
 from lakefs_sdk import PullRequestBasic, PullRequestCreation
@@ -91,6 +92,17 @@ def test_conflicts_and_empty_merges(pulls, repo, main, side):
     side.merge_into(main, strategy="source-wins")
     with pytest.raises(BadRequestException, match="no changes"):
         pulls.merge_pull_request(repo.id, id)
+
+
+def test_a_number_stands_in_for_the_id(pulls, repo, main, side):
+    first, second = create(pulls, repo), create(pulls, repo)
+    answer = pulls.get_pull_request_with_http_info(repo.id, "2")
+    assert (answer.data.id, json.loads(answer.raw_data)["number"]) == (second, 2)
+    pulls.update_pull_request(repo.id, "2", PullRequestBasic(status="closed"))
+    assert pulls.merge_pull_request(repo.id, "#1").reference == main.head.id
+    assert [pulls.get_pull_request(repo.id, id).status for id in (first, second)] == ["merged", "closed"]
+    with pytest.raises(NotFoundException, match="pull request not found"):
+        pulls.get_pull_request(repo.id, "3")
 
 
 def test_what_is_refused(pulls, repo, main, side):

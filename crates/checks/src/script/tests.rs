@@ -147,7 +147,7 @@ fn yaml_is_that_of_go() {
         Dialect::LakeFs,
         r#"yaml.unmarshal("2024: 010")[2024] == 8
         yaml.unmarshal("a: &a {x: 1, y: 1}\nb: {y: 2, <<: *a}").b.y == 2
-        not pcall(yaml.unmarshal, "a: 1\na: 2")
+        select(2, pcall(yaml.unmarshal, "a: 1\na:\n- 2")):match("key 'a' comes a second time in line 2")
         yaml.marshal({a10 = {"no", 1e6}, a2 = "a\nb"}) == 'a2: |-\n    a\n    b\na10:\n    - "no"\n    - 1e+06\n'"#,
     );
 }

@@ -1,8 +1,9 @@
 //! A tree of YAML whose scalars keep their spelling, because `1.10` is another name than `1.1`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 use std::fmt;
 
+use braid_types::json_keys::RepeatedKey;
 use serde::de::{Deserialize, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 use serde_json::{Number, Value};
 use serde_saphyr::Spanned;
@@ -172,8 +173,13 @@ impl<'de> Visitor<'de> for ParsedVisitor {
 
     fn visit_map<A: MapAccess<'de>>(self, mut access: A) -> Result<Parsed, A::Error> {
         let mut pairs = Vec::new();
-        while let Some(pair) = access.next_entry()? {
-            pairs.push(pair);
+        // To the parser, `1` and `"1"` are different keys.
+        let mut keys = HashSet::new();
+        while let Some((key, value)) = access.next_entry::<String, Spanned<Parsed>>()? {
+            if !keys.insert(key.clone()) {
+                return Err(A::Error::custom(RepeatedKey::new(key, value.referenced.line() as usize)));
+            }
+            pairs.push((key, value));
         }
         Ok(Parsed::Mapping(pairs))
     }

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use braid_types::json_keys;
 use serde::de::DeserializeOwned;
 use serde_json::error::Category;
 use tokio::io::AsyncReadExt;
@@ -28,13 +29,15 @@ pub(super) async fn read_source(source: &Path, session: &mut Session<'_>) -> Res
 /// Parses the JSON objects of `text`: one per line, or the items of one array. Blank lines are skipped.
 ///
 /// # Errors
-/// Names the first object that `read` or the parser rejects, by its line or its position in the array.
+/// Names the first object that `read` or the parser rejects, by its line or its position in the array. No object
+/// may have a key twice.
 pub(super) fn parse_objects<W: DeserializeOwned, T>(
     text: &str,
     read: impl Fn(W) -> Result<T, String>,
 ) -> Result<Vec<T>, Failure> {
     let refuse =
         |place: &str, number: usize, reason: String| Failure::Usage(format!("{place} {number}: {reason}"));
+    json_keys::refuse_repeated(text.as_bytes()).map_err(|repeated| Failure::Usage(repeated.to_string()))?;
     if text.trim_start().starts_with('[') {
         let items: Vec<serde_json::Value> =
             serde_json::from_str(text).map_err(|error| refuse("line", error.line(), reason(&error)))?;
@@ -77,6 +80,17 @@ mod tests {
             assert_eq!(parsed(text), Ok(vec![1, 2, 3]), "{text:?}");
         }
         assert_eq!(parsed("\n"), Ok(vec![]));
+    }
+
+    #[test]
+    fn no_object_has_a_key_twice() {
+        let refusal = |text: &str| {
+            parse_objects(text, Ok::<serde_json::Value, String>).err().map(|failure| failure.to_string())
+        };
+        let said = "the key 'k' comes a second time in line 2: remove one of the two";
+        assert_eq!(refusal("{\"k\": 1}\n{\"metadata\": {\"k\": 1, \"k\": 2}}").as_deref(), Some(said));
+        assert_eq!(refusal("[{\"k\": 1,\n\"k\": 2}]").as_deref(), Some(said));
+        assert_eq!(refusal("{\"k\": 1}\n{\"k\": 2}"), None);
     }
 
     #[test]

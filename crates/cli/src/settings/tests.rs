@@ -86,6 +86,10 @@ fn mistakes_in_the_file_are_named_by_line_and_show_no_secret() {
     for (text, expected) in [
         ("endpoint = 'x'\nsecret_acess_key = 'hush'\n", "line 2: unknown field `secret_acess_key`"),
         ("secret_access_key = 'hush", "line 1: "),
+        (
+            "secret_access_key = 'hush'\nsecret_access_key = 'hush'",
+            "the key 'secret_access_key' comes a second time in line 2",
+        ),
         ("\n\nsecret_access_key = ['hush']", "line 3: "),
     ] {
         let home = home(text);

@@ -42,6 +42,30 @@ fn what_is_wrong_is_named() {
 }
 
 #[test]
+fn a_repeated_key_in_a_condition_loses_no_deny() {
+    let policy = |condition: &str| {
+        let deny = r#""effect":"deny","action":["fs:WriteObject"],"resource":"*""#;
+        format!(r#"{{"statement":[{{{deny},"condition":{{{condition}}}}}]}}"#)
+    };
+    for (condition, key) in [
+        ("\"StringLike\": {\"braid:Ref\": [\"main\"],\n\"braid:Ref\": [\"prod\"]}", "braid:Ref"),
+        (
+            "\"StringLike\": {\"braid:Ref\": [\"main\"]},\n\"StringLike\": {\"braid:Ref\": [\"prod\"]}",
+            "StringLike",
+        ),
+    ] {
+        let error = Document::parse(&policy(condition)).unwrap_err();
+        assert!(
+            error.message().contains(&format!("the key '{key}' comes a second time in line 2")),
+            "{error}"
+        );
+    }
+    // What releases 0.3 and 0.4 stored of both.
+    let stored = policy(r#""StringLike":{"braid:Ref":["prod"]}"#);
+    assert_eq!(Document::parse(&stored).unwrap().to_json(), stored);
+}
+
+#[test]
 fn a_policy_is_read_as_lakefs_returns_it_and_as_editors_save_it() {
     let resources = json!(["arn:lakefs:fs:::repository/one", "arn:lakefs:fs:::repository/two"]).to_string();
     let statement =

@@ -2,6 +2,7 @@
 
 use axum::body::Bytes;
 use axum::extract::{FromRequest, Request};
+use braid_types::json_keys;
 use http::StatusCode;
 use serde::de::DeserializeOwned;
 
@@ -42,13 +43,21 @@ pub(crate) fn optional<T: DeserializeOwned + Default>(bytes: &[u8]) -> Result<T,
 }
 
 fn parse<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, ApiError> {
-    serde_json::from_slice(bytes)
-        .map_err(|error| ApiError::bad_request(format!("invalid JSON body: {error}")))
+    let invalid = |reason: String| ApiError::bad_request(format!("invalid JSON body: {reason}"));
+    let body = serde_json::from_slice(bytes).map_err(|error| invalid(error.to_string()))?;
+    json_keys::refuse_repeated(bytes).map_err(|repeated| invalid(repeated.to_string()))?;
+    Ok(body)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn no_value_is_dropped_for_a_repeated_key() {
+        let body = br#"{"metadata": {"k": "a", "k": "b"}}"#;
+        assert_eq!(parse::<serde_json::Value>(body).unwrap_err().status(), 400);
+    }
 
     #[test]
     fn what_may_be_left_out_may_be_null() {

@@ -5,6 +5,7 @@ use std::fmt::Display;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use braid_types::json_keys::RepeatedKey;
 use mlua::{Error, Lua, Result, Table, Value};
 use serde_saphyr::granit_parser::{Event, Parser, ScalarStyle, StrInput};
 
@@ -15,10 +16,12 @@ struct Reader<'a> {
     lua: &'a Lua,
     parser: Parser<'a, StrInput<'a>>,
     anchors: HashMap<usize, Value>,
+    /// The line of the latest event.
+    line: usize,
 }
 
 pub(super) fn document(lua: &Lua, text: &str) -> Result<Value> {
-    let mut reader = Reader { lua, parser: Parser::new_from_str(text), anchors: HashMap::new() };
+    let mut reader = Reader { lua, parser: Parser::new_from_str(text), anchors: HashMap::new(), line: 1 };
     Ok(reader.next_value(0)?.unwrap_or(Value::Nil))
 }
 
@@ -30,7 +33,9 @@ impl<'a> Reader<'a> {
     /// Returns the event with which the next node begins; `None` at the end of a collection or of the text.
     fn next_node(&mut self) -> Result<Option<Event<'a>>> {
         for event in &mut self.parser {
-            match event.map_err(invalid)?.0 {
+            let (event, span) = event.map_err(invalid)?;
+            self.line = span.start.line();
+            match event {
                 Event::SequenceEnd { .. } | Event::MappingEnd { .. } => break,
                 event if event.is_node() || event.is_alias() => return Ok(Some(event)),
                 _ => {}
@@ -67,10 +72,11 @@ impl<'a> Reader<'a> {
     fn mapping(&mut self, depth: usize) -> Result<Table> {
         let (table, mut spellings) = (self.lua.create_table()?, HashSet::new());
         while let Some(event) = self.next_node()? {
+            let line = self.line;
             let (key, value) = (self.value(&event, depth)?, self.next_value(depth)?.unwrap_or(Value::Nil));
             match event.scalar() {
                 Some((text, _)) if !spellings.insert(text.to_owned()) => {
-                    return Err(invalid(format_args!("the key '{text}' comes twice")));
+                    return Err(invalid(RepeatedKey::new(text, line)));
                 }
                 Some(("<<", ScalarStyle::Plain { .. })) => merge(&table, &value, &spellings)?,
                 _ if key.is_table() || key.is_nil() => return Err(invalid("a key is a collection or null")),
