@@ -1,6 +1,7 @@
-"""Opening, listing, closing and merging pull requests."""
+"""Opening, listing, approving, closing and merging pull requests."""
 
 import pytest
+from harness import Key
 from lakes import contents
 from test_publishing import commit
 
@@ -47,3 +48,39 @@ def test_lists_select_by_status(repository, side):
     assert closed.reopen().status == "open"
     with pytest.raises(braid.InvalidArgumentError):
         repository.pull_requests("merged")
+
+
+def test_numbers_count_from_1_in_each_repository(repository, side):
+    first, second = (repository.create_pull_request(side, title=title) for title in ["First", "Second"])
+    assert [pull.number for pull in repository.pull_requests()] == [2, 1]
+    assert (repository.pull_request(1), repository.pull_request("#2")) == (first, second)
+    with pytest.raises(braid.NotFoundError):
+        repository.pull_request(3)
+
+
+def test_a_required_approval_is_given_and_withdrawn(lake, repository, main, side, tmp_path):
+    checks = tmp_path / "checks.yaml"
+    checks.write_text("checks: [{name: reviewed, branches: [main], type: approvals, count: 1}]")
+    lake.run("check", "set", repository.name, str(checks))
+    user = f"reviewer-{repository.name}"
+    lake.run("user", "create", user, "--role", "reader", "--repo", repository.name)
+    key = Key.printed_in(lake.run("user", "key", "create", user))
+    pull = repository.create_pull_request(side, title="Add a")
+    with pytest.raises(braid.InvalidArgumentError, match="someone else must approve"):
+        pull.approve()
+
+    with braid.Client(access_key_id=key.id, secret_access_key=key.secret) as reviewer:
+        reviewing = reviewer.repository(repository.name).pull_request(pull.number)
+        reviewed = side.head()
+        (approval,) = reviewing.approve(expect_source=reviewed)
+        assert (approval.user, approval.commit, approval.is_current) == (user, reviewed.id, True)
+        late = commit(side, b="1")
+        assert [one.is_current for one in pull.approvals()] == [False]
+        with pytest.raises(braid.InvalidArgumentError, match=f"moved from {reviewed.id[:12]} to {late.id[:12]}:"):
+            reviewing.approve(expect_source=reviewed)
+        reviewing.approve()
+        assert reviewing.withdraw_approval() == []
+        with pytest.raises(braid.PreconditionFailedError, match="merge refused: .* pull request #1 has 0 of 1"):
+            pull.merge()
+        reviewing.approve()
+    assert pull.merge() == main.head()

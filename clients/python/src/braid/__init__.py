@@ -5,7 +5,7 @@ from braid._client import Client
 from braid._folders import Progress
 from braid._indexed import IndexedDataset
 from braid._publish import MergePreview
-from braid._pulls import PullRequest
+from braid._pulls import Approval, PullRequest
 from braid._records import BranchDetails, Change, Commit, CommitJob, Directory, Event, Job, Object, ReflogEntry, Url
 from braid._ref import Ref
 from braid._repository import Repository
@@ -33,6 +33,7 @@ from braid.errors import (
 )
 
 __all__ = [
+    "Approval",
     "AlreadyExistsError",
     "BraidError",
     "Branch",

@@ -68,8 +68,8 @@ def publish(
     if changes is not None and not (isinstance(changes, str) and _FULL.fullmatch(changes)):
         raise InvalidArgumentError(f"expect_changes must be a result of changes_digest(), but is {changes!r}")
     expected = publish_pb2.ExpectedState(
-        head_commit_id=_full_id(place, "expect_head", head),
-        source_commit_id=_full_id(place, "expect_source", source),
+        head_commit_id=full_id(place, "expect_head", head),
+        source_commit_id=full_id(place, "expect_source", source),
         changes_digest=changes,
     )
     expecting = publish_pb2.PublishRequest(change=_change_of(request), expected=expected)
@@ -108,7 +108,7 @@ def _change_of(request: Request) -> publish_pb2.HeadChange:
     return publish_pb2.HeadChange(commit=request)
 
 
-def _full_id(place: Place, argument: str, commit: Commit | str | None) -> str | None:
+def full_id(place: Place, argument: str, commit: Commit | str | None) -> str | None:
     """The server completes a shortened id, so it is refused if a second commit begins with it."""
     if commit is None:
         return None

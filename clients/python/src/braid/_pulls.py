@@ -10,7 +10,7 @@ from braid._connection import Place
 from braid._publish import Side, strategy_of
 from braid._records import Commit, time_of
 from braid.errors import InvalidArgumentError
-from braid.v1 import pull_pb2
+from braid.v1 import check_pb2, pull_pb2
 
 Status = Literal["open", "closed", "merged"]
 Selection = Literal["open", "closed", "all"]
@@ -29,10 +29,21 @@ _FILTERS = {
 
 
 @dataclass(frozen=True)
+class Approval:
+    """A user's approval of one commit. It is no longer current once the source has moved, or if it does not count."""
+
+    user: str
+    commit: str
+    is_current: bool
+    approved_at: datetime = field(repr=False)
+
+
+@dataclass(frozen=True)
 class PullRequest:
-    """A pull request as it was when it was read. In a list, its `description` is empty."""
+    """A pull request as it was when it was read. In a list, its `description` is empty. Older servers give no `number`."""
 
     id: str
+    number: int | None
     title: str
     source: str
     destination: str
@@ -65,6 +76,23 @@ class PullRequest:
         )
         return _publish.publish(self._place, request, head=expect_head, source=expect_source)
 
+    def approve(self, *, expect_source: Commit | str | None = None) -> list[Approval]:
+        """Approves the head of its source, and returns all approvals. It fails if that head is not `expect_source`."""
+        commit = _publish.full_id(self._place, "expect_source", expect_source)
+        return self._approvals(
+            check_pb2.ApprovePullRequestRequest(repository=self._place.repository, id=self.id, commit_id=commit)
+        )
+
+    def withdraw_approval(self) -> list[Approval]:
+        """Takes back the user's approval, and returns those that remain."""
+        return self._approvals(
+            check_pb2.ApprovePullRequestRequest(repository=self._place.repository, id=self.id, withdraw=True)
+        )
+
+    def approvals(self) -> list[Approval]:
+        """Reads its approvals, also those of earlier commits."""
+        return self._approvals(check_pb2.ListApprovalsRequest(repository=self._place.repository, id=self.id))
+
     def close(self) -> "PullRequest":
         """Closes it without a merge, and returns its new state."""
         return self._set_status(pull_pb2.PULL_REQUEST_STATUS_CLOSED)
@@ -72,6 +100,12 @@ class PullRequest:
     def reopen(self) -> "PullRequest":
         """Opens a closed pull request again, and returns its new state."""
         return self._set_status(pull_pb2.PULL_REQUEST_STATUS_OPEN)
+
+    def _approvals(
+        self, request: check_pb2.ApprovePullRequestRequest | check_pb2.ListApprovalsRequest
+    ) -> list[Approval]:
+        found = self._place.connection.rpc.call(request, check_pb2.Approvals).approvals
+        return [Approval(one.user, one.commit_id, one.current, time_of(one.approved_at)) for one in found]
 
     def _set_status(self, status: pull_pb2.PullRequestStatus) -> "PullRequest":
         request = pull_pb2.UpdatePullRequestRequest(repository=self._place.repository, id=self.id, status=status)
@@ -87,6 +121,7 @@ def filter_of(status: Selection) -> pull_pb2.PullRequestFilter:
 def pull_request_of(destination: Place, pull: pull_pb2.PullRequest) -> PullRequest:
     return PullRequest(
         id=pull.id,
+        number=pull.number or None,
         title=pull.title,
         source=pull.source,
         destination=pull.destination,

@@ -91,9 +91,9 @@ class Repository:
         )
         return self._pull_request(self._connection.rpc.call(request, pull_pb2.PullRequest))
 
-    def pull_request(self, id: str) -> PullRequest:
-        """Reads a pull request's present state."""
-        request = pull_pb2.GetPullRequestRequest(repository=self.name, id=id)
+    def pull_request(self, id: int | str) -> PullRequest:
+        """Reads the present state of the pull request with this number or id."""
+        request = pull_pb2.GetPullRequestRequest(repository=self.name, id=str(id))
         return self._pull_request(self._connection.rpc.call(request, pull_pb2.PullRequest))
 
     def pull_requests(self, status: Selection = "open") -> Iterator[PullRequest]:

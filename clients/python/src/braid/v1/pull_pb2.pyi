@@ -29,7 +29,7 @@ PULL_REQUEST_FILTER_OPEN: PullRequestFilter
 PULL_REQUEST_FILTER_CLOSED: PullRequestFilter
 
 class PullRequest(_message.Message):
-    __slots__ = ("id", "title", "description", "author", "source", "destination", "status", "created_at", "closed_at", "merged_commit_id")
+    __slots__ = ("id", "title", "description", "author", "source", "destination", "status", "created_at", "closed_at", "merged_commit_id", "number")
     ID_FIELD_NUMBER: _ClassVar[int]
     TITLE_FIELD_NUMBER: _ClassVar[int]
     DESCRIPTION_FIELD_NUMBER: _ClassVar[int]
@@ -40,6 +40,7 @@ class PullRequest(_message.Message):
     CREATED_AT_FIELD_NUMBER: _ClassVar[int]
     CLOSED_AT_FIELD_NUMBER: _ClassVar[int]
     MERGED_COMMIT_ID_FIELD_NUMBER: _ClassVar[int]
+    NUMBER_FIELD_NUMBER: _ClassVar[int]
     id: str
     title: str
     description: str
@@ -50,7 +51,8 @@ class PullRequest(_message.Message):
     created_at: _timestamp_pb2.Timestamp
     closed_at: _timestamp_pb2.Timestamp
     merged_commit_id: str
-    def __init__(self, id: _Optional[str] = ..., title: _Optional[str] = ..., description: _Optional[str] = ..., author: _Optional[str] = ..., source: _Optional[str] = ..., destination: _Optional[str] = ..., status: _Optional[_Union[PullRequestStatus, str]] = ..., created_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., closed_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., merged_commit_id: _Optional[str] = ...) -> None: ...
+    number: int
+    def __init__(self, id: _Optional[str] = ..., title: _Optional[str] = ..., description: _Optional[str] = ..., author: _Optional[str] = ..., source: _Optional[str] = ..., destination: _Optional[str] = ..., status: _Optional[_Union[PullRequestStatus, str]] = ..., created_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., closed_at: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., merged_commit_id: _Optional[str] = ..., number: _Optional[int] = ...) -> None: ...
 
 class CreatePullRequestRequest(_message.Message):
     __slots__ = ("repository", "title", "description", "source", "destination", "request_id")
