@@ -82,6 +82,15 @@ bytes_id!(
     /// Names a commit: the hash of its content.
     CommitId, 32, "commit id"
 );
+
+impl CommitId {
+    /// Returns the first 12 digits, by which messages name a commit. A message about a commit that is missing or damaged gives all
+    /// digits, because no prefix finds it.
+    pub fn short(&self) -> String {
+        hex::encode(&self.0[..6])
+    }
+}
+
 bytes_id!(
     /// Names a range: the hash of its records.
     RangeId, 32, "range id"

@@ -39,16 +39,17 @@ pub(crate) fn capitalized(text: &str) -> String {
     characters.next().into_iter().flat_map(char::to_uppercase).chain(characters).collect()
 }
 
-/// Rewords a refusal by checks, which begins as lakeFS's clients expect and ends with a command. Other messages stay as they are.
+/// Rewords a refusal by checks, which ends with a command. That by a hook begins as lakeFS's clients expect. Other messages stay as they are.
 pub(crate) fn in_page_terms(message: &str) -> String {
     let parts = || {
-        let (event, rest) = message.split_once(" hook aborted, run id '")?;
-        Some((event, rest.split_once("': ")?.1.rsplit_once("; `braid check show ")?.0))
+        let (event, rest) = message.rsplit_once("; `braid check show ")?.0.split_once(' ')?;
+        let of_hook = || Some(rest.strip_prefix("hook aborted, run id '")?.split_once("': ")?.1);
+        Some((event.trim_start_matches("pre-"), rest.strip_prefix("refused: ").or_else(of_hook)?))
     };
     let Some((event, failures)) = parts() else { return message.to_owned() };
     let result = match event {
-        "pre-merge" => "merged",
-        "pre-commit" | "prepare-commit" => "committed",
+        "merge" => "merged",
+        "commit" | "prepare-commit" => "committed",
         _ => "changed",
     };
     format!("Nothing was {result}; {failures}")
@@ -107,5 +108,8 @@ mod tests {
             sentence(&Error::new(Code::PreconditionFailed, "r", message)),
             "Nothing was merged.\nThe check 'a' failed: 'x': no.\nThe hook 'b' of action 'c' failed: 500."
         );
+        let message =
+            "commit refused: check 'a' failed: no; `braid check show braid://lake/r` prints the log";
+        assert_eq!(in_page_terms(message), "Nothing was committed.\nThe check 'a' failed: no");
     }
 }

@@ -330,7 +330,10 @@ pub(crate) fn not_open(found: &PullRecord) -> Error {
     let label = found.label();
     let message = match found.state {
         PullState::Merged { commit, .. } => {
-            format!("pull request {label} was merged by commit '{commit}' and cannot be changed any more")
+            format!(
+                "pull request {label} was merged by commit '{}' and cannot be changed any more",
+                commit.short()
+            )
         }
         PullState::Open | PullState::Closed { .. } => {
             format!("pull request {label} is closed: open it again to merge it")

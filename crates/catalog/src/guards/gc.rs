@@ -92,7 +92,7 @@ pub(crate) async fn refuse_expired(
         true => "garbage collection has deleted its data".to_owned(),
         false => format!("`braid gc undo {}` restores it", repository.name),
     };
-    let message = format!("commit '{id}' expired on {}: {state}", Time::from_seconds(expiry.since));
+    let message = format!("commit '{}' expired on {}: {state}", id.short(), Time::from_seconds(expiry.since));
     Err(Error::new(Code::DataNotFound, id.to_hex(), message))
 }
 

@@ -50,8 +50,32 @@ pub(crate) fn check_unmoved(name: &str, found: CommitId, expected: CommitId) -> 
     if found == expected {
         return Ok(());
     }
+    let [found, expected] = told_apart(found, expected);
     let message = format!(
         "'{name}' is at commit {found}, not at the expected {expected}: review its new commits, and try again"
     );
     Err(Error::new(Code::PreconditionFailed, name, message).with_reason(Reason::UnexpectedState))
+}
+
+/// Returns two different commits as a message names them: short, unless they would then look the same.
+pub(crate) fn told_apart(one: CommitId, other: CommitId) -> [String; 2] {
+    if one.short() == other.short() { [one.to_hex(), other.to_hex()] } else { [one.short(), other.short()] }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn commits_are_shortened_unless_they_differ_only_later() {
+        let refusal = |expected| {
+            check_unmoved("main", CommitId::from_bytes([1; 32]), CommitId::from_bytes(expected)).unwrap_err()
+        };
+        assert!(
+            refusal([2; 32]).message().contains("commit 010101010101, not at the expected 020202020202:")
+        );
+        let mut mistyped = [1; 32];
+        mistyped[31] = 2;
+        assert!(refusal(mistyped).message().contains(&hex::encode(mistyped)));
+    }
 }

@@ -84,7 +84,8 @@ struct RefData {
 /// Encodes a commit as a dump record.
 pub(crate) fn commit_record(id: &CommitId, commit: &Commit) -> Result<Record> {
     let generation = i32::try_from(commit.generation).map_err(|_| {
-        let message = format!("commit '{id}' has generation {}; a dump holds 31 bits", commit.generation);
+        let message =
+            format!("commit '{}' has generation {}; a dump holds 31 bits", id.short(), commit.generation);
         Error::new(Code::LimitExceeded, id.to_hex(), message)
     })?;
     let data = CommitData {

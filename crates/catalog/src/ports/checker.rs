@@ -278,8 +278,11 @@ impl Checked {
         let failures: Vec<_> =
             run.results.iter().filter_map(|result| Some((result, result.failure.as_ref()?))).collect();
         failures.first()?;
-        // lakeFS's clients look for this beginning.
-        let mut message = format!("{} hook aborted, run id '{}': ", run.event, run.id);
+        let mut message = match failures.iter().any(|(result, _)| !result.action.is_empty()) {
+            // lakeFS's clients look for this beginning.
+            true => format!("{} hook aborted, run id '{}': ", run.event, run.id),
+            false => format!("{} refused: ", run.event.trim_start_matches("pre-")),
+        };
         for (result, failure) in failures.iter().take(NAMED_FAILURES) {
             let failure = if result.is_withheld { WITHHELD } else { failure };
             let _ = match result.action.as_str() {

@@ -108,7 +108,7 @@ async fn what_was_merged_cannot_be_changed_any_more() {
     for change in [title, open(true), open(false)] {
         let error = update(&lake, made.id, change).await.unwrap_err();
         assert_eq!(error.code(), Code::PullRequestNotOpen);
-        assert!(error.message().contains(&commit.to_hex()), "{error}");
+        assert!(error.message().contains(&format!("'{}'", &commit.to_hex()[..12])), "{error}");
     }
     assert_eq!(merge(&lake, made.id).await.unwrap_err().code(), Code::PullRequestNotOpen);
     assert_eq!(lake.catalog.pull(&repo(), made.id).await.unwrap(), before);

@@ -218,6 +218,6 @@ fn before_the_first(expression: &RefExpression) -> Error {
 }
 
 fn no_such_parent(expression: &RefExpression, commit: CommitId, number: u32, parents: usize) -> Error {
-    let message = format!("'{expression}': commit '{commit}' has {parents} parents, not {number}");
+    let message = format!("'{expression}': commit '{}' has {parents} parents, not {number}", commit.short());
     Error::new(Code::InvalidArgument, expression.text(), message)
 }

@@ -74,8 +74,13 @@ impl Proposed {
     /// Asserts the state of the one check, and that the merge agrees with it.
     async fn assert_state(&self, expected: &str) {
         assert_eq!(self.state_for(&self.ada).await, expected);
-        let refusal = self.merge_as(&self.ada).await.err().map(|error| error.reason());
-        assert_eq!(refusal, (!expected.starts_with("passed")).then_some(Some(Reason::CheckFailed)));
+        let refusal = self.merge_as(&self.ada).await.err();
+        assert_eq!(
+            refusal.as_ref().map(Error::reason),
+            (!expected.starts_with("passed")).then_some(Some(Reason::CheckFailed))
+        );
+        // No hook has failed.
+        assert!(refusal.is_none_or(|error| error.message().starts_with("merge refused: check '")));
     }
 
     async fn merge_as(&self, client: &Client) -> Result<PullRequest, Error> {

@@ -96,7 +96,8 @@ async fn open(
 
 fn incomplete(repository: &RepositoryRecord, commit: &CommitId, file: FileId) -> Error {
     let message = format!(
-        "{file} of commit '{commit}' in the latest dump is missing: put it back, or replace the dump with `braid dump {}`",
+        "{file} of commit '{}' in the latest dump is missing: put it back, or replace the dump with `braid dump {}`",
+        commit.short(),
         repository.name
     );
     Error::new(Code::Corrupt, file.to_hex(), message)

@@ -8,6 +8,7 @@ use bytes::Bytes;
 use super::record::{self, PullState};
 use crate::context::Context;
 use crate::features::pulls::{load_pull, not_open};
+use crate::model::expected::told_apart;
 use crate::model::request_context::RequestContext;
 use crate::ports::checker::Reviews;
 use crate::record::Row;
@@ -65,7 +66,7 @@ impl Context {
                         ));
                     }
                     if approval.commit != head.to_hex() {
-                        let expected = &approval.commit;
+                        let [expected, head] = told_apart(approval.commit.parse()?, head);
                         return refused(format!(
                             "branch '{}' has moved from {expected} to {head}: review it again",
                             pull.source

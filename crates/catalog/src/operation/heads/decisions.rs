@@ -180,8 +180,9 @@ impl BaseRules for Merger<'_> {
 }
 
 fn unknown_changes(commit: CommitId) -> Error {
+    let short = commit.short();
     let message = format!(
-        "the history around commit '{commit}' has expired, so the merge cannot tell whether one side took back what a cherry-pick or a \
+        "the history around commit '{short}' has expired, so the merge cannot tell whether one side took back what a cherry-pick or a \
          squash brought: check the diff for files or rows that were deleted on one side, and merge with the metadata {EXPIRED_KEY}=ignore"
     );
     Error::new(Code::DataNotFound, commit.to_hex(), message)
@@ -221,7 +222,7 @@ impl Decisions {
                 Carrier::Pick(commit) => ("cherry-pick", commit),
                 Carrier::Squash(commit) => ("squash", commit),
             };
-            return Some(format!("one side changed '{path}' back after the {kind} {:.12}", commit.to_hex()));
+            return Some(format!("one side changed '{path}' back after the {kind} {}", commit.short()));
         }
         in_base.contains(path.as_bytes()).then(|| format!("the merge bases disagree about '{path}'"))
     }

@@ -241,11 +241,12 @@ impl Direction {
 }
 
 fn parent_required(id: CommitId, parents: usize) -> Error {
-    let message = format!("commit '{id}' has {parents} parents: specify which one to compare it with");
+    let message =
+        format!("commit '{}' has {parents} parents: specify which one to compare it with", id.short());
     Error::new(Code::ParentRequired, id.to_hex(), message)
 }
 
 fn no_parent(id: CommitId, number: u32, parents: usize) -> Error {
-    let message = format!("commit '{id}' has {parents} parents, so there is no parent {number}");
+    let message = format!("commit '{}' has {parents} parents, so there is no parent {number}", id.short());
     Error::new(Code::InvalidArgument, id.to_hex(), message)
 }

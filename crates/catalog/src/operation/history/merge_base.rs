@@ -64,6 +64,6 @@ pub(crate) fn no_base(left: CommitId, right: CommitId) -> Error {
     Error::new(
         Code::NoMergeBase,
         right.to_hex(),
-        format!("commits '{left}' and '{right}' have no common ancestor"),
+        format!("commits '{}' and '{}' have no common ancestor", left.short(), right.short()),
     )
 }

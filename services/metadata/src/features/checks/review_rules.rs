@@ -143,7 +143,7 @@ impl ReviewedChange<'_> {
         }
         let summary = format!("{} of {} approvals", count, wanted.count);
         if count == wanted.count {
-            let text = format!("commit {head} is approved by {}", counted.join(", "));
+            let text = format!("commit {} is approved by {}", head.short(), counted.join(", "));
             return Ok(Finding { summary, ..Finding::passed(&text) });
         }
         let groups = wanted.groups.iter().map(|group| format!("the group {group}"));
@@ -157,6 +157,7 @@ impl ReviewedChange<'_> {
             );
         }
         let summary = format!("{summary} by {by}{void}{}", ignored.concat());
+        let pull = self.service.catalog.pull(&self.repository.name, pull).await?.label();
         let text = format!("pull request {pull} has {summary}");
         Ok(Finding { summary, ..Finding::waiting(&text) })
     }
@@ -173,7 +174,7 @@ impl ReviewedChange<'_> {
         let reports = all.iter().filter(|one| one.name == status && users.contains(&one.user));
         let Some(report) = reports.max_by_key(|one| (one.time, one.state != "success")) else {
             let summary = format!("no status '{status}' from {}", users.join(" or "));
-            let text = format!("commit {head} has {summary}");
+            let text = format!("commit {} has {summary}", head.short());
             return Ok(Finding { summary, ..Finding::waiting(&text) });
         };
         let CommitStatus { user, state, description, .. } = report;
@@ -184,7 +185,7 @@ impl ReviewedChange<'_> {
             return Ok(Finding::waiting(&text));
         }
         let summary = format!("'{user}' reports {state} of '{status}'");
-        let text = format!("{summary} for commit {head} {description}");
+        let text = format!("{summary} for commit {} {description}", head.short());
         let finding = match state.as_str() {
             "success" => Finding::passed(text.trim_end()),
             "pending" => Finding::waiting(text.trim_end()),

@@ -39,7 +39,7 @@ impl Service {
         let head = request.commit_id.unwrap_or(newest);
         // The caller's permission is for the history of the source.
         if head != newest && !self.catalog.is_ancestor(&repository, head, newest).await? {
-            let message = format!("commit {head} is not in the history of '{}'", pull.source);
+            let message = format!("commit {} is not in the history of '{}'", head.short(), pull.source);
             return Err(Error::new(Code::CommitNotFound, head.to_hex(), message));
         }
         let found = self.catalog.commits_between(&repository, [onto, head], COMMITS + 1).await?;
