@@ -131,7 +131,7 @@ def test_one_repository_returns_with_its_staged_changes(drill):
     ]:
         drill.run(line)
     queries = ["diff braid://sales/main", "log braid://sales/main", "tag list sales", "pr list sales"]
-    queries += ["branch list sales", "gc rules sales", "blame braid://sales/v1/committed"]
+    queries += ["pr show braid://sales/1", "branch list sales", "gc rules sales", "blame braid://sales/v1/committed"]
     before = [drill.json(query) for query in queries]
     restore = f"backup restore {drill.backup()['location']} --kv {kv} --repository"
     drill.run("repo create later")
