@@ -40,9 +40,10 @@ class Approval:
 
 @dataclass(frozen=True)
 class PullRequest:
-    """A pull request as it was when it was read. In a list, its `description` is empty. Older servers give no `number`."""
+    """A pull request as it was when it was read. In a list, its `description` is empty."""
 
     id: str
+    # Older servers give none.
     number: int | None
     title: str
     source: str
