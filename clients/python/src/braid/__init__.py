@@ -11,6 +11,7 @@ from braid._ref import Ref
 from braid._repository import Repository
 from braid._rows import ColumnDiff, ColumnSummary, RowChange, RowDiff, RowDiffProgress, RowSource
 from braid._samples import Sample
+from braid._secrets import AllowedHost, Secret
 from braid.dataset import Dataset
 from braid.errors import (
     AlreadyExistsError,
@@ -33,8 +34,9 @@ from braid.errors import (
 )
 
 __all__ = [
-    "Approval",
+    "AllowedHost",
     "AlreadyExistsError",
+    "Approval",
     "BraidError",
     "Branch",
     "BranchDetails",
@@ -72,6 +74,7 @@ __all__ = [
     "RowDiffProgress",
     "RowSource",
     "Sample",
+    "Secret",
     "UnauthenticatedError",
     "UnavailableError",
     "UnexpectedStateError",

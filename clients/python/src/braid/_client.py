@@ -100,4 +100,4 @@ class Client:
 
     def cancel_job(self, id: str) -> str:
         """Cancels a job, and returns what becomes of its work. Raises `PreconditionFailedError` if it has ended."""
-        return self._connection.rpc.call(job_pb2.CancelJobRequest(id=id), job_pb2.CancelJobResponse).outcome
+        return self._connection.rpc.change_once(job_pb2.CancelJobRequest(id=id), job_pb2.CancelJobResponse).outcome

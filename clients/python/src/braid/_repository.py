@@ -1,4 +1,4 @@
-"""A repository: its refs, its pull requests and its change feed."""
+"""A repository: its refs, its pull requests, its secrets and its change feed."""
 
 from collections.abc import Iterator, Sequence
 from itertools import chain, islice
@@ -8,7 +8,8 @@ from braid._connection import Connection, Place
 from braid._pulls import PullRequest, Selection, filter_of, pull_request_of
 from braid._records import BranchDetails, Event, ReflogEntry, details_of, event_of, reflog_entry_of
 from braid._ref import Ref, RefLike, listed, name_of
-from braid.v1 import feed_pb2, pull_pb2, ref_pb2, repository_pb2, undo_pb2
+from braid._secrets import AllowedHost, Secret, secret_of
+from braid.v1 import feed_pb2, pull_pb2, ref_pb2, repository_pb2, secret_pb2, undo_pb2
 
 
 class Repository:
@@ -102,6 +103,31 @@ class Repository:
         pages = self._connection.rpc.pages(request, pull_pb2.ListPullRequestsResponse)
         return (self._pull_request(pull) for page in pages for pull in page.pull_requests)
 
+    def secrets(self) -> list[Secret]:
+        """Lists the secrets and the server's variables that its hooks get. No call returns a value."""
+        return [secret_of(secret) for secret in self._secrets().secrets]
+
+    def set_secret(self, name: str, value: str) -> None:
+        """Stores a secret, or replaces its value. A hook names it as `{{ ENV.NAME }}`."""
+        request = secret_pb2.SetSecretRequest(repository=self.name, name=name, value=value)
+        self._connection.rpc.change_once(request, secret_pb2.Secrets)
+
+    def delete_secret(self, name: str) -> None:
+        request = secret_pb2.DeleteSecretRequest(repository=self.name, name=name)
+        self._connection.rpc.change_once(request, secret_pb2.Secrets)
+
+    def allowed_hosts(self) -> list[AllowedHost]:
+        """Lists the hosts that its hooks can reach."""
+        return [AllowedHost(host.name, host.source) for host in self._secrets().hosts]
+
+    def bind_host(self, host: str) -> None:
+        """Gives it one of the server's allowed hosts. Repositories that the host is not bound to lose it."""
+        self._change_host("bind", host)
+
+    def unbind_host(self, host: str) -> None:
+        """Takes a bound host from it. That does not make the host server-wide again."""
+        self._change_host("unbind", host)
+
     def watch(
         self, start: str = "latest", *, refs: Sequence[str] = (), prefix: str = "", until_now: bool = False
     ) -> Iterator[Event]:
@@ -126,6 +152,13 @@ class Repository:
     def _reflog(self, request: undo_pb2.ListReflogRequest) -> Iterator[ReflogEntry]:
         pages = self._connection.rpc.pages(request, undo_pb2.ListReflogResponse)
         return (reflog_entry_of(entry) for page in pages for entry in page.entries)
+
+    def _secrets(self) -> secret_pb2.Secrets:
+        return self._connection.rpc.call(secret_pb2.ListSecretsRequest(repository=self.name), secret_pb2.Secrets)
+
+    def _change_host(self, action: str, host: str) -> None:
+        request = secret_pb2.ChangeServerBindingRequest(kind="host", name=host, action=action, repository=self.name)
+        self._connection.rpc.change_once(request, secret_pb2.ServerBindings)
 
     def _pull_request(self, pull: pull_pb2.PullRequest) -> PullRequest:
         return pull_request_of(self._place(pull.destination), pull)

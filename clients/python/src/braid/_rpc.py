@@ -74,6 +74,20 @@ class Rpc:
                 error = self._failed(failure, endpoint, is_write)
             retries.wait_after(error)
 
+    def change_once(self, request: Message, response: type[R]) -> R:
+        """Makes a change that has no request id. It is sent again only if it has certainly not happened."""
+        retries = Retries(self._attempts)
+        while True:
+            endpoint = self._endpoint()
+            try:
+                answer: R = response.FromString(self._call_once(endpoint, request, ()))
+                return answer
+            except grpc.RpcError as failure:
+                error = self._failed(failure, endpoint, is_write=True)
+            if error.may_have_happened:
+                raise error
+            retries.wait_after(error)
+
     def pages(self, request: Any, response: type[R], headers: Headers = ()) -> Iterator[R]:
         """Yields the pages of a list."""
         while True:
