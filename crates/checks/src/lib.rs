@@ -30,8 +30,8 @@ pub use host::{Host, Request, Response};
 pub use log::Log;
 pub use parquet::{AddedColumns, FOOTER_END_BYTES, Schema, footer_bytes};
 pub use required::{
-    Approvers, DOCUMENT_BYTES, Paths, Required, RequiredCheck, Rule, is_required_document, parse_required,
-    parse_stored_required,
+    Approvers, CheckListing, DOCUMENT_BYTES, ListedCheck, Paths, Required, RequiredCheck, Rule,
+    is_required_document, parse_required, parse_stored_required,
 };
 pub use runner::{HookSettings, Outcome, Runner, VARIABLE_PREFIX};
 pub use script::{Dialect, SCRIPT_ARGUMENT, script_warnings, serve_script, validate_script};

@@ -1,5 +1,6 @@
 //! The document of a repository's required checks. Unlike in an action, a key that means nothing is refused.
 
+mod listing;
 mod pitfalls;
 
 use std::collections::BTreeMap;
@@ -7,6 +8,7 @@ use std::collections::BTreeMap;
 use braid_types::{PathPattern, parse_size};
 use regex::{Regex, RegexBuilder};
 
+pub use self::listing::{CheckListing, ListedCheck};
 use crate::action::refuse_repeated_names;
 use crate::hook::{Airflow, Hook, Kind, Source, Webhook};
 use crate::script::Dialect;

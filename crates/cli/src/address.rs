@@ -3,6 +3,7 @@
 //! The path is everything after the second slash, byte for byte. An address's type determines its required
 //! and optional parts, so a command receives only addresses that it can use.
 
+mod named;
 #[cfg(test)]
 mod tests;
 
@@ -13,7 +14,9 @@ use braid_types::{
     BranchName, Error, ObjectPath, PathPrefix, PullId, RefExpression, RepositoryName, TagName,
 };
 
-const SCHEME: &str = "braid://";
+pub(crate) use self::named::{Named, NamedBranch, NamedRef};
+
+pub(crate) const SCHEME: &str = "braid://";
 
 /// A location in a repository: a ref and a path.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -92,6 +95,18 @@ pub(crate) enum AddressError {
         /// The repository.
         repository: String,
     },
+    /// A ref is empty.
+    #[error("it must not be empty")]
+    Blank,
+    /// A ref has a slash, and is no address.
+    #[error("give a ref such as 'main', or its address: braid://repository/main")]
+    NoRefOrAddress,
+    /// The ref between two slashes is empty.
+    #[error("the ref between the last two slashes is empty: the whole repository is braid://{repository}")]
+    EmptyReference {
+        /// The repository.
+        repository: String,
+    },
     /// A branch is needed.
     #[error("a branch is needed here: {0}")]
     Branch(Error),
@@ -133,6 +148,15 @@ impl ReferencePart for TagName {
 
     fn read(text: &str) -> Result<Self, AddressError> {
         Ok(Self::new(text)?)
+    }
+}
+
+/// A name or a pattern of names, which the server checks.
+impl ReferencePart for String {
+    const WHAT: &'static str = "ref";
+
+    fn read(text: &str) -> Result<Self, AddressError> {
+        Ok(text.to_owned())
     }
 }
 
@@ -190,6 +214,10 @@ impl FromStr for RepositoryAddress {
         }
         let parts = split(text)?;
         let repository = RepositoryName::new(parts.repository)?;
+        // This is what unset variables make of `braid://lake/$BRANCH/$PREFIX`.
+        if parts.reference.is_empty() && text.ends_with("//") {
+            return Err(AddressError::EmptyReference { repository: repository.to_string() });
+        }
         if parts.reference.is_empty() && parts.path.is_empty() {
             return Ok(Self(repository));
         }

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use braid_types::{RefExpression, Time, parse_duration_in};
+use braid_types::{Time, parse_duration_in};
 use clap::Args;
 
-use crate::address::BranchAddress;
+use crate::address::{BranchAddress, NamedRef};
 
 /// A key and a value, given as `key=value`.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -26,6 +26,11 @@ pub(crate) fn pair(text: &str) -> Result<Pair, String> {
 /// Collects the pairs into a map. The binary has refused two values for one key when it parsed its arguments.
 pub(crate) fn map(pairs: Vec<Pair>) -> BTreeMap<String, String> {
     pairs.into_iter().map(|pair| (pair.key, pair.value)).collect()
+}
+
+/// Refuses a blank text, where that would mean "all" or "without a condition". It is usually a variable that was not set.
+pub(crate) fn not_blank(text: &str) -> Result<String, &'static str> {
+    if text.trim().is_empty() { Err("it must not be empty") } else { Ok(text.to_owned()) }
 }
 
 /// Parses an etag, with or without its quotes.
@@ -55,22 +60,12 @@ pub(crate) struct Picked {
     pub(crate) branch: BranchAddress,
 
     /// Commit: a ref of the same repository
-    #[arg(value_name = "REF", value_parser = reference)]
-    pub(crate) reference: RefExpression,
+    #[arg(value_name = "REF")]
+    pub(crate) reference: NamedRef,
 
     /// For a merge commit: the parent to compare it with, counted from 1
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub(crate) parent: Option<u32>,
-}
-
-/// Parses a ref expression without a repository; an earlier address names the repository.
-pub(crate) fn reference(text: &str) -> Result<RefExpression, String> {
-    if text.contains('/') {
-        return Err(
-            "give only the ref, such as 'main': the repository is taken from the preceding address".into()
-        );
-    }
-    RefExpression::parse(text).map_err(|error| error.to_string())
 }
 
 #[cfg(test)]
@@ -87,10 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn refs_and_times_are_checked() {
-        assert_eq!(reference("main~1").unwrap().text(), "main~1");
-        assert!(reference("braid://repo/main").unwrap_err().contains("give only the ref"));
-        assert!(reference("a b").is_err());
+    fn times_are_checked() {
         assert_eq!(time("1970-01-01T00:00:09Z"), Ok(Time::from_seconds(9)));
         assert_eq!(time("1970-01-02"), Ok(Time::from_seconds(86_400)));
         assert!(time("1970-01-02T12:00:00").is_err());

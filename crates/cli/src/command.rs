@@ -68,7 +68,7 @@ pub enum Command {
     Rm(rm::Rm),
     /// Move an object or a directory
     Mv(mv::Mv),
-    /// Copy an object without copying its data
+    /// Copy an object or a directory without copying its data
     Cp(cp::Cp),
     /// Upload, delete and copy many objects in one transaction
     Apply(apply::Apply),
@@ -132,7 +132,7 @@ pub enum Command {
     Fsck(fsck::Fsck),
     /// Write branches, tags and commits into the repository's storage
     Dump(dump::Dump),
-    /// Restore branches, tags and commits from a dump
+    /// Restore a repository's branches, tags and commits from a dump
     Restore(restore::Restore),
     /// Create, list, suspend and delete users, and manage their access keys
     User(user::User),
@@ -195,7 +195,7 @@ impl Command {
             Self::Umount(command) => command.run(),
             Self::Rm(command) => command.run(session).await,
             Self::Mv(command) => command.run(session).await,
-            Self::Cp(command) => command.run(session).await,
+            Self::Cp(command) => Box::pin(command.run(session)).await,
             Self::Apply(command) => Box::pin(command.run(session)).await,
             Self::Diff(command) => command.run(session).await,
             Self::Clone(command) => Box::pin(command.run(session)).await,

@@ -66,7 +66,7 @@ pub(crate) fn hint(failure: &Failure, called: &Called) -> Option<String> {
     match error.reason() {
         Some(Reason::MissingPermission) if called.is_about_branch && error.subject() == SET_PROTECTION => {
             return Some(
-                "a maintainer can delete the branch, or end its protection with `braid repo protect`".into(),
+                "a maintainer can delete the branch, or end its protection with `braid repo protect --remove`".into(),
             );
         }
         Some(Reason::MissingPermission) => {

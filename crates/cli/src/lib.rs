@@ -14,6 +14,7 @@ mod moment;
 mod on_interrupt;
 mod options;
 mod remote_tree;
+mod rule_set;
 mod run;
 mod session;
 mod settings;

@@ -35,6 +35,15 @@ impl fmt::Display for ShellWord<'_> {
     }
 }
 
+/// Shows the first 12 digits of a commit id. It is for sentences; results that scripts read have all digits.
+pub(crate) struct ShortId<T>(pub(crate) T);
+
+impl<T: fmt::Display> fmt::Display for ShortId<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:.12}", self.0.to_string())
+    }
+}
+
 /// Shows a number of bytes as `1023 B`, `1.0 KiB`, `12.3 MiB`.
 pub(crate) struct Size(pub(crate) u64);
 

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use braid_types::{BranchName, Error, RepositoryName};
 use braid_wire::{
     BranchProtection, DeleteRetention, GetBranchProtection, GetRepositoryMetadata, GetRetention, Repository,
-    RepositoryMetadata, Retention, SetDefaultBranch, SetReadOnly, SetRetention, UpdateRepositoryMetadata,
-    UpgradeRepository, rpc,
+    RepositoryMetadata, Retention, SetDefaultBranch, SetReadOnly, SetRetention, SwapRepositoryMetadata,
+    UpdateRepositoryMetadata, UpgradeRepository, rpc,
 };
 
 use crate::Client;
@@ -59,6 +59,19 @@ impl Client {
         request: UpdateRepositoryMetadata,
     ) -> Result<BTreeMap<String, String>, Error> {
         self.call(rpc::UPDATE_REPOSITORY_METADATA, request)
+            .await
+            .map(|RepositoryMetadata { metadata }| metadata)
+    }
+
+    /// Like [`Self::update_repository_metadata`], if some keys have the expected values.
+    ///
+    /// # Errors
+    /// `precondition_failed` with the reason `revision_changed`; `unimplemented` from an older server.
+    pub async fn swap_repository_metadata(
+        &self,
+        request: SwapRepositoryMetadata,
+    ) -> Result<BTreeMap<String, String>, Error> {
+        self.call(rpc::SWAP_REPOSITORY_METADATA, request)
             .await
             .map(|RepositoryMetadata { metadata }| metadata)
     }

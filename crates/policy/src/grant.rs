@@ -49,7 +49,8 @@ const MAINTAIN: &[Action] = &[
     UseSecrets,
     ManageSecrets,
 ];
-const OWN_KEYS: &[Action] = &[ListCredentials, CreateCredentials, ReadCredentials, DeleteCredentials];
+const OWN_ACCOUNT: &[Action] =
+    &[ReadUser, ListCredentials, CreateCredentials, ReadCredentials, DeleteCredentials];
 const OWN_TOKENS: &[Action] = &[ListTokens, RevokeToken];
 
 /// A named set of rights. Each includes those before it.
@@ -195,7 +196,7 @@ impl Grant {
             let repositories = Some(Glob::parse(&self.repository));
             rules.push(Rule { repositories, ..Rule::allow(Actions::of(TAKE_PART), vec![Glob::parse("")]) });
         }
-        rules.push(on_user(OWN_KEYS, user));
+        rules.push(on_user(OWN_ACCOUNT, user));
         Rules { label: format!("role {self}"), rules }
     }
 

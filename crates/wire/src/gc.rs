@@ -159,7 +159,9 @@ record! {
         repository: RepositoryName,
         /// The rules; none if no branch is to expire.
         rules: Vec<BranchExpiryRule>,
-    } mutation, new(repository: RepositoryName, rules: Vec<BranchExpiryRule>) without
+        /// Fail unless these are the rules now.
+        expected: Option<BranchExpiry> as optional,
+    } mutation, new(repository: RepositoryName, rules: Vec<BranchExpiryRule>) without expected
 }
 
 batch!(GcPlan = PlanGcResponse.items);

@@ -335,6 +335,12 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     GET_RETENTION: Read, Short, get_retention(GetRetention) -> Retention, custom(client);
     SET_RETENTION: Write, Short, set_retention(SetRetention) -> Retention, custom(client);
     DELETE_RETENTION: Write, Short, delete_retention(DeleteRetention) -> (), custom(client);
+    SWAP_REPOSITORY_METADATA: Write, Short, swap_repository_metadata(SwapRepositoryMetadata) -> RepositoryMetadata, custom(client);
+    /// Sets or deletes the retention rules if they are the expected ones.
+    ///
+    /// # Errors
+    /// `precondition_failed` with the reason `revision_changed`; `unimplemented` from an older server.
+    SWAP_RETENTION: Write, Short, swap_retention(SwapRetention) -> ();
     /// Replaces the rules that protect branches.
     ///
     /// # Errors

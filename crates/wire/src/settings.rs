@@ -129,4 +129,30 @@ record! { released:
     } mutation;
 }
 
+record! {
+    /// Changes a repository's metadata if some keys have the expected values.
+    SwapRepositoryMetadata = SwapRepositoryMetadataRequest {
+        /// The repository.
+        repository: RepositoryName,
+        /// The values that these keys must have now. A key that does not exist counts as empty.
+        expected: BTreeMap<String, String>,
+        /// The keys and values to set.
+        set: BTreeMap<String, String>,
+        /// The keys to remove.
+        remove: Vec<String>,
+    } mutation, new(repository: RepositoryName, expected: BTreeMap<String, String>) without set, remove
+}
+
+record! {
+    /// Sets or deletes the retention rules if they are the expected ones.
+    SwapRetention = SwapRetentionRequest {
+        /// The repository.
+        repository: RepositoryName,
+        /// The rules that it must have now; `None` if it must have none.
+        expected: Option<Retention> as optional,
+        /// The new rules; `None` deletes the rules.
+        retention: Option<Retention> as optional,
+    } mutation, new(repository: RepositoryName, expected: Option<Retention>, retention: Option<Retention>) without
+}
+
 message!(RepositoryOptions = RepositoryOptions { inline_limit, event_retention_days });

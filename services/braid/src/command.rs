@@ -48,13 +48,17 @@ pub enum Command {
     Store(store::Store),
     /// Check the configuration file of servers, or show the effective options
     Config(config_command::Config),
-    /// Check the storage of a server
+    /// Check that a bucket has what a server needs
+    #[command(after_help = "This tries a bucket that exists. `braid store` starts an object store.")]
     Storage(storage_check::Storage),
     /// Check a key-value store, or raise its data format
     Kv(kv_check::KvCommand),
     /// Check whether a server is running
     Health(health::Health),
     /// Create an access key without a server: a cluster's first, or a new one after a loss
+    #[command(
+        after_help = "These commands open the data folder or TiKV themselves. `braid user key` manages keys through a running server."
+    )]
     Key(key::Key),
     /// Back up the whole installation, or restore it
     Backup(backup::Backup),
@@ -101,7 +105,7 @@ impl Braid {
 
     /// Returns the commands and options as this process parses them.
     pub(crate) fn definition() -> clap::Command {
-        help::with_groups(values::with_common_rules(Self::command()))
+        help::with_groups(help::with_whole_paragraphs(values::with_common_rules(Self::command())))
     }
 }
 

@@ -28,7 +28,8 @@ use crate::{http, logging, shutdown};
 #[derive(Debug, Args)]
 #[command(
     after_help = "Example:\n  braid store --data /srv/store --http 127.0.0.1:9000\n  braid up --storage \
-                        s3://braid.local/lake --s3-endpoint http://127.0.0.1:9000"
+                        s3://braid.local/lake --s3-endpoint http://127.0.0.1:9000\n\n\
+                  `braid storage check` tries whether a bucket that exists has what a server needs."
 )]
 pub struct Store {
     /// Data folder; created if it does not exist

@@ -1,6 +1,7 @@
 //! End-to-end tests of the binary: server processes that are started, killed and stopped, and the command
 //! line against them.
 
+mod addresses;
 mod administration;
 mod as_of;
 mod attributes;
@@ -9,6 +10,7 @@ mod binary;
 mod cluster;
 mod command_line;
 mod coordinators;
+mod copies;
 mod data_cache;
 mod demo;
 mod demo_on_nodes;
@@ -29,6 +31,7 @@ mod refusals;
 mod releases;
 mod roles;
 mod rotation;
+mod rule_sets;
 mod secrets;
 mod server;
 mod server_config;

@@ -10,6 +10,7 @@ use braid_types::{AttributeEdit, ObjectPath};
 use serde::Deserialize;
 
 use crate::address::{AddressError, BranchObjectAddress, ObjectAddress};
+use crate::arguments::not_blank;
 use crate::commands::source::parse_objects;
 use crate::failure::Failure;
 
@@ -173,6 +174,7 @@ fn read(line: Written) -> Result<Line, String> {
             Ok(Line::Copy(address, copy))
         }
         Written::Attr { address, set, remove, if_matches } => {
+            refuse_blank("if_matches", if_matches.as_deref())?;
             let address: BranchObjectAddress = parsed(&address)?;
             let BranchObjectAddress { repository, reference: branch, path } = address.clone();
             Ok(Line::Attr(
@@ -187,6 +189,7 @@ fn read(line: Written) -> Result<Line, String> {
             if_etag: None,
             if_generation: None,
         } => {
+            refuse_blank("if_matches", Some(&query))?;
             let BranchObjectAddress { repository, reference: branch, path } = parsed(&address)?;
             Ok(Line::Match(QueryCondition { repository, branch, path, query }))
         }
@@ -194,6 +197,7 @@ fn read(line: Written) -> Result<Line, String> {
             Err("a check with `if_matches` cannot have another condition".to_owned())
         }
         Written::Check { address, if_absent, if_etag, if_generation, if_matches: None } => {
+            refuse_blank("if_etag", if_etag.as_deref())?;
             let rule = match (if_absent, if_etag, if_generation) {
                 (true, None, None) => Rule::Absent,
                 (false, Some(etag), None) => Rule::Etag(etag),
@@ -209,12 +213,18 @@ fn read(line: Written) -> Result<Line, String> {
     }
 }
 
+/// A request cannot tell an empty condition from none, so it would always hold.
+fn refuse_blank(key: &str, condition: Option<&str>) -> Result<(), String> {
+    condition.map(not_blank).transpose().map(drop).map_err(|reason| format!("`{key}`: {reason}"))
+}
+
 fn one_at_most(
     what: &str,
     if_absent: bool,
     if_etag: Option<&str>,
     if_generation: Option<u64>,
 ) -> Result<(), String> {
+    refuse_blank("if_etag", if_etag)?;
     let given = [if_absent, if_etag.is_some(), if_generation.is_some()];
     match given.iter().filter(|given| **given).count() {
         0 | 1 => Ok(()),

@@ -9,7 +9,7 @@ use clap::{Args, Subcommand};
 use serde::Serialize;
 
 use crate::address::TreeAddress;
-use crate::arguments::{Pair, map, pair};
+use crate::arguments::{Pair, map, not_blank, pair};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -49,7 +49,7 @@ Attributes of objects and directories are staged and committed as other changes 
         #[arg(required = true, value_name = "NAME=VALUE", value_parser = pair)]
         pairs: Vec<Pair>,
         /// Only if the object matches this query, as for `braid find`
-        #[arg(long = "if", value_name = "QUERY", allow_hyphen_values = true)]
+        #[arg(long = "if", value_name = "QUERY", value_parser = not_blank, allow_hyphen_values = true)]
         condition: Option<String>,
     },
     /// Remove attributes
@@ -62,7 +62,7 @@ Attributes of objects and directories are staged and committed as other changes 
         #[arg(required = true)]
         names: Vec<String>,
         /// Only if the object matches this query, as for `braid find`
-        #[arg(long = "if", value_name = "QUERY", allow_hyphen_values = true)]
+        #[arg(long = "if", value_name = "QUERY", value_parser = not_blank, allow_hyphen_values = true)]
         condition: Option<String>,
     },
     /// List attributes

@@ -9,8 +9,7 @@ use braid_types::RefExpression;
 use clap::{Args, Subcommand};
 
 use super::commit::job;
-use crate::address::BranchAddress;
-use crate::arguments::reference;
+use crate::address::{BranchAddress, NamedRef};
 use crate::confirm::confirm;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -33,13 +32,17 @@ enum Action {
     /// Create a branch
     #[command(after_help = "Examples:
   braid branch create braid://lake/experiment
+  braid branch create braid://lake/fix v1.2~1
   braid branch create braid://lake/fix --from v1.2~1")]
     Create {
         /// The new branch: braid://repository/name
         branch: BranchAddress,
         /// Ref to start from [default: the default branch]
-        #[arg(long, value_name = "REF", value_parser = reference)]
-        from: Option<RefExpression>,
+        #[arg(value_name = "REF")]
+        reference: Option<NamedRef>,
+        /// The same ref, as an option
+        #[arg(long, value_name = "REF", conflicts_with = "reference")]
+        from: Option<NamedRef>,
     },
     /// List branches with their last activity
     List(list::List),
@@ -85,7 +88,8 @@ A protected branch can be deleted only by a user who may change the protection, 
     #[command(after_help = "Example:
   braid branch restore braid://lake/experiment
 
-Its uncommitted changes do not come back. `braid branch list --deleted` shows the deleted branches.")]
+Its uncommitted changes do not come back. `braid branch list --deleted` shows the deleted branches.
+`braid restore` brings back a whole repository from a dump.")]
     Restore {
         /// braid://repository/branch
         branch: BranchAddress,
@@ -103,7 +107,7 @@ impl Branch {
 
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
         match self.action {
-            Action::Create { branch, from } => create(branch, from, session).await,
+            Action::Create { branch, reference, from } => create(branch, reference.or(from), session).await,
             Action::List(list) => list.run(session).await,
             Action::Show { branch } => show(&branch, session).await,
             Action::Progress { branch } => job::show(branch, session).await,
@@ -118,12 +122,12 @@ impl Branch {
 
 async fn create(
     address: BranchAddress,
-    from: Option<RefExpression>,
+    from: Option<NamedRef>,
     session: Session<'_>,
 ) -> Result<Exit, Failure> {
     let (repository, name) = (address.repository, address.reference);
     let source = match from {
-        Some(source) => source,
+        Some(source) => source.within(&repository)?,
         None => {
             let default = session.client.get_repository(&repository).await?.default_branch;
             RefExpression::parse(default.as_str())?

@@ -3,6 +3,7 @@
 use braid_client::CheckAccess;
 use clap::Args;
 
+use crate::arguments::not_blank;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -21,7 +22,7 @@ pub struct CanI {
     /// REPOSITORY/REF/PATH or a beginning of that; the name of a user, a group or a policy; or a storage URI
     resource: Option<String>,
     /// Ask for another user
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", value_parser = not_blank)]
     user: Option<String>,
 }
 

@@ -3,13 +3,13 @@
 use std::path::PathBuf;
 
 use braid_client::{GetCheckRun, GetChecks, ListCheckRuns, ListStatuses, ReportStatus, SetChecks, TryChecks};
-use braid_types::{BranchName, Code, Error, PullId, Reason, RefExpression, parse_switch};
+use braid_types::{Code, Error, PullId, Reason, parse_switch};
 use clap::{Args, Subcommand};
 use futures::{StreamExt, TryStreamExt};
 
 use super::check_files::{address, validate};
-use crate::address::{BranchAddress, RefAddress, RepositoryAddress};
-use crate::arguments::{Pair, map, pair, reference};
+use crate::address::{BranchAddress, NamedBranch, NamedRef, RefAddress, RepositoryAddress};
+use crate::arguments::{Pair, map, pair};
 use crate::console::Console;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -25,31 +25,8 @@ pub struct Check {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// Replace the required checks by those of a file
-    #[command(after_help = "Examples:
-  braid check set lake checks.yaml
-  braid check set lake --none
-
-The file is YAML:
-  checks:
-    - {name: only-parquet, branches: [main], type: file_endings, paths: [tables/], allow: [.parquet]}
-    - {name: reviewed, branches: [main], type: approvals, count: 1}
-
-The types are frozen, append_only, max_deleted, file_endings, attributes, commit_metadata, parquet_schema, quota, approvals,
-status, webhook, airflow and lua. docs/guides/checks.md has their keys.")]
-    Set {
-        /// braid://repository, or just its name
-        repository: RepositoryAddress,
-        /// File with the checks; '-' for standard input
-        #[arg(required_unless_present = "none")]
-        file: Option<PathBuf>,
-        /// Remove all required checks
-        #[arg(long, conflicts_with = "file")]
-        none: bool,
-        /// Fail unless the checks still have this revision, which `braid check get -o json` prints
-        #[arg(long, value_name = "REVISION", allow_hyphen_values = true)]
-        if_revision: Option<String>,
-    },
+    /// Replace the required checks by those of a file, or add and remove single ones
+    Set(super::check_set::Set),
     /// Print the required checks, and whether hooks run
     #[command(after_help = "Example:
   braid check get lake")]
@@ -76,10 +53,10 @@ status, webhook, airflow and lua. docs/guides/checks.md has their keys.")]
         repository: RepositoryAddress,
         /// Only the runs of this branch
         #[arg(long)]
-        branch: Option<BranchName>,
+        branch: Option<NamedBranch>,
         /// Only the runs that checked this commit
-        #[arg(long, value_name = "REF", value_parser = reference, conflicts_with = "branch")]
-        commit: Option<RefExpression>,
+        #[arg(long, value_name = "REF", conflicts_with = "branch")]
+        commit: Option<NamedRef>,
         /// Only the runs that failed
         #[arg(long)]
         failed: bool,
@@ -144,8 +121,8 @@ struct Trial {
     /// Branch that would change: braid://repository/branch
     branch: BranchAddress,
     /// Try a merge of this ref [default: a commit of what is uncommitted]
-    #[arg(long, value_name = "REF", value_parser = reference)]
-    merge: Option<RefExpression>,
+    #[arg(long, value_name = "REF")]
+    merge: Option<NamedRef>,
     /// Try the merge of the pull request with this number or id
     #[arg(long, value_name = "NUMBER", conflicts_with = "merge")]
     pr: Option<PullId>,
@@ -179,14 +156,7 @@ impl Check {
 
     pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
         match self.action {
-            Action::Set { repository, file, if_revision, .. } => {
-                let mut request = SetChecks::new(repository.0);
-                (request.replace_document, request.expected_revision) = (true, if_revision);
-                if let Some(file) = file {
-                    request.document = read_document(&mut session, &file).await?;
-                }
-                session.console.report(&ChecksView::from(session.client.set_checks(request).await?)).await?;
-            }
+            Action::Set(set) => set.run(&mut session).await?,
             Action::Get { repository } => {
                 session
                     .console
@@ -200,7 +170,8 @@ impl Check {
             }
             Action::List { repository, branch, commit, failed, limit } => {
                 let mut request = ListCheckRuns::new(repository.0);
-                (request.branch, request.reference) = (branch, commit);
+                request.branch = NamedBranch::optional(branch, &request.repository)?;
+                request.reference = NamedRef::optional(commit, &request.repository)?;
                 let runs = session
                     .client
                     .check_runs(request)
@@ -241,7 +212,10 @@ impl Check {
 }
 
 /// An empty file is more likely a failed pipe than a wish to remove all checks.
-async fn read_document(session: &mut Session<'_>, file: &std::path::Path) -> Result<String, Failure> {
+pub(super) async fn read_document(
+    session: &mut Session<'_>,
+    file: &std::path::Path,
+) -> Result<String, Failure> {
     let document = session.read_text(file).await?;
     if document.trim().is_empty() {
         return Err(Failure::Unfit(format!(
@@ -255,7 +229,8 @@ async fn read_document(session: &mut Session<'_>, file: &std::path::Path) -> Res
 impl Trial {
     async fn run(self, session: &mut Session<'_>) -> Result<(), Failure> {
         let mut request = TryChecks::new(self.branch.repository, self.branch.reference);
-        (request.source, request.pull_request_id, request.with_hooks) = (self.merge, self.pr, self.hooks);
+        request.source = NamedRef::optional(self.merge, &request.repository)?;
+        (request.pull_request_id, request.with_hooks) = (self.pr, self.hooks);
         (request.message, request.metadata) = (self.message, map(self.metadata));
         if let Some(file) = self.file {
             request.document = Some(read_document(session, &file).await?);

@@ -3,10 +3,9 @@
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
-use braid_types::RefExpression;
 use clap::Args;
 
-use crate::arguments::reference;
+use crate::address::NamedRef;
 use crate::commands::working::update;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -24,8 +23,8 @@ Your own changes stay, and can be committed to the other branch. Where they woul
 A folder on a tag or a commit takes no commits; `braid checkout BRANCH` brings it back. `braid reset` puts back single files.")]
 pub struct Checkout {
     /// Branch, tag or commit of the same repository
-    #[arg(value_name = "REF", value_parser = reference)]
-    reference: RefExpression,
+    #[arg(value_name = "REF")]
+    reference: NamedRef,
 
     /// Working copy, or a folder in it
     #[arg(default_value = ".")]
@@ -49,7 +48,8 @@ impl Checkout {
         let mut copy =
             WorkingCopy::open(&self.folder, Access::unless_dry(self.dry_run), &mut session).await?;
         let prefer = if self.force { Prefer::TargetEverywhere } else { Prefer::Neither };
-        let source = Source { reference: self.reference, ..copy.link.source.clone() };
+        let reference = self.reference.beside(&copy.link.source.repository, &copy.link.source.prefix)?;
+        let source = Source { reference, ..copy.link.source.clone() };
         let commit = source.newest(&session.client).await?;
         let goal = Goal { source, commit, prefer, operation: "checkout" };
         update(&mut copy, &goal, self.parallel, self.dry_run, session.console).await

@@ -18,7 +18,7 @@ use crate::session::Session;
   braid cherry-pick braid://lake/release 3f2a91c0 --parent 1
   braid cherry-pick braid://lake/release experiment --take theirs:models/
 
-The incoming version of a path is the commit's.
+Unlike in `braid merge`, the branch that changes comes first. The incoming version of a path is the commit's.
 
 ",
     conflict_help!()
@@ -48,12 +48,13 @@ pub struct CherryPick {
 
 impl CherryPick {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
+        let reference = self.picked.reference.within(&self.picked.branch.repository)?;
         let metadata = self.conflicts.metadata(self.metadata);
         let (strategy, choices) = self.conflicts.into_parts();
         let pick = CherryPickRequest {
             repository: self.picked.branch.repository,
             branch: self.picked.branch.reference,
-            reference: self.picked.reference,
+            reference,
             parent_number: self.picked.parent,
             message: self.message,
             metadata,

@@ -6,14 +6,13 @@ use std::str::FromStr;
 use braid_client::{
     CommitBranch, CreateTag, HardResetBranch, Merge, MergeStrategy, MergeWithChoices, SetMember,
 };
+use braid_types::RepositoryName;
 use braid_types::limits::SET_MEMBERS;
-use braid_types::{BranchName, RefExpression};
 use serde::{Deserialize, Deserializer, de};
 
 use super::commit::expected::{CommitName, Digest, Expectation};
 use super::conflicts::choice;
-use crate::address::{BranchAddress, RefAddress, TagAddress};
-use crate::arguments::reference;
+use crate::address::{BranchAddress, Named, RefAddress, ReferencePart, TagAddress};
 use crate::commands::source::parse_objects;
 use crate::failure::Failure;
 
@@ -131,7 +130,7 @@ fn read(line: Written) -> Result<SetMember, String> {
         Written::Merge { source, into, strategy, take, message, metadata, squash, allow_empty, .. } => {
             let RefAddress { repository, reference: source, .. } =
                 source.parse().map_err(|error| format!("'{source}': {error}"))?;
-            let destination = BranchName::new(into).map_err(|error| error.to_string())?;
+            let destination = named(&into, &repository)?;
             let strategy = strategy.map(Into::into).unwrap_or_default();
             let choices = take.iter().map(|text| choice(text).map_err(|error| format!("'{text}': {error}")));
             let choices = choices.collect::<Result<Vec<_>, _>>()?;
@@ -145,11 +144,13 @@ fn read(line: Written) -> Result<SetMember, String> {
         Written::Tag { tag, reference } => {
             let TagAddress { repository, reference: name, .. } =
                 tag.parse().map_err(|error| format!("'{tag}': {error}"))?;
-            Ok(SetMember::Tag(CreateTag { repository, name, reference: named(&reference)? }))
+            let reference = named(&reference, &repository)?;
+            Ok(SetMember::Tag(CreateTag { repository, name, reference }))
         }
         Written::Reset { branch, to, .. } => {
             let BranchAddress { repository, reference: branch, .. } = branch_address(&branch)?;
-            Ok(SetMember::HardReset(HardResetBranch { repository, branch, reference: named(&to)? }))
+            let reference = named(&to, &repository)?;
+            Ok(SetMember::HardReset(HardResetBranch { repository, branch, reference }))
         }
     }
 }
@@ -158,13 +159,14 @@ fn branch_address(text: &str) -> Result<BranchAddress, String> {
     text.parse().map_err(|error| format!("'{text}': {error}"))
 }
 
-fn named(text: &str) -> Result<RefExpression, String> {
-    reference(text).map_err(|error| format!("'{text}': {error}"))
+fn named<R: ReferencePart>(text: &str, repository: &RepositoryName) -> Result<R, String> {
+    let named: Named<R> = text.parse().map_err(|error| format!("'{text}': {error}"))?;
+    named.within(repository).map_err(|failure| failure.to_string())
 }
 
 #[cfg(test)]
 mod tests {
-    use braid_types::{RepositoryName, TagName};
+    use braid_types::{BranchName, RefExpression, TagName};
 
     use super::*;
 

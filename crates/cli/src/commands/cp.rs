@@ -1,13 +1,15 @@
-//! `cp`: copying an object without copying its data.
+//! `cp`: copying an object or a directory without copying its data.
+
+mod directory;
 
 use std::fmt;
 
-use braid_client::{CopyObject, ObjectMetadata};
-use braid_types::ObjectPath;
+use braid_client::{Client, CopyObject, ObjectMetadata};
+use braid_types::{Code, Error, ObjectPath};
 use clap::Args;
 use serde::Serialize;
 
-use crate::address::{BranchTreeAddress, ObjectAddress};
+use crate::address::{BranchTreeAddress, TreeAddress};
 use crate::arguments::{Pair, etag, map, pair};
 use crate::commands::mv::object_destination;
 use crate::exit::Exit;
@@ -20,22 +22,31 @@ use crate::text::Plain;
 #[command(after_help = "Examples:
   braid cp braid://lake/main/data/a.csv braid://lake/main/data/b.csv
   braid cp braid://lake/v1.0/data/a.csv braid://lake/main/old/
+  braid cp braid://lake/v1.0/data/ braid://lake/main/old/data/
   braid cp braid://lake/main/a.csv braid://lake/main/a.csv --meta color=red
 
 The data is not copied: both paths share it. The source may be at any ref of the repository; on a branch it includes uncommitted
-changes. The copy keeps the object's name if the destination ends in a slash.")]
+changes. The copy keeps the object's name if the destination ends in a slash.
+
+A source that ends in a slash is a directory, and its contents are copied to the destination. Without a slash it is the object at that
+path or, if there is none, the directory. Objects at the same paths are overwritten, and the destination's others stay. Each
+transaction copies up to 1,000 objects.")]
 pub struct Cp {
     /// braid://repository/ref/path
-    source: ObjectAddress,
+    source: TreeAddress,
 
     /// braid://repository/branch/path, in the same repository
     destination: BranchTreeAddress,
+
+    /// Needed only to copy all objects of a ref
+    #[arg(long, short)]
+    recursive: bool,
 
     /// Metadata of the copy as key=value (repeatable), instead of the source's
     #[arg(long = "meta", value_name = "KEY=VALUE", value_parser = pair, allow_hyphen_values = true)]
     metadata: Vec<Pair>,
 
-    /// Fail if there is an object at the destination
+    /// Never overwrite an object: skip these objects of a directory, refuse a single one
     #[arg(long, visible_alias = "no-overwrite", conflicts_with_all = ["if_etag", "if_generation"])]
     if_absent: bool,
 
@@ -49,28 +60,53 @@ pub struct Cp {
 }
 
 impl Cp {
-    pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
-        let Self { source, destination, metadata, if_absent, if_etag, if_generation } = self;
+    pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
+        self.check()?;
+        let path = self.source.path.as_str();
+        if path.is_empty() || path.ends_with('/') {
+            return Box::pin(self.copy_directory(&mut session)).await;
+        }
+        match self.copy_object(&session.client).await {
+            Ok(copied) => session.console.report(&copied).await.map(|()| Exit::Done),
+            Err(error) if error.code() == Code::ObjectNotFound => {
+                Box::pin(self.copy_directory(&mut session)).await
+            }
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    fn check(&self) -> Result<(), Failure> {
+        let Self { source, destination, .. } = self;
         if source.repository != destination.repository {
             let message = format!("'{source}' and '{destination}' must be in the same repository");
             return Err(Failure::Usage(message));
         }
-        let path = object_destination(source.path.as_str(), destination.path.as_str());
+        if source.path.is_empty() && !self.recursive {
+            return Err(Failure::Usage(format!("'{source}' has no path; -r copies all its objects")));
+        }
+        Ok(())
+    }
+
+    async fn copy_object(&self, client: &Client) -> Result<CopiedView, Error> {
+        let Self { source, destination, .. } = self;
         let request = CopyObject {
             repository: source.repository.clone(),
             reference: source.reference.clone(),
-            source: source.path.clone(),
+            source: ObjectPath::existing(source.path.as_str())?,
             branch: destination.reference.clone(),
-            path: ObjectPath::new(path)?,
-            metadata: (!metadata.is_empty()).then(|| ObjectMetadata { entries: map(metadata) }),
-            if_absent,
-            if_etag,
-            if_generation,
+            path: ObjectPath::new(object_destination(source.path.as_str(), destination.path.as_str()))?,
+            metadata: self.new_metadata(),
+            if_absent: self.if_absent,
+            if_etag: self.if_etag.clone(),
+            if_generation: self.if_generation,
         };
-        let object = session.client.copy_object(request).await?;
+        let object = client.copy_object(request).await?;
         let to = format!("braid://{}/{}/{}", destination.repository, destination.reference, object.path);
-        session.console.report(&CopiedView { copied: source.to_string(), to }).await?;
-        Ok(Exit::Done)
+        Ok(CopiedView { copied: source.to_string(), to })
+    }
+
+    fn new_metadata(&self) -> Option<ObjectMetadata> {
+        (!self.metadata.is_empty()).then(|| ObjectMetadata { entries: map(self.metadata.clone()) })
     }
 }
 

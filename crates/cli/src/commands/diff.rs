@@ -16,13 +16,13 @@ use serde::Serialize;
 use self::rows::RowOptions;
 use self::tables::TableFacts;
 use super::combining::Tables;
-use crate::address::{RefAddress, TreeAddress};
-use crate::arguments::reference;
+use crate::address::{NamedRef, RefAddress, TreeAddress};
 use crate::console::Console;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::options::OutputFormat;
 use crate::session::Session;
+use crate::text::ShortId;
 use crate::view::{ChangeView, SummaryView};
 
 /// The arguments that have no meaning for a digest.
@@ -57,7 +57,11 @@ pub struct Diff {
     left: TreeAddress,
 
     /// Right side: a ref of the same repository; `main$` includes uncommitted changes
-    #[arg(value_parser = reference)]
+    #[arg(id = "right", value_name = "RIGHT")]
+    named_right: Option<NamedRef>,
+
+    /// The right side, once it is known to be in the repository of the left one.
+    #[arg(skip)]
     right: Option<RefExpression>,
 
     /// Compare both sides directly instead of showing what a merge would change
@@ -117,6 +121,7 @@ impl Diff {
                 reference: left.reference,
                 path: PathPrefix::default(),
             },
+            named_right: None,
             right: Some(right),
             two_dot: false,
             tables: None,
@@ -128,7 +133,10 @@ impl Diff {
         }
     }
 
-    pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
+    pub(crate) async fn run(mut self, mut session: Session<'_>) -> Result<Exit, Failure> {
+        if let Some(named) = self.named_right.take() {
+            self.right = Some(named.beside(&self.left.repository, &self.left.path)?);
+        }
         if self.rows {
             return Box::pin(self.show_rows(session)).await;
         }
@@ -151,7 +159,7 @@ impl Diff {
         if let (Some(right), Some(found)) = (&self.right, &comparison)
             && right.text() != found.source_commit_id.to_hex()
         {
-            session.console.note(format_args!("'{right}' is at commit {}", found.source_commit_id));
+            session.console.note(format_args!("'{right}' is at commit {}", ShortId(found.source_commit_id)));
         }
         let changes = self.changes(&session)?;
         match self.listing.summary {

@@ -36,7 +36,7 @@ pub struct Find {
     #[arg(long, value_name = "ORDER", default_value = "path")]
     sort: SearchOrder,
     /// Maximum number of objects to print
-    #[arg(long, value_name = "N")]
+    #[arg(long, short = 'n', value_name = "N")]
     limit: Option<NonZeroU32>,
     /// Print only the number of objects
     #[arg(long, conflicts_with_all = ["limit", "presign"])]

@@ -1,12 +1,10 @@
 //! `fsck`: checking stored data.
 
 use braid_client::{Fsck as FsckRequest, FsckEvent, FsckProgress, FsckWithOptions};
-use braid_types::RefExpression;
 use clap::Args;
 use futures::TryStreamExt;
 
-use crate::address::RepositoryAddress;
-use crate::arguments::reference;
+use crate::address::{NamedRef, RepositoryAddress};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -31,8 +29,8 @@ pub struct Fsck {
     repository: RepositoryAddress,
 
     /// Ref of the only commit to check [default: all branches and tags]
-    #[arg(value_name = "REF", value_parser = reference)]
-    reference: Option<RefExpression>,
+    #[arg(value_name = "REF")]
+    reference: Option<NamedRef>,
 
     /// Check all ancestors as well
     #[arg(long)]
@@ -45,8 +43,8 @@ pub struct Fsck {
 
 impl Fsck {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
-        let request =
-            FsckRequest { repository: self.repository.0, reference: self.reference, history: self.history };
+        let reference = NamedRef::optional(self.reference, &self.repository.0)?;
+        let request = FsckRequest { repository: self.repository.0, reference, history: self.history };
         let mut request = FsckWithOptions::from(request);
         request.data = self.data;
         let mut reports = session.client.fsck_with_options(request);

@@ -1,28 +1,25 @@
 //! `gc`: garbage collection.
 
+mod rule_sets;
+mod rules;
+
 use std::num::NonZeroU32;
 use std::time::Duration;
 
-use braid_client::{
-    BranchExpiryRule, BranchRetention, Client, GcPlanReport, GetBranchExpiry, GetGcStatus, PauseGc, PlanGc,
-    PlanGcWithOptions, Retention, SetBranchExpiry, StartGc, UndoGc,
-};
-use braid_types::{
-    BranchName, Code, Error, GcOptions, GcPlan, GcState, GcStatus, RepositoryName, parse_duration,
-};
+use braid_client::{GcPlanReport, GetGcStatus, PauseGc, PlanGc, PlanGcWithOptions, StartGc, UndoGc};
+use braid_types::{Code, Error, GcOptions, GcPlan, GcState, GcStatus, RepositoryName, parse_duration};
 use clap::{Args, Subcommand};
 use futures::TryStreamExt;
 
-use super::unmatched::note_missing_branches;
+use self::rules::Rules;
 use crate::address::RepositoryAddress;
-use crate::arguments::days;
 use crate::confirm::confirm;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
 use crate::spinner::Spinner;
 use crate::text::Count;
-use crate::view::{GcPlanView, GcStatusView, RulesView, UndoView};
+use crate::view::{GcPlanView, GcStatusView, UndoView};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
@@ -36,17 +33,6 @@ pub struct Gc {
 #[derive(Debug, Subcommand)]
 enum Action {
     /// Show or set how long commits and idle branches are kept
-    #[command(after_help = "Examples:
-  braid gc rules lake
-  braid gc rules lake --days 7 --branch main=90
-  braid gc rules lake --expire-idle 'job-*=14'
-
-Without rules, all commits are kept. Heads of branches, tags and their merge bases are always kept.
-
-A GC run deletes the branches that match --expire-idle once their heads have not moved for that many days. It never deletes the
-default branch, a protected one, or one with uncommitted changes or an open pull request. `braid gc plan` lists what would be
-deleted, and `braid branch restore` brings a branch back for at least 7 days. The rules for commits and those for idle branches
-are set and removed independently.")]
     Rules(Rules),
     /// Show what would be deleted, and which refs hold the most data
     #[command(after_help = "Example:
@@ -94,27 +80,6 @@ Then tag the commits or change the rules: otherwise the next GC run expires them
 }
 
 #[derive(Debug, Args)]
-struct Rules {
-    /// braid://repository, or just its name
-    repository: RepositoryAddress,
-    /// Replace the rules for commits: keep commits for this many days
-    #[arg(long, value_parser = days::<u32>)]
-    days: Option<u32>,
-    /// Another number of days for one branch; may be repeated
-    #[arg(long, value_name = "NAME=DAYS", requires = "days", value_parser = branch_rule)]
-    branch: Vec<BranchRetention>,
-    /// Remove the rules for commits
-    #[arg(long, conflicts_with = "days")]
-    clear: bool,
-    /// Replace the rules for idle branches: delete those that match after this many days; may be repeated
-    #[arg(long, value_name = "PATTERN=DAYS", value_parser = expiry_rule)]
-    expire_idle: Vec<BranchExpiryRule>,
-    /// Remove the rules for idle branches
-    #[arg(long, conflicts_with = "expire_idle")]
-    keep_idle: bool,
-}
-
-#[derive(Debug, Args)]
 struct Run {
     /// braid://repository, or just its name
     repository: RepositoryAddress,
@@ -135,19 +100,6 @@ struct Run {
     yes: bool,
 }
 
-fn branch_rule(text: &str) -> Result<BranchRetention, String> {
-    let rule = text.rsplit_once('=').and_then(|(name, time)| Some((name, days(time).ok()?)));
-    let (name, days) = rule.ok_or("expected a branch and a number of days, such as main=90")?;
-    Ok(BranchRetention { branch: BranchName::new(name).map_err(|error| error.to_string())?, days })
-}
-
-fn expiry_rule(text: &str) -> Result<BranchExpiryRule, &'static str> {
-    let rule = text
-        .rsplit_once('=')
-        .and_then(|(pattern, time)| Some(BranchExpiryRule::new(pattern, days::<u32>(time).ok()?)));
-    rule.ok_or("expected a pattern of branches and a number of days, such as 'job-*=14'")
-}
-
 fn seconds(text: &str) -> Result<u64, &'static str> {
     parse_duration(text).map(|duration| duration.as_secs()).ok_or("expected a time such as 30m, 12h or 7d")
 }
@@ -155,7 +107,7 @@ fn seconds(text: &str) -> Result<u64, &'static str> {
 impl Gc {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
         match self.action {
-            Action::Rules(rules) => rules.run(session).await?,
+            Action::Rules(rules) => Box::pin(rules.run(session)).await?,
             Action::Plan { repository, full, no_refs } => {
                 let mut request = PlanGcWithOptions::from(PlanGc { repository: repository.0, full });
                 request.by_ref = !no_refs;
@@ -176,46 +128,6 @@ impl Gc {
             }
         }
         Ok(Exit::Done)
-    }
-}
-
-impl Rules {
-    async fn run(self, mut session: Session<'_>) -> Result<(), Failure> {
-        let (client, repository) = (&session.client, &self.repository.0);
-        let idle_branches = self.idle_branch_rules(client).await?;
-        let rules = match self.days {
-            Some(default_days) => Some(
-                client.set_retention(repository, Retention { default_days, branches: self.branch }).await?,
-            ),
-            None if self.clear => client.delete_retention(repository).await.map(|()| None)?,
-            None => match client.get_retention(repository).await {
-                Err(error) if error.code() == Code::SettingNotFound => None,
-                rules => Some(rules?),
-            },
-        };
-        // The server warns of rules that are being set.
-        let stored = rules.iter().filter(|_| self.days.is_none());
-        let branches = stored.flat_map(|rules| &rules.branches).map(|rule| rule.branch.as_str());
-        note_missing_branches(repository, &branches.collect::<Vec<_>>(), &mut session).await;
-        session.console.show(&RulesView::new(rules, idle_branches)).await
-    }
-
-    /// Sets or reads the rules for idle branches.
-    async fn idle_branch_rules(&self, client: &Client) -> Result<Vec<BranchExpiryRule>, Error> {
-        let repository = self.repository.0.clone();
-        if self.keep_idle || !self.expire_idle.is_empty() {
-            return Ok(client
-                .set_branch_expiry(SetBranchExpiry::new(repository, self.expire_idle.clone()))
-                .await?
-                .rules);
-        }
-        let sets_retention = self.days.is_some() || self.clear;
-        match client.get_branch_expiry(GetBranchExpiry::new(repository)).await {
-            // An older server has none, and setting rules needs no permission to read them.
-            Err(error) if error.code() == Code::Unimplemented => Ok(Vec::new()),
-            Err(error) if error.code() == Code::PermissionDenied && sets_retention => Ok(Vec::new()),
-            expiry => Ok(expiry?.rules),
-        }
     }
 }
 

@@ -1,16 +1,17 @@
 //! `grant`, `revoke` and `grants`: roles.
 
 use braid_client::{
-    self as client, AddGrant, GetAccess, ListRepositoryGrants, RemoveGrant, Subject, SubjectGrant,
+    self as client, AddGrant, Client, GetAccess, ListRepositoryGrants, RemoveGrant, Subject, SubjectGrant,
 };
-use braid_types::RepositoryName;
+use braid_types::{Code, Error, RepositoryName};
 use clap::Args;
 use futures::TryStreamExt;
 
+use crate::address::{Named, RepositoryAddress, SCHEME};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
-use crate::view::{DeletedView, GrantLine};
+use crate::view::{DeletedView, GrantLine, GrantView};
 
 pub(super) const ROLES: [&str; 4] = ["reader", "writer", "maintainer", "admin"];
 
@@ -36,11 +37,11 @@ impl Who {
 #[derive(Debug, Args)]
 pub(super) struct Limits {
     /// Only this repository; '*' and '?' are wildcards
-    #[arg(long, value_name = "NAME", value_parser = not_empty)]
+    #[arg(long, value_name = "NAME", value_parser = repositories)]
     repo: Option<String>,
     /// Only this branch or tag; '*' and '?' are wildcards
-    #[arg(long = "ref", value_name = "NAME", value_parser = not_empty)]
-    reference: Option<String>,
+    #[arg(long = "ref", value_name = "NAME")]
+    reference: Option<Named<String>>,
     /// Only paths that begin with this, such as images/
     #[arg(long, value_name = "PREFIX", value_parser = prefix, allow_hyphen_values = true)]
     path: Option<String>,
@@ -48,6 +49,14 @@ pub(super) struct Limits {
 
 fn not_empty(text: &str) -> Result<String, &'static str> {
     if text.is_empty() { Err("it must not be empty") } else { Ok(text.to_owned()) }
+}
+
+/// Parses a pattern of repositories, or the address of one.
+fn repositories(text: &str) -> Result<String, String> {
+    match text.starts_with(SCHEME) {
+        true => Ok(text.parse::<RepositoryAddress>().map_err(|error| error.to_string())?.0.to_string()),
+        false => Ok(not_empty(text)?),
+    }
 }
 
 fn prefix(text: &str) -> Result<String, &'static str> {
@@ -64,13 +73,12 @@ impl Limits {
         self.repo.is_none() && self.reference.is_none() && self.path.is_none()
     }
 
-    pub(super) fn grant(self, role: &str) -> client::Grant {
-        client::Grant::new(
-            role,
-            self.repo.unwrap_or_default(),
-            self.reference.unwrap_or_default(),
-            self.path.unwrap_or_default(),
-        )
+    /// Returns the role with these limits. The address of a ref names the repository too.
+    pub(super) fn grant(self, role: &str) -> Result<client::Grant, Failure> {
+        let addressed = self.reference.as_ref().and_then(Named::repository).map(ToString::to_string);
+        let repository = self.repo.or(addressed).unwrap_or_default();
+        let reference = self.reference.map(|named| named.within(&repository)).transpose()?;
+        Ok(client::Grant::new(role, repository, reference.unwrap_or_default(), self.path.unwrap_or_default()))
     }
 }
 
@@ -104,7 +112,7 @@ pub struct Grant {
 
 impl Grant {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
-        let (subject, grant) = (self.who.subject(), self.limits.grant(&self.role));
+        let (subject, grant) = (self.who.subject(), self.limits.grant(&self.role)?);
         let note = full_access_note(&session, &subject).await;
         session.client.add_grant(AddGrant::new(subject.clone(), grant.clone())).await?;
         session.console.report(&GrantLine::from(SubjectGrant::new(subject, grant))).await?;
@@ -131,12 +139,52 @@ pub struct Revoke {
 
 impl Revoke {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
-        let (subject, grant) = (self.who.subject(), self.limits.grant(&self.role));
-        session.client.remove_grant(RemoveGrant::new(subject.clone(), grant.clone())).await?;
+        let (subject, grant) = (self.who.subject(), self.limits.grant(&self.role)?);
+        match session.client.remove_grant(RemoveGrant::new(subject.clone(), grant.clone())).await {
+            Err(error) if error.code() == Code::SettingNotFound => {
+                return Err(with_other_limits(error, &subject, &grant, &session.client).await.into());
+            }
+            removed => removed?,
+        }
         let deleted = format!("grant {}", GrantLine::from(SubjectGrant::new(subject, grant)));
         session.console.report(&DeletedView { deleted }).await?;
         Ok(Exit::Done)
     }
+}
+
+/// Names the limits with which `subject` has the role of `missing`, if it has that role and the caller may read so.
+async fn with_other_limits(
+    error: Error,
+    subject: &Subject,
+    missing: &client::Grant,
+    client: &Client,
+) -> Error {
+    let held = grants_of(subject, &missing.repository, client).await.unwrap_or_default();
+    let same_role = held.into_iter().filter(|grant| grant.role == missing.role);
+    let shown: Vec<_> = same_role.map(|grant| format!("`{}`", GrantView::from(grant))).collect();
+    if shown.is_empty() {
+        return error;
+    }
+    let message = format!(
+        "nothing was revoked: '{}' has that role only with other limits, so give those of {}",
+        subject.name(),
+        shown.join(" or ")
+    );
+    Error::new(error.code(), error.subject(), message)
+}
+
+/// Returns the grants of `subject`. The admin of a repository may read only those on that repository.
+async fn grants_of(
+    subject: &Subject,
+    repository: &str,
+    client: &Client,
+) -> Result<Vec<client::Grant>, Error> {
+    if let Ok(access) = client.get_access(GetAccess::new(subject.clone(), false)).await {
+        return Ok(access.grants);
+    }
+    let request = ListRepositoryGrants::new(RepositoryName::new(repository)?);
+    let all: Vec<_> = client.list_repository_grants(request).try_collect().await?;
+    Ok(all.into_iter().filter(|given| given.subject == *subject).map(|given| given.grant).collect())
 }
 
 /// Arguments of `grants`.
@@ -149,13 +197,15 @@ Examples:
 pub struct Grants {
     /// Only grants that name this repository, also by a pattern; its admin may list these
     #[arg(long, value_name = "NAME")]
-    repo: Option<RepositoryName>,
+    repo: Option<RepositoryAddress>,
 }
 
 impl Grants {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
         let mut grants = match self.repo {
-            Some(repository) => session.client.list_repository_grants(ListRepositoryGrants::new(repository)),
+            Some(repository) => {
+                session.client.list_repository_grants(ListRepositoryGrants::new(repository.0))
+            }
             None => session.client.list_grants(),
         };
         while let Some(grant) = grants.try_next().await? {

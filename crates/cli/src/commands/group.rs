@@ -8,6 +8,7 @@ use braid_types::Code;
 use clap::{Args, Subcommand};
 
 use super::grant::full_access_note;
+use crate::arguments::not_blank;
 use crate::confirm::confirm;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -98,10 +99,10 @@ struct Claim {
     /// Name of the group
     group: String,
     /// Name of the issuer, as in the server's --oidc-issuers, or its URL
-    #[arg(long, value_name = "NAME")]
+    #[arg(long, value_name = "NAME", value_parser = not_blank)]
     issuer: String,
     /// A value in the issuer's groups-claim, spelled as in its tokens
-    #[arg(long, value_name = "VALUE", allow_hyphen_values = true)]
+    #[arg(long, value_name = "VALUE", value_parser = not_blank, allow_hyphen_values = true)]
     claim: String,
 }
 

@@ -1,12 +1,12 @@
 //! `log`: history.
 
 use braid_client::Log as LogRequest;
-use braid_types::{ObjectPath, PathPrefix, RefExpression, Time};
+use braid_types::{ObjectPath, PathPrefix, Time};
 use clap::Args;
 use futures::StreamExt;
 
-use crate::address::RefAddress;
-use crate::arguments::{reference, time};
+use crate::address::{NamedRef, TreeAddress};
+use crate::arguments::time;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -15,16 +15,17 @@ use crate::view::CommitView;
 /// Arguments of `log`.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
-  braid log braid://lake/main --limit 10
+  braid log braid://lake/main -n 10
+  braid log braid://lake/main/data/a.csv
   braid log braid://lake/main --since 2026-01-01 --first-parent
   braid log braid://lake/main --path data/a.csv --prefix logs/
   braid log braid://lake/main -- data/a.csv logs")]
 pub struct Log {
-    /// braid://repository/ref
-    at: RefAddress,
+    /// braid://repository/ref; with a path, only the commits that changed that object or directory
+    at: TreeAddress,
 
     /// Maximum number of commits
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
+    #[arg(long, short = 'n', value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     limit: Option<u32>,
 
     /// Follow only the first parent of merge commits
@@ -36,8 +37,8 @@ pub struct Log {
     since: Option<Time>,
 
     /// Last commit to show
-    #[arg(long, value_name = "REF", value_parser = reference)]
-    stop_at: Option<RefExpression>,
+    #[arg(long, value_name = "REF")]
+    stop_at: Option<NamedRef>,
 
     /// Only commits that changed this path (repeatable)
     #[arg(long, value_name = "PATH", value_parser = path, allow_hyphen_values = true)]
@@ -62,6 +63,10 @@ fn prefix(text: &str) -> Result<PathPrefix, braid_types::Error> {
 
 impl Log {
     pub(crate) async fn run(mut self, session: Session<'_>) -> Result<Exit, Failure> {
+        let stop_at = NamedRef::optional(self.stop_at, &self.at.repository)?;
+        if !self.at.path.is_empty() {
+            self.changed.push(ObjectPath::existing(self.at.path.as_str())?);
+        }
         let paths = self.path.iter().chain(&self.changed).map(ObjectPath::as_str);
         let named: Vec<String> =
             paths.chain(self.prefix.iter().map(PathPrefix::as_str)).map(|path| format!("'{path}'")).collect();
@@ -76,7 +81,7 @@ impl Log {
             limit: self.limit,
             first_parent: self.first_parent,
             since: self.since,
-            stop_at: self.stop_at,
+            stop_at,
             after: None,
             paths: self.path,
             prefixes: self.prefix,

@@ -28,7 +28,7 @@ pub struct Ls {
     recursive: bool,
 
     /// Maximum number of lines
-    #[arg(long, value_name = "N")]
+    #[arg(long, short = 'n', value_name = "N")]
     limit: Option<usize>,
 
     /// Show sizes in bytes

@@ -4,13 +4,12 @@ pub(super) mod landing;
 pub(super) mod uncommitted;
 
 use braid_client::{ListConflicts, Merge as MergeRequest, MergeWithChoices};
-use braid_types::BranchName;
 use clap::Args;
 
 use self::landing::Landing;
 use self::uncommitted::note_uncommitted_tables;
 use super::conflicts::{ConflictOptions, conflict_help};
-use crate::address::RefAddress;
+use crate::address::{NamedBranch, RefAddress};
 use crate::arguments::{Pair, pair};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -21,6 +20,7 @@ use crate::session::Session;
 #[command(after_help = concat!(
     "Examples:
   braid merge braid://lake/experiment main
+  braid merge braid://lake/experiment braid://lake/main
   braid merge braid://lake/experiment main --strategy source-wins -m 'Take all of it'
   braid merge braid://lake/experiment main --take theirs:models/ --take 'ours:**/*.csv'
   braid merge braid://lake/experiment main --strategy source-wins --dry-run
@@ -36,7 +36,7 @@ pub struct Merge {
     source: RefAddress,
 
     /// Branch of the same repository to merge into
-    branch: BranchName,
+    branch: NamedBranch,
 
     #[command(flatten)]
     conflicts: ConflictOptions,
@@ -63,6 +63,7 @@ pub struct Merge {
 
 impl Merge {
     pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
+        let destination = self.branch.within(&self.source.repository)?;
         Box::pin(note_uncommitted_tables(
             &self.source.repository,
             self.source.reference.text(),
@@ -74,7 +75,7 @@ impl Merge {
         let merge = MergeRequest {
             repository: self.source.repository,
             source: self.source.reference,
-            destination: self.branch,
+            destination,
             strategy,
             message: self.message,
             metadata,

@@ -1,10 +1,8 @@
 //! `merge-base`: a best common ancestor.
 
-use braid_types::RefExpression;
 use clap::Args;
 
-use crate::address::RefAddress;
-use crate::arguments::reference;
+use crate::address::{NamedRef, RefAddress};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -19,14 +17,14 @@ pub struct MergeBase {
     left: RefAddress,
 
     /// Another ref of the same repository
-    #[arg(value_parser = reference)]
-    right: RefExpression,
+    right: NamedRef,
 }
 
 impl MergeBase {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
+        let right = self.right.within(&self.left.repository)?;
         let base =
-            session.client.find_merge_base(&self.left.repository, &self.left.reference, &self.right).await?;
+            session.client.find_merge_base(&self.left.repository, &self.left.reference, &right).await?;
         session.console.show(&MergeBaseView::from(base)).await?;
         Ok(Exit::Done)
     }

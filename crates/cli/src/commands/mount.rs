@@ -14,6 +14,7 @@ use crate::address::{TreeAddress, directory};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
+use crate::text::ShortId;
 
 const READ_ONLY: &str = "a mount is read-only: to change files, make a working copy with `braid clone`";
 
@@ -86,7 +87,7 @@ struct Mounted {
 
 impl fmt::Display for Mounted {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "'{}' shows commit {}", self.folder, self.commit)
+        write!(f, "'{}' shows commit {}", self.folder, ShortId(&self.commit))
     }
 }
 

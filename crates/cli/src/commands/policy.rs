@@ -1,10 +1,10 @@
 //! `policy`: policies in lakeFS's JSON.
 
+mod update;
+
 use std::path::PathBuf;
 
-use braid_client::{
-    AttachPolicy, CreatePolicy, DeletePolicy, DetachPolicy, GetPolicy, ListPolicies, UpdatePolicy,
-};
+use braid_client::{AttachPolicy, CreatePolicy, DeletePolicy, DetachPolicy, GetPolicy, ListPolicies};
 use clap::{Args, Subcommand};
 
 use super::grant::{Who, full_access_note};
@@ -34,12 +34,18 @@ enum Action {
     },
     /// Replace the statements of a policy
     #[command(after_help = "Example:
-  braid policy update no-salaries no-salaries.json")]
+  braid policy update no-salaries no-salaries.json
+
+The command names the statements that go or change, and asks first on a terminal. To give and take a statement on its own, make it a
+policy and attach that.")]
     Update {
         /// Name of the policy
         policy: String,
         /// File with its statements in lakeFS's JSON; '-' for standard input
         file: PathBuf,
+        /// Skip the confirmation prompt, which comes on a terminal if a statement would be removed
+        #[arg(long, short)]
+        yes: bool,
     },
     /// List policies
     #[command(after_help = "Example:
@@ -92,13 +98,7 @@ impl Policy {
                     .report(&PolicyLine::from(session.client.create_policy(request).await?))
                     .await?;
             }
-            Action::Update { policy, file } => {
-                let request = UpdatePolicy::new(policy, session.read_text(&file).await?);
-                session
-                    .console
-                    .report(&PolicyLine::from(session.client.update_policy(request).await?))
-                    .await?;
-            }
+            Action::Update { policy, file, yes } => update::run(policy, &file, yes, &mut session).await?,
             Action::List => return list(session).await,
             Action::Show { policy } => {
                 session

@@ -7,7 +7,7 @@ use braid_client::{
     ListConflicts, Merge, MergePullRequest, MergePullRequestWithChoices, MergeWithChoices, Publish,
     PullRequest, PullRequestDetails, PullRequestFilter, PullRequestStatus, UpdatePullRequest,
 };
-use braid_types::{BranchName, Code, CommitId, Error, RefExpression, RepositoryName};
+use braid_types::{Code, CommitId, Error, RefExpression, RepositoryName};
 use clap::{Args, Subcommand, ValueEnum};
 use futures::StreamExt;
 
@@ -19,8 +19,10 @@ use super::merge::landing::Landing;
 use super::merge::uncommitted::note_uncommitted_tables;
 use super::show::expression;
 use super::unmatched::{can_miss_unnoticed, note_unused_choices};
-use crate::address::{BranchAddress, NoPath, PullAddress, RefAddress, RepositoryAddress};
-use crate::arguments::{Pair, pair, reference};
+use crate::address::{
+    BranchAddress, NamedBranch, NamedRef, NoPath, PullAddress, RefAddress, RepositoryAddress,
+};
+use crate::arguments::{Pair, pair};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -42,7 +44,7 @@ enum Action {
         /// Branch to merge: braid://repository/branch
         source: BranchAddress,
         /// Branch of the same repository to merge into
-        destination: BranchName,
+        destination: NamedBranch,
         /// Title
         #[arg(long, short, allow_hyphen_values = true)]
         title: String,
@@ -144,8 +146,8 @@ all checks without merging, use `braid check run --pr`.")]
         /// braid://repository/number, or its id in place of the number
         pull_request: PullAddress,
         /// Fail unless the head of its source is the commit that you reviewed
-        #[arg(long, value_name = "ID", value_parser = reference)]
-        commit: Option<RefExpression>,
+        #[arg(long, value_name = "ID")]
+        commit: Option<NamedRef>,
         /// Withdraw your approval
         #[arg(long, conflicts_with = "commit")]
         withdraw: bool,
@@ -200,6 +202,7 @@ impl Pr {
         match self.action {
             Action::Create { source, destination, title, description } => {
                 let (repository, source) = (source.repository, source.reference);
+                let destination = destination.within(&repository)?;
                 let request = CreatePullRequest { repository, title, description, source, destination };
                 report(session.client.create_pull_request_with_details(request).await?, session).await
             }
@@ -222,6 +225,7 @@ impl Pr {
                 update(UpdatePullRequest { status, ..nothing(pull_request) }, session).await
             }
             Action::Approve { pull_request, commit, withdraw } => {
+                let commit = NamedRef::optional(commit, &pull_request.repository)?;
                 approve(pull_request, commit, withdraw, session).await
             }
             Action::Merge(merging) => Box::pin(merging.run(session)).await,

@@ -129,7 +129,7 @@ impl Put {
         let selection =
             Selection { follow: self.follow, ignore_files: true, filter: self.filters.filter().clone() };
         note_git(&self.source, &selection, session.console).await;
-        let meter = Meter::start(session.console, None);
+        let meter = Meter::of_folder(session.console, &self.source, &selection);
         let mut tally = Tally::new("uploaded").dry_run(self.dry_run);
         // Listed before the upload, so that what others write meanwhile stays.
         let objects = self.deletable(&session.client, &prefix).await?;

@@ -1,12 +1,12 @@
 //! `repo`: repositories.
 
-use braid_client::{CreateRepository, SetBranchProtection};
+use braid_client::CreateRepository;
 use braid_types::BranchName;
 use clap::{Args, Subcommand};
 use futures::StreamExt;
 
 use super::repo_delete::{delete, delete_with_data};
-use crate::address::RepositoryAddress;
+use crate::address::{NamedBranch, RepositoryAddress};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -33,7 +33,7 @@ enum Action {
         storage_namespace: Option<String>,
         /// Name of its first branch [default: main]
         #[arg(long, value_name = "NAME")]
-        default_branch: Option<BranchName>,
+        default_branch: Option<NamedBranch>,
     },
     /// List repositories
     #[command(after_help = "Examples:
@@ -77,18 +77,10 @@ repository cannot be used. Without --data, `braid restore` can bring a dumped re
         /// braid://name, or just its name
         repository: RepositoryAddress,
         /// An existing branch
-        branch: BranchName,
+        branch: NamedBranch,
     },
     /// Protect branches: they can then be changed only by merges, reverts and cherry-picks
-    #[command(after_help = "Examples:
-  braid repo protect lake main 'release-*'
-  braid repo protect lake                     # removes the protection")]
-    Protect {
-        /// braid://name, or just its name
-        repository: RepositoryAddress,
-        /// Patterns of branch names, replacing the current ones; `*` matches any characters, `?` a single one
-        patterns: Vec<String>,
-    },
+    Protect(super::repo_protect::Protect),
     /// Show which branches are protected
     #[command(after_help = "Example:
   braid repo protection lake")]
@@ -117,10 +109,21 @@ earlier releases refuse the repository. New repositories need no upgrade.")]
         /// braid://name, or just its name
         repository: RepositoryAddress,
     },
-    /// Show or set options: inline objects, retention of events
+    /// Show or set options: inline objects, retention of events, merges, upload URLs
     #[command(after_help = "Examples:
   braid repo options lake
-  braid repo options lake --inline-limit --event-retention 365")]
+  braid repo options lake --inline-limit --event-retention 365
+  braid repo options lake --add --unit '**/*.zarr'
+
+Programs that read physical addresses from the bucket themselves cannot read inline objects.
+
+Of a unit, changes on both sides conflict, and a chosen side is taken whole. Without --add or --remove-unit, the patterns of --unit
+replace all others. The command names those that go, and asks first on a terminal.
+
+By default, an upload URL stops working once its upload is linked. With plain, it works until it expires, and readers refuse data
+that was replaced.
+
+Objects that were written until --storage-copied-at are read although their ETags have changed.")]
     Options(super::repo_options::Options),
 }
 
@@ -128,6 +131,7 @@ impl Repo {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
         match self.action {
             Action::Create { repository: RepositoryAddress(name), storage_namespace, default_branch } => {
+                let default_branch = NamedBranch::optional(default_branch, &name)?;
                 create(CreateRepository { name, storage_namespace, default_branch }, session).await
             }
             Action::List { prefix } => list(&prefix, session).await,
@@ -137,11 +141,11 @@ impl Repo {
                 delete_with_data(&repository, yes, session).await
             }
             Action::SetDefaultBranch { repository, branch } => {
-                set_default_branch(&repository, &branch, session).await
+                set_default_branch(&repository, &branch.within(&repository.0)?, session).await
             }
-            Action::Protect { repository, patterns } => protect(repository, patterns, session).await,
+            Action::Protect(protect) => Box::pin(protect.run(session)).await,
             Action::Upgrade { repository } => upgrade(&repository, session).await,
-            Action::Options(options) => options.run(session).await,
+            Action::Options(options) => Box::pin(options.run(session)).await,
             Action::Protection { repository } => protection(&repository, session).await,
             Action::ReadOnly { repository, off } => read_only(&repository, !off, session).await,
         }
@@ -182,17 +186,6 @@ async fn upgrade(repository: &RepositoryAddress, session: Session<'_>) -> Result
     let repository = session.client.upgrade_repository(&repository.0).await?;
     session.console.note(format_args!("commits in '{}' store large trees in pages", repository.name));
     session.console.report(&RepositoryView::from(repository)).await?;
-    Ok(Exit::Done)
-}
-
-async fn protect(
-    repository: RepositoryAddress,
-    patterns: Vec<String>,
-    session: Session<'_>,
-) -> Result<Exit, Failure> {
-    let request = SetBranchProtection { repository: repository.0.clone(), patterns, if_revision: None };
-    let protection = session.client.set_branch_protection(request).await?;
-    session.console.report(&ProtectionView::from(protection)).await?;
     Ok(Exit::Done)
 }
 

@@ -10,22 +10,20 @@ use clap::Args;
 use serde::Serialize;
 
 use super::combining::{Tables, with_tables};
+use super::repo_units::Units;
 use crate::address::RepositoryAddress;
 use crate::arguments::days;
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::rule_set::{Changed, Manner, Plan, RuleSet, WithRemoved};
 use crate::session::Session;
 use crate::text::{Count, Plain, Size};
-
-/// The key of the repository's metadata that has the patterns of units, as a JSON array.
-const UNITS_KEY: &str = ".braid.merge.units";
 
 #[derive(Debug, Args)]
 pub(super) struct Options {
     /// The repository
     repository: RepositoryAddress,
-    /// Keep new objects of up to this size in their entries: 4KiB without a value, at most 16KiB, 0 for none. Programs that read
-    /// physical addresses from the bucket themselves cannot read such objects
+    /// Keep new objects of up to this size in their entries: 4KiB without a value, at most 16KiB, 0 for none
     #[arg(long, value_name = "SIZE", num_args = 0..=1, default_missing_value = "4KiB", value_parser = size)]
     inline_limit: Option<u64>,
     /// Keep events of the change feed for this many days; 0 keeps them forever
@@ -34,19 +32,21 @@ pub(super) struct Options {
     /// What merges do if both sides appended to an Iceberg or Delta table
     #[arg(long, value_enum)]
     tables: Option<Tables>,
-    /// Merge each directory that matches a pattern, such as '**/*.zarr', as one unit: changes on both sides conflict, and a chosen side is
-    /// taken whole. Repeatable; replaces the earlier patterns
+    /// Merge each directory that matches a pattern, such as '**/*.zarr', as one unit (repeatable)
     #[arg(long, value_name = "PATTERN", allow_hyphen_values = true)]
     unit: Vec<String>,
+    /// Remove this pattern of --unit, and keep the others (repeatable)
+    #[arg(long, value_name = "PATTERN", allow_hyphen_values = true)]
+    remove_unit: Vec<String>,
     /// Remove all patterns of --unit
-    #[arg(long, conflicts_with = "unit")]
+    #[arg(long, conflicts_with_all = ["unit", "remove_unit", "add"])]
     no_units: bool,
-    /// Whether the presigned upload URLs of lakeFS's API stop working once their upload is linked, which is the default. With plain, they
-    /// work until they expire, and readers refuse data that was replaced
+    #[command(flatten)]
+    manner: Manner,
+    /// Whether the presigned upload URLs of lakeFS's API stop working once their upload is linked
     #[arg(long, value_name = "KIND", allow_hyphen_values = true, value_parser = [upload_urls::PLAIN, upload_urls::WRITE_ONCE])]
     upload_urls: Option<String>,
-    /// Say that the bucket was copied or encrypted anew by this time: now, a date, or a time in RFC 3339. Objects that were written
-    /// until then are read although their ETags have changed
+    /// Say that the bucket was copied or encrypted anew by this time: now, a date, or a time in RFC 3339
     #[arg(long, value_name = "TIME", value_parser = copied_at)]
     storage_copied_at: Option<CopiedAt>,
 }
@@ -64,11 +64,6 @@ fn copied_at(text: &str) -> Result<CopiedAt, &'static str> {
 
 fn size(text: &str) -> Result<u64, &'static str> {
     parse_size(text).ok_or("it must be a size such as 512 or 4KiB")
-}
-
-/// A value that is no list, which an older server has let through, is shown as it is.
-fn patterns(list: &str) -> Vec<String> {
-    serde_json::from_str(list).unwrap_or_else(|_| vec![list.to_owned()])
 }
 
 #[derive(Serialize)]
@@ -103,46 +98,52 @@ impl fmt::Display for OptionsView {
 }
 
 impl Options {
-    pub(super) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
-        let (repository, options) = (
-            self.repository.0,
-            RepositoryOptions { inline_limit: self.inline_limit, event_retention_days: self.event_retention },
-        );
-        let mut set = BTreeMap::from_iter(self.upload_urls.map(|kind| (upload_urls::KEY.to_owned(), kind)));
-        if let Some(CopiedAt(time)) = self.storage_copied_at {
-            set.insert(
-                COPIED_AT_KEY.to_owned(),
-                time.unwrap_or_else(|| session.clock.now()).whole_seconds().to_string(),
-            );
-        }
-        if !self.unit.is_empty() {
-            set.insert(UNITS_KEY.to_owned(), serde_json::json!(self.unit).to_string());
-        }
-        let remove = Vec::from_iter(self.no_units.then(|| UNITS_KEY.to_owned()));
-        let mut metadata = match with_tables(set, self.tables) {
-            set if set.is_empty() && remove.is_empty() => {
-                session.client.get_repository_metadata(&repository).await?
-            }
-            set => {
-                let request = UpdateRepositoryMetadata { repository: repository.clone(), set, remove };
-                session.client.update_repository_metadata(request).await?
-            }
-        };
+    pub(super) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
+        let Changed { stored: mut metadata, removed } = self.update_metadata(&mut session).await?;
+        let repository = self.repository.0;
+        let options =
+            RepositoryOptions { inline_limit: self.inline_limit, event_retention_days: self.event_retention };
         let options = match options == RepositoryOptions::default() {
             true => session.client.get_options(GetOptions { repository }).await?,
             false => session.client.update_options(UpdateOptions { repository, options }).await?,
         };
-        session
-            .console
-            .show(&OptionsView {
-                inline_limit: options.inline_limit.unwrap_or(0),
-                event_retention_days: options.event_days(),
-                tables: metadata.remove(TABLES_KEY),
-                units: metadata.get(UNITS_KEY).map(|list| patterns(list)).unwrap_or_default(),
-                upload_urls: metadata.remove(upload_urls::KEY),
-                storage_copied_at: metadata.remove(COPIED_AT_KEY),
-            })
-            .await?;
+        let view = OptionsView {
+            inline_limit: options.inline_limit.unwrap_or(0),
+            event_retention_days: options.event_days(),
+            tables: metadata.remove(TABLES_KEY),
+            units: Units::rules(&metadata),
+            upload_urls: metadata.remove(upload_urls::KEY),
+            storage_copied_at: metadata.remove(COPIED_AT_KEY),
+        };
+        session.console.show(&WithRemoved { view, removed }).await?;
         Ok(Exit::Done)
+    }
+
+    /// Sets the options that are kept in the repository's metadata, and returns all of that.
+    async fn update_metadata(
+        &self,
+        session: &mut Session<'_>,
+    ) -> Result<Changed<BTreeMap<String, String>>, Failure> {
+        let repository = self.repository.0.clone();
+        let mut set =
+            BTreeMap::from_iter(self.upload_urls.clone().map(|kind| (upload_urls::KEY.to_owned(), kind)));
+        if let Some(CopiedAt(time)) = self.storage_copied_at {
+            let time = time.unwrap_or_else(|| session.clock.now());
+            set.insert(COPIED_AT_KEY.to_owned(), time.whole_seconds().to_string());
+        }
+        let set = with_tables(set, self.tables);
+        if self.no_units || self.manner.add || !self.unit.is_empty() || !self.remove_unit.is_empty() {
+            let change = self.manner.change(self.unit.clone(), self.remove_unit.clone());
+            let plan = Plan::new(Units { repository, also: set }, change, self.manner.yes, session).await?;
+            return plan.apply(session).await;
+        }
+        let stored = match set.is_empty() {
+            true => session.client.get_repository_metadata(&repository).await?,
+            false => {
+                let request = UpdateRepositoryMetadata { repository, set, remove: Vec::new() };
+                session.client.update_repository_metadata(request).await?
+            }
+        };
+        Ok(Changed { stored, removed: Vec::new() })
     }
 }

@@ -3,10 +3,9 @@
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
-use braid_types::RefExpression;
 use clap::Args;
 
-use crate::arguments::reference;
+use crate::address::NamedRef;
 use crate::commands::working::{show_conflicts, show_plan};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -22,15 +21,17 @@ use crate::working_copy::{Access, Paths, Source, WorkingCopy, folder_around, is_
   braid reset a.csv --from v1.0
 
 Modified and deleted files become as they were at the last pull or commit: your changes to them are lost. New files stay. With --from,
-the files get the data that they have there, and the next commit contains it.")]
+the files get the data that they have there, and the next commit contains it.
+
+This changes only files on your disk. `braid branch reset` discards the changes of a branch on the server.")]
 pub struct Reset {
     /// Files or folders in a working copy
     #[arg(value_name = "PATH", required = true)]
     paths: Vec<PathBuf>,
 
     /// Take the files from this branch, tag or commit
-    #[arg(long, value_name = "REF", value_parser = reference)]
-    from: Option<RefExpression>,
+    #[arg(long, value_name = "REF")]
+    from: Option<NamedRef>,
 
     /// Show what would be downloaded, and change nothing
     #[arg(long)]
@@ -50,7 +51,8 @@ impl Reset {
         }
         let (paths, console) = (Paths::new(&copy.folder, self.paths)?, session.console);
         let commit = match self.from {
-            Some(reference) => {
+            Some(named) => {
+                let reference = named.beside(&copy.link.source.repository, &copy.link.source.prefix)?;
                 Source { reference, ..copy.link.source.clone() }.newest(&session.client).await?
             }
             None => copy.link.commit,

@@ -3,13 +3,13 @@
 use std::path::PathBuf;
 
 use braid_client::{RefsManifest, RestoreEvent, RestoreRefs};
-use braid_types::{BranchName, MetarangeId};
+use braid_types::MetarangeId;
 use clap::Args;
 use futures::StreamExt;
 use serde::Deserialize;
 use tokio::io::{AsyncRead, AsyncReadExt};
 
-use crate::address::RepositoryAddress;
+use crate::address::{NamedBranch, RepositoryAddress};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -38,7 +38,9 @@ created with --storage-namespace over the place that holds the dump and its data
 to another Braid installation. That one then refuses writes there; lakeFS must be kept from writing.
 
 All hashes are verified, and the result becomes visible in one step. After a failure or an interrupt, run the command again. The trees of
-the commits are not read: `braid fsck REPOSITORY --history` checks them.")]
+the commits are not read: `braid fsck REPOSITORY --history` checks them.
+
+`braid backup restore` restores an installation from a backup, and `braid branch restore` brings back a deleted branch.")]
 pub struct Restore {
     /// braid://repository, or just its name
     repository: RepositoryAddress,
@@ -53,7 +55,7 @@ pub struct Restore {
 
     /// Default branch of the created repository, one of the dump's [default: main, or the only branch]
     #[arg(long, value_name = "NAME", requires = "storage_namespace")]
-    default_branch: Option<BranchName>,
+    default_branch: Option<NamedBranch>,
 
     /// Use the storage namespace even if it belongs to another installation
     #[arg(long, requires = "storage_namespace")]
@@ -63,6 +65,7 @@ pub struct Restore {
 impl Restore {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
         let Session { client, console, stdin, .. } = session;
+        let default_branch = NamedBranch::optional(self.default_branch, &self.repository.0)?;
         let manifest = match &self.manifest {
             Some(path) => Some(read_manifest(path, stdin).await?),
             None => None,
@@ -72,7 +75,7 @@ impl Restore {
             repository: self.repository.0,
             manifest,
             storage_namespace: self.storage_namespace,
-            default_branch: self.default_branch,
+            default_branch,
             take_over: self.take_over,
         });
         let spinner = Spinner::start(console);

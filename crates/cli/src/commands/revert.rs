@@ -18,7 +18,8 @@ use crate::session::Session;
   braid revert braid://lake/main 3f2a91c0 --parent 1 -m 'Undo the merge'
   braid revert braid://lake/main main~2 --take ours:models/
 
-The incoming version of a path is the one before the commit.
+Unlike in `braid merge`, the branch that changes comes first. The incoming version of a path is the one before the commit.
+`braid branch rollback` undoes all commits since a ref.
 
 ",
     conflict_help!()
@@ -48,13 +49,14 @@ pub struct Revert {
 
 impl Revert {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
+        let reference = self.picked.reference.within(&self.picked.branch.repository)?;
         let metadata = self.conflicts.metadata(self.metadata);
         let (strategy, choices) = self.conflicts.into_parts();
         let allow_empty = self.allow_empty;
         let revert = RevertRequest {
             repository: self.picked.branch.repository,
             branch: self.picked.branch.reference,
-            reference: self.picked.reference,
+            reference,
             parent_number: self.picked.parent,
             allow_empty,
             message: self.message,

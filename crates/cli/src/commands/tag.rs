@@ -5,8 +5,7 @@ use braid_types::RefExpression;
 use clap::{Args, Subcommand};
 use futures::StreamExt;
 
-use crate::address::{RepositoryAddress, TagAddress};
-use crate::arguments::reference;
+use crate::address::{NamedRef, RepositoryAddress, TagAddress};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -23,14 +22,18 @@ pub struct Tag {
 #[derive(Debug, Subcommand)]
 enum Action {
     /// Create a tag
-    #[command(after_help = "Example:
-  braid tag create braid://lake/v1.0 main")]
+    #[command(after_help = "Examples:
+  braid tag create braid://lake/v1.0 main
+  braid tag create braid://lake/v1.0 --from main")]
     Create {
         /// The new tag: braid://repository/name
         tag: TagAddress,
         /// Ref to tag
-        #[arg(value_name = "REF", value_parser = reference)]
-        reference: RefExpression,
+        #[arg(value_name = "REF", required_unless_present = "from")]
+        reference: Option<NamedRef>,
+        /// The same ref, as an option
+        #[arg(long, value_name = "REF", conflicts_with = "reference")]
+        from: Option<NamedRef>,
     },
     /// List tags
     #[command(after_help = "Example:
@@ -63,7 +66,13 @@ It prints the commit that the tag named. You can tag it again until garbage coll
 impl Tag {
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
         match self.action {
-            Action::Create { tag, reference } => create(tag, reference, session).await,
+            Action::Create { tag, reference, from } => {
+                let reference = reference
+                    .or(from)
+                    .expect("the parser requires one of the two")
+                    .within(&tag.repository)?;
+                create(tag, reference, session).await
+            }
             Action::List { repository, prefix } => list(&repository, &prefix, session).await,
             Action::Show { tag } => show(&tag, session).await,
             Action::Delete { tag } => delete(&tag, session).await,

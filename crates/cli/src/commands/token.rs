@@ -134,7 +134,7 @@ impl Token {
 
     async fn create(self, session: Session<'_>) -> Result<Exit, Failure> {
         let role = self.role.as_deref().filter(|role| *role != HADOOP).unwrap_or("writer");
-        let mut scope = self.limits.grant(role);
+        let mut scope = self.limits.grant(role)?;
         if scope.repository.is_empty() {
             "*".clone_into(&mut scope.repository);
         }

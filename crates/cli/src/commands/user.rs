@@ -34,7 +34,7 @@ enum Action {
     Create {
         /// Name of the user
         user: String,
-        /// Its first role [default: full access if you have that, unless roles are required or the server has --default-role none; else none]
+        /// Its first role [default: full access if you have that and the server gives it to new users; else none]
         #[arg(long, value_parser = PossibleValuesParser::new(ROLES.into_iter().chain(["none"])))]
         role: Option<String>,
         #[command(flatten)]
@@ -42,7 +42,9 @@ enum Action {
     },
     /// Show a user's groups, and its roles and policies with those of its groups
     #[command(after_help = "Example:
-  braid user show ada")]
+  braid user show ada
+
+Every role lets users show themselves. `braid whoami` tells your name.")]
     Show {
         /// Name of the user
         user: String,
@@ -131,6 +133,9 @@ Example:
         yes: bool,
     },
     /// Create, list and delete a user's access keys
+    #[command(
+        after_help = "These commands ask a running server. If no key is left, `braid key create` makes one without a server."
+    )]
     Key(Key),
 }
 
@@ -215,7 +220,7 @@ async fn create(
         }
         None => session.client.create_user(user).await?,
         Some("none") => with(Vec::new()).await?,
-        Some(role) => with(vec![limits.grant(role)]).await?,
+        Some(role) => with(vec![limits.grant(role)?]).await?,
     };
     session.console.report(&UserLine::from(made)).await?;
     Ok(Exit::Done)

@@ -40,7 +40,7 @@ pub struct Watch {
 
 impl Watch {
     pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
-        let (repository, filter, from) = self.watched.resolve(&mut session).await;
+        let (repository, filter, from) = self.watched.resolve(&mut session).await?;
         let request = Request {
             repository: repository.clone(),
             filter: Some(filter),

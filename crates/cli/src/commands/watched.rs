@@ -4,7 +4,8 @@ use braid_client::RefKind;
 use braid_types::{Code, EventFilter, PathPrefix, RefExpression, RepositoryName, TagName, WatchFrom};
 use clap::Args;
 
-use crate::address::{Address, AddressError, RepositoryAddress};
+use crate::address::{Address, AddressError, Named, RepositoryAddress};
+use crate::failure::Failure;
 use crate::session::Session;
 
 #[derive(Debug, Args)]
@@ -14,7 +15,7 @@ pub(super) struct Watched {
     address: (RepositoryName, EventFilter),
     /// Only this branch or tag; may be repeated
     #[arg(long = "ref", value_name = "NAME", allow_hyphen_values = true, value_parser = name)]
-    refs: Vec<String>,
+    refs: Vec<Named<TagName>>,
     /// Only objects whose paths begin with it
     #[arg(long, allow_hyphen_values = true, value_parser = |text: &str| PathPrefix::new(text))]
     prefix: Option<PathPrefix>,
@@ -40,22 +41,24 @@ fn address(text: &str) -> Result<(RepositoryName, EventFilter), AddressError> {
 }
 
 /// Refuses what can name no ref, such as `release-*`. Every branch name is a valid tag name.
-fn name(text: &str) -> Result<String, &'static str> {
-    TagName::new(text)
-        .map(|_| text.to_owned())
-        .map_err(|_| "it must be the name of one branch or tag, not a pattern")
+fn name(text: &str) -> Result<Named<TagName>, &'static str> {
+    text.parse().map_err(|_| "it must be the name or the address of one branch or tag, not a pattern")
 }
 
 impl Watched {
     /// Resolves the arguments. Prints a note for refs that do not exist: they may be mistyped, or be created
     /// later.
-    pub(super) async fn resolve(self, session: &mut Session<'_>) -> (RepositoryName, EventFilter, WatchFrom) {
+    pub(super) async fn resolve(
+        self,
+        session: &mut Session<'_>,
+    ) -> Result<(RepositoryName, EventFilter, WatchFrom), Failure> {
         let (repository, EventFilter { refs, prefix, .. }) = self.address;
         if !prefix.is_empty() && self.prefix.as_ref().is_some_and(|given| *given != prefix) {
             session.console.note(format_args!("--prefix replaces the address's prefix '{prefix}'"));
         }
+        let named = Named::all(self.refs, &repository)?;
         let filter = EventFilter {
-            refs: [refs, self.refs].concat(),
+            refs: refs.into_iter().chain(named.iter().map(ToString::to_string)).collect(),
             prefix: self.prefix.unwrap_or(prefix),
             list_branches: self.list_branches,
         };
@@ -70,6 +73,6 @@ impl Watched {
                 session.console.note(format_args!("there is no branch or tag '{reference}' now"));
             }
         }
-        (repository, filter, self.from)
+        Ok((repository, filter, self.from))
     }
 }

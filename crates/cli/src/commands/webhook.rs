@@ -3,13 +3,14 @@
 use std::fmt;
 
 use braid_client::{CreateWebhook, DeleteWebhook, GetWebhookSecret, ListWebhooks, ReadDeadLetters};
-use braid_types::{ConsumerName, DeadLetter, WebhookStatus};
+use braid_types::{ConsumerName, DeadLetter, PathPrefix, WebhookStatus};
 use clap::{Args, Subcommand};
 use futures::TryStreamExt;
 use serde::Serialize;
 
 use super::watched::Watched;
 use crate::address::RepositoryAddress;
+use crate::arguments::not_blank;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -27,6 +28,7 @@ enum Action {
     /// Create a webhook, and print the secret of its signatures. The server must allow the host by --webhook-hosts
     #[command(after_help = "Example:
   braid webhook create braid://lake/main/images/ thumbnails https://hooks.example.com/braid")]
+    #[command(mut_arg("prefix", |prefix| prefix.value_parser(some_prefix)))]
     Create {
         #[command(flatten)]
         watched: Watched,
@@ -78,6 +80,11 @@ enum Action {
         /// Its name
         name: ConsumerName,
     },
+}
+
+/// Refuses an empty prefix, which would send the events of all paths away.
+fn some_prefix(text: &str) -> Result<PathPrefix, String> {
+    PathPrefix::new(not_blank(text)?).map_err(|error| error.to_string())
 }
 
 #[derive(Serialize)]
@@ -151,7 +158,7 @@ impl Webhook {
         let client = session.client.clone();
         match self.action {
             Action::Create { watched, name, url, attempts } => {
-                let (repository, filter, from) = watched.resolve(&mut session).await;
+                let (repository, filter, from) = watched.resolve(&mut session).await?;
                 let secret = client
                     .create_webhook(CreateWebhook {
                         repository,

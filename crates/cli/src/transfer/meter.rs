@@ -1,17 +1,22 @@
 //! The progress bar of a transfer.
 
-use std::sync::Arc;
+use std::path::Path;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use braid_client::Progress;
 use indicatif::{ProgressBar, ProgressStyle};
+use tokio::task::spawn_blocking;
 
 use crate::console::Console;
-use crate::text::Size;
+use crate::text::{Count, Size};
+use crate::transfer::{Found, Selection, walk};
 
 const REDRAWN: Duration = Duration::from_millis(120);
 const OF_KNOWN: &str = "{bar:30} {binary_bytes}/{binary_total_bytes} {binary_bytes_per_sec} {eta} {msg}";
+const OF_FOLDER: &str =
+    "{bar:20} {binary_bytes}/{binary_total_bytes} in {prefix} {binary_bytes_per_sec} {eta} {msg}";
 const OF_UNKNOWN: &str = "{spinner} {binary_bytes} {binary_bytes_per_sec} {elapsed} {msg}";
 
 /// The progress bar of a transfer. Drawn only where the console draws progress.
@@ -20,6 +25,17 @@ pub(crate) struct Meter {
     bar: ProgressBar,
     /// Bytes that were read to find out whether to transfer them.
     compared: Arc<AtomicU64>,
+    total: Arc<Mutex<Total>>,
+}
+
+/// What a folder has to transfer. Files can be left out before all are counted.
+#[derive(Debug, Default)]
+struct Total {
+    is_counted: bool,
+    files: u64,
+    bytes: u64,
+    files_left_out: u64,
+    bytes_left_out: u64,
 }
 
 impl Meter {
@@ -36,12 +52,55 @@ impl Meter {
         }
         bar.enable_steady_tick(REDRAWN);
         console.bar = bar.clone();
-        Self { bar, compared: Arc::default() }
+        Self { bar, ..Self::hidden() }
     }
 
     /// Returns a meter that draws nothing.
     pub(crate) fn hidden() -> Self {
-        Self { bar: ProgressBar::hidden(), compared: Arc::default() }
+        Self { bar: ProgressBar::hidden(), compared: Arc::default(), total: Arc::default() }
+    }
+
+    /// Starts to draw for the selected files of `folder`. The transfer does not wait while they are counted.
+    pub(crate) fn of_folder(console: &mut Console, folder: &Path, selection: &Selection) -> Self {
+        let meter = Self::start(console, None);
+        if console.draws {
+            let (counting, found) = (meter.clone(), walk(folder, selection));
+            spawn_blocking(move || counting.count(found));
+        }
+        meter
+    }
+
+    fn count(&self, found: impl Iterator<Item = Found>) {
+        let mut files = 0;
+        let mut bytes = 0;
+        for found in found {
+            if self.bar.is_finished() {
+                return;
+            }
+            if let Found::File(_, file) = found {
+                files += 1;
+                bytes += file.size;
+            }
+        }
+        self.change_total(|total| *total = Total { is_counted: true, files, bytes, ..*total });
+        self.bar.set_style(ProgressStyle::with_template(OF_FOLDER).expect("the templates are constants"));
+    }
+
+    /// Takes a file that need not be transferred out of a folder's total.
+    pub(crate) fn leave_out(&self, bytes: u64) {
+        self.change_total(|total| {
+            total.files_left_out += 1;
+            total.bytes_left_out += bytes;
+        });
+    }
+
+    fn change_total(&self, change: impl FnOnce(&mut Total)) {
+        let mut total = self.total.lock().expect("no holder of the lock panics");
+        change(&mut total);
+        if total.is_counted {
+            self.bar.set_length(total.bytes.saturating_sub(total.bytes_left_out));
+            self.bar.set_prefix(Count(total.files.saturating_sub(total.files_left_out), "file").to_string());
+        }
     }
 
     /// Moves the bar on.
@@ -95,8 +154,22 @@ mod tests {
     }
 
     #[test]
+    fn the_total_of_a_folder_is_that_of_the_files_to_transfer() {
+        let folder = tempfile::tempdir().unwrap();
+        for (name, content) in [("a", "1"), ("b", "22"), ("c", "4444"), ("d", "88888888")] {
+            std::fs::write(folder.path().join(name), content).unwrap();
+        }
+        let meter = Meter::hidden();
+        meter.leave_out(1);
+        assert_eq!(meter.bar.length(), None);
+        meter.count(walk(folder.path(), &Selection::default()));
+        meter.leave_out(4);
+        assert_eq!((meter.bar.length(), meter.bar.prefix().as_str()), (Some(10), "2 files"));
+    }
+
+    #[test]
     fn templates_are_templates() {
-        for template in [OF_KNOWN, OF_UNKNOWN] {
+        for template in [OF_KNOWN, OF_FOLDER, OF_UNKNOWN] {
             assert!(ProgressStyle::with_template(template).is_ok());
         }
     }

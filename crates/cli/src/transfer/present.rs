@@ -46,7 +46,10 @@ pub(crate) async fn leave_out_present(
     let mut missing = Vec::new();
     while let Some((planned, reason)) = checked.next().await {
         match reason {
-            Some(reason) => outcomes.push(Outcome::present(planned.path.as_str(), reason)),
+            Some(reason) => {
+                sending.meter.leave_out(planned.file.size);
+                outcomes.push(Outcome::present(planned.path.as_str(), reason));
+            }
             None => missing.push(planned),
         }
     }

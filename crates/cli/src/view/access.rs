@@ -35,7 +35,7 @@ impl fmt::Display for SubjectView {
 
 /// A grant, shown as the arguments that give it.
 #[derive(Serialize)]
-pub(super) struct GrantView {
+pub(crate) struct GrantView {
     role: String,
     repository: String,
     reference: String,

@@ -5,7 +5,7 @@ use std::fmt;
 use braid_client::{ImportReport, ImportStatus};
 use serde::Serialize;
 
-use crate::text::{Count, Plain};
+use crate::text::{Count, Plain, ShortId};
 
 /// An import.
 #[derive(Serialize)]
@@ -68,7 +68,7 @@ impl fmt::Display for ImportView {
         }
         write!(f, "imported {} to {}", Count(self.objects, "object"), Plain(&self.branch))?;
         match &self.commit_id {
-            Some(id) => write!(f, " in commit {}", Plain(id))?,
+            Some(id) => write!(f, " in commit {}", ShortId(id))?,
             None => write!(f, ", uncommitted")?,
         }
         if let Some(replaced @ 1..) = self.replaced_objects {

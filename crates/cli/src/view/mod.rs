@@ -30,8 +30,8 @@ mod user;
 mod working_copy;
 
 pub(crate) use access::{
-    AccessView, AttachedView, BoundView, DecisionView, GrantLine, GroupLine, MemberView, PolicyLine,
-    PolicyView, ReboundView,
+    AccessView, AttachedView, BoundView, DecisionView, GrantLine, GrantView, GroupLine, MemberView,
+    PolicyLine, PolicyView, ReboundView,
 };
 pub(crate) use audit::AuditLine;
 pub use backup::BackupLine;

@@ -6,7 +6,7 @@ use braid_client::{Branch, BranchDetails, MergeBase, Tag};
 use braid_types::CommitId;
 use serde::Serialize;
 
-use crate::text::Plain;
+use crate::text::{Plain, ShortId};
 
 /// A branch or a tag, in full.
 #[derive(Serialize)]
@@ -153,6 +153,6 @@ impl DeletedRefView {
 impl fmt::Display for DeletedRefView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.deleted.fmt(f)?;
-        self.commit_id.iter().try_for_each(|id| write!(f, " (was {id})"))
+        self.commit_id.iter().try_for_each(|id| write!(f, " (was {})", ShortId(id)))
     }
 }

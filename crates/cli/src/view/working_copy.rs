@@ -4,11 +4,8 @@ use std::fmt;
 
 use serde::Serialize;
 
-use crate::text::{Count, Plain};
+use crate::text::{Count, Plain, ShortId};
 use crate::working_copy::{Change, Changes, Plan, Rows, WorkingCopy};
-
-/// Number of digits of a commit id in text output.
-const SHORT_ID: usize = 12;
 
 /// A path that differs from the recorded commit, locally or on the branch.
 #[derive(Debug, PartialEq, Eq, Serialize)]
@@ -112,7 +109,7 @@ impl StatusView {
 impl fmt::Display for StatusView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Status { source, commit_id, local, remote, conflicts, .. } = &self.summary;
-        write!(f, "{} at {}: ", Plain(source), &commit_id[..SHORT_ID])?;
+        write!(f, "{} at {}: ", Plain(source), ShortId(commit_id))?;
         match local {
             0 => write!(f, "nothing to commit")?,
             local => write!(f, "{} to commit", Count(*local, "change"))?,
@@ -162,7 +159,7 @@ impl BroughtView {
 impl fmt::Display for BroughtView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Place { folder, source, commit_id, deleted, kept } = &self.working_copy;
-        write!(f, "{} has {} at {}", Plain(folder), Plain(source), &commit_id[..SHORT_ID])?;
+        write!(f, "{} has {} at {}", Plain(folder), Plain(source), ShortId(commit_id))?;
         if *deleted > 0 {
             write!(f, ", {} deleted", Count(*deleted, "file"))?;
         }

@@ -4,6 +4,7 @@ use braid_types::CommitId;
 
 use crate::console::Console;
 use crate::failure::Failure;
+use crate::text::ShortId;
 use crate::transfer::{Meter, Tally};
 use crate::working_copy::bring::Preview;
 use crate::working_copy::carry_out::{Done, PlanExecutor};
@@ -35,7 +36,8 @@ impl WorkingCopy {
         leave_out(&mut files, self.ignores_case);
         if let Some(path) = paths.unmatched(files.keys()) {
             return Err(Failure::Unfit(format!(
-                "commit {commit} has no file at '{path}', so nothing was put back"
+                "commit {} has no file at '{path}', so nothing was put back",
+                ShortId(commit)
             )));
         }
         let Preview { scan, plan, .. } = &mut preview;

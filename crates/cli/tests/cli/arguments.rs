@@ -1,5 +1,8 @@
 //! Parsing of command lines.
 
+use std::any::TypeId;
+
+use braid_types::{BranchName, RefExpression, TagName};
 use clap::{CommandFactory, Parser};
 
 use braid_cli::{Cli, Command, OutputFormat};
@@ -67,15 +70,18 @@ fn wrong_addresses_are_refused_with_a_reason() {
         ("braid ls lake/main", "looks like braid://repository/ref/path"),
         ("braid cat braid://lake/main/", "the path is missing"),
         ("braid commit braid://lake/main~1 -m x", "a branch is needed here"),
-        ("braid log braid://lake/main/a", "no path is allowed here"),
-        ("braid merge-base braid://lake/main braid://lake/x", "give only the ref"),
+        ("braid merge braid://lake/dev/a main", "no path is allowed here"),
+        ("braid merge braid://lake/dev braid://lake/main~1", "a branch is needed here"),
+        ("braid merge-base braid://lake/main lake/x", "or its address"),
+        ("braid tag create braid://lake/v1", "<REF>"),
+        ("braid branch create braid://lake/x main --from v1", "cannot be used with"),
+        ("braid gc rules lake --branch main=90", "--add"),
         ("braid get braid://lake/main/ --parallel 0", "zero"),
         ("braid diff braid://lake/main --two-dot", "RIGHT"),
         ("braid diff braid://lake/main --summary -d", "cannot be used with"),
         ("braid du lake", "looks like braid://repository/ref/path"),
         ("braid du braid://lake", "the ref is missing"),
         ("braid fsck braid://lake/main", "only a repository can be named here"),
-        ("braid fsck lake braid://lake/main", "give only the ref"),
     ] {
         let error = Cli::try_parse_from(line.split(' ')).unwrap_err();
         assert_eq!(error.exit_code(), 2);
@@ -99,5 +105,16 @@ fn a_text_may_begin_with_a_dash() {
     ] {
         let words = [&["braid"], line].concat();
         assert!(Cli::try_parse_from(&words).is_ok(), "{:?}", Cli::try_parse_from(&words).err());
+    }
+}
+
+#[test]
+fn every_ref_goes_through_the_parser_that_takes_an_address() {
+    let plain = [TypeId::of::<RefExpression>(), TypeId::of::<BranchName>(), TypeId::of::<TagName>()];
+    for command in all_commands(&Cli::command()) {
+        for argument in command.get_arguments() {
+            let is_plain = plain.iter().any(|plain| argument.get_value_parser().type_id() == *plain);
+            assert!(!is_plain, "{} of {} must be a `Named`", argument.get_id(), command.get_name());
+        }
     }
 }

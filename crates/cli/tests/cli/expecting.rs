@@ -224,7 +224,7 @@ async fn a_dry_run_lists_the_result_and_the_options_that_land_it() {
 #[tokio::test]
 async fn a_review_names_its_commit_and_says_what_is_hidden() {
     let lake = Lake::start().await;
-    let told = format!("'side' is at commit {}\n{HIDDEN}", id('b'));
+    let told = format!("'side' is at commit {:.12}\n{HIDDEN}", id('b'));
     lake.on(GET_PULL, open_pull());
     for (name, digit) in [("side", 'b'), ("main", 'a')] {
         lake.on(

@@ -40,7 +40,7 @@ async fn an_import_is_begun_and_waited_for() {
     let commit = "1a".repeat(32);
     assert_eq!(
         shown.lines(),
-        [format!("imported 1200 objects to main in commit {commit}, in place of 7 objects")]
+        [format!("imported 1200 objects to main in commit {commit:.12}, in place of 7 objects")]
     );
     assert_eq!((shown.exit, shown.stderr.as_str()), (Exit::Done, ""));
     let asked: proto::StartImportRequest = lake.asked("ImportService/StartImport").remove(0);

@@ -5,6 +5,7 @@
 mod administering;
 mod applying;
 mod arguments;
+mod blanks;
 mod continuing;
 mod deleting;
 mod expecting;
@@ -18,6 +19,7 @@ mod output;
 mod pulling;
 mod refs_dump;
 mod refusing;
+mod replacing;
 mod running;
 mod sending;
 mod settings;

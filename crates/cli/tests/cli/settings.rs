@@ -12,9 +12,11 @@ async fn branches_are_protected_by_patterns_and_freed_without_any() {
         let patterns = patterns.iter().map(ToString::to_string).collect();
         Reply::ok(&proto::BranchProtection { patterns, revision: "r".to_owned() })
     };
+    lake.on("SettingsService/GetBranchProtection", rules(&[]));
     lake.on("SettingsService/SetBranchProtection", rules(&["main", "v*"]));
     let set = ran(&lake, &["repo", "protect", "lake", "main", "v*"]).await;
     assert_eq!(set.stdout, "protected: main v*\n");
+    lake.on("SettingsService/GetBranchProtection", rules(&["main", "v*"]));
     lake.on("SettingsService/SetBranchProtection", rules(&[]));
     let freed = ran(&lake, &["repo", "protect", "lake"]).await;
     assert_eq!(freed.stdout, "no branch is protected\n");

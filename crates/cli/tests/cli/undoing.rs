@@ -65,7 +65,7 @@ async fn deleting_several_branches_names_each_head_and_stops_at_a_refusal() {
     let ended = ran(&lake, &words).await;
     assert_eq!(
         (ended.exit, ended.stdout),
-        (Exit::Refused, format!("deleted braid://lake/a (was {})\n", id('a')))
+        (Exit::Refused, format!("deleted braid://lake/a (was {:.12})\n", id('a')))
     );
     assert!(ended.stderr.starts_with("to undo this, run: braid branch restore braid://lake/a\n"));
     assert_eq!(lake.asked::<proto::DeleteBranchRequest>("RefService/DeleteBranch").len(), 2);

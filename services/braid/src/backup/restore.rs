@@ -26,7 +26,8 @@ use crate::options::MasterKeyOptions;
     braid backup restore s3://bucket/braid/_backups --latest --kv tikv://pd1:2379 --master-key-file master.key\n  \
     braid backup restore s3://bucket/braid/_backups/NAME --data ./lake --master-key-file master.key\n  \
     braid backup restore s3://bucket/braid/_backups/NAME --data ./lake --repository sales\n\n\
-    If a restore fails or is interrupted, run it again, with the same backup or another.")]
+    If a restore fails or is interrupted, run it again, with the same backup or another.\n\n\
+    `braid restore` restores one repository from a dump, on a running server.")]
 pub(super) struct Restore {
     /// Data folder to restore into; its server must be stopped
     #[arg(long, value_name = "DIR", conflicts_with = "kv")]

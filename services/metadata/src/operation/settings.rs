@@ -81,9 +81,27 @@ impl Service {
             .about(json!({"set": request.set, "remove": request.remove}).to_string());
         let handle = move |request: wire::UpdateRepositoryMetadata, by: RequestContext| async move {
             let (repository, set, remove) = (&request.repository, &request.set, &request.remove);
-            upload_urls::are_write_once(set)?;
-            StorageHistory::check_setting(set)?;
+            check_known_keys(set)?;
             let metadata = self.catalog.update_repository_metadata(repository, set, remove, &by).await?;
+            self.storage_histories.forget(repository).await;
+            Ok(wire::RepositoryMetadata { metadata })
+        };
+        self.write(caller, call, request, handle)
+    }
+
+    /// Sets and removes keys of a repository's metadata, if some keys have the expected values.
+    pub fn swap_repository_metadata<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::SwapRepositoryMetadata,
+    ) -> Reply<'a, wire::RepositoryMetadata> {
+        let call = call!(SWAP_REPOSITORY_METADATA, request.repository)
+            .about(json!({"set": request.set, "remove": request.remove}).to_string());
+        let handle = move |request: wire::SwapRepositoryMetadata, by: RequestContext| async move {
+            let wire::SwapRepositoryMetadata { repository, expected, set, remove, .. } = &request;
+            check_known_keys(set)?;
+            let metadata =
+                self.catalog.swap_repository_metadata(repository, expected, set, remove, &by).await?;
             self.storage_histories.forget(repository).await;
             Ok(wire::RepositoryMetadata { metadata })
         };
@@ -178,6 +196,23 @@ impl Service {
         self.write(caller, call, request, handle)
     }
 
+    /// Sets or deletes the retention rules, if they are the expected ones.
+    pub fn swap_retention<'a>(&'a self, caller: &'a Caller, request: wire::SwapRetention) -> Reply<'a, ()> {
+        let about = request.retention.as_ref().map_or_else(|| "no rules".to_owned(), described_retention);
+        let call = call!(SWAP_RETENTION, request.repository).about(about);
+        let handle = move |request: wire::SwapRetention, by: RequestContext| async move {
+            request.retention.iter().try_for_each(check_one_rule_each)?;
+            let expected = request.expected.as_ref().map(convert::retention_rules);
+            let rules = request.retention.as_ref().map(convert::retention_rules);
+            self.catalog.swap_retention(&request.repository, expected.as_ref(), rules.as_ref(), &by).await?;
+            let branches = request.retention.iter().flat_map(|retention| &retention.branches);
+            let branches = branches.map(|rule| rule.branch.as_str()).collect();
+            self.warn_of_branches(caller, &request.repository, branches).await;
+            Ok(())
+        };
+        self.write(caller, call, request, handle)
+    }
+
     /// Returns a repository's options.
     pub fn get_options<'a>(
         &'a self,
@@ -220,6 +255,13 @@ fn described_options(options: braid_types::RepositoryOptions) -> String {
         [("inline_limit", options.inline_limit), ("event_retention_days", options.event_retention_days)];
     let set: BTreeMap<_, _> = all.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
     json!(set).to_string()
+}
+
+/// Refuses a wrong value for a key of a repository's metadata that the service reads.
+fn check_known_keys(set: &BTreeMap<String, String>) -> Result<(), Error> {
+    upload_urls::are_write_once(set)?;
+    StorageHistory::check_setting(set)?;
+    Ok(())
 }
 
 /// Refuses a pattern that no branch name can match, such as `.main`.

@@ -105,6 +105,8 @@ fixed! {
     wire::SetBranchProtection => [SetBranchProtectionRules: Repository(repository)];
     wire::GetRetention => [GetGarbageCollectionRules: Repository(repository)];
     wire::SetRetention => [SetGarbageCollectionRules: Repository(repository)];
+    wire::SwapRetention => [GetGarbageCollectionRules: Repository(repository), SetGarbageCollectionRules: Repository(repository)];
+    wire::SwapRepositoryMetadata => [UpdateRepository: Repository(repository)];
     wire::DeleteRetention => [SetGarbageCollectionRules: Repository(repository)];
 
     wire::GetGcStatus => [GetGarbageCollectionRules: Repository(repository)];

@@ -1,7 +1,10 @@
 use std::collections::BTreeMap;
 
-use braid_client::{BranchRetention, CopyObject, Retention, SetBranchProtection, UpdateRepositoryMetadata};
-use braid_types::Code;
+use braid_client::{
+    BranchExpiry, BranchExpiryRule, BranchRetention, CopyObject, Retention, SetBranchExpiry,
+    SetBranchProtection, SwapRepositoryMetadata, SwapRetention, UpdateRepositoryMetadata,
+};
+use braid_types::{Code, Reason};
 
 use super::support::*;
 
@@ -83,4 +86,31 @@ async fn a_copy_shares_its_data_and_metadata_is_replaced() {
     let missing = client.set_object_metadata(&lake(), &side, &path("absent"), metadata).await;
     assert_eq!(code(missing), Code::ObjectNotFound);
     assert_eq!(paths(&client, "side").await, ["a", "d/b"]);
+}
+
+#[tokio::test]
+async fn a_conditional_write_of_rules_fails_once_they_have_changed() {
+    let (_node, client) = Node::with_lake().await;
+    let days = |default_days| Some(Retention { default_days, branches: Vec::new() });
+    let swap = |expected, rules| client.swap_retention(SwapRetention::new(lake(), expected, rules));
+    swap(None, days(0)).await.unwrap();
+    for stale in [None, days(1)] {
+        assert_eq!(swap(stale, days(2)).await.unwrap_err().reason(), Some(Reason::RevisionChanged));
+    }
+    swap(days(0), None).await.unwrap();
+    assert_eq!(code(client.get_retention(&lake()).await), Code::SettingNotFound);
+
+    let owner = |name: &str| BTreeMap::from([("owner".to_owned(), name.to_owned())]);
+    let mut first = SwapRepositoryMetadata::new(lake(), owner(""));
+    first.set = owner("ada");
+    assert_eq!(client.swap_repository_metadata(first.clone()).await.unwrap(), owner("ada"));
+    assert_eq!(
+        client.swap_repository_metadata(first).await.unwrap_err().reason(),
+        Some(Reason::RevisionChanged)
+    );
+
+    let mut first = SetBranchExpiry::new(lake(), vec![BranchExpiryRule::new("job-*", 1_u32)]);
+    first.expected = Some(BranchExpiry::new(Vec::new()));
+    client.set_branch_expiry(first.clone()).await.unwrap();
+    assert_eq!(client.set_branch_expiry(first).await.unwrap_err().reason(), Some(Reason::RevisionChanged));
 }

@@ -25,7 +25,7 @@ _sym_db = _symbol_database.Default()
 from braid.v1 import repository_pb2 as braid_dot_v1_dot_repository__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x17\x62raid/v1/settings.proto\x12\x08\x62raid.v1\x1a\x19\x62raid/v1/repository.proto\"O\n\x12SetReadOnlyRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x11\n\tread_only\x18\x02 \x01(\x08\x12\x12\n\nrequest_id\x18\x03 \x01(\t\"Q\n\x17SetDefaultBranchRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06\x62ranch\x18\x02 \x01(\t\x12\x12\n\nrequest_id\x18\x03 \x01(\t\"B\n\x18UpgradeRepositoryRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x12\n\nrequest_id\x18\x02 \x01(\t\"2\n\x1cGetRepositoryMetadataRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\"\x83\x01\n\x12RepositoryMetadata\x12<\n\x08metadata\x18\x01 \x03(\x0b\x32*.braid.v1.RepositoryMetadata.MetadataEntry\x1a/\n\rMetadataEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"\xc6\x01\n\x1fUpdateRepositoryMetadataRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12?\n\x03set\x18\x02 \x03(\x0b\x32\x32.braid.v1.UpdateRepositoryMetadataRequest.SetEntry\x12\x0e\n\x06remove\x18\x03 \x03(\t\x12\x12\n\nrequest_id\x18\x04 \x01(\t\x1a*\n\x08SetEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"0\n\x1aGetBranchProtectionRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\"6\n\x10\x42ranchProtection\x12\x10\n\x08patterns\x18\x01 \x03(\t\x12\x10\n\x08revision\x18\x02 \x01(\t\"k\n\x1aSetBranchProtectionRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x10\n\x08patterns\x18\x02 \x03(\t\x12\x13\n\x0bif_revision\x18\x03 \x01(\t\x12\x12\n\nrequest_id\x18\x04 \x01(\t\")\n\x13GetRetentionRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\"/\n\x0f\x42ranchRetention\x12\x0e\n\x06\x62ranch\x18\x01 \x01(\t\x12\x0c\n\x04\x64\x61ys\x18\x02 \x01(\r\"N\n\tRetention\x12\x14\n\x0c\x64\x65\x66\x61ult_days\x18\x01 \x01(\r\x12+\n\x08\x62ranches\x18\x02 \x03(\x0b\x32\x19.braid.v1.BranchRetention\"e\n\x13SetRetentionRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12&\n\tretention\x18\x02 \x01(\x0b\x32\x13.braid.v1.Retention\x12\x12\n\nrequest_id\x18\x03 \x01(\t\"@\n\x16\x44\x65leteRetentionRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x12\n\nrequest_id\x18\x02 \x01(\t\"\x19\n\x17\x44\x65leteRetentionResponse\"\'\n\x11GetOptionsRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\"l\n\x14UpdateOptionsRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12,\n\x07options\x18\x02 \x01(\x0b\x32\x1b.braid.v1.RepositoryOptions\x12\x12\n\nrequest_id\x18\x03 \x01(\t\"{\n\x11RepositoryOptions\x12\x19\n\x0cinline_limit\x18\x01 \x01(\x04H\x00\x88\x01\x01\x12!\n\x14\x65vent_retention_days\x18\x02 \x01(\x04H\x01\x88\x01\x01\x42\x0f\n\r_inline_limitB\x17\n\x15_event_retention_days2\xdc\x07\n\x0fSettingsService\x12\x41\n\x0bSetReadOnly\x12\x1c.braid.v1.SetReadOnlyRequest\x1a\x14.braid.v1.Repository\x12K\n\x10SetDefaultBranch\x12!.braid.v1.SetDefaultBranchRequest\x1a\x14.braid.v1.Repository\x12M\n\x11UpgradeRepository\x12\".braid.v1.UpgradeRepositoryRequest\x1a\x14.braid.v1.Repository\x12]\n\x15GetRepositoryMetadata\x12&.braid.v1.GetRepositoryMetadataRequest\x1a\x1c.braid.v1.RepositoryMetadata\x12\x63\n\x18UpdateRepositoryMetadata\x12).braid.v1.UpdateRepositoryMetadataRequest\x1a\x1c.braid.v1.RepositoryMetadata\x12W\n\x13GetBranchProtection\x12$.braid.v1.GetBranchProtectionRequest\x1a\x1a.braid.v1.BranchProtection\x12W\n\x13SetBranchProtection\x12$.braid.v1.SetBranchProtectionRequest\x1a\x1a.braid.v1.BranchProtection\x12\x42\n\x0cGetRetention\x12\x1d.braid.v1.GetRetentionRequest\x1a\x13.braid.v1.Retention\x12\x42\n\x0cSetRetention\x12\x1d.braid.v1.SetRetentionRequest\x1a\x13.braid.v1.Retention\x12V\n\x0f\x44\x65leteRetention\x12 .braid.v1.DeleteRetentionRequest\x1a!.braid.v1.DeleteRetentionResponse\x12\x46\n\nGetOptions\x12\x1b.braid.v1.GetOptionsRequest\x1a\x1b.braid.v1.RepositoryOptions\x12L\n\rUpdateOptions\x12\x1e.braid.v1.UpdateOptionsRequest\x1a\x1b.braid.v1.RepositoryOptionsB-\n\x08\x62raid.v1B\rSettingsProtoP\x01Z\x10\x62raid/v1;braidv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x17\x62raid/v1/settings.proto\x12\x08\x62raid.v1\x1a\x19\x62raid/v1/repository.proto\"O\n\x12SetReadOnlyRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x11\n\tread_only\x18\x02 \x01(\x08\x12\x12\n\nrequest_id\x18\x03 \x01(\t\"Q\n\x17SetDefaultBranchRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06\x62ranch\x18\x02 \x01(\t\x12\x12\n\nrequest_id\x18\x03 \x01(\t\"B\n\x18UpgradeRepositoryRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x12\n\nrequest_id\x18\x02 \x01(\t\"2\n\x1cGetRepositoryMetadataRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\"\x83\x01\n\x12RepositoryMetadata\x12<\n\x08metadata\x18\x01 \x03(\x0b\x32*.braid.v1.RepositoryMetadata.MetadataEntry\x1a/\n\rMetadataEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"\xc6\x01\n\x1fUpdateRepositoryMetadataRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12?\n\x03set\x18\x02 \x03(\x0b\x32\x32.braid.v1.UpdateRepositoryMetadataRequest.SetEntry\x12\x0e\n\x06remove\x18\x03 \x03(\t\x12\x12\n\nrequest_id\x18\x04 \x01(\t\x1a*\n\x08SetEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"\xbc\x02\n\x1dSwapRepositoryMetadataRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12G\n\x08\x65xpected\x18\x02 \x03(\x0b\x32\x35.braid.v1.SwapRepositoryMetadataRequest.ExpectedEntry\x12=\n\x03set\x18\x03 \x03(\x0b\x32\x30.braid.v1.SwapRepositoryMetadataRequest.SetEntry\x12\x0e\n\x06remove\x18\x04 \x03(\t\x12\x12\n\nrequest_id\x18\x05 \x01(\t\x1a/\n\rExpectedEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\x1a*\n\x08SetEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"0\n\x1aGetBranchProtectionRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\"6\n\x10\x42ranchProtection\x12\x10\n\x08patterns\x18\x01 \x03(\t\x12\x10\n\x08revision\x18\x02 \x01(\t\"k\n\x1aSetBranchProtectionRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x10\n\x08patterns\x18\x02 \x03(\t\x12\x13\n\x0bif_revision\x18\x03 \x01(\t\x12\x12\n\nrequest_id\x18\x04 \x01(\t\")\n\x13GetRetentionRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\"/\n\x0f\x42ranchRetention\x12\x0e\n\x06\x62ranch\x18\x01 \x01(\t\x12\x0c\n\x04\x64\x61ys\x18\x02 \x01(\r\"N\n\tRetention\x12\x14\n\x0c\x64\x65\x66\x61ult_days\x18\x01 \x01(\r\x12+\n\x08\x62ranches\x18\x02 \x03(\x0b\x32\x19.braid.v1.BranchRetention\"e\n\x13SetRetentionRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12&\n\tretention\x18\x02 \x01(\x0b\x32\x13.braid.v1.Retention\x12\x12\n\nrequest_id\x18\x03 \x01(\t\"@\n\x16\x44\x65leteRetentionRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x12\n\nrequest_id\x18\x02 \x01(\t\"\x19\n\x17\x44\x65leteRetentionResponse\"\x8d\x01\n\x14SwapRetentionRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12%\n\x08\x65xpected\x18\x02 \x01(\x0b\x32\x13.braid.v1.Retention\x12&\n\tretention\x18\x03 \x01(\x0b\x32\x13.braid.v1.Retention\x12\x12\n\nrequest_id\x18\x04 \x01(\t\"\x17\n\x15SwapRetentionResponse\"\'\n\x11GetOptionsRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\"l\n\x14UpdateOptionsRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12,\n\x07options\x18\x02 \x01(\x0b\x32\x1b.braid.v1.RepositoryOptions\x12\x12\n\nrequest_id\x18\x03 \x01(\t\"{\n\x11RepositoryOptions\x12\x19\n\x0cinline_limit\x18\x01 \x01(\x04H\x00\x88\x01\x01\x12!\n\x14\x65vent_retention_days\x18\x02 \x01(\x04H\x01\x88\x01\x01\x42\x0f\n\r_inline_limitB\x17\n\x15_event_retention_days2\x8f\t\n\x0fSettingsService\x12\x41\n\x0bSetReadOnly\x12\x1c.braid.v1.SetReadOnlyRequest\x1a\x14.braid.v1.Repository\x12K\n\x10SetDefaultBranch\x12!.braid.v1.SetDefaultBranchRequest\x1a\x14.braid.v1.Repository\x12M\n\x11UpgradeRepository\x12\".braid.v1.UpgradeRepositoryRequest\x1a\x14.braid.v1.Repository\x12]\n\x15GetRepositoryMetadata\x12&.braid.v1.GetRepositoryMetadataRequest\x1a\x1c.braid.v1.RepositoryMetadata\x12\x63\n\x18UpdateRepositoryMetadata\x12).braid.v1.UpdateRepositoryMetadataRequest\x1a\x1c.braid.v1.RepositoryMetadata\x12_\n\x16SwapRepositoryMetadata\x12\'.braid.v1.SwapRepositoryMetadataRequest\x1a\x1c.braid.v1.RepositoryMetadata\x12W\n\x13GetBranchProtection\x12$.braid.v1.GetBranchProtectionRequest\x1a\x1a.braid.v1.BranchProtection\x12W\n\x13SetBranchProtection\x12$.braid.v1.SetBranchProtectionRequest\x1a\x1a.braid.v1.BranchProtection\x12\x42\n\x0cGetRetention\x12\x1d.braid.v1.GetRetentionRequest\x1a\x13.braid.v1.Retention\x12\x42\n\x0cSetRetention\x12\x1d.braid.v1.SetRetentionRequest\x1a\x13.braid.v1.Retention\x12V\n\x0f\x44\x65leteRetention\x12 .braid.v1.DeleteRetentionRequest\x1a!.braid.v1.DeleteRetentionResponse\x12P\n\rSwapRetention\x12\x1e.braid.v1.SwapRetentionRequest\x1a\x1f.braid.v1.SwapRetentionResponse\x12\x46\n\nGetOptions\x12\x1b.braid.v1.GetOptionsRequest\x1a\x1b.braid.v1.RepositoryOptions\x12L\n\rUpdateOptions\x12\x1e.braid.v1.UpdateOptionsRequest\x1a\x1b.braid.v1.RepositoryOptionsB-\n\x08\x62raid.v1B\rSettingsProtoP\x01Z\x10\x62raid/v1;braidv1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -37,6 +37,10 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_REPOSITORYMETADATA_METADATAENTRY']._serialized_options = b'8\001'
   _globals['_UPDATEREPOSITORYMETADATAREQUEST_SETENTRY']._loaded_options = None
   _globals['_UPDATEREPOSITORYMETADATAREQUEST_SETENTRY']._serialized_options = b'8\001'
+  _globals['_SWAPREPOSITORYMETADATAREQUEST_EXPECTEDENTRY']._loaded_options = None
+  _globals['_SWAPREPOSITORYMETADATAREQUEST_EXPECTEDENTRY']._serialized_options = b'8\001'
+  _globals['_SWAPREPOSITORYMETADATAREQUEST_SETENTRY']._loaded_options = None
+  _globals['_SWAPREPOSITORYMETADATAREQUEST_SETENTRY']._serialized_options = b'8\001'
   _globals['_SETREADONLYREQUEST']._serialized_start=64
   _globals['_SETREADONLYREQUEST']._serialized_end=143
   _globals['_SETDEFAULTBRANCHREQUEST']._serialized_start=145
@@ -53,30 +57,40 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_UPDATEREPOSITORYMETADATAREQUEST']._serialized_end=681
   _globals['_UPDATEREPOSITORYMETADATAREQUEST_SETENTRY']._serialized_start=639
   _globals['_UPDATEREPOSITORYMETADATAREQUEST_SETENTRY']._serialized_end=681
-  _globals['_GETBRANCHPROTECTIONREQUEST']._serialized_start=683
-  _globals['_GETBRANCHPROTECTIONREQUEST']._serialized_end=731
-  _globals['_BRANCHPROTECTION']._serialized_start=733
-  _globals['_BRANCHPROTECTION']._serialized_end=787
-  _globals['_SETBRANCHPROTECTIONREQUEST']._serialized_start=789
-  _globals['_SETBRANCHPROTECTIONREQUEST']._serialized_end=896
-  _globals['_GETRETENTIONREQUEST']._serialized_start=898
-  _globals['_GETRETENTIONREQUEST']._serialized_end=939
-  _globals['_BRANCHRETENTION']._serialized_start=941
-  _globals['_BRANCHRETENTION']._serialized_end=988
-  _globals['_RETENTION']._serialized_start=990
-  _globals['_RETENTION']._serialized_end=1068
-  _globals['_SETRETENTIONREQUEST']._serialized_start=1070
-  _globals['_SETRETENTIONREQUEST']._serialized_end=1171
-  _globals['_DELETERETENTIONREQUEST']._serialized_start=1173
-  _globals['_DELETERETENTIONREQUEST']._serialized_end=1237
-  _globals['_DELETERETENTIONRESPONSE']._serialized_start=1239
-  _globals['_DELETERETENTIONRESPONSE']._serialized_end=1264
-  _globals['_GETOPTIONSREQUEST']._serialized_start=1266
-  _globals['_GETOPTIONSREQUEST']._serialized_end=1305
-  _globals['_UPDATEOPTIONSREQUEST']._serialized_start=1307
-  _globals['_UPDATEOPTIONSREQUEST']._serialized_end=1415
-  _globals['_REPOSITORYOPTIONS']._serialized_start=1417
-  _globals['_REPOSITORYOPTIONS']._serialized_end=1540
-  _globals['_SETTINGSSERVICE']._serialized_start=1543
-  _globals['_SETTINGSSERVICE']._serialized_end=2531
+  _globals['_SWAPREPOSITORYMETADATAREQUEST']._serialized_start=684
+  _globals['_SWAPREPOSITORYMETADATAREQUEST']._serialized_end=1000
+  _globals['_SWAPREPOSITORYMETADATAREQUEST_EXPECTEDENTRY']._serialized_start=909
+  _globals['_SWAPREPOSITORYMETADATAREQUEST_EXPECTEDENTRY']._serialized_end=956
+  _globals['_SWAPREPOSITORYMETADATAREQUEST_SETENTRY']._serialized_start=639
+  _globals['_SWAPREPOSITORYMETADATAREQUEST_SETENTRY']._serialized_end=681
+  _globals['_GETBRANCHPROTECTIONREQUEST']._serialized_start=1002
+  _globals['_GETBRANCHPROTECTIONREQUEST']._serialized_end=1050
+  _globals['_BRANCHPROTECTION']._serialized_start=1052
+  _globals['_BRANCHPROTECTION']._serialized_end=1106
+  _globals['_SETBRANCHPROTECTIONREQUEST']._serialized_start=1108
+  _globals['_SETBRANCHPROTECTIONREQUEST']._serialized_end=1215
+  _globals['_GETRETENTIONREQUEST']._serialized_start=1217
+  _globals['_GETRETENTIONREQUEST']._serialized_end=1258
+  _globals['_BRANCHRETENTION']._serialized_start=1260
+  _globals['_BRANCHRETENTION']._serialized_end=1307
+  _globals['_RETENTION']._serialized_start=1309
+  _globals['_RETENTION']._serialized_end=1387
+  _globals['_SETRETENTIONREQUEST']._serialized_start=1389
+  _globals['_SETRETENTIONREQUEST']._serialized_end=1490
+  _globals['_DELETERETENTIONREQUEST']._serialized_start=1492
+  _globals['_DELETERETENTIONREQUEST']._serialized_end=1556
+  _globals['_DELETERETENTIONRESPONSE']._serialized_start=1558
+  _globals['_DELETERETENTIONRESPONSE']._serialized_end=1583
+  _globals['_SWAPRETENTIONREQUEST']._serialized_start=1586
+  _globals['_SWAPRETENTIONREQUEST']._serialized_end=1727
+  _globals['_SWAPRETENTIONRESPONSE']._serialized_start=1729
+  _globals['_SWAPRETENTIONRESPONSE']._serialized_end=1752
+  _globals['_GETOPTIONSREQUEST']._serialized_start=1754
+  _globals['_GETOPTIONSREQUEST']._serialized_end=1793
+  _globals['_UPDATEOPTIONSREQUEST']._serialized_start=1795
+  _globals['_UPDATEOPTIONSREQUEST']._serialized_end=1903
+  _globals['_REPOSITORYOPTIONS']._serialized_start=1905
+  _globals['_REPOSITORYOPTIONS']._serialized_end=2028
+  _globals['_SETTINGSSERVICE']._serialized_start=2031
+  _globals['_SETTINGSSERVICE']._serialized_end=3198
 # @@protoc_insertion_point(module_scope)

@@ -72,6 +72,34 @@ class UpdateRepositoryMetadataRequest(_message.Message):
     request_id: str
     def __init__(self, repository: _Optional[str] = ..., set: _Optional[_Mapping[str, str]] = ..., remove: _Optional[_Iterable[str]] = ..., request_id: _Optional[str] = ...) -> None: ...
 
+class SwapRepositoryMetadataRequest(_message.Message):
+    __slots__ = ("repository", "expected", "set", "remove", "request_id")
+    class ExpectedEntry(_message.Message):
+        __slots__ = ("key", "value")
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: str
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    class SetEntry(_message.Message):
+        __slots__ = ("key", "value")
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: str
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    REPOSITORY_FIELD_NUMBER: _ClassVar[int]
+    EXPECTED_FIELD_NUMBER: _ClassVar[int]
+    SET_FIELD_NUMBER: _ClassVar[int]
+    REMOVE_FIELD_NUMBER: _ClassVar[int]
+    REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    repository: str
+    expected: _containers.ScalarMap[str, str]
+    set: _containers.ScalarMap[str, str]
+    remove: _containers.RepeatedScalarFieldContainer[str]
+    request_id: str
+    def __init__(self, repository: _Optional[str] = ..., expected: _Optional[_Mapping[str, str]] = ..., set: _Optional[_Mapping[str, str]] = ..., remove: _Optional[_Iterable[str]] = ..., request_id: _Optional[str] = ...) -> None: ...
+
 class GetBranchProtectionRequest(_message.Message):
     __slots__ = ("repository",)
     REPOSITORY_FIELD_NUMBER: _ClassVar[int]
@@ -139,6 +167,22 @@ class DeleteRetentionRequest(_message.Message):
     def __init__(self, repository: _Optional[str] = ..., request_id: _Optional[str] = ...) -> None: ...
 
 class DeleteRetentionResponse(_message.Message):
+    __slots__ = ()
+    def __init__(self) -> None: ...
+
+class SwapRetentionRequest(_message.Message):
+    __slots__ = ("repository", "expected", "retention", "request_id")
+    REPOSITORY_FIELD_NUMBER: _ClassVar[int]
+    EXPECTED_FIELD_NUMBER: _ClassVar[int]
+    RETENTION_FIELD_NUMBER: _ClassVar[int]
+    REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    repository: str
+    expected: Retention
+    retention: Retention
+    request_id: str
+    def __init__(self, repository: _Optional[str] = ..., expected: _Optional[_Union[Retention, _Mapping]] = ..., retention: _Optional[_Union[Retention, _Mapping]] = ..., request_id: _Optional[str] = ...) -> None: ...
+
+class SwapRetentionResponse(_message.Message):
     __slots__ = ()
     def __init__(self) -> None: ...
 

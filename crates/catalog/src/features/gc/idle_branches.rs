@@ -19,6 +19,7 @@ use crate::features::pulls::record::{self as pulls, PullRecord, PullState};
 use crate::model::branch_expiry::BranchExpiry;
 use crate::model::request_context::RequestContext;
 use crate::operation::refs::branches::ExpiryCondition;
+use crate::operation::refs::settings::changed_meanwhile;
 use crate::record::gc::GcKey;
 use crate::record::gc_run::GcRun;
 use crate::record::request::Answer;
@@ -163,22 +164,32 @@ impl Context {
         load_expiry(&snapshot, &load_repository(&snapshot, name).await?).await
     }
 
-    /// Replaces those rules.
+    /// Replaces those rules. If `expected` is given, they must be those now.
     ///
     /// # Errors
-    /// [`Code::InvalidArgument`] names a wrong rule. [`Code::PreconditionFailed`] if the moves of branches are not recorded yet.
+    /// [`Code::InvalidArgument`] names a wrong rule. [`Code::PreconditionFailed`] if the moves of branches are not recorded yet,
+    /// or if the rules are not the expected ones.
     #[boxed]
     pub async fn set_branch_expiry(
         &self,
         name: &RepositoryName,
         expiry: &BranchExpiry,
+        expected: Option<&BranchExpiry>,
         by: &RequestContext,
     ) -> Result<()> {
         expiry.check()?;
         let row = &setting::encode_branch_expiry(expiry);
-        let request = by.of("set branch expiry", &[name.as_str(), &hex::encode(row)]);
+        let digest = hex::encode(row);
+        let condition = expected.map(|expected| hex::encode(setting::encode_branch_expiry(expected)));
+        let arguments: Vec<&str> = [name.as_str(), &digest].into_iter().chain(condition.as_deref()).collect();
+        let request = by.of("set branch expiry", &arguments);
         self.write(&request, name, name.as_str(), &|txn, request, repository| {
             Box::pin(async move {
+                if let Some(expected) = expected
+                    && load_expiry(&*txn, &repository).await? != *expected
+                {
+                    return Err(changed_meanwhile(name, "rules for idle branches"));
+                }
                 let key = setting::key(&repository.id, Setting::BranchExpiry);
                 if expiry.rules.is_empty() {
                     txn.delete(key);

@@ -146,17 +146,38 @@ impl Context {
         remove: &[String],
         by: &RequestContext,
     ) -> Result<BTreeMap<String, String>> {
+        self.swap_repository_metadata(name, &BTreeMap::new(), set, remove, by).await
+    }
+
+    /// Does the same if the keys of `expected` have those values now. A key that does not exist counts as empty.
+    ///
+    /// # Errors
+    /// [`Code::PreconditionFailed`] if a value differs.
+    #[boxed]
+    pub async fn swap_repository_metadata(
+        &self,
+        name: &RepositoryName,
+        expected: &BTreeMap<String, String>,
+        set: &BTreeMap<String, String>,
+        remove: &[String],
+        by: &RequestContext,
+    ) -> Result<BTreeMap<String, String>> {
         asks_to_combine(set)?;
         UnitPatterns::of(set)?;
         let removed: Vec<&str> = remove.iter().map(String::as_str).collect();
         let hasher = IdentityHasher::new().strings(&["update repository metadata", name.as_str()]);
-        let request = by.with(hasher.map(set).strings(&removed));
+        let hasher = hasher.map(set).strings(&removed);
+        // Without a condition, the request has the identity that earlier releases give it.
+        let request = by.with(if expected.is_empty() { hasher } else { hasher.map(expected) });
         retry(self, || async {
             let mut txn = self.begin_write(Mode::Optimistic).await?;
             let Opened::Writable(repository) = request.open(self, &txn, name).await? else {
                 return self.repository_metadata(name).await.map(Attempt::Done);
             };
             let mut metadata = load_metadata(&txn, &repository).await?;
+            if expected.iter().any(|(key, value)| metadata.get(key).map_or("", String::as_str) != value) {
+                return Err(changed_meanwhile(name, "metadata values"));
+            }
             metadata.extend(set.clone());
             metadata.retain(|key, _| !removed.contains(&key.as_str()));
             check_metadata(name, &metadata)?;
@@ -196,17 +217,58 @@ impl Context {
         let request = by.of("set retention", &[name.as_str(), &digest]);
         self.write(&request, name, name.as_str(), &|txn, request, repository| {
             Box::pin(async move {
-                let key = setting::key(&repository.id, Setting::Retention);
-                match value {
-                    Some(value) => txn.put(key, value.clone()),
-                    None => txn.delete(key),
-                }
-                self.log_setting(txn, &repository, request);
+                self.store_retention(txn, &repository, request, value.clone());
                 Ok(Answer::Done)
             })
         })
         .await
         .map(drop)
+    }
+
+    /// Does the same if the present rules are `expected`.
+    ///
+    /// # Errors
+    /// [`Code::PreconditionFailed`] if they are not.
+    #[boxed]
+    pub async fn swap_retention(
+        &self,
+        name: &RepositoryName,
+        expected: Option<&RetentionRules>,
+        rules: Option<&RetentionRules>,
+        by: &RequestContext,
+    ) -> Result<()> {
+        rules.map_or(Ok(()), check_retention)?;
+        let digest = |rules: Option<&RetentionRules>| {
+            hex::encode(rules.map(RetentionRules::encode).unwrap_or_default())
+        };
+        let request = by.of("swap retention", &[name.as_str(), &digest(expected), &digest(rules)]);
+        self.write(&request, name, name.as_str(), &|txn, request, repository| {
+            Box::pin(async move {
+                let row = txn.get(&setting::key(&repository.id, Setting::Retention)).await?;
+                if row.map(|row| RetentionRules::decode(&row)).transpose()?.as_ref() != expected {
+                    return Err(changed_meanwhile(name, "retention rules"));
+                }
+                self.store_retention(txn, &repository, request, rules.map(RetentionRules::encode));
+                Ok(Answer::Done)
+            })
+        })
+        .await
+        .map(drop)
+    }
+
+    fn store_retention(
+        &self,
+        txn: &mut Write,
+        repository: &RepositoryRecord,
+        request: &Request<'_>,
+        row: Option<Bytes>,
+    ) {
+        let key = setting::key(&repository.id, Setting::Retention);
+        match row {
+            Some(row) => txn.put(key, row),
+            None => txn.delete(key),
+        }
+        self.log_setting(txn, repository, request);
     }
 
     /// Logs the change of a setting. Locks the repository, so that the row cannot outlive it.
@@ -252,6 +314,12 @@ fn refuse_other_revision(record: &RepositoryRecord, expected: Option<&str>) -> R
         }
         _ => Ok(()),
     }
+}
+
+/// Returns the error for a setting that is not what a request expects. `what` is a plural.
+pub(crate) fn changed_meanwhile(name: &RepositoryName, what: &str) -> Error {
+    let message = format!("the {what} of repository '{name}' have changed since they were read");
+    Error::new(Code::PreconditionFailed, name.as_str(), message).with_reason(Reason::RevisionChanged)
 }
 
 fn no_retention(name: &RepositoryName) -> Error {

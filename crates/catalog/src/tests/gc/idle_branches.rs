@@ -18,7 +18,7 @@ async fn with_idle(names: &[&str]) -> Arc<Bucket> {
     let bucket = Bucket::new().await;
     let lake = &bucket.lake;
     lake.catalog.use_newest_format().await.unwrap();
-    lake.catalog.set_branch_expiry(&repo(), &rule("*", 3), &lake.by()).await.unwrap();
+    lake.catalog.set_branch_expiry(&repo(), &rule("*", 3), None, &lake.by()).await.unwrap();
     for name in names {
         lake.branch(name, "main").await;
     }
@@ -111,7 +111,7 @@ async fn use_second(lake: &Lake, change: &str) {
         "default" => {
             lake.catalog.set_default_branch(&repo(), &branch("second"), &lake.by()).await.unwrap();
         }
-        "rule" => lake.catalog.set_branch_expiry(&repo(), &rule("*", 4), &lake.by()).await.unwrap(),
+        "rule" => lake.catalog.set_branch_expiry(&repo(), &rule("*", 4), None, &lake.by()).await.unwrap(),
         _ => {}
     }
 }

@@ -4,8 +4,7 @@ use braid_client::{Branch, Client, ListReflog, ResetScope};
 use braid_types::{CommitId, ObjectPath, PathPrefix, RefExpression, RepositoryName};
 use clap::Args;
 
-use crate::address::BranchTreeAddress;
-use crate::arguments::reference;
+use crate::address::{BranchTreeAddress, NamedRef};
 use crate::confirm::confirm;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -26,13 +25,15 @@ Discarded changes cannot be brought back.
 
 With --hard the branch moves to the given commit; it must have no uncommitted changes. The command prints the former head, which
 `braid reflog` also shows. Garbage collection keeps that commit for the branch's retention period, counted from the reset, and may
-delete its data afterwards. Tag it to keep it longer. For a protected branch, use `braid branch rollback`.")]
+delete its data afterwards. Tag it to keep it longer. For a protected branch, use `braid branch rollback`.
+
+This changes a branch on the server. `braid reset` puts back the files of a working copy.")]
 pub(super) struct Reset {
     /// braid://repository/branch for all changes, or with /path or /directory/ for some
     address: BranchTreeAddress,
     /// Move the branch to this ref instead
-    #[arg(long, value_name = "REF", value_parser = reference)]
-    hard: Option<RefExpression>,
+    #[arg(long, value_name = "REF")]
+    hard: Option<NamedRef>,
     /// Skip the confirmation prompt
     #[arg(long, short)]
     yes: bool,
@@ -40,9 +41,9 @@ pub(super) struct Reset {
 
 impl Reset {
     pub(super) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
-        match &self.hard {
+        match NamedRef::optional(self.hard, &self.address.repository)? {
             None => reset(&self.address, self.yes, session).await,
-            Some(to) => hard_reset(&self.address, to, self.yes, session).await,
+            Some(to) => hard_reset(&self.address, &to, self.yes, session).await,
         }
     }
 }

@@ -1,11 +1,11 @@
 //! `branch rollback`: returning a branch to another ref by a new commit.
 
 use braid_client::{Client, CommitInfo, HeadChange, Publish, Rollback as RollbackRequest};
-use braid_types::{Error, RefExpression};
+use braid_types::Error;
 use clap::Args;
 
-use crate::address::BranchAddress;
-use crate::arguments::{Pair, map, pair, reference};
+use crate::address::{BranchAddress, NamedRef};
+use crate::arguments::{Pair, map, pair};
 use crate::commands::conflicts::Strategy;
 use crate::commands::merge::landing::{Landing, show_result};
 use crate::exit::Exit;
@@ -27,8 +27,8 @@ pub(super) struct Rollback {
     branch: BranchAddress,
 
     /// Tag, commit or other ref whose content the branch gets
-    #[arg(value_name = "REF", value_parser = reference)]
-    reference: RefExpression,
+    #[arg(value_name = "REF")]
+    reference: NamedRef,
 
     /// With dest-wins, a table that cannot get its former rows stays as it is; nothing else can conflict
     #[arg(long, value_enum)]
@@ -49,15 +49,15 @@ pub(super) struct Rollback {
 impl Rollback {
     pub(super) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
         let repository = self.branch.repository;
-        let mut request =
-            RollbackRequest::new(repository.clone(), self.branch.reference, self.reference.clone());
+        let reference = self.reference.within(&repository)?;
+        let mut request = RollbackRequest::new(repository.clone(), self.branch.reference, reference.clone());
         request.message = self.message;
         request.metadata = map(self.metadata);
         request.strategy = self.strategy.map(Into::into).unwrap_or_default();
         if self.landing.dry_run {
             let change = HeadChange::Rollback(request);
             let (result, source) =
-                self.landing.prepare(change, &repository, &self.reference, &session.client).await?;
+                self.landing.prepare(change, &repository, &reference, &session.client).await?;
             return Box::pin(show_result(repository, &result, source, session)).await;
         }
         let commit = land(request, &self.landing, &session.client).await?;

@@ -44,7 +44,9 @@ impl Service {
                 days: rule.days,
             };
             let expiry = BranchExpiry { rules: request.rules.iter().map(rule).collect() };
-            self.catalog.set_branch_expiry(&request.repository, &expiry, &by).await?;
+            let expected =
+                request.expected.map(|seen| BranchExpiry { rules: seen.rules.iter().map(rule).collect() });
+            self.catalog.set_branch_expiry(&request.repository, &expiry, expected.as_ref(), &by).await?;
             Ok(wire::BranchExpiry::new(request.rules))
         };
         self.write(caller, call, request, handle)

@@ -1,0 +1,214 @@
+//! `cp` of a directory: one listing of the source, and one transaction for each batch of its objects.
+
+use std::fmt;
+use std::pin::pin;
+
+use braid_client::{
+    Apply, ApplyOperation, ApplyResult, Client, Copy, ListItem, Operation, StreamObjects, resumed,
+};
+use braid_types::limits::PAGE_ITEMS;
+use braid_types::{Code, Error, ObjectPath, PathPrefix, RefExpression, View};
+use futures::{StreamExt, TryStreamExt};
+use serde::Serialize;
+
+use super::{CopiedView, Cp};
+use crate::address::{BranchTreeAddress, TreeAddress, directory};
+use crate::commands::show::expression;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::session::Session;
+use crate::spinner::Spinner;
+use crate::text::{Count, Size};
+use crate::transfer::path_of_item;
+
+/// A copy of a directory in progress.
+struct Copying<'a> {
+    options: &'a Cp,
+    client: Client,
+    source: TreeAddress,
+    destination: BranchTreeAddress,
+    totals: Totals,
+}
+
+#[derive(Default, Serialize)]
+struct Totals {
+    objects: u64,
+    bytes: u64,
+    skipped: u64,
+}
+
+impl Cp {
+    pub(super) async fn copy_directory(&self, session: &mut Session<'_>) -> Result<Exit, Failure> {
+        let source = TreeAddress { path: directory(&self.source.path)?, ..self.source.clone() };
+        let destination =
+            BranchTreeAddress { path: directory(&self.destination.path)?, ..self.destination.clone() };
+        let names = CopiedView { copied: source.to_string(), to: destination.to_string() };
+        let client = session.client.clone();
+        let mut copying = Copying { options: self, client, source, destination, totals: Totals::default() };
+        copying.check().await?;
+        copying.pin_source().await?;
+        let copied = copying.copy_all(&Spinner::start(session.console)).await;
+        session.console.bar.finish_and_clear();
+        let totals = copying.totals;
+        if copied.is_err() && totals.objects > 0 {
+            session.console.note(format_args!("copied {totals} before this failed"));
+        }
+        copied?;
+        session.console.report(&DirectoryView { names, totals }).await?;
+        Ok(Exit::Done)
+    }
+}
+
+impl Copying<'_> {
+    async fn check(&self) -> Result<(), Failure> {
+        let typed = &self.options.source;
+        let exists = match self.has_objects(&self.source.path).await {
+            // A user who may not list has asked for an object, and that is missing.
+            Err(error) if error.code() == Code::PermissionDenied && typed.path != self.source.path => false,
+            found => found?,
+        };
+        if !exists {
+            let message = format!("there is no object or directory '{typed}'");
+            return Err(Error::new(Code::ObjectNotFound, typed.path.as_str(), message).into());
+        }
+        if self.options.if_etag.is_some() || self.options.if_generation.is_some() {
+            let message = format!(
+                "--if-etag and --if-generation are for a single object, and '{typed}' is a directory"
+            );
+            return Err(Failure::Usage(message));
+        }
+        if self.writes_into_source().await? {
+            let branch = &self.destination.reference;
+            let message =
+                format!("the copy would change its source '{typed}': commit, and copy from '{branch}@'");
+            return Err(Error::new(Code::IntoItself, typed.path.as_str(), message).into());
+        }
+        Ok(())
+    }
+
+    /// Returns whether a copy would land in the source, where a later one could read it in place of the original.
+    async fn writes_into_source(&self) -> Result<bool, Error> {
+        if self.source.reference.text().trim_end_matches('$') != self.destination.reference.as_str() {
+            return Ok(false);
+        }
+        let (from, to) = (self.source.path.as_str(), self.destination.path.as_str());
+        if to.starts_with(from) {
+            return Ok(true);
+        }
+        // From `a/b/` to `a/`, only what is in `a/b/b/` lands in `a/b/`.
+        match from.strip_prefix(to) {
+            Some(below) => self.has_objects(&PathPrefix::new(format!("{from}{below}"))?).await,
+            None => Ok(false),
+        }
+    }
+
+    /// Makes all batches read one commit, if the source is an expression such as `main~1`, which can move.
+    async fn pin_source(&mut self) -> Result<(), Failure> {
+        let reference = &self.source.reference;
+        if reference.is_plain() || reference.view() == View::Staged {
+            return Ok(());
+        }
+        let found = self.client.resolve_ref(&self.source.repository, reference).await?;
+        self.source.reference = expression(&found.commit_id)?;
+        Ok(())
+    }
+
+    async fn has_objects(&self, prefix: &PathPrefix) -> Result<bool, Error> {
+        let mut items = self.client.stream_objects(self.listing(prefix, None));
+        Ok(items.try_next().await?.is_some())
+    }
+
+    fn listing(&self, prefix: &PathPrefix, after: Option<PathPrefix>) -> StreamObjects {
+        let TreeAddress { repository, reference, .. } = self.source.clone();
+        StreamObjects { repository, reference, prefix: prefix.clone(), delimiter: None, after }
+    }
+
+    async fn copy_all(&mut self, spinner: &Spinner) -> Result<(), Error> {
+        let (client, request) = (self.client.clone(), self.listing(&self.source.path, None));
+        let open = |after| client.stream_objects(StreamObjects { after, ..request.clone() });
+        let mut batches = pin!(resumed(open, path_of_item).chunks(PAGE_ITEMS));
+        while let Some(items) = batches.next().await {
+            let mut copies = Vec::with_capacity(items.len());
+            for item in items {
+                copies.extend(self.copy_of(item?)?);
+            }
+            self.apply(copies).await?;
+            spinner.set_message(&self.totals);
+        }
+        Ok(())
+    }
+
+    /// Returns `None` for the marker of a directory that is copied to the root, which has no marker.
+    fn copy_of(&self, item: ListItem) -> Result<Option<Copy>, Error> {
+        let ListItem::Object(object) = item else { return Ok(None) };
+        let below = &object.path.as_str()[self.source.path.as_str().len()..];
+        let path = format!("{}{below}", self.destination.path);
+        if path.is_empty() {
+            return Ok(None);
+        }
+        Ok(Some(Copy {
+            reference: Some(self.source.reference.clone()),
+            path: ObjectPath::new(path)?,
+            source: object.path,
+            metadata: self.options.new_metadata(),
+            if_absent: self.options.if_absent,
+            if_etag: None,
+            if_generation: None,
+        }))
+    }
+
+    async fn apply(&mut self, mut copies: Vec<Copy>) -> Result<(), Error> {
+        if self.options.if_absent && !copies.is_empty() {
+            copies = self.without_present(copies).await?;
+        }
+        if copies.is_empty() {
+            return Ok(());
+        }
+        let operation = |copy| ApplyOperation {
+            repository: self.destination.repository.clone(),
+            branch: self.destination.reference.clone(),
+            operation: Operation::Copy(copy),
+        };
+        let request =
+            Apply { preconditions: Vec::new(), operations: copies.into_iter().map(operation).collect() };
+        for result in self.client.apply(request).await? {
+            if let ApplyResult::Put(object) = result {
+                self.totals.objects += 1;
+                self.totals.bytes += object.entry.size;
+            }
+        }
+        Ok(())
+    }
+
+    async fn without_present(&mut self, copies: Vec<Copy>) -> Result<Vec<Copy>, Error> {
+        let branch = RefExpression::parse(self.destination.reference.as_str())?;
+        let paths = copies.iter().map(|copy| copy.path.clone()).collect();
+        let found = self.client.stat_objects(&self.destination.repository, &branch, paths).await?;
+        self.totals.skipped += found.iter().flatten().count() as u64;
+        Ok(copies.into_iter().zip(found).filter(|(_, found)| found.is_none()).map(|(copy, _)| copy).collect())
+    }
+}
+
+impl fmt::Display for Totals {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} ({})", Count(self.objects, "object"), Size(self.bytes))?;
+        if self.skipped > 0 {
+            write!(f, ", skipped {}", self.skipped)?;
+        }
+        Ok(())
+    }
+}
+
+#[derive(Serialize)]
+struct DirectoryView {
+    #[serde(flatten)]
+    names: CopiedView,
+    #[serde(flatten)]
+    totals: Totals,
+}
+
+impl fmt::Display for DirectoryView {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {}", self.names, self.totals)
+    }
+}
