@@ -11,9 +11,16 @@ use crate::failure::Failure;
 /// A ref that is given by its name or by its address. It can be had only by naming the repository that it must be in.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Named<R> {
-    /// The repository and the path, if it is given by an address.
-    place: Option<(RepositoryName, PathPrefix)>,
-    reference: R,
+    /// `None` if it is given by its name.
+    place: Option<Box<Place>>,
+    reference: Box<R>,
+}
+
+/// What an address has beside its ref.
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct Place {
+    repository: RepositoryName,
+    path: PathPrefix,
     typed: String,
 }
 
@@ -26,10 +33,10 @@ impl<R: ReferencePart> FromStr for Named<R> {
     type Err = AddressError;
 
     fn from_str(text: &str) -> Result<Self, AddressError> {
-        let typed = text.to_owned();
         if text.starts_with(SCHEME) {
             let Address { repository, reference, path } = text.parse()?;
-            return Ok(Self { place: Some((repository, path)), reference, typed });
+            let place = Place { repository, path, typed: text.to_owned() };
+            return Ok(Self { place: Some(Box::new(place)), reference: Box::new(reference) });
         }
         if text.is_empty() {
             return Err(AddressError::Blank);
@@ -37,14 +44,14 @@ impl<R: ReferencePart> FromStr for Named<R> {
         if text.contains('/') {
             return Err(AddressError::NoRefOrAddress);
         }
-        Ok(Self { place: None, reference: R::read(text)?, typed })
+        Ok(Self { place: None, reference: Box::new(R::read(text)?) })
     }
 }
 
 impl<R> Named<R> {
     /// Returns the repository that its address names.
     pub(crate) fn repository(&self) -> Option<&RepositoryName> {
-        self.place.as_ref().map(|(repository, _)| repository)
+        self.place.as_ref().map(|place| &place.repository)
     }
 
     /// Returns the ref.
@@ -57,18 +64,16 @@ impl<R> Named<R> {
 
     /// Like [`Self::within`], but the address may repeat `path`, which the command works on.
     pub(crate) fn beside(self, repository: &impl Display, path: &PathPrefix) -> Result<R, Failure> {
-        let Self { place, reference, typed } = self;
-        let refusal = match place {
-            Some((other, _)) if other.as_str() != repository.to_string() => {
-                format!("'{typed}' is in repository '{other}', but a ref of '{repository}' is needed here")
-            }
-            Some((_, given)) if !given.is_empty() && path.is_empty() => {
-                format!("no path is allowed here, but '{typed}' has the path '{given}'")
-            }
-            Some((_, given)) if !given.is_empty() && given != *path => {
-                format!("'{typed}' must have the path '{path}', or none")
-            }
-            _ => return Ok(reference),
+        let Some(place) = self.place else { return Ok(*self.reference) };
+        let Place { repository: other, path: given, typed } = *place;
+        let refusal = if other.as_str() != repository.to_string() {
+            format!("'{typed}' is in repository '{other}', but a ref of '{repository}' is needed here")
+        } else if given.is_empty() || given == *path {
+            return Ok(*self.reference);
+        } else if path.is_empty() {
+            format!("no path is allowed here, but '{typed}' has the path '{given}'")
+        } else {
+            format!("'{typed}' must have the path '{path}', or none")
         };
         Err(Failure::Usage(refusal))
     }
