@@ -26,6 +26,7 @@ use crate::arguments::{Pair, pair};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
+use crate::text::ShortId;
 use crate::view::{ApprovalLine, PullLine, PullView};
 
 /// Arguments of `pr`.
@@ -298,17 +299,17 @@ async fn diff(at: PullAddress, listing: Listing, session: Session<'_>) -> Result
     let closed = Box::pin(review::heads_at_closing(client, &repository, &pull)).await?;
     let (reference, changed) = match (pull.merged_commit_id, closed) {
         (Some(merged), _) => {
-            session.console.note(format_args!("it was merged in commit {merged}"));
+            session.console.note(format_args!("it was merged in commit {}", ShortId(&merged)));
             (RefExpression::parse(&format!("{merged}~1"))?, merged)
         }
         (None, Some([onto, head])) => {
-            session.console.note(format_args!("it was closed at commit {head}"));
+            session.console.note(format_args!("it was closed at commit {}", ShortId(&head)));
             (expression(&onto)?, head)
         }
         (None, None) => {
             let head = client.get_branch(&repository, &pull.source).await?.commit_id;
             let onto = client.get_branch(&repository, &pull.destination).await?.commit_id;
-            session.console.note(format_args!("'{}' is at commit {head}", pull.source));
+            session.console.note(format_args!("'{}' is at commit {}", pull.source, ShortId(&head)));
             (expression(&onto)?, head)
         }
     };
