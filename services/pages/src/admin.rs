@@ -11,6 +11,7 @@ pub(crate) mod grants;
 pub(crate) mod groups;
 pub(crate) mod jobs;
 pub(crate) mod policies;
+pub(crate) mod secrets;
 pub(crate) mod settings;
 mod tokens;
 pub(crate) mod users;

@@ -5,7 +5,8 @@ use futures::future::BoxFuture;
 use http::Method;
 
 use crate::admin::{
-    access, audit, collection, deletion, feed, grants, groups, jobs, policies, settings, users, workers,
+    access, audit, collection, deletion, feed, grants, groups, jobs, policies, secrets, settings, users,
+    workers,
 };
 use crate::browse::{archive, as_of, blame, folder, object, picker, repositories, rows, search};
 use crate::change::{import, reflog, refs, rollback, selection, uncommitted, upload};
@@ -112,6 +113,7 @@ pub(crate) static ALL: &[Route] = routes! {
     Repository POST "protection" in "settings" => settings::set_protection;
     Repository POST "retention" in "settings" => settings::set_retention;
     Repository POST "required-checks" in "settings" => settings::set_checks;
+    Repository POST "secrets" in "settings" => secrets::change;
     Repository GET "collection" in "settings" => collection::show;
     Repository POST "collection" in "settings" => collection::change;
     Repository GET "delete-repository" in "settings" => deletion::ask;

@@ -205,6 +205,38 @@ test('a repository is deleted only by its name, and one that is being deleted is
   await admin.inspect('being-deleted');
 });
 
+test('a secret is set and deleted, and no page has its value', async (t) => {
+  server.run('repo create vault');
+  const maintainer = await Session.open(t, server, server.createUser('warden', 'maintainer --repo vault'));
+  await maintainer.page.goto('/ui/r/vault/settings');
+  await maintainer.fill({ 'Secret’s name': 'no good', Value: 'hunter2' });
+  assert.doesNotMatch(await maintainer.refused('Add or replace secret'), /hunter2/);
+  await maintainer.fill({ 'Secret’s name': 'EXPORT_KEY' });
+  await maintainer.press('Add or replace secret');
+  await maintainer.sees('EXPORT_KEY', 'set by warden');
+  assert.doesNotMatch(await maintainer.page.content(), /hunter2/);
+  await maintainer.inspect('secrets');
+  const writer = await Session.open(t, server, server.createUser('scribe', 'writer --repo vault'));
+  await writer.page.goto('/ui/r/vault/settings');
+  await writer.sees('EXPORT_KEY');
+  assert.equal(await writer.page.locator('#secrets button').count(), 0);
+  await maintainer.press('Delete secret');
+  await maintainer.press('Delete secret');
+  assert.doesNotMatch(await maintainer.page.content(), /EXPORT_KEY/);
+});
+
+test('a commit warns of the changes that it leaves behind', async (t) => {
+  server.run('repo create shared');
+  await server.put('shared/main', { 'finance/a': '1', 'ml/planted': '1' });
+  const key = server.createUser('fay', 'reader --repo shared', 'writer --repo shared --path finance/');
+  const finance = await Session.open(t, server, key);
+  await finance.page.goto('/ui/r/shared/changes');
+  await finance.select('finance/', 'ml/');
+  await finance.fill({ 'Commit message': 'Report' });
+  await finance.warned('Commit selected', "at 'ml/planted' stay uncommitted");
+  assert.deepEqual(await server.paths('shared/main@'), ['finance/a']);
+});
+
 test('history shows branches and tags at their commits, as far as the user may list them', async (t) => {
   server.run('repo create labels');
   await server.put('labels/main', { a: '1' }, 'First');

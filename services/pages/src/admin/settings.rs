@@ -11,6 +11,7 @@ use braid_wire::{
 };
 
 use super::dropped_rules;
+use super::secrets::SecretList;
 use crate::confirm::{Question, is_confirmed};
 use crate::fields::{Fields, invalid, number};
 use crate::format::{counted, fingerprint};
@@ -26,6 +27,7 @@ struct Page<'a> {
     checks: Option<Checks>,
     retention: Option<RetentionForm>,
     branch_expiry: Option<BranchExpiry>,
+    secrets: Option<SecretList>,
     may_protect: bool,
     may_retain: bool,
     collection: Link,
@@ -54,6 +56,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
             .await?
             .map(|rules| RetentionForm::new(rules.as_ref())),
         branch_expiry: when_allowed(may(Action::GetGarbageCollectionRules), get_expiry).await?,
+        secrets: when_allowed(may(Action::ReadAction), || SecretList::of(visit)).await?,
         may_protect: !repository.read_only && may(Action::SetBranchProtectionRules),
         may_retain: !repository.read_only && may(Action::SetGarbageCollectionRules),
         collection: visit.link("collection"),
