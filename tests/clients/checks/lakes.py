@@ -2,6 +2,7 @@
 
 import io
 import json
+import re
 import secrets
 
 import pyarrow.parquet
@@ -62,7 +63,7 @@ class Lake:
 
     def run(self, line, stdin=""):
         """Runs Braid's command line. `@` stands for `braid://NAME/`, and `LAKE` for the name."""
-        return self.user.run(line.replace("@", f"braid://{self.name}/").replace("LAKE", self.name), stdin)
+        return self.user.run(re.sub("LAKE(?!FS)", self.name, line.replace("@", f"braid://{self.name}/")), stdin)
 
     def send(self, method, path, body=None, **options):
         url = f"{self.url}/api/v1/repositories/{self.name}/{path}".rstrip("/")

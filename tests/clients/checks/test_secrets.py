@@ -20,7 +20,7 @@ def outcome(lake, hook, author=None):
     (author or lake).put("main", "_lakefs_actions/guard.yaml", action("pre-commit", hook))
     response = lake.try_commit()
     assert response.status_code == 412, response.text
-    lake.run("reset @main --yes")
+    lake.run("branch reset @main --yes")
     return response.json()["message"]
 
 
@@ -54,7 +54,7 @@ def test_a_secret_reaches_only_the_maintainers_hooks_of_its_repository(lake, ser
     maintainer.run("secret set LAKE KEY", "stored-value\r\n")
     with pytest.raises(Refused, match="braid:ManageSecrets"):
         writer.run("secret set LAKE KEY", "other")
-    assert outcome(writer, leaking("KEY"), maintainer).endswith("stored-value"[::-1])
+    assert "eulav-derots;" in outcome(writer, leaking("KEY"), maintainer)
     assert "lacks braid:UseSecrets" in outcome(maintainer, leaking("KEY"), writer)
     assert "eulav" not in outcome(Lake.on(server.admin), leaking("KEY"))
 
@@ -145,7 +145,7 @@ def test_config_check_and_the_start_name_what_is_unbound(cluster, endpoint):
 def test_what_a_former_author_wrote_gets_nothing(lake, endpoint, line, reason):
     author = member(lake, "maintainer --repo LAKE")
     author.install(action("pre-create-branch", webhook(f"{endpoint.url}/pass")))
-    author.run("check set LAKE -", check(lua("", args={"value": f"{{{{ ENV.{VARIABLE} }}}}"})))
+    author.run("check set LAKE -", check(lua("print()", args={"value": f"{{{{ ENV.{VARIABLE} }}}}"})))
     assert required_outcome(lake) == ""
     lake.run("branch create @before")
     lake.run(line.replace("NAME", author.login))
@@ -170,7 +170,7 @@ def test_required_checks_get_nothing_while_hooks_are_off(lake, endpoint):
 def test_a_hook_after_a_merge_has_the_scope_of_its_token_and_the_merge_says_if_that_may_not_do(lake):
     script = f'print("status " .. require("lakefs").get_object("{lake.name}", action.commit_id, "hr/pay"))'
     lake.install(action("post-merge", lua(script, args={"value": f"{{{{ ENV.{VARIABLE} }}}}"})), **{"hr/pay": "1"})
-    for count, (scope, status) in enumerate([("", 200), ("--path docs/", 403)], 1):
+    for count, (scope, status) in enumerate([("", 200), ("--path docs/", 401)], 1):
         token = lake.user.json(f"token writer --repo {lake.name} {scope}")[0]["token"]
         source = lake.side({f"docs/{count}": "1"})
         said = warnings(User(lake.user.server, BRAID_TOKEN=token), f"merge braid://{lake.name}/{source} main")

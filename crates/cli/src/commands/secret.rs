@@ -24,7 +24,7 @@ pub struct Secret {
 #[derive(Debug, Subcommand)]
 enum SecretAction {
     /// Store a secret of a repository, from standard input or a file; it is never shown again
-    #[command(after_help = "Examples:
+    #[command(after_help = "Example:
   braid secret set lake LAKEFSACTION_KEY --file key.txt
 
 A hook or a check names it as {{ ENV.LAKEFSACTION_KEY }}. One line break at the end of the value is dropped.")]

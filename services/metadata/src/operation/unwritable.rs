@@ -34,7 +34,7 @@ impl Service {
                 ),
             };
         let text = format!(
-            "{text}; whoever created the branch can discard them with `braid reset braid://{repository}/{branch}`"
+            "{text}; whoever created the branch can discard them with `braid branch reset braid://{repository}/{branch}`"
         );
         match made {
             Ok(id) => {
