@@ -26,8 +26,15 @@ pub struct Rights {
     address: Option<IpAddr>,
     /// What the request has found out. Clones share it.
     facts: Option<Arc<RefFacts>>,
-    /// Explains a refusal by a layer that [`Self::and`] has added.
-    limit: Option<Arc<str>>,
+    /// The layers that [`Self::and`] has added, oldest first.
+    limits: Vec<Limit>,
+}
+
+/// Layers of another's rights, with the reason to give for what they refuse.
+#[derive(Debug, Clone)]
+struct Limit {
+    first_layer: usize,
+    reason: Arc<str>,
 }
 
 type Layer = Arc<[Arc<Rules>]>;
@@ -54,8 +61,13 @@ fn layer(sources: impl IntoIterator<Item = Arc<Rules>>) -> Layer {
 impl Rights {
     /// Returns the rights of a user with these policies and grants.
     pub fn new(sources: impl IntoIterator<Item = Arc<Rules>>) -> Self {
-        let mut rights =
-            Self { layers: [layer(sources)].into(), is_full: false, address: None, facts: None, limit: None };
+        let mut rights = Self {
+            layers: [layer(sources)].into(),
+            is_full: false,
+            address: None,
+            facts: None,
+            limits: Vec::new(),
+        };
         rights.is_full = rights.unconditional() == Actions::ALL;
         rights
     }
@@ -80,12 +92,17 @@ impl Rights {
             return self.clone();
         }
         let layers = self.layers.iter().chain(other.layers.iter()).cloned().collect();
-        Self { layers, is_full: false, limit: Some(limit.into()), ..self.clone() }
+        let mut limits = self.limits.clone();
+        limits.push(Limit { first_layer: self.layers.len(), reason: limit.into() });
+        Self { layers, is_full: false, limits, ..self.clone() }
     }
 
-    /// Returns the last reason that was given to [`Self::and`].
-    pub fn limit(&self) -> Option<&str> {
-        self.limit.as_deref()
+    /// Returns the reason that was given to the [`Self::and`] which took a permission away.
+    pub fn limit(&self, permission: &Permission<'_>) -> Option<&str> {
+        let was_allowed = |limit: &&Limit| {
+            Self { layers: self.layers[..limit.first_layer].into(), ..self.clone() }.allows(permission)
+        };
+        self.limits.iter().rev().find(was_allowed).map(|limit| &*limit.reason)
     }
 
     /// Returns the permissions of one request, which can [learn](Self::learn) without changing these.
@@ -130,7 +147,7 @@ impl Rights {
     /// Returns the rights without the scopes of tokens.
     #[must_use]
     pub fn unscoped(&self) -> Self {
-        Self { layers: self.layers.iter().take(1).cloned().collect(), ..self.clone() }
+        Self { layers: self.layers.iter().take(1).cloned().collect(), limits: Vec::new(), ..self.clone() }
     }
 
     /// Returns the rights of a request from this address.

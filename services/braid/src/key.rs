@@ -127,7 +127,7 @@ async fn reseal(bootstrap: &Bootstrap, kv: &Arc<dyn Kv>) -> anyhow::Result<()> {
         backup.failure.is_none() && bootstrap.master.position_of(&backup.key_check) != Some(0)
     });
     let count = keys.reseal().await?;
-    println!("All access keys ({count}) are sealed under the first master key.");
+    println!("All access keys ({count}) and the secrets of hooks are sealed under the first master key.");
     if !backups.is_empty() {
         println!(
             "Keep a copy of the old key for these backups, which otherwise restore only --without-secrets:"

@@ -36,7 +36,7 @@ pub(crate) fn refusal(principal: &Principal, missing: &Permission<'_>) -> Error 
     let rights = &principal.rights;
     let denied = rights.explain(missing).into_iter().find(|found| found.is_deny);
     let is_narrowed = rights.unscoped().allows(missing) && !rights.allows(missing);
-    let cause = match (rights.limit().filter(|_| is_narrowed), denied) {
+    let cause = match (rights.limit(missing).filter(|_| is_narrowed), denied) {
         (Some(limit), _) => format!(": {limit}"),
         (None, Some(found)) => format!(": {} denies it", found.source),
         (None, None) if is_narrowed => ": the token's scope does not include it".to_owned(),

@@ -190,6 +190,9 @@ def test_scripts_reach_another_repository_only_with_the_permissions_of_their_gro
 def test_a_required_script_gives_all_users_one_verdict_and_hides_only_its_reason(lake):
     lake.run("check set LAKE -", json.dumps({"checks": [{"name": "rule", "branches": ["main"], **lua(NO_TMP)}]}))
     limited = member(lake, "writer --repo LAKE --path ml/")
+    blind = {"effect": "allow", "action": ["fs:WriteObject"], "resource": "*"}
+    lake.run(f"policy create {limited.login} -", json.dumps({"statement": [blind]}))
+    lake.run(f"policy attach {limited.login} --user {limited.login}")
     limited.put("main", "ml/a.tmp")
     assert "found ml/a.tmp" in limited.try_commit().text
     limited.run("rm @main/ml/a.tmp")

@@ -1,6 +1,7 @@
 """Which hooks and required checks get secrets, variables and hosts."""
 
 import json
+import re
 
 import pytest
 from lakes import Lake, action, lua, start_braid, webhook
@@ -168,16 +169,37 @@ def test_required_checks_get_nothing_while_hooks_are_off(lake, endpoint):
 
 
 def test_a_hook_after_a_merge_has_the_scope_of_its_token_and_the_merge_says_if_that_may_not_do(lake):
-    script = f'print("status " .. require("lakefs").get_object("{lake.name}", action.commit_id, "hr/pay"))'
-    lake.install(action("post-merge", lua(script, args={"value": f"{{{{ ENV.{VARIABLE} }}}}"})), **{"hr/pay": "1"})
-    for count, (scope, status) in enumerate([("", 200), ("--path docs/", 401)], 1):
+    script = f'print(require("lakefs").get_object("{lake.name}", action.commit_id, "hr/pay"))'
+    hook = lua(script, args={"value": f"{{{{ ENV.{VARIABLE} }}}}"})
+    member(lake, "writer --repo LAKE").install(action("post-merge", hook), **{"hr/pay": "PLANTED"})
+    for count, (scope, printed) in enumerate([("", "PLANTED"), ("--path docs/", "the token's scope does not")], 1):
         token = lake.user.json(f"token writer --repo {lake.name} {scope}")[0]["token"]
         source = lake.side({f"docs/{count}": "1"})
         said = warnings(User(lake.user.server, BRAID_TOKEN=token), f"merge braid://{lake.name}/{source} main")
         assert ("an export can fail" in said) == bool(scope), said
         eventually(lambda count=count: len(lake.runs()) == count)
-        assert f"status {status}" in lake.hooks(lake.runs()[0])[0][1]
+        assert printed in lake.hooks(lake.runs()[0])[0][1]
 
     lake.install(action("post-merge", leaking("LAKEFSACTION_ABSENT")))
     said = warnings(lake.user, f"merge braid://{lake.name}/{lake.side({'c': '1'})} main")
     assert "will fail after this merge" in said
+
+
+def test_a_merge_says_that_its_hook_failed_last_time(lake):
+    lake.install(action("post-merge", lua("error()")))
+    assert warnings(lake.user, f"merge braid://{lake.name}/{lake.side({'a': '1'})} main") == ""
+    [run] = eventually(lake.runs)
+    assert run["run_id"] in warnings(lake.user, f"merge braid://{lake.name}/{lake.side({'b': '1'})} main")
+
+
+def test_a_dry_run_names_what_a_commit_would_leave_and_naming_that_is_refused(lake):
+    limited = member(lake, "writer --repo LAKE --path ml/", "reader --repo LAKE")
+    limited.put("main", "ml/a")
+    lake.put("main", "hr/a")
+    said = warnings(limited.user, f"commit braid://{lake.name}/main -m a --dry-run")
+    assert "'hr/a' stay uncommitted" in said
+    with pytest.raises(Refused, match="lacks the permission fs:WriteObject"):
+        limited.run("commit @main -m a -- ml/a hr/a")
+    digest = re.search(r"--expect-changes (\w+)", said)[1]
+    limited.run(f"commit @main -m a --expect-changes {digest}")
+    assert [one["path"] for one in lake.call("GET", "branches/main/diff").json()["results"]] == ["hr/a"]

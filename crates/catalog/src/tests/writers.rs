@@ -96,3 +96,14 @@ async fn a_user_adds_a_row_only_when_its_directory_widens() {
     let rows = scan_all(&lake.catalog.snapshot().await.unwrap(), range, |_, _| Ok(())).await.unwrap();
     assert_eq!(rows.len(), 2);
 }
+
+#[tokio::test]
+async fn a_commit_of_some_paths_names_the_writer_of_what_was_moved_there() {
+    let lake = Lake::new().await;
+    lake.put_as("bo", "main", "a/1").await;
+    lake.rename("main", "a/", "b/").await;
+    lake.put("main", "later", "1").await;
+    let some = CommitPaths { commit: lake.commit_request("main", "m"), paths: vec![prefix("b/")] };
+    let made = lake.catalog.commit_paths(&repo(), &some, &lake.by()).await.unwrap();
+    assert_eq!(lake.other_writers(made).await, ["bo"]);
+}

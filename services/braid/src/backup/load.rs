@@ -36,7 +36,7 @@ impl Target<'_> {
             ensure!(
                 !(keeps_secrets && needs_other_key(&rows, &self.bootstrap.master)),
                 "the master key does not match the one that sealed the backup's secrets: run this again with that key, or \
-                 add --without-secrets to restore everything but the access keys"
+                 add --without-secrets to restore everything but the access keys and the secrets of hooks"
             );
             written += rows.len();
             self.restore.write(kv, rows).await?;

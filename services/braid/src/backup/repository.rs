@@ -38,6 +38,7 @@ impl Restore {
         bootstrap.audit(&kv, "backup.restore", target).await;
         println!("Restored repository '{restored}' from backup {}.", source.name());
         println!("Its change feed starts anew, so create its consumers and webhooks again.");
+        println!("It has no secrets, and no variable or host is bound to it.");
         Ok(())
     }
 

@@ -41,7 +41,7 @@ pub(super) struct Restore {
     #[arg(long, conflicts_with = "data")]
     spread: bool,
 
-    /// Drop all access keys, so that the backup's master key is not needed
+    /// Drop all access keys and the secrets of hooks, so that the backup's master key is not needed
     #[arg(long)]
     without_secrets: bool,
 
@@ -174,7 +174,7 @@ impl Restore {
         );
         if self.without_secrets {
             println!(
-                "All access keys were dropped. Create one for an administrator with `braid key create`."
+                "All access keys were dropped. Create one for an administrator with `braid key create`.\nSo were the secrets of hooks: set them again with `braid secret set`."
             );
         }
         let key = if self.without_secrets { "new" } else { "same" };

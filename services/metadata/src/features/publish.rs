@@ -124,6 +124,7 @@ impl Service {
             let limit = limit.map_or(u64::MAX, u64::from);
             let found =
                 self.catalog.showing(visible).digest_changes(&repository, &branch, &paths, limit).await?;
+            self.warn_of_unwritable(caller, &repository, &branch).await;
             Ok(found.map(|found| wire::ChangesDigest::new(found.to_hex(), found.count)).unwrap_or_default())
         };
         self.read(caller, call, request, handle)

@@ -323,7 +323,7 @@ impl Service {
                         self.merged(caller, &member.repository, &merge.destination, id).await?
                     }
                     SetAction::Commit(commit) => {
-                        self.naming_unwritable(caller, &member.repository, &commit.branch, Ok(id)).await?;
+                        self.warn_of_unwritable(caller, &member.repository, &commit.branch).await;
                         self.made(&member.repository, id).await?
                     }
                     _ => self.made(&member.repository, id).await?,

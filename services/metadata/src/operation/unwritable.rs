@@ -20,29 +20,50 @@ impl Service {
         branch: &BranchName,
         made: Result<CommitId>,
     ) -> Result<CommitId> {
-        if caller.principal.rights.is_full()
-            || made.as_ref().is_err_and(|error| error.code() != Code::NothingToCommit)
-        {
-            return made;
-        }
-        let text =
-            match self.guarded(caller).unwritable_changes(repository, branch, &caller.principal.user).await {
-                Ok(None) => return made,
-                Ok(Some(changes)) => describe(&changes),
-                Err(error) => format!(
-                    "changes that you may not make would stay uncommitted, and cannot be listed now: {error}"
-                ),
-            };
-        let text = format!(
-            "{text}; whoever created the branch can discard them with `braid branch reset braid://{repository}/{branch}`"
-        );
         match made {
-            Ok(id) => {
-                caller.warnings.add(&text);
-                Ok(id)
+            Ok(_) => self.warn_of_unwritable(caller, repository, branch).await,
+            Err(ref error) if error.code() == Code::NothingToCommit => {
+                if let Some(text) = self.unwritable_text(caller, repository, branch).await {
+                    return Err(Error::new(error.code(), error.subject(), format!("{error}: {text}")));
+                }
             }
-            Err(error) => Err(Error::new(error.code(), error.subject(), format!("{error}: {text}"))),
+            Err(_) => {}
         }
+        made
+    }
+
+    /// Warns of the changes that a commit by this caller leaves, or would leave.
+    #[boxed]
+    pub(crate) async fn warn_of_unwritable(
+        &self,
+        caller: &Caller,
+        repository: &RepositoryName,
+        branch: &BranchName,
+    ) {
+        if let Some(text) = self.unwritable_text(caller, repository, branch).await {
+            caller.warnings.add(&text);
+        }
+    }
+
+    async fn unwritable_text(
+        &self,
+        caller: &Caller,
+        repository: &RepositoryName,
+        branch: &BranchName,
+    ) -> Option<String> {
+        if caller.principal.rights.is_full() {
+            return None;
+        }
+        let found = self.guarded(caller).unwritable_changes(repository, branch, &caller.principal.user).await;
+        let text = match found.transpose()? {
+            Ok(changes) => describe(&changes),
+            Err(error) => format!(
+                "changes that you may not make would stay uncommitted, and cannot be listed now: {error}"
+            ),
+        };
+        Some(format!(
+            "{text}; whoever created the branch can discard all that is uncommitted with `braid branch reset braid://{repository}/{branch}`"
+        ))
     }
 }
 

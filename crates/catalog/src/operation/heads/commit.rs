@@ -10,7 +10,7 @@ use braid_policy::Coverage;
 use braid_types::{BranchName, Code, CommitId, Error, IdentityHasher, PathPrefix, RepositoryName, Result};
 use futures::try_join;
 
-use super::commit_paths::refuse_unknown_paths;
+use super::commit_paths::{refuse_unknown_paths, refuse_unwritable_paths};
 use super::head_update::HeadUpdate;
 use super::plan::{Plan, ReaderView, StepContext};
 use super::take_paths::Addresses;
@@ -95,6 +95,7 @@ impl CommitRequest {
         let mut selection = Selection::of(named);
         let mut asked = folded.tree;
         if !named.is_empty() {
+            refuse_unwritable_paths(step, name, named)?;
             let ranges = plan.ranges(repository).await?;
             refuse_unknown_paths(name, named, &ranges, [asked, branch.base], &step.visible(name)).await?;
             asked =
@@ -118,7 +119,7 @@ impl CommitRequest {
         let mut made = self.text.clone().commit(context.now(), &[(branch.head, head.generation)], tree);
         let limits = step.guard.filter(|_| !is_whole).map(|guard| guard.limits(&repository.name, name));
         let may_be_taken = |stager: &&Stager| {
-            selection.paths.meets_prefix(&stager.directory)
+            selection.may_have_changes_of(stager, &stagers)
                 && limits.as_ref().is_none_or(|limits| limits.coverage(&stager.directory) != Coverage::None)
         };
         note_writers(&mut made, stagers.iter().filter(may_be_taken).map(|stager| stager.user.clone()));
@@ -171,6 +172,14 @@ impl<'a> Selection<'a> {
         self.unwritable.as_ref().map(UnwritablePaths::to_set).unwrap_or_default()
     }
 
+    /// Returns whether it meets a stager's directory, or that of another who could have moved the changes from there.
+    fn may_have_changes_of(&self, stager: &Stager, all: &[Stager]) -> bool {
+        let mut overlapping = all.iter().filter(|other| {
+            stager.directory.starts_with(&other.directory) || other.directory.starts_with(&stager.directory)
+        });
+        overlapping.any(|other| self.paths.meets_prefix(&other.directory))
+    }
+
     /// Returns the stagers that may have changes outside of it.
     fn remaining(&self, mut stagers: Vec<Stager>) -> Vec<Stager> {
         let left = self.left();
@@ -186,9 +195,6 @@ impl<'a> Selection<'a> {
             message += " at the named paths";
         } else if has_new_addresses {
             message += "; equal content is read from its newest upload, which an empty commit would record";
-        }
-        if self.unwritable.is_some() {
-            message += ", except for changes that the user may not make";
         }
         Error::new(Code::NothingToCommit, branch.as_str(), message)
     }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_policy::PathFilter;
+use braid_policy::{Coverage, PathFilter};
 use braid_tree::{Cursor, RangeStore, TreeCursor, TreeId, Wanted};
 use braid_types::{
     BranchName, Code, CommitId, Error, IdentityHasher, PathPrefix, RepositoryName, Result, limits,
@@ -74,6 +74,24 @@ impl CommitPaths {
     fn names(&self) -> impl Iterator<Item = &str> {
         self.paths.iter().map(PathPrefix::as_str)
     }
+}
+
+/// Refuses a path at which the caller may change nothing, neither an object nor in a directory.
+pub(super) fn refuse_unwritable_paths(
+    step: StepContext<'_>,
+    branch: &BranchName,
+    paths: &[PathPrefix],
+) -> Result<()> {
+    let Some(guard) = step.guard else { return Ok(()) };
+    let limits = guard.limits(&step.repository.name, branch);
+    for path in paths.iter().map(PathPrefix::as_str) {
+        let directory = if path.ends_with('/') { path.to_owned() } else { format!("{path}/") };
+        let is_object_allowed = limits.writable.contains(path) || limits.removable.contains(path);
+        if !is_object_allowed && limits.coverage(&directory) == Coverage::None {
+            return Err(guard.refusal(&step.repository.name, branch, Some(path), false));
+        }
+    }
+    Ok(())
 }
 
 /// Rejects a path that none of the trees has, which is probably misspelled.

@@ -1,5 +1,6 @@
 //! Warnings of a merge about the hooks that follow it, such as an export. They run in the background, where nobody sees them fail.
 
+use braid_catalog::{CheckRun, PageRequest, RunFilter};
 use braid_checks::{Action, Hook};
 use braid_types::{Code, Result};
 
@@ -8,12 +9,17 @@ use super::run::Run;
 use crate::permissions::Sight;
 use crate::service::caller::Warnings;
 
+/// Number of runs among which a hook's last one is looked for.
+const EARLIER_RUNS: usize = 10;
+
 impl Run<'_> {
-    /// Warns of each hook that lacks a secret, or that can read only a part of the branch. A lookup that fails gives no warning.
+    /// Warns of each hook that lacks a secret, can read only a part of the branch, or has failed last time. A lookup that fails gives
+    /// no warning.
     pub(super) async fn warn_of_due_action(&self, file: ScriptFile, action: &Action, warnings: &Warnings) {
         let repository = &self.change.repository.name;
         let branch = &self.change.name;
         let files = [file];
+        let earlier = self.earlier_runs().await.unwrap_or_default();
         for step in action.hooks.iter().filter(|step| step.runs(false)) {
             let hook = format!("hook '{}' of action '{}'", step.id, action.name);
             match self.try_variables(&files, &step.hook).await {
@@ -29,9 +35,22 @@ impl Run<'_> {
                          fail: `braid check list {repository}` shows its result"
                     ));
                 }
-                _ => {}
+                _ => {
+                    if let Some(run) = last_failure(&earlier, &action.name, &step.id) {
+                        warnings.add(&format!(
+                            "{hook} failed after the previous merge, and may export nothing again: see `braid check show braid://{repository}/{run}`"
+                        ));
+                    }
+                }
             }
         }
+    }
+
+    /// Returns the branch's latest runs, the newest first.
+    async fn earlier_runs(&self) -> Result<Vec<CheckRun>> {
+        let filter = RunFilter::Branch(self.change.name.parse()?);
+        let page = PageRequest { size: EARLIER_RUNS, ..PageRequest::default() };
+        Ok(self.service.catalog.check_runs(&self.change.repository.name, &filter, &page).await?.items)
     }
 
     async fn try_variables(&self, files: &[ScriptFile], hook: &Hook) -> Result<()> {
@@ -41,4 +60,14 @@ impl Run<'_> {
         }
         self.variables(&self.clearance(Some(files)).await?, &names).await.map(drop)
     }
+}
+
+/// Returns the id of the run in which a hook last followed a merge, if it failed there.
+fn last_failure<'a>(runs: &'a [CheckRun], action: &str, hook: &str) -> Option<&'a str> {
+    let result_in = |run: &'a CheckRun| {
+        let result = run.results.iter().find(|result| result.action == action && result.name == hook)?;
+        Some((run.id.as_str(), result.failure.is_some()))
+    };
+    let (run, has_failed) = runs.iter().filter(|run| run.event == "post-merge").find_map(result_in)?;
+    has_failed.then_some(run)
 }
