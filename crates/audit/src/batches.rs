@@ -1,6 +1,6 @@
 //! Reading batches in the order of their ids, wherever they are.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeSet, HashSet};
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -60,20 +60,21 @@ pub(crate) struct Batches {
     store: Arc<dyn SegmentStore>,
     /// The ids that no step has covered.
     rest: Range<BatchId>,
-    buffer: BTreeMap<BatchId, Bytes>,
+    /// With their content, so that a forged row cannot hide the sealed batch whose id it has.
+    buffer: BTreeSet<(BatchId, Bytes)>,
     /// The names of the segments that were read.
     loaded: HashSet<String>,
 }
 
 impl Batches {
     pub(crate) fn new(kv: Arc<dyn Kv>, store: Arc<dyn SegmentStore>, ids: Range<BatchId>) -> Self {
-        Self { kv, store, rest: ids, buffer: BTreeMap::new(), loaded: HashSet::new() }
+        Self { kv, store, rest: ids, buffer: BTreeSet::new(), loaded: HashSet::new() }
     }
 
     pub(crate) async fn next(&mut self) -> Result<Option<Bytes>> {
         loop {
-            if let Some(newest) = self.buffer.last_entry().filter(|newest| *newest.key() >= self.rest.end) {
-                return Ok(Some(newest.remove()));
+            if self.buffer.last().is_some_and(|(id, _)| *id >= self.rest.end) {
+                return Ok(self.buffer.pop_last().map(|(_, batch)| batch));
             }
             if self.rest.is_empty() {
                 return Ok(None);

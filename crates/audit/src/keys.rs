@@ -4,12 +4,18 @@
 //! |---|---|
 //! | `A`, batch id | a batch that earlier releases can read |
 //! | `Lb`, shard (1), batch id | a batch |
+//! | `Lc`, chain (8), number (8) | a link |
+//! | `Lf`, chain (8), name | a foreign file |
+//! | `Lh` | the head of the chain |
 //! | `Li` | the segment that is being written |
 //! | `Lr`, name | a retired segment, whose file is to be deleted |
 //! | `Ls`, id of its newest batch, name | a segment |
+//!
+//! The beginning of its public key stands for a chain, so that a new chain overwrites no evidence of an earlier one.
 
 use std::ops::Range;
 
+use braid_auth::PublicKey;
 use braid_kv::KeyRange;
 use braid_types::{Code, Error, Result, Time};
 use bytes::Bytes;
@@ -24,7 +30,8 @@ pub(crate) const ALL: Range<BatchId> = 1..(u64::MAX as BatchId) << 64;
 pub(crate) const INTENT: &[u8] = b"Li";
 pub(crate) const RETIRED: &[u8] = b"Lr";
 const UNSHARDED: &[u8] = b"A";
-const SEGMENTS: &[u8] = b"Ls";
+pub(crate) const HEAD: &[u8] = b"Lh";
+pub(crate) const SEGMENTS: &[u8] = b"Ls";
 const SHARDS: u8 = 8;
 
 pub(crate) fn batch_id(micros: u64, unique: u64) -> BatchId {
@@ -75,6 +82,23 @@ pub(crate) fn segment(newest: BatchId, name: &str) -> Bytes {
 /// Returns the range of the segments whose newest batch has one of these ids.
 pub(crate) fn segments(ids: &Range<BatchId>) -> KeyRange {
     range(SEGMENTS, ids)
+}
+
+/// Returns the name with which the key of a segment ends.
+pub(crate) fn segment_name(key: &[u8]) -> String {
+    String::from_utf8_lossy(key.get(SEGMENTS.len() + size_of::<BatchId>()..).unwrap_or_default()).into_owned()
+}
+
+pub(crate) fn link(chain: &PublicKey, number: u64) -> Bytes {
+    [b"Lc", &chain.0[..8], &number.to_be_bytes()].concat().into()
+}
+
+pub(crate) fn links(chain: &PublicKey) -> KeyRange {
+    KeyRange::new(link(chain, 0), link(chain, u64::MAX))
+}
+
+pub(crate) fn foreign(chain: &PublicKey, name: &str) -> Bytes {
+    [b"Lf", &chain.0[..8], name.as_bytes()].concat().into()
 }
 
 pub(crate) fn retired(name: &str) -> Bytes {

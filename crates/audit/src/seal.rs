@@ -1,24 +1,27 @@
 //! Moving batches from the key-value store into segments.
 //!
 //! A process stores its *intent* to write a file, writes it, and then replaces the intent and the batches with the segment's
-//! row in one transaction. The intent keeps other processes away. One that takes over an abandoned intent retires its file.
+//! row and its link in one transaction. The intent keeps other processes away. One that takes over an abandoned intent retires its file.
 
 use std::ops::Range;
 
+use braid_auth::Keys;
 use braid_boxed::boxed;
 use braid_kv::{Mode, ScanOptions};
 use braid_types::{Code, Error, Result, Time};
 use bytes::Bytes;
 
 use crate::batches::{BatchRow, PAGE, SEGMENT_PAGE, read_rows};
-use crate::keys::{self, BatchId, INTENT};
+use crate::chain::{Link, Stored, hash};
+use crate::intent::Intent;
+use crate::keys::{self, BatchId};
 use crate::log::{AuditLog, commit_if_first};
-use crate::segment::{HOUR_SECONDS, SEGMENT_BYTES, Segment, SegmentStore, end_of_hour};
+use crate::segment::{HOUR_SECONDS, SEGMENT_BYTES, SIGNED_SUFFIX, Segment, SegmentStore, end_of_hour};
 
 /// Maximum number of batches in a segment, which one transaction deletes.
 const SEGMENT_BATCHES: usize = 10_000;
-/// Age in seconds at which an intent counts as abandoned.
-const INTENT_SECONDS: u64 = 300;
+/// Number of times that publishing is tried, because expiry changes the head of the chain too.
+const PUBLISH_ATTEMPTS: usize = 3;
 /// Seconds for which an hour waits for late batches, such as those of a node with a slow clock. Later ones get another segment.
 const GRACE_SECONDS: i64 = 1800;
 
@@ -36,31 +39,39 @@ impl AuditLog {
     }
 
     /// Seals the batches from before `time` into files under the URI `location`. Returns `false` if another process is sealing.
-    /// Call [`use_newest_format`](Self::use_newest_format) first.
-    pub async fn seal(&self, store: &dyn SegmentStore, location: &str, time: Time) -> Result<bool> {
+    /// Call [`use_newest_format`](Self::use_newest_format) first, and [`begin_chain`](Self::begin_chain) if the store has data format 5.
+    pub async fn seal(
+        &self,
+        keys: &Keys,
+        store: &dyn SegmentStore,
+        location: &str,
+        time: Time,
+    ) -> Result<bool> {
         let mut ids = keys::ids_before(time);
         loop {
             // It begins before the batches are read, so it conflicts with whoever seals them meanwhile.
             let (mut txn, now) = (self.kv.begin(Mode::Optimistic).await?, self.clock.now());
-            if let Some(row) = txn.get(INTENT).await? {
-                let begun = Segment::from_row(&row)?;
-                if begun.created.abs_diff(now.seconds) < INTENT_SECONDS {
-                    return Ok(false);
-                }
-                let (key, row) = begun.retirement(now);
-                txn.put(key, row);
+            let earlier = Intent::load(&*txn).await?;
+            if earlier.is_held(now) {
+                return Ok(false);
             }
+            earlier.abandon(&mut *txn, now);
+            let is_chained = matches!(Stored::load(keys, &*txn).await?, Stored::Intact(_));
             let rows = self.next_batches(ids.clone()).await?;
             let Some(last) = rows.last() else { return Ok(true) };
             ids.start = last.id + 1;
             let (sealed, batches) = rows.into_iter().map(|row| (row.key, (row.id, row.value))).unzip();
-            let (segment, file) = Segment::build(batches, location, now, &*self.random);
-            txn.put(INTENT.into(), segment.to_row());
+            let (mut segment, file) = Segment::build(batches, location, now, &*self.random);
+            if is_chained {
+                segment.name += SIGNED_SUFFIX;
+            }
+            Intent { is_fenced: is_chained, segment: Some(segment.clone()) }.save(&mut *txn);
             if !commit_if_first(txn).await? {
                 return Ok(false);
             }
+            let file_hash = hash(&file);
             store.write(&segment, file).await?;
-            if !self.publish(&segment, sealed).await? {
+            if !self.publish(keys, &segment, file_hash, sealed).await? {
                 return Ok(false);
             }
         }
@@ -101,14 +112,32 @@ impl AuditLog {
     }
 
     /// Replaces batches with their segment, unless its intent was taken over.
-    async fn publish(&self, segment: &Segment, sealed: Vec<Bytes>) -> Result<bool> {
-        let (mut txn, row) = (self.kv.begin(Mode::Optimistic).await?, segment.to_row());
-        if txn.get(INTENT).await?.as_ref() != Some(&row) {
-            return Ok(false);
+    async fn publish(
+        &self,
+        keys: &Keys,
+        segment: &Segment,
+        file_hash: Vec<u8>,
+        sealed: Vec<Bytes>,
+    ) -> Result<bool> {
+        let key = keys::segment(segment.newest()?, &segment.name);
+        let row = segment.to_row();
+        for _ in 0..PUBLISH_ATTEMPTS {
+            let mut txn = self.kv.begin(Mode::Optimistic).await?;
+            let intent = Intent::load(&*txn).await?;
+            if !intent.is_for(segment) {
+                return Ok(false);
+            }
+            if let Stored::Intact(mut chain) = Stored::load(keys, &*txn).await? {
+                chain.append(&mut *txn, Link::of(key.clone(), &row, file_hash.clone()));
+                chain.save(&mut *txn);
+            }
+            Intent { segment: None, ..intent }.save(&mut *txn);
+            sealed.iter().for_each(|batch| txn.delete(batch.clone()));
+            txn.put(key.clone(), row.clone());
+            if commit_if_first(txn).await? {
+                return Ok(true);
+            }
         }
-        txn.delete(INTENT.into());
-        sealed.into_iter().for_each(|key| txn.delete(key));
-        txn.put(keys::segment(segment.newest()?, &segment.name), row);
-        commit_if_first(txn).await
+        Ok(false)
     }
 }

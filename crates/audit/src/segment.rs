@@ -20,6 +20,13 @@ pub(crate) const HOUR_SECONDS: i64 = 3600;
 /// Size in bytes at which a segment takes no more batches.
 pub(crate) const SEGMENT_BYTES: u64 = 8 << 20;
 
+/// Ends the name of a file that is sealed into a chain, so that the bucket alone shows that there has been one.
+pub(crate) const SIGNED_SUFFIX: &str = ".signed";
+
+pub(crate) fn has_signed_name(name: &str) -> bool {
+    name.ends_with(SIGNED_SUFFIX)
+}
+
 /// Keeps the files of segments.
 #[boxed]
 pub trait SegmentStore: Send + Sync {
@@ -28,6 +35,9 @@ pub trait SegmentStore: Send + Sync {
 
     /// Reads a file. It is empty if it is missing.
     async fn read(&self, segment: &Segment) -> Result<Bytes>;
+
+    /// Returns the names of all files under the URI `location`.
+    async fn list(&self, location: &str) -> Result<Vec<String>>;
 
     /// Writes a file durably.
     async fn write(&self, segment: &Segment, content: Bytes) -> Result<()>;
@@ -100,6 +110,25 @@ impl Segment {
             newest,
         };
         (segment, file.into())
+    }
+
+    /// Describes a file of which only the place is known.
+    pub(crate) fn named(location: &str, name: String) -> Self {
+        Self { location: location.to_owned(), name, ..Self::default() }
+    }
+
+    /// Returns whether a file can be read as this segment. Whoever knows its row can make such a file.
+    pub(crate) fn is_in(&self, file: &[u8]) -> bool {
+        self.decrypt(file).is_some()
+    }
+
+    /// Returns its file with other content of the same size.
+    #[cfg(test)]
+    pub(crate) fn rewritten(&self, file: &[u8]) -> Bytes {
+        let mut content = self.decrypt(file).unwrap();
+        content.batches[0] = vec![0; content.batches[0].len()].into();
+        let cipher = cipher(*self.key.first_chunk().unwrap());
+        cipher.encrypt(&Nonce::from(NONCE), &content.encode_to_vec()[..]).unwrap().into()
     }
 
     /// Reads its batches.

@@ -1,8 +1,10 @@
 mod sealing;
+mod tampering;
 
 use std::sync::Arc;
 use std::time::Duration;
 
+use braid_auth::{Keys, MasterKey};
 use braid_kv::{Kv, Memory, MemorySettings};
 use braid_types::{Clock, ManualClock, SeededRandom, Time};
 use futures::TryStreamExt;
@@ -15,6 +17,11 @@ fn nodes() -> (Arc<ManualClock>, [AuditLog; 2]) {
     let kv: Arc<dyn Kv> = Arc::new(Memory::new(MemorySettings::default(), clock.clone()));
     let logs = [1, 2].map(|seed| AuditLog::new(kv.clone(), Arc::new(SeededRandom::new(seed))));
     (clock, logs)
+}
+
+async fn keys_of(log: &AuditLog) -> Arc<Keys> {
+    let master = MasterKey::generate(&SeededRandom::new(3));
+    Arc::new(Keys::open(log.kv.clone(), &master, Arc::new(SeededRandom::new(4))).await.unwrap())
 }
 
 fn record(user: &str, paths: &[&str]) -> Record {
@@ -49,7 +56,7 @@ async fn the_records_of_all_nodes_come_newest_first_and_by_time() {
     assert_eq!(paths(&logs[0], Filter::default()).await, seconds(0..1000));
     let (since, until) = (Some(Time::from_seconds(1103)), Some(Time::from_seconds(1205)));
     assert_eq!(paths(&logs[1], Filter { since, until, ..Filter::default() }).await, seconds(103..205));
-    logs[0].expire(Time::from_seconds(1900)).await.unwrap();
+    logs[0].expire(&*keys_of(&logs[0]).await, Time::from_seconds(1900)).await.unwrap();
     let left = paths(&logs[0], Filter::default()).await;
     assert!(left.starts_with(&seconds(900..1000)) && left.len() <= 110, "{left:?}");
     assert!(

@@ -14,6 +14,7 @@ use crate::change::{Change, carry_out};
 use crate::record::{self, StoredKey};
 use crate::repository_secrets::reseal_secrets;
 use crate::seal::Sealer;
+use crate::signatures::reseal_signers;
 use crate::{AuthError, MasterKey, NewKey, Secret};
 
 /// Plaintext and owner of the check record.
@@ -26,8 +27,8 @@ const PAGE: usize = 1_000;
 /// Seals and opens the secrets of access keys and of repositories.
 pub(crate) struct KeyRing {
     /// One sealer per master key, in the same order.
-    sealers: Vec<Sealer>,
-    random: Arc<dyn Random>,
+    pub(crate) sealers: Vec<Sealer>,
+    pub(crate) random: Arc<dyn Random>,
     pub(crate) installation: String,
 }
 
@@ -74,8 +75,7 @@ impl KeyRing {
         owner: &str,
         secret: &Secret,
     ) -> Result<Vec<u8>, AuthError> {
-        let check = txn.get(record::CHECK).await?.unwrap_or_default();
-        let sealer = &self.sealers[opener_of(&self.sealers, &check)?];
+        let sealer = self.sealer_in_use(txn).await?;
         // A concurrent reseal would miss this key. Outside a rotation, new keys need not conflict with each other.
         if self.sealers.len() > 1 {
             txn.lock(Bytes::from_static(record::CHECK));
@@ -95,6 +95,12 @@ impl KeyRing {
             record: format!("access key {id}"),
             reason: "its secret was not sealed for it under this master key".to_owned(),
         })
+    }
+
+    /// Returns the sealer of the master key that the store is bound to.
+    pub(crate) async fn sealer_in_use(&self, txn: &dyn Transaction) -> Result<&Sealer, AuthError> {
+        let check = txn.get(record::CHECK).await?.unwrap_or_default();
+        Ok(&self.sealers[opener_of(&self.sealers, &check)?])
     }
 
     /// Seals all secrets under the first master key; returns the number of access keys.
@@ -120,6 +126,7 @@ impl Change for Reseal<'_> {
         let ring = self.0;
         txn.put(Bytes::from_static(record::CHECK), new_check(&ring.sealers[0], &*ring.random));
         reseal_secrets(ring, txn).await?;
+        reseal_signers(ring, txn).await?;
         let (mut rest, mut count) = (KeyRange::prefix(&record::key("")), 0);
         loop {
             let page = txn.scan(&rest, ScanOptions::first(PAGE)).await?;

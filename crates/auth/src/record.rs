@@ -21,6 +21,7 @@
 //! | `a r` | the number of changes of rights, the latest of them, and the name of an administrator |
 //! | `a o <user> 00 <access key id>` | when that key of the user's was made |
 //! | `a c` | a known text, sealed: tells a wrong master key at start-up |
+//! | `a y <purpose>` | a signing key, sealed |
 //! | `a n` | id of the installation as text |
 //! | `a f` | id of the first administrator's key: who wrote it first has been given that key |
 //!
@@ -64,6 +65,9 @@ pub(crate) const OWNED: &[u8] = b"ao";
 
 /// The key of the check record.
 pub(crate) const CHECK: &[u8] = b"ac";
+
+/// The prefix of the signing keys.
+pub(crate) const SIGNERS: &[u8] = b"ay";
 
 /// The key of the installation's name.
 pub(crate) const INSTALLATION: &[u8] = b"an";

@@ -1,5 +1,6 @@
 //! What hooks are told, under lakeFS's names.
 
+use braid_shares::Tenant;
 use braid_types::{Commit, CommitId, Time};
 use serde_json::{Value, json};
 
@@ -41,6 +42,11 @@ fn hex(id: Option<CommitId>) -> String {
 }
 
 impl Event {
+    /// Returns whose share its scripts count against.
+    pub(crate) fn tenant(&self) -> Tenant {
+        Tenant::new(&self.user, Some(&self.repository))
+    }
+
     /// Returns the body of a webhook, without what is empty.
     pub(crate) fn payload(&self, [action, hook]: [&str; 2], now: Time) -> Value {
         let commit = self.commit.as_ref();

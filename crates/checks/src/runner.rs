@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use braid_boxed::boxed;
+use braid_shares::{Capacity, Slots};
 use serde_json::Value;
-use tokio::sync::Semaphore;
 
 use crate::child_memory::ChildMemory;
 use crate::event::Event;
@@ -73,7 +73,7 @@ pub struct Outcome {
 #[derive(Debug)]
 pub struct Runner {
     settings: HookSettings,
-    processes: Semaphore,
+    processes: Slots,
 }
 
 /// One run of one hook.
@@ -91,7 +91,8 @@ pub(crate) struct Job<'a> {
 impl Runner {
     /// Creates a runner.
     pub fn new(settings: HookSettings) -> Self {
-        Self { processes: Semaphore::new(settings.processes.min(ChildMemory::max_children())), settings }
+        let capacity = Capacity::of_tasks(settings.processes.min(ChildMemory::max_children()));
+        Self { processes: Slots::new(capacity), settings }
     }
 
     /// Runs a hook, whose action and id are `names`. One that `is_nested` in another does not wait for a process, since that
@@ -125,7 +126,8 @@ impl Runner {
             Kind::Airflow(airflow) => within(time, web::run_dag(&mut job, airflow)).await,
             Kind::Lua { source: Source::Path(path), .. } => Err(format!("the script '{path}' was not read")),
             Kind::Lua { source: Source::Text(text), arguments, dialect } => {
-                let _place = if is_nested { None } else { self.processes.acquire().await.ok() };
+                let _place =
+                    if is_nested { None } else { Some(self.processes.take(event.tenant(), 1).await) };
                 within(
                     time,
                     Box::pin(script::run(

@@ -1,27 +1,26 @@
 //! A share of the budget from which work reserves what it needs.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use braid_boxed::boxed;
+use braid_shares::{Capacity, Slot, Slots, Tenant};
 use braid_types::{Code, Error, Reason};
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-/// Bytes of one permit.
+/// Bytes of one slot.
 const UNIT: u64 = 1 << 10;
 /// Shorter than the timeouts of common clients, so that they learn why they were refused.
 const LONGEST_WAIT: Duration = Duration::from_secs(20);
 
-/// A number of bytes that are handed out in the order of asking.
+/// A number of bytes that are shared fairly. A reservation counts against the [current](Tenant::current) tenant.
 ///
 /// A request for more than the whole pool gets the whole pool, so that it runs alone instead of never.
 #[derive(Debug)]
 pub struct Pool {
     name: &'static str,
     purpose: &'static str,
-    units: u32,
-    free: Arc<Semaphore>,
+    units: usize,
+    slots: Slots,
     waits: AtomicU64,
     refusals: AtomicU64,
 }
@@ -29,7 +28,7 @@ pub struct Pool {
 /// Bytes of a pool, which return to it when this is dropped.
 #[derive(Debug)]
 #[must_use]
-pub struct Reservation(OwnedSemaphorePermit);
+pub struct Reservation(Slot);
 
 /// The refusal of a pool. The same request may succeed later.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -45,7 +44,7 @@ pub struct PoolUsage {
     pub name: &'static str,
     /// Its size in bytes.
     pub limit: u64,
-    /// The bytes that are reserved.
+    /// The bytes that are reserved. Light users can exceed the limit by a quarter.
     pub used: u64,
     /// Number of requests that had to wait.
     pub waits: u64,
@@ -56,13 +55,13 @@ pub struct PoolUsage {
 impl Pool {
     pub(crate) fn new(name: &'static str, purpose: &'static str, bytes: u64) -> Self {
         let units = units(bytes);
-        let free = Arc::new(Semaphore::new(units as usize));
-        Self { name, purpose, units, free, waits: AtomicU64::new(0), refusals: AtomicU64::new(0) }
+        let slots = Slots::new(Capacity::of_amounts(units));
+        Self { name, purpose, units, slots, waits: AtomicU64::new(0), refusals: AtomicU64::new(0) }
     }
 
     /// Reserves bytes if they are free now.
     pub fn try_reserve(&self, bytes: u64) -> Option<Reservation> {
-        Arc::clone(&self.free).try_acquire_many_owned(units(bytes).min(self.units)).ok().map(Reservation)
+        self.slots.try_take(Tenant::current(), units(bytes).min(self.units)).map(Reservation)
     }
 
     /// Reserves bytes, and waits up to 20 seconds for them.
@@ -81,16 +80,12 @@ impl Pool {
             return reservation;
         }
         self.waits.fetch_add(1, Ordering::Relaxed);
-        let permit = Arc::clone(&self.free).acquire_many_owned(units(bytes).min(self.units)).await;
-        Reservation(permit.expect("a pool is never closed"))
+        Reservation(self.slots.take(Tenant::current(), units(bytes).min(self.units)).await)
     }
 
     /// Enlarges a reservation of this pool to `bytes`. It never waits, because holders that wait for each other would deadlock.
     pub fn grow(&self, reservation: &mut Reservation, bytes: u64) -> Result<(), Exhausted> {
-        let lacking = units(bytes).saturating_sub(reservation.0.num_permits() as u32);
-        let more = Arc::clone(&self.free).try_acquire_many_owned(lacking).map_err(|_| self.refuse())?;
-        reservation.0.merge(more);
-        Ok(())
+        if reservation.0.grow_to(units(bytes)) { Ok(()) } else { Err(self.refuse()) }
     }
 
     /// Counts a refusal, and returns its error.
@@ -101,19 +96,19 @@ impl Pool {
 
     /// Returns the current metrics.
     pub fn usage(&self) -> PoolUsage {
-        let limit = u64::from(self.units) * UNIT;
+        let limit = self.units as u64 * UNIT;
         PoolUsage {
             name: self.name,
             limit,
-            used: limit - self.free.available_permits() as u64 * UNIT,
+            used: self.slots.used() as u64 * UNIT,
             waits: self.waits.load(Ordering::Relaxed),
             refusals: self.refusals.load(Ordering::Relaxed),
         }
     }
 }
 
-fn units(bytes: u64) -> u32 {
-    u32::try_from(bytes.div_ceil(UNIT)).unwrap_or(u32::MAX)
+fn units(bytes: u64) -> usize {
+    u32::try_from(bytes.div_ceil(UNIT)).unwrap_or(u32::MAX) as usize
 }
 
 impl From<Exhausted> for Error {
@@ -145,6 +140,15 @@ mod tests {
             pool.usage(),
             PoolUsage { name: "test", limit: 10 * UNIT, used: 7 * UNIT, waits: 2, refusals: 1 }
         );
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_user_who_fills_the_pool_leaves_room_for_another() {
+        let pool = pool();
+        let reserve = |user, bytes| Tenant::new(user, None).scope(pool.reserve(bytes));
+        let _all = reserve("heavy", 10 * UNIT).await.unwrap();
+        assert!(reserve("heavy", UNIT).await.is_err());
+        assert!(reserve("light", 2 * UNIT).await.is_ok());
     }
 
     #[test]

@@ -66,3 +66,63 @@ record! {
 }
 
 batch!(AuditRecord = ReadAuditResponse.records);
+
+record! {
+    /// Verifies the audit log.
+    #[derive(Default)]
+    VerifyAudit = VerifyAuditRequest {
+        /// The key that must have signed the log, from an earlier [`AuditSummary`].
+        public_key: Option<String>,
+        /// An earlier end of the log, from which it must go on.
+        checkpoint: Option<String>,
+    }
+}
+
+record! {
+    /// A fault in the audit log, or a note on what its chain does not prove.
+    #[derive(Default)]
+    AuditFinding = AuditFinding {
+        /// A fault is `changed`, `missing`, `inserted` or `broken`, and a note `unsigned`, `late`, `foreign` or `unverified`.
+        kind: String,
+        /// Whether it shows tampering or damage.
+        is_fault: bool,
+        /// The URI or the name of a file, or a part of the chain.
+        subject: String,
+        /// What is the matter with it.
+        what: String,
+    }
+}
+
+record! {
+    /// The state of the audit log, and the progress of its verification.
+    #[derive(Default)]
+    AuditSummary = AuditSummary {
+        /// The Ed25519 key that signs the log, in hexadecimal; `None` without an intact chain.
+        public_key: Option<String>,
+        /// The end of the chain.
+        checkpoint: Option<String>,
+        /// When the chain began.
+        signed_since: Option<Time> as optional,
+        /// The time before which retention has removed records.
+        expired_before: Option<Time> as optional,
+        /// The time from which there are records that are not sealed yet.
+        unsealed_since: Option<Time> as optional,
+        /// Number of files to read.
+        files: u64,
+        /// Number of those that were read so far.
+        checked_files: u64,
+    }
+}
+
+record! {
+    /// An item of a verification. It has one of its fields, and the last one has the summary.
+    #[derive(Default)]
+    AuditReport = AuditReport {
+        /// What was found.
+        finding: Option<AuditFinding> as optional,
+        /// The progress so far.
+        summary: Option<AuditSummary> as optional,
+    }
+}
+
+batch!(AuditReport = VerifyAuditResponse.reports);

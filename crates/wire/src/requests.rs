@@ -428,6 +428,8 @@ macro_rules! with_requests { ($with:ident) => { $with! {
 
     // AuditService
     READ_AUDIT: Read, Stream, read_audit(ReadAudit) -> AuditRecord, custom(client);
+    /// Verifies the files of the audit log against its signed chain. The last item has the totals.
+    VERIFY_AUDIT: Read, Stream, verify_audit(VerifyAudit) -> AuditReport;
 
     // BackupService
     START_BACKUP: WriteOnce, Short, start_backup(proto::StartBackupRequest) -> Backup, custom(client);

@@ -3,6 +3,7 @@
 mod body_memory;
 mod download_memory;
 mod front_door;
+mod sender;
 
 use std::convert::Infallible;
 use std::sync::{Arc, OnceLock};
@@ -18,8 +19,8 @@ use braid_memory_budget::{Exhausted, budget};
 use braid_metadata::LoadSettings;
 use braid_pages::Pages;
 use braid_s3_server::{NeverReplace, S3Endpoint};
+use braid_shares::{Capacity, Slots};
 use futures::future::BoxFuture;
-use tokio::sync::Semaphore;
 use tower::Service;
 use tracing::{Instrument, Span};
 
@@ -84,8 +85,8 @@ pub(crate) struct Dispatch {
     front_door: Arc<FrontDoor>,
     /// Whether it serves metrics and readiness.
     monitors: bool,
-    /// A permit for each request to the gateway whose response has not begun.
-    room: Arc<Semaphore>,
+    /// A slot for each request to the gateway whose response has not begun.
+    room: Slots,
 }
 
 impl Dispatch {
@@ -97,7 +98,7 @@ impl Dispatch {
             gateway,
             front_door: Arc::default(),
             monitors: true,
-            room: Arc::new(Semaphore::new(0)),
+            room: Slots::new(Capacity::of_tasks(0)),
         }
         .limited(LoadSettings::default())
     }
@@ -110,7 +111,7 @@ impl Dispatch {
     /// Bounds the requests to the gateway. Uploads spend most of their time outside of the service's own limit.
     pub(crate) fn limited(self, load: LoadSettings) -> Self {
         let affordable = budget().max_requests();
-        Self { room: Arc::new(Semaphore::new(affordable.min(4 * load.max_requests))), ..self }
+        Self { room: Slots::new(Capacity::of_tasks(affordable.min(4 * load.max_requests))), ..self }
     }
 
     /// Returns a router without metrics and readiness, and one with nothing else.
@@ -126,16 +127,17 @@ impl Dispatch {
         let destination = destination(uri, headers, key_id, self.gateway.is_some(), by_host);
         let span = if destination == Destination::Meters { Span::none() } else { http_span::begin(&request) };
         let is_head = request.method() == Method::HEAD;
-        let permit = Arc::clone(&self.room).try_acquire_owned();
+        let tenant = sender::sender(headers, presigned_by(uri));
+        let slot = self.room.try_take(tenant, 1);
         let answering = async {
             match destination {
-                Destination::Api | Destination::S3 | Destination::Pages if permit.is_err() => {
+                Destination::Api | Destination::S3 | Destination::Pages if slot.is_none() => {
                     overloaded(destination, request.uri())
                 }
                 _ => self.route_within_budget(destination, request).await,
             }
         };
-        let mut response = answering.instrument(span.clone()).await;
+        let mut response = tenant.scope(answering.instrument(span.clone())).await;
         if [StatusCode::SERVICE_UNAVAILABLE, StatusCode::TOO_MANY_REQUESTS].contains(&response.status()) {
             response.headers_mut().entry(RETRY_AFTER).or_insert(1.into());
         }

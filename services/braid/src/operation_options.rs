@@ -35,7 +35,7 @@ pub(crate) struct OperationOptions {
     #[arg(long, value_name = "SIZE", env = "BRAID_HOOK_MEMORY", default_value = "256MiB", value_parser = hook_memory)]
     hook_memory: usize,
 
-    /// Maximum number of Lua scripts that this process runs at once
+    /// Number of Lua scripts that this process runs at once; a quarter more for users who have none running
     #[arg(long, value_name = "N", env = "BRAID_HOOK_PROCESSES", default_value = "32")]
     hook_processes: NonZeroU16,
 

@@ -13,6 +13,7 @@ use std::time::Duration;
 use braid_auth::{Freshness, Principal};
 use braid_catalog::RequestContext;
 use braid_policy::{OwnedPermission, Permission};
+use braid_shares::{Slot, Tenant};
 use braid_types::{Error, RepositoryName, RequestId};
 use braid_wire::rpc::{Kind, Properties, TimeLimit};
 use braid_wire::{Call as Effect, Retries, RetryPolicy};
@@ -27,7 +28,6 @@ use crate::call::stream::{Batches, Limits, Messages, batches, limited};
 use crate::call::weight::Weigh;
 use crate::permissions::{Permissions, authorize, missing, refusal, to_look_up, user_id};
 use crate::service::Service;
-use crate::service::admission::{Slot, Tenant};
 use crate::service::blocking::may_block;
 use crate::service::caller::Caller;
 use crate::service::deadline::Deadline;
@@ -385,7 +385,7 @@ impl Service {
             Some(_) => Clearance::Open(needed.iter().map(Into::into).collect()),
             None => Clearance::Decided(self.decide(principal, &call, needed, lacking)),
         };
-        let tenant = tenant(principal, needed).of_applicant(call.applicant);
+        let tenant = tenant(principal, needed);
         Checked { call, clearance, tenant }
     }
 
@@ -486,7 +486,7 @@ impl Service {
             }
             result
         };
-        work.instrument(span).boxed()
+        tenant.scope(work.instrument(span)).boxed()
     }
 
     /// Waits until a request may begin.
@@ -497,7 +497,7 @@ impl Service {
         let slot = loop {
             let error = tokio::select! {
                 biased;
-                slot = self.admission.admit(tenant, call.is_scan) => match slot {
+                slot = self.admission.admit(tenant, call.applicant, call.is_scan) => match slot {
                     Ok(slot) => break slot,
                     Err(shed) => shed.report(api),
                 },

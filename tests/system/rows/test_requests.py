@@ -162,6 +162,20 @@ def test_a_limit_of_time_gives_a_result(stalled):
     assert "limit of 10 s" in diff.not_compared[0] and len(reports) > 1
 
 
+def test_the_diffs_of_one_user_leave_a_decoder_to_another(stalled):
+    lake = stalled.lake
+    other = Review(lake.create_user("light", "reader"))
+    clients = [stalled.start("t.csv", "--rows") for _ in range(3)]
+    try:
+        wait_until("two decoders run", lambda: len(decoders(lake)) == 2)
+        clients.append(other.start("t.csv", "--rows"))
+        wait_until("a third decoder runs", lambda: len(decoders(lake)) == 3)
+    finally:
+        for client in clients:
+            client.kill()
+            client.communicate()
+
+
 def test_long_diffs_leave_room_for_others_and_end_with_their_clients(stalled):
     review, lake = stalled, stalled.lake
     clients = [review.start("t.csv", "--rows") for _ in range(3)]

@@ -6,7 +6,7 @@ import random
 import threading
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, suppress
+from contextlib import ExitStack, closing, suppress
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -15,6 +15,7 @@ from botocore.auth import S3SigV4QueryAuth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 from cgroup import LIMIT, peak_mebibytes
+from harness import Key
 from harness.client import Client, Refused, at_once
 from harness.failures import Failure, wait_until
 from harness.writers import Load
@@ -227,6 +228,22 @@ def test_a_stalled_download_holds_memory_on_every_protocol(cluster):
         with closing(stalled_download(server, *request)) as download, download.getresponse() as response:
             assert (response.status, reserved()) == (200, 1 << 20), request[0]
         wait_until("the memory is returned", lambda: reserved() == 0)
+
+
+def test_the_stalled_downloads_of_one_user_leave_memory_to_another(cluster):
+    server = cluster.server("up", "--memory-budget", "256MiB")
+    key, url = server.first_key(), f"{REST}/refs/main/objects?path=large"
+    with Client([server.grpc], key) as client:
+        client.create_repository()
+        client.put("main", "large", DATA * 3)
+    cluster.command(server, key, "user", "create", "light", "--role", "reader")
+    other = Key.printed_in(cluster.command(server, key, "user", "key", "create", "light"))
+    room = int(server.metric("braid_memory_pool_limit_bytes", pool="downloads")) >> 20
+    with ExitStack() as downloads:
+        for _ in range(room + 1):
+            downloads.enter_context(closing(stalled_download(server, url, headers(key))))
+        wait_until("a download waits", lambda: server.metric("braid_memory_waits_total", pool="downloads") == 1)
+        assert is_admitted(stalled_download(server, url, headers(other)))
 
 
 def test_a_small_budget_turns_huge_pages_off(cluster):

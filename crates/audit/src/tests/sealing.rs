@@ -11,15 +11,15 @@ use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt};
 use parking_lot::Mutex;
 
-use super::{nodes, record};
+use super::{keys_of, nodes, record};
 use crate::log::commit_if_first;
 use crate::{AuditLog, Filter, Priority, Record, STARTED, Segment, SegmentStore, keys};
 
 #[derive(Default)]
 pub(super) struct Files {
-    files: Mutex<BTreeMap<String, Bytes>>,
+    pub(super) files: Mutex<BTreeMap<String, Bytes>>,
     /// A write stores its file, and then waits for this.
-    gate: tokio::sync::Mutex<()>,
+    pub(super) gate: tokio::sync::Mutex<()>,
 }
 
 #[boxed]
@@ -29,7 +29,12 @@ impl SegmentStore for Files {
     }
 
     async fn read(&self, segment: &Segment) -> Result<Bytes> {
-        Ok(self.files.lock().get(&segment.name).cloned().unwrap_or_default())
+        let file = self.files.lock().get(&segment.name).cloned().unwrap_or_default();
+        Ok(file.slice(..file.len().min(segment.size as usize)))
+    }
+
+    async fn list(&self, _: &str) -> Result<Vec<String>> {
+        Ok(self.files.lock().keys().cloned().collect())
     }
 
     async fn write(&self, segment: &Segment, content: Bytes) -> Result<()> {
@@ -60,7 +65,7 @@ async fn found(log: &AuditLog, files: &Arc<Files>, filter: Filter) -> Result<Vec
     log.search(files.clone(), filter).try_collect().await
 }
 
-async fn rows(log: &AuditLog, range: KeyRange) -> Vec<(Bytes, Bytes)> {
+pub(super) async fn rows(log: &AuditLog, range: KeyRange) -> Vec<(Bytes, Bytes)> {
     log.kv.snapshot().await.unwrap().scan(&range, ScanOptions::first(10_000)).await.unwrap()
 }
 
@@ -77,11 +82,12 @@ async fn searches_agree_over_rows_segments_and_late_batches() {
     let (_, [unsealed, late], _) = filled().await;
     late.flush().await.unwrap();
     let (clock, [log, late], files) = filled().await;
+    let keys = keys_of(&log).await;
     let shards: BTreeSet<_> =
         rows(&log, KeyRange::prefix(b"Lb")).await.iter().map(|(key, _)| key[2]).collect();
     assert_eq!(shards.len(), 8);
     for time in [Time::from_seconds(7200), clock.now()] {
-        assert_eq!(log.seal(&*files, "", time).await, Ok(true));
+        assert_eq!(log.seal(&keys, &*files, "", time).await, Ok(true));
         late.flush().await.unwrap();
         for filter in [Filter::default(), between(3500, 3700), between(4000, 4100), between(7000, 9000)] {
             let expected = found(&unsealed, &files, filter.clone()).await.unwrap();
@@ -89,32 +95,38 @@ async fn searches_agree_over_rows_segments_and_late_batches() {
             assert_eq!(found(&log, &files, filter).await, Ok(expected));
         }
     }
-    assert_eq!(rows(&log, KeyRange::all()).await.len(), 2 + 5, "the markers and the segments");
+    assert_eq!(
+        rows(&log, KeyRange::new(Bytes::from("A"), Bytes::from("M"))).await.len(),
+        2 + 5,
+        "the markers and the segments"
+    );
     assert!(files.files.lock().values().all(|file| !String::from_utf8_lossy(file).contains("confidential")));
 }
 
 #[tokio::test]
 async fn a_search_goes_on_while_its_batches_are_sealed_and_written_again() {
     let (clock, [log, _], files) = filled().await;
+    let keys = keys_of(&log).await;
     let expected = found(&log, &files, Filter::default()).await.unwrap();
     assert_eq!(expected.len(), RECORDS / 2);
     let batches = rows(&log, KeyRange::prefix(b"Lb")).await;
     let mut search = Box::pin(log.search(files.clone(), Filter::default()));
     let mut read: Vec<_> = search.by_ref().take(5).try_collect().await.unwrap();
-    log.seal(&*files, "", clock.now()).await.unwrap();
+    log.seal(&keys, &*files, "", clock.now()).await.unwrap();
     // A write with an unknown outcome is repeated.
     let mut txn = log.kv.begin(Mode::Optimistic).await.unwrap();
     batches.into_iter().step_by(3).for_each(|(key, value)| txn.put(key, value));
     assert_eq!(commit_if_first(txn).await, Ok(true));
     read.extend(search.try_collect::<Vec<_>>().await.unwrap());
     assert_eq!(read, expected);
-    log.seal(&*files, "", clock.now()).await.unwrap();
+    log.seal(&keys, &*files, "", clock.now()).await.unwrap();
     assert_eq!(found(&log, &files, Filter::default()).await, Ok(expected));
 }
 
 #[tokio::test]
 async fn a_sealer_that_stops_before_it_publishes_is_replaced_and_its_file_retired() {
     let (clock, [log, other], files) = filled().await;
+    let keys = keys_of(&log).await;
     let (expected, stuck) = (found(&log, &files, Filter::default()).await, Files::default());
     let gate = stuck.gate.lock().await;
     let take_over = async {
@@ -122,12 +134,12 @@ async fn a_sealer_that_stops_before_it_publishes_is_replaced_and_its_file_retire
             tokio::task::yield_now().await;
         }
         assert_eq!(found(&other, &files, Filter::default()).await, expected);
-        assert_eq!(other.seal(&*files, "", clock.now()).await, Ok(false));
+        assert_eq!(other.seal(&keys, &*files, "", clock.now()).await, Ok(false));
         clock.advance(Duration::from_secs(300));
-        assert_eq!(other.seal(&*files, "", clock.now()).await, Ok(true));
+        assert_eq!(other.seal(&keys, &*files, "", clock.now()).await, Ok(true));
         drop(gate);
     };
-    assert_eq!(tokio::join!(log.seal(&stuck, "", clock.now()), take_over).0, Ok(false));
+    assert_eq!(tokio::join!(log.seal(&keys, &stuck, "", clock.now()), take_over).0, Ok(false));
     assert_eq!(found(&log, &files, Filter::default()).await, expected);
     let retired = log.retired_segments("").await.unwrap();
     assert!(stuck.files.lock().keys().eq(retired.iter().map(|segment| &segment.name)));
@@ -136,7 +148,8 @@ async fn a_sealer_that_stops_before_it_publishes_is_replaced_and_its_file_retire
 #[tokio::test]
 async fn a_damaged_or_missing_file_is_named_and_other_hours_stay_readable() {
     let (clock, [log, _], files) = filled().await;
-    log.seal(&*files, "", clock.now()).await.unwrap();
+    let keys = keys_of(&log).await;
+    log.seal(&keys, &*files, "", clock.now()).await.unwrap();
     assert_eq!(log.check_segments(&*files).await, Ok(Vec::new()));
     let (name, file) = files.files.lock().pop_first().unwrap();
     let mut flipped = file.to_vec();
@@ -154,9 +167,10 @@ async fn a_damaged_or_missing_file_is_named_and_other_hours_stay_readable() {
 #[tokio::test]
 async fn a_segment_expires_with_its_newest_record() {
     let (clock, [log, _], files) = filled().await;
+    let keys = keys_of(&log).await;
     let kept = found(&log, &files, between(3600, 20_000)).await;
-    log.seal(&*files, "", clock.now()).await.unwrap();
-    log.expire(Time::from_seconds(7000)).await.unwrap();
+    log.seal(&keys, &*files, "", clock.now()).await.unwrap();
+    log.expire(&keys, Time::from_seconds(7000)).await.unwrap();
     assert_eq!(found(&log, &files, Filter::default()).await, kept);
     assert_eq!(log.retired_segments("").await.unwrap().len(), 1);
 }
@@ -164,8 +178,9 @@ async fn a_segment_expires_with_its_newest_record() {
 #[tokio::test]
 async fn earlier_releases_meet_a_newer_format_at_both_ends_of_their_range() {
     let (clock, [log, _], _) = filled().await;
-    log.expire(clock.now()).await.unwrap();
-    let left = rows(&log, KeyRange::all()).await;
+    let keys = keys_of(&log).await;
+    log.expire(&keys, clock.now()).await.unwrap();
+    let left = rows(&log, KeyRange::new(Bytes::from("A"), Bytes::from("M"))).await;
     assert!(left.iter().map(|(key, _)| key).eq(&keys::markers()));
     for (_, row) in left {
         assert_eq!(crate::record::decode(&row).unwrap_err().code(), Code::UnsupportedFormat);

@@ -105,7 +105,7 @@ impl Restore {
         written(txn).await
     }
 
-    /// Deletes all access keys and secrets, and frees the store for any master key. Users and their permissions stay. So does the record of
+    /// Deletes all access keys, secrets and signing keys, and frees the store for any master key. Users and their permissions stay. So does the record of
     /// the first key, without which anyone could set the installation up again.
     pub async fn drop_secrets(&self, kv: &dyn Kv) -> Result<()> {
         for prefix in [
@@ -113,6 +113,7 @@ impl Restore {
             record::last_use(""),
             record::OWNED.into(),
             record::secrets::SECRETS.into(),
+            record::SIGNERS.into(),
             record::CHECK.into(),
         ] {
             self.delete(kv, &KeyRange::prefix(&prefix)).await?;

@@ -32,7 +32,8 @@ pub(crate) async fn run(
     job.variables.expand_all(&mut arguments);
     let (memory, program) =
         (job.settings.memory, job.settings.program.as_ref().ok_or("this server runs no scripts")?);
-    let reserved = if is_nested { ChildMemory::reserve_now() } else { ChildMemory::reserve().await };
+    let reserve = async { if is_nested { ChildMemory::reserve_now() } else { ChildMemory::reserve().await } };
+    let reserved = job.event.tenant().scope(reserve).await;
     let mut reserved = reserved.map_err(|exhausted| exhausted.to_string())?;
     let mut command = Command::new(program);
     command.arg(SCRIPT_ARGUMENT).env_clear().current_dir("/").kill_on_drop(true);

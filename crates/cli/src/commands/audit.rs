@@ -1,7 +1,9 @@
 //! `audit`: who changed what, and who was refused.
 
+mod verify;
+
 use braid_client::ReadAudit;
-use clap::Args;
+use clap::{Args, Subcommand};
 use futures::TryStreamExt;
 
 use crate::exit::Exit;
@@ -18,8 +20,11 @@ The admin of a repository reads its records with --repo.
 Examples:
   braid audit --user ada --since 2h
   braid audit --repo lake --path images/ --action DeleteObject
-  braid audit --refused --limit 20")]
+  braid audit --refused --limit 20
+  braid audit verify")]
 pub struct Audit {
+    #[command(subcommand)]
+    command: Option<AuditCommand>,
     /// Only requests of this user
     #[arg(long, value_name = "NAME")]
     user: Option<String>,
@@ -46,8 +51,30 @@ pub struct Audit {
     limit: Option<u32>,
 }
 
+#[derive(Debug, Subcommand)]
+enum AuditCommand {
+    /// Check that the files of the audit log were not tampered with
+    Verify(verify::Verify),
+}
+
 impl Audit {
+    fn has_filter(&self) -> bool {
+        [&self.user, &self.action, &self.repo, &self.path].iter().any(|text| text.is_some())
+            || self.since.is_some()
+            || self.until.is_some()
+            || self.refused
+            || self.limit.is_some()
+    }
+
     pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
+        if self.command.is_some() && self.has_filter() {
+            return Err(Failure::Usage(
+                "`audit verify` checks the whole log, and takes no filter".to_owned(),
+            ));
+        }
+        if let Some(AuditCommand::Verify(verify)) = self.command {
+            return verify.run(session).await;
+        }
         let (mut request, now) = (ReadAudit::default(), session.clock.now());
         [request.user, request.action, request.repository, request.path] =
             [self.user, self.action, self.repo, self.path].map(Option::unwrap_or_default);

@@ -2,6 +2,7 @@
 
 mod access;
 mod audit;
+mod audit_verdict;
 mod backup;
 mod change;
 mod check;
@@ -34,6 +35,7 @@ pub(crate) use access::{
     PolicyLine, PolicyView, ReboundView,
 };
 pub(crate) use audit::AuditLine;
+pub(crate) use audit_verdict::{AuditFindingView, AuditVerdict};
 pub use backup::BackupLine;
 pub(crate) use change::{ChangeView, SummaryView};
 pub(crate) use check::{ApprovalLine, ChecksView, FileVerdict, RunLine, RunView, StatusLine};

@@ -5,6 +5,7 @@ use std::sync::{Arc, OnceLock};
 use axum::body::{Body, HttpBody};
 use axum::http::{Method, Request, Version};
 use braid_memory_budget::{Exhausted, Pool, Reservation};
+use braid_shares::Tenant;
 use futures::TryStreamExt;
 
 use super::Destination;
@@ -32,6 +33,8 @@ struct Need {
 #[derive(Clone)]
 pub(super) struct BodyMemory {
     pool: &'static Pool,
+    /// Another task may read the body.
+    tenant: Tenant,
     bytes: u64,
     may_wait: bool,
     outcome: Arc<OnceLock<Result<Reservation, Exhausted>>>,
@@ -79,8 +82,13 @@ impl BodyMemory {
     ) -> Option<Self> {
         let Need { bytes, after } = Need::of(request, destination)?;
         // In HTTP/2, an unread body fills the window of its connection, and would stop the uploads that it waits for.
-        let memory =
-            Self { pool, bytes, may_wait: request.version() != Version::HTTP_2, outcome: Arc::default() };
+        let memory = Self {
+            pool,
+            tenant: Tenant::current(),
+            bytes,
+            may_wait: request.version() != Version::HTTP_2,
+            outcome: Arc::default(),
+        };
         if after == 0 {
             memory.reserve().await;
         } else {
@@ -97,10 +105,13 @@ impl BodyMemory {
 
     async fn reserve(&self) {
         if self.outcome.get().is_none() {
-            let outcome = match self.may_wait {
-                true => self.pool.reserve(self.bytes).await,
-                false => self.pool.try_reserve(self.bytes).ok_or_else(|| self.pool.refuse()),
+            let reserve = async {
+                match self.may_wait {
+                    true => self.pool.reserve(self.bytes).await,
+                    false => self.pool.try_reserve(self.bytes).ok_or_else(|| self.pool.refuse()),
+                }
             };
+            let outcome = self.tenant.scope(reserve).await;
             self.outcome.get_or_init(|| outcome);
         }
     }

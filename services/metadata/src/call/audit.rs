@@ -150,7 +150,7 @@ impl Service {
             return Ok(());
         }
         let now = self.catalog.checked_now().await?;
-        self.audit.expire(now.minus(retention)).await
+        self.audit.expire(&self.keys, now.minus(retention)).await
     }
 }
 

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use braid_catalog::PageRequest;
 use braid_memory_budget::{Reservation, budget};
+use braid_shares::Tenant;
 use braid_types::Error;
 use braid_wire::{Call, Page};
 use futures::future::BoxFuture;
@@ -23,7 +24,7 @@ use tracing::{Instrument, Span};
 
 use crate::call::audit::Entry;
 use crate::call::weight::Weigh;
-use crate::service::admission::{Admission, Tenant};
+use crate::service::admission::Admission;
 use crate::service::caller::MessageSize;
 use crate::service::deadline::Deadline;
 use crate::service::outcome::{interrupted, report, stopping, too_late};
@@ -111,8 +112,8 @@ pub(crate) struct Limits {
 impl Limits {
     /// Waits for the memory of a scan. The caller must not hold a slot, which open streams need to finish.
     pub(crate) async fn reserve_memory(&mut self) -> Result<(), Error> {
-        if self.scan.is_some() {
-            let reserved = budget().streams.reserve(SCAN_BYTES).await.map_err(Error::from);
+        if let Some((_, tenant)) = &self.scan {
+            let reserved = tenant.scope(budget().streams.reserve(SCAN_BYTES)).await.map_err(Error::from);
             self.memory = Some(reserved.inspect_err(|error| report(&self.span, error))?);
         }
         Ok(())

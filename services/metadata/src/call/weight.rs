@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use braid_types::{Consumer, DeadLetter, PackProgress, WebhookStatus};
-use braid_wire::{AuditRecord, Group, Policy, SubjectGrant};
+use braid_wire::{AuditRecord, AuditReport, Group, Policy, SubjectGrant};
 use braid_wire::{
     BlameLine, CommitInfo, DiffItem, Download, DumpEvent, EncodedDiffItem, EncodedListItem, Event, FsckEvent,
     FsckReport, GcPlanReport, ImportReport, MergeConflict, MultipartUpload, Object, PrefixUsage,
@@ -228,6 +228,12 @@ impl Weigh for Group {
 impl Weigh for SubjectGrant {
     fn weight(&self) -> usize {
         1024 + self.grant.path.len()
+    }
+}
+
+impl Weigh for AuditReport {
+    fn weight(&self) -> usize {
+        512 + self.finding.as_ref().map_or(0, |finding| finding.subject.len())
     }
 }
 

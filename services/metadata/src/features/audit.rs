@@ -1,6 +1,7 @@
-//! Reading the audit log.
+//! Reading, sealing and verifying the audit log.
 
 pub(crate) mod segments;
+mod verification;
 
 use braid_audit::{Filter, Record};
 use braid_policy::{Action, Resource};

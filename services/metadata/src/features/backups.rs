@@ -55,7 +55,8 @@ impl Service {
     /// Makes this installation the primary.
     pub fn take_over<'a>(&'a self, caller: &'a Caller, request: TakeOver) -> Reply<'a, wire::TakeOverReport> {
         let handle = move |_| async move {
-            let warnings = self.catalog.take_over().await?;
+            let mut warnings = self.catalog.take_over().await?;
+            warnings.extend(self.take_over_audit_log().await);
             for warning in &warnings {
                 tracing::warn!(%warning, "the take-over has left out a location");
             }

@@ -7,6 +7,7 @@ use std::time::Duration;
 use braid_catalog::{Condition, FileChange, FileOperation, RequestContext, StagedOperation};
 use braid_objects::Source;
 use braid_policy::{Action, Permission, Resource};
+use braid_shares::Tenant;
 use braid_types::{AddressType, Code, Entry, Error, FilePath, ObjectPath, Time, limits};
 use braid_wire as wire;
 use bytes::Bytes;
@@ -351,7 +352,7 @@ pub(super) async fn discarding<T>(
 pub(super) fn detached<T: Send + 'static>(
     write: impl Future<Output = Result<T, Error>> + Send + 'static,
 ) -> Reply<'static, T> {
-    let task = tokio::spawn(Box::pin(write).in_current_span());
+    let task = tokio::spawn(Tenant::current().scope(Box::pin(write).in_current_span()));
     let lost = |_| Error::new(Code::Internal, "upload", "the object was not staged").that_may_have_happened();
     Box::pin(async move { task.await.map_err(lost)? })
 }

@@ -48,6 +48,7 @@ fixed! {
     wire::DeletePolicy => [DeletePolicy: Policy(name)];
 
     local::ListGrants => [ListUsers: Installation, ListGroups: Installation, ListPolicies: Installation];
+    wire::VerifyAudit => [ReadAudit: Installation];
     wire::ListRepositoryGrants => [ListGrants: Repository(repository)];
 }
 

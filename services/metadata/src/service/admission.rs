@@ -6,18 +6,16 @@ mod rates;
 #[cfg(test)]
 mod tests;
 
-use std::hash::{DefaultHasher, Hash, Hasher};
-use std::sync::Arc;
 use std::time::Duration;
 
 use braid_memory_budget::budget;
+use braid_shares::{Slot, Tenant};
 use braid_types::{Code, Error, Reason};
 use tokio::time::Instant;
 
 pub(crate) use self::lag::probe_of;
 use self::lag::{LagMeter, Probe};
 use self::pool::Pool;
-pub(crate) use self::pool::Slot;
 use self::rates::Rates;
 use crate::settings::LoadSettings;
 
@@ -29,30 +27,6 @@ const BACKGROUND_WAIT: Duration = Duration::from_secs(60);
 const SCANS_PER_CORE: (usize, usize) = (1, 128);
 /// The memory budget has at least this much for each scan in flight.
 const BUDGET_PER_SCAN: u64 = 16 << 20;
-
-/// Whose share a request counts against: hashes of its user and its repository.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) struct Tenant {
-    user: u64,
-    repository: Option<u64>,
-    /// Stands for the user in the rate of a sign-in.
-    applicant: Option<u64>,
-}
-
-impl Tenant {
-    pub(crate) fn new(user: &str, repository: Option<&str>) -> Self {
-        let hash = |name: &str| {
-            let mut hasher = DefaultHasher::new();
-            name.hash(&mut hasher);
-            hasher.finish()
-        };
-        Self { user: hash(user), repository: repository.map(hash), applicant: None }
-    }
-
-    pub(crate) fn of_applicant(self, applicant: Option<u64>) -> Self {
-        Self { applicant, ..self }
-    }
-}
 
 /// Why a request is refused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -84,9 +58,9 @@ impl Shed {
 }
 
 pub(crate) struct Admission {
-    requests: Arc<Pool>,
+    requests: Pool,
     /// Requests that read many entries. Few of them use up the processor or the key-value store.
-    scans: Arc<Pool>,
+    scans: Pool,
     lag: LagMeter,
     user_rates: Rates,
     repository_rates: Rates,
@@ -100,30 +74,34 @@ impl Admission {
         let [fewest_scans, most_scans] =
             [SCANS_PER_CORE.0, SCANS_PER_CORE.1].map(|scans| most.min(scans * cores).min(affordable));
         Self {
-            requests: Arc::new(Pool::new(most..=most, most)),
-            scans: Arc::new(Pool::new(fewest_scans..=most_scans, most)),
+            requests: Pool::new(most..=most, most),
+            scans: Pool::new(fewest_scans..=most_scans, most),
             lag: LagMeter::new(probe),
             user_rates: Rates::new(settings.user_rate),
             repository_rates: Rates::new(settings.repository_rate),
         }
     }
 
-    /// Waits for a slot, or refuses the request.
-    pub(crate) async fn admit(&self, mut tenant: Tenant, is_scan: bool) -> Result<Slot, Shed> {
+    /// Waits for a slot, or refuses the request. An `applicant` stands for the user in the rate of a sign-in.
+    pub(crate) async fn admit(
+        &self,
+        tenant: Tenant,
+        applicant: Option<u64>,
+        is_scan: bool,
+    ) -> Result<Slot, Shed> {
         // Applicants can be made up, so all of them have one share of the slots.
-        if !self.user_rates.take(tenant.applicant.take().unwrap_or(tenant.user)) {
+        if !self.user_rates.take(applicant.unwrap_or(tenant.user)) {
             return Err(Shed::UserRate);
         }
         if tenant.repository.is_some_and(|repository| !self.repository_rates.take(repository)) {
             return Err(Shed::RepositoryRate);
         }
         let pool = if is_scan { &self.scans } else { &self.requests };
-        let slot = match pool.enter(tenant, true)? {
+        let slot = match pool.enter(tenant)? {
             Ok(slot) => slot,
-            Err(waiter) => tokio::time::timeout(LONGEST_WAIT, waiter)
-                .await
-                .or(Err(Shed::Timeout))?
-                .or(Err(Shed::Timeout))?,
+            Err(waiter) => {
+                tokio::time::timeout(LONGEST_WAIT, waiter).await.ok().flatten().ok_or(Shed::Timeout)?
+            }
         };
         if is_scan {
             self.measure_lag().await;
@@ -132,13 +110,10 @@ impl Admission {
     }
 
     /// Waits for a slot for the next message of a stream. A stream that has begun is not refused.
-    pub(crate) async fn continue_scan(&self, tenant: Tenant) -> Option<Slot> {
-        let slot = match self.scans.enter(tenant, false).ok()? {
-            Ok(slot) => slot,
-            Err(waiter) => waiter.await.ok()?,
-        };
+    pub(crate) async fn continue_scan(&self, tenant: Tenant) -> Slot {
+        let slot = self.scans.slots.take(tenant, 1).await;
         self.measure_lag().await;
-        Some(slot)
+        slot
     }
 
     /// Fits the number of scans to the lag. A few scans cause no probe.
@@ -153,7 +128,9 @@ impl Admission {
     /// Waits, for a limited time, until no request is queued.
     pub(crate) async fn yield_to_requests(&self) {
         let begun = Instant::now();
-        while (self.requests.is_queueing() || self.scans.is_queueing()) && begun.elapsed() < BACKGROUND_WAIT {
+        while (self.requests.slots.is_queueing() || self.scans.slots.is_queueing())
+            && begun.elapsed() < BACKGROUND_WAIT
+        {
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
     }

@@ -42,6 +42,10 @@ impl SegmentStore for Namespaces {
         self.files(&segment.location, Folder::Audit)?.read(&segment.name, 0..segment.size).await
     }
 
+    async fn list(&self, location: &str) -> Result<Vec<String>> {
+        self.files(location, Folder::Audit)?.list().await
+    }
+
     async fn write(&self, segment: &Segment, content: Bytes) -> Result<()> {
         self.files(&segment.location, Folder::Audit)?.write(&segment.name, content).await
     }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use braid_client::{AddGrant, Client, Grant, ReadAudit, Subject};
+use braid_client::{AddGrant, Client, Grant, ReadAudit, Subject, VerifyAudit};
 use braid_types::Code;
 use futures::TryStreamExt;
 
@@ -101,4 +101,16 @@ async fn the_admin_of_a_repository_reads_its_records_but_not_those_of_an_earlier
         request.repository = beyond.into();
         assert_eq!(code(bo.read_audit(request).try_next().await), Code::PermissionDenied);
     }
+}
+
+#[tokio::test]
+async fn only_a_reader_of_the_whole_log_verifies_it_and_what_it_expects_must_be_valid() {
+    let (node, client) = Node::with_lake().await;
+    let bo = bo(&node, Grant::new("admin", "lake", "", "")).await;
+    assert_eq!(code(bo.verify_audit(VerifyAudit::default()).try_next().await), Code::PermissionDenied);
+    let mut request = VerifyAudit::default();
+    let report = client.verify_audit(request.clone()).try_next().await.unwrap().unwrap();
+    assert!(report.summary.unwrap().unsealed_since.is_some());
+    request.checkpoint = Some("1:ab".into());
+    assert_eq!(code(client.verify_audit(request).try_next().await), Code::InvalidArgument);
 }

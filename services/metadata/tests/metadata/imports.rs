@@ -3,11 +3,15 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_client::{Client, Import, ImportCommit, ImportSource, ImportSourceKind, ImportStatus, StartImport};
-use braid_objects::{InternalKey, LocalBuckets, LocalStore, PutOptions, StorageUri, StoreSet};
+use braid_client::{
+    Client, Grant, Import, ImportCommit, ImportSource, ImportSourceKind, ImportStatus, StartImport,
+};
+use braid_objects::{InternalKey, LocalBuckets, LocalStore, PutOptions, SingleStore, StorageUri, StoreSet};
 use braid_types::{Code, ImportId, SystemClock};
 use futures::TryStreamExt;
 
+use super::held_store::{Held, Seen};
+use super::rights::bo;
 use super::support::*;
 use braid_metadata::Settings;
 
@@ -166,4 +170,28 @@ async fn a_node_takes_over_what_nobody_does() {
     let _other = node.installation.start(settings).await;
     let import = client.get_import(&lake(), id).await.unwrap();
     assert_eq!(ended(&client, import).await.status, ImportStatus::Finished);
+}
+
+#[tokio::test]
+async fn the_slow_imports_of_one_user_leave_a_place_to_another() {
+    let installation = Installation::new();
+    let (held, mut seen) = Held::new(installation.objects.clone());
+    let node =
+        installation.with_stores(Arc::new(SingleStore::new(held.clone()))).start(Settings::default()).await;
+    let client = node.client();
+    create_lake(&client).await;
+    fill(&node, 1).await;
+    let bo = bo(&node, Grant::new("admin", "*", "", "")).await;
+    held.heads.close();
+    for _ in 0..5 {
+        let slow = source(ImportSourceKind::Object, "s3://theirs/raw/0", "slow");
+        bo.start_import(import(vec![slow], None)).await.unwrap();
+    }
+    for _ in 0..4 {
+        assert_eq!(seen.recv().await, Some(Seen::Asked));
+    }
+    assert!(seen.is_empty(), "the fifth waits");
+    let other = source(ImportSourceKind::Object, "s3://theirs/raw/0", "other");
+    client.start_import(import(vec![other], None)).await.unwrap();
+    assert_eq!(tokio::time::timeout(Duration::from_secs(60), seen.recv()).await, Ok(Some(Seen::Asked)));
 }

@@ -12,6 +12,9 @@ use crate::storage::audit_files::audit_location;
 /// Seconds for which a retired file stays, since a search may be about to read it, or a paused process to write it.
 const RETIRED_SECONDS: i64 = 3600;
 
+/// The data format from which no server seals or expires files without the chain.
+const SIGNED_FORMAT: u32 = 5;
+
 /// The last hour before which this process has seen the log sealed.
 #[derive(Default)]
 pub(crate) struct SealedHour(Mutex<Option<Time>>);
@@ -30,6 +33,25 @@ impl Service {
         Ok(Some(is_done))
     }
 
+    /// Makes the chain account for the restore that this installation comes from. A failure must not prevent a recovery, so it
+    /// is returned as a warning.
+    pub(crate) async fn take_over_audit_log(&self) -> Option<String> {
+        let follow = async {
+            if !self.may_sign_audit_log().await? {
+                return Ok(());
+            }
+            self.audit
+                .follow_take_over(&self.keys, &*self.namespaces, &audit_location(&self.default_prefix))
+                .await
+        };
+        let error = follow.await.err()?;
+        Some(format!("`braid audit verify` may report faults until you repeat the take-over: {error}"))
+    }
+
+    async fn may_sign_audit_log(&self) -> Result<bool> {
+        Ok(self.keys.data_format().await?.is_some_and(|format| format >= SIGNED_FORMAT))
+    }
+
     /// Returns `false` if the work is not for this process now.
     async fn maintain_audit_files(&self, hour: Time) -> Result<bool> {
         if !self.follow_data_format().await? || self.catalog.is_standby().await? {
@@ -40,7 +62,12 @@ impl Service {
             self.catalog.check_owner(&location).await?;
             // The date of a file tells which backups need it.
             self.catalog.checked_now().await?;
-            if !self.audit.seal(&*self.namespaces, &location, hour).await? {
+            if self.may_sign_audit_log().await?
+                && !self.audit.begin_chain(&self.keys, &*self.namespaces, &location).await?
+            {
+                return Ok(false);
+            }
+            if !self.audit.seal(&self.keys, &*self.namespaces, &location, hour).await? {
                 return Ok(false);
             }
         }
@@ -124,7 +151,7 @@ mod tests {
         while service.catalog.backup_records().await.unwrap()[0].is_running(service.clock.now()) {
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
-        service.audit.expire(service.clock.now()).await.unwrap();
+        service.audit.expire(&service.keys, service.clock.now()).await.unwrap();
         assert_eq!(files_later(&stores, &service).await.len(), 1);
         service.remove_backup(&backup).await.unwrap();
         assert!(files_later(&stores, &service).await.is_empty());

@@ -40,6 +40,7 @@ impl Service {
                 self.checkers.catalog(self.catalog.clone(), Some(caller)),
                 request.repository.clone(),
                 id,
+                &by.principal,
                 stop,
             );
             Ok(shown(self.import(&request.repository, id).await?))

@@ -9,19 +9,19 @@ use braid_boxed::boxed;
 use braid_checks::{ChildMemory, Outgrown};
 use braid_memory_budget::budget;
 use braid_preview::{DECODER_ARGUMENT, FromDecoder, Job, Progress, ToDecoder};
+use braid_shares::{Capacity, Slot, Slots, Tenant};
 use braid_types::{Code, Error, Result};
 use bytes::Bytes;
 use parking_lot::Mutex;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{Child, Command};
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Duration, Instant, sleep_until, timeout_at};
 
 use super::blobs::{Blobs, FILE_MEMORY};
 use super::page::{PageCache, page_cache};
 use crate::service::Service;
 
-/// Number of processes at once for pages, for short diffs and for long ones. No kind waits for another.
+/// Number of processes at once, beside the reserve, for pages, for short diffs and for long ones. No kind waits for another.
 const AT_ONCE: usize = 2;
 /// The longest time limit of a short diff.
 const SHORT_SECONDS: u32 = 30;
@@ -38,10 +38,10 @@ const LARGE_PAGES: &str = "A page of Parquet is decoded whole, so write large va
 /// What the requests for rows of one server share.
 pub(crate) struct Decoders {
     program: Option<PathBuf>,
-    pages: Semaphore,
-    short_diffs: Semaphore,
-    long_diffs: Semaphore,
-    listings: Arc<Semaphore>,
+    pages: Slots,
+    short_diffs: Slots,
+    long_diffs: Slots,
+    listings: Slots,
     pub(super) known_pages: PageCache,
 }
 
@@ -115,13 +115,13 @@ impl Service {
 impl Decoders {
     /// `program` decodes rows when it is given [`DECODER_ARGUMENT`].
     pub(crate) fn new(program: Option<PathBuf>) -> Self {
-        let [pages, short_diffs, long_diffs] = [AT_ONCE; 3].map(Semaphore::new);
-        let listings = Arc::new(Semaphore::new(LISTINGS));
+        let [pages, short_diffs, long_diffs] = [Capacity::of_tasks(AT_ONCE); 3].map(Slots::new);
+        let listings = Slots::new(Capacity::of_tasks(LISTINGS));
         Self { program, pages, short_diffs, long_diffs, listings, known_pages: page_cache() }
     }
 
-    pub(super) async fn turn_to_list(&self) -> OwnedSemaphorePermit {
-        Arc::clone(&self.listings).acquire_owned().await.expect("it is never closed")
+    pub(super) async fn turn_to_list(&self) -> Slot {
+        self.listings.take(Tenant::current(), 1).await
     }
 
     /// Does a job, and leaves its result in `status`. Errors are the server's or the store's. Dropping this kills the process.
@@ -139,7 +139,7 @@ impl Decoders {
             Job::Diff(_) => &self.long_diffs,
         };
         let _files = budget().streams.reserve(blobs.inputs.len() as u64 * FILE_MEMORY).await?;
-        let _slot = timeout_at(limits.deadline(), slots.acquire()).await.map_err(|_| {
+        let _slot = timeout_at(limits.deadline(), slots.take(Tenant::current(), 1)).await.map_err(|_| {
             Error::new(
                 Code::Unavailable,
                 "",

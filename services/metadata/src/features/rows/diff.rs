@@ -6,6 +6,7 @@ use braid_boxed::boxed;
 use braid_catalog::ObjectLookup;
 use braid_memory_budget::budget;
 use braid_preview::{DiffJob, FromDecoder, Job};
+use braid_shares::Tenant;
 use braid_types::{Code, Error, Result};
 use braid_wire::{DiffRows, RowDiff, RowDiffProgress};
 use parking_lot::Mutex;
@@ -87,7 +88,7 @@ impl RowComparison {
         let job = DiffJob {
             key,
             examples: examples as usize,
-            // Two long diffs leave a third of the pool to previews and scripts.
+            // Two long diffs leave a third of the pool to previews, scripts and the diff of another user.
             memory_bytes: (budget().scripts.usage().limit / 3).clamp(LEAST_MEMORY, MOST_MEMORY),
             max_passes: PASSES,
             seed: u64::from_be_bytes(service.random.bytes()),
@@ -107,7 +108,8 @@ impl RowComparison {
     /// Starts the work in a task of its own, so that its limits hold while the client reads nothing.
     pub(crate) fn start(self) -> Batches<RowDiffProgress> {
         let status = Arc::new(Mutex::new(Status::default()));
-        let mut work = AbortOnDropHandle::new(tokio::spawn(self.run(Arc::clone(&status)).in_current_span()));
+        let run = Tenant::current().scope(self.run(Arc::clone(&status)).in_current_span());
+        let mut work = AbortOnDropHandle::new(tokio::spawn(run));
         Box::pin(async_stream::stream! {
             let ended = loop {
                 match timeout(REPORTED, &mut work).await {

@@ -1,4 +1,5 @@
 use std::num::NonZeroU32;
+use std::sync::Arc;
 
 use futures::FutureExt;
 use futures::future::join_all;
@@ -22,7 +23,7 @@ async fn load(admission: &Admission, user: &str, repository: &str, rate: u32) ->
     let request = async |number: u32| {
         sleep(Duration::from_secs(number.into()) / rate).await;
         let begun = Instant::now();
-        let slot = admission.admit(Tenant::new(user, Some(repository)), false).await;
+        let slot = admission.admit(Tenant::new(user, Some(repository)), None, false).await;
         let waited = begun.elapsed();
         sleep(WORK).await;
         (waited, slot.is_ok())
@@ -59,8 +60,8 @@ async fn users_get_equal_shares_and_so_do_the_repositories_of_one() {
 #[tokio::test(start_paused = true)]
 async fn a_long_queue_is_shed_after_a_second_and_a_short_one_waits() {
     let (admission, tenant) = (limited(100), Tenant::new("ada", None));
-    let mut slots = join_all((0..100).map(|_| admission.admit(tenant, false))).await;
-    let waiting = join_all((0..40).map(|_| admission.admit(tenant, false).map(|slot| slot.map(drop))));
+    let mut slots = join_all((0..100).map(|_| admission.admit(tenant, None, false))).await;
+    let waiting = join_all((0..40).map(|_| admission.admit(tenant, None, false).map(|slot| slot.map(drop))));
     let release = async {
         sleep(Duration::from_secs(2)).await;
         slots.clear();
@@ -72,13 +73,14 @@ async fn a_long_queue_is_shed_after_a_second_and_a_short_one_waits() {
 #[tokio::test(start_paused = true)]
 async fn a_request_that_was_given_up_takes_no_slot_and_background_work_waits_for_the_queue() {
     let (admission, tenant) = (limited(1), Tenant::new("ada", None));
-    let slot = admission.admit(tenant, false).await.unwrap();
-    assert!(admission.admit(tenant, false).now_or_never().is_none());
-    assert_eq!(admission.admit(tenant, false).await.err(), Some(Shed::QueueFull));
+    let slot = admission.admit(tenant, None, false).await.unwrap();
+    let mut waiting = admission.admit(tenant, None, false).boxed();
+    assert!((&mut waiting).now_or_never().is_none());
+    assert_eq!(admission.admit(tenant, None, false).await.err(), Some(Shed::QueueFull));
     assert!(admission.yield_to_requests().now_or_never().is_none());
-    drop(slot);
+    drop((waiting, slot));
     assert!(admission.yield_to_requests().now_or_never().is_some());
-    assert!(admission.admit(tenant, false).now_or_never().is_some_and(|slot| slot.is_ok()));
+    assert!(admission.admit(tenant, None, false).now_or_never().is_some_and(|slot| slot.is_ok()));
 }
 
 #[tokio::test(start_paused = true)]
@@ -94,12 +96,12 @@ async fn rates_hold_for_each_user_and_each_repository() {
 
 #[tokio::test]
 async fn the_limit_follows_the_lag() {
-    let (pool, tenant) = (Arc::new(Pool::new(2..=10, 100)), Tenant::new("ada", None));
+    let (pool, tenant) = (Pool::new(2..=10, 100), Tenant::new("ada", None));
     let running = |is_lagging, times| {
-        let entered: Vec<_> = (0..20).map(|_| pool.enter(tenant, true).unwrap()).collect();
+        let entered: Vec<_> = (0..20).map(|_| pool.enter(tenant).unwrap()).collect();
         (0..times).for_each(|_| pool.adapt(is_lagging));
         drop(entered);
-        let again: Vec<_> = (0..20).map(|_| pool.enter(tenant, true).unwrap()).collect();
+        let again: Vec<_> = (0..20).map(|_| pool.enter(tenant).unwrap()).collect();
         again.iter().filter(|entered| entered.is_ok()).count()
     };
     assert_eq!(

@@ -1,0 +1,76 @@
+//! Verifying the audit log.
+
+use braid_audit::{Expected, Finding, Summary, Verification};
+use braid_boxed::boxed;
+use braid_types::{Error, Result};
+use braid_wire as wire;
+use futures::Stream;
+
+use crate::call::stream::Batches;
+use crate::call::{Reply, call};
+use crate::service::Service;
+use crate::service::caller::Caller;
+use crate::storage::audit_files::audit_location;
+
+impl Service {
+    /// Verifies the files of the audit log, and streams the findings and the progress. The last item has the totals.
+    pub fn verify_audit<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::VerifyAudit,
+    ) -> Reply<'a, Batches<wire::AuditReport>> {
+        let open = move |request| async move { Ok(reports(self.begin_verification(request).await?)) };
+        self.stream(caller, call!(VERIFY_AUDIT).scan().cpu_bound(), request, open)
+    }
+
+    #[boxed]
+    async fn begin_verification(&self, request: wire::VerifyAudit) -> Result<Verification> {
+        let expected = Expected {
+            public_key: request.public_key.map(|key| key.parse()).transpose()?,
+            checkpoint: request.checkpoint.map(|checkpoint| checkpoint.parse()).transpose()?,
+            is_standby: self.catalog.is_standby().await?,
+        };
+        self.audit.flush().await?;
+        let location = audit_location(&self.default_prefix);
+        self.audit.verify(self.keys.clone(), self.namespaces.clone(), &location, &expected).await
+    }
+}
+
+fn reports(mut verification: Verification) -> impl Stream<Item = Result<wire::AuditReport, Error>> {
+    async_stream::try_stream! {
+        loop {
+            for found in verification.step().await? {
+                let mut report = wire::AuditReport::default();
+                report.finding = Some(finding(found));
+                yield report;
+            }
+            let mut report = wire::AuditReport::default();
+            report.summary = Some(summary(verification.summary()));
+            yield report;
+            if verification.is_done() {
+                break;
+            }
+        }
+    }
+}
+
+fn finding(found: Finding) -> wire::AuditFinding {
+    let mut shown = wire::AuditFinding::default();
+    shown.kind = found.kind.name().to_owned();
+    shown.is_fault = found.kind.is_fault();
+    shown.subject = found.subject;
+    shown.what = found.what;
+    shown
+}
+
+fn summary(state: &Summary) -> wire::AuditSummary {
+    let mut shown = wire::AuditSummary::default();
+    shown.public_key = state.public_key.map(|key| key.to_string());
+    shown.checkpoint = state.checkpoint.as_ref().map(ToString::to_string);
+    shown.signed_since = state.signed_since;
+    shown.expired_before = state.expired_before;
+    shown.unsealed_since = state.unsealed_since;
+    shown.files = state.files;
+    shown.checked_files = state.checked_files;
+    shown
+}
