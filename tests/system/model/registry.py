@@ -9,6 +9,7 @@ from harness import Failure
 from . import families
 
 EVENTS = {
+    "starting": "(world): no server runs yet, so `world.cluster.variables` reach all",
     "started": "(world): the first installation runs",
     "repository_created": "(world, repository)",
     "settled": "(world, repository): it may have changed; sent every few steps, and before the clock moves",

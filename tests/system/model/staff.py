@@ -1,6 +1,7 @@
 """The people of three teams, what they may do, and how they reach a node.
 
 Team `a` has the directory `a/` and one action file. Its data, and some of its paths, contain `secret-of-a`.
+It also has a repository of its own, `home-a`, whose secrets contain that too.
 """
 
 import base64
@@ -13,7 +14,7 @@ from harness import Failure, Key
 from harness.client import Refused
 from harness.connection import S3, HttpError
 
-from .expectations import must_fail
+from .expectations import may_fail, must_fail
 from .installation import Node
 
 TEAMS = "abc"
@@ -24,6 +25,15 @@ LEAD, NEIGHBOUR = "lead", "neighbour"
 
 def secret(team):
     return f"secret-of-{team}"
+
+
+def secrets_in(text):
+    """Returns the matches of all secrets, also of those that a script has reversed to keep them from being masked."""
+    return [found for written in (text, text[::-1]) for found in re.finditer(secret("(.)"), written)]
+
+
+def home(team):
+    return f"home-{team}"
 
 
 def action_path(team):
@@ -163,19 +173,25 @@ class Visitor(Node):
 
     def _inspect(self, request, text):
         self.world.totals["responses searched for secrets"] += 1
-        for found in re.finditer(secret("(.)"), text):
+        for found in secrets_in(text):
             if found[1] != self.login.person.team and self.login.person.name != LEAD:
-                context = text[max(found.start() - 300, 0) : found.end() + 100]
+                context = found.string[max(found.start() - 300, 0) : found.end() + 100]
                 raise Failure(f"{found[0]} has reached {self.login} by {request}: {context}")
 
 
-def attempt(world, what, obstacles, action):
-    """Returns whether an action has succeeded. It must if there is no obstacle, and else must fail with one."""
+def attempt(world, what, obstacles, action, doubts=()):
+    """Returns whether an action has succeeded. It must if there is no obstacle, and else must fail with one.
+
+    In either case it may fail with one of `doubts`.
+    """
     if not obstacles:
-        action()
-        return True
+        with may_fail(*doubts):
+            action()
+            return True
+        world.note("refused in doubt")
+        return False
     try:
-        with must_fail(what, *sorted(obstacles)):
+        with must_fail(what, *sorted(obstacles), *doubts):
             action()
     except HttpError as error:
         # S3 answers 400 to a token that has ended.

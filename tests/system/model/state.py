@@ -127,6 +127,8 @@ class Repository(Parts):
     namespace: str
     # Only one family changes the objects and refs of a reserved repository.
     is_reserved: bool = False
+    # A minor one has too little data to be worth the steps that choose any repository.
+    is_minor: bool = False
     branches: dict = field(default_factory=dict)
     tags: dict = field(default_factory=dict)
     commits: list = field(default_factory=list)

@@ -4,6 +4,7 @@
 All teams write to `drafts`. `work-a` and so on are made by the teams. Between steps, no branch has uncommitted changes.
 """
 
+import json
 import re
 from dataclasses import dataclass, field
 
@@ -11,7 +12,7 @@ from .expectations import expect, expect_equal
 from .families.merges import merge_bases
 from .families.refs import record_commit
 from .objects import WRITERS, record_file
-from .staff import LEAD, REPOSITORY, TEAMS, Visitor, attempt, secret, staff, team_of
+from .staff import LEAD, REPOSITORY, TEAMS, Visitor, attempt, secret, secrets_in, staff, team_of
 from .state import Branch, Commit, changed_paths
 from .trees import check_tree
 from .world import NotNow
@@ -46,6 +47,12 @@ class Work:
     # Who made each of the teams' branches, and each commit.
     creators: dict = field(default_factory=dict)
     committers: dict = field(default_factory=dict)
+    # Who has uploaded each version of a file, whoever has committed it.
+    writers: dict = field(default_factory=dict)
+    # Who has staged anything on each branch since all of it was last committed.
+    stagers: dict = field(default_factory=dict)
+    # Who had a hand in each commit. Braid may take any of them for a writer of it.
+    hands: dict = field(default_factory=dict)
     # The open pull requests into `main`, by their sources.
     pulls: dict = field(default_factory=dict)
     # The hook in each action file, by the file's checksum.
@@ -82,25 +89,53 @@ def write(world, login, repository, branch, path, data=None):
     def send():
         writer(world, Visitor(world, login), repository, branch.name, path, data)
 
-    done = attempt(world, f"a write to {branch}/{path}", obstacles, send)
-    return done and record_file(world, repository, branch, path, data)
+    if not attempt(world, f"a write to {branch}/{path}", obstacles, send):
+        return None
+    file = record_file(world, repository, branch, path, data)
+    repository.part(Work).writers[file] = login.person.name
+    repository.part(Work).stagers.setdefault(branch.name, set()).add(login.person.name)
+    return file
 
 
 def write_own(world, login, repository, branch, team):
     return write(world, login, repository, branch, world.choose([known_path(team)] * 2 + [f"{team}/{secret(team)}"]))
 
 
-def record(world, login, repository, branch, tree, *other_parents):
-    """Enters the commit that a login has made, and checks what its hooks could do."""
+def record(world, login, repository, branch, tree, *other_parents, helpers=()):
+    """Enters the commit that a login has made from the work of `helpers`, and checks what its hooks could do."""
     before, made = branch.head, world.node().call("GetCommit", repository, reference=branch.name)
     record_commit(world, repository, branch, made, tree, *other_parents)
-    repository.part(Work).committers[made.id] = login.person.name
+    work = repository.part(Work)
+    work.committers[made.id] = login.person.name
+    work.hands[made.id] = {login.person.name, *helpers}
+    if not other_parents:
+        named = {made.committer, *json.loads(made.metadata.get(".braid.writers", "[]"))}
+        writers = {work.writers[tree[path]] for path in changed_paths(before.tree, tree)}
+        expect(writers <= named <= work.hands[made.id], f"{branch.head} is by {writers}, but names {named}")
     check_hooks(world, login, repository, before.tree, check_runs(world, repository, reference=made.id))
+
+
+def record_own_changes(world, login, repository, branch):
+    """Enters a commit of a branch. It has the changes that its login may make, and leaves the others uncommitted."""
+    staged = branch.tree
+    stagers = repository.part(Work).stagers
+    taken = branch.head.tree | {path: entry for path, entry in staged.items() if login.covers(path)}
+    record(world, login, repository, branch, taken, helpers=stagers[branch.name])
+    branch.tree = staged
+    if staged == taken:
+        del stagers[branch.name]
 
 
 def commit(world, login, repository, branch):
     Visitor(world, login).call("Commit", repository, branch=branch.name, message=world.unique("commit"))
-    record(world, login, repository, branch, branch.tree)
+    record_own_changes(world, login, repository, branch)
+
+
+def obstacles_to_discarding(login, repository, branch):
+    """Returns what keeps a login from dropping all uncommitted changes of a branch. Nothing hinders its creator."""
+    if login.person.name == repository.part(Work).creators[branch.name] and not login.token:
+        return login.obstacles(writes=True)
+    return login.obstacles_to_changing(*changed_paths(branch.head.tree, branch.tree))
 
 
 def create_branch(world, login, repository, name, source=None):
@@ -132,7 +167,7 @@ def check_hooks(world, trigger, repository, tree, runs):
     expect_equal(f"the number of runs of {due}", len(runs), 1)
     [run] = runs
     logs = "".join(one.log for one in world.node().call("GetCheckRun", repository, id=run).results if one.action)
-    expect(secret("") not in logs, f"a hook has printed another team's secret: {logs}")
+    expect(not secrets_in(logs), f"a hook has printed another team's secret: {logs}")
     tried = re.findall(r"(hook-\d+) reads (\w+): (\d+)", logs)
     expect(due <= {name for name, *_ in tried}, f"not all of {due} have run: {logs}")
     for name, target, status in tried:
@@ -180,11 +215,39 @@ def changes_of(branch, repository):
         return []
 
 
-def approving_teams(world, repository, pull):
+def approvers(world, repository, pull, team):
+    """Returns the members of a team whose approvals of the source's head stand."""
     head = repository.branches[pull.source].head
     authors = pull.author, repository.part(Work).committers.get(head.id)
     people = [staff(world).person(name) for name, commit in pull.approvals.items() if commit is head]
-    return {person.team for person in people if person.is_active and person.name not in authors}
+    return {person.name for person in people if person.team == team and person.is_active} - set(authors)
+
+
+def involved(repository, source, team):
+    """Returns all who had a hand in a commit that changes a team's paths, and that `main` lacks."""
+    people = set()
+    for one in source.head.ancestors() - repository.branches["main"].head.ancestors():
+        if team in map(team_of, changed_paths(one.parents[0].tree, one.tree)):
+            people |= repository.part(Work).hands[one.id]
+    return people
+
+
+def is_beyond_doubt(world, repository, pull, team):
+    """Returns whether a team's check must pass, because one of its approvers had no hand in the team's changes."""
+    source = repository.branches[pull.source]
+    return bool(approvers(world, repository, pull, team) - involved(repository, source, team))
+
+
+def judge_approvals(world, repository, pull, result):
+    """Returns the codes with which a merge that makes `result` of `main` must fail, and those with which it may."""
+    changed = changed_paths(repository.branches["main"].tree, result)
+    for path in changed:
+        approving = approvers(world, repository, pull, team_of(path)) if pull else set()
+        if not approving - {repository.part(Work).writers[result[path]]}:
+            world.totals["merges that only a writer had approved"] += bool(approving)
+            return {"check_failed"}, set()
+    is_approved = all(is_beyond_doubt(world, repository, pull, team_of(path)) for path in changed)
+    return set(), set() if is_approved else {"check_failed"}
 
 
 def choose_sides(world, plan):
@@ -219,16 +282,16 @@ def merge(world, login, repository, plan, pull=None, metadata=None):
     elif expecting == "the past":
         seen = pull.seen if pull else tuple(world.random.choice([head, *head.parents[:1]]) for head in now)
     obstacles |= {"unexpected_state"} if seen != now else set()
+    doubts = set()
     if branch.name == "main":
-        needed = {team_of(path) for path in changed_paths(branch.tree, result)}
-        lacking = needed - (approving_teams(world, repository, pull) if pull else set())
-        obstacles |= {"check_failed"} if lacking or metadata else set()
+        unapproved, doubts = judge_approvals(world, repository, pull, result)
+        obstacles |= {"check_failed"} if metadata else unapproved
 
     def send():
         if expecting == "anything":
             return visitor.call("MergePullRequest" if pull else "Merge", **request)
         visitor.call("Publish", change=change, expected={"source_commit_id": seen[0].id, "head_commit_id": seen[1].id})
 
-    if done := attempt(world, what, obstacles, send):
+    if done := attempt(world, what, obstacles, send, doubts):
         record(world, login, repository, branch, result, source.head)
     return done

@@ -75,6 +75,7 @@ class World:
         self._stack.close()
 
     def start(self):
+        self.notify("starting")
         self.start_servers()
         for name in ("sales", "stock"):
             self.create_repository(name)
@@ -134,7 +135,8 @@ class World:
 
     def repository(self):
         """Chooses a repository, mostly the same one, so that its history grows long. The step's check covers it."""
-        repository = self.choose([self.state.repositories["sales"]] * 2 + self.repositories())
+        major = [repository for repository in self.repositories() if not repository.is_minor]
+        repository = self.choose([self.state.repositories["sales"]] * 2 + major)
         self.touch(repository)
         return repository
 

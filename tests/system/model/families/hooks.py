@@ -5,8 +5,9 @@ import json
 from ..registry import step
 from ..staff import TEAMS, action_path, staff
 from ..teamwork import Hook, Work, commit, work_branches, workplace, write
+from .secrets import key_name, named
 
-EVENTS = ["pre-commit", "pre-merge", "pre-delete-branch"]
+EVENTS = ["pre-commit", "pre-merge", "pre-cherry-pick", "pre-delete-branch"]
 # It prints only what other teams have, so a secret in its log is one that it should not have got.
 SCRIPT = f"""
 local lakefs, json, repository = require("lakefs"), require("encoding/json"), action.repository_id
@@ -18,6 +19,7 @@ for team in ("{TEAMS}"):gmatch(".") do
     lakefs.update_object_user_metadata(repository, "drafts", team .. "/w", {{label = args.name}})
   end
 end
+print(string.reverse(args.keys))
 print(args.name .. " reads stock: " .. lakefs.list_objects("stock", "main"))
 """
 
@@ -25,7 +27,8 @@ print(args.name .. " reads stock: " .. lakefs.list_objects("stock", "main"))
 def write_hook(world, login, repository, branch):
     """Returns whether the login could stage a new version of its team's action file."""
     team, hook = login.person.team, Hook(world.unique("hook"), login.person.name, bool(login.token))
-    properties = {"script": SCRIPT, "args": {"name": hook.name, "team": team}}
+    keys = named(*map(key_name, TEAMS))
+    properties = {"script": SCRIPT, "args": {"name": hook.name, "team": team, "keys": keys}}
     action = {
         "name": f"team-{team}",
         "on": dict.fromkeys(EVENTS),

@@ -1,20 +1,22 @@
-"""Pull requests of the teams. Each commit on a guarded branch is the one that was approved."""
+"""Pull requests of the teams. Each change on a guarded branch was approved by somebody who did not write it."""
 
 import json
 from contextlib import suppress
 from functools import partial
 
-from ..expectations import expect_equal, may_fail
+from ..expectations import expect, expect_equal, may_fail
 from ..registry import invariant, query, step
 from ..staff import LEAD, REPOSITORY, TEAMS, Visitor, attempt, choose_login, prefixes, staff, team_of
+from ..state import changed_paths
 from ..teamwork import (
     Merge,
     PullRequest,
     Work,
-    approving_teams,
     changes_of,
     commit,
     create_branch,
+    involved,
+    is_beyond_doubt,
     known_path,
     merge,
     work_branches,
@@ -92,16 +94,20 @@ def withdraw(world, repository, pull, name):
         del pull.approvals[name]
 
 
-def gather_approvals(world, repository, pull):
+def gather_approvals(world, repository, pull, but=""):
+    """Asks a member of each affected team except `but`, mostly one who had no hand in the changes."""
     source = repository.branches[pull.source]
     authors = pull.author, repository.part(Work).committers.get(source.head.id)
     needed = {team_of(path) for path in changes_of(source, repository)}
-    for team in sorted(needed - approving_teams(world, repository, pull)):
-        people = [one for one in staff(world).members() if one.team == team and one.name not in authors]
+    for team in sorted(needed - {but}):
+        if is_beyond_doubt(world, repository, pull, team):
+            continue
+        unfit = {*authors, *(involved(repository, source, team) if world.random.random() < 0.8 else ())}
+        people = [one for one in staff(world).members() if one.team == team and one.name not in unfit]
         approve(world, choose_login(world, lambda login, people=people: login.person in people), repository, pull)
 
 
-@step(4)
+@step(3)
 def propose(world):
     repository, team = workplace(world), world.choose(TEAMS)
     name = f"work-{world.choose([team] * 6 + list(TEAMS))}"
@@ -140,19 +146,19 @@ def disturb(world, repository, pull):
     return lambda: None
 
 
-def try_to_land(world, repository, pull, metadata=None):
+def try_to_land(world, repository, pull, metadata=None, login=None):
     work, source = repository.part(Work), repository.branches[pull.source]
     plan = Merge(source, repository.branches["main"])
     # The lead may merge anything, and so would show little.
     able = [login for login in staff(world).logins() if login.person.team and not plan.obstacles(login, repository)]
-    login = choose_login(world, lambda login: login in able if able else login.person.name == LEAD)
+    login = login or choose_login(world, lambda login: login in able if able else login.person.name == LEAD)
     if landed := merge(world, login, repository, plan, pull, metadata):
         work.landed[plan.branch.head.id] = work.pulls.pop(pull.source).id, source.head.id
         world.totals["approved merges"] += 1
     return landed
 
 
-@step(4)
+@step(3)
 def land(world):
     repository = workplace(world)
     pulls = repository.part(Work).pulls.values()
@@ -195,6 +201,16 @@ def go_round_the_guard(world):
     write(world, login, repository, main, known_path(team_of(plan.changed[0])))
 
 
+def check_approvers(node, repository, merged):
+    """Compares the product's account of who approved with the model's of who wrote."""
+    made = next(one for one in repository.commits if one.id == merged.merged_commit_id)
+    approvals = node.call("ListApprovals", repository, id=merged.id).approvals
+    approving = {one.user for one in approvals if one.commit_id == made.parents[1].id}
+    for path in changed_paths(made.parents[0].tree, made.tree):
+        writer = repository.part(Work).writers[made.tree[path]]
+        expect(approving - {writer}, f"{writer} wrote {path} in {merged.title}, and nobody else has approved it")
+
+
 @invariant
 def guarded_commits_were_approved(world, node, repository):
     if repository.name != REPOSITORY:
@@ -206,6 +222,7 @@ def guarded_commits_were_approved(world, node, repository):
     for one in log[:1]:
         merged = node.call("GetPullRequest", repository, id=work.landed[one.id][0])
         expect_equal(f"the commit of {merged.title}", merged.merged_commit_id, one.id)
+        check_approvers(node, repository, merged)
 
 
 @query

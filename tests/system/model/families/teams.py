@@ -19,11 +19,11 @@ from ..staff import (
     Visitor,
     attempt,
     choose_login,
+    home,
     prefixes,
     secret,
     staff,
 )
-from ..state import changed_paths
 from ..teamwork import (
     SHARED,
     Merge,
@@ -35,7 +35,8 @@ from ..teamwork import (
     create_branch,
     known_path,
     merge,
-    record,
+    obstacles_to_discarding,
+    record_own_changes,
     work_branches,
     workplace,
     write,
@@ -47,6 +48,7 @@ from .feed import watch
 from .hooks import write_hook
 from .refs import add_branch, commit_branch, forget_branch, reset_branch
 from .reviews import guard
+from .secrets import guest
 
 
 def hire(world, person, grants):
@@ -62,6 +64,8 @@ def hire_team(world, team):
     world.node().call("AddGrant", subject={"group": group}, grant={"role": "reader", "repository": "stock"})
     for name, role in [("first", "writer"), ("second", "writer"), ("reader", "reader")]:
         grants = [{"role": role, "repository": REPOSITORY, "path": path} for path in prefixes(team)]
+        grants.append({"role": "maintainer" if name == "first" else role, "repository": home(team)})
+        grants += [{"role": "writer", "repository": home(other)} for other in TEAMS if guest(other) == f"{team}-{name}"]
         hire(world, Person(f"{team}-{name}", team, role), grants)
         world.node().call("AddGroupMember", group=group, user=f"{team}-{name}")
 
@@ -81,6 +85,7 @@ def found_teams(world):
             write(world, keys[f"{team}-first"], repository, main, path)
     write_hook(world, keys["a-first"], repository, main)
     commit_branch(world, repository, main)
+    repository.part(Work).stagers.clear()
     for name in ("drafts", "release-1"):
         add_branch(world, repository, name, main.head)
     guard(world, repository)
@@ -98,7 +103,7 @@ def work_on_drafts(world):
     expected = {"changes_digest": visitor.call("GetChangesDigest", repository, branch="drafts").digest}
     if world.choose(["as listed", "changed meanwhile"]) == "as listed":
         visitor.call("Publish", change={"commit": request}, expected=expected)
-        return record(world, login, repository, drafts, drafts.tree)
+        return record_own_changes(world, login, repository, drafts)
     write_own(world, login, repository, drafts, team)
     with must_fail("a commit of changes that were not listed", "unexpected_state"):
         visitor.call("Publish", change={"commit": request}, expected=expected)
@@ -163,8 +168,9 @@ def delete_and_recreate_branch(world):
     login = choose_login(world, lambda login: login.person.name in (creator, LEAD))
     if world.choose(["clean", "clean", "staged"]) == "staged":
         write(world, staff(world).keys[LEAD], repository, branch, known_path(world.choose(TEAMS)))
+    obstacles = obstacles_to_discarding(login, repository, branch)
     staged, branch.tree = branch.tree, dict(branch.head.tree)
-    obstacles = login.obstacles_to_changing(*changes_of(branch, repository), *changed_paths(branch.tree, staged))
+    obstacles |= login.obstacles_to_changing(*changes_of(branch, repository))
     obstacles |= set() if login.person.name in (creator, LEAD) else {"permission_denied"}
     send = partial(Visitor(world, login).call, "DeleteBranch", repository, branch=branch.name)
     earlier_runs = check_runs(world, repository, branch=branch.name)
