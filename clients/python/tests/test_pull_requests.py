@@ -59,12 +59,12 @@ def test_numbers_count_from_1_in_each_repository(repository, side):
 
 
 def test_a_required_approval_is_given_and_withdrawn(lake, repository, main, side, tmp_path):
-    checks = tmp_path / "checks.yaml"
-    checks.write_text("checks: [{name: reviewed, branches: [main], type: approvals, count: 1}]")
-    lake.run("check", "set", repository.name, str(checks))
     user = f"reviewer-{repository.name}"
     lake.run("user", "create", user, "--role", "reader", "--repo", repository.name)
     key = Key.printed_in(lake.run("user", "key", "create", user))
+    checks = tmp_path / "checks.yaml"
+    checks.write_text(f"checks: [{{name: reviewed, branches: [main], type: approvals, count: 1, users: [{user}]}}]")
+    lake.run("check", "set", repository.name, str(checks))
     pull = repository.create_pull_request(side, title="Add a")
     with pytest.raises(braid.InvalidArgumentError, match="someone else must approve"):
         pull.approve()
