@@ -18,7 +18,7 @@ async fn commands_take_dates_and_days_and_note_what_matches_nothing() {
     assert_eq!(rules.stderr, "warning: no branch of 'lake' matches 'mian' now\n");
     assert!(rules.ok().contains("main: 90 days"));
     run("gc rules lake --days 7 --branch main=90 --branch main=1")
-        .refused(1, &["two rules, of 90 and 1 days"]);
+        .refused(2, &["the key 'main' of --branch has two values"]);
     run("gc rules lake --days 12h").refused(2, &["whole number of days"]);
     assert!(run("gc rules lake").ok().contains("main: 90 days"));
     assert_eq!(run("repo options lake --event-retention 2w -o json").json()[0]["event_retention_days"], 14);
