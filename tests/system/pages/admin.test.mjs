@@ -143,7 +143,9 @@ test("the server's warnings are shown, with and without scripts", async (t) => {
     const admin = await Session.open(t, server, server.admin, { javaScriptEnabled });
     await admin.page.goto('/ui/r/lake/settings');
     await admin.fill({ 'Checks in YAML': `checks:\n  - {name: frozen, branches: [mian-${javaScriptEnabled}], type: frozen}` });
-    await admin.warned('Save checks', `matches 'mian-${javaScriptEnabled}'`);
+    // The second document drops the branch of the first.
+    if (!javaScriptEnabled) await admin.press('Save checks');
+    await admin.warned(javaScriptEnabled ? 'Save checks' : 'Remove and save', `matches 'mian-${javaScriptEnabled}'`);
     await admin.sees('Saved.');
   }
 });
