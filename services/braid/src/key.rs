@@ -69,11 +69,7 @@ impl Store {
     /// Opens the data folder, or prepares the connection to the cluster.
     pub(crate) fn open(&self, operation: &str) -> anyhow::Result<Bootstrap> {
         if let Some(uri) = &self.kv {
-            return Ok(Bootstrap::open(
-                None,
-                &KvConfig::Cluster(uri.clone()),
-                Some(self.master_key.required()?),
-            )?);
+            return Bootstrap::open(None, &KvConfig::Cluster(uri.clone()), Some(self.master_key.required()?));
         }
         let folder = DataFolder::open_existing(&self.data).map_err(|error| match error {
             DataFolderError::InUse { folder } => anyhow::anyhow!(
@@ -83,7 +79,7 @@ impl Store {
             ),
             other => other.into(),
         })?;
-        Ok(Bootstrap::open(Some(folder), &KvConfig::Embedded, self.master_key.given()?)?)
+        Bootstrap::open(Some(folder), &KvConfig::Embedded, self.master_key.given()?)
     }
 }
 
