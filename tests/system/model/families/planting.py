@@ -6,9 +6,10 @@ from functools import partial
 
 from ..expectations import expect, must_fail
 from ..registry import opening, step
-from ..staff import LEAD, TEAMS, Visitor, attempt, choose_login, staff
+from ..staff import LEAD, TEAMS, Visitor, attempt, choose_login, staff, team_of
 from ..teamwork import (
     Work,
+    changes_of,
     commit,
     create_branch,
     obstacles_to_discarding,
@@ -20,7 +21,7 @@ from ..teamwork import (
 from ..trees import check_tree
 from ..world import NotNow
 from .refs import add_branch, remove_branch, reset_branch
-from .reviews import approve, gather_approvals, open_pull_request, try_to_land
+from .reviews import approve, open_pull_request, try_to_land
 
 
 def writers(world, team):
@@ -119,9 +120,11 @@ def plant_and_approve(world):
         open_pull_request(world, owner, repository, branch.name)
     pull = repository.part(Work).pulls[branch.name]
     approve(world, staff(world).keys[stranger.person.name], repository, pull)
-    gather_approvals(world, repository, pull, but=stranger.person.team)
-    with suppress(NotNow):
-        try_to_land(world, repository, pull, login=staff(world).keys[LEAD])
-        if branch.name in repository.part(Work).pulls:
-            gather_approvals(world, repository, pull)
-            try_to_land(world, repository, pull)
+    # Readers have a hand in nothing.
+    others = {team_of(path) for path in changes_of(branch, repository)} - {stranger.person.team}
+    for teams in (sorted(others), [stranger.person.team]):
+        for team in teams:
+            approve(world, staff(world).keys[f"{team}-reader"], repository, pull)
+        with suppress(NotNow):
+            if try_to_land(world, repository, pull, login=staff(world).keys[LEAD]):
+                return

@@ -94,17 +94,20 @@ def withdraw(world, repository, pull, name):
         del pull.approvals[name]
 
 
-def gather_approvals(world, repository, pull, but=""):
-    """Asks a member of each affected team except `but`, mostly one who had no hand in the changes."""
+def gather_approvals(world, repository, pull):
+    """Asks a member of each affected team, mostly one who had no hand in the changes."""
     source = repository.branches[pull.source]
     authors = pull.author, repository.part(Work).committers.get(source.head.id)
     needed = {team_of(path) for path in changes_of(source, repository)}
-    for team in sorted(needed - {but}):
+    for team in sorted(needed):
         if is_beyond_doubt(world, repository, pull, team):
             continue
         unfit = {*authors, *(involved(repository, source, team) if world.random.random() < 0.8 else ())}
         people = [one for one in staff(world).members() if one.team == team and one.name not in unfit]
-        approve(world, choose_login(world, lambda login, people=people: login.person in people), repository, pull)
+        able = [one for one in staff(world).logins() if one.person in people and one.role != "reader"]
+        approve(
+            world, choose_login(world, lambda one, able=able: one in able and not one.obstacles()), repository, pull
+        )
 
 
 @step(3)
