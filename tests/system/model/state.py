@@ -127,7 +127,7 @@ class Repository(Parts):
     namespace: str
     # Only one family changes the objects and refs of a reserved repository.
     is_reserved: bool = False
-    # A minor one has too little data to be worth the steps that choose any repository.
+    # A minor one has too little data to be worth a GC run, or a step that chooses any repository.
     is_minor: bool = False
     branches: dict = field(default_factory=dict)
     tags: dict = field(default_factory=dict)

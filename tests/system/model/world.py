@@ -129,14 +129,16 @@ class World:
     def repositories(self):
         return list(self.state.repositories.values())
 
+    def major_repositories(self):
+        return [repository for repository in self.repositories() if not repository.is_minor]
+
     def open_repositories(self):
         """Returns those whose objects and refs any step may change."""
         return [repository for repository in self.repositories() if not repository.is_reserved]
 
     def repository(self):
         """Chooses a repository, mostly the same one, so that its history grows long. The step's check covers it."""
-        major = [repository for repository in self.repositories() if not repository.is_minor]
-        repository = self.choose([self.state.repositories["sales"]] * 2 + major)
+        repository = self.choose([self.state.repositories["sales"]] * 2 + self.major_repositories())
         self.touch(repository)
         return repository
 

@@ -97,7 +97,7 @@ def collect_all_garbage(world):
     for days in (5, 2):
         world.pass_time(days * DAY)
         world.run_background_tasks()
-        for repository in world.repositories():
+        for repository in world.major_repositories():
             run_gc(world, repository, full=True)
             world.node().items("Pack", repository)
 
