@@ -118,3 +118,18 @@ def test_a_replica_has_the_whole_log_and_its_damage_is_named(lake):
     lake.s3.send("PUT", file.replace("s3://lake/", "s3://replica/"), b"damaged")
     assert file in lake.refused(f"backup verify {source}", status=4)
     assert file in lake.refused("audit")
+
+
+def test_files_on_a_local_disk_are_verified_too(drill):
+    del drill.cluster.variables["BRAID_STORAGE"], drill.cluster.variables["BRAID_S3_ENDPOINT"]
+    drill.up("first")
+    drill.run("repo create sales")
+    assert verify(drill)[:2] == (0, [])
+    drill.clock.advance(2 * HOUR)
+
+    def has_sealed():
+        drill.tick()
+        return verify(drill)[2]["files"] > 0
+
+    drill.server.wait_until("has sealed the audit log", has_sealed)
+    assert verify(drill)[:2] == (0, [])

@@ -236,7 +236,7 @@ def test_the_stalled_downloads_of_one_user_leave_memory_to_another(cluster):
     with Client([server.grpc], key) as client:
         client.create_repository()
         client.put("main", "large", DATA * 3)
-    cluster.command(server, key, "user", "create", "light", "--role", "reader")
+    cluster.command(server, key, "user", "create", "light", "--role", "admin")
     other = Key.printed_in(cluster.command(server, key, "user", "key", "create", "light"))
     room = int(server.metric("braid_memory_pool_limit_bytes", pool="downloads")) >> 20
     with ExitStack() as downloads:
