@@ -47,7 +47,7 @@ test("a user's page tells where each permission comes from", async (t) => {
   const admin = await Session.open(t, server, server.admin);
   await admin.page.goto('/ui/user?name=member');
   assert.deepEqual(await texts(admin, '#effective .item'), [
-    'reader on ledger given directly, through the group finance',
+    'reader on ledger given directly and through the group finance',
     'writer on ledger, path payroll/ through the group finance',
     'policy no-salaries denies through the group finance',
   ]);
