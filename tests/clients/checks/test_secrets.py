@@ -203,3 +203,18 @@ def test_a_dry_run_names_what_a_commit_would_leave_and_naming_that_is_refused(la
     digest = re.search(r"--expect-changes (\w+)", said)[1]
     limited.run(f"commit @main -m a --expect-changes {digest}")
     assert [one["path"] for one in lake.call("GET", "branches/main/diff").json()["results"]] == ["hr/a"]
+
+
+def test_a_check_keeps_its_author_when_a_maintainer_edits_the_others(lake):
+    lake.run("secret set LAKE KEY", "stored-value")
+    author = member(lake, "writer --repo LAKE")
+    allowed = {"effect": "allow", "action": ["branches:SetBranchProtectionRules"], "resource": "*"}
+    lake.run(f"policy create {author.login} -", json.dumps({"statement": [allowed]}))
+    lake.run(f"policy attach {author.login} --user {author.login}")
+    author.run("check set LAKE -", check(leaking("KEY")))
+    lake.run("check set LAKE --add -", check({"name": "other", **lua("print()")}))
+    assert "lacks braid:UseSecrets" in required_outcome(lake)
+    lake.run("check set LAKE --remove other")
+    assert "lacks braid:UseSecrets" in required_outcome(lake)
+    lake.run("check set LAKE -", check(leaking("KEY")))
+    assert "eulav-derots" in required_outcome(lake)

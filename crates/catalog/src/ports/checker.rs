@@ -370,8 +370,11 @@ mod tests {
     #[test]
     fn a_name_that_was_stored_as_a_number_covers_the_branch_that_was_typed() {
         let covers = |stored: &str, branch: &str| {
-            let required =
-                RequiredChecks { document: String::new(), branches: vec![stored.to_owned()], author: None };
+            let required = RequiredChecks {
+                document: String::new(),
+                branches: vec![stored.to_owned()],
+                ..RequiredChecks::default()
+            };
             CheckSettings { hooks: HookMode::Off, required }.covers(ChangeKind::Commit, branch)
         };
         for (stored, typed) in

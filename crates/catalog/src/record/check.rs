@@ -1,5 +1,7 @@
 //! Checks: `H | repository id` → a repository that has or had checks; `K | repository id | kind | fields` → their records.
 
+use std::collections::BTreeMap;
+
 use braid_kv::KeyRange;
 use braid_types::{CommitId, IdentityHasher, Random, RepositoryId, Time, xid};
 use bytes::Bytes;
@@ -100,6 +102,16 @@ pub struct RequiredChecks {
     /// Who has set them; `None` if an earlier release stored them.
     #[prost(message, optional, tag = "3")]
     pub author: Option<ScriptAuthor>,
+    /// The authors of the checks that this user has only left in place, by their names. An unknown one has no name.
+    #[prost(btree_map = "string, message", tag = "4")]
+    pub earlier_authors: BTreeMap<String, ScriptAuthor>,
+}
+
+impl RequiredChecks {
+    /// Returns the author of the check with this name, if that is known.
+    pub fn author_of(&self, check: &str) -> Option<&ScriptAuthor> {
+        self.earlier_authors.get(check).or(self.author.as_ref()).filter(|author| !author.user.is_empty())
+    }
 }
 
 #[derive(Clone, PartialEq, Message)]

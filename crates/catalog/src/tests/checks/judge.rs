@@ -101,8 +101,11 @@ impl Lake {
     }
 
     pub(in crate::tests) async fn guard(&self) {
-        let required =
-            RequiredChecks { document: "judge".into(), branches: vec!["main*".into()], author: None };
+        let required = RequiredChecks {
+            document: "judge".into(),
+            branches: vec!["main*".into()],
+            ..RequiredChecks::default()
+        };
         self.catalog.set_checks(&repo(), (None, Some(&required)), None, &self.by()).await.unwrap();
     }
 

@@ -42,7 +42,11 @@ async fn a_prepared_commit_outlives_a_collection_after_its_source_is_deleted() {
     bucket.put("side", "c").await;
     lake.commit("side").await;
     lake.world.clock.advance(2 * super::DAY);
-    let required = RequiredChecks { document: "slow".into(), branches: vec!["main".into()], author: None };
+    let required = RequiredChecks {
+        document: "slow".into(),
+        branches: vec!["main".into()],
+        ..RequiredChecks::default()
+    };
     lake.catalog.set_checks(&repo(), (None, Some(&required)), None, &lake.by()).await.unwrap();
     let mut merger = lake.restarted();
     merger.catalog = merger.catalog.checked_by(slow.clone());

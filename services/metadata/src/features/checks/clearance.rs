@@ -68,25 +68,15 @@ impl Clearance {
 }
 
 impl Run<'_> {
-    /// Returns what a hook with these files may use, or else a required check.
-    pub(super) async fn clearance(&self, files: Option<&[ScriptFile]>) -> Result<Clearance> {
-        let repository = self.change.repository.name.as_str();
-        let bindings = self.service.keys.server_bindings().await?;
-        let mut clearance = Clearance { bindings, denial: None, restriction: None };
-        let Some(files) = files else {
-            let remedy = "set them again with `braid check set`, without a scoped token";
-            clearance.limit_to(&self.authors_of_checks().await?, repository, "the required checks", remedy);
-            if self.change.repository.checks.hooks == HookMode::Off {
-                clearance.denial =
-                    Some(format!("hooks are off: `braid check hooks {repository} on` turns them on"));
-            }
-            return Ok(clearance);
-        };
+    /// Returns what a hook with these files may use.
+    pub(super) async fn clearance_of_hook(&self, files: &[ScriptFile]) -> Result<Clearance> {
+        let mut clearance = self.full_clearance().await?;
         for file in files {
             let remedy = "change that file and upload it again, without a scoped token";
+            let authors = self.authors_of(file).await?;
             clearance.limit_to(
-                &self.authors_of(file).await?,
-                repository,
+                &authors,
+                self.change.repository.name.as_str(),
                 &format!("'{}'", file.path),
                 remedy,
             );
@@ -94,19 +84,38 @@ impl Run<'_> {
         Ok(clearance)
     }
 
-    async fn authors_of_checks(&self) -> Result<Authors> {
-        match &self.change.settings.required.author {
-            Some(ScriptAuthor { user, user_id: Some(id), .. }) => {
-                Ok(match self.service.present_user(user, *id).await? {
-                    Some(author) => Authors::known(vec![author], String::new()),
-                    None => Authors::unknown(false, String::new()),
-                })
-            }
-            Some(ScriptAuthor { user, .. }) => {
-                Ok(Authors::unknown(self.service.keys.active_user(user).await?.is_some(), String::new()))
-            }
-            None => Ok(Authors::unknown(true, String::new())),
+    /// Returns what the required check with this name may use.
+    pub(super) async fn clearance_of_check(&self, check: &str) -> Result<Clearance> {
+        let repository = self.change.repository.name.as_str();
+        let mut clearance = self.full_clearance().await?;
+        let remedy = "set all checks again with `braid check set`, without a scoped token";
+        clearance.limit_to(&self.author_of_check(check).await?, repository, "the check", remedy);
+        if self.change.repository.checks.hooks == HookMode::Off {
+            clearance.denial =
+                Some(format!("hooks are off: `braid check hooks {repository} on` turns them on"));
         }
+        Ok(clearance)
+    }
+
+    async fn full_clearance(&self) -> Result<Clearance> {
+        Ok(Clearance {
+            bindings: self.service.keys.server_bindings().await?,
+            denial: None,
+            restriction: None,
+        })
+    }
+
+    async fn author_of_check(&self, check: &str) -> Result<Authors> {
+        let Some(ScriptAuthor { user, user_id, .. }) = self.change.settings.required.author_of(check) else {
+            return Ok(Authors::unknown(true, String::new()));
+        };
+        let Some(id) = user_id else {
+            return Ok(Authors::unknown(self.service.keys.active_user(user).await?.is_some(), String::new()));
+        };
+        Ok(match self.service.present_user(user, *id).await? {
+            Some(author) => Authors::known(vec![author], String::new()),
+            None => Authors::unknown(false, String::new()),
+        })
     }
 
     /// Returns the values of secrets and variables. A secret hides a variable of the same name.

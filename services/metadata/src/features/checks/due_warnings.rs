@@ -58,7 +58,7 @@ impl Run<'_> {
         if names.is_empty() {
             return Ok(());
         }
-        self.variables(&self.clearance(Some(files)).await?, &names).await.map(drop)
+        self.variables(&self.clearance_of_hook(files).await?, &names).await.map(drop)
     }
 }
 

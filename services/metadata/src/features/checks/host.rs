@@ -73,6 +73,8 @@ pub(crate) fn reads_all_of(rights: &Rights, refs: &[String]) -> bool {
 /// The server as one hook or required check sees it.
 pub(super) struct HookHost<'a> {
     run: &'a Run<'a>,
+    /// The hook's id, or the name of the required check.
+    name: &'a str,
     /// `None` for a required check.
     files: Option<&'a [ScriptFile]>,
     /// Who a hook is in its own repository. It is looked up at the first call.
@@ -84,9 +86,10 @@ pub(super) struct HookHost<'a> {
 }
 
 impl<'a> HookHost<'a> {
-    pub(super) fn new(run: &'a Run<'a>, files: Option<&'a [ScriptFile]>) -> Self {
+    pub(super) fn new(run: &'a Run<'a>, name: &'a str, files: Option<&'a [ScriptFile]>) -> Self {
         Self {
             run,
+            name,
             files,
             hook: OnceCell::new(),
             clearance: OnceCell::new(),
@@ -120,8 +123,13 @@ impl<'a> HookHost<'a> {
     }
 
     async fn clearance(&self) -> Result<&Clearance, String> {
-        let found = self.clearance.get_or_try_init(|| Box::pin(self.run.clearance(self.files))).await;
-        found.map_err(|error| error.to_string())
+        let look_up = async {
+            match self.files {
+                Some(files) => self.run.clearance_of_hook(files).await,
+                None => self.run.clearance_of_check(self.name).await,
+            }
+        };
+        self.clearance.get_or_try_init(|| Box::pin(look_up)).await.map_err(|error| error.to_string())
     }
 
     /// Returns who makes a call.

@@ -163,7 +163,7 @@ impl<'a> Run<'a> {
         names: [&str; 2],
         files: Option<&[ScriptFile]>,
     ) -> CheckResult {
-        let (started, host) = (self.now(), HookHost::new(self, files));
+        let (started, host) = (self.now(), HookHost::new(self, names[1], files));
         let outcome = match self.chain.depth {
             DEPTH.. => failed(format!("{DEPTH} hooks have led to each other by the changes that they make")),
             depth => {

@@ -1,5 +1,6 @@
 //! The settings of checks, their runs, and trials.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -7,7 +8,7 @@ use braid_catalog::{
     CheckResult, CheckRun, CheckSettings, Checker, Choices, CommitRequest, HookMode, MergePull, MergeRequest,
     RequestContext, RequiredChecks, RunFilter, ScriptAuthor, Strategy,
 };
-use braid_checks::{RequiredCheck, parse_required};
+use braid_checks::{RequiredCheck, Rule, parse_required};
 use braid_policy::{Action, Resource};
 use braid_types::{Code, Error, RepositoryName, Time};
 use braid_wire as wire;
@@ -49,8 +50,11 @@ impl Service {
                 return Err(invalid("document", "a document needs 'replace_document'".to_owned()));
             }
             let checks = request.replace_document.then(|| parsed(&request.document)).transpose()?;
-            let required = checks.as_ref().map(|checks| stored(caller, &request.document, checks));
+            let mut required = checks.as_ref().map(|checks| stored(caller, &request.document, checks));
             let (repository, expected) = (&request.repository, request.expected_revision.as_deref());
+            if let (Some(required), Some(checks), Some(_)) = (&mut required, &checks, expected) {
+                required.earlier_authors = Box::pin(self.authors_of_unchanged(repository, checks)).await?;
+            }
             self.catalog.set_checks(repository, (hooks, required.as_ref()), expected, &by).await?;
             if let Some(checks) = checks.filter(|checks| !checks.is_empty()) {
                 Box::pin(self.warn_of_checks(caller, repository, &checks)).await;
@@ -199,6 +203,29 @@ impl Service {
         Ok(shown(withheld(run.unwrap_or_default(), |result| result.is_withheld)))
     }
 
+    /// Returns the present authors of the scripts and webhooks that an edit leaves as they are. Its user may never have seen them, so
+    /// they must not get that user's secrets.
+    async fn authors_of_unchanged(
+        &self,
+        repository: &RepositoryName,
+        checks: &[RequiredCheck],
+    ) -> Result<BTreeMap<String, ScriptAuthor>, Error> {
+        let present = self.catalog.checks(repository).await?;
+        let earlier = self.checks().required(&present.required.document)?;
+        let mut authors = BTreeMap::new();
+        for check in checks {
+            let is_same = |old: &RequiredCheck| {
+                old.name == check.name
+                    && matches!((&old.rule, &check.rule), (Rule::Hook(before), Rule::Hook(after)) if before == after)
+            };
+            if earlier.iter().any(is_same) {
+                let author = present.required.author_of(&check.name).cloned().unwrap_or_default();
+                authors.insert(check.name.clone(), author);
+            }
+        }
+        Ok(authors)
+    }
+
     async fn shown_checks(&self, repository: &RepositoryName) -> Result<wire::Checks, Error> {
         let settings = self.catalog.checks(repository).await?;
         let hooks = match settings.hooks {
@@ -224,7 +251,12 @@ fn stored(caller: &Caller, document: &str, checks: &[RequiredCheck]) -> Required
     let principal = &caller.principal;
     let user_id = principal.id().filter(|_| !principal.is_scoped());
     let author = ScriptAuthor { user: principal.user.clone(), user_id, has_copied: false };
-    RequiredChecks { document: document.to_owned(), branches, author: Some(author) }
+    RequiredChecks {
+        document: document.to_owned(),
+        branches,
+        author: Some(author),
+        earlier_authors: BTreeMap::new(),
+    }
 }
 
 fn invalid(field: &str, message: String) -> Error {
