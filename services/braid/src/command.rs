@@ -217,7 +217,9 @@ mod tests {
     }
 
     /// Options whose values never begin with a dash, so that a missing value is better reported as an error.
-    const NO_TEXT: [&str; 27] = [
+    const NO_TEXT: [&str; 29] = [
+        "public-key",
+        "checkpoint",
         "data-url",
         "http",
         "endpoint",

@@ -225,9 +225,15 @@ def transact(at: Setting) -> Scene:
     return Scene((branch, path), lambda: at.lake.has(f"{branch}@", path))
 
 
-@job(WORK_WITH_REFS, INSIDE, OTHER_PATH, method="delete_branch", has_own_branch=True)
-def delete_own_branch_with_changes(at: Setting) -> Scene:
-    at.lake.stage(branch := at.own_branch(), FILES, at.place.team)
+@job(WORK_WITH_REFS, method="delete_branch", has_own_branch=True)
+def delete_own_branch_with_changes_of_others(at: Setting) -> Scene:
+    at.lake.stage(branch := at.own_branch(), FILES, OTHER_PATH.team)
+    return Scene((branch,), lambda: not at.lake.head(branch))
+
+
+@job(DELETE_ANY_BRANCH, INSIDE, OTHER_PATH, method="delete_branch")
+def delete_branch_with_changes(at: Setting) -> Scene:
+    at.lake.stage(branch := at.new_branch(), FILES, at.place.team)
     return Scene((branch,), lambda: not at.lake.head(branch))
 
 

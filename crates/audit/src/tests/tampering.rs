@@ -236,7 +236,9 @@ async fn expiry_is_no_fault_and_hides_no_removal_of_a_newer_file() {
     assert_eq!(lake.found().await, [Missing]);
     lake.pass_hours(1).await;
     lake.expire(lake.clock.now().seconds).await;
-    assert_eq!((lake.found().await, lake.verify(&pinned).await.0), (vec![], vec![Unverified]));
+    // Without its row the file was never retired, so it outlasts its link.
+    assert_eq!(lake.found().await, [Inserted]);
+    assert_eq!(lake.verify(&pinned).await.0, [Inserted, Unverified]);
 }
 
 #[tokio::test]

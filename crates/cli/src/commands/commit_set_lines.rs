@@ -234,7 +234,10 @@ mod tests {
             (r#"{"op": "move"}"#, "line 2: unknown variant `move`"),
             (r#"{"op": "commit", "branch": "braid://lake/main"}"#, "line 2: missing field `message`"),
             (r#"{"op": "reset", "branch": "braid://lake/main/a", "to": "v1"}"#, "no path is allowed here"),
-            (r#"{"op": "tag", "tag": "braid://lake/v1", "ref": "braid://lake/main"}"#, "give only the ref"),
+            (
+                r#"{"op": "tag", "tag": "braid://lake/v1", "ref": "braid://pond/main"}"#,
+                "in repository 'pond'",
+            ),
             (r#"{"op": "merge", "source": "dev", "into": "main"}"#, "line 2: 'dev': an address looks like"),
             (
                 r#"{"op": "merge", "source": "braid://lake/dev", "into": "main", "strategy": "mine"}"#,

@@ -21,7 +21,7 @@ The exit code is 0 if the log is intact, 4 if there are faults, 3 if a part coul
 
 Examples:
   braid audit verify
-  braid audit verify --public-key \"$KEY\" --checkpoint \"$CHECKPOINT\" -o json"
+  braid audit verify -o json"
 )]
 pub(super) struct Verify {
     /// The key that must have signed the log, as an earlier run printed it
