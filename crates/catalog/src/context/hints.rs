@@ -150,6 +150,12 @@ impl Hint {
         })
     }
 
+    /// Returns the scans that read who has staged the branch's entries.
+    pub(crate) fn stager_scans(&self) -> impl Iterator<Item = (KeyRange, usize)> + use<> {
+        let layers = self.stack.trace(&[]).staged.into_iter();
+        layers.map(|(token, _)| (record::stager::range(&token), FIRST_PAGE))
+    }
+
     /// Returns the keys under which a path may be staged.
     pub(crate) fn staged_keys(&self, path: &[u8]) -> impl Iterator<Item = Bytes> + use<> {
         self.stack.trace(path).staged.into_iter().map(|(token, path)| staged::key(&token, &path))

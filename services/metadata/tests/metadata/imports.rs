@@ -181,7 +181,7 @@ async fn the_slow_imports_of_one_user_leave_a_place_to_another() {
     let client = node.client();
     create_lake(&client).await;
     fill(&node, 1).await;
-    let bo = bo(&node, Grant::new("admin", "*", "", "")).await;
+    let bo = bo(&node, Grant::new("admin", "", "", "")).await;
     held.heads.close();
     for _ in 0..5 {
         let slow = source(ImportSourceKind::Object, "s3://theirs/raw/0", "slow");

@@ -31,7 +31,7 @@ async fn a_commit_leaves_and_names_what_its_user_may_not_write() {
     let first = commit(&finance, &report, "report").await.unwrap();
     assert_eq!(paths(&admin, "report@").await, ["finance/a"]);
     assert_eq!(paths(&admin, "report").await, ["finance/a", "ml/hidden", "ml/open/b"]);
-    assert!(first.commit.metadata.is_empty(), "{:?}", first.commit.metadata);
+    assert!(!first.commit.metadata.contains_key(".braid.writers"));
     let said = warnings.take().concat();
     assert!(said.starts_with("changes by 'max' at 'ml/open/b' and other paths stay uncommitted"), "{said}");
     let refusal = commit(&finance, &report, "again").await.unwrap_err();

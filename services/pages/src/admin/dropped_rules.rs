@@ -36,10 +36,10 @@ mod tests {
 
     #[test]
     fn a_check_is_named_if_it_goes_or_loses_a_branch() {
-        let old = "checks: [{name: a, branches: [main, dev], type: frozen}, {name: b, branches: [main], type: frozen}]";
-        assert_eq!(checks(old, ""), ["a on main, dev", "b on main"]);
-        assert_eq!(checks(old, &old.replace(", dev", "")), ["a on dev"]);
+        let old = "checks: [{name: aa, branches: [main, dev], type: frozen}, {name: bb, branches: [main], type: frozen}]";
+        assert_eq!(checks(old, ""), ["aa on main, dev", "bb on main"]);
+        assert_eq!(checks(old, &old.replace(", dev", "")), ["aa on dev"]);
         assert!(checks(old, &old.replace("dev", "dev, more")).is_empty());
-        assert!(checks(old, "checks: [{name: a}]").is_empty());
+        assert!(checks(old, "checks: [{name: aa}]").is_empty());
     }
 }

@@ -41,11 +41,16 @@ pub(super) async fn read(
             }
         }
     }
-    let first = requests.first().and_then(|request| request.steps.first()).and_then(|step| {
-        let hint = context.hints().of(&step.repository, step.update.branch()?)?;
-        Some(staged::start(&hint.open, if step.update.can_defer_seal() { FIRST_PAGE } else { 1 }))
-    });
-    Ok(Prefetch::keys(keys).scans(first).snapshot(context.snapshot().await?).await?)
+    let mut reads = Prefetch::keys(keys);
+    if let Some(step) = requests.first().and_then(|request| request.steps.first())
+        && let Some(hint) = step.update.branch().and_then(|name| context.hints().of(&step.repository, name))
+    {
+        reads = match step.update.can_defer_seal() {
+            true => reads.scans([staged::start(&hint.open, FIRST_PAGE)]).scans(hint.stager_scans()),
+            false => reads.scans([staged::start(&hint.open, 1)]),
+        };
+    }
+    Ok(reads.snapshot(context.snapshot().await?).await?)
 }
 
 /// Reads the trees of the requests' sources. Errors are ignored here and recur during planning.
