@@ -10,6 +10,7 @@ from matrix_promises import (
     ADMINISTER,
     CHANGE,
     DELETE_ANY_BRANCH,
+    DISCARD_ANY_CHANGE,
     INSIDE,
     MAINTAIN,
     MANAGE_INSTALLATION,
@@ -226,6 +227,12 @@ def transact(at: Setting) -> Scene:
 
 
 @job(WORK_WITH_REFS, method="delete_branch", has_own_branch=True)
+def delete_own_branch_with_changes(at: Setting) -> Scene:
+    at.lake.stage(branch := at.own_branch(), FILES, at.place.team)
+    return Scene((branch,), lambda: not at.lake.head(branch))
+
+
+@job(DISCARD_ANY_CHANGE, method="delete_branch", has_own_branch=True)
 def delete_own_branch_with_changes_of_others(at: Setting) -> Scene:
     at.lake.stage(branch := at.own_branch(), FILES, OTHER_PATH.team)
     return Scene((branch,), lambda: not at.lake.head(branch))

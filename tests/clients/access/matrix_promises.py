@@ -80,6 +80,7 @@ TAKE_PART = Promise("reader", lambda role: role.token == "reader" or role.is_tok
 CHANGE = Promise("writer")
 WORK_WITH_REFS = Promise("writer", lambda role: role.is_token_by_ref)
 DELETE_ANY_BRANCH = Promise("writer", lambda role: role.is_token_by_ref or (role.by_path and not role.by_ref))
+DISCARD_ANY_CHANGE = Promise("writer", lambda role: role.is_token_by_ref or bool(role.token and role.by_path))
 MAINTAIN = Promise("maintainer")
 ADMINISTER = Promise("admin")
 MANAGE_INSTALLATION = Promise("admin", lambda role: True)
