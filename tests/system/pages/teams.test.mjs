@@ -231,7 +231,12 @@ test('a commit warns of the changes that it leaves behind', async (t) => {
   const key = server.createUser('fay', 'reader --repo shared', 'writer --repo shared --path finance/');
   const finance = await Session.open(t, server, key);
   await finance.page.goto('/ui/r/shared/changes');
+  await finance.sees("at 'ml/planted' stay uncommitted");
   await finance.select('finance/', 'ml/');
+  await finance.fill({ 'Commit message': 'Report' });
+  assert.match(await finance.refused('Commit selected'), /lacks the permission fs:WriteObject/);
+  await finance.page.goto('/ui/r/shared/changes');
+  await finance.select('finance/');
   await finance.fill({ 'Commit message': 'Report' });
   await finance.warned('Commit selected', "at 'ml/planted' stay uncommitted");
   assert.deepEqual(await server.paths('shared/main@'), ['finance/a']);
