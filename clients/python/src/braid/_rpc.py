@@ -64,29 +64,11 @@ class Rpc:
         is_write = hasattr(request, "request_id")
         if is_write:
             request.request_id = uuid.uuid4().hex
-        retries = Retries(self._attempts)
-        while True:
-            endpoint = self._endpoint()
-            try:
-                answer: R = response.FromString(self._call_once(endpoint, request, headers))
-                return answer
-            except grpc.RpcError as failure:
-                error = self._failed(failure, endpoint, is_write)
-            retries.wait_after(error)
+        return self._call_with_retries(request, response, headers, is_write=is_write, is_repeatable=True)
 
     def change_once(self, request: Message, response: type[R]) -> R:
         """Makes a change that has no request id. It is sent again only if it has certainly not happened."""
-        retries = Retries(self._attempts)
-        while True:
-            endpoint = self._endpoint()
-            try:
-                answer: R = response.FromString(self._call_once(endpoint, request, ()))
-                return answer
-            except grpc.RpcError as failure:
-                error = self._failed(failure, endpoint, is_write=True)
-            if error.may_have_happened:
-                raise error
-            retries.wait_after(error)
+        return self._call_with_retries(request, response, (), is_write=True, is_repeatable=False)
 
     def pages(self, request: Any, response: type[R], headers: Headers = ()) -> Iterator[R]:
         """Yields the pages of a list."""
@@ -127,6 +109,21 @@ class Rpc:
 
     def __del__(self) -> None:
         _fork.inherited.extend(channel for (process, _), channel in self._channels.items() if process != os.getpid())
+
+    def _call_with_retries(
+        self, request: Message, response: type[R], headers: Headers, *, is_write: bool, is_repeatable: bool
+    ) -> R:
+        retries = Retries(self._attempts)
+        while True:
+            endpoint = self._endpoint()
+            try:
+                answer: R = response.FromString(self._call_once(endpoint, request, headers))
+                return answer
+            except grpc.RpcError as failure:
+                error = self._failed(failure, endpoint, is_write)
+            if error.may_have_happened and not is_repeatable:
+                raise error
+            retries.wait_after(error)
 
     def _call_once(self, endpoint: str, request: Message, headers: Headers) -> bytes:
         seconds = LONG_SECONDS if type(request).__name__ in LONG_REQUESTS else SHORT_SECONDS
