@@ -9,8 +9,6 @@ Variables, besides those of tests/harness/cluster.py:
     MERGES         branches that each client has to merge: 15. The measurement ends when one client has no more.
 """
 
-import base64
-import http.client
 import itertools
 import json
 import threading
@@ -20,6 +18,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from harness import BUCKET, LOOPBACK, Cluster, Failure, Key, LakeFs, counts, figure, program, quantile, run, setting
 from harness.client import at_once
+from rest import Rest
 
 CHECK_SECONDS = 0.2
 
@@ -43,34 +42,6 @@ class Endpoint(ThreadingHTTPServer):
 
     def handle_error(self, *_: object) -> None:
         """A server may hang up on a check whose plan is outdated."""
-
-
-class Rest:
-    """One connection to a repository."""
-
-    def __init__(self, address: str, key: Key, repository: str) -> None:
-        self.connection = http.client.HTTPConnection(address, timeout=300)
-        self.login = "Basic " + base64.b64encode(f"{key.id}:{key.secret}".encode()).decode()
-        self.repository = f"/{repository}"
-
-    def send(self, path: str, body: bytes | dict[str, str] | None) -> tuple[int, bytes]:
-        """Posts a body, or gets, below `/repositories`."""
-        kind = "application/octet-stream" if isinstance(body, bytes) else "application/json"
-        data = json.dumps(body).encode() if isinstance(body, dict) else body
-        headers = {"Authorization": self.login, "Content-Type": kind}
-        self.connection.request("GET" if body is None else "POST", f"/api/v1/repositories{path}", data, headers)
-        response = self.connection.getresponse()
-        return response.status, response.read()
-
-    def call(self, path: str, body: bytes | dict[str, str] | None = None) -> bytes:
-        status, answer = self.send(f"{self.repository}/{path}", body)
-        if status >= 300:
-            raise Failure(f"{path}: {status} {answer!r}")
-        return answer
-
-    def commit(self, branch: str, path: str, data: bytes) -> None:
-        self.call(f"branches/{branch}/objects?path={path}", data)
-        self.call(f"branches/{branch}/commits", {"message": path})
 
 
 def braid_up(cluster: Cluster) -> Api:

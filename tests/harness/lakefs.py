@@ -1,6 +1,7 @@
 """Starts lakeFS's server, whose binary is in LAKEFS. `tests/clients/build.sh lakefs` builds it."""
 
 import json
+import shutil
 from collections.abc import Mapping
 from typing import Any
 
@@ -28,7 +29,14 @@ class LakeFs:
         command = [program("LAKEFS"), "--config", str(file)]
         login = ["--access-key-id", self.key.id, "--secret-access-key", self.key.secret]
         cluster.execute([*command, "setup", "--user-name", "admin", *login])
-        self.process = cluster.start(name, [*command, "run"], self.http)
+        self._start = lambda: cluster.start(name, [*command, "run"], self.http)
+        self.process = self._start()
+
+    def restart_cold(self) -> None:
+        """Starts the server again, without the ranges that it keeps on the disk."""
+        self.process.stop()
+        shutil.rmtree(self.folder / "cache")
+        self.process = self._start()
 
     def _defaults(self, cluster: Cluster) -> dict[str, object]:
         s3 = {"endpoint": f"http://{cluster.s3_address}", "force_path_style": True, "discover_bucket_region": False}

@@ -28,10 +28,14 @@ impl Spread {
     }
 }
 
-/// Returns the spread of the per-round ratios of `ours` to `others`.
+/// Returns the median of `ours` divided by that of `others`, so that a reader can check it, with the lowest and the highest
+/// ratio of one round.
 pub(crate) fn ratios(ours: &[f64], others: &[f64]) -> Option<Spread> {
-    let pairs = ours.iter().zip(others).filter(|(_, other)| **other > 0.0);
-    Spread::of(pairs.map(|(ours, other)| ours / other))
+    let pairs = || ours.iter().zip(others).filter(|(_, other)| **other > 0.0);
+    let our_median = Spread::of(pairs().map(|(ours, _)| *ours))?.median;
+    let other_median = Spread::of(pairs().map(|(_, other)| *other))?.median;
+    let rounds = Spread::of(pairs().map(|(ours, other)| ours / other))?;
+    Some(Spread { median: our_median / other_median, ..rounds })
 }
 
 #[cfg(test)]
@@ -46,7 +50,13 @@ mod tests {
     }
 
     #[test]
-    fn ratios_are_of_rounds_not_of_medians() {
+    fn a_ratio_is_the_quotient_of_the_medians() {
+        let ratio = ratios(&[100.0, 60.0, 80.0], &[10.0, 20.0, 40.0]).unwrap();
+        assert_eq!(ratio, Spread { median: 4.0, low: 2.0, high: 10.0 });
+    }
+
+    #[test]
+    fn the_range_of_a_ratio_compares_the_same_rounds() {
         // The machine was half as fast in the second round.
         let ratio = ratios(&[100.0, 50.0, 110.0], &[50.0, 25.0, 50.0]).unwrap();
         assert_eq!((ratio.median, ratio.low, ratio.high), (2.0, 2.0, 2.2));

@@ -26,29 +26,35 @@ pub(crate) fn table(measured: &Measured) -> String {
 }
 
 /// Formats a row per workload: each target's calls per second, the ratio of the first target to each
-/// other one, and their CPU time per call if it is known.
+/// other one, and their CPU time per call if it is known. The last ratio is that of the other's CPU time to the first's.
 pub(crate) fn summary(workloads: &[Measured]) -> String {
     let Some(first) = workloads.first() else { return String::new() };
     let names = first.targets.iter().map(|series| series.name.clone());
     let others = first.targets[1..].iter().map(|other| format!("times {}", other.name));
     let costs = first.targets.iter().map(|series| format!("CPU of {}", series.name));
-    let mut rows =
-        vec![std::iter::once("calls/s".to_owned()).chain(names).chain(others).chain(costs).collect()];
+    let savings = first.targets[1..].iter().map(|other| format!("CPU ratio to {}", other.name));
+    let header = std::iter::once("calls/s".to_owned()).chain(names).chain(others).chain(costs).chain(savings);
+    let mut rows = vec![header.collect()];
     for measured in workloads {
         let per_second = |series: &Series| series.rounds.iter().map(Round::per_second).collect::<Vec<_>>();
         let all: Vec<_> = measured.targets.iter().map(per_second).collect();
         let median =
             |rounds: &Vec<f64>| Spread::of(rounds.iter().copied()).map_or(0.0, |spread| spread.median);
-        let ratio = |other: &Vec<f64>| {
-            ratios(&all[0], other).map_or_else(String::new, |Spread { median, low, high }| {
-                format!("{} ({} to {})", number(median), number(low), number(high))
-            })
-        };
         let rates = all.iter().map(|rounds| number(median(rounds)));
-        let row = std::iter::once(measured.workload.clone()).chain(rates).chain(all[1..].iter().map(ratio));
-        rows.push(row.chain(measured.targets.iter().map(cpu_per_call)).collect());
+        let gains = all[1..].iter().map(|other| ratio(&all[0], other));
+        let costs = measured.targets.iter().map(cpu_per_call);
+        let own_cost = cpu_millis(&measured.targets[0]);
+        let savings = measured.targets[1..].iter().map(|other| ratio(&cpu_millis(other), &own_cost));
+        let name = std::iter::once(measured.workload.clone());
+        rows.push(name.chain(rates).chain(gains).chain(costs).chain(savings).collect());
     }
     format!("\n{}", aligned(&rows))
+}
+
+fn ratio(ours: &[f64], others: &[f64]) -> String {
+    ratios(ours, others).map_or_else(String::new, |Spread { median, low, high }| {
+        format!("{} ({} to {})", number(median), number(low), number(high))
+    })
 }
 
 const HEADER: [&str; 9] =
@@ -101,10 +107,13 @@ fn row(series: &Series) -> Vec<String> {
     ]
 }
 
+/// Returns the server's CPU time per call in each round, if it is known.
+fn cpu_millis(series: &Series) -> Vec<f64> {
+    series.rounds.iter().filter_map(|round| Some(round.server_seconds? * 1e3 / round.calls as f64)).collect()
+}
+
 fn cpu_per_call(series: &Series) -> String {
-    let times =
-        series.rounds.iter().filter_map(|round| Some(round.server_seconds? * 1e3 / round.calls as f64));
-    Spread::of(times).map_or_else(|| "-".to_owned(), |spread| millis(spread.median))
+    Spread::of(cpu_millis(series)).map_or_else(|| "-".to_owned(), |spread| millis(spread.median))
 }
 
 /// Returns a row for each kind of call, if there are several.
@@ -246,9 +255,9 @@ mod tests {
             ..measured()
         };
         let expected = "\n\
-            calls/s  braid  lakefs         times lakefs  CPU of braid  CPU of lakefs\n\
-            stat     2,000   1,000  2.00 (2.00 to 2.20)        250 µs         500 µs\n\
-            merge     5.00    10.0  0.50 (0.50 to 0.50)        100 ms        50.0 ms\n";
+            calls/s  braid  lakefs         times lakefs  CPU of braid  CPU of lakefs  CPU ratio to lakefs\n\
+            stat     2,000   1,000  2.00 (2.00 to 2.20)        250 µs         500 µs  2.00 (2.00 to 2.20)\n\
+            merge     5.00    10.0  0.50 (0.50 to 0.50)        100 ms        50.0 ms  0.50 (0.50 to 0.50)\n";
         assert_eq!(summary(&[measured(), slower]), expected);
     }
 

@@ -43,6 +43,8 @@ pub(crate) enum Workload {
     MergeTrain,
     /// Diffs of --changes objects, including all pages
     Diff,
+    /// The same, but each is the first diff after its commit
+    FirstDiff,
     /// Renames of directories of 100 objects
     Rename,
     /// The newest 100 commits of a branch
@@ -111,7 +113,13 @@ impl Workload {
     /// Returns the default number of clients.
     pub(crate) fn clients(self) -> usize {
         match self {
-            Self::ListFull | Self::Commit | Self::Merge | Self::Diff | Self::Import | Self::Cold => 1,
+            Self::ListFull
+            | Self::Commit
+            | Self::Merge
+            | Self::Diff
+            | Self::FirstDiff
+            | Self::Import
+            | Self::Cold => 1,
             Self::MergeTrain | Self::Rename | Self::Log => 8,
             _ => 32,
         }
@@ -129,7 +137,7 @@ impl Workload {
 
     /// Returns whether the workload depends on `--changes`.
     pub(crate) fn uses_changes(self) -> bool {
-        matches!(self, Self::Commit | Self::Merge | Self::Diff)
+        matches!(self, Self::Commit | Self::Merge | Self::Diff | Self::FirstDiff)
     }
 
     /// Returns whether the workload depends on `--at`.
@@ -147,7 +155,7 @@ impl Workload {
 
     /// Returns whether the workload depends on `--calls`.
     pub(crate) fn uses_calls(self) -> bool {
-        matches!(self, Self::Branch | Self::Commit | Self::Merge | Self::MergeTrain)
+        matches!(self, Self::Branch | Self::Commit | Self::Merge | Self::MergeTrain | Self::FirstDiff)
     }
 
     /// Returns whether this API supports all of the workload's requests.
@@ -176,6 +184,7 @@ impl Workload {
             Self::Merge => heads::merges(params),
             Self::MergeTrain => heads::train(params),
             Self::Diff => heads::diffs(params),
+            Self::FirstDiff => heads::first_diffs(params),
             Self::Log => heads::log(params),
             Self::Spotify => mix::spotify(params),
             Self::Lakefs => mix::lakefs(params),

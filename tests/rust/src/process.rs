@@ -29,6 +29,7 @@ mod metrics;
 mod overload;
 mod refusals;
 mod releases;
+mod request_costs;
 mod roles;
 mod rotation;
 mod rule_sets;

@@ -57,12 +57,19 @@ pub(super) fn diffs(params: &TurnParams) -> Plan {
     let changes = params.changes.min(params.lake.objects);
     let streams = params.streams(|_| {
         let right = name.clone();
-        std::iter::repeat_with(move || {
-            let request = Request::Diff { left: MAIN.to_owned(), right: right.clone() };
-            Call::new("diff", request, Expected::Items(changes..=changes))
-        })
+        std::iter::repeat_with(move || diff(&right, changes))
     });
     Plan::of(streams).after(before)
+}
+
+/// Diffs each of several new commits once. An object of its own keeps each tree apart from all earlier ones.
+pub(super) fn first_diffs(params: &TurnParams) -> Plan {
+    let names = names(params, "diff", HEADS);
+    let mut before = changed(params, &names);
+    before.push(names.iter().flat_map(|name| copies(name, 0, &[format!("only/{name}")])).collect());
+    before.push(names.iter().map(|name| commit(name)).collect());
+    let changes = params.changes.min(params.lake.objects) + 1;
+    Plan::of(params.each(names.iter().map(|name| diff(name, changes)).collect())).after(before)
 }
 
 pub(super) fn log(params: &TurnParams) -> Plan {
@@ -81,6 +88,11 @@ pub(super) fn log(params: &TurnParams) -> Plan {
         })
     });
     Plan::of(streams).after(before.collect())
+}
+
+fn diff(branch: &str, changes: u64) -> Call {
+    let request = Request::Diff { left: MAIN.to_owned(), right: branch.to_owned() };
+    Call::new("diff", request, Expected::Items(changes..=changes))
 }
 
 fn merge(source: &str, into: &str) -> Call {

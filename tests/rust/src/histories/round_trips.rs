@@ -48,6 +48,8 @@ async fn round_trips(async_commit: bool) -> Vec<(&'static str, u128)> {
             ("put", put(side, &format!("{side}/2"))),
             ("read", Ask::Get { branch: side.into(), of: Of::Working, path: format!("{side}/1") }),
             ("commit", Ask::Commit { branch: side.into() }),
+            ("read it", Ask::Get { branch: side.into(), of: Of::Working, path: format!("{side}/1") }),
+            ("list", Ask::List { branch: side.into(), of: Of::Working }),
             ("merge", Ask::Merge { source: side.into(), destination: main() }),
             ("rename a directory", Ask::Move { branch: main(), from, to }),
             ("commit it", Ask::Commit { branch: main() }),
@@ -58,7 +60,10 @@ async fn round_trips(async_commit: bool) -> Vec<(&'static str, u128)> {
             let by = RequestContext { principal: "ada".into(), request, user_id: None };
             let work = async {
                 let answer = carry_out(catalog, &ask, &by).await.unwrap();
-                assert!(matches!(answer, Answer::Done | Answer::Value(Some(_))), "{ask:?}: {answer:?}");
+                assert!(
+                    matches!(answer, Answer::Done | Answer::Value(Some(_)) | Answer::Content(_)),
+                    "{ask:?}: {answer:?}"
+                );
             };
             counted.push((what, count(&world, Box::pin(work)).await));
         }
@@ -78,6 +83,8 @@ async fn operations_wait_for_few_calls_in_sequence() {
         ("put", 4, 5),
         ("read", 2, 2),
         ("commit", 6, 7),
+        ("read it", 2, 2),
+        ("list", 3, 3),
         ("merge", 6, 7),
         ("rename a directory", 4, 5),
         ("commit it", 6, 7),

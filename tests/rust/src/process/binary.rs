@@ -49,7 +49,12 @@ pub(super) fn run<S: AsRef<OsStr>>(arguments: &[S], environment: &[(&str, &str)]
 
 /// Returns a command for the binary with an empty environment and instance credential lookup disabled.
 pub(super) fn command(home: &TempDir) -> Command {
-    let mut command = Command::new(path());
+    command_of(path(), home)
+}
+
+/// Like `command`, for another build of the binary.
+pub(super) fn command_of(program: &Path, home: &TempDir) -> Command {
+    let mut command = Command::new(program);
     command
         .env_clear()
         .env("HOME", home.path())

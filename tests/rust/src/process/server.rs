@@ -11,7 +11,7 @@ use tokio::io::{AsyncBufReadExt, AsyncReadExt, BufReader, Lines};
 use tokio::process::{Child, ChildStdout};
 use tokio::task::JoinHandle;
 
-use super::binary::{Ended, command, run};
+use super::binary::{Ended, command_of, path, run};
 use crate::lake::impatient;
 
 /// The administrator's key, as the first start prints it.
@@ -58,8 +58,18 @@ impl Server {
 
     /// Like `start`, with extra options and environment variables.
     pub(super) async fn start_with(data: &Path, options: &[&str], environment: &[(&str, &str)]) -> Self {
-        let data = data.to_str().unwrap();
-        let mut server = Self::spawn(&[&["up", "--data", data], options].concat(), environment).await;
+        Self::start_program(path(), data, options, environment).await
+    }
+
+    /// Like `start_with`, for another build of the binary.
+    pub(super) async fn start_program(
+        program: &Path,
+        data: &Path,
+        options: &[&str],
+        environment: &[(&str, &str)],
+    ) -> Self {
+        let arguments = [&["up", "--data", data.to_str().unwrap()], options].concat();
+        let mut server = Self::spawn_program(program, &arguments, environment).await;
         server.after("data  ").await;
         server
     }
@@ -103,8 +113,12 @@ impl Server {
 
     /// Starts a server and waits until it prints its addresses.
     async fn spawn(arguments: &[&str], environment: &[(&str, &str)]) -> Self {
+        Self::spawn_program(path(), arguments, environment).await
+    }
+
+    async fn spawn_program(program: &Path, arguments: &[&str], environment: &[(&str, &str)]) -> Self {
         let home = tempfile::tempdir().unwrap();
-        let mut command = command(&home);
+        let mut command = command_of(program, &home);
         let has_grpc = arguments[0] != "gateway";
         command
             .args(arguments)

@@ -17,7 +17,7 @@ async fn upload_by_rest(server: &Server, key: &Key, path: &str, text: &str) {
 }
 
 /// Returns the repository as a bucket of the S3 API.
-fn by_s3(server: &Server, key: &Key) -> Arc<dyn ObjectStore> {
+pub(super) fn by_s3(server: &Server, key: &Key) -> Arc<dyn ObjectStore> {
     let credentials = S3Credentials {
         access_key_id: key.id.clone(),
         secret_access_key: key.secret.clone(),
