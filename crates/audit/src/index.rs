@@ -2,28 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
-use braid_kv::{KeyRange, ScanOptions, Transaction};
+use braid_kv::{KeyRange, Transaction, scan_all};
 use braid_types::Result;
 use bytes::Bytes;
 
 use crate::intent::Intent;
 use crate::keys;
 use crate::segment::{Segment, SegmentStore};
-
-/// Number of rows that one request reads.
-const PAGE: usize = 1000;
-
-pub(crate) async fn read_all(txn: &dyn Transaction, mut range: KeyRange) -> Result<BTreeMap<Bytes, Bytes>> {
-    let mut rows = BTreeMap::new();
-    loop {
-        // Reads of the embedded store never wait, so calls on this thread would.
-        tokio::task::yield_now().await;
-        let page = txn.scan(&range, ScanOptions::first(PAGE)).await?;
-        let Some((last, _)) = page.last() else { return Ok(rows) };
-        range = range.after(last);
-        rows.extend(page);
-    }
-}
 
 /// The rows of segments at one moment.
 pub(crate) struct Index {
@@ -34,10 +19,10 @@ pub(crate) struct Index {
 
 impl Index {
     pub(crate) async fn load(txn: &dyn Transaction) -> Result<Self> {
-        let retired = read_all(txn, KeyRange::prefix(keys::RETIRED)).await?;
+        let retired = scan_all(txn, KeyRange::prefix(keys::RETIRED)).await?;
         let retired = retired.values().filter_map(|row| Segment::from_row(row).ok());
         let transient = retired.chain(Intent::load(txn).await?.segment).map(|segment| segment.name).collect();
-        Ok(Self { segments: read_all(txn, KeyRange::prefix(keys::SEGMENTS)).await?, transient })
+        Ok(Self { segments: scan_all(txn, KeyRange::prefix(keys::SEGMENTS)).await?, transient })
     }
 
     pub(crate) fn readable(&self) -> impl Iterator<Item = Segment> {

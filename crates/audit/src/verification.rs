@@ -13,7 +13,7 @@ use bytes::Bytes;
 use crate::batches::read_rows;
 use crate::chain::{Chain, ForeignFile, Link, Signed, Stored, hash};
 use crate::comparison::Comparison;
-use crate::index::{Index, Listing, list, read_all};
+use crate::index::{Index, Listing, list};
 use crate::keys;
 use crate::log::AuditLog;
 use crate::report::{Checkpoint, Expected, Finding, Kind, Summary};
@@ -92,7 +92,7 @@ impl Verification {
         match &stored {
             Stored::Intact(chain) => {
                 foreign = foreign_files(chain, &*txn).await?;
-                let links = read_all(&*txn, keys::links(&chain.signer.public_key())).await?;
+                let links = braid_kv::scan_all(&*txn, keys::links(&chain.signer.public_key())).await?;
                 known = self.compare(chain, &links, index.segments, expected);
             }
             stored => self.check_without_chain(stored, &index, expected),
@@ -250,6 +250,6 @@ impl Verification {
 
 async fn foreign_files(chain: &Chain, txn: &dyn Transaction) -> Result<BTreeSet<String>> {
     let key = chain.signer.public_key();
-    let rows = read_all(txn, KeyRange::prefix(&keys::foreign(&key, ""))).await?;
+    let rows = braid_kv::scan_all(txn, KeyRange::prefix(&keys::foreign(&key, ""))).await?;
     Ok(rows.values().filter_map(|row| ForeignFile::verified(row, &key)).map(|file| file.name).collect())
 }

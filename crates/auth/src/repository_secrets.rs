@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use braid_boxed::boxed;
-use braid_kv::{KeyRange, ScanOptions, Transaction};
+use braid_kv::{KeyRange, ScanOptions, Transaction, scan_all};
 use braid_types::{Code, Error, RepositoryId, RepositoryName, Time};
 use bytes::Bytes;
 
@@ -17,8 +17,6 @@ use crate::{AuthError, Keys, Secret, record};
 const SECRETS: usize = 100;
 const NAME_BYTES: usize = 255;
 const VALUE_BYTES: usize = 48 << 10;
-/// Number of rows that are read at once.
-const PAGE: usize = 100;
 
 /// One repository. A later one with the same name has another id.
 #[derive(Debug, Clone, Copy)]
@@ -99,7 +97,7 @@ impl Keys {
     #[boxed]
     pub async fn secrets(&self, owner: SecretOwner<'_>) -> Result<Vec<SecretInfo>, AuthError> {
         let rows = scan_all(&*self.reads().await?, owner.range()).await?;
-        let info = |(key, row): &(Bytes, Bytes)| {
+        let info = |(key, row): (&Bytes, &Bytes)| {
             let StoredSecret { user, seconds, .. } = record::decode("secret", row)?;
             let (_, name) = secrets::parse_key(owner.name, key)?;
             Ok(SecretInfo { name, user, time: Time::from_seconds(seconds) })
@@ -169,19 +167,6 @@ fn open(ring: &KeyRing, key: &[u8], stored: &StoredSecret) -> Result<Secret, Aut
         record: "secret of a repository".to_owned(),
         reason: "it was not sealed for that repository under this master key".to_owned(),
     })
-}
-
-async fn scan_all(txn: &dyn Transaction, mut rest: KeyRange) -> Result<Vec<(Bytes, Bytes)>, AuthError> {
-    let mut rows = Vec::new();
-    loop {
-        let page = txn.scan(&rest, ScanOptions::first(PAGE)).await?;
-        let next = page.last().filter(|_| page.len() == PAGE).map(|(last, _)| rest.after(last));
-        rows.extend(page);
-        match next {
-            Some(next) => rest = next,
-            None => return Ok(rows),
-        }
-    }
 }
 
 struct SetSecret<'a> {

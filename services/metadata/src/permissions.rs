@@ -2,9 +2,10 @@
 
 mod creators;
 pub(crate) mod job_callers;
+pub(crate) mod needs;
 mod of_access_requests;
 mod of_file_requests;
-pub(crate) mod of_requests;
+mod of_requests;
 mod paths;
 mod ref_facts;
 
@@ -15,7 +16,8 @@ use braid_types::{Code, Error, Reason, RepositoryName};
 
 pub(crate) use creators::is_creator;
 pub(crate) use creators::{user_hasher, user_id};
-pub(crate) use of_requests::{Permissions, everywhere, storage};
+pub(crate) use needs::Permissions;
+pub(crate) use of_requests::{everywhere, storage};
 pub(crate) use paths::{Sight, VisibleEvents, withhold};
 pub(crate) use ref_facts::{begin_transaction, to_look_up};
 

@@ -5,7 +5,7 @@ use braid_policy::{Action, Permission, Resource};
 use braid_types::FilePath;
 use braid_wire as wire;
 
-use super::of_requests::{Name, Permissions, fixed, needs};
+use super::needs::{Name, Permissions, fixed, needs};
 use crate::service::file_requests::{EditFile, FileAddress, ReadVersion, ReopenFile, WriteFile};
 
 impl Name for FilePath {

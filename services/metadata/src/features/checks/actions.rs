@@ -10,6 +10,7 @@ use braid_policy::{Action as Right, Resource};
 use braid_types::{Code, CommitId, Error, ObjectPath, PathPrefix, RefExpression, Result};
 use bytes::Bytes;
 use futures::future::{join_all, try_join_all};
+use tokio::sync::OnceCell;
 
 use super::identity::{Authors, ScriptFile};
 use super::run::{Run, event_name, failed};
@@ -88,13 +89,17 @@ impl Run<'_> {
         let (event, at) =
             (format!("post-{}", event_name(change.kind)), named(change.after.or(change.before)));
         let mut has_due_hooks = false;
+        let earlier = OnceCell::new();
         for File { path, data_id, action, .. } in self.files(&at).await? {
             let Ok(action) = &*action else { continue };
             if action.matches(&event, &self.event.branch) {
                 has_due_hooks = true;
                 if change.kind == ChangeKind::Merge {
                     let file = ScriptFile { at: at.clone(), path, data_id };
-                    Box::pin(self.warn_of_due_action(file, action, warnings)).await;
+                    let earlier = earlier
+                        .get_or_init(async || Box::pin(self.earlier_runs()).await.unwrap_or_default())
+                        .await;
+                    Box::pin(self.warn_of_due_action(file, action, earlier, warnings)).await;
                 }
             }
         }

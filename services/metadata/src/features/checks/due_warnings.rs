@@ -15,11 +15,16 @@ const EARLIER_RUNS: usize = 10;
 impl Run<'_> {
     /// Warns of each hook that lacks a secret, can read only a part of the branch, or has failed last time. A lookup that fails gives
     /// no warning.
-    pub(super) async fn warn_of_due_action(&self, file: ScriptFile, action: &Action, warnings: &Warnings) {
+    pub(super) async fn warn_of_due_action(
+        &self,
+        file: ScriptFile,
+        action: &Action,
+        earlier: &[CheckRun],
+        warnings: &Warnings,
+    ) {
         let repository = &self.change.repository.name;
         let branch = &self.change.name;
         let files = [file];
-        let earlier = self.earlier_runs().await.unwrap_or_default();
         for step in action.hooks.iter().filter(|step| step.runs(false)) {
             let hook = format!("hook '{}' of action '{}'", step.id, action.name);
             match self.try_variables(&files, &step.hook).await {
@@ -36,7 +41,7 @@ impl Run<'_> {
                     ));
                 }
                 _ => {
-                    if let Some(run) = last_failure(&earlier, &action.name, &step.id) {
+                    if let Some(run) = last_failure(earlier, &action.name, &step.id) {
                         warnings.add(&format!(
                             "{hook} failed after the previous merge, and may export nothing again: see `braid check show braid://{repository}/{run}`"
                         ));
@@ -47,7 +52,7 @@ impl Run<'_> {
     }
 
     /// Returns the branch's latest runs, the newest first.
-    async fn earlier_runs(&self) -> Result<Vec<CheckRun>> {
+    pub(super) async fn earlier_runs(&self) -> Result<Vec<CheckRun>> {
         let filter = RunFilter::Branch(self.change.name.parse()?);
         let page = PageRequest { size: EARLIER_RUNS, ..PageRequest::default() };
         Ok(self.service.catalog.check_runs(&self.change.repository.name, &filter, &page).await?.items)

@@ -5,7 +5,7 @@ use braid_types::{PathPrefix, RefExpression, RepositoryName};
 use braid_wire::DiffRows;
 
 use crate::features::rows::{ReadRows, is_folder};
-use crate::permissions::of_requests::Permissions;
+use crate::permissions::Permissions;
 
 fn to_read<'a>(
     repository: &'a RepositoryName,

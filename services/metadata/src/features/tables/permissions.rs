@@ -7,7 +7,8 @@ use crate::features::tables::requests::{
     CommitTables, CreateTable, DropNamespace, DropTable, FileAccess, GetNamespace, GetTable, ListTables,
     OpenTableFile, RenameTable, TableSource, Warehouse, WriteNamespace,
 };
-use crate::permissions::of_requests::{Name, Permissions, everywhere, fixed, needs, storage};
+use crate::permissions::needs::{Name, Permissions, fixed, needs};
+use crate::permissions::{everywhere, storage};
 
 impl Name for Namespace {
     fn name(&self) -> &str {
