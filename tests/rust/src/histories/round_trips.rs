@@ -84,7 +84,7 @@ async fn operations_wait_for_few_calls_in_sequence() {
         ("read", 2, 2),
         ("commit", 6, 7),
         ("read it", 2, 2),
-        ("list", 3, 3),
+        ("list", 2, 2),
         ("merge", 6, 7),
         ("rename a directory", 4, 5),
         ("commit it", 6, 7),

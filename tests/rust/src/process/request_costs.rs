@@ -48,20 +48,20 @@ async fn assert_bounds(mut meter: Meter, bounds: &[Bound]) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn hot_requests_stay_within_their_bounds_on_the_embedded_store() {
     let bounds = [
-        (Hot::Health, 100_000, 100_000, 100, 100),
-        (Hot::Stat, 100_000, 100_000, 100, 100),
-        (Hot::StatStaged, 100_000, 100_000, 100, 100),
-        (Hot::GrpcStat, 100_000, 100_000, 100, 100),
-        (Hot::S3Head, 100_000, 100_000, 100, 100),
-        (Hot::WebHdfsStatus, 100_000, 100_000, 100, 100),
-        (Hot::List, 100_000, 100_000, 100, 100),
-        (Hot::Read, 100_000, 100_000, 100, 100),
-        (Hot::Upload, 100_000, 100_000, 100, 100),
-        (Hot::S3Put, 100_000, 100_000, 100, 100),
-        (Hot::CreateBranch, 100_000, 100_000, 100, 100),
-        (Hot::Commit, 100_000, 100_000, 100, 100),
-        (Hot::Merge, 100_000, 100_000, 100, 100),
-        (Hot::Diff, 100_000, 100_000, 100, 100),
+        (Hot::Health, 20, 3, 0, 0),
+        (Hot::Stat, 165, 30, 0, 0),
+        (Hot::StatStaged, 160, 27, 0, 0),
+        (Hot::GrpcStat, 125, 41, 0, 0),
+        (Hot::S3Head, 175, 40, 0, 0),
+        (Hot::WebHdfsStatus, 140, 30, 0, 0),
+        (Hot::List, 260, 720, 0, 0),
+        (Hot::Read, 680, 110, 0, 1),
+        (Hot::Upload, 630, 120, 0, 1),
+        (Hot::S3Put, 630, 140, 0, 1),
+        (Hot::CreateBranch, 350, 43, 0, 0),
+        (Hot::Commit, 1900, 430, 0, 2),
+        (Hot::Merge, 950, 280, 0, 0),
+        (Hot::Diff, 280, 145, 0, 0),
     ];
     assert_bounds(Meter::start(None).await, &bounds).await;
 }
@@ -69,20 +69,20 @@ async fn hot_requests_stay_within_their_bounds_on_the_embedded_store() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn hot_requests_stay_within_their_bounds_on_tikv() {
     let bounds = [
-        (Hot::Health, 100_000, 100_000, 100, 100),
-        (Hot::Stat, 100_000, 100_000, 100, 100),
-        (Hot::StatStaged, 100_000, 100_000, 100, 100),
-        (Hot::GrpcStat, 100_000, 100_000, 100, 100),
-        (Hot::S3Head, 100_000, 100_000, 100, 100),
-        (Hot::WebHdfsStatus, 100_000, 100_000, 100, 100),
-        (Hot::List, 100_000, 100_000, 100, 100),
-        (Hot::Read, 100_000, 100_000, 100, 100),
-        (Hot::Upload, 100_000, 100_000, 100, 100),
-        (Hot::S3Put, 100_000, 100_000, 100, 100),
-        (Hot::CreateBranch, 100_000, 100_000, 100, 100),
-        (Hot::Commit, 100_000, 100_000, 100, 100),
-        (Hot::Merge, 100_000, 100_000, 100, 100),
-        (Hot::Diff, 100_000, 100_000, 100, 100),
+        (Hot::Health, 20, 3, 0, 0),
+        (Hot::Stat, 260, 85, 1, 0),
+        (Hot::StatStaged, 260, 80, 1, 0),
+        (Hot::GrpcStat, 220, 95, 1, 0),
+        (Hot::S3Head, 270, 95, 1, 0),
+        (Hot::WebHdfsStatus, 230, 85, 1, 0),
+        (Hot::List, 400, 790, 2, 0),
+        (Hot::Read, 770, 160, 1, 1),
+        (Hot::Upload, 800, 270, 3, 1),
+        (Hot::S3Put, 830, 290, 3, 1),
+        (Hot::CreateBranch, 520, 180, 3, 0),
+        (Hot::Commit, 2200, 730, 7, 2),
+        (Hot::Merge, 1240, 500, 5, 0),
+        (Hot::Diff, 430, 250, 3, 0),
     ];
     let place =
         braid_kv_tikv::TestPlace::started(on_machine_time(braid_tikv::testing::Options::default())).await;
