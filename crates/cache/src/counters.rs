@@ -42,6 +42,8 @@ pub struct CacheCounts {
     pub files: CacheLevelCounts,
     /// Whole ranges with their decoded blocks. Hits and misses are both hits of `files`.
     pub decoded: CacheLevelCounts,
+    /// The changes of folds. Each diff of two trees is a hit or a miss.
+    pub changes: CacheLevelCounts,
 }
 
 impl Counters {

@@ -8,6 +8,7 @@ mod data;
 mod disk_space;
 mod error;
 mod fast_copy;
+mod fetched_ranges;
 mod file_cache;
 mod file_reads;
 mod health;

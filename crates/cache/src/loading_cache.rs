@@ -3,7 +3,7 @@
 use std::hash::Hash;
 use std::sync::Arc;
 
-use braid_single_flight::Flights;
+use braid_single_flight::{Flight, Flights};
 use braid_tree::TreeError;
 use moka::notification::RemovalCause;
 use moka::policy::EvictionPolicy;
@@ -71,6 +71,18 @@ where
         key: K,
         fill: impl Future<Output = Result<V, TreeError>> + Send + 'static,
     ) -> Result<V, TreeError> {
+        let (flight, is_new) = self.start(key, fill);
+        let thing = flight.await?;
+        self.counters.answered(1, is_new);
+        Ok(thing)
+    }
+
+    /// As [`fill`](Self::fill), but neither waits nor counts. Returns the load, and whether it is new.
+    pub(crate) fn start(
+        &self,
+        key: K,
+        fill: impl Future<Output = Result<V, TreeError>> + Send + 'static,
+    ) -> (Flight<V, TreeError>, bool) {
         let kept = Arc::clone(&self.kept);
         let work = async move {
             // Another load may have finished since the caller checked.
@@ -81,10 +93,7 @@ where
             kept.put(key, thing.clone());
             Ok(thing)
         };
-        let (flight, is_new) = self.flights.start(key, work);
-        let thing = flight.await?;
-        self.counters.answered(1, is_new);
-        Ok(thing)
+        self.flights.start(key, work)
     }
 
     /// Returns the cached value, or computes and caches it. Counts a hit or a miss.

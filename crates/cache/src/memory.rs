@@ -7,7 +7,7 @@ use std::sync::{Arc, OnceLock};
 
 use braid_memory_budget::{CacheKind, budget};
 use braid_single_flight::Flights;
-use braid_tree::{DataBlock, Metarange, Table, TableIndex, TreeError, open_range};
+use braid_tree::{DataBlock, KeptChanges, Metarange, Passes, Table, TableIndex, TreeError, open_range};
 use braid_types::RangeId;
 use bytes::Bytes;
 use moka::policy::EvictionPolicy;
@@ -15,6 +15,7 @@ use parking_lot::Mutex;
 
 use crate::CacheCounts;
 use crate::error::interrupted;
+use crate::fetched_ranges::FetchedRanges;
 use crate::key::{BlockKey, FileKey};
 use crate::loading_cache::LoadingCache;
 
@@ -35,10 +36,12 @@ pub struct CacheOptions {
     /// Capacity for decoded data blocks, in bytes.
     pub block_bytes: u64,
     /// Capacity for whole ranges in their stored form, in bytes. Holds ranges that were written, or read by
-    /// folds, merges, diffs and scans.
+    /// folds, merges, diffs and scans. It also limits the ranges that are fetched ahead.
     pub file_bytes: u64,
     /// Capacity for whole ranges with their decoded blocks, in bytes. Holds those of `file_bytes` that are read again.
     pub decoded_bytes: u64,
+    /// Capacity for the changes of folds, in bytes. Their diffs then read no range.
+    pub change_bytes: u64,
 }
 
 impl Default for CacheOptions {
@@ -49,6 +52,7 @@ impl Default for CacheOptions {
             block_bytes: budget().cache_bytes(CacheKind::Blocks),
             file_bytes: budget().cache_bytes(CacheKind::RangeFiles),
             decoded_bytes: budget().cache_bytes(CacheKind::DecodedRanges),
+            change_bytes: budget().cache_bytes(CacheKind::Changes),
         }
     }
 }
@@ -56,7 +60,14 @@ impl Default for CacheOptions {
 impl CacheOptions {
     /// Returns options that disable caching.
     pub fn none() -> Self {
-        Self { metarange_bytes: 0, index_bytes: 0, block_bytes: 0, file_bytes: 0, decoded_bytes: 0 }
+        Self {
+            metarange_bytes: 0,
+            index_bytes: 0,
+            block_bytes: 0,
+            file_bytes: 0,
+            decoded_bytes: 0,
+            change_bytes: 0,
+        }
     }
 }
 
@@ -71,6 +82,9 @@ pub struct RangeMemory {
     pub(crate) files: LoadingCache<FileKey, KeptFile>,
     /// Tables that keep their decoded blocks.
     pub(crate) decoded: LoadingCache<FileKey, Table>,
+    pub(crate) fetched: FetchedRanges,
+    /// By the tree before a fold, and the tree after it.
+    pub(crate) changes: LoadingCache<[FileKey; 2], Arc<KeptChanges>>,
     /// The numbers of the namespaces, by name.
     namespaces: Mutex<HashMap<Arc<str>, u32>>,
 }
@@ -102,6 +116,12 @@ impl RangeMemory {
                 options.decoded_bytes,
                 |table: &Table| table.file().len() + table.decoded_bytes() + OVERHEAD_BYTES,
             ),
+            fetched: FetchedRanges::new(options.file_bytes),
+            changes: LoadingCache::with_policy(
+                EvictionPolicy::lru(),
+                options.change_bytes,
+                |changes: &Arc<KeptChanges>| changes.memory_bytes() + OVERHEAD_BYTES,
+            ),
             namespaces: Mutex::default(),
         }
     }
@@ -119,6 +139,7 @@ impl RangeMemory {
             blocks: self.blocks.counts(),
             files: self.files.counts(),
             decoded: self.decoded.counts(),
+            changes: self.changes.counts(),
         }
     }
 
@@ -156,6 +177,13 @@ impl KeptFile {
     /// Notes a read of the whole range, and returns whether there was one before.
     pub(crate) fn note_read(&self) -> bool {
         self.0.was_read.swap(true, Ordering::Relaxed)
+    }
+
+    /// Makes the first of several passes keep its decoded blocks, as the second would.
+    pub(crate) fn expect(&self, passes: Passes) {
+        if passes == Passes::Several {
+            self.note_read();
+        }
     }
 
     pub(crate) fn table(&self, id: &RangeId) -> Result<Table, TreeError> {

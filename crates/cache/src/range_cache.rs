@@ -6,17 +6,21 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use braid_objects::{ObjectError, ObjectStore, StorageUri, Stores};
 use braid_tree::{
-    DataBlock, FileId, Known, Metarange, RangeStore, Table, TableIndex, TreeError, open_range, range_blocks,
-    verify_range,
+    DataBlock, Fetch, FileId, KeptChanges, Known, Metarange, Passes, RangeDescriptor, RangeStore, Table,
+    TableIndex, TreeError, open_range, range_blocks, verify_range,
 };
 use braid_types::{MetarangeId, RangeId};
 use bytes::Bytes;
 
 use crate::fast_copy::{CopyState, FastCopy};
+use crate::fetched_ranges::Reserved;
 use crate::key::FileKey;
 use crate::memory::{KeptFile, RangeMemory};
 use crate::source::{SoundRead, Source, off_the_runtime, read_block};
 use crate::workers::Workers;
+
+/// The changes of at least this many folds fit their cache.
+const KEPT_FOLDS: u64 = 4;
 
 /// Stores trees in an object store, each file under its [key](FileId::key), and caches what is read or written in memory.
 ///
@@ -134,10 +138,30 @@ impl RangeCache {
 
     async fn kept_file(&self, id: &RangeId) -> Result<KeptFile, TreeError> {
         let key = self.key(id.as_bytes());
-        match self.memory.files.hit(&key) {
-            Some(file) => Ok(file),
+        match self.file_at_hand(&key).await? {
+            Some(file) => {
+                self.memory.files.counters.answered(1, false);
+                Ok(file)
+            }
             None => self.memory.files.fill(key, self.clone().read_range(*id)).await,
         }
+    }
+
+    /// Returns a whole range if it is cached, or was fetched ahead.
+    async fn file_at_hand(&self, key: &FileKey) -> Result<Option<KeptFile>, TreeError> {
+        match self.memory.files.get(key) {
+            None => self.memory.fetched.file(key).await,
+            cached => Ok(cached),
+        }
+    }
+
+    async fn read_ahead(
+        self,
+        id: RangeId,
+        passes: Passes,
+        _memory: Arc<Reserved>,
+    ) -> Result<KeptFile, TreeError> {
+        self.read_range(id).await.inspect(|file| file.expect(passes))
     }
 
     async fn read_range(self, id: RangeId) -> Result<KeptFile, TreeError> {
@@ -258,7 +282,7 @@ impl RangeStore for RangeCache {
         if let Some(index) = cache.hit(&key) {
             return Ok(index);
         }
-        let Some(file) = self.memory.files.get(&key) else {
+        let Some(file) = self.file_at_hand(&key).await? else {
             return cache.fill(key, self.clone().read_index(*id)).await;
         };
         let index = Arc::new(file.table(id)?.index().clone());
@@ -287,7 +311,7 @@ impl RangeStore for RangeCache {
         };
         let last = found.iter().rposition(Option::is_none).unwrap_or(first);
         let missing = blocks.start + first..blocks.start + last + 1;
-        let read = match self.memory.files.get(&key) {
+        let read = match self.file_at_hand(&key).await? {
             Some(file) => self.blocks_of_file(id, &file, missing)?,
             None => self.join_blocks(id, index, missing).await?,
         };
@@ -309,6 +333,35 @@ impl RangeStore for RangeCache {
             true => Ok(()),
             false => self.kept_file(id).await.map(drop),
         }
+    }
+
+    fn fetch_ahead(&self, range: &RangeDescriptor, passes: Passes) -> Fetch {
+        let key = self.key(range.id.as_bytes());
+        let files = &self.memory.files;
+        if let Some(file) = files.get(&key) {
+            file.expect(passes);
+            return Fetch::Needless;
+        }
+        let start = |reserved| {
+            let (flight, is_new) = files.start(key, self.clone().read_ahead(range.id, passes, reserved));
+            files.counters.answered(1, is_new);
+            flight
+        };
+        self.memory.fetched.hold(key, range, start).map_or(Fetch::Refused, |held| Fetch::Begun(held))
+    }
+
+    fn most_kept_bytes(&self) -> u64 {
+        self.memory.options().change_bytes / KEPT_FOLDS
+    }
+
+    fn keep_changes(&self, trees: [MetarangeId; 2], changes: KeptChanges) {
+        self.memory.changes.insert(trees.map(|tree| self.key(tree.as_bytes())), Arc::new(changes));
+    }
+
+    fn kept_changes(&self, trees: [MetarangeId; 2]) -> Option<Arc<KeptChanges>> {
+        let kept = self.memory.changes.get(&trees.map(|tree| self.key(tree.as_bytes())));
+        self.memory.changes.counters.answered(1, kept.is_none());
+        kept
     }
 
     /// A worker finds the path faster than this process can read the metarange, the range's index and the

@@ -2,6 +2,7 @@
 
 mod blocks;
 mod copies;
+mod fetching;
 mod files;
 mod kept_files;
 mod support;

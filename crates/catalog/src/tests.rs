@@ -54,6 +54,7 @@ mod relocations;
 mod request_generations;
 mod requests;
 mod rolled;
+mod round_trips;
 mod search;
 mod settings;
 mod shared_paths;

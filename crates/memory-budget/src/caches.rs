@@ -30,7 +30,9 @@ cache_kinds! {
     /// Decoded blocks of ranges.
     Blocks = 256,
     /// Whole ranges as they are stored.
-    RangeFiles = 256,
+    RangeFiles = 224,
+    /// The changes of recent commits, for their diffs.
+    Changes = 32,
     /// Whole ranges with their decoded blocks.
     DecodedRanges = 64,
     /// Search indexes.

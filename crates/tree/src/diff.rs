@@ -9,7 +9,7 @@ use bytes::Bytes;
 use crate::intervals::Interval;
 use crate::record::same_content;
 use crate::run::{Bounds, Recorder, Run};
-use crate::scan::{Look, Scan};
+use crate::scan::{Look, LookAtChanges, Scan};
 use crate::value::data;
 use crate::{EntryView, Pool, RangeStore, Record, TreeError, TreeId, key_after, prefix_end};
 pub(crate) use compare::{compare, content_differs};
@@ -72,7 +72,9 @@ impl Difference {
 ///
 /// Differences are computed ahead on the pool: first in one range of each tree, then in more, up to two units
 /// per pool thread plus two. A unit is 4 MiB of records, or one range of each tree if that is more. This
-/// bounds memory use.
+/// bounds memory use. The ranges of later units are [fetched ahead](RangeStore::fetch_ahead).
+///
+/// Nothing is read if the store has [kept the changes](RangeStore::kept_changes) from `left` to `right`.
 pub struct Diff {
     scan: Scan<2, Differences>,
     /// The lower bound of the requested differences.
@@ -98,7 +100,7 @@ impl Diff {
 
     fn of(store: Arc<dyn RangeStore>, pool: &Pool, trees: [TreeId; 2], wanted: Differences) -> Self {
         Self {
-            scan: Scan::new(store, pool, trees, wanted),
+            scan: Scan::of_two(store, pool, trees, wanted),
             start: Bytes::new(),
             is_empty: trees[0] == trees[1],
         }
@@ -172,18 +174,17 @@ enum Differences {
 }
 
 impl Differences {
-    fn differ(self, left: &Run, right: &Run) -> bool {
-        match content_differs(left, right) {
+    /// Returns whether a path with these stored values is one of them.
+    fn include(self, content_differs: bool, [left, right]: [Option<&[u8]>; 2]) -> bool {
+        match content_differs {
             true => self != Self::AddressOnly,
-            false => {
-                self != Self::Content && left.stored() != right.stored() && address(left) != address(right)
-            }
+            false => self != Self::Content && left != right && address(left) != address(right),
         }
     }
 }
 
-fn address(run: &Run) -> Option<&str> {
-    Some(EntryView::parse(data(run.stored()?).ok()?).ok()?.address)
+fn address(value: Option<&[u8]>) -> Option<&str> {
+    Some(EntryView::parse(data(value?).ok()?).ok()?.address)
 }
 
 impl Look<2> for Differences {
@@ -196,7 +197,9 @@ impl Look<2> for Differences {
 
     fn look(&self, [left, right]: [Run; 2]) -> Result<Vec<Difference>, TreeError> {
         let (mut recorder, mut found) = (Recorder::default(), Vec::new());
-        let differ = |left: &Run, right: &Run| self.differ(left, right);
+        let differ = |left: &Run, right: &Run| {
+            self.include(content_differs(left, right), [left.stored(), right.stored()])
+        };
         compare(left, right, differ, |kind, left, right| {
             if kind == DifferenceKind::Changed || *self != Self::AddressOnly {
                 found.push(recorder.difference(kind, left, right)?);
@@ -204,6 +207,13 @@ impl Look<2> for Differences {
             Ok(())
         })?;
         Ok(found)
+    }
+}
+
+impl LookAtChanges for Differences {
+    fn look_at(&self, change: Difference) -> Option<Difference> {
+        let values = [&change.left, &change.right].map(|side| Some(&side.as_ref()?.value.as_bytes()[..]));
+        self.include(!change.is_relocation(), values).then_some(change)
     }
 }
 

@@ -48,7 +48,7 @@ impl DirectoryDiff {
         query: &DirectoryQuery,
     ) -> Self {
         let look = LookForItems::of(&store, pool, query);
-        let scan = Scan::new(store, pool, [left, right], look);
+        let scan = Scan::of_two(store, pool, [left, right], look);
         Self::of_scan(ItemScan::Plain(scan), left == right, query)
     }
 
@@ -169,7 +169,7 @@ impl ItemScan {
         }
     }
 
-    async fn next_key_bound(&mut self) -> Result<Option<&Bytes>, TreeError> {
+    async fn next_key_bound(&mut self) -> Result<Option<Bytes>, TreeError> {
         match self {
             Self::Plain(scan) => scan.next_key_bound().await,
             Self::Merge(scan) => scan.next_key_bound().await,

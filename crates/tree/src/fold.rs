@@ -26,6 +26,7 @@ pub use part::{Part, PartJob};
 pub(crate) use piece::{Piece, Reused};
 pub(crate) use unit::{Effect, Unit, fold_unit};
 
+use crate::kept_changes::ChangeLog;
 use crate::limits::Limits;
 use crate::run::Bounds;
 use crate::{Change, Pool, RangeStore, Record, TreeError, TreeFormat, TreeId, open_tree};
@@ -76,7 +77,9 @@ impl Summary {
 /// Apart from the descriptors in the pages that it touches, memory use does not grow with the tree or the changes. At any time it
 /// holds one unit per pool thread plus two, the ranges that they produce, and up to 8 ranges being uploaded.
 /// Each unit has at most 8 MiB of records from ranges and changes (up to four times that where changes are
-/// dense).
+/// dense). While ranges are not in memory, it takes up to 8 MiB of further changes, and [fetches](RangeStore::fetch_ahead) their ranges.
+///
+/// Changes that are small enough are [offered to the store](RangeStore::keep_changes), for a diff of the two trees.
 ///
 /// # Errors
 /// [`TreeError::Unordered`] if the changes are out of order, and errors of the stream and the store. Ranges
@@ -116,8 +119,17 @@ pub(crate) async fn fold_within(
     let metarange = open_tree(&**store, base).await?;
     let mut jobs =
         FoldJobs::new(store, pool, format, (&metarange, Bounds::default()), limits, changes).await?;
+    let most_kept = store.most_kept_bytes();
+    let log = (base.is_some() && most_kept > 0).then(|| Arc::new(ChangeLog::new(most_kept)));
+    jobs.log.clone_from(&log);
     let mut assembly = Assembly::new(store, pool, format, (base, metarange), limits);
     assembly.add_all(&mut jobs).await?;
-    let folded = assembly.finish(jobs.opened()).await?;
-    Ok(folded.expect("changes of one tree do not conflict"))
+    let folded = assembly.finish(jobs.opened()).await?.expect("changes of one tree do not conflict");
+    if let (Some(base), Some(tree), Some(log)) = (base, folded.tree, log)
+        && base != tree
+        && let Some(changes) = log.finish()
+    {
+        store.keep_changes([base, tree], changes);
+    }
+    Ok(folded)
 }

@@ -23,6 +23,10 @@ use crate::{Metarange, RangeDescriptor, RangeStore, TreeError};
 /// starts.
 const MAX_OVERSHOOT: u64 = 4;
 
+/// The most pages of each tree that are read ahead: at first, and once those have not been enough.
+const FIRST_PAGES_AHEAD: usize = PAGES_AT_ONCE / 2;
+const LATER_PAGES_AHEAD: usize = 4 * PAGES_AT_ONCE;
+
 /// Sizes of work units. The first units are small, so that first results arrive early.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Ramp {
@@ -214,25 +218,25 @@ impl<const K: usize> Heads<K> {
         reader: &mut PageReader,
     ) -> Result<(), TreeError> {
         let page = self.walks[tree].head().and_then(Child::page).expect("the head is a page");
-        let opened = reader.open(store, page, || self.pages_ahead()).await?;
+        let most = if reader.batches() == 0 { FIRST_PAGES_AHEAD } else { LATER_PAGES_AHEAD };
+        let opened = reader.open(store, page, || self.pages_ahead(most)).await?;
         self.walks[tree].enter(opened);
         self.walks[tree].pass_before(self.bounds.from.as_deref().unwrap_or_default());
         Ok(())
     }
 
-    /// Returns the next pages that will probably be entered.
-    fn pages_ahead(&self) -> Vec<MetarangeId> {
+    /// Returns the next pages that will probably be entered, at most `most` of each tree.
+    fn pages_ahead(&self, most: usize) -> Vec<MetarangeId> {
         let pages = |tree: usize| {
             self.walks[tree].rest().iter().take_while(|next| next.level() > 0 && self.bounds.reach(next))
         };
-        let own = |tree, other: usize| {
-            pages(tree).filter(move |page| !self.walks[other].lists(page)).take(PAGES_AT_ONCE / 2)
-        };
+        let own =
+            |tree, other: usize| pages(tree).filter(move |page| !self.walks[other].lists(page)).take(most);
         let changed: Vec<_> = own(K - 2, K - 1).chain(own(K - 1, K - 2)).collect();
         let is_met = |page: &&Child| {
             changed.iter().any(|other| other.min_key() <= page.max_key() && page.min_key() <= other.max_key())
         };
-        let beside = (0..K - 2).flat_map(pages).filter(is_met).take(PAGES_AT_ONCE / 2);
+        let beside = (0..K - 2).flat_map(pages).filter(is_met).take(most);
         beside.chain(changed.iter().copied()).filter_map(|page| Some(page.page()?.id)).collect()
     }
 }

@@ -7,6 +7,7 @@ use crate::intervals::Ramp;
 ///
 /// They bound the operation's memory regardless of the size of trees and changes: a fixed number of units,
 /// each with a bounded size of records (or one range of each tree, if that is more), plus their output.
+/// The ranges of later units are [fetched ahead](crate::fetch_ahead) within the store's memory.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Limits {
     /// Maximum number of units being read, being computed, or finished but not yet consumed.

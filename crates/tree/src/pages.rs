@@ -16,7 +16,7 @@ pub use flat::{flatten, unflatten};
 pub use kind::MetarangeKind;
 pub(crate) use leaves::{Leaf, Leaves};
 pub use ranges::{Ranges, ranges_within};
-pub(crate) use reader::{PAGES_AT_ONCE, PageReader, check_page, open_page};
+pub(crate) use reader::{KEPT_PAGES_AT_ONCE, PAGES_AT_ONCE, PageReader, check_page, open_page};
 pub use unshared::{Unshared, unshared_ranges};
 pub(crate) use walk::Walk;
 pub(crate) use writer::PageWriter;

@@ -9,7 +9,9 @@ use braid_types::{MetarangeId, RangeId};
 use bytes::Bytes;
 
 use crate::range_file::range_blocks;
-use crate::{FileId, Metarange, MetarangeKind, TreeError, Value};
+use crate::{
+    Fetch, FileId, KeptChanges, Metarange, MetarangeKind, Passes, RangeDescriptor, TreeError, Value,
+};
 
 /// Identifies a tree by its metarange. `None` is the empty tree, which is never stored.
 pub type TreeId = Option<MetarangeId>;
@@ -53,6 +55,29 @@ pub trait RangeStore: Send + Sync {
     /// Loads a range for later reads, if the store has a cache.
     async fn prefetch(&self, id: &RangeId) -> Result<(), TreeError> {
         self.range(id).await.map(drop)
+    }
+
+    /// Begins to read a whole range that is needed soon, if the store has memory for it. The read goes on by itself. Later reads
+    /// of the range or of its parts join it, and report its error.
+    fn fetch_ahead(&self, range: &RangeDescriptor, passes: Passes) -> Fetch {
+        let _ = (range, passes);
+        Fetch::Refused
+    }
+
+    /// Returns the size in bytes of the largest changes that it [keeps](Self::keep_changes).
+    fn most_kept_bytes(&self) -> u64 {
+        0
+    }
+
+    /// Offers the changes that lead from the first tree to the second. A store with a cache may keep them for a while.
+    fn keep_changes(&self, trees: [MetarangeId; 2], changes: KeptChanges) {
+        let _ = (trees, changes);
+    }
+
+    /// Returns the changes that lead from the first tree to the second, if it has kept them.
+    fn kept_changes(&self, trees: [MetarangeId; 2]) -> Option<Arc<KeptChanges>> {
+        let _ = trees;
+        None
     }
 
     /// Opens a tree's metarange for a path lookup, or returns the path's value directly if that is faster.

@@ -1,5 +1,7 @@
 //! A concurrent scan of the intervals in which trees differ.
 
+mod kept;
+
 use std::collections::VecDeque;
 use std::sync::Arc;
 use std::vec;
@@ -7,6 +9,9 @@ use std::vec;
 use bytes::Bytes;
 use futures::future::{self, BoxFuture, FutureExt, try_join_all};
 
+use self::kept::KeptScan;
+pub(crate) use self::kept::LookAtChanges;
+use crate::fetch_ahead::{Backlog, Fetches};
 use crate::intervals::{ChangedIntervals, Interval};
 use crate::limits::Limits;
 use crate::opener::Opener;
@@ -16,6 +21,10 @@ use crate::{Metarange, Pool, RangeStore, TreeError, TreeId, open_tree};
 
 /// After this many results of one interval, the next intervals are begun and polled, so that they are read while the caller works.
 const RESULTS_BETWEEN_POLLS: usize = 256;
+
+/// For each interval that its caller has reached, a scan fetches the ranges of this many more. So a long scan soon has all of
+/// them under way, and a short one wastes little.
+const FETCHED_PER_REACHED: usize = 16;
 
 /// A search over the intervals of `K` trees.
 pub(crate) trait Look<const K: usize>: Clone + Send + 'static {
@@ -48,6 +57,8 @@ pub(crate) struct Scan<const K: usize, L: Look<K>> {
     look: L,
     metaranges: Option<[Arc<Metarange>; K]>,
     ahead: Option<Ahead<K, L::Found>>,
+    /// If set, it has all results, and nothing is read.
+    kept: Option<KeptScan<L, L::Found>>,
     ready: vec::IntoIter<L::Found>,
     /// The number of results that the caller has announced.
     wanted: Option<usize>,
@@ -69,14 +80,27 @@ struct Ahead<const K: usize, T> {
     intervals: ChangedIntervals<K>,
     opener: Opener,
     window: Window<Result<Searched<T>, TreeError>>,
+    /// The searches that wait for room in the window.
+    backlog: Backlog<BoxFuture<'static, Result<Searched<T>, TreeError>>>,
     /// What is left of the last interval that has left the window.
     rest: Option<Rest<T>>,
-    /// The intervals in the window: their first keys, and the bytes of their records.
+    /// The intervals in the window and the backlog: their first keys, and the bytes of their records.
     begun: VecDeque<(Bytes, u64)>,
-    /// The number of results in the intervals that have left the window.
+    /// The number of intervals that have left the window.
+    reached: usize,
+    /// The number of their results.
     found: usize,
     /// The bytes of the records of those intervals.
     searched: u64,
+}
+
+impl<L: LookAtChanges> Scan<2, L> {
+    /// As [`new`](Self::new), but uses the changes between the trees if the store has kept them.
+    pub(crate) fn of_two(store: Arc<dyn RangeStore>, pool: &Pool, trees: [TreeId; 2], look: L) -> Self {
+        let changes = trees[0].zip(trees[1]).and_then(|trees| store.kept_changes(trees.into()));
+        let kept = changes.map(|changes| KeptScan::new(changes, &Bounds::default()));
+        Self { kept, ..Self::new(store, pool, trees, look) }
+    }
 }
 
 impl<const K: usize, L: Look<K>> Scan<K, L> {
@@ -91,6 +115,7 @@ impl<const K: usize, L: Look<K>> Scan<K, L> {
             look,
             metaranges: None,
             ahead: None,
+            kept: None,
             ready: Vec::new().into_iter(),
             wanted: None,
             taken: 0,
@@ -120,6 +145,9 @@ impl<const K: usize, L: Look<K>> Scan<K, L> {
 
     /// Restarts the scan with new bounds.
     pub(crate) fn restart(&mut self, bounds: Bounds) {
+        if let Some(kept) = &mut self.kept {
+            kept.restart(&bounds);
+        }
         self.bounds = bounds;
         self.ahead = None;
         self.ready = Vec::new().into_iter();
@@ -137,6 +165,12 @@ impl<const K: usize, L: Look<K>> Scan<K, L> {
 
     /// Returns the next result. Do not call again after an error.
     pub(crate) async fn next(&mut self) -> Result<Option<L::Found>, TreeError> {
+        if let Some(kept) = &mut self.kept {
+            if self.ready.as_slice().is_empty() {
+                self.ready = kept.next_batch(&self.look).into_iter();
+            }
+            return Ok(self.ready.next());
+        }
         if self.taken >= RESULTS_BETWEEN_POLLS && self.wanted.is_none() {
             self.taken = 0;
             self.go_ahead().await?.window.alongside(future::ready(())).await;
@@ -161,15 +195,24 @@ impl<const K: usize, L: Look<K>> Scan<K, L> {
             let (_, bytes) = ahead.begun.pop_front().expect("the window had an interval");
             let Searched { found, rest } = searched?;
             ahead.rest = rest;
+            ahead.reached += 1;
             (ahead.found, ahead.searched) = (ahead.found + found.len(), ahead.searched + bytes);
             self.ready = found.into_iter();
         }
     }
 
     /// Returns a lower bound on the keys of results after the ready ones; `None` if there are no more.
-    pub(crate) async fn next_key_bound(&mut self) -> Result<Option<&Bytes>, TreeError> {
+    pub(crate) async fn next_key_bound(&mut self) -> Result<Option<Bytes>, TreeError> {
+        if let Some(kept) = &self.kept {
+            return Ok(kept.next_key());
+        }
         let ahead = self.go_ahead().await?;
-        Ok(ahead.rest.as_ref().map(|(start, _)| start).or(ahead.begun.front().map(|(start, _)| start)))
+        Ok(ahead
+            .rest
+            .as_ref()
+            .map(|(start, _)| start)
+            .or(ahead.begun.front().map(|(start, _)| start))
+            .cloned())
     }
 
     /// Starts as much work as the limits allow.
@@ -183,25 +226,42 @@ impl<const K: usize, L: Look<K>> Scan<K, L> {
             intervals: ChangedIntervals::new(metaranges.clone(), self.bounds.clone(), self.limits.ramp()),
             opener: Opener::new(Arc::clone(&self.store)),
             window: Window::growing(self.limits.units),
+            backlog: Backlog::new(),
             rest: None,
             begun: VecDeque::new(),
+            reached: 0,
             found: 0,
             searched: 0,
         });
         self.wanted.take_if(|wanted| ahead.found >= *wanted);
-        while ahead.window.has_room()
+        ahead.fill_window();
+        while ahead.has_room()
             && ahead.rest.is_none()
             && self.wanted.is_none_or(|wanted| ahead.falls_short_of(wanted))
             && let Some(interval) = ahead.intervals.next(&*self.store).await?
         {
             let first = self.wanted.filter(|_| ahead.searched == 0 && ahead.begun.is_empty());
-            ahead.begin((&self.look, &self.pool), interval, first);
+            ahead.begin(&*self.store, (&self.look, &self.pool), interval, first);
         }
         Ok(ahead)
     }
 }
 
 impl<const K: usize, T: Send + 'static> Ahead<K, T> {
+    /// Returns whether another interval may be searched, or have its ranges fetched.
+    fn has_room(&self) -> bool {
+        self.window.has_room()
+            || (self.backlog.runs_ahead() && self.backlog.len() < FETCHED_PER_REACHED * self.reached)
+    }
+
+    fn fill_window(&mut self) {
+        while self.window.has_room()
+            && let Some(work) = self.backlog.pop()
+        {
+            self.window.begin(work);
+        }
+    }
+
     /// Returns whether the work in progress yields fewer results than wanted, if they stay as dense as so far.
     fn falls_short_of(&self, wanted: usize) -> bool {
         let begun: u64 = self.begun.iter().map(|(_, bytes)| bytes).sum();
@@ -211,6 +271,7 @@ impl<const K: usize, T: Send + 'static> Ahead<K, T> {
     /// Begins the search of an interval. With `first`, it pauses after that many records: a page of a dense diff needs few of a range's.
     fn begin(
         &mut self,
+        store: &dyn RangeStore,
         (look, pool): (&impl Look<K, Found = T>, &Pool),
         interval: Interval<K>,
         first: Option<usize>,
@@ -222,6 +283,10 @@ impl<const K: usize, T: Send + 'static> Ahead<K, T> {
             None => {
                 let opening = self.opener.open(interval.ranges.each_ref().map(Vec::as_slice));
                 let elsewhere = look.elsewhere(&interval);
+                let fetches = match elsewhere {
+                    Some(_) => Fetches::default(),
+                    None => self.backlog.fetch(store, interval.ranges.iter().flatten()),
+                };
                 let (look, pool, bounds) = (look.clone(), pool.clone(), interval.bounds);
                 async move {
                     if let Some(elsewhere) = elsewhere
@@ -230,13 +295,15 @@ impl<const K: usize, T: Send + 'static> Ahead<K, T> {
                         return Ok(Searched { found, rest: None });
                     }
                     let opened = opening.await?;
+                    drop(fetches);
                     pool.clone().run(move || search((look, pool), opened, bounds, first)).await
                 }
                 .boxed()
             }
         };
-        self.window.begin(work);
+        self.backlog.push(work, 0);
         self.begun.push_back((start, bytes));
+        self.fill_window();
     }
 }
 

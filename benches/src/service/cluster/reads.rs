@@ -27,6 +27,7 @@ const NODE: CacheOptions = CacheOptions {
     block_bytes: 0,
     file_bytes: 0,
     decoded_bytes: 0,
+    change_bytes: 0,
 };
 
 pub(super) async fn measure(figures: &mut Figures) -> anyhow::Result<()> {

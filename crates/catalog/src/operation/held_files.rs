@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_tree::{
-    DataBlock, FileId, Metarange, RangeStore, Table, TableIndex, TreeError, open_range, range_blocks,
+    DataBlock, Fetch, FileId, KeptChanges, Metarange, Passes, RangeDescriptor, RangeStore, Table, TableIndex,
+    TreeError, open_range, range_blocks,
 };
 use braid_types::{MetarangeId, RangeId};
 use bytes::Bytes;
@@ -100,6 +101,25 @@ impl RangeStore for Overlay {
             Some(_) => Ok(()),
             None => self.0.stored().prefetch(id).await,
         }
+    }
+
+    fn fetch_ahead(&self, range: &RangeDescriptor, passes: Passes) -> Fetch {
+        match self.0.held(range.id.into()) {
+            Ok(None) => self.0.stored().fetch_ahead(range, passes),
+            Ok(Some(_)) | Err(_) => Fetch::Needless,
+        }
+    }
+
+    fn most_kept_bytes(&self) -> u64 {
+        self.0.stored().most_kept_bytes()
+    }
+
+    fn keep_changes(&self, trees: [MetarangeId; 2], changes: KeptChanges) {
+        self.0.stored().keep_changes(trees, changes);
+    }
+
+    fn kept_changes(&self, trees: [MetarangeId; 2]) -> Option<Arc<KeptChanges>> {
+        self.0.stored().kept_changes(trees)
     }
 
     async fn file(&self, file: FileId) -> Result<Bytes, TreeError> {

@@ -1,6 +1,7 @@
 //! The stores under a catalog in tests, with counters, a fuse that "crashes" the process, and interruptions.
 
 mod ranges;
+mod remote_ranges;
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -20,6 +21,7 @@ use super::backend::Backend;
 use crate::{Catalog, Components, PackSizes, Settings};
 
 pub(super) use self::ranges::TestRanges;
+pub(super) use self::remote_ranges::{ROUND_TRIP, RemoteRanges};
 
 /// The state that outlives a catalog.
 #[derive(Clone)]

@@ -11,7 +11,7 @@ use crate::diff::{compare, content_differs};
 use crate::intervals::Interval;
 use crate::range_file::open_described;
 use crate::run::{Bounds, Opened, Recorder, Run};
-use crate::scan::Look;
+use crate::scan::{Look, LookAtChanges};
 use crate::three_way::{BASE, DEST, Outcome, SOURCE, Sides, keeps_dest, takes_source, three_way};
 use crate::{
     Changed, Difference, DifferenceKind, DirectoryQuery, Pool, PrefixChanges, RangeDescriptor, RangeStore,
@@ -125,6 +125,12 @@ impl Look<2> for LookForItems {
             Ok(())
         })?;
         Ok(found)
+    }
+}
+
+impl LookAtChanges for LookForItems {
+    fn look_at(&self, change: Difference) -> Option<Changed> {
+        (!change.is_relocation()).then(|| self.query.item(change))
     }
 }
 

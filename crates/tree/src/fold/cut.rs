@@ -34,6 +34,15 @@ impl Cut {
     }
 }
 
+fn record_bytes(change: &Change) -> usize {
+    change.key.len() + change.value.as_ref().map_or(0, |value| value.as_bytes().len())
+}
+
+/// Returns the approximate size of a change in memory, in bytes.
+pub(super) fn memory_bytes(change: &Change) -> u64 {
+    (record_bytes(change) + size_of::<Change>()) as u64
+}
+
 /// Takes changes in key order and returns units.
 pub(crate) struct Cutter {
     /// It must have the leaves of the bounds, and of each change that is pushed.
@@ -185,8 +194,8 @@ impl Cutter {
     }
 
     fn add(&mut self, change: Change, at: usize, is_inside: bool) {
-        let record = change.key.len() + change.value.as_ref().map_or(0, |value| value.as_bytes().len());
-        self.change_bytes += (record + size_of::<Change>()) as u64;
+        let record = record_bytes(&change);
+        self.change_bytes += memory_bytes(&change);
         self.is_behind = !is_inside && at == self.unit.ranges.end;
         if is_inside && at == self.unit.ranges.end {
             let range = self.base[at].clone();

@@ -10,10 +10,12 @@ use futures::future::{BoxFuture, FutureExt};
 use futures::stream::Fuse;
 use futures::{Stream, StreamExt, ready};
 
-use super::cut::{Cut, Cutter};
+use super::cut::{Cut, Cutter, memory_bytes};
 use super::part::{Part, PartJob, Segment};
 use super::unit::{Unit, fold_unit};
 use crate::changes::check_order;
+use crate::fetch_ahead::Backlog;
+use crate::kept_changes::ChangeLog;
 use crate::limits::Limits;
 use crate::opener::Opener;
 use crate::pages::{Leaf, Leaves};
@@ -33,8 +35,10 @@ pub(crate) struct FoldJobs<S> {
     last_key: Option<Bytes>,
     cutter: Cutter,
     is_all_cut: bool,
-    /// Units not yet returned, in reverse order.
-    cut: Vec<Cut>,
+    /// Jobs not yet returned.
+    backlog: Backlog<PartJob>,
+    /// Where the jobs note their changes.
+    pub(crate) log: Option<Arc<ChangeLog>>,
     opener: Opener,
     store: Arc<dyn RangeStore>,
     pool: Pool,
@@ -61,7 +65,8 @@ impl<S: Stream<Item = Result<Change, TreeError>> + Unpin> FoldJobs<S> {
             last_key: None,
             cutter: Cutter::new(leaves, *format, limits.ramp(), bounds),
             is_all_cut: false,
-            cut: Vec::new(),
+            backlog: Backlog::new(),
+            log: None,
             opener: Opener::new(Arc::clone(store)),
             store: Arc::clone(store),
             pool: pool.clone(),
@@ -100,24 +105,28 @@ impl<S: Stream<Item = Result<Change, TreeError>> + Unpin> FoldJobs<S> {
         Ok(())
     }
 
-    fn job(&mut self, cut: Cut) -> PartJob {
+    fn add_job(&mut self, cut: Cut) {
         let Cut { bounds, ranges, changes } = cut;
         let described: Vec<_> = ranges.clone().map(|index| self.cutter.base[index].clone()).collect();
+        let fetches = self.backlog.fetch(&*self.store, &described);
         let opening = self.opener.open([&described]);
+        let change_bytes = changes.iter().map(memory_bytes).sum();
+        let log = self.log.clone();
         let has_last = ranges.end == self.cutter.base.len();
         // A job that runs inline holds up the cutting of later ones.
         let is_only = !std::mem::replace(&mut self.has_begun, true) && self.is_all_cut;
         let (pool, format, checkpoints) =
             (self.pool.clone(), self.format, Arc::clone(self.pool.checkpoints()));
-        async move {
+        let job = async move {
             let [opened] = opening.await?;
+            drop(fetches);
             let bytes = opened.iter().map(|opened| opened.range.size).sum();
-            let unit = Unit { bounds, ranges: opened, has_last, changes };
+            let unit = Unit { bounds, ranges: opened, has_last, changes, log };
             let output = pool.run_over(bytes, is_only, move || fold_unit(format, &checkpoints, unit)).await?;
             let (pieces, effect) = (output.pieces, output.effect);
             Ok(Part::from(Segment { base: ranges, pieces, effect, conflicts: Vec::new() }))
-        }
-        .boxed()
+        };
+        self.backlog.push(job.boxed(), change_bytes);
     }
 }
 
@@ -129,13 +138,7 @@ where
 
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         let jobs = &mut *self;
-        loop {
-            if let Some(cut) = jobs.cut.pop() {
-                return Poll::Ready(Some(Ok(jobs.job(cut))));
-            }
-            if jobs.is_all_cut {
-                return Poll::Ready(None);
-            }
+        while !jobs.is_all_cut && jobs.backlog.wants_more() {
             if let Some(opening) = &mut jobs.opening {
                 let leaves = ready!(opening.poll_unpin(context));
                 jobs.opening = None;
@@ -147,14 +150,15 @@ where
             };
             match change {
                 Some(change) if jobs.cutter.base.has(&change.key) => {
-                    jobs.cut.extend(jobs.cutter.push(change));
+                    jobs.cutter.push(change).into_iter().for_each(|cut| jobs.add_job(cut));
                 }
                 Some(change) => jobs.open_leaves(change, context)?,
                 None => {
                     jobs.is_all_cut = true;
-                    jobs.cut.extend(jobs.cutter.finish().into_iter().rev());
+                    jobs.cutter.finish().into_iter().for_each(|cut| jobs.add_job(cut));
                 }
             }
         }
+        Poll::Ready(jobs.backlog.pop().map(Ok))
     }
 }

@@ -10,6 +10,7 @@ use bytes::Bytes;
 use super::foreign::EndCheck;
 use super::piece::{Piece, Pieces, Reused};
 use crate::checkpoints::Checkpoints;
+use crate::kept_changes::{ChangeLog, UnitLog};
 use crate::range_builder::RangeBuilder;
 use crate::run::{Bounds, Opened};
 use crate::value::identity;
@@ -27,6 +28,8 @@ pub(crate) struct Unit {
     pub(crate) has_last: bool,
     /// In key order. Contains deletions only for keys within the ranges.
     pub(crate) changes: Vec<Change>,
+    /// Where to note the changes that have an effect.
+    pub(crate) log: Option<Arc<ChangeLog>>,
 }
 
 /// The result of folding a unit.
@@ -55,12 +58,14 @@ pub(crate) fn fold_unit(
         changes: unit.changes.into_iter(),
         pieces: Pieces::new(format, known, None),
         effect: Effect::default(),
+        log: UnitLog::new(unit.log),
     };
     let last = unit.ranges.len();
     for (number, Opened { range, table }) in unit.ranges.into_iter().enumerate() {
         fold.range(range, &table, unit.has_last && number + 1 == last)?;
     }
     fold.add_new(None)?;
+    fold.log.finish();
     Ok(Output { pieces: fold.pieces.finish(), effect: fold.effect })
 }
 
@@ -187,6 +192,7 @@ struct Fold {
     changes: vec::IntoIter<Change>,
     pieces: Pieces,
     effect: Effect,
+    log: UnitLog,
 }
 
 impl Fold {
@@ -244,6 +250,7 @@ impl Fold {
             }
             if let Some(Change { key, value: Some(value) }) = self.changes.next() {
                 self.effect.added += 1;
+                self.log.note(&key, None, Some(&value));
                 self.pieces.add(&key, value.as_bytes())?;
             }
         }
@@ -253,6 +260,7 @@ impl Fold {
     /// Applies the change to an existing path.
     fn replace(&mut self, range: &RangeDescriptor, key: &[u8], old: &[u8]) -> Result<(), TreeError> {
         let change = self.changes.next().expect("the caller saw the change");
+        self.log.note(key, Some(old), change.value.as_ref());
         let Some(new) = change.value else {
             self.effect.removed += 1;
             return Ok(());

@@ -11,6 +11,7 @@ use futures::{Stream, StreamExt, ready};
 
 use super::{Merge, Side, Strategy};
 use crate::checkpoints::Checkpoints;
+use crate::fetch_ahead::Backlog;
 use crate::fold::{PartJob, Piece, Reused, Segment, Unit, fold_unit};
 use crate::intervals::{ChangedIntervals, Interval};
 use crate::limits::Limits;
@@ -22,6 +23,9 @@ use crate::{Change, Conflict, Metarange, Pool, RangeStore, TreeError, TreeFormat
 /// Yields the jobs of a merge in key order.
 pub(crate) struct MergeJobs {
     intervals: BoxStream<'static, Result<Interval<3>, TreeError>>,
+    /// Jobs not yet returned.
+    backlog: Backlog<PartJob>,
+    store: Arc<dyn RangeStore>,
     opener: Opener,
     pool: Pool,
     task: Arc<Task>,
@@ -58,7 +62,9 @@ impl MergeJobs {
             Ok(intervals.next(&*store).await?.map(|interval| (interval, (intervals, store))))
         });
         Self {
-            intervals: intervals.boxed(),
+            intervals: intervals.fuse().boxed(),
+            backlog: Backlog::new(),
+            store: Arc::clone(store),
             opener: Opener::new(Arc::clone(store)),
             pool: pool.clone(),
             task: Arc::new(task),
@@ -72,12 +78,14 @@ impl MergeJobs {
     }
 
     fn job(&mut self, interval: Interval<3>) -> PartJob {
+        let fetches = self.backlog.fetch(&*self.store, interval.ranges.iter().flatten());
         let opening = self.opener.open(interval.ranges.each_ref().map(Vec::as_slice));
         let has_last = interval.has_last[DEST];
         let (pool, task) = (self.pool.clone(), Arc::clone(&self.task));
         let is_first = !std::mem::replace(&mut self.has_begun, true);
         async move {
             let opened = opening.await?;
+            drop(fetches);
             let bytes = opened[DEST].iter().map(|opened| opened.range.size).sum();
             let mut segment =
                 pool.run_over(bytes, is_first, move || task.merge(opened, interval.bounds, has_last)).await?;
@@ -102,15 +110,17 @@ impl Stream for MergeJobs {
     type Item = Result<PartJob, TreeError>;
 
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
-        while let Some(interval) = ready!(self.intervals.poll_next_unpin(context)).transpose()? {
+        while self.backlog.wants_more()
+            && let Some(interval) = ready!(self.intervals.poll_next_unpin(context)).transpose()?
+        {
             let job = match interval.is_whole() {
                 true if keeps_dest(&interval) => continue,
                 true if takes_source(&interval) => future::ok(taken(&interval).into()).boxed(),
                 _ => self.job(interval),
             };
-            return Poll::Ready(Some(Ok(job)));
+            self.backlog.push(job, 0);
         }
-        Poll::Ready(None)
+        Poll::Ready(self.backlog.pop().map(Ok))
     }
 }
 
@@ -125,7 +135,8 @@ impl Task {
         if self.has_conflicts.load(Ordering::Relaxed) {
             return Ok(Segment { conflicts, ..Segment::default() });
         }
-        let output = fold_unit(self.format, &self.checkpoints, Unit { bounds, ranges, has_last, changes })?;
+        let output =
+            fold_unit(self.format, &self.checkpoints, Unit { bounds, ranges, has_last, changes, log: None })?;
         Ok(Segment { pieces: output.pieces, effect: output.effect, ..Segment::default() })
     }
 

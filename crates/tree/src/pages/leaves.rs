@@ -5,7 +5,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use futures::future::try_join_all;
 
-use super::{PAGES_AT_ONCE, open_page};
+use super::{KEPT_PAGES_AT_ONCE, open_page};
 use crate::{Metarange, RangeDescriptor, RangeStore, TreeError};
 
 /// A file that lists ranges, with its place in the tree. Each key belongs to one leaf: the first that does not end before the key,
@@ -36,7 +36,7 @@ impl Leaf {
             for parent in &level {
                 reads.extend(parent.children_with(keys).into_iter().map(|index| parent.child(store, index)));
             }
-            reads.truncate(PAGES_AT_ONCE);
+            reads.truncate(KEPT_PAGES_AT_ONCE);
             level = try_join_all(reads).await?;
         }
         Ok(level)

@@ -11,6 +11,9 @@ use crate::{Metarange, PageDescriptor, RangeStore, TreeError};
 /// Maximum number of pages of one tree that are read or written concurrently.
 pub(crate) const PAGES_AT_ONCE: usize = 16;
 
+/// As [`PAGES_AT_ONCE`], for a caller that keeps all pages that it reads. Its memory does not depend on this.
+pub(crate) const KEPT_PAGES_AT_ONCE: usize = 256;
+
 /// Opens a page, and checks it against its descriptor.
 pub(crate) async fn open_page(
     store: &dyn RangeStore,
@@ -32,9 +35,15 @@ pub(crate) fn check_page(page: &PageDescriptor, opened: Arc<Metarange>) -> Resul
 #[derive(Default)]
 pub(crate) struct PageReader {
     batch: HashMap<MetarangeId, Arc<Metarange>>,
+    /// The number of batches that were read.
+    batches: usize,
 }
 
 impl PageReader {
+    pub(crate) fn batches(&self) -> usize {
+        self.batches
+    }
+
     /// Opens a page. If that takes a read, the pages `ahead` are read along with it. Their errors wait until they are opened.
     pub(crate) async fn open(
         &mut self,
@@ -43,6 +52,7 @@ impl PageReader {
         ahead: impl FnOnce() -> Vec<MetarangeId>,
     ) -> Result<Arc<Metarange>, TreeError> {
         if !self.batch.contains_key(&page.id) {
+            self.batches += 1;
             let mut ahead = ahead();
             ahead.sort_unstable();
             ahead.dedup();

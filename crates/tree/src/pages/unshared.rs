@@ -5,7 +5,7 @@ use std::cmp::Ordering;
 use braid_boxed::boxed;
 use futures::future::{try_join, try_join_all};
 
-use super::{PAGES_AT_ONCE, open_page};
+use super::{KEPT_PAGES_AT_ONCE, open_page};
 use crate::descriptor::Child;
 use crate::{FileId, RangeDescriptor, RangeStore, TreeError, TreeId, open_tree};
 
@@ -67,7 +67,7 @@ async fn below(store: &dyn RangeStore, children: &[Child], level: u8) -> Result<
         return Ok(children.to_vec());
     }
     let mut below = Vec::new();
-    for pages in children.chunks(PAGES_AT_ONCE) {
+    for pages in children.chunks(KEPT_PAGES_AT_ONCE) {
         let reads: Vec<_> = pages.iter().filter_map(Child::page).map(|page| open_page(store, page)).collect();
         try_join_all(reads).await?.iter().for_each(|page| below.extend_from_slice(page.children()));
     }

@@ -59,6 +59,7 @@ impl Source for RangeMemory {
             ("blocks", counts.blocks, limits.block_bytes),
             ("files", counts.files, limits.file_bytes),
             ("decoded", counts.decoded, limits.decoded_bytes),
+            ("changes", counts.changes, limits.change_bytes),
         ] {
             let labels = [("cache", cache)];
             samples.add("braid_cache_hits_total", &labels, counts.hits as f64);

@@ -200,7 +200,7 @@ pub const METRICS: &[Metric] = &[
 
     // Caches.
     Metric::new("braid_cache_hits_total", Counter, Count, &["cache"],
-        "Parts of trees found in memory, by cache: metaranges, indexes, blocks, files, decoded (files)"),
+        "Parts of trees found in memory, by cache: metaranges, indexes, blocks, files, decoded (files), changes (of commits)"),
     Metric::new("braid_cache_misses_total", Counter, Count, &["cache"],
         "Parts of trees that had to be read from a worker or the object store"),
     Metric::new("braid_cache_evictions_total", Counter, Count, &["cache"],

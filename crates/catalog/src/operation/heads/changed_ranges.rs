@@ -1,14 +1,9 @@
 //! Where the sides of a merge have changes, as far as their metaranges tell.
 
-use braid_tree::{RangeDescriptor, RangeStore, Side, TreeId, prefix_end, unshared_ranges};
-use braid_types::{RangeId, Result};
+use braid_tree::{Fetches, Passes, RangeDescriptor, RangeStore, Side, TreeId, prefix_end, unshared_ranges};
+use braid_types::Result;
 use bytes::Bytes;
-use futures::future::try_join_all;
 use futures::try_join;
-
-/// The most ranges that are loaded at once before a search, and the most bytes of their records.
-const PRELOADED_RANGES: usize = 64;
-const PRELOADED_BYTES: u64 = 64 << 20;
 
 /// The first and the last key of a range, or of several.
 pub(crate) type Span = (Bytes, Bytes);
@@ -17,10 +12,10 @@ pub(crate) type Span = (Bytes, Bytes);
 pub(crate) struct ChangedRanges {
     pub(super) of_source: [Vec<Span>; 2],
     pub(super) of_destination: [Vec<Span>; 2],
-    /// The size of the records in the ranges of `of_source`, in bytes.
-    pub(super) source_bytes: u64,
-    /// The ranges where both sides have changes: those of base and source, and those of the destination. Empty if they are too many to preload.
-    contested: [Vec<RangeId>; 2],
+    /// The descriptors of `of_source`.
+    theirs: [Vec<RangeDescriptor>; 2],
+    /// The descriptors of the ranges that only the destination has.
+    ours: Vec<RangeDescriptor>,
 }
 
 fn spans(trees: &[Vec<RangeDescriptor>; 2]) -> [Vec<Span>; 2] {
@@ -63,17 +58,13 @@ impl ChangedRanges {
         let [ours, theirs] = [destination, source].map(|side| unshared_ranges(ranges, base, side));
         let (ours, theirs) = try_join!(ours, theirs)?;
         let (of_source, of_destination) = (spans(&theirs), spans(&ours));
-        let source_bytes = theirs.iter().flatten().map(|range| range.size).fold(0, u64::saturating_add);
-        let mut contested: [Vec<_>; 2] = [
-            theirs.iter().flatten().filter(|range| is_contested(range, &of_destination)).collect(),
-            ours[1].iter().filter(|range| is_contested(range, &of_source)).collect(),
-        ];
-        let sizes = contested.iter().flatten().map(|range| range.size);
-        if sizes.clone().count() > PRELOADED_RANGES || sizes.fold(0, u64::saturating_add) > PRELOADED_BYTES {
-            contested = Default::default();
-        }
-        let contested = contested.map(|ranges| ranges.iter().map(|range| range.id).collect());
-        Ok(Self { of_source, of_destination, source_bytes, contested })
+        let [_, ours] = ours;
+        Ok(Self { of_source, of_destination, theirs, ours })
+    }
+
+    /// Returns the size of the records in the ranges of `of_source`, in bytes.
+    pub(super) fn source_bytes(&self) -> u64 {
+        self.theirs.iter().flatten().map(|range| range.size).fold(0, u64::saturating_add)
     }
 
     /// Returns the ranges that only the base has, and those that only this side has.
@@ -84,14 +75,25 @@ impl ChangedRanges {
         }
     }
 
-    /// Loads the contested ranges, which the merge reads whole anyway. A search would read the destination's in parts, one request
-    /// after the other. Those of base and source are opened, so that the cache keeps the blocks that a search decodes for the merge.
-    pub(super) async fn preload(&self, ranges: &dyn RangeStore) -> Result<()> {
-        let [compared, probed] = &self.contested;
-        let compared = try_join_all(compared.iter().map(|id| ranges.range(id)));
-        let probed = try_join_all(probed.iter().map(|id| ranges.prefetch(id)));
-        try_join!(compared, probed)?;
-        Ok(())
+    /// Fetches the ranges that the passes of a merge read whole: those in which the source's changes are searched, and those
+    /// where both sides have changes.
+    pub(super) fn fetch_ahead(&self, store: &dyn RangeStore, is_searched: impl Fn(&Span) -> bool) -> Fetches {
+        let mut wanted = Vec::new();
+        for (range, span) in self.theirs.iter().flatten().zip(self.of_source.iter().flatten()) {
+            if is_contested(range, &self.of_destination) {
+                wanted.push((range, Passes::Several));
+            } else if is_searched(span) {
+                wanted.push((range, Passes::One));
+            }
+        }
+        let ours = self.ours.iter().filter(|range| is_contested(range, &self.of_source));
+        wanted.extend(ours.map(|range| (range, Passes::One)));
+        wanted.sort_by(|(one, _), (other, _)| one.min_key.cmp(&other.min_key));
+        let mut fetches = Fetches::default();
+        for (range, passes) in wanted {
+            fetches.add(store, range, passes);
+        }
+        fetches
     }
 }
 

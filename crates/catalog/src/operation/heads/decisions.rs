@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_policy::PathFilter;
-use braid_tree::{RangeStore, Side, Strategy, TreeId};
+use braid_tree::{Fetches, RangeStore, Side, Strategy, TreeId};
 use braid_types::{Code, CommitId, Error, Result};
 use bytes::Bytes;
 
@@ -43,6 +43,8 @@ pub(crate) struct Decisions {
     pub(crate) moves: Moves,
     /// The paths that one side changed back after a cherry-pick or a squash, with that commit.
     taken_back: BTreeMap<Bytes, Carrier>,
+    /// Keeps the ranges that the searches have read in memory for the merge.
+    fetches: Fetches,
 }
 
 impl<'a> Merger<'a> {
@@ -112,10 +114,12 @@ impl Merger<'_> {
         if brings_changes && (site.context.parts.tables.is_some() || sides.destination != sides.base) {
             let changed = Arc::new(ChangedRanges::new(&**ranges, trees).await?);
             let moves = MoveSearch::new(ranges, site.context.pool(), trees, &changed);
-            let mut searches = Searches { moves, units: UnitSearch::new(&changed) };
+            let mut searches =
+                Searches { moves, units: UnitSearch::new(&changed), fetches: Fetches::default() };
             decisions.tables =
                 TableDecisions::new(site, sides, rules, &base.disputed, &changed, &mut searches).await?;
             decisions.moves = searches.moves.finish().await?;
+            decisions.fetches = searches.fetches;
             units = Some(searches.units);
         }
         let TakenBack { paths, unknown } = TakenBack::find(site, base, trees, &decisions.tables).await?;

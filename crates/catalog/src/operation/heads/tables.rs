@@ -20,7 +20,7 @@ use std::collections::BTreeSet;
 
 use braid_boxed::boxed;
 use braid_packs::PathSpan;
-use braid_tree::{Conflict, Side, Strategy};
+use braid_tree::{Conflict, Fetches, Side, Strategy};
 use braid_types::{BranchName, Code, Entry, Error, Result};
 use bytes::Bytes;
 use futures::future::try_join_all;
@@ -86,6 +86,8 @@ enum Cause {
 pub(super) struct Searches {
     pub(super) moves: MoveSearch,
     pub(super) units: UnitSearch,
+    /// The ranges that they and the merge read.
+    pub(super) fetches: Fetches,
 }
 
 /// How merging a table went before any side was chosen.
@@ -130,6 +132,7 @@ impl TableDecisions {
             decider.decisions.entries.clone_from(&found.entries);
             (merged, others) = decider.merge_all(store, found).await?;
         } else {
+            searches.fetches = changed.fetch_ahead(&**merge.ranges, |_| false);
             searches.moves.scan().await?;
             searches.units.scan(&merge).await?;
         }

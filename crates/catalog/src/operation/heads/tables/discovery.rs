@@ -4,10 +4,9 @@
 use std::collections::BTreeSet;
 
 use braid_boxed::boxed;
-use braid_tree::{Cursor, NameClashes, Wanted, key_after};
+use braid_tree::{NameClashes, has_prefixes, key_after};
 use braid_types::Result;
 use bytes::Bytes;
-use futures::future::try_join_all;
 
 use super::Searches;
 use crate::model::table::{DELTA_LOG, Table, possible_logs};
@@ -23,10 +22,6 @@ const FEW_RANGES: usize = 8;
 /// A merge into an unchanged destination reads nothing else. So it reads those ranges only if their records have at most this many
 /// bytes, or if one begins or ends with a file that a table would have.
 const FEW_BYTES: u64 = 256 << 10;
-
-/// The most cursors that look for Delta logs concurrently, and the fewest directories of each. Neighbours often share a block.
-const PROBING_CURSORS: usize = 64;
-const PROBES_OF_CURSOR: usize = 4;
 
 /// The tables of a merge.
 #[derive(Default)]
@@ -44,7 +39,7 @@ pub(super) struct Found {
 }
 
 fn delta_table_of(path: &str) -> Option<Table> {
-    possible_logs(path).next()
+    path.contains(DELTA_LOG).then(|| possible_logs(path).next())?
 }
 
 /// Returns the directories around a path that a Delta log may name. That leaves out markers and hidden files of other
@@ -80,7 +75,7 @@ impl ChangedRanges {
         };
         spans.clone().count() <= FEW_RANGES
             && (!is_one_sided
-                || self.source_bytes <= FEW_BYTES
+                || self.source_bytes() <= FEW_BYTES
                 || spans.flat_map(|(first, last)| [first, last]).any(is_of_table))
     }
 
@@ -112,11 +107,11 @@ impl Found {
         let (mut found, [old, new]) = (Self { source_may_win, ..Self::default() }, &changed.of_source);
         let (ours, theirs) = (joined(changed.of_destination.concat()), joined(changed.of_source.concat()));
         if changed.are_few() {
+            searches.fetches = changed.fetch_ahead(&**merge.ranges, |_| true);
             found.scan(merge, &[(Bytes::new(), None)], searches).await?;
             found.probe_candidates(merge).await?;
             return Ok(found);
         }
-        changed.preload(&**merge.ranges).await?;
         let continues = merge.source_continues_base().await?;
         let catalog = [(Bytes::from(TABLE_ENTRIES), end_of(TABLE_ENTRIES))];
         let is_read = |(first, last): &Span| {
@@ -125,6 +120,7 @@ impl Found {
                     && meets(old, first, last)
                     && meets(new, first, last)
         };
+        searches.fetches = changed.fetch_ahead(&**merge.ranges, is_read);
         let ranges = joined(old.iter().chain(new).filter(|span| is_read(span)).cloned().collect());
         // One scan goes on over ranges that the source did not change, and so reads ahead.
         let skipped = joined(old.iter().chain(new).filter(|span| !is_read(span)).cloned().collect());
@@ -132,7 +128,7 @@ impl Found {
         let runs: Vec<_> =
             runs.map(|run| (run[0].0.clone(), Some(key_after(&run[run.len() - 1].1)))).collect();
         found.scan(merge, &runs, searches).await?;
-        for span in new.iter().filter(|span| !is_read(span)) {
+        for span in new.iter().filter(|span| !ours.is_empty() && !is_read(span)) {
             found.clashes.extend(clashes_across_edges(span, &ours));
         }
         // Any other table reaches across the edge of a range.
@@ -143,6 +139,9 @@ impl Found {
         let their_edges = edges(&changed.of_source);
         found.delta.extend(their_edges.iter().filter_map(|path| Some(delta_table_of(path)?.directory)));
         for (paths, other) in [(their_edges, ours), (edges(&changed.of_destination), theirs)] {
+            if other.is_empty() {
+                continue;
+            }
             let directories: BTreeSet<_> = paths.iter().flat_map(|path| around_data_file(path)).collect();
             for directory in directories {
                 let log = format!("{directory}{DELTA_LOG}");
@@ -206,27 +205,21 @@ impl Found {
 
     /// Adds the candidates that are Delta tables in the destination.
     async fn probe_candidates(&mut self, merge: &TableMerge<'_>) -> Result<()> {
-        let unknown: Vec<_> = self.candidates.difference(&self.delta).map(String::as_str).collect();
-        let shares = unknown.chunks(unknown.len().div_ceil(PROBING_CURSORS).max(PROBES_OF_CURSOR));
-        let probes: Vec<_> = shares.map(|directories| with_delta_log(merge, directories)).collect();
-        let tables = try_join_all(probes).await?;
-        self.delta.extend(tables.into_iter().flatten());
+        let first_versions =
+            |directory: &String| (Bytes::from([directory, DELTA_LOG, "0"].concat()), directory.clone());
+        let mut logs: Vec<_> = self.candidates.difference(&self.delta).map(first_versions).collect();
+        logs.sort();
+        let (prefixes, directories): (Vec<_>, Vec<_>) = logs.into_iter().unzip();
+        let destination = merge.trees[MergedTree::Destination as usize];
+        let found = has_prefixes(&**merge.ranges, destination, &prefixes).await?;
+        self.delta.extend(
+            directories
+                .into_iter()
+                .zip(found)
+                .filter_map(|(directory, has_log)| has_log.then_some(directory)),
+        );
         Ok(())
     }
-}
-
-/// Returns those of the directories that have a Delta log in the destination.
-async fn with_delta_log(merge: &TableMerge<'_>, directories: &[&str]) -> Result<Vec<String>> {
-    let (mut cursor, mut tables) = (merge.cursor(MergedTree::Destination), Vec::new());
-    for &directory in directories {
-        let (from, until) = (format!("{directory}{DELTA_LOG}0"), format!("{directory}{DELTA_LOG}1"));
-        cursor.expect(Wanted::one_before(Some(until.into())));
-        cursor.seek(from.as_bytes()).await?;
-        if cursor.next().await?.is_some_and(|record| record.key.starts_with(from.as_bytes())) {
-            tables.push(directory.to_owned());
-        }
-    }
-    Ok(tables)
 }
 
 /// Finds the Delta tables whose log both sides changed. Each side's diff skips ahead to the other's, so the

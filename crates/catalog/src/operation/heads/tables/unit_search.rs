@@ -6,10 +6,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use braid_boxed::boxed;
-use braid_tree::{Cursor, Wanted, key_after};
+use braid_tree::{Cursor, Wanted, has_prefixes, key_after};
 use braid_types::Result;
 use bytes::Bytes;
-use futures::future::try_join_all;
 use futures::try_join;
 
 use crate::model::table::DELTA_LOG;
@@ -17,9 +16,8 @@ use crate::model::unit::{Log, UNIT_FORMATS, UnitFormat, UnitPatterns, directorie
 use crate::operation::heads::changed_ranges::{ChangedRanges, Span, end_of, joined, meets};
 use crate::ports::table_merge::{MergedTree, TableMerge};
 
-/// Number of candidates whose logs one cursor seeks, and of the cursors that work on a tree concurrently.
-const CANDIDATES_OF_CURSOR: usize = 64;
-const CURSORS: usize = 16;
+/// Number of candidates whose logs are sought together, which bounds memory.
+const BATCH_CANDIDATES: usize = 4096;
 
 const SIDES: [MergedTree; 2] = [MergedTree::Destination, MergedTree::Source];
 
@@ -45,8 +43,6 @@ pub(crate) struct UnitSearch {
 /// A place where a log may be.
 struct Probe<'a> {
     prefix: String,
-    /// The end of the changed ranges around it, or its own end if that is later.
-    until: Bytes,
     directory: &'a str,
     format: &'static UnitFormat,
     log: &'static Log,
@@ -108,14 +104,8 @@ impl UnitSearch {
                     let prefix = [directory, log.prefix].concat();
                     let end = end_of(&prefix);
                     let next = self.changed.partition_point(|span| span.1 < prefix.as_bytes());
-                    if let Some((_, last)) = self.changed.get(next).filter(|(first, _)| *first < end) {
-                        probes.push(Probe {
-                            prefix,
-                            until: key_after(last).max(end),
-                            directory,
-                            format,
-                            log,
-                        });
+                    if self.changed.get(next).is_some_and(|(first, _)| *first < end) {
+                        probes.push(Probe { prefix, directory, format, log });
                     }
                 }
             }
@@ -160,13 +150,8 @@ impl UnitSearch {
         candidates: &[&str],
     ) -> Result<BTreeMap<String, &'static UnitFormat>> {
         let mut tables = BTreeMap::new();
-        for batch in candidates.chunks(CANDIDATES_OF_CURSOR * CURSORS) {
-            let shares: Vec<_> = batch.chunks(CANDIDATES_OF_CURSOR).map(|share| self.probes(share)).collect();
-            let mut searches = Vec::new();
-            for probes in &shares {
-                searches.push(tables_at(merge, probes));
-            }
-            tables.extend(try_join_all(searches).await?.into_iter().flatten());
+        for batch in candidates.chunks(BATCH_CANDIDATES) {
+            tables.extend(tables_at(merge, &self.probes(batch)).await?);
         }
         Ok(tables)
     }
@@ -176,7 +161,9 @@ async fn tables_at(
     merge: &TableMerge<'_>,
     probes: &[Probe<'_>],
 ) -> Result<Vec<(String, &'static UnitFormat)>> {
-    let [ours, theirs] = SIDES.map(|side| with_files(merge, side, probes));
+    let prefixes: Vec<_> = probes.iter().map(|probe| Bytes::from(probe.prefix.clone())).collect();
+    let [ours, theirs] =
+        SIDES.map(|side| has_prefixes(&**merge.ranges, merge.trees[side as usize], &prefixes));
     let (ours, theirs) = try_join!(ours, theirs)?;
     let mut tables = Vec::new();
     for (at, probe) in probes.iter().enumerate() {
@@ -185,23 +172,6 @@ async fn tables_at(
         }
     }
     Ok(tables)
-}
-
-/// Returns for each of the ordered probes whether a side may have a file there. One seek usually answers several.
-async fn with_files(merge: &TableMerge<'_>, side: MergedTree, probes: &[Probe<'_>]) -> Result<Vec<bool>> {
-    let mut cursor = merge.cursor(side);
-    // There is no path from the last seek to this key.
-    let mut next = Bytes::new();
-    let mut found = Vec::new();
-    for Probe { prefix, until, .. } in probes {
-        if next < prefix.as_bytes() {
-            cursor.expect(Wanted::one_before(Some(until.clone())));
-            cursor.seek(prefix.as_bytes()).await?;
-            next = cursor.next().await?.map_or_else(|| until.clone(), |record| record.key);
-        }
-        found.push(next.starts_with(prefix.as_bytes()));
-    }
-    Ok(found)
 }
 
 async fn is_table(merge: &TableMerge<'_>, probe: &Probe<'_>) -> Result<bool> {
