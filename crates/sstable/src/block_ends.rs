@@ -55,6 +55,11 @@ impl BlockEnds {
         }
     }
 
+    /// Returns whether [`end_after`](Self::end_after) can hold for a block of this length.
+    pub(crate) fn may_end_at(&self, len: usize) -> bool {
+        matches!(*self, Self::Content { min, max, .. } if len >= min.min(max))
+    }
+
     /// Returns whether a block of this length ends after a record with this user key, regardless of the next
     /// record.
     pub(crate) fn end_after(&self, len: usize, last: &[u8]) -> bool {

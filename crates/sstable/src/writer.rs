@@ -189,6 +189,10 @@ impl Writer {
         }
         let (contents, stored) = table.read_whole(block)?;
         let (len, mut totals) = (contents.contents().len(), self.totals);
+        // The blocks of lakeFS are too short. `takes` would hash their records, and so would the caller once they are refused.
+        if !self.options.blocks.may_end_at(len) {
+            return Ok(false);
+        }
         let mut records = BlockCursor::new(contents, KeyForm::Record);
         let mut first = None::<Vec<u8>>;
         while records.advance()? {

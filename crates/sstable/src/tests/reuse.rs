@@ -176,3 +176,11 @@ fn steps_to_a_key_do_not_read_what_lies_before() {
     assert_eq!(cursor.key(), Some(&b"data/0390"[..]));
     assert_eq!(cursor.step_to(b"data/9"), Ok(false));
 }
+
+#[test]
+fn the_records_of_a_block_that_is_too_short_are_not_offered() {
+    let table = open(write(&numbered(400), WriterOptions::default())).unwrap();
+    let blocks = BlockEnds::Content { min: 8 << 10, max: 32 << 10, one_in: 1 };
+    let mut writer = Writer::new(WriterOptions { blocks, ..WriterOptions::default() });
+    assert!(!writer.add_block(&table, 0, |_, _| panic!("a record was offered")).unwrap());
+}
