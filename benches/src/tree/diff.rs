@@ -78,7 +78,8 @@ impl Bench {
         changes: Vec<Change>,
     ) -> anyhow::Result<Self> {
         let env = BenchEnv::over(lake, settings, Cores::Both)?;
-        let store = env.store(cache);
+        // The diff would read nothing if the changes of the fold were kept.
+        let store = env.store(CacheOptions { change_bytes: 0, ..cache });
         let differences = changes.len();
         let right = env.fold(&store, lake.tree, changes)?.tree;
         Ok(Self { env, store, left: lake.tree, right, differences })
