@@ -242,6 +242,7 @@ async fn memory_is_bounded_by_bytes_for_each_kind_of_things() {
         block_bytes: all.blocks.bytes_held / 2,
         file_bytes: all.files.bytes_held / 2,
         decoded_bytes: 0,
+        change_bytes: 0,
     };
     let held = fill(&Arc::new(RangeMemory::new(options))).await;
     assert_eq!(held.metaranges.bytes_held, 0);
