@@ -171,7 +171,7 @@ impl FastCopy {
 
     /// Writes a file, replacing any existing one.
     async fn write(&self, key: &str, content: Bytes) -> Result<(), ObjectError> {
-        let put = self.store.put(key, content, PutOptions::default());
+        let put = self.store.put(key, content, PutOptions { is_tree_file: true, ..PutOptions::default() });
         let written = self.ask(key, TRANSFER_SILENCE, put).await;
         count_write(if written.is_ok() { "written" } else { "failed" });
         written.map(drop)

@@ -76,7 +76,11 @@ impl Source {
     }
 
     async fn put(&self, key: &str, content: Bytes) -> Result<(), ObjectError> {
-        match self.durable.put(key, content, PutOptions::if_absent()).await {
+        match self
+            .durable
+            .put(key, content, PutOptions { is_tree_file: true, ..PutOptions::if_absent() })
+            .await
+        {
             Ok(_) | Err(ObjectError::AlreadyExists { .. }) => Ok(()),
             Err(error) => Err(error),
         }

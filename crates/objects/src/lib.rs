@@ -1,5 +1,6 @@
 //! The object store port: S3, local disk, memory; presigned URLs.
 
+mod crc;
 mod error;
 mod key;
 pub mod local;
@@ -19,6 +20,7 @@ mod uri;
 mod wrap;
 
 pub use braid_types::integrity::is_directory_bucket;
+pub use crc::CrcPolynomial;
 pub use error::ObjectError;
 pub use key::InternalKey;
 pub use local::{LocalBuckets, LocalStore, OpenError};

@@ -144,13 +144,15 @@ pub struct PutOptions {
     pub if_absent: bool,
     /// The object's media type.
     pub content_type: Option<String>,
+    /// Whether the object is a file of a tree. Without TLS, only those may be sent with a CRC in place of a signed hash.
+    pub is_tree_file: bool,
 }
 
 impl PutOptions {
     /// Returns options for a write that must not overwrite an object.
     #[must_use]
     pub fn if_absent() -> Self {
-        Self { if_absent: true, content_type: None }
+        Self { if_absent: true, ..Self::default() }
     }
 }
 

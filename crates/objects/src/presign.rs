@@ -17,14 +17,14 @@ use http::HeaderValue;
 
 use crate::port::check_ttl;
 use crate::s3::{
-    PAYER, S3Config, S3Credentials, S3Encryption, SigningCredentials, client, encode_name, in_region,
-    no_credentials, request_error,
+    PAYER, S3Config, S3Credentials, S3Encryption, SESSION_TOKEN, SigningCredentials, client, encode_name,
+    in_region, no_credentials, request_error,
 };
 use crate::{
     InternalKey, ObjectError, PartPlace, PresignGetOptions, PresignPutOptions, Presigned, check_key,
 };
 use signer::Signer;
-pub(crate) use signer::Unsigned;
+pub(crate) use signer::{Payload, Unsigned};
 
 /// The most buckets whose signers are cached.
 const CACHED_SIGNERS: usize = 10_000;
@@ -41,7 +41,6 @@ pub(crate) struct Presigner {
     credentials: SigningCredentials,
     encryption: Option<S3Encryption>,
     requester_pays: bool,
-    is_for_directory: bool,
     clock: Arc<dyn Clock>,
 }
 
@@ -54,15 +53,7 @@ impl Presigner {
         // A URL signed with a directory bucket's session would expire with the session.
         let settings = client(config, url).config().to_builder().disable_s3_express_session_auth(true);
         let client = Client::from_conf(settings.build());
-        Self {
-            client,
-            signers: Arc::default(),
-            credentials,
-            encryption,
-            requester_pays,
-            is_for_directory: false,
-            clock,
-        }
+        Self { client, signers: Arc::default(), credentials, encryption, requester_pays, clock }
     }
 
     /// Creates a presigner for the local store's endpoint at `public_url`.
@@ -89,7 +80,7 @@ impl Presigner {
     /// Returns a presigner for a directory bucket, which supports neither per-object encryption nor requester
     /// pays.
     pub(crate) fn to_directory(&self) -> Self {
-        Self { encryption: None, requester_pays: false, is_for_directory: true, ..self.clone() }
+        Self { encryption: None, requester_pays: false, ..self.clone() }
     }
 
     pub(crate) async fn get(
@@ -103,8 +94,8 @@ impl Presigner {
         let mut parameters = vec![("x-id", "GetObject")];
         parameters.extend(disposition.as_deref().map(|value| ("response-content-disposition", value)));
         parameters.extend(options.content_type.as_deref().map(|value| ("response-content-type", value)));
-        // Entity tags of directory buckets are random: only a checksum shows that data arrived intact.
-        parameters.extend(self.is_for_directory.then_some(("x-amz-checksum-mode", "ENABLED")));
+        // The store's CRC is cheaper to compare than an MD5, and many objects have no MD5.
+        parameters.push(("x-amz-checksum-mode", "ENABLED"));
         self.sign(bucket, Unsigned { method: "GET", key, parameters, headers: Vec::new() }, ttl).await
     }
 
@@ -171,20 +162,27 @@ impl Presigner {
         })
     }
 
-    /// Signs a request that this process sends at `now`, in seconds since 1970.
+    /// Signs a request that this process sends at `now`, in seconds since 1970. A directory bucket's `session` takes the place
+    /// of the account's credentials.
     pub(crate) async fn authorize(
         &self,
         bucket: &str,
-        mut request: Unsigned<'_>,
-        body: &[u8],
+        request: Unsigned<'_>,
+        payload: &Payload,
+        session: Option<&Credentials>,
         now: i64,
     ) -> Result<http::request::Builder, ObjectError> {
         check_headers(&request)?;
-        request.headers.extend(self.requester_pays.then_some(PAYER));
-        let credentials = self.credentials.provide_credentials().await;
+        let (token_header, credentials) = match session {
+            Some(session) => (SESSION_TOKEN, Ok(session.clone())),
+            None => ("x-amz-security-token", self.credentials.provide_credentials().await),
+        };
         let credentials = credentials.map_err(|error| no_credentials(request.key, &error))?;
         let signer = self.signer(bucket, request.key).await?;
-        Ok(signer.authorize(&request, body, &credentials, now))
+        let mut headers = request.headers;
+        headers.extend(self.requester_pays.then_some(PAYER));
+        headers.extend(credentials.session_token().map(|token| (token_header, token)));
+        Ok(signer.authorize(&Unsigned { headers, ..request }, payload, &credentials, now))
     }
 
     async fn signer(&self, bucket: &str, key: &str) -> Result<Arc<Signer>, ObjectError> {

@@ -124,6 +124,12 @@ impl Recorded {
             && (!self.is_opaque(found) || is_no_etag())
     }
 
+    /// Returns whether a read of the whole object must compute its MD5. It need not if the ETag is the recorded one and the
+    /// store's own checksum is compared.
+    pub fn needs_md5(&self, found: &Found, has_store_checksum: bool) -> bool {
+        self.has_md5(found) && !(has_store_checksum && self.judge(found) == Verdict::Same)
+    }
+
     /// Returns whether a shared cache may keep what a response has, going by its headers.
     pub fn may_cache(&self, found: &Found) -> bool {
         match self.judge(found) {

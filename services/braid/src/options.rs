@@ -235,7 +235,7 @@ pub(crate) struct S3Options {
     #[arg(long, value_name = "KEY", env = "BRAID_S3_KMS_KEY", requires = "s3_encryption")]
     s3_kms_key: Option<String>,
 
-    /// When data is sent with a checksum [default: required with --s3-endpoint, else always]
+    /// When data is sent with a checksum [default: always, but with --s3-endpoint only if the store computes one]
     #[arg(long, value_name = "WHEN", env = "BRAID_S3_CHECKSUMS", requires = "storage")]
     s3_checksums: Option<Checksums>,
 

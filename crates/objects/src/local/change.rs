@@ -10,6 +10,7 @@ use super::record::{Attributes, FileId, Segment, StoredObject, StoredPart, Store
 use super::small;
 use super::upload::etag_of_parts;
 use crate::ObjectError;
+use crate::crc::{CRC64_HEADER, CrcPolynomial, encode_crc64};
 
 /// A bucket and a key.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -301,7 +302,7 @@ fn assemble(
     place: &Place,
     asked: &[(u16, String)],
     uploaded: &[(u16, StoredPart)],
-    attributes: Attributes,
+    mut attributes: Attributes,
     modified: i64,
     tag: Option<&str>,
 ) -> Result<StoredObject, LocalError> {
@@ -313,6 +314,10 @@ fn assemble(
         let found = uploaded.binary_search_by_key(number, |(number, _)| *number).ok();
         let part = found.map(|at| &uploaded[at].1).filter(|part| part.etag == *etag);
         parts.push(part.ok_or_else(|| LocalError::InvalidPart { key: place.key.clone(), number: *number })?);
+    }
+    let append = |crc, part: &&StoredPart| Some(CrcPolynomial::CRC64NVME.append(crc, part.crc64?, part.size));
+    if let Some(crc) = parts.iter().try_fold(0, append) {
+        attributes.checksums.insert(CRC64_HEADER.to_owned(), encode_crc64(crc));
     }
     let segment = |part: &&StoredPart| part.file.map(|file| Segment { file, size: part.size });
     Ok(StoredObject {

@@ -66,6 +66,7 @@ impl LocalStore {
             size: written.size(),
             etag: written.etag(),
             modified: self.now(),
+            crc64: written.crc64,
             file: written.segment.map(|segment| segment.file),
         };
         let etag = part.etag.clone();

@@ -117,6 +117,9 @@ pub(super) struct StoredPart {
     pub(super) etag: String,
     /// Seconds since 1970.
     pub(super) modified: i64,
+    /// The CRC64NVME of the part. Earlier releases kept none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) crc64: Option<u64>,
     /// Absent if the part is empty.
     pub(super) file: Option<FileId>,
 }

@@ -104,7 +104,7 @@ impl LocalStore {
 
     /// Starts writing content for a part of an object at `key`.
     pub fn upload_part(&self, key: &str) -> Result<Upload, ObjectError> {
-        self.begin_upload(key, 0)
+        self.begin_upload(key, 0).map(Upload::with_crc64)
     }
 
     fn begin_upload(&self, key: &str, small: usize) -> Result<Upload, ObjectError> {

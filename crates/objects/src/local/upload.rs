@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use bytes::Bytes;
+use crc_fast::CrcAlgorithm;
 use md5::{Digest, Md5};
 
 use super::blocks::BlockWriter;
@@ -38,6 +39,8 @@ pub struct Written {
     pub(super) segment: Option<Segment>,
     /// The MD5 of the content.
     pub md5: [u8; 16],
+    /// The CRC64NVME of a part.
+    pub(super) crc64: Option<u64>,
     /// Its entity tag, if that is not the MD5.
     pub tag: Option<String>,
     pub(super) guard: Option<FileGuard>,
@@ -49,6 +52,7 @@ struct Sink {
     file: FileId,
     guard: FileGuard,
     md5: Md5,
+    crc64: Option<crc_fast::Digest>,
     writer: Option<BlockWriter>,
 }
 
@@ -62,9 +66,17 @@ impl Upload {
         guard: FileGuard,
         small: usize,
     ) -> Self {
-        let sink = Sink { files, file, guard, md5: Md5::new(), writer: None };
+        let sink = Sink { files, file, guard, md5: Md5::new(), crc64: None, writer: None };
         let (gathered, has_begun) = (Vec::new(), false);
         Self { key: key.to_owned(), gathered, small, has_begun, sink: Some(Box::new(sink)) }
+    }
+
+    /// Also computes the checksum from which that of a multipart object is derived.
+    pub(super) fn with_crc64(mut self) -> Self {
+        if let Some(sink) = &mut self.sink {
+            sink.crc64 = Some(crc_fast::Digest::new(CrcAlgorithm::Crc64Nvme));
+        }
+        self
     }
 
     /// Appends content.
@@ -110,7 +122,7 @@ impl Upload {
         self.take_sink()?.guard.keep();
         let content = Bytes::from(self.gathered);
         let md5 = Md5::digest(&content).into();
-        Ok(Written { segment: None, md5, tag: None, guard: None, small: Some(content) })
+        Ok(Written { segment: None, md5, crc64: None, tag: None, guard: None, small: Some(content) })
     }
 
     fn take_sink(&mut self) -> Result<Box<Sink>, ObjectError> {
@@ -127,6 +139,9 @@ impl Sink {
             return Ok(());
         }
         self.md5.update(bytes);
+        if let Some(crc64) = &mut self.crc64 {
+            crc_fast::Digest::update(crc64, bytes);
+        }
         self.writer()?.append(bytes)
     }
 
@@ -141,15 +156,16 @@ impl Sink {
 
     fn finish(self) -> io::Result<Written> {
         let md5 = self.md5.finalize().into();
+        let crc64 = self.crc64.as_ref().map(crc_fast::Digest::finalize);
         let Some(mut writer) = self.writer else {
             self.guard.keep();
-            return Ok(Written { small: None, segment: None, md5, tag: None, guard: None });
+            return Ok(Written { small: None, segment: None, md5, crc64, tag: None, guard: None });
         };
         let size = writer.finish()?;
         self.files.rename(&self.file.temporary_path(), &self.file.path())?;
         self.files.sync_dir(&self.file.shard())?;
         let segment = Some(Segment { file: self.file, size });
-        Ok(Written { small: None, segment, md5, tag: None, guard: Some(self.guard) })
+        Ok(Written { small: None, segment, md5, crc64, tag: None, guard: Some(self.guard) })
     }
 }
 

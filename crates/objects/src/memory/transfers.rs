@@ -87,13 +87,13 @@ impl Transfers for MemoryStore {
         content_type: Option<String>,
     ) -> Result<PutResult, ObjectError> {
         let bytes = collect(key, source).await?;
-        self.put(key, bytes, PutOptions { content_type, if_absent: false }).await
+        self.put(key, bytes, PutOptions { content_type, ..PutOptions::default() }).await
     }
 
     async fn copy(&self, from: &str, key: &str, if_etag: Option<&str>) -> Result<PutResult, ObjectError> {
         let (meta, body) = self.part_of(from, None)?;
         check_source(from, &meta.etag, if_etag)?;
-        self.put(key, body, PutOptions { content_type: meta.content_type, if_absent: false }).await
+        self.put(key, body, PutOptions { content_type: meta.content_type, ..PutOptions::default() }).await
     }
 
     async fn start_upload(&self, key: &str, content_type: Option<String>) -> Result<String, ObjectError> {
@@ -135,7 +135,7 @@ impl Transfers for MemoryStore {
         let mut uploads = self.uploads.write();
         let found = uploads.of(key, upload)?;
         let (content, etag) = found.assemble(key, parts)?;
-        let options = PutOptions { content_type: found.content_type.clone(), if_absent: false };
+        let options = PutOptions { content_type: found.content_type.clone(), ..PutOptions::default() };
         let mut object = self.object(key, content, options);
         object.meta.etag.clone_from(&etag);
         let mut objects = self.objects.write();

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use aws_credential_types::Credentials;
 use braid_types::Time;
+use bytes::Bytes;
 use http::header::AUTHORIZATION;
 use http::request::Builder;
 use parking_lot::RwLock;
@@ -15,6 +16,7 @@ use ring::digest::{SHA256, digest};
 use ring::hmac::{self, HMAC_SHA256};
 
 const ALGORITHM: &str = "AWS4-HMAC-SHA256";
+const UNSIGNED_PAYLOAD: &str = "UNSIGNED-PAYLOAD";
 const IN_QUERY: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b'.').remove(b'~');
 const IN_PATH: &AsciiSet = &IN_QUERY.remove(b'/');
 
@@ -26,6 +28,34 @@ pub(crate) struct Unsigned<'a> {
     pub(crate) parameters: Vec<(&'static str, &'a str)>,
     /// Names in lower case, without `host`.
     pub(crate) headers: Vec<(&'static str, &'a str)>,
+}
+
+/// The body of a request.
+#[derive(Debug)]
+pub(crate) enum Payload {
+    /// The signature covers its SHA-256.
+    Signed(Bytes),
+    /// The signature covers only the headers, which should have its checksum.
+    Unsigned(Bytes),
+}
+
+impl Payload {
+    pub(crate) fn empty() -> Self {
+        Self::Signed(Bytes::new())
+    }
+
+    pub(crate) fn bytes(&self) -> &Bytes {
+        let (Self::Signed(bytes) | Self::Unsigned(bytes)) = self;
+        bytes
+    }
+
+    /// Returns the value of `x-amz-content-sha256`.
+    fn hash(&self) -> String {
+        match self {
+            Self::Signed(bytes) => to_hex(digest(&SHA256, bytes).as_ref()),
+            Self::Unsigned(_) => UNSIGNED_PAYLOAD.to_owned(),
+        }
+    }
 }
 
 /// Signs the requests to one bucket.
@@ -94,7 +124,7 @@ impl Signer {
         parameters.extend(credentials.session_token().map(|token| ("X-Amz-Security-Token", token)));
         parameters.extend(&request.parameters);
         let (path, query) = (self.path_of(request.key), canonical_query(parameters));
-        let canonical = [request.method, &path, &query, &headers.lines, &headers.names, "UNSIGNED-PAYLOAD"];
+        let canonical = [request.method, &path, &query, &headers.lines, &headers.names, UNSIGNED_PAYLOAD];
         let signature = self.signature(&canonical, credentials, &time);
         // HTTP clients remove `.` and `..` from a path. With encoded slashes they are no segments, and a store decodes the path
         // before it checks the signature.
@@ -106,17 +136,16 @@ impl Signer {
         [&self.origin, &path, "?", &query, "&X-Amz-Signature=", &signature].concat()
     }
 
-    /// Returns a request whose `Authorization` header covers its headers and its body.
+    /// Returns a request whose `Authorization` header covers its headers. The token of temporary credentials must be among them.
     pub(super) fn authorize(
         &self,
         request: &Unsigned<'_>,
-        body: &[u8],
+        payload: &Payload,
         credentials: &Credentials,
         now: i64,
     ) -> Builder {
-        let (time, payload) = (basic_time(now), to_hex(digest(&SHA256, body).as_ref()));
+        let (time, payload) = (basic_time(now), payload.hash());
         let mut sent = vec![("x-amz-content-sha256", &*payload), ("x-amz-date", &time)];
-        sent.extend(credentials.session_token().map(|token| ("x-amz-security-token", token)));
         sent.extend(&request.headers);
         let CanonicalHeaders { names, lines } = self.canonical_headers(&sent);
         let (path, query) = (self.path_of(request.key), canonical_query(request.parameters.clone()));

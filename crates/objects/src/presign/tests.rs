@@ -70,7 +70,12 @@ async fn compare(bucket: &str, config: &S3Config, key: &str, text: &str, length:
         let options =
             PresignGetOptions { content_type: Some(text.to_owned()), download_name: Some(key.to_owned()) };
         let get = sdk.get_object().bucket(bucket).key(key).response_content_type(text);
-        let get = get.response_content_disposition(disposition(key)).presigned(validity()).await.unwrap();
+        // The SDK would ask for the checksum in a header, which the URL's user would have to send.
+        let get = get.response_content_disposition(disposition(key)).customize().mutate_request(|request| {
+            let url = format!("{}&x-amz-checksum-mode=ENABLED", request.uri());
+            request.set_uri(url).unwrap();
+        });
+        let get = get.presigned(validity()).await.unwrap();
         assert_eq!(ours(presigner.get(bucket, key, TTL, options).await), theirs(&get));
 
         let content_length = length.map(u64::from);

@@ -7,9 +7,6 @@ use braid_boxed::boxed;
 
 use crate::ObjectError;
 
-/// The metadata entry that identifies the request that wrote an object.
-pub(super) const WRITER: &str = "braid-writer";
-
 /// The result of one attempt to create an object.
 pub(super) type Attempt = Result<String, ObjectError>;
 

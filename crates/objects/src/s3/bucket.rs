@@ -5,19 +5,16 @@ use std::time::Duration;
 
 use aws_sdk_s3::Client;
 use aws_sdk_s3::config::Region;
-use aws_sdk_s3::operation::get_object::GetObjectOutput;
-use aws_sdk_s3::operation::list_objects_v2::builders::ListObjectsV2FluentBuilder;
 use aws_sdk_s3::operation::put_object::builders::PutObjectFluentBuilder;
-use aws_sdk_s3::primitives::{ByteStream as SdkStream, ByteStreamError};
-use aws_sdk_s3::types::{ChecksumMode, ServerSideEncryption};
+use aws_sdk_s3::primitives::ByteStream as SdkStream;
+use aws_sdk_s3::types::ServerSideEncryption;
 use braid_boxed::boxed;
 use braid_types::{Clock, Random};
 use bytes::Bytes;
 
 use super::config::{S3Config, S3Encryption, S3Timeouts};
-use super::listing::{ListedPage, check_advance, following_token, read_page};
+use super::listing::{ListedPage, PageRequest, check_advance, following_token};
 use super::regions::{Regions, Route};
-use super::traffic::Traffic;
 use super::{directory_listing, request_error};
 use crate::port::ABSENT_KEY;
 use crate::presign::Presigner;
@@ -25,9 +22,6 @@ use crate::{
     Behaviour, Buckets, ByteRange, MAX_PAGE, ObjectError, ObjectMeta, ObjectStore, Page, PresignGetOptions,
     PresignPutOptions, Presigned, PutOptions, PutResult, Transport, check_key, is_directory_bucket,
 };
-
-/// The most memory that is allocated for a response before its content arrives, in bytes.
-const RESERVED_BYTES: usize = 64 << 20;
 
 /// The buckets of one S3 account, which share one connection pool.
 #[derive(Debug)]
@@ -108,10 +102,6 @@ impl S3Bucket {
         self.listing.is_some()
     }
 
-    pub(super) async fn traffic(&self) -> &Traffic {
-        &self.route().await.traffic
-    }
-
     /// Returns the route to the bucket. Until the region is known, each request looks it up concurrently
     /// instead of waiting for another's lookup.
     pub(super) async fn route(&self) -> &Route {
@@ -154,29 +144,6 @@ impl S3Bucket {
         (encryption.map(S3Encryption::algorithm), encryption.and_then(S3Encryption::key))
     }
 
-    async fn page_request(
-        &self,
-        prefix: &str,
-        after: Option<&str>,
-        limit: usize,
-    ) -> ListObjectsV2FluentBuilder {
-        // Asked for one key, MinIO ends the listing if the prefix is a key.
-        let limit = i32::try_from(limit.clamp(2, MAX_PAGE)).expect("a page is small");
-        let request =
-            self.client().await.list_objects_v2().bucket(&self.bucket).prefix(prefix).max_keys(limit);
-        // SeaweedFS leaves the prefix if it starts before it.
-        request.set_start_after(after.filter(|after| *after >= prefix).map(str::to_owned))
-    }
-
-    async fn body(&self, key: &str, answer: GetObjectOutput) -> Result<Bytes, ObjectError> {
-        let body = tokio::time::timeout(self.timeouts.request, read_body(answer)).await;
-        let body = body.map_err(|_| ObjectError::Timeout { key: key.to_owned() })?;
-        body.map_err(|error| ObjectError::Unavailable {
-            key: key.to_owned(),
-            reason: format!("the object's transfer was interrupted: {error}"),
-        })
-    }
-
     /// Returns the result of a write of an object. Some stores leave the entity tag out of their response.
     pub(super) async fn written(&self, key: &str, etag: Option<&str>) -> Result<PutResult, ObjectError> {
         let etag = bare(etag);
@@ -200,18 +167,6 @@ pub(super) fn tagged(key: &str, etag: Option<&str>) -> Result<PutResult, ObjectE
     Ok(PutResult { etag })
 }
 
-/// Copies each chunk of a response as it arrives, so that the connection reuses its buffer.
-async fn read_body(mut answer: GetObjectOutput) -> Result<Bytes, ByteStreamError> {
-    let announced = answer.content_length.and_then(|length| usize::try_from(length).ok());
-    let mut content = Vec::with_capacity(announced.unwrap_or(0).min(RESERVED_BYTES));
-    while let Some(chunk) = answer.body.try_next().await? {
-        content.extend_from_slice(&chunk);
-    }
-    // Caches count content by its length.
-    content.shrink_to_fit();
-    Ok(content.into())
-}
-
 #[boxed]
 impl ObjectStore for S3Bucket {
     async fn put(&self, key: &str, body: Bytes, options: PutOptions) -> Result<PutResult, ObjectError> {
@@ -221,22 +176,7 @@ impl ObjectStore for S3Bucket {
 
     async fn get(&self, key: &str, range: Option<ByteRange>) -> Result<Bytes, ObjectError> {
         check_key(key)?;
-        let invalid = || ObjectError::InvalidRange { key: key.to_owned() };
-        let header = range.map(|range| range.header().ok_or_else(invalid)).transpose()?;
-        let request = self.client().await.get_object().bucket(&self.bucket).key(key).set_range(header);
-        let request = request.checksum_mode(ChecksumMode::Enabled);
-        let mut attempts = self.timeouts.attempts;
-        loop {
-            let answer = request.clone().send().await.map_err(|error| request_error(key, error))?;
-            let body = self.body(key, answer).await;
-            attempts = attempts.saturating_sub(1);
-            match body {
-                Err(ObjectError::Unavailable { .. }) if attempts > 0 && self.traffic().await.retry() => {}
-                // MinIO answers a range of an empty object with no bytes.
-                Ok(body) if body.is_empty() && range.is_some() => return Err(invalid()),
-                other => return other,
-            }
-        }
+        self.get_bytes(key, range).await
     }
 
     async fn head(&self, key: &str) -> Result<ObjectMeta, ObjectError> {
@@ -264,9 +204,16 @@ impl ObjectStore for S3Bucket {
         }
         let mut token = None;
         loop {
-            let request = self.page_request(prefix, after, limit).await.set_continuation_token(token.clone());
+            let request = PageRequest {
+                prefix,
+                // SeaweedFS leaves the prefix if it starts before it.
+                after: after.filter(|after| *after >= prefix),
+                // Asked for one key, MinIO ends the listing if the prefix is a key.
+                limit: Some(limit.clamp(2, MAX_PAGE)),
+                token: token.as_deref(),
+            };
             let ListedPage { objects: mut items, is_truncated: more, next_token, .. } =
-                read_page(request, prefix).await?;
+                self.read_page(request).await?;
             // SeaweedFS begins with that key in a versioned bucket.
             items.retain(|object| Some(object.key.as_str()) != after && object.key.starts_with(prefix));
             let more = more || items.len() > limit.max(1);

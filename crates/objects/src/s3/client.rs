@@ -1,12 +1,14 @@
 //! The SDK client, configured explicitly instead of with the SDK's defaults.
 
+use std::sync::{Arc, OnceLock};
+
 use aws_sdk_s3::Client;
 use aws_sdk_s3::config::http::HttpRequest;
 use aws_sdk_s3::config::retry::RetryConfig;
 use aws_sdk_s3::config::timeout::TimeoutConfig;
 use aws_sdk_s3::config::{
-    BehaviorVersion, Config, Region, RequestChecksumCalculation, ResponseChecksumValidation,
-    SharedHttpClient, StalledStreamProtectionConfig,
+    BehaviorVersion, Config, HttpClient, Region, RequestChecksumCalculation, ResponseChecksumValidation,
+    RuntimeComponents, SharedHttpClient, StalledStreamProtectionConfig,
 };
 use aws_sdk_s3::primitives::SdkBody;
 use aws_smithy_runtime_api::client::http::{HttpConnector, HttpConnectorSettings, SharedHttpConnector};
@@ -59,8 +61,31 @@ pub(super) fn http_client() -> SharedHttpClient {
     SharedHttpClient::new(ProxiedClient::new())
 }
 
-/// Returns a pool of connections like that of [`http_client`], for requests without the SDK.
-pub(super) fn http_connector(timeouts: &S3Timeouts) -> SharedHttpConnector {
+/// The connections to one store, which the SDK's requests share with the others.
+#[derive(Debug, Clone)]
+pub(super) struct Pool {
+    timeouts: S3Timeouts,
+    /// Created on first use, because that loads the system's certificates.
+    connector: Arc<OnceLock<SharedHttpConnector>>,
+}
+
+impl Pool {
+    pub(super) fn new(timeouts: S3Timeouts) -> Self {
+        Self { timeouts, connector: Arc::default() }
+    }
+
+    pub(super) fn connector(&self) -> &SharedHttpConnector {
+        self.connector.get_or_init(|| http_connector(&self.timeouts))
+    }
+}
+
+impl HttpClient for Pool {
+    fn http_connector(&self, _: &HttpConnectorSettings, _: &RuntimeComponents) -> SharedHttpConnector {
+        self.connector().clone()
+    }
+}
+
+fn http_connector(timeouts: &S3Timeouts) -> SharedHttpConnector {
     let settings = HttpConnectorSettings::builder().connect_timeout(timeouts.connect).build();
     SharedHttpConnector::new(connector(Some(&settings), None))
 }
@@ -96,7 +121,6 @@ fn timeout_config(timeouts: &S3Timeouts) -> TimeoutConfig {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::Arc;
     use std::time::Duration;
 
     use axum::Router;

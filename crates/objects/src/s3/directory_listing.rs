@@ -8,7 +8,7 @@ use tokio::sync::Mutex;
 use tokio::time::Instant;
 
 use super::bucket::S3Bucket;
-use super::listing::{following_token, read_page};
+use super::listing::{PageRequest, following_token};
 use crate::{ObjectError, ObjectMeta, Page};
 
 /// Time for which a listing stays cached after a page of it was requested.
@@ -92,10 +92,11 @@ pub(super) async fn all(bucket: &S3Bucket, prefix: &str) -> Result<Vec<ObjectMet
     let mut objects = Vec::new();
     let mut token = None;
     loop {
-        let request = bucket.client().await.list_objects_v2().bucket(&bucket.bucket);
-        let request =
-            request.set_prefix(Some(directory.to_owned()).filter(|directory| !directory.is_empty()));
-        let page = read_page(request.set_continuation_token(token.clone()), prefix).await?;
+        let request = PageRequest { prefix: directory, after: None, limit: None, token: token.as_deref() };
+        let page = bucket.read_page(request).await.map_err(|error| match error {
+            ObjectError::InvalidKey { .. } => error,
+            error => error.renamed(prefix),
+        })?;
         objects.extend(page.objects.into_iter().filter(|object| object.key.starts_with(prefix)));
         if objects.len() > MOST {
             let rule = format!(

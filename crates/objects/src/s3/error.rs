@@ -34,6 +34,7 @@ where
 
 /// Converts an error response that the SDK has not parsed.
 pub(super) fn refusal(key: &str, response: &HttpResponse, body: &[u8]) -> ObjectError {
+    let body = &String::from_utf8_lossy(body);
     let mut meta = ErrorMetadata::builder();
     if let Some(code) = xml::child_text(body, "Code") {
         meta = meta.code(code);

@@ -34,7 +34,7 @@ pub(super) async fn write(
     };
     let first = parts.next().await?;
     if first.len() < part_bytes {
-        return bucket.put_bytes(key, first, PutOptions { content_type, if_absent: false }).await;
+        return bucket.put_bytes(key, first, PutOptions { content_type, ..PutOptions::default() }).await;
     }
     let mut upload = Upload::start(bucket, key, content_type).await?;
     let mut part = first;

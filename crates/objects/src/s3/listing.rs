@@ -1,29 +1,27 @@
-//! Pages of listings. The SDK sends the request; the response is parsed here, several times as fast as the SDK does it.
+//! Pages of listings.
 
-use std::sync::Arc;
-
-use aws_sdk_s3::config::interceptors::BeforeDeserializationInterceptorContextMut;
-use aws_sdk_s3::config::{ConfigBag, Intercept, RuntimeComponents};
-use aws_sdk_s3::error::BoxError;
-use aws_sdk_s3::operation::list_objects_v2::builders::ListObjectsV2FluentBuilder;
-use aws_sdk_s3::primitives::SdkBody;
-use aws_sdk_s3::types::EncodingType;
 use aws_smithy_types::DateTime;
 use aws_smithy_types::date_time::Format;
-use bytes::Bytes;
-use http_body::Frame;
-use http_body_util::{BodyExt, StreamBody};
-use parking_lot::Mutex;
-use quick_xml::Reader;
+use tracing::Instrument;
 
-use super::bucket::bare;
+use super::bucket::{S3Bucket, bare};
+use super::decode_name;
 use super::encoding::is_encoded;
-use super::xml::{next_child, text};
-use super::{decode_name, request_error};
+use super::error::refusal;
+use super::response::into_bytes;
+use super::sender::{Sender, operation_span};
+use super::xml::{Element, Scanner, child_text, unescape};
+use crate::presign::{Payload, Unsigned};
 use crate::{ObjectError, ObjectMeta};
 
-/// The body that the SDK gets in place of a page that was parsed.
-const EMPTY_PAGE: Bytes = Bytes::from_static(b"<ListBucketResult></ListBucketResult>");
+/// One request of `ListObjectsV2`.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct PageRequest<'r> {
+    pub(super) prefix: &'r str,
+    pub(super) after: Option<&'r str>,
+    pub(super) limit: Option<usize>,
+    pub(super) token: Option<&'r str>,
+}
 
 /// One response to `ListObjectsV2`.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -35,26 +33,51 @@ pub(super) struct ListedPage {
     has_encoded_keys: bool,
 }
 
-/// Sends a request for a page. Errors name `prefix`.
-pub(super) async fn read_page(
-    request: ListObjectsV2FluentBuilder,
-    prefix: &str,
-) -> Result<ListedPage, ObjectError> {
-    let parser = PageParser::default();
-    let request = request.encoding_type(EncodingType::Url).customize().interceptor(parser.clone());
-    request.send().await.map_err(|error| request_error(prefix, error))?;
-    let malformed =
-        || ObjectError::Io { key: prefix.to_owned(), reason: "the listing is malformed".to_owned() };
-    let mut page = parser.page.lock().take().ok_or_else(malformed)?;
-    if page.has_encoded_keys {
-        for object in page.objects.iter_mut().filter(|object| is_encoded(&object.key)) {
-            object.key = decode_name(&object.key).ok_or_else(|| ObjectError::InvalidKey {
-                key: object.key.clone(),
-                rule: "a listed key must be percent-encoded UTF-8".to_owned(),
-            })?;
+impl S3Bucket {
+    /// Reads a page, with retries.
+    pub(super) async fn read_page(&self, request: PageRequest<'_>) -> Result<ListedPage, ObjectError> {
+        let sender = &self.route().await.sender;
+        let page = sender.with_retries(request.prefix, || self.read_page_once(sender, request));
+        let mut page = page.instrument(operation_span!("ListObjectsV2")).await?;
+        if page.has_encoded_keys {
+            for object in page.objects.iter_mut().filter(|object| is_encoded(&object.key)) {
+                object.key = decode_name(&object.key).ok_or_else(|| ObjectError::InvalidKey {
+                    key: object.key.clone(),
+                    rule: "a listed key must be percent-encoded UTF-8".to_owned(),
+                })?;
+            }
         }
+        Ok(page)
     }
-    Ok(page)
+
+    async fn read_page_once(
+        &self,
+        sender: &Sender,
+        request: PageRequest<'_>,
+    ) -> Result<ListedPage, ObjectError> {
+        let PageRequest { prefix, after, limit, token } = request;
+        let limit = limit.map(|limit| limit.to_string());
+        let parameters = [
+            ("list-type", Some("2")),
+            ("encoding-type", Some("url")),
+            ("prefix", Some(prefix).filter(|prefix| !prefix.is_empty())),
+            ("start-after", after),
+            ("max-keys", limit.as_deref()),
+            ("continuation-token", token),
+        ];
+        let parameters = parameters.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
+        let request = Unsigned { method: "GET", key: "", parameters, headers: Vec::new() };
+        let response = sender.send(&self.bucket, &request, &Payload::empty()).await;
+        let mut response = response.map_err(|error| error.renamed(prefix))?;
+        let body = into_bytes(prefix, &mut response).await?;
+        let document = str::from_utf8(&body).unwrap_or_default();
+        parse(document).ok_or_else(|| match child_text(document, "Code") {
+            Some(_) => refusal(prefix, &response, &body),
+            None => {
+                ObjectError::Unknown { key: prefix.to_owned(), reason: "the listing is malformed".to_owned() }
+            }
+        })
+    }
 }
 
 /// Returns the token with which to ask for the next page, given the one that was sent and the one that was `returned`.
@@ -84,73 +107,48 @@ pub(super) fn check_advance<T: Ord + Copy>(
     Err(ObjectError::Damaged { key: prefix.to_owned(), reason, offset: None })
 }
 
-/// Takes the page out of a response while the SDK reads it. Any other body reaches the SDK, which reports or retries it.
-#[derive(Debug, Clone, Default)]
-struct PageParser {
-    page: Arc<Mutex<Option<ListedPage>>>,
-}
-
-impl Intercept for PageParser {
-    fn name(&self) -> &'static str {
-        "PageParser"
-    }
-
-    fn modify_before_deserialization(
-        &self,
-        context: &mut BeforeDeserializationInterceptorContextMut<'_>,
-        _: &RuntimeComponents,
-        _: &mut ConfigBag,
-    ) -> Result<(), BoxError> {
-        let (body, parsed) = (context.response_mut().take_body(), Arc::clone(&self.page));
-        let rest = async move {
-            let body = body.collect().await?.to_bytes();
-            let page = parse(&body);
-            let rest = if page.is_some() { EMPTY_PAGE } else { body };
-            *parsed.lock() = page;
-            Ok::<_, BoxError>(Frame::data(rest))
-        };
-        *context.response_mut().body_mut() =
-            SdkBody::from_body_1_x(StreamBody::new(futures::stream::once(rest)));
-        Ok(())
-    }
-}
-
-/// Returns `None` unless the body is a whole page.
-fn parse(body: &[u8]) -> Option<ListedPage> {
-    let mut reader = Reader::from_reader(body);
-    let root = next_child(&mut reader)??;
-    if root.local_name().as_ref() != b"ListBucketResult" {
+/// Returns `None` unless the document is a whole page.
+fn parse(document: &str) -> Option<ListedPage> {
+    let (mut scanner, root) = Scanner::at_root(document)?;
+    if root.name() != "ListBucketResult" {
         return None;
     }
     let mut page = ListedPage::default();
-    while let Some(field) = next_child(&mut reader)? {
-        match field.local_name().as_ref() {
-            b"Contents" => page.objects.push(object(&mut reader)?),
-            b"IsTruncated" => page.is_truncated = text(&mut reader)?.parse().ok()?,
-            b"NextContinuationToken" => page.next_token = Some(text(&mut reader)?.into_owned()),
-            b"EncodingType" => page.has_encoded_keys = text(&mut reader)? == "url",
-            _ => _ = reader.read_to_end(field.name()).ok()?,
+    while let Some(field) = scanner.next_child(root)? {
+        match field.name() {
+            "Contents" => page.objects.push(object(&mut scanner, field)?),
+            "IsTruncated" => page.is_truncated = scanner.text(field)?.parse().ok()?,
+            "NextContinuationToken" => page.next_token = Some(scanner.text(field)?.into_owned()),
+            "EncodingType" => page.has_encoded_keys = scanner.text(field)? == "url",
+            _ => scanner.skip(field)?,
         }
     }
     Some(page)
 }
 
-fn object(reader: &mut Reader<&[u8]>) -> Option<ObjectMeta> {
+fn object<'a>(scanner: &mut Scanner<'a>, contents: Element<'a>) -> Option<ObjectMeta> {
     let mut object =
         ObjectMeta { key: String::new(), size: 0, etag: String::new(), last_modified: 0, content_type: None };
-    while let Some(field) = next_child(reader)? {
-        match field.local_name().as_ref() {
-            b"Key" => object.key = text(reader)?.into_owned(),
-            b"Size" => object.size = text(reader)?.parse().ok()?,
-            b"ETag" => object.etag = bare(Some(&text(reader)?)),
-            b"LastModified" => {
+    while let Some(field) = scanner.next_child(contents)? {
+        match field.name() {
+            "Key" => object.key = scanner.text(field)?.into_owned(),
+            "Size" => object.size = scanner.text(field)?.parse().ok()?,
+            "ETag" => object.etag = etag(scanner.escaped_text(field)?)?,
+            "LastModified" => {
                 object.last_modified =
-                    DateTime::from_str(&text(reader)?, Format::DateTimeWithOffset).ok()?.secs();
+                    DateTime::from_str(&scanner.text(field)?, Format::DateTimeWithOffset).ok()?.secs();
             }
-            _ => _ = reader.read_to_end(field.name()).ok()?,
+            _ => scanner.skip(field)?,
         }
     }
     Some(object)
+}
+
+/// Most stores escape the quotes. Without them, there is nothing to unescape.
+fn etag(escaped: &str) -> Option<String> {
+    let inside = |quote: &str| escaped.strip_prefix(quote)?.strip_suffix(quote);
+    let inside = inside("&quot;").or_else(|| inside("&#34;")).unwrap_or(escaped);
+    Some(bare(Some(&unescape(inside)?)))
 }
 
 #[cfg(test)]
@@ -174,23 +172,33 @@ mod tests {
             vec![ObjectMeta { key, size: 5, etag, last_modified: 1_255_369_830, content_type: None }];
         let next_token = Some("a&b".to_owned());
         let page = ListedPage { objects, is_truncated: true, next_token, has_encoded_keys: false };
-        assert_eq!(parse(PAGE.as_bytes()), Some(page));
+        assert_eq!(parse(PAGE), Some(page));
+    }
+
+    #[test]
+    fn an_etag_loses_its_quotes_however_they_are_written() {
+        for quote in ["", "\"", "&quot;", "&#34;", "&#x22;"] {
+            assert_eq!(etag(&format!("{quote}a&amp;b-2{quote}")).as_deref(), Some("a&b-2"), "{quote}");
+        }
     }
 
     #[test]
     fn only_a_whole_page_is_taken() {
-        for length in 0..PAGE.len() {
-            assert_eq!(parse(&PAGE.as_bytes()[..length]), None, "cut at {length}");
+        for (length, _) in PAGE.char_indices() {
+            assert_eq!(parse(&PAGE[..length]), None, "cut at {length}");
         }
         for (right, wrong) in [
             ("ListBucketResult", "Error"),
             (">5<", ">-5<"),
             ("&lt;", "<![CDATA[<]]>"),
             ("true", "yes"),
+            ("</Contents>", "</Content>"),
+            ("</Owner>", "</Other>"),
+            ("5</Size>", "5</Sizes>"),
             ("5</Size>", "5</Key>"),
             ("5</Size>", "5<b/></Size>"),
         ] {
-            assert_eq!(parse(PAGE.replace(right, wrong).as_bytes()), None, "{wrong}");
+            assert_eq!(parse(&PAGE.replace(right, wrong)), None, "{wrong}");
         }
     }
 }

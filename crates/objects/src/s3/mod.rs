@@ -1,4 +1,4 @@
-//! S3 and S3-compatible stores, through the SDK.
+//! S3 and S3-compatible stores. Reads, listings and writes from memory go through [`sender`], and all else through the SDK.
 
 mod attempts;
 mod authorities;
@@ -12,14 +12,16 @@ mod encoding;
 mod environment;
 mod error;
 mod gather;
-mod head;
 mod listing;
 mod probe;
+mod protection;
 mod proxy;
 mod put;
+mod read;
 mod regions;
 mod renewal;
 mod requester_pays;
+mod response;
 mod sender;
 mod sessions;
 mod signing;
@@ -43,4 +45,5 @@ pub(crate) use client::{client, in_region};
 pub use encoding::{decode_name, encode_name};
 pub(crate) use error::{no_credentials, request_error};
 pub(crate) use requester_pays::PAYER;
+pub(crate) use sessions::SESSION_TOKEN;
 pub(crate) use signing::SigningCredentials;

@@ -1,23 +1,20 @@
 //! Writes of objects from memory, in one request.
 
-use aws_sdk_s3::config::retry::RetryConfig;
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
 use braid_boxed::boxed;
 use bytes::Bytes;
-use tracing::{Instrument, debug_span};
+use tracing::Instrument;
 
-use super::attempts::{self, Attempt, Creation, Found, WRITER};
+use super::attempts::{self, Attempt, Creation, Found};
 use super::bucket::{S3Bucket, bare};
 use super::config::S3Timeouts;
+use super::protection::Protected;
 use super::regions::Route;
-use super::request_error;
-use super::sender::Sender;
+use super::sender::operation_span;
 use crate::presign::Unsigned;
 use crate::{ObjectError, PutOptions, PutResult};
 
-/// The header of the metadata entry [`WRITER`].
-const WRITER_HEADER: &str = "x-amz-meta-braid-writer";
+/// The header of the metadata entry that identifies the request that wrote an object.
+const WRITER: &str = "x-amz-meta-braid-writer";
 
 impl S3Bucket {
     /// Writes an object, with retries.
@@ -28,17 +25,13 @@ impl S3Bucket {
         options: PutOptions,
     ) -> Result<PutResult, ObjectError> {
         let route = self.route().await;
-        if self.is_directory() && !options.if_absent {
-            let put = Box::pin(self.put_request(key, body.into(), options.content_type).await.send()).await;
-            return self.written(key, put.map_err(|error| request_error(key, error))?.e_tag()).await;
-        }
         let writer = options.if_absent.then(|| hex::encode(self.random.bytes::<16>()));
         let put = Put {
             bucket: self,
             route,
             key,
             writer: writer.as_deref(),
-            body,
+            body: route.checksums.protect(body, self.transport, options.is_tree_file),
             content_type: options.content_type,
         };
         let S3Timeouts { attempts, first_pause, request, .. } = self.timeouts;
@@ -56,65 +49,37 @@ struct Put<'p> {
     key: &'p str,
     /// Set if the write must not replace anything.
     writer: Option<&'p str>,
-    body: Bytes,
+    body: Protected,
     content_type: Option<String>,
 }
 
 impl Put<'_> {
-    async fn send(&self, sender: &Sender) -> Attempt {
-        let encryption = self.bucket.encryption_headers();
-        let checksum =
-            self.bucket.checksums.then(|| STANDARD.encode(crc32c::crc32c(&self.body).to_be_bytes()));
+    fn request(&self) -> Unsigned<'_> {
         let headers = [
             ("content-type", Some(self.content_type.as_deref().unwrap_or("application/octet-stream"))),
             ("if-none-match", self.writer.map(|_| "*")),
-            (WRITER_HEADER, self.writer),
-            ("x-amz-checksum-crc32c", checksum.as_deref()),
-            ("x-amz-sdk-checksum-algorithm", checksum.as_ref().map(|_| "CRC32C")),
+            (WRITER, self.writer),
         ];
-        let headers =
-            headers.into_iter().chain(encryption).filter_map(|(name, value)| Some((name, value?))).collect();
-        let request =
-            Unsigned { method: "PUT", key: self.key, parameters: vec![("x-id", "PutObject")], headers };
-        let response = sender.send(&self.bucket.bucket, request, self.body.clone()).await?;
-        Ok(bare(response.headers().get("etag")))
-    }
-
-    /// SDK retries must be off: a retry would mistake its own earlier success for another writer's object.
-    async fn send_by_sdk(&self) -> Attempt {
-        let mut request =
-            self.bucket.put_request(self.key, self.body.clone().into(), self.content_type.clone()).await;
-        if let Some(writer) = self.writer {
-            request = request.if_none_match("*").metadata(WRITER, writer);
-        }
-        let once = aws_sdk_s3::Config::builder().retry_config(RetryConfig::disabled());
-        let put = request.customize().config_override(once).send().await;
-        Ok(bare(put.map_err(|error| request_error(self.key, error))?.e_tag()))
+        let headers = headers.into_iter().chain(self.bucket.encryption_headers());
+        let headers = headers.filter_map(|(name, value)| Some((name, value?))).chain(self.body.headers());
+        let parameters = vec![("x-id", "PutObject")];
+        Unsigned { method: "PUT", key: self.key, parameters, headers: headers.collect() }
     }
 }
 
 #[boxed]
 impl Creation for Put<'_> {
     async fn attempt(&self) -> Attempt {
-        match &self.route.sender {
-            Some(sender) => {
-                let span = debug_span!(
-                    "S3.PutObject",
-                    rpc.service = "S3",
-                    rpc.method = "PutObject",
-                    rpc.system = "aws-api"
-                );
-                self.send(sender).instrument(span).await
-            }
-            None => Box::pin(self.send_by_sdk()).await,
-        }
+        let request = self.request();
+        let response = self.route.sender.send(&self.bucket.bucket, &request, &self.body.payload);
+        let response = response.instrument(operation_span!("PutObject")).await?;
+        self.route.checksums.learn(&self.body, &response);
+        Ok(bare(response.headers().get("etag")))
     }
 
     async fn look(&self) -> Found {
-        let request = self.route.client.head_object().bucket(&self.bucket.bucket).key(self.key);
-        let head = request.send().await.map_err(|error| request_error(self.key, error))?;
-        let writer = head.metadata().and_then(|metadata| metadata.get(WRITER)).cloned();
-        Ok((bare(head.e_tag()), writer))
+        let head = self.bucket.head_response(self.key).await?;
+        Ok((bare(head.headers().get("etag")), head.headers().get(WRITER).map(str::to_owned)))
     }
 
     fn may_retry(&self) -> bool {

@@ -11,9 +11,10 @@ use aws_sdk_s3::config::{Builder, IdentityCache, Region, SharedHttpClient};
 use braid_types::Clock;
 use dashmap::DashMap;
 
-use super::client::http_client;
+use super::client::Pool;
 use super::config::S3Config;
 use super::error::bucket_region;
+use super::protection::Checksums;
 use super::renewal::Expiring;
 use super::requester_pays::RequesterPays;
 use super::sender::Sender;
@@ -32,8 +33,8 @@ pub(super) struct Route {
     pub(super) client: Client,
     pub(super) presigner: Presigner,
     pub(super) traffic: Arc<Traffic>,
-    /// `None` for a directory bucket, whose sessions only the SDK's requests use.
-    pub(super) sender: Option<Arc<Sender>>,
+    pub(super) sender: Arc<Sender>,
+    pub(super) checksums: Arc<Checksums>,
 }
 
 /// The routes to all buckets used so far.
@@ -74,12 +75,18 @@ impl Regions {
     /// credentials, which last longer.
     pub(super) fn to_directory(&self, bucket: &str) -> Route {
         let traffic = Traffic::new(bucket, self.config.concurrency);
-        let http = through(Arc::clone(&traffic), http_client());
+        let pool = Pool::new(self.config.timeouts);
         let region = self.others.as_ref().and_then(|_| region_of_directory(bucket));
         let region = region.unwrap_or_else(|| self.config.region.clone());
-        let settings = settings(&self.config, &traffic, &http).region(Region::new(region.clone()));
+        let settings = settings(&self.config, &traffic, &pool).region(Region::new(region.clone()));
         let with_iam = Client::from_conf(settings.clone().build());
         let sessions = Sessions::new(with_iam, bucket, Arc::clone(&self.clock));
+        let presigner = self.home.presigner.to(&region).to_directory();
+        // The signer learns the endpoint from a URL, which must not wait for a session.
+        let sessionless = Client::from_conf(settings.clone().disable_s3_express_session_auth(true).build());
+        let sender =
+            Sender::new(presigner.of_client(&sessionless), Arc::clone(&traffic), pool, self.config.timeouts);
+        let sender = Arc::new(sender.with_sessions(sessions.clone()));
         let credentials = SigningCredentials::new(self.config.credentials.clone(), Arc::clone(&self.clock));
         let settings = settings
             .identity_cache(IdentityCache::no_cache())
@@ -87,8 +94,8 @@ impl Regions {
             .express_credentials_provider(sessions.clone())
             .interceptor(sessions.clone())
             .retry_classifier(sessions);
-        let presigner = self.home.presigner.to(&region).to_directory();
-        Route { client: Client::from_conf(settings.build()), presigner, traffic, sender: None }
+        let checksums = Arc::new(Checksums::new(&self.config));
+        Route { client: Client::from_conf(settings.build()), presigner, traffic, sender, checksums }
     }
 
     /// Looks up a bucket's region. S3 names it in every response, unless the bucket does not exist.
@@ -105,21 +112,28 @@ impl Regions {
 
 fn ordinary(config: &S3Config, region: &str, presigner: Presigner) -> Route {
     let traffic = Traffic::new(region, config.concurrency);
-    let http = through(Arc::clone(&traffic), http_client());
-    let mut settings = settings(config, &traffic, &http).region(Region::new(region.to_owned()));
+    let pool = Pool::new(config.timeouts);
+    let mut settings = settings(config, &traffic, &pool).region(Region::new(region.to_owned()));
     if config.requester_pays {
         settings = settings.interceptor(RequesterPays);
     }
     let client = Client::from_conf(settings.build());
-    let sender = Sender::new(presigner.of_client(&client), Arc::clone(&traffic), config.timeouts);
-    Route { client, presigner, traffic, sender: Some(Arc::new(sender)) }
+    let sender = Sender::new(presigner.of_client(&client), Arc::clone(&traffic), pool, config.timeouts);
+    Route {
+        client,
+        presigner,
+        traffic,
+        sender: Arc::new(sender),
+        checksums: Arc::new(Checksums::new(config)),
+    }
 }
 
 /// Returns the settings for a client whose requests go through `traffic`, which alone limits retries.
-fn settings(config: &S3Config, traffic: &Arc<Traffic>, http: &SharedHttpClient) -> Builder {
+fn settings(config: &S3Config, traffic: &Arc<Traffic>, pool: &Pool) -> Builder {
+    let http = through(Arc::clone(traffic), SharedHttpClient::new(pool.clone()));
     let partition = RetryPartition::custom("braid").token_bucket(TokenBucket::unlimited()).build();
     let plain = client(config, config.endpoint_url.as_deref());
-    let settings = plain.config().to_builder().http_client(http.clone()).retry_partition(partition);
+    let settings = plain.config().to_builder().http_client(http).retry_partition(partition);
     let credentials = Expiring(config.credentials.clone(), config.timeouts.credentials);
     settings.credentials_provider(credentials).retry_classifier(Retries(Arc::clone(traffic)))
 }

@@ -111,7 +111,12 @@ mod tests {
 
     #[tokio::test]
     async fn requests_of_the_sdk_take_up_new_keys_that_have_no_expiry() {
-        let echo = any(async |headers: HeaderMap| headers["authorization"].to_str().unwrap().to_owned());
+        let echo = any(async |headers: HeaderMap| {
+            let signed = headers["authorization"].to_str().unwrap();
+            format!(
+                "<InitiateMultipartUploadResult><UploadId>{signed}</UploadId></InitiateMultipartUploadResult>"
+            )
+        });
         let served = serve_router(Router::new().fallback_service(echo)).await;
         let key = Arc::new(Mutex::new(""));
         let current = Arc::clone(&key);
@@ -122,8 +127,8 @@ mod tests {
         let store = S3Buckets::new(&config, clock(), Arc::new(SeededRandom::new(1))).bucket(BUCKET);
         for id in ["first", "second"] {
             *key.lock() = id;
-            let signed = store.get("key", None).await.unwrap();
-            assert!(String::from_utf8_lossy(&signed).contains(&format!("Credential={id}/")), "{signed:?}");
+            let signed = store.start_upload("key", None).await.unwrap();
+            assert!(signed.contains(&format!("Credential={id}/")), "{signed:?}");
         }
     }
 }

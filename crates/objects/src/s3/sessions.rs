@@ -36,7 +36,7 @@ const MARGIN: Duration = Duration::from_secs(1);
 const LIFE: Duration = Duration::from_secs(300);
 
 /// The header that names the session of a request.
-const TOKEN: &str = "x-amz-s3session-token";
+pub(crate) const SESSION_TOKEN: &str = "x-amz-s3session-token";
 
 /// The session of one bucket. It is renewed in the background, so that only the first request waits for one.
 #[derive(Debug, Clone)]
@@ -66,7 +66,8 @@ impl Sessions {
         Self(Arc::new(Shared { client, bucket, clock, kept, renewed }))
     }
 
-    async fn credentials(&self) -> Result<Credentials, ObjectError> {
+    /// Returns the current session. If there is none, one caller creates it and the others wait.
+    pub(super) async fn credentials(&self) -> Result<Credentials, ObjectError> {
         if let Some(credentials) = self.0.living() {
             return Ok(credentials);
         }
@@ -79,6 +80,14 @@ impl Sessions {
             tokio::spawn(renew(Arc::downgrade(&self.0)));
         }
         Ok(credentials)
+    }
+
+    /// Discards the session with this token, unless it has been replaced already.
+    pub(super) fn forget(&self, token: Option<&str>) {
+        let mut kept = self.0.kept.write();
+        if kept.as_ref().is_some_and(|session| session.credentials.session_token() == token) {
+            *kept = None;
+        }
     }
 }
 
@@ -103,13 +112,6 @@ impl Shared {
     fn pause(&self) -> Duration {
         let left = self.kept.read().as_ref().map_or(Duration::ZERO, Session::left);
         (left / 2).clamp(MARGIN, RENEWAL)
-    }
-
-    fn forget(&self, token: &str) {
-        let mut kept = self.kept.write();
-        if kept.as_ref().is_some_and(|session| session.credentials.session_token() == Some(token)) {
-            *kept = None;
-        }
     }
 }
 
@@ -175,7 +177,7 @@ impl Intercept for Sessions {
         _: &RuntimeComponents,
         state: &mut ConfigBag,
     ) -> Result<(), BoxError> {
-        if let Some(token) = context.request().headers().get(TOKEN) {
+        if let Some(token) = context.request().headers().get(SESSION_TOKEN) {
             state.interceptor_state().store_put(SignedBy(token.to_owned()));
         }
         Ok(())
@@ -190,7 +192,7 @@ impl Intercept for Sessions {
         if has_ended(context.response())
             && let Some(SignedBy(token)) = state.load::<SignedBy>()
         {
-            self.0.forget(token);
+            self.forget(Some(token));
         }
         Ok(())
     }
@@ -216,7 +218,7 @@ impl ClassifyRetry for Sessions {
 
 /// Returns whether S3 rejected the session. A HEAD response gives no reason, but a session permits every
 /// request, so a denial means that it has expired.
-fn has_ended(response: &HttpResponse) -> bool {
+pub(super) fn has_ended(response: &HttpResponse) -> bool {
     let says = |body: &[u8]| {
         let body = String::from_utf8_lossy(body);
         ["<Code>ExpiredToken</Code>", "<Code>InvalidToken</Code>"].iter().any(|code| body.contains(code))

@@ -5,6 +5,7 @@ mod credentials;
 mod directory;
 mod other_stores;
 mod put;
+mod read;
 mod retries;
 
 use std::sync::Arc;

@@ -3,16 +3,13 @@
 use std::time::Duration;
 
 use aws_sdk_s3::config::RequestChecksumCalculation;
-use aws_sdk_s3::operation::get_object::GetObjectOutput;
-use aws_sdk_s3::primitives::ByteStream as SdkStream;
 use aws_sdk_s3::types::{
-    ChecksumType, CompletedMultipartUpload, CompletedPart, EncodingType, MetadataDirective, TaggingDirective,
+    CompletedMultipartUpload, CompletedPart, EncodingType, MetadataDirective, TaggingDirective,
 };
 use aws_smithy_types::DateTime;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use braid_boxed::boxed;
-use braid_types::integrity::Crc;
 use bytes::Bytes;
 use futures::TryStreamExt;
 use md5::{Digest, Md5};
@@ -23,8 +20,8 @@ use super::copy::{Inspected, copy_in_parts, inspect_source, unchanged_source};
 use super::listing::check_advance;
 use super::{decode_name, encode_name, gather, request_error};
 use crate::{
-    ByteRange, ByteStream, MAX_PAGE, ObjectError, ObjectMeta, Page, PartMeta, PartPage, PartPlace, Presigned,
-    PutResult, Reading, Source, Transfers, Transport, UploadMeta, check_key,
+    ByteRange, MAX_PAGE, ObjectError, Page, PartMeta, PartPage, PartPlace, Presigned, PutResult, Reading,
+    Source, Transfers, Transport, UploadMeta, check_key,
 };
 
 /// Maximum size of one PUT in S3.
@@ -86,23 +83,7 @@ impl Transfers for S3Bucket {
 
     async fn read(&self, key: &str, range: Option<ByteRange>) -> Result<Reading, ObjectError> {
         check_key(key)?;
-        let invalid = || ObjectError::InvalidRange { key: key.to_owned() };
-        let header = range.map(|range| range.header().ok_or_else(invalid)).transpose()?;
-        let request = self.client().await.get_object().bucket(&self.bucket).key(key).set_range(header);
-        // With `checksum_mode` the SDK would compare the checksum too, but only after it has handed out the last bytes.
-        let request = request.customize().mutate_request(|request| {
-            request.headers_mut().insert("x-amz-checksum-mode", "ENABLED");
-        });
-        let answer = request.send().await.map_err(|error| request_error(key, error))?;
-        if range.is_some() && answer.content_length() == Some(0) {
-            return Err(invalid());
-        }
-        Ok(Reading {
-            meta: meta(key, &answer),
-            has_opaque_etag: self.is_directory() || has_own_key(&answer),
-            crc: crc(&answer).filter(|_| range.is_none()),
-            body: chunks(key.to_owned(), answer.body),
-        })
+        self.get_stream(key, range).await
     }
 
     async fn write(
@@ -342,44 +323,8 @@ impl S3Bucket {
     }
 }
 
-/// Extracts the object's metadata from the response to a full or range read.
-fn meta(key: &str, answer: &GetObjectOutput) -> ObjectMeta {
-    let whole = answer.content_range().and_then(|range| range.rsplit_once('/')?.1.parse().ok());
-    ObjectMeta {
-        key: key.to_owned(),
-        size: whole.unwrap_or_else(|| size(answer.content_length())),
-        etag: bare(answer.e_tag()),
-        last_modified: answer.last_modified().map_or(0, DateTime::secs),
-        content_type: answer.content_type().map(str::to_owned),
-    }
-}
-
-/// Returns whether the object is encrypted with SSE-KMS or SSE-C.
-fn has_own_key(answer: &GetObjectOutput) -> bool {
-    answer.server_side_encryption().is_some_and(|algorithm| algorithm.as_str().starts_with("aws:kms"))
-        || answer.sse_customer_algorithm().is_some()
-}
-
-fn crc(answer: &GetObjectOutput) -> Option<Crc> {
-    Crc::from_headers(answer.checksum_crc64_nvme(), answer.checksum_crc32_c(), answer.checksum_crc32())
-        .filter(|_| answer.checksum_type() != Some(&ChecksumType::Composite))
-}
-
 fn quoted(etag: &str) -> String {
     format!("\"{etag}\"")
-}
-
-fn chunks(key: String, body: SdkStream) -> ByteStream<ObjectError> {
-    ByteStream::new(futures::stream::try_unfold((key, body), async |(key, mut body)| {
-        match body.next().await {
-            None => Ok(None),
-            Some(Ok(chunk)) => Ok(Some((chunk, (key, body)))),
-            Some(Err(error)) => {
-                let reason = format!("the object's transfer was interrupted: {error}");
-                Err(ObjectError::Unavailable { key, reason })
-            }
-        }
-    }))
 }
 
 /// Returns whether S3 rejected a copy as too large for one request. The limit is 5 GiB.

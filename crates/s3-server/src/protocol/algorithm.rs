@@ -2,6 +2,7 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use braid_objects::CrcPolynomial;
 use s3s::checksum::ChecksumHasher;
 use s3s::crypto::{Checksum as _, Crc32, Crc32c, Crc64Nvme, Sha1, Sha256};
 use s3s::dto::Checksum;
@@ -111,46 +112,14 @@ impl Algorithm {
     /// Returns the checksum of the content of consecutive parts, from the size and the checksum of each. Only a CRC can do that.
     pub fn combine<'a>(self, parts: impl IntoIterator<Item = (u64, &'a [u8])>) -> Option<Vec<u8>> {
         let crc = match self {
-            Self::Crc32 => Crc { polynomial: 0xedb8_8320, bits: 32 },
-            Self::Crc32c => Crc { polynomial: 0x82f6_3b78, bits: 32 },
-            Self::Crc64Nvme => Crc { polynomial: 0x9a6c_9329_ac4b_c9b5, bits: 64 },
+            Self::Crc32 => CrcPolynomial::CRC32,
+            Self::Crc32c => CrcPolynomial::CRC32C,
+            Self::Crc64Nvme => CrcPolynomial::CRC64NVME,
             Self::Sha1 | Self::Sha256 => return None,
         };
         let number = |bytes: &[u8]| bytes.iter().fold(0, |number, byte| number << 8 | u64::from(*byte));
-        let whole = parts.into_iter().fold(0, |before, (size, part)| crc.shift(before, size) ^ number(part));
+        let whole = parts.into_iter().fold(0, |before, (size, part)| crc.append(before, number(part), size));
         Some(whole.to_be_bytes()[8 - crc.bits / 8..].to_vec())
-    }
-}
-
-/// Arithmetic modulo the polynomial of a reflected CRC, in which the highest bit stands for 1 and the next for x.
-struct Crc {
-    polynomial: u64,
-    bits: usize,
-}
-
-impl Crc {
-    /// Returns what a checksum contributes to that of content with `bytes` more bytes: itself times x to the power of their bits.
-    fn shift(&self, mut checksum: u64, mut bytes: u64) -> u64 {
-        let mut factor = 1 << (self.bits - 1 - 8);
-        while bytes != 0 {
-            if bytes & 1 == 1 {
-                checksum = self.multiply(checksum, factor);
-            }
-            factor = self.multiply(factor, factor);
-            bytes >>= 1;
-        }
-        checksum
-    }
-
-    fn multiply(&self, left: u64, mut right: u64) -> u64 {
-        let mut product = 0;
-        for bit in (0..self.bits).rev() {
-            if left >> bit & 1 == 1 {
-                product ^= right;
-            }
-            right = if right & 1 == 1 { right >> 1 ^ self.polynomial } else { right >> 1 };
-        }
-        product
     }
 }
 

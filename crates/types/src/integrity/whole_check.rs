@@ -8,7 +8,7 @@ use md5::{Digest, Md5};
 use super::{Found, Recorded, Verdict};
 
 /// The CRC that a store keeps of a whole object, and the running CRC of the bytes that have arrived.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Crc {
     expected: u64,
     running: Box<crc_fast::Digest>,
@@ -26,6 +26,21 @@ impl Crc {
         parse(crc64nvme, CrcAlgorithm::Crc64Nvme, 8)
             .or_else(|| parse(crc32c, CrcAlgorithm::Crc32Iscsi, 4))
             .or_else(|| parse(crc32, CrcAlgorithm::Crc32IsoHdlc, 4))
+    }
+
+    /// Returns the CRC of the whole object that a response names. `header` looks up its headers, by names in lower case.
+    pub fn of_response<'r>(header: impl Fn(&'static str) -> Option<&'r str>) -> Option<Self> {
+        Self::from_headers(
+            header("x-amz-checksum-crc64nvme"),
+            header("x-amz-checksum-crc32c"),
+            header("x-amz-checksum-crc32"),
+        )
+        .filter(|_| header("x-amz-checksum-type") != Some("COMPOSITE"))
+    }
+
+    /// Adds the bytes that `next` has got. It must be a clone from before the first update.
+    pub fn append(&mut self, next: &Self) {
+        self.running.combine(&next.running);
     }
 
     /// Adds the next bytes.
@@ -52,8 +67,8 @@ pub struct WholeCheck {
 impl WholeCheck {
     /// Chooses the checksums for a response. `is_checked_by_store` says that the store is in this process and checks what it reads.
     pub fn new(recorded: &Recorded, found: &Found, crc: Option<Crc>, is_checked_by_store: bool) -> Self {
-        let is_covered = recorded.judge(found) == Verdict::Same && (crc.is_some() || is_checked_by_store);
-        Self { crc, md5: (recorded.has_md5(found) && !is_covered).then(Md5::new) }
+        let needs_md5 = recorded.needs_md5(found, crc.is_some() || is_checked_by_store);
+        Self { crc, md5: needs_md5.then(Md5::new) }
     }
 
     /// Returns whether it computes any checksum.

@@ -52,7 +52,7 @@ fn steps() -> impl Strategy<Value = Step> {
 async fn take(step: Step, store: &Arc<dyn ObjectStore>) -> String {
     match step {
         Step::Put(key, body, if_absent) => {
-            let options = PutOptions { if_absent, content_type: Some("x/y".to_owned()) };
+            let options = PutOptions { if_absent, content_type: Some("x/y".to_owned()), is_tree_file: false };
             format!("{:?}", store.put(&key, Bytes::from(body), options).await)
         }
         Step::Get(key, range) => format!("{:?}", store.get(&key, range).await),

@@ -52,11 +52,11 @@ async fn they_are_renewed_while_the_store_is_used() {
     assert!(matches!(denied, ObjectError::Denied { .. }), "{denied}");
     store.put("key", "3".into(), PutOptions::default()).await.unwrap();
 
-    // Reads are sent by the SDK, which keeps credentials of its own.
+    // Deletions are sent by the SDK, which keeps credentials of its own.
     let store = bucket(&server, &ids, 3);
-    store.get("key", None).await.unwrap();
-    assert!(matches!(store.get("key", None).await, Err(ObjectError::Denied { .. })));
-    assert_eq!(store.get("key", None).await.unwrap(), "3");
+    store.delete("key").await.unwrap();
+    assert!(matches!(store.delete("key").await, Err(ObjectError::Denied { .. })));
+    store.delete("key").await.unwrap();
 }
 
 #[tokio::test]

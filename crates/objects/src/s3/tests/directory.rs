@@ -78,6 +78,26 @@ async fn one_session_serves_many_requests_and_urls_outlive_it() {
 }
 
 #[tokio::test]
+async fn concurrent_requests_wait_for_one_session() {
+    let server = served(Settings::instant()).await;
+    let store = bucket(&config(&server, SECRET_ACCESS_KEY), BUCKET);
+    let reads = futures::future::join_all((0..20).map(|_| store.get("absent", None))).await;
+    assert!(reads.iter().all(|read| matches!(read, Err(ObjectError::NotFound { .. }))), "{reads:?}");
+    assert_eq!(server.counts().requests(BucketKind::Directory, Operation::CreateSession), 1);
+}
+
+#[tokio::test]
+async fn each_attempt_after_a_refused_session_has_a_new_one() {
+    let faults = BTreeMap::from([(Fault::EndedSession, 1.0)]);
+    let server = served(Settings { faults, ..Settings::instant() }).await;
+    let config = config(&server, SECRET_ACCESS_KEY);
+    let error = bucket(&config, BUCKET).put("key", "body".into(), PutOptions::default()).await.unwrap_err();
+    assert!(error.is_retryable() && !error.may_have_happened(), "{error}");
+    let sessions = server.counts().requests(BucketKind::Directory, Operation::CreateSession);
+    assert_eq!(sessions, u64::from(config.timeouts.attempts));
+}
+
+#[tokio::test]
 async fn a_session_that_ends_early_fails_no_request() {
     let faults = BTreeMap::from([(Fault::EndedSession, 0.2)]);
     let server = served(Settings { faults, ..Settings::instant() }).await;

@@ -78,6 +78,8 @@ async fn a_store_that_does_not_respond_times_out() {
         let put = store.put("key", "body".into(), PutOptions::default()).await;
         assert_eq!(put, Err(ObjectError::Timeout { key: "key".into() }));
         assert_eq!(store.head("key").await, Err(ObjectError::Timeout { key: "key".into() }));
+        assert_eq!(store.get("key", None).await, Err(ObjectError::Timeout { key: "key".into() }));
+        assert_eq!(store.list("key", None, 1).await, Err(ObjectError::Timeout { key: "key".into() }));
     }
 }
 
@@ -91,10 +93,29 @@ async fn the_signature_covers_the_body() {
 }
 
 #[tokio::test]
+async fn a_tree_file_goes_by_its_crc_once_the_store_has_computed_one() {
+    let hashes = Arc::new(Mutex::new(Vec::new()));
+    let seen = Arc::clone(&hashes);
+    let alter = move |request: Request, next: Next| {
+        seen.lock().push(request.headers()["x-amz-content-sha256"] == "UNSIGNED-PAYLOAD");
+        next.run(request.map(|_| Body::from("else")))
+    };
+    let server = serve_behind(clock(), |router| router.layer(from_fn(alter))).await;
+    let store = server.over_s3(clock());
+    let tree_file = || PutOptions { is_tree_file: true, ..PutOptions::if_absent() };
+    store.put("first", "else".into(), tree_file()).await.unwrap();
+    let damaged = store.put("second", "body".into(), tree_file()).await.unwrap_err();
+    assert!(damaged.to_string().contains("BadDigest"), "{damaged}");
+    store.put("second", "else".into(), tree_file()).await.unwrap();
+    store.put("other", "else".into(), PutOptions::default()).await.unwrap();
+    assert_eq!(*hashes.lock(), [false, true, true, false]);
+}
+
+#[tokio::test]
 async fn a_content_type_cannot_add_a_header() {
     let (_served, store, asked) = scripted(&[(200, "")]).await;
     let options =
-        PutOptions { content_type: Some("a\r\nx-amz-acl: public-read".to_owned()), if_absent: false };
+        PutOptions { content_type: Some("a\r\nx-amz-acl: public-read".to_owned()), ..PutOptions::default() };
     let error = store.put("key", Bytes::new(), options).await.unwrap_err();
     assert!(error.to_string().contains("control characters") && *asked.lock() == 0, "{error}");
 }

@@ -2,12 +2,15 @@
 
 use aws_sdk_s3::Client;
 use aws_sdk_s3::primitives::ByteStream;
-use aws_sdk_s3::types::{CompletedMultipartUpload, CompletedPart, Part};
+use aws_sdk_s3::types::{ChecksumMode, CompletedMultipartUpload, CompletedPart, Part};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use braid_objects::testing::{BUCKET, clock};
 use md5::{Digest, Md5};
 
 use super::server::{Server, serve};
 use super::{refusal, refused};
+use crate::protocol::Algorithm;
 
 async fn served() -> (Server, Client) {
     let server = serve(clock()).await;
@@ -47,6 +50,9 @@ async fn parts_become_an_object() {
     let get = sdk.get_object().bucket(BUCKET).key("key").send().await.unwrap();
     assert_eq!((get.content_type(), get.metadata().unwrap()["color"].as_str()), (Some("a/b"), "blue"));
     assert!(get.body.collect().await.unwrap().to_vec() == bodies.concat());
+    let head = sdk.head_object().bucket(BUCKET).key("key").checksum_mode(ChecksumMode::Enabled);
+    let crc = STANDARD.encode(Algorithm::Crc64Nvme.digest(&bodies.concat()));
+    assert_eq!(head.send().await.unwrap().checksum_crc64_nvme, Some(crc));
     let seam =
         sdk.get_object().bucket(BUCKET).key("key").range("bytes=1199999-1200000").send().await.unwrap();
     assert_eq!(seam.body.collect().await.unwrap().to_vec(), [1, 2]);
