@@ -7,6 +7,7 @@ use braid_types::{Clock, Error, Random, RequestId, SystemClock, SystemRandom};
 use braid_wire::RequestIds;
 use braid_wire::{Retries, RetryPolicy};
 use http::{Extensions, Request, Response};
+use tokio::sync::Semaphore;
 use tonic::body::Body;
 use tonic::codegen::StdError;
 use tonic::metadata::{Ascii, MetadataValue};
@@ -53,6 +54,8 @@ struct Shared {
     /// Whether an object store has required the MD5 of the data in a request header.
     sends_md5: AtomicBool,
     accepted_copies: transfer::AcceptedCopies,
+    /// Permits for the connections that downloads use beside their first.
+    extra_connections: Semaphore,
 }
 
 impl Client {
@@ -152,6 +155,7 @@ impl Client {
             request_ids: RequestIds::default(),
             sends_md5: AtomicBool::new(false),
             accepted_copies: transfer::AcceptedCopies::default(),
+            extra_connections: Semaphore::new(transfer::EXTRA_CONNECTIONS),
         };
         Ok(Self {
             shared: Arc::new(shared),
@@ -217,7 +221,11 @@ impl Client {
         &self.shared.sends_md5
     }
 
-    pub(crate) fn http(&self) -> &reqwest::Client {
-        &self.shared.http
+    pub(crate) fn http(&self, url: &str) -> &reqwest::Client {
+        self.shared.http.for_url(url)
+    }
+
+    pub(crate) fn extra_connections(&self) -> &Semaphore {
+        &self.shared.extra_connections
     }
 }

@@ -1,6 +1,7 @@
 """All readers agree about data that is replaced, copied, lost or damaged in transit."""
 
 import random
+import subprocess
 import time
 
 import botocore.exceptions
@@ -65,6 +66,26 @@ def test_a_whole_read_takes_one_request_and_finds_a_flipped_bit(lake, size):
         before = lake.gets()
         assert (outcome(read, data), lake.gets() - before) == ("right", 1), name
         lake.cluster.set_s3(faults={"flipped-bit": 1})
+        assert outcome(read, data) == "refused", name
+
+
+@pytest.mark.parametrize("size", [33 * MIB, 65 * MIB], ids=["one part", "multipart"])
+def test_a_download_in_ranges_finds_a_flipped_bit_and_leaves_no_file(lake, tmp_path, size):
+    data = (LARGE * 11)[:size]
+    original, copy = tmp_path / "original", tmp_path / "copy"
+    original.write_bytes(data)
+    address = f"braid://{lake.name}/main/file"
+    lake.run("put", str(original), address)
+    before = lake.gets()
+    lake.run("get", address, str(copy))
+    assert copy.read_bytes() == data and lake.gets() - before == size // (16 * MIB)
+    copy.unlink()
+    lake.cluster.set_s3(faults={"flipped-bit": 1})
+    with pytest.raises(subprocess.CalledProcessError) as raised:
+        lake.run("get", address, str(copy))
+    assert b"does not match its entry" in raised.value.stderr
+    assert list(tmp_path.iterdir()) == [original]
+    for name, read in lake.whole_readers().items():
         assert outcome(read, data) == "refused", name
 
 

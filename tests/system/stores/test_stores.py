@@ -208,6 +208,16 @@ def test_an_upload_of_unknown_length_can_be_copied_whole_and_in_parts(lake):
         assert gateway.get_object(Bucket="copies", Key=f"main/{path}")["Body"].read() == LARGE
 
 
+@pytest.mark.parametrize("copies", [2, 4], ids=["one part", "multipart"])
+def test_a_large_file_is_downloaded_whole(lake, tmp_path, copies):
+    original, copy = tmp_path / "original", tmp_path / "copy"
+    original.write_bytes(LARGE * copies)
+    lake.create(f"ranges{copies}")
+    lake.run("put", str(original), f"braid://ranges{copies}/main/a")
+    lake.run("get", f"braid://ranges{copies}/main/a", str(copy))
+    assert copy.read_bytes() == LARGE * copies
+
+
 def test_a_copy_inherits_no_tags(lake):
     bucket = lake.store.client
     bucket.put_object(Bucket=BUCKET, Key="landing/a", Body=LARGE[:50_000], Tagging="scratch=yes")

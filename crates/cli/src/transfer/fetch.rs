@@ -125,11 +125,12 @@ pub(crate) async fn fetch_one(
     download: Download,
 ) -> Result<u64, TransferError> {
     let size = download.object.entry.size;
-    let mut partial = target.begin(name, fetching.random).await?;
-    let mut writer = partial.writer();
+    let partial = target.begin(name, fetching.random).await?;
     let progress = Some(fetching.meter.of_one());
-    let got = fetching.client.get(fetching.repository, &fetching.reference, download, &mut writer, progress);
-    Box::pin(got).await?;
+    fetching
+        .client
+        .get_file(fetching.repository, &fetching.reference, download, partial.file(), progress)
+        .await?;
     partial.keep().await?;
     fetching.transferred.add(size);
     Ok(size)

@@ -93,7 +93,7 @@ fn begin(root: &Dir, name: LocalName, temporary: OsString) -> Result<Partial, Tr
     check_way(&folder, name.file.as_ref())?;
     let mut options = OpenOptions::new();
     let file = folder.open_with(&temporary, options.write(true).create_new(true))?.into_std();
-    Ok(Partial { folder, temporary, name: name.file, file: Some(file) })
+    Ok(Partial { folder, temporary, name: name.file, file })
 }
 
 fn enter_all(root: &Dir, parts: &[OsString]) -> Result<Dir, TransferError> {
@@ -154,14 +154,13 @@ pub(crate) struct Partial {
     folder: Dir,
     temporary: OsString,
     name: OsString,
-    /// Taken by the writer.
-    file: Option<std::fs::File>,
+    file: std::fs::File,
 }
 
 impl Partial {
-    /// Returns the writer for the data. Call it only once.
-    pub(crate) fn writer(&mut self) -> tokio::fs::File {
-        tokio::fs::File::from_std(self.file.take().expect("the writer is asked for once"))
+    /// Returns the file for the data.
+    pub(crate) fn file(&self) -> &std::fs::File {
+        &self.file
     }
 
     /// Renames the complete file to its final name, replacing any file of that name.
@@ -185,20 +184,18 @@ impl Drop for Partial {
 #[cfg(test)]
 mod tests {
     use std::fs;
+    use std::io::Write;
     use std::os::unix::fs::symlink;
 
     use braid_types::SeededRandom;
     use tempfile::TempDir;
-    use tokio::io::AsyncWriteExt;
 
     use super::*;
 
     async fn write(folder: &TempDir, name: &str, data: &str) -> Result<(), TransferError> {
         let target = Target::existing(folder.path()).unwrap();
-        let mut partial = target.begin(LocalName::new(name).unwrap(), &SeededRandom::new(1)).await?;
-        let mut writer = partial.writer();
-        writer.write_all(data.as_bytes()).await?;
-        writer.flush().await?;
+        let partial = target.begin(LocalName::new(name).unwrap(), &SeededRandom::new(1)).await?;
+        partial.file().write_all(data.as_bytes())?;
         Ok(partial.keep().await?)
     }
 
@@ -232,9 +229,8 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         fs::write(folder.path().join("a"), "old").unwrap();
         let target = Target::existing(folder.path()).unwrap();
-        let mut partial = target.begin(LocalName::new("a").unwrap(), &SeededRandom::new(1)).await.unwrap();
-        let mut writer = partial.writer();
-        writer.write_all(b"half").await.unwrap();
+        let partial = target.begin(LocalName::new("a").unwrap(), &SeededRandom::new(1)).await.unwrap();
+        partial.file().write_all(b"half").unwrap();
         assert_eq!(names(folder.path()).len(), 2);
         drop(partial);
         assert_eq!(names(folder.path()), ["a"]);

@@ -158,11 +158,12 @@ impl<'a> PlanExecutor<'a> {
     async fn fetch(&self, path: &str, download: Download, meter: &Meter) -> Result<Stamp, TransferError> {
         let version = Version::of(&download.object.entry);
         let name = LocalName::new(path).map_err(TransferError::file)?;
-        let mut partial = self.target.begin(name, &*self.random).await?;
-        let (mut writer, progress) = (partial.writer(), Some(meter.of_one()));
-        Box::pin(self.client.get(&self.source.repository, &self.commit, download, &mut writer, progress))
+        let partial = self.target.begin(name, &*self.random).await?;
+        let progress = Some(meter.of_one());
+        self.client
+            .get_file(&self.source.repository, &self.commit, download, partial.file(), progress)
             .await?;
-        writer.into_std().await.set_modified(time(version.modified)).map_err(TransferError::file)?;
+        partial.file().set_modified(time(version.modified)).map_err(TransferError::file)?;
         self.check_unchanged(path)?;
         partial.keep_now()?;
         Ok(Stamp::of(&fs::symlink_metadata(self.folder.join(path))?))

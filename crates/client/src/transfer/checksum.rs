@@ -1,6 +1,6 @@
 //! Verification of data against entity tags.
 
-use braid_types::integrity::{Crc, Found, Recorded, is_directory_bucket, looks_like_md5};
+use braid_types::integrity::{Crc, Found, Recorded, Verdict, is_directory_bucket, looks_like_md5};
 use braid_types::{Entry, Time};
 use http::HeaderMap;
 use reqwest::{Response, Url};
@@ -30,13 +30,7 @@ fn is_in_directory_bucket(url: &Url) -> bool {
 
 /// Returns the store's CRC of the whole object, if the response has one.
 pub(super) fn stored_crc(headers: &HeaderMap) -> Option<Crc> {
-    let header = |name| headers.get(name).and_then(|value| value.to_str().ok());
-    Crc::from_headers(
-        header("x-amz-checksum-crc64nvme"),
-        header("x-amz-checksum-crc32c"),
-        header("x-amz-checksum-crc32"),
-    )
-    .filter(|_| header("x-amz-checksum-type") != Some("COMPOSITE"))
+    Crc::of_response(|name| headers.get(name)?.to_str().ok())
 }
 
 /// Returns what a response says of an object. The caller checks that it has `size` bytes.
@@ -54,6 +48,15 @@ pub(super) fn found_in(response: &Response, size: u64) -> Found {
 /// unproven under this assumption needs.
 pub(super) fn recorded_as_copy(entry: &Entry) -> Recorded {
     Recorded { copied_until: Some(i64::MAX), ..Recorded::of(entry, "") }
+}
+
+/// Returns whether the MD5 of a download can change the verdict on it.
+pub(super) fn needs_md5(recorded: &Recorded, found: &Found, crc: Option<&Crc>) -> bool {
+    match recorded.judge(found) {
+        Verdict::Same => recorded.needs_md5(found, crc.is_some()),
+        // The server may say that the storage is no copy, and then the MD5 decides.
+        _ => looks_like_md5(&recorded.checksum),
+    }
 }
 
 /// Returns whether data with this MD5 was stored under `tag`.
@@ -105,6 +108,31 @@ mod tests {
             assert_eq!(stored.is_right(), is_right);
         }
         assert!(stored_crc(&headers(&[])).is_none());
+    }
+
+    #[test]
+    fn an_md5_is_computed_only_where_it_decides() {
+        let crc = stored_crc(&headers(&[("x-amz-checksum-crc64nvme", "rosUhgp5mIg=")]));
+        for (checksum, etag, has_opaque_etag, crc, expected) in [
+            (DATA, DATA, false, None, true),
+            (DATA, DATA, false, crc.as_ref(), false),
+            (DATA, DATA, true, None, false),
+            (DATA, OTHER, true, crc.as_ref(), true),
+            (DATA, PARTS, false, None, false),
+            (PARTS, PARTS, false, None, false),
+            (PARTS, OTHER, false, None, false),
+        ] {
+            let recorded = Recorded {
+                address: "s3://lake/a".to_owned(),
+                size: 3,
+                checksum: checksum.to_owned(),
+                modified: 0,
+                is_own: false,
+                copied_until: Some(i64::MAX),
+            };
+            let found = Found { size: 3, etag: etag.to_owned(), has_opaque_etag, modified: None };
+            assert_eq!(needs_md5(&recorded, &found, crc), expected, "{checksum} {found:?} {crc:?}");
+        }
     }
 
     #[test]

@@ -6,6 +6,7 @@ use std::time::Duration;
 use braid_types::integrity::{Crc, Found, Verdict};
 use braid_types::{Code, Error, ObjectPath, RefExpression, RepositoryName, inline};
 use braid_wire::{CACHED_DOWNLOAD, Download, Object};
+use bytes::Bytes;
 use http::StatusCode;
 use http::header::RANGE;
 use md5::{Digest, Md5};
@@ -13,7 +14,7 @@ use reqwest::Response;
 use tokio::io::{AsyncWrite, AsyncWriteExt};
 use tokio::time::timeout;
 
-use super::checksum::{found_in, recorded_as_copy, stored_crc};
+use super::checksum::{found_in, needs_md5, recorded_as_copy, stored_crc};
 use super::store::{Next, Refusal, traced};
 use super::{Progress, TransferError};
 use crate::client::Client;
@@ -58,20 +59,36 @@ impl Client {
         sink: &mut W,
         progress: Option<Progress>,
     ) -> Result<(), TransferError> {
-        let mut download = download;
+        self.get_in_order((repository, reference), download, None, sink, progress).await
+    }
+
+    /// Does the work of [`Client::get`]. `first` is the response to a request for the whole object, if one was sent already.
+    pub(super) async fn get_in_order<W: AsyncWrite + Unpin + Send>(
+        &self,
+        (repository, reference): (&RepositoryName, &RefExpression),
+        mut download: Download,
+        mut first: Option<Response>,
+        sink: &mut W,
+        progress: Option<Progress>,
+    ) -> Result<(), TransferError> {
         let mut writing = Writing::new(sink, progress, download.object.entry.size);
         if let Some(data) = inline::data(&download.object.entry.address) {
             writing.write(download.object.path.as_str(), &data).await?;
             return writing.deliver(&download.object).await;
         }
-        let mut next = self.next_by_clock(download.expires_at);
+        let mut next = if first.is_some() { Next::Again } else { self.next_by_clock(download.expires_at) };
         let mut retries = self.retries();
         let mut source = Cow::Borrowed(self);
         loop {
             if next == Next::Renew {
                 download = source.renewed(repository, reference, download.object).await?;
             }
-            let mut got = self.get_once(&download, &mut writing).await?;
+            let mut got = match first.take() {
+                Some(response) => {
+                    writing.receive(&download.object, response, 0, self.timeouts().idle).await?
+                }
+                None => self.get_once(&download, &mut writing).await?,
+            };
             if download.url.contains(CACHED_DOWNLOAD) {
                 if got.is_ok() && writing.verdict(&download.object) == Verdict::Same {
                     return writing.deliver(&download.object).await;
@@ -90,7 +107,7 @@ impl Client {
                     }
                     Verdict::Unproven => {
                         let (found, md5) = (writing.found().clone(), writing.md5());
-                        self.settle((repository, reference), &download.object, found, Some(&md5)).await?;
+                        self.settle((repository, reference), &download.object, found, md5.as_deref()).await?;
                         tracing::warn!(path = %download.object.path, "data was checked by its size only: its entity tag has changed");
                         return writing.deliver(&download.object).await;
                     }
@@ -122,34 +139,55 @@ impl Client {
         download: &Download,
         writing: &mut Writing<'_, W>,
     ) -> Result<Result<(), Refusal>, TransferError> {
-        let (path, size) = (download.object.path.as_str(), download.object.entry.size);
+        let size = download.object.entry.size;
         if writing.written == size && writing.answer.is_some() {
             return Ok(Ok(()));
         }
-        let mut request = self.http().get(&download.url);
         // If a worker sent all, only the store can tell whether the entity tag is an MD5: its last byte is asked for.
         let from = writing.written.min(size.saturating_sub(1));
-        if writing.written > 0 {
-            request = request.header(RANGE, format!("bytes={from}-"));
+        let range = (writing.written > 0).then(|| format!("bytes={from}-"));
+        match self.request_data(download, range).await {
+            Ok(response) => writing.receive(&download.object, response, from, self.timeouts().idle).await,
+            Err(refusal) => Ok(Err(refusal)),
         }
+    }
+
+    /// Sends one request with this value of `Range`, and returns the response if it is a success.
+    pub(super) async fn request_data(
+        &self,
+        download: &Download,
+        range: Option<String>,
+    ) -> Result<Response, Refusal> {
+        let path = download.object.path.as_str();
         let idle = self.timeouts().idle;
-        match timeout(idle, traced(request, "download")).await {
-            Err(_) => Ok(Err(Refusal::stalled(path))),
-            Ok(Err(error)) => Ok(Err(Refusal::broken(path, error))),
-            Ok(Ok(response)) if response.status().is_success() => {
-                writing.receive(&download.object, response, from, idle).await
-            }
-            Ok(Ok(response)) => Ok(Err(Refusal::read(path, response, idle).await)),
+        let mut request = self.http(&download.url).get(&download.url);
+        if let Some(range) = range {
+            request = request.header(RANGE, range);
+        }
+        let response =
+            timeout(idle, traced(request, "download")).await.map_err(|_| Refusal::stalled(path))?;
+        let response = response.map_err(|error| Refusal::broken(path, error))?;
+        if response.status().is_success() {
+            Ok(response)
+        } else {
+            Err(Refusal::read(path, response, idle).await)
         }
     }
 }
 
-fn ended(path: &str, written: u64, size: u64) -> Result<(), Refusal> {
-    if written == size {
-        return Ok(());
-    }
-    let message = format!("the object store ended after {written} of {size} bytes of '{path}'");
-    Err(Refusal::Busy(Error::new(Code::Unavailable, path, message)))
+/// Returns the next bytes of a response for the object at `path`, or `None` at its end.
+pub(super) async fn next_chunk(
+    path: &str,
+    response: &mut Response,
+    idle: Duration,
+) -> Result<Option<Bytes>, Refusal> {
+    let chunk = timeout(idle, response.chunk()).await.map_err(|_| Refusal::stalled(path))?;
+    chunk.map_err(|error| Refusal::broken(path, error))
+}
+
+pub(super) fn ended_early(path: &str, received: u64, size: u64) -> Refusal {
+    let message = format!("the object store ended after {received} of {size} bytes of '{path}'");
+    Refusal::Busy(Error::new(Code::Unavailable, path, message))
 }
 
 fn too_long(path: &str, size: u64) -> Refusal {
@@ -177,7 +215,7 @@ struct Writing<'a, W> {
     held: Vec<u8>,
     has_begun_again: bool,
     written: u64,
-    hasher: Md5,
+    hasher: Option<Md5>,
     stored: Option<Crc>,
     answer: Option<Found>,
 }
@@ -185,7 +223,7 @@ struct Writing<'a, W> {
 impl<'a, W: AsyncWrite + Unpin> Writing<'a, W> {
     fn new(sink: &'a mut W, progress: Option<Progress>, size: u64) -> Self {
         let held = Vec::new();
-        let (hasher, stored, answer) = (Md5::new(), None, None);
+        let (hasher, stored, answer) = (None, None, None);
         Self { sink, progress, size, held, has_begun_again: false, written: 0, hasher, stored, answer }
     }
 
@@ -195,7 +233,7 @@ impl<'a, W: AsyncWrite + Unpin> Writing<'a, W> {
             return false;
         }
         self.held.clear();
-        (self.has_begun_again, self.written, self.hasher, self.answer) = (true, 0, Md5::new(), None);
+        (self.has_begun_again, self.written, self.answer) = (true, 0, None);
         true
     }
 
@@ -211,20 +249,25 @@ impl<'a, W: AsyncWrite + Unpin> Writing<'a, W> {
         // A store without range support restarts from the beginning: skip the bytes already received.
         let mut skip = self.written - if response.status() == StatusCode::PARTIAL_CONTENT { from } else { 0 };
         let found = found_in(&response, size);
+        let recorded = recorded_as_copy(&object.entry);
         // Large data is written as it arrives, so it is refused at once if the headers show that it was replaced.
-        if size > HELD && recorded_as_copy(&object.entry).judge(&found) == Verdict::Other {
+        if size > HELD && recorded.judge(&found) == Verdict::Other {
+            return Ok(Err(Refusal::Final(mismatch(object, &found, ""))));
+        }
+        if self.written == 0 {
+            self.stored = stored_crc(response.headers());
+            self.hasher = needs_md5(&recorded, &found, self.stored.as_ref()).then(Md5::new);
+        } else if size > HELD && self.answer.as_ref().is_some_and(|earlier| earlier.etag != found.etag) {
+            // There may be no checksum to show that two versions were joined.
             return Ok(Err(Refusal::Final(mismatch(object, &found, ""))));
         }
         self.answer = Some(found);
-        if self.written == 0 {
-            self.stored = stored_crc(response.headers());
-        }
         loop {
-            let mut chunk = match timeout(idle, response.chunk()).await {
-                Err(_) => return Ok(Err(Refusal::stalled(path))),
-                Ok(Err(error)) => return Ok(Err(Refusal::broken(path, error))),
-                Ok(Ok(None)) => return Ok(ended(path, self.written, size)),
-                Ok(Ok(Some(chunk))) => chunk,
+            let mut chunk = match next_chunk(path, &mut response, idle).await {
+                Err(refusal) => return Ok(Err(refusal)),
+                Ok(None) if self.written == size => return Ok(Ok(())),
+                Ok(None) => return Ok(Err(ended_early(path, self.written, size))),
+                Ok(Some(chunk)) => chunk,
             };
             let skipped = skip.min(chunk.len() as u64);
             skip -= skipped;
@@ -243,7 +286,9 @@ impl<'a, W: AsyncWrite + Unpin> Writing<'a, W> {
             let result = self.sink.write_all(chunk).await;
             result.map_err(|source| TransferError::Sink { path: path.to_owned(), source })?;
         }
-        self.hasher.update(chunk);
+        if let Some(hasher) = &mut self.hasher {
+            hasher.update(chunk);
+        }
         if let Some(stored) = &mut self.stored {
             stored.update(chunk);
         }
@@ -263,8 +308,8 @@ impl<'a, W: AsyncWrite + Unpin> Writing<'a, W> {
         written.await.map_err(|source| TransferError::Sink { path: object.path.to_string(), source })
     }
 
-    fn md5(&self) -> String {
-        hex::encode(self.hasher.clone().finalize())
+    fn md5(&self) -> Option<String> {
+        self.hasher.clone().map(|hasher| hex::encode(hasher.finalize()))
     }
 
     fn found(&self) -> &Found {
@@ -276,6 +321,10 @@ impl<'a, W: AsyncWrite + Unpin> Writing<'a, W> {
         if !self.stored.as_ref().is_none_or(Crc::is_right) {
             return Verdict::Other;
         }
-        recorded_as_copy(&object.entry).judge_whole(self.found(), &self.md5())
+        let recorded = recorded_as_copy(&object.entry);
+        match self.md5() {
+            Some(md5) => recorded.judge_whole(self.found(), &md5),
+            None => recorded.judge(self.found()),
+        }
     }
 }

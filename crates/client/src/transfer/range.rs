@@ -9,11 +9,11 @@ use braid_wire::{CACHED_DOWNLOAD, Download};
 use bytes::Bytes;
 use futures::future::try_join_all;
 use http::StatusCode;
-use http::header::{CONTENT_RANGE, RANGE};
-use tokio::time::timeout;
+use http::header::CONTENT_RANGE;
 
 use super::checksum::{found_in, recorded_as_copy};
-use super::store::{Next, Refusal, traced};
+use super::download::next_chunk;
+use super::store::{Next, Refusal};
 use crate::client::Client;
 
 /// A range as one response had it, with what that said of the object.
@@ -95,13 +95,7 @@ impl Client {
             self.timeouts().idle,
             format!("{}-{}", range.start, range.end - 1),
         );
-        let request = self.http().get(&download.url).header(RANGE, format!("bytes={bytes}"));
-        let response =
-            timeout(idle, traced(request, "download")).await.map_err(|_| Refusal::stalled(path))?;
-        let mut response = response.map_err(|error| Refusal::broken(path, error))?;
-        if !response.status().is_success() {
-            return Err(Refusal::read(path, response, idle).await);
-        }
+        let mut response = self.request_data(download, Some(format!("bytes={bytes}"))).await?;
         let other = |code| {
             Error::new(code, path, format!("the object store has sent other bytes of '{path}' than {bytes}"))
         };
@@ -114,10 +108,7 @@ impl Client {
         let length = (range.end - range.start) as usize;
         let mut data = Vec::with_capacity(length);
         while data.len() <= length
-            && let Some(chunk) = timeout(idle, response.chunk())
-                .await
-                .map_err(|_| Refusal::stalled(path))?
-                .map_err(|error| Refusal::broken(path, error))?
+            && let Some(chunk) = next_chunk(path, &mut response, idle).await?
         {
             data.extend_from_slice(&chunk);
         }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use braid_types::{Code, Error, Time};
 use braid_wire::Retries;
 use http::{HeaderMap, StatusCode};
-use reqwest::{Certificate, Client, ClientBuilder, RequestBuilder, Response, redirect};
+use reqwest::{Certificate, Client, ClientBuilder, Proxy, RequestBuilder, Response, redirect};
 use tokio::time::timeout;
 use tracing::{Instrument, debug_span};
 
@@ -17,22 +17,40 @@ use crate::transfer::proxy::proxies;
 /// Maximum number of bytes read from an error response. S3's are shorter.
 const REFUSAL_BYTES: usize = 4096;
 
-/// An HTTP client that is completed on first use: reading the machine's certificate authorities takes milliseconds.
-pub(crate) type HttpClient = LazyLock<Client, Box<dyn FnOnce() -> Client + Send>>;
+/// The HTTP clients for transfers.
+#[derive(Debug)]
+pub(crate) struct HttpClient {
+    /// It trusts only the configured certificate authorities. `None` if there is a proxy, which may have TLS itself.
+    for_plain_http: Option<Client>,
+    /// It is completed on first use: reading the machine's certificate authorities takes milliseconds.
+    for_all: LazyLock<Client, Box<dyn FnOnce() -> Client + Send>>,
+}
+
+impl HttpClient {
+    pub(crate) fn for_url(&self, url: &str) -> &Client {
+        match &self.for_plain_http {
+            Some(client) if url.starts_with("http:") => client,
+            _ => &self.for_all,
+        }
+    }
+}
 
 /// Creates a client with a pool of keep-alive connections.
 pub(crate) fn http_client(config: &ClientConfig) -> Result<HttpClient, Error> {
     // Fails only if the process has already installed a provider, which is fine.
     let _ = rustls::crypto::ring::default_provider().install_default();
     let authorities = authorities(config)?;
-    let with_machines = builder(config).tls_certs_merge(authorities.clone());
-    let with_configured = builder(config).tls_certs_only(authorities).build().map_err(|error| {
+    let proxies = proxies(|name| std::env::var(name).ok());
+    let with_machines = builder(config, &proxies).tls_certs_merge(authorities.clone());
+    let with_configured = builder(config, &proxies).tls_certs_only(authorities).build().map_err(|error| {
         let message = format!("the HTTP client cannot be created: {}", root(&error));
         Error::new(Code::InvalidArgument, "tls", message)
     })?;
+    let for_plain_http = proxies.is_empty().then(|| with_configured.clone());
     // A machine without certificate authorities can still use HTTP, and HTTPS with the configured
     // authorities.
-    Ok(LazyLock::new(Box::new(|| with_machines.build().unwrap_or(with_configured))))
+    let complete = || with_machines.build().unwrap_or(with_configured);
+    Ok(HttpClient { for_plain_http, for_all: LazyLock::new(Box::new(complete)) })
 }
 
 /// Sends a request in its own span, and propagates the trace context to the store.
@@ -46,11 +64,11 @@ pub(crate) async fn traced(request: RequestBuilder, transfer: &'static str) -> r
 }
 
 /// Configures the client. Redirects are refused, because a URL is signed for one location.
-fn builder(config: &ClientConfig) -> ClientBuilder {
+fn builder(config: &ClientConfig, proxies: &[Proxy]) -> ClientBuilder {
     let direct = Client::builder().no_proxy();
-    let proxies = proxies(|name| std::env::var(name).ok());
     proxies
-        .into_iter()
+        .iter()
+        .cloned()
         .fold(direct, ClientBuilder::proxy)
         .connect_timeout(config.timeouts.connect)
         .redirect(redirect::Policy::none())
@@ -250,6 +268,17 @@ mod tests {
         assert_eq!(explanation("<html><body>Bad gateway"), "");
         let expired = "<Error><Code>AccessDenied</Code><Message>Request has expired</Message></Error>";
         assert!(explanation(expired).contains("is the clock"));
+    }
+
+    #[test]
+    fn only_https_loads_the_machines_authorities() {
+        let mut clients = http_client(&ClientConfig::new("https://x")).unwrap();
+        // The tests may run behind a proxy.
+        clients.for_plain_http.get_or_insert_with(|| Client::builder().tls_certs_only([]).build().unwrap());
+        clients.for_url("http://store.example/key");
+        assert!(LazyLock::get(&clients.for_all).is_none());
+        clients.for_url("https://store.example/key");
+        assert!(LazyLock::get(&clients.for_all).is_some());
     }
 
     #[test]

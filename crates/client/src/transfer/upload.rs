@@ -138,7 +138,7 @@ impl Client {
         let (path, size) = (to.path, piece.size());
         let reading = Reading::default();
         let request = self
-            .http()
+            .http(to.url)
             .put(to.url)
             .headers(headers(to, size, md5)?)
             .body(reqwest::Body::wrap_stream(reading.stream(piece, progress)));

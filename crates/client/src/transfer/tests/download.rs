@@ -221,3 +221,14 @@ async fn the_last_bytes_of_large_data_wait_for_the_check() {
         assert!(sink.len() <= most_written);
     }
 }
+
+#[tokio::test]
+async fn large_data_is_not_resumed_from_another_version() {
+    let data = Bytes::from(vec![1; 2 << 20]);
+    let length = data.len() as u64;
+    let cut = Act::GiveAndBreak { status: 200, length, data: data.slice(..4), tag: "copy-2".to_owned() };
+    let store = Store::start(vec![cut, Act::Give(206, data.slice(4..), "later-2".to_owned())]).await;
+    store.offer_download("bucket/one", &data, "abc-2", 60);
+    store.keep_data_in("s3://bucket/");
+    assert_eq!(code(download(&store).await), Code::Corrupt);
+}

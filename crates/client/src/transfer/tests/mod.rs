@@ -1,5 +1,6 @@
 mod cached;
 mod copies;
 mod download;
+mod file;
 mod store;
 mod upload;

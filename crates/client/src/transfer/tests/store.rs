@@ -61,9 +61,13 @@ pub(crate) enum Act {
     Serve(&'static [u8], &'static str),
     /// Announces `length` bytes, sends some, and breaks the connection.
     GiveAndBreak { status: u16, length: u64, data: Bytes, tag: String },
+    /// Responds with what this function returns.
+    With(Responder),
     /// Never responds.
     Silence,
 }
+
+pub(crate) type Responder = Arc<dyn Fn(&http::Request<Bytes>) -> http::Response<Body> + Send + Sync>;
 
 type Requests = Vec<http::Request<Bytes>>;
 
@@ -225,12 +229,13 @@ impl Act {
             Self::GiveAndBreak { status, length, data, tag } => {
                 tagged(status, &tag).header("content-length", length).body(breaking(data)).unwrap()
             }
+            Self::With(respond) => respond(request),
             Self::Silence => return None,
         }))
     }
 }
 
-fn breaking(data: Bytes) -> Body {
+pub(crate) fn breaking(data: Bytes) -> Body {
     // The data must have been flushed before the connection breaks.
     let frames = stream::unfold(Some(data), |data| async {
         match data {

@@ -1,0 +1,261 @@
+//! Downloads into files. A large object is split into ranges, which are fetched concurrently and written at their places.
+//!
+//! The first request asks for the whole object, because only that response has the store's CRC. It is read up to the end of the
+//! first range. The other responses must have its ETag, and the CRCs of all ranges must combine to that of the object.
+
+use std::fs::File;
+use std::io;
+use std::ops::Range;
+use std::os::unix::fs::FileExt;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use braid_types::integrity::{Crc, Found, Verdict};
+use braid_types::{Code, Error, RefExpression, RepositoryName};
+use braid_wire::{CACHED_DOWNLOAD, Download};
+use bytes::Bytes;
+use futures::future::try_join_all;
+use http::StatusCode;
+use http::header::CONTENT_RANGE;
+use reqwest::Response;
+
+use super::checksum::{found_in, needs_md5, recorded_as_copy, stored_crc};
+use super::download::{ended_early, mismatch, next_chunk};
+use super::store::{Next, Refusal};
+use super::{Progress, TransferError};
+use crate::client::Client;
+
+/// The number of connections that all downloads of a client may use beside their first. Each has a buffer of up to 400 KB.
+pub(crate) const EXTRA_CONNECTIONS: usize = 7;
+
+/// The size of the smallest range that is worth a connection.
+const SMALLEST_RANGE: u64 = 16 << 20;
+
+impl Client {
+    /// Like [`Client::get`], but into an empty file that is not open for appending. An object of 32 MiB or more is fetched
+    /// over up to 8 connections, unless only its MD5 can verify it.
+    ///
+    /// The file gets its full length only after the data has been checked.
+    ///
+    /// # Errors
+    /// Those of [`Client::get`].
+    pub async fn get_file(
+        &self,
+        repository: &RepositoryName,
+        reference: &RefExpression,
+        download: Download,
+        file: &File,
+        progress: Option<Progress>,
+    ) -> Result<(), TransferError> {
+        Box::pin(self.get_in_ranges((repository, reference), download, file, progress, SMALLEST_RANGE)).await
+    }
+
+    pub(super) async fn get_in_ranges(
+        &self,
+        at: (&RepositoryName, &RefExpression),
+        mut download: Download,
+        file: &File,
+        progress: Option<Progress>,
+        smallest_range: u64,
+    ) -> Result<(), TransferError> {
+        let file = file.try_clone().map_err(|error| unwritable(&download, error))?;
+        let most_ranges = download.object.entry.size / smallest_range;
+        let first = match most_ranges < 2 || download.url.contains(CACHED_DOWNLOAD) {
+            true => None,
+            false => Some(self.request_whole(at, &mut download).await?),
+        };
+        let first = match first {
+            Some(first) if can_be_split(&download, &first) => first,
+            first => {
+                let mut sink = tokio::fs::File::from_std(file);
+                return Box::pin(self.get_in_order(at, download, first, &mut sink, progress)).await;
+            }
+        };
+        let permits: Vec<_> =
+            (1..most_ranges).map_while(|_| self.extra_connections().try_acquire().ok()).collect();
+        let assembly = Assembly {
+            client: self,
+            at,
+            found: found_in(&first, download.object.entry.size),
+            crc: stored_crc(first.headers()),
+            download,
+            file: Arc::new(file),
+            received: AtomicU64::new(0),
+            progress,
+        };
+        Box::pin(assembly.run(first, permits.len() as u64 + 1)).await
+    }
+
+    /// Requests the whole object, with retries.
+    async fn request_whole(
+        &self,
+        (repository, reference): (&RepositoryName, &RefExpression),
+        download: &mut Download,
+    ) -> Result<Response, Error> {
+        let mut next = self.next_by_clock(download.expires_at);
+        let mut retries = self.retries();
+        loop {
+            if next == Next::Renew {
+                *download =
+                    self.avoiding_cache().renewed(repository, reference, download.object.clone()).await?;
+            }
+            match self.request_data(download, None).await {
+                Ok(response) => return Ok(response),
+                Err(refusal) => next = refusal.recover(&mut retries).await?,
+            }
+        }
+    }
+}
+
+/// Returns whether the response has the recorded object, and the check of its bytes does not need them in order.
+fn can_be_split(download: &Download, whole: &Response) -> bool {
+    let recorded = recorded_as_copy(&download.object.entry);
+    let found = found_in(whole, recorded.size);
+    whole.content_length() == Some(recorded.size)
+        && recorded.judge(&found) == Verdict::Same
+        && !needs_md5(&recorded, &found, stored_crc(whole.headers()).as_ref())
+}
+
+fn unwritable(download: &Download, source: io::Error) -> TransferError {
+    TransferError::Sink { path: download.object.path.to_string(), source }
+}
+
+/// What the ranges of one download share.
+struct Assembly<'a> {
+    client: &'a Client,
+    at: (&'a RepositoryName, &'a RefExpression),
+    download: Download,
+    /// What the first response said.
+    found: Found,
+    /// The store's CRC, before the first byte.
+    crc: Option<Crc>,
+    file: Arc<File>,
+    received: AtomicU64,
+    progress: Option<Progress>,
+}
+
+/// The state of one range.
+struct Share {
+    missing: Range<u64>,
+    crc: Option<Crc>,
+    /// The last bytes of the object, which are written after the check.
+    held: Bytes,
+}
+
+impl Assembly<'_> {
+    async fn run(self, first: Response, count: u64) -> Result<(), TransferError> {
+        let size = self.found.size;
+        let start = |index| if index == count { size } else { size / count * index };
+        let mut first = Some(first);
+        let fetches: Vec<_> =
+            (0..count).map(|index| self.fetch(start(index)..start(index + 1), first.take())).collect();
+        let shares = try_join_all(fetches).await?;
+        if let Some(mut whole) = self.crc.clone() {
+            shares.iter().flat_map(|share| &share.crc).for_each(|crc| whole.append(crc));
+            if !whole.is_right() {
+                return Err(mismatch(&self.download.object, &self.found, "").into());
+            }
+        }
+        let held = shares.last().expect("there is a range").held.clone();
+        self.write(size - held.len() as u64, held).await
+    }
+
+    /// Fetches a range, and resumes it where an attempt fails.
+    async fn fetch(&self, range: Range<u64>, mut first: Option<Response>) -> Result<Share, TransferError> {
+        let (repository, reference) = self.at;
+        let mut share = Share { missing: range, crc: self.crc.clone(), held: Bytes::new() };
+        let mut download = self.download.clone();
+        let mut retries = self.client.retries();
+        loop {
+            let response = match first.take() {
+                Some(response) => Ok(response),
+                None => {
+                    let range = format!("bytes={}-{}", share.missing.start, share.missing.end - 1);
+                    self.client.request_data(&download, Some(range)).await
+                }
+            };
+            let received = match response {
+                Ok(response) => self.receive(&mut share, response).await?,
+                Err(refusal) => Err(refusal),
+            };
+            let Err(refusal) = received else { return Ok(share) };
+            if refusal.recover(&mut retries).await? == Next::Renew {
+                download =
+                    self.client.avoiding_cache().renewed(repository, reference, download.object).await?;
+            }
+        }
+    }
+
+    /// Writes what a response has of the missing bytes.
+    async fn receive(
+        &self,
+        share: &mut Share,
+        mut response: Response,
+    ) -> Result<Result<(), Refusal>, TransferError> {
+        let path = self.download.object.path.as_str();
+        let mut position = match self.start_of(&response, &share.missing) {
+            Ok(start) => start,
+            Err(error) => return Ok(Err(Refusal::Final(error))),
+        };
+        while !share.missing.is_empty() {
+            let chunk = match next_chunk(path, &mut response, self.client.timeouts().idle).await {
+                Ok(Some(chunk)) => chunk,
+                Ok(None) => return Ok(Err(ended_early(path, position, self.found.size))),
+                Err(refusal) => return Ok(Err(refusal)),
+            };
+            let within = |offset: u64| offset.saturating_sub(position).min(chunk.len() as u64) as usize;
+            let wanted = chunk.slice(within(share.missing.start)..within(share.missing.end));
+            position += chunk.len() as u64;
+            if !wanted.is_empty() {
+                self.take(share, wanted).await?;
+            }
+        }
+        Ok(Ok(()))
+    }
+
+    /// Returns the offset of a response's first byte. A store that does not support ranges sends the whole object.
+    fn start_of(&self, response: &Response, asked: &Range<u64>) -> Result<u64, Error> {
+        let object = &self.download.object;
+        let found = found_in(response, self.found.size);
+        if found.etag != self.found.etag {
+            return Err(mismatch(object, &found, ""));
+        }
+        let expected = format!("bytes {}-{}/{}", asked.start, asked.end - 1, found.size);
+        let has_range = response.headers().get(CONTENT_RANGE).is_some_and(|sent| *sent == expected);
+        match response.status() {
+            StatusCode::PARTIAL_CONTENT if has_range => Ok(asked.start),
+            StatusCode::OK if response.content_length() == Some(found.size) => Ok(0),
+            _ => {
+                let message =
+                    format!("the object store has sent other bytes of '{}' than {expected}", object.path);
+                Err(Error::new(Code::Corrupt, object.path.as_str(), message))
+            }
+        }
+    }
+
+    /// Takes the next bytes of a range.
+    async fn take(&self, share: &mut Share, chunk: Bytes) -> Result<(), TransferError> {
+        let offset = share.missing.start;
+        let length = chunk.len() as u64;
+        share.missing.start += length;
+        if let Some(crc) = &mut share.crc {
+            crc.update(&chunk);
+        }
+        if share.missing.start == self.found.size {
+            share.held = chunk;
+        } else {
+            self.write(offset, chunk).await?;
+        }
+        let received = self.received.fetch_add(length, Ordering::Relaxed) + length;
+        if let Some(progress) = &self.progress {
+            progress(received);
+        }
+        Ok(())
+    }
+
+    async fn write(&self, offset: u64, chunk: Bytes) -> Result<(), TransferError> {
+        let file = Arc::clone(&self.file);
+        let written = tokio::task::spawn_blocking(move || file.write_all_at(&chunk, offset)).await;
+        written.map_err(io::Error::other).flatten().map_err(|error| unwritable(&self.download, error))
+    }
+}
