@@ -33,8 +33,8 @@ pub struct Io {
     pub clock: Arc<dyn Clock>,
     /// Randomness for request ids, temporary file names and retry delays.
     pub random: Arc<dyn Random>,
-    /// The whole command line, for shell completion: the binary may have more commands than this library.
-    pub root: clap::Command,
+    /// Builds the whole command line, for shell completion: the binary may have more commands than this library.
+    pub root: fn() -> clap::Command,
 }
 
 impl Io {
@@ -43,7 +43,7 @@ impl Io {
     ///
     /// A read of standard input cannot be cancelled: after an interrupt, end the runtime with
     /// `shutdown_background`.
-    pub fn of_process(root: clap::Command) -> Self {
+    pub fn of_process(root: fn() -> clap::Command) -> Self {
         Self {
             stdin: Box::new(tokio::io::stdin()),
             stdout: Box::new(tokio::io::stdout()),

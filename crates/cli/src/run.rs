@@ -43,7 +43,7 @@ async fn run_command(command: Command, options: GlobalOptions, io: Io) -> Exit {
         bar: ProgressBar::hidden(),
     };
     if let Command::Completion(command) = command {
-        let ended = command.run(root, &mut console).await;
+        let ended = command.run(root(), &mut console).await;
         return finish(ended, &mut console, None).await;
     }
     if let Command::Umount(command) = &command {

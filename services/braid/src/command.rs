@@ -4,7 +4,7 @@ use std::process::ExitCode;
 
 use braid_cli::{Exit, GlobalOptions, Io, escaped};
 use clap::error::ErrorKind;
-use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
+use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use tracing::Instrument;
 
 use crate::backup;
@@ -29,6 +29,9 @@ pub struct Braid {
     /// The command to run.
     #[command(subcommand)]
     pub command: Command,
+    /// The names of the command and of those above it, such as `braid repo list`.
+    #[arg(skip)]
+    name: String,
 }
 
 /// The subcommands.
@@ -90,7 +93,9 @@ impl Braid {
         let parsed = root.try_get_matches_from_mut(line).and_then(|mut matches| {
             backup::refuse_unused_options(&matches)?;
             crate::repeated_keys::refuse(&root, &matches)?;
-            Self::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut root))
+            let name = full_name(&matches);
+            let braid = Self::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut root))?;
+            Ok(Self { name, ..braid })
         });
         parsed.map_err(escaped).unwrap_or_else(|error| {
             if !matches!(error.kind(), ErrorKind::MissingRequiredArgument | ErrorKind::ValueValidation) {
@@ -109,17 +114,14 @@ impl Braid {
     }
 }
 
-/// Returns the command that `words` invoke, preceded by its parent commands.
-fn called(root: &clap::Command, words: impl Iterator<Item = String>) -> Vec<&clap::Command> {
-    words.fold(vec![root], |mut called, word| {
-        called.extend(called[called.len() - 1].find_subcommand(word));
-        called
-    })
+fn full_name(matches: &ArgMatches) -> String {
+    let called = std::iter::successors(matches.subcommand(), |(_, matches)| matches.subcommand());
+    called.fold("braid".to_owned(), |above, (name, _)| format!("{above} {name}"))
 }
 
 /// Returns the examples in the help of the command that `words` invoke.
 fn examples(root: &clap::Command, words: impl Iterator<Item = String>) -> String {
-    let called = called(root, words).pop().unwrap_or(root);
+    let called = words.fold(root, |command, word| command.find_subcommand(word).unwrap_or(command));
     let help = called.get_after_help().map(ToString::to_string).unwrap_or_default();
     help.split("\n\n").next().unwrap_or_default().to_owned()
 }
@@ -139,13 +141,11 @@ pub fn run(braid: Braid) -> ExitCode {
 }
 
 /// Runs a client command in its own span.
-async fn run_client(command: braid_cli::Command, options: GlobalOptions) -> ExitCode {
+async fn run_client(name: &str, command: braid_cli::Command, options: GlobalOptions) -> ExitCode {
     logging::start("braid", "warn,fuser=error");
-    let root = Braid::command();
-    let names: Vec<&str> =
-        called(&root, std::env::args().skip(1)).iter().map(|command| command.get_name()).collect();
-    let span = traces::command(&names.join(" "));
-    let exit = braid_cli::run(command, options, Io::of_process(root)).instrument(span.clone()).await;
+    let span = traces::command(name);
+    let exit =
+        braid_cli::run(command, options, Io::of_process(Braid::command)).instrument(span.clone()).await;
     if exit != Exit::Done {
         span.record("otel.status_code", "ERROR");
     }
@@ -154,7 +154,7 @@ async fn run_client(command: braid_cli::Command, options: GlobalOptions) -> Exit
 
 async fn run_command(braid: Braid) -> ExitCode {
     let served = match braid.command {
-        Command::Client(command) => return run_client(command, braid.options).await,
+        Command::Client(command) => return run_client(&braid.name, command, braid.options).await,
         Command::Storage(storage) => match storage.run(&braid.options).await {
             Ok(exit) => return exit,
             Err(error) => Err(error),
@@ -166,7 +166,7 @@ async fn run_command(braid: Braid) -> ExitCode {
         Command::Backup(backup) => match Box::pin(backup.run(braid.options.output)).await {
             Ok(backup::Outcome::Ended(exit)) => return exit.into(),
             Ok(backup::Outcome::NeedsServer(action)) => {
-                return run_client(braid_cli::Command::Backup(action), braid.options).await;
+                return run_client(&braid.name, braid_cli::Command::Backup(action), braid.options).await;
             }
             Err(error) => Err(error),
         },
@@ -210,6 +210,12 @@ mod tests {
         assert!(shown("-o json ls").starts_with("Examples:\n  braid ls braid://"), "{}", shown("-o json ls"));
         assert!(shown("pr create braid://lake/dev").contains("braid pr create"));
         assert!(!shown("apply").contains("Each line"));
+    }
+
+    #[test]
+    fn a_value_is_no_part_of_a_commands_name() {
+        let matches = Braid::command().try_get_matches_from(["braid", "--endpoint", "ls", "repo", "list"]);
+        assert_eq!(full_name(&matches.unwrap()), "braid repo list");
     }
 
     fn all_commands(root: &clap::Command) -> Vec<&clap::Command> {

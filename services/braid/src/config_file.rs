@@ -169,6 +169,10 @@ impl ConfigFile {
 /// Adds the configuration file's options to the command line of a server or a [tool](TOOLS). Other command
 /// lines are unchanged.
 pub(crate) fn complete(mut line: Vec<OsString>, root: &Command) -> Result<Vec<OsString>, ConfigError> {
+    // Finding out which command is called takes a copy of all commands, which clients should not wait for.
+    if !line.iter().any(|word| SERVERS.iter().chain(&TOOLS).any(|name| word == name)) {
+        return Ok(line);
+    }
     // Errors in the command line are reported once it is complete.
     let Ok(matches) = root.clone().ignore_errors(true).try_get_matches_from(&line) else { return Ok(line) };
     let Some((command, given)) = reader(root, &matches) else { return Ok(line) };

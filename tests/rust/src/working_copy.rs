@@ -140,7 +140,7 @@ async fn run(
         clock: Arc::new(SystemClock),
         random: Arc::new(SystemRandom),
         words: words.iter().map(ToString::to_string).collect(),
-        root: Cli::command(),
+        root: Cli::command,
     };
     let exit = Box::pin(braid_cli::run(cli.command, cli.options, io)).await;
     let read = |file: &mut fs::File| {

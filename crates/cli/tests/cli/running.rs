@@ -92,7 +92,7 @@ impl Line<'_> {
             interrupted: self.interrupted,
             clock: Arc::new(ManualClock::at(Time::from_seconds(1))),
             random: Arc::new(SeededRandom::new(1)),
-            root: Cli::command(),
+            root: Cli::command,
         };
         let exit = run(cli.command, cli.options, io).await;
         Ran { exit, stdout: stdout.text(), stderr: stderr.text() }
