@@ -75,6 +75,11 @@ impl ChangedRanges {
         }
     }
 
+    /// Returns whether both the base and the source have changed ranges in a span. Elsewhere the source only adds or removes paths.
+    pub(super) fn is_replaced(&self, (first, last): &Span) -> bool {
+        self.of_source.iter().all(|spans| meets(spans, first, last))
+    }
+
     /// Fetches the ranges that the passes of a merge read whole: those in which the source's changes are searched, and those
     /// where both sides have changes.
     pub(super) fn fetch_ahead(&self, store: &dyn RangeStore, is_searched: impl Fn(&Span) -> bool) -> Fetches {

@@ -12,6 +12,7 @@ use braid_tree::{Change, Diff, Difference, Record, TreeError, TreeId, open_tree}
 use braid_types::{BranchName, Result, inline};
 use futures::{StreamExt, stream};
 
+use super::changed_ranges::ChangedRanges;
 use super::merge::Sides;
 use super::plan::Plan;
 use crate::guards::gc::Admission;
@@ -97,6 +98,9 @@ impl Plan<'_> {
         sides: Sides,
     ) -> Result<Sides> {
         let (ranges, pool) = (self.ranges(repository).await?, self.context.pool());
+        // The diff would fetch these step by step, and the merge its other ranges after that.
+        let changed = ChangedRanges::new(&*ranges, [sides.base, sides.destination, sides.source]).await?;
+        let _fetches = changed.fetch_ahead(&*ranges, |span| changed.is_replaced(span));
         let mut relocations = Diff::of_relocations(Arc::clone(&ranges), pool, sides.source, sides.base);
         let Some(first) = relocations.next().await? else { return Ok(sides) };
         if Diff::new(Arc::clone(&ranges), pool, sides.source, sides.base).next().await?.is_none() {

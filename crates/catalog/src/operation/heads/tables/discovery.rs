@@ -114,11 +114,9 @@ impl Found {
         }
         let continues = merge.source_continues_base().await?;
         let catalog = [(Bytes::from(TABLE_ENTRIES), end_of(TABLE_ENTRIES))];
-        let is_read = |(first, last): &Span| {
+        let is_read = |span @ (first, last): &Span| {
             meets(&ours, first, last)
-                || (!continues || meets(&catalog, first, last))
-                    && meets(old, first, last)
-                    && meets(new, first, last)
+                || (!continues || meets(&catalog, first, last)) && changed.is_replaced(span)
         };
         searches.fetches = changed.fetch_ahead(&**merge.ranges, is_read);
         let ranges = joined(old.iter().chain(new).filter(|span| is_read(span)).cloned().collect());
