@@ -11,7 +11,7 @@ use prost::Message;
 use prost_types::field_descriptor_proto::Type;
 use prost_types::{FileDescriptorSet, MethodDescriptorProto};
 
-const CONTRACTS: [&str; 31] = [
+const CONTRACTS: [&str; 32] = [
     "braid/v1/access.proto",
     "braid/v1/attributes.proto",
     "braid/v1/audit.proto",
@@ -32,6 +32,7 @@ const CONTRACTS: [&str; 31] = [
     "braid/v1/login.proto",
     "braid/v1/multipart.proto",
     "braid/v1/object.proto",
+    "braid/v1/peer.proto",
     "braid/v1/publish.proto",
     "braid/v1/pull.proto",
     "braid/v1/ref.proto",
@@ -46,8 +47,12 @@ const CONTRACTS: [&str; 31] = [
 ];
 
 /// The contracts of the services that only the processes of a cluster call.
-const INTERNAL_CONTRACTS: [&str; 3] =
-    ["braid/v1/coordinator.proto", "braid/v1/data_cache.proto", "braid/v1/worker.proto"];
+const INTERNAL_CONTRACTS: [&str; 4] = [
+    "braid/v1/coordinator.proto",
+    "braid/v1/data_cache.proto",
+    "braid/v1/peer.proto",
+    "braid/v1/worker.proto",
+];
 
 /// Streams whose responses are types of this crate, which are the same on the wire as the contract's messages.
 const OWN_RESPONSES: [(&str, &[&str]); 2] =

@@ -44,7 +44,7 @@ def contract() -> dict[str, Any]:
     for file in described.file:
         pool.Add(file)
         for service in pool.FindFileByName(file.name).services_by_name.values():
-            if not file.name.endswith(("worker.proto", "coordinator.proto", "data_cache.proto")):
+            if not file.name.endswith(("worker.proto", "coordinator.proto", "data_cache.proto", "peer.proto")):
                 found.update(service.methods_by_name)
     return found | {"ErrorDetail": pool.FindMessageTypeByName("braid.v1.ErrorDetail")}
 

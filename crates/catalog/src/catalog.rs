@@ -4,6 +4,7 @@ mod directories;
 mod files;
 mod heads;
 mod objects;
+mod peers;
 
 use std::ops::Deref;
 use std::sync::Arc;

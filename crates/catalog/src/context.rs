@@ -3,6 +3,7 @@
 pub(crate) mod fold_queue;
 pub(crate) mod hints;
 pub(crate) mod known_stagers;
+pub(crate) mod owners;
 pub(crate) mod read_lease;
 pub(crate) mod request_results;
 pub(crate) mod reservations;
@@ -30,6 +31,7 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 
 use crate::context::hints::Hints;
+use crate::context::owners::Owners;
 use crate::context::read_lease::ReadLeases;
 use crate::context::request_results::RequestResults;
 use crate::context::reservations::Reservations;
@@ -41,6 +43,7 @@ use crate::ports::callers::Callers;
 use crate::ports::checker::{CheckSettings, Checker};
 use crate::ports::observer::Observer;
 use crate::ports::part_workers::PartWorkers;
+use crate::ports::peers::Peers;
 use crate::ports::storage::{Folder, Storage};
 use crate::ports::table_store::TableStore;
 use crate::primary::namespace_lease::NamespaceLeases;
@@ -75,6 +78,8 @@ pub struct Components {
     pub observer: Option<Arc<dyn Observer>>,
     /// Confirms that the callers of jobs still have their permissions. Without it, there are no permissions.
     pub callers: Option<Arc<dyn Callers>>,
+    /// Reaches the owners of busy branches. Without it, this process competes with them.
+    pub peers: Option<Arc<dyn Peers>>,
 }
 
 /// Settings of a catalog.
@@ -124,8 +129,6 @@ pub struct Settings {
     pub part_entries: u64,
     /// Minimum bytes of records to compare in each part of a merge that a worker computes.
     pub part_bytes: u64,
-    /// Whether a branch that several processes update gets an owner.
-    pub has_owners: bool,
     /// Whether commits, merges and moves on a cluster first try without locks.
     pub is_optimistic: bool,
     /// Number of cached commits.
@@ -214,7 +217,6 @@ impl Default for Settings {
             // At each boundary between parts, about 10,000 entries are built into ranges twice.
             part_entries: 100_000,
             part_bytes: 32 << 20,
-            has_owners: true,
             is_optimistic: true,
             cached_commits: budget().scale_cache(100_000),
             pack_after: 256,
@@ -269,6 +271,7 @@ pub struct Context {
     /// Whether the store is known to have data format 4, so that no earlier release uses it.
     pub(crate) has_newest_format: Arc<AtomicBool>,
     pub(crate) read_leases: ReadLeases,
+    pub(crate) owners: Owners,
     clock: Arc<dyn Clock>,
     hints: Hints,
     holder: Holder,
@@ -323,6 +326,7 @@ impl Context {
             } else {
                 Duration::ZERO
             }),
+            owners: Owners::new(),
             clock: parts.kv.clock(),
             holder: Holder::random(&*parts.random),
             has_newest_format: Arc::default(),

@@ -1,5 +1,6 @@
 //! The operations on refs, staged changes, commits and trees.
 
+pub(crate) mod forwarding;
 pub(crate) mod heads;
 mod held_files;
 pub(crate) mod history;

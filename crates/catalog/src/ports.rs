@@ -6,6 +6,7 @@ pub(crate) mod data_store;
 pub(crate) mod observer;
 pub(crate) mod owner_file;
 pub(crate) mod part_workers;
+pub(crate) mod peers;
 pub(crate) mod storage;
 pub(crate) mod table_merge;
 pub(crate) mod table_store;

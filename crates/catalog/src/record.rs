@@ -11,7 +11,7 @@
 //! | `E` | repositories that background tasks are to visit | [`visit`] |
 //! | `H`, `K` | checks: prepared commits, runs, approvals, comments, statuses | [`check`] |
 //! | `J` | the latest long commit of a branch | [`commit_job`] |
-//! | `T` | the owner of a busy branch, and the requests to it | [`turn`] |
+//! | `T` | the owner of a busy branch | [`branch_owner`] |
 //! | `M` | note on an upload: that it was linked; the checksums of a part | [`upload::note`] |
 //! | `b` | branch, with its layers | [`branch`], [`layer`] |
 //! | `c` | commit | [`commit`] |
@@ -42,6 +42,7 @@
 pub(crate) mod attributes;
 pub(crate) mod backup;
 pub(crate) mod branch;
+pub(crate) mod branch_owner;
 pub(crate) mod check;
 pub(crate) mod commit;
 pub(crate) mod commit_job;
@@ -70,7 +71,6 @@ pub(crate) mod stager;
 pub(crate) mod tag;
 #[cfg(test)]
 mod tests;
-pub(crate) mod turn;
 pub(crate) mod upload;
 pub(crate) mod value;
 pub(crate) mod visit;

@@ -10,6 +10,9 @@ const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
 const PROBE_INTERVAL: Duration = Duration::from_secs(5);
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
+/// Both of those for a process that is easily replaced.
+const SHORT_PROBE: Duration = Duration::from_secs(1);
+
 /// The error for an invalid process address.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("'{address}' is not the address of a {process}: expected HOST:PORT")]
@@ -42,6 +45,14 @@ pub(crate) fn endpoint(process: &'static str, address: &str) -> Result<Endpoint,
         .http2_keep_alive_interval(PROBE_INTERVAL)
         .keep_alive_timeout(PROBE_TIMEOUT)
         .http2_adaptive_window(true))
+}
+
+/// Adapts an endpoint to small messages for a process that is easily replaced.
+pub(crate) fn closely_watched(endpoint: Endpoint) -> Endpoint {
+    endpoint
+        .http2_keep_alive_interval(SHORT_PROBE)
+        .keep_alive_timeout(SHORT_PROBE)
+        .http2_adaptive_window(false)
 }
 
 #[cfg(test)]

@@ -13,7 +13,7 @@ use tonic::transport::{Channel, Server};
 use tonic::{Request, Status};
 use tracing::{debug_span, field};
 
-use crate::address::{InvalidAddress, endpoint};
+use crate::address::{InvalidAddress, closely_watched, endpoint};
 use crate::tls::{PeerTls, tls_reason};
 
 const HEADER: &str = "authorization";
@@ -51,7 +51,25 @@ impl InstallationKey {
     /// If the address is invalid.
     pub fn channel(&self, process: &'static str, address: &str) -> Result<Channel, InvalidAddress> {
         let endpoint = endpoint(process, address)?;
-        Ok(self.tls.as_ref().map_or_else(|| endpoint.connect_lazy(), |tls| tls.channel(&endpoint)))
+        Ok(self.tls.as_ref().map_or_else(|| endpoint.connect_lazy(), |tls| tls.channel(&endpoint, None)))
+    }
+
+    /// Returns how this process tells others that it listens at `HOST:PORT`. With TLS that is `NAME@HOST:PORT`, with a name of its
+    /// certificate, because certificates seldom have the IP address of a process.
+    pub fn published(&self, address: &str) -> String {
+        let name = self.tls.as_ref().and_then(PeerTls::own_name);
+        name.map_or_else(|| address.to_owned(), |name| format!("{name}@{address}"))
+    }
+
+    /// Returns a channel to a [published](Self::published) address. Its calls fail within two seconds if that process hangs.
+    ///
+    /// # Errors
+    /// If the address is invalid.
+    pub fn channel_to_published(&self, published: &str) -> Result<Channel, InvalidAddress> {
+        let (name, address) =
+            published.split_once('@').map_or((None, published), |(name, address)| (Some(name), address));
+        let endpoint = closely_watched(endpoint("node", address)?);
+        Ok(self.tls.as_ref().map_or_else(|| endpoint.connect_lazy(), |tls| tls.channel(&endpoint, name)))
     }
 
     /// Returns the connections for a [`server`](Self::server).

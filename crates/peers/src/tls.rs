@@ -27,16 +27,23 @@ impl PeerTls {
         Ok(Self { client: ClientTls::load(files, authority)?, server })
     }
 
-    /// Returns a channel that connects on first use, and adds TLS itself.
-    pub(crate) fn channel(&self, endpoint: &Endpoint) -> Channel {
+    pub(crate) fn own_name(&self) -> Option<String> {
+        self.client.own_name()
+    }
+
+    /// Returns a channel that connects on first use, and adds TLS itself. The server's certificate must have this `name`, or else
+    /// that of its host.
+    pub(crate) fn channel(&self, endpoint: &Endpoint, name: Option<&str>) -> Channel {
         let client = self.client.clone();
+        let name = name.or(endpoint.uri().host()).unwrap_or_default().to_owned();
         endpoint.connect_with_connector_lazy(tower::service_fn(move |uri: Uri| {
             let client = client.clone();
+            let name = name.clone();
             async move {
                 let stream =
                     TcpStream::connect(uri.authority().map_or("", |authority| authority.as_str())).await?;
                 stream.set_nodelay(true)?;
-                client.connect(uri.host().unwrap_or_default(), stream).await.map(TokioIo::new)
+                client.connect(&name, stream).await.map(TokioIo::new)
             }
         }))
     }

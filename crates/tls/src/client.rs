@@ -10,6 +10,7 @@ use rustls::{ClientConfig, ConfigBuilder, WantsVerifier};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
+use webpki::EndEntityCert;
 
 use crate::pem;
 use crate::reloading::{File, InvalidTls, Reloading};
@@ -37,6 +38,13 @@ impl ClientTls {
             files.decode,
             Box::new(build),
         )?)))
+    }
+
+    /// Returns a host name for which its own certificate is valid, if there is one.
+    pub fn own_name(&self) -> Option<String> {
+        let identity = self.0.current().client_auth_cert_resolver.resolve(&[], &[])?;
+        let certificate = EndEntityCert::try_from(identity.cert.first()?).ok()?;
+        certificate.valid_dns_names().next().map(|name| name.replace('*', "any"))
     }
 
     /// Begins TLS for gRPC with the server `host`.

@@ -13,6 +13,7 @@ use braid_peers::PeerTls;
 use braid_tls::ServerTls;
 use ipnet::IpNet;
 
+use crate::forwarding::ForwardingConfig;
 use crate::storage::StorageConfig;
 
 /// Configuration of a server.
@@ -56,8 +57,10 @@ pub struct ServerConfig {
     pub coordinators: Vec<String>,
     /// Zone of this process. Workers in the same zone are preferred.
     pub zone: Option<String>,
-    /// TLS identity for connections to workers and coordinators; without it, they are not encrypted.
+    /// TLS identity for connections to the other processes of the cluster; without it, they are not encrypted.
     pub cluster_tls: Option<PeerTls>,
+    /// Where other nodes and gateways reach this one.
+    pub forwarding: ForwardingConfig,
     /// The address under which this process is registered, if it is a worker.
     pub worker_name: Option<String>,
     /// The cache of a worker that runs in this process, with a coordinator; needs the data folder.
@@ -154,6 +157,7 @@ impl ServerConfig {
             coordinators: Vec::new(),
             zone: None,
             cluster_tls: None,
+            forwarding: ForwardingConfig::default(),
             worker_name: None,
             local_worker: None,
         }

@@ -22,6 +22,7 @@ use crate::bootstrap::{Bootstrap, OpenKv, stop_on_restore};
 use crate::config::{AccessConfig, ServerConfig};
 use crate::data_folder::DataFolder;
 use crate::dispatch::{Dispatch, FrontDoor, GatewaySlot};
+use crate::forwarding;
 use crate::http::{self, Addresses, Ports};
 use crate::local_cluster::LocalCluster;
 use crate::metrics;
@@ -130,8 +131,12 @@ impl Server {
                 ..parts(&bootstrap, &kv, stores, &keys).await?
             };
             watch(&parts);
-            let settings = settings(&config);
+            let (peers, peer_port) = Box::pin(forwarding::open(&config, &bootstrap.master)).await?;
+            let settings = Settings { peers, ..settings(&config) };
             let metadata = Metadata::new(parts.clone(), settings.clone())?;
+            if let Some(port) = peer_port {
+                spawn_peers(&metadata, port);
+            }
             let service = metadata.service();
             if let Err(error) = service.prepare_issuers().await {
                 tracing::warn!(%error, "cannot prepare the store for OIDC; the next sign-in tries again");
@@ -379,6 +384,16 @@ fn spawn_metadata(
             }
         }
     })
+}
+
+/// Serves the other nodes until the service shuts down. They go on without this one, so a failure does not stop the server.
+fn spawn_peers(metadata: &Metadata, port: TcpListener) {
+    let serving = metadata.serve_peers(port);
+    tokio::spawn(async move {
+        if let Err(error) = serving.await {
+            tracing::warn!(%error, "other nodes can no longer forward changes here");
+        }
+    });
 }
 
 fn spawn_http(

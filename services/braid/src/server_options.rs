@@ -4,6 +4,7 @@ use clap::Args;
 
 use crate::access_options::AccessOptions;
 use crate::config::ServerConfig;
+use crate::forwarding::ForwardingConfig;
 use crate::memory_options::MemoryOptions;
 use crate::operation_options::OperationOptions;
 use crate::options::{Listen, MetricOptions};
@@ -22,6 +23,9 @@ pub(crate) struct ServerOptions {
     operation: OperationOptions,
 
     #[command(flatten)]
+    forwarding: ForwardingConfig,
+
+    #[command(flatten)]
     pub(crate) metrics: MetricOptions,
 
     #[command(flatten)]
@@ -33,7 +37,13 @@ impl ServerOptions {
     pub(crate) fn config(&self, base: ServerConfig) -> anyhow::Result<ServerConfig> {
         let web = self.web.given(&self.access.clients())?;
         let access = self.access.given(web.tls.is_some() || base.tls.is_some())?;
-        Ok(ServerConfig { web, access, operation: self.operation.given(), ..base })
+        Ok(ServerConfig {
+            web,
+            access,
+            operation: self.operation.given(),
+            forwarding: self.forwarding.clone(),
+            ..base
+        })
     }
 
     /// Like [`config`](Self::config), for a process that also has a gRPC port.

@@ -5,6 +5,7 @@ mod batch_responses;
 mod handlers;
 mod in_process;
 mod parse;
+mod peers;
 mod render;
 mod router;
 mod serve;

@@ -50,6 +50,6 @@ pub use service::requests::{
     StartBrowserLogin, UploadedPart, UploadedParts, WhoAmI, WithChecksums,
 };
 pub use service::{Metadata, Service};
-pub use settings::{AuditSettings, LoadSettings, Schedule, Settings};
+pub use settings::{AuditSettings, LoadSettings, PeerSettings, Schedule, Settings};
 pub use startup::Parts;
 pub use startup::part_workers::PartComputer;

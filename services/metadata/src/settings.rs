@@ -6,8 +6,18 @@ use std::time::Duration;
 use braid_checks::HookSettings;
 use braid_objects::StorageUri;
 use braid_oidc::IssuerConfig;
+use braid_peers::InstallationKey;
 use braid_tls::ServerTls;
 use ipnet::IpNet;
+
+/// How the nodes and gateways of a cluster reach each other.
+#[derive(Debug, Clone)]
+pub struct PeerSettings {
+    /// What they show each other.
+    pub key: InstallationKey,
+    /// The `HOST:PORT` at which the others reach [this one](crate::Metadata::serve_peers), if they do.
+    pub address: Option<String>,
+}
 
 /// Settings of the service.
 #[derive(Debug, Clone)]
@@ -49,6 +59,8 @@ pub struct Settings {
     pub drain: Duration,
     /// TLS of the gRPC port; without it, connections are not encrypted.
     pub tls: Option<ServerTls>,
+    /// How changes of a busy branch are forwarded to its owner; without it, they are not.
+    pub peers: Option<PeerSettings>,
     /// Whether a user who is created without a role, by someone with full access, gets full access, unless the
     /// installation requires roles.
     pub default_full_access: bool,
@@ -104,6 +116,7 @@ impl Default for Settings {
             delivers_webhooks: true,
             drain: Duration::from_secs(30),
             tls: None,
+            peers: None,
             default_full_access: true,
             issuers: Vec::new(),
             session_lifetime: Duration::from_secs(12 * 3600),

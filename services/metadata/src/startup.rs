@@ -2,6 +2,7 @@
 
 mod change_metrics;
 pub(crate) mod part_workers;
+mod peers;
 #[cfg(feature = "testing")]
 mod testing;
 
@@ -11,7 +12,7 @@ use std::time::Duration;
 use braid_audit::AuditLog;
 use braid_auth::{DerivedKeys, Keys};
 use braid_cache::{RangeMemory, Workers};
-use braid_catalog::{Catalog, Components, PartWorkers};
+use braid_catalog::{Catalog, Components, PartWorkers, Peers};
 use braid_kv::Kv;
 use braid_objects::{MAX_PRESIGN_TTL, StorageUri, Stores};
 use braid_oidc::Issuers;
@@ -37,6 +38,7 @@ use crate::service::{Metadata, Service, Shutdown, State};
 use crate::settings::Settings;
 use crate::startup::change_metrics::ChangeMetrics;
 use crate::startup::part_workers::RemoteParts;
+use crate::startup::peers::RemotePeers;
 use crate::storage::address::Addresses;
 use crate::storage::inline_copies::InlineCopies;
 use crate::storage::namespaces::Namespaces;
@@ -100,6 +102,10 @@ impl Metadata {
                 tables: Some(tables.clone()),
                 observer: Some(Arc::new(ChangeMetrics)),
                 callers: Some(Arc::new(JobCallers(service.clone()))),
+                peers: settings
+                    .peers
+                    .clone()
+                    .map(|peers| Arc::new(RemotePeers::new(peers)) as Arc<dyn Peers>),
             };
             let clock_namespace = (!settings.has_local_storage()).then(|| default_prefix.to_string());
             let upload_grace = settings.catalog.upload_grace.max(settings.intent_ttl);

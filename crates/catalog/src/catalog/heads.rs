@@ -78,7 +78,7 @@ impl Catalog {
         merge: &MergeRequest,
         by: &RequestContext,
     ) -> Result<CommitId> {
-        self.heads.update(self, repository, Box::new(merge.clone()), by).await
+        self.heads.merge(self, repository, merge, by).await
     }
 
     /// Reverts a commit's changes on a branch.

@@ -4,6 +4,7 @@ pub(crate) mod change;
 mod draft;
 pub(crate) mod erase;
 pub(crate) mod files;
+mod forwarded;
 pub(crate) mod graft;
 pub(crate) mod move_objects;
 pub(crate) mod queue;

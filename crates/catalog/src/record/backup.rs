@@ -86,5 +86,5 @@ pub(crate) fn range() -> KeyRange {
 
 /// Returns the ranges of the rows that belong to processes, and mean nothing in a restored installation.
 pub(crate) fn of_processes() -> [KeyRange; 2] {
-    [Table::Lease, Table::Turn].map(|table| KeyRange::prefix(&key::key(table, &[])))
+    [Table::Lease, Table::BranchOwner].map(|table| KeyRange::prefix(&key::key(table, &[])))
 }

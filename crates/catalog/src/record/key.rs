@@ -14,7 +14,7 @@ pub(crate) enum Table {
     UploadNote = b'M',
     Ownership = b'O',
     Reflog = b'R',
-    Turn = b'T',
+    BranchOwner = b'T',
     Branch = b'b',
     Commit = b'c',
     PendingCopy = b'd',

@@ -123,7 +123,7 @@ async fn published_after(lake: &Lake, on: &str, meanwhile: impl AsyncFnOnce(&Lak
     let merge = lake.merge_request("side", on, braid_tree::Strategy::Refuse);
     let made = merge.plan(&mut plan, context).await.unwrap();
     meanwhile(lake).await;
-    let done = Completion { request: by.of("merge", &[]), answer: Answer::Commit(made), ticket: None };
+    let done = Completion { request: by.of("merge", &[]), answer: Answer::Commit(made), term: None };
     plan.try_publish(&[done], false).await.unwrap().into_result().unwrap()
 }
 
@@ -146,7 +146,7 @@ pub(super) async fn committed_after(
     };
     let made = lake.commit_request(on, "late").plan(&mut plan, context).await.unwrap();
     meanwhile(lake).await;
-    let done = Completion { request: by.of("commit", &[]), answer: Answer::Commit(made), ticket: None };
+    let done = Completion { request: by.of("commit", &[]), answer: Answer::Commit(made), term: None };
     plan.try_publish(&[done], false).await.unwrap().into_result().unwrap()
 }
 

@@ -255,6 +255,7 @@ impl World {
             tables: None,
             observer: None,
             callers: None,
+            peers: None,
         };
         let mut format = TreeFormat::version(2).expect("version 2 exists");
         (format.min_bytes, format.max_bytes, format.break_one_in) = (400, 2_000, 3);
@@ -262,7 +263,6 @@ impl World {
             tree_format: Some(format),
             clock_namespace: Some("mem://".to_owned()),
             attempts: 400,
-            has_owners: false,
             fold_wait: Duration::ZERO,
             small_directory: self.small_directory,
             part_entries: self.part_entries,

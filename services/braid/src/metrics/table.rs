@@ -135,6 +135,8 @@ pub const METRICS: &[Metric] = &[
     // The key-value store.
     Metric::new("braid_transactions_retried_total", Counter, Count, &[],
         "Transactions retried after a conflict"),
+    Metric::new("braid_forwarded_calls_total", Counter, Count, &["result"],
+        "Calls to the owners of busy branches, by result: answered, declined (the caller does the work), lost (the owner is replaced)"),
     Metric::new("braid_kv_writable", Gauge, Count, &[],
         "0 while the embedded store refuses writes because its disk is full or has failed, else 1"),
     Metric::new("braid_kv_commits_total", Counter, Count, &["outcome"],

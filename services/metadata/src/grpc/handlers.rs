@@ -64,7 +64,7 @@ mod tests {
 
     #[test]
     fn every_public_rpc_has_one_handler() {
-        let internal = ["Consensus", "Coordinator", "DataCache", "Worker"]
+        let internal = ["Consensus", "Coordinator", "DataCache", "Peer", "Worker"]
             .map(|name| format!("/braid.v1.{name}Service/"));
         let mut public = braid_wire::methods();
         public.retain(|path| !internal.iter().any(|service| path.starts_with(service)));

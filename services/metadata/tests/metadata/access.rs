@@ -57,7 +57,7 @@ async fn health_and_the_reflection_of_public_services_are_open() {
         assert!(listed.contains(&format!("braid.v1.{service}")), "{listed}");
         ask(MessageRequest::FileContainingSymbol(format!("braid.v1.{service}"))).await.unwrap();
     }
-    for internal in ["WorkerService", "CoordinatorService", "ConsensusService"] {
+    for internal in ["WorkerService", "PeerService", "CoordinatorService", "ConsensusService"] {
         assert!(!listed.contains(internal), "{listed}");
         ask(MessageRequest::FileContainingSymbol(format!("braid.v1.{internal}"))).await.unwrap_err();
     }

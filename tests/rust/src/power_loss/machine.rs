@@ -83,6 +83,7 @@ impl Machine {
             kv: Arc::new(kv),
             storage: Arc::new(Ranges(ranges)),
             callers: None,
+            peers: None,
             random: random.clone(),
             part_workers: None,
             tables: None,

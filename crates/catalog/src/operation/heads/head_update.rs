@@ -6,7 +6,6 @@ use std::fmt;
 use braid_boxed::boxed;
 use braid_types::{BranchName, CommitId, IdentityHasher, PullId, RefExpression, RepositoryName, Result};
 
-use super::merge::MergeRequest;
 use super::plan::{Plan, StepContext};
 use crate::model::commit_text::CommitText;
 use crate::ports::checker::ChangeKind;
@@ -44,11 +43,6 @@ pub(crate) trait HeadUpdate: fmt::Debug + Send + Sync {
 
     /// Returns the ref that it reads besides its branch.
     fn source(&self) -> Option<&RefExpression> {
-        None
-    }
-
-    /// Returns itself if it is a merge and nothing more, which another process can make.
-    fn as_merge(&self) -> Option<&MergeRequest> {
         None
     }
 

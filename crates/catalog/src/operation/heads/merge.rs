@@ -194,10 +194,6 @@ impl HeadUpdate for MergeRequest {
         Some(&self.text)
     }
 
-    fn as_merge(&self) -> Option<&MergeRequest> {
-        Some(self)
-    }
-
     fn source(&self) -> Option<&RefExpression> {
         Some(&self.source)
     }

@@ -14,6 +14,7 @@ use crate::guards::reuse::note_uncommitted_trees;
 use crate::model::branch_address::BranchAddress;
 use crate::operation::layers::deferred_seal::DeferredSeal;
 use crate::ports::checker::write_rows;
+use crate::record::branch_owner::Term;
 use crate::record::gc::GcKey;
 use crate::record::reflog::ReflogDate;
 use crate::record::request::Answer;
@@ -24,7 +25,6 @@ use crate::transaction::load::load_writable;
 use crate::transaction::reflog::{LoggedMove, load_newest_date};
 use crate::transaction::whole_fence::whole_fence;
 use crate::transaction::write::{Request, Write, log_move};
-use crate::view::Reads;
 
 /// Outcome of a publish that did not fail.
 #[derive(Debug)]
@@ -55,21 +55,8 @@ pub(crate) struct Retries<'a> {
 pub(crate) struct Completion<'a> {
     pub(crate) request: Request<'a>,
     pub(crate) answer: Answer,
-    /// The ticket by which another process forwarded the request. It must be there, and is deleted.
-    pub(crate) ticket: Option<&'a TicketRow>,
-}
-
-/// A ticket as it is stored.
-#[derive(Debug, Clone)]
-pub(crate) struct TicketRow {
-    pub(crate) key: Bytes,
-    pub(crate) row: Bytes,
-}
-
-impl TicketRow {
-    pub(crate) async fn is_in(&self, reads: &dyn Reads) -> Result<bool> {
-        Ok(reads.get(&self.key).await?.as_ref() == Some(&self.row))
-    }
+    /// The term under which another process forwarded the request. It must last.
+    pub(crate) term: Option<&'a Term>,
 }
 
 /// Lanes of the fences of repositories; held until the transaction ends.
@@ -141,8 +128,9 @@ impl Plan<'_> {
         self.finish_uploads().await?;
         let lanes = acquire_lanes(self.context, self.tags.iter().map(|tag| &tag.repository).collect()).await;
         let mut keys: Vec<Bytes> = completions.iter().map(|done| done.request.key()).collect();
-        let tickets: Vec<&TicketRow> = completions.iter().filter_map(|done| done.ticket).collect();
-        keys.extend(tickets.iter().map(|ticket| ticket.key.clone()));
+        let mut terms: Vec<&Term> = completions.iter().filter_map(|done| done.term).collect();
+        terms.dedup_by_key(|term| term.number);
+        keys.extend(terms.iter().map(|term| term.key.clone()));
         keys.extend(self.updates.values().map(|update| record::repository::key(&update.repository.name)));
         let locks = has_lost || !self.is_compared_only();
         let mut txn = self.begin(&keys, locks).await?;
@@ -185,10 +173,13 @@ impl Plan<'_> {
         // Read last: the locks have advanced the read timestamp, and all earlier commits must be visible.
         let read = txn.get_many(&keys).await?;
         let (results, rest) = read.split_at(completions.len());
-        let (found_tickets, repositories) = rest.split_at(tickets.len());
-        if tickets.iter().zip(found_tickets).any(|(ticket, found)| found.as_ref() != Some(&ticket.row))
-            || (results.iter().any(Option::is_some) && self.is_answered(completions, &txn).await?)
-        {
+        let (owners, repositories) = rest.split_at(terms.len());
+        for (term, owner) in terms.iter().zip(owners) {
+            if !term.lasts(owner.as_ref())? {
+                return Ok(outdated("the owner"));
+            }
+        }
+        if results.iter().any(Option::is_some) && self.is_answered(completions, &txn).await? {
             return Ok(outdated("the request"));
         }
         for (update, repository) in self.updates.values().zip(repositories) {
@@ -211,7 +202,7 @@ impl Plan<'_> {
         for Completion { request, answer, .. } in completions {
             request.record(self.context, &mut txn, answer.clone());
         }
-        tickets.iter().for_each(|ticket| txn.delete(ticket.key.clone()));
+        terms.iter().for_each(|term| term.rely_on(&mut *txn));
         let ended = txn.finish(&self.subject()).await?;
         self.updates.values().for_each(|update| self.context.tails.wake(&update.repository.id));
         for (update, (record, _)) in self.updates.values().zip(&records).filter(|_| ended.is_done()) {

@@ -14,19 +14,17 @@
 //!
 //! A request that has checks leaves the queue, and is published by the branch's [check stage](checking).
 //!
-//! The queue only keeps the requests of one process from invalidating each other's work, and an [`owner`] those of several.
+//! The queue only keeps the requests of one process from invalidating each other's work, and an
+//! [owner](crate::operation::forwarding) those of several.
 //! Correctness comes from the comparison at publish time.
 
 mod batch;
 mod branch_queue;
 mod checking;
-mod forwarding;
-mod owner;
+mod forwarded;
 mod prefetch;
 mod request;
 mod sealing;
-mod ticket;
-mod turn;
 mod under_way;
 
 use std::sync::Arc;
@@ -34,17 +32,17 @@ use std::time::Duration;
 
 use braid_memory_cache::{Cache, CacheBuilder};
 use braid_types::{Code, CommitId, Error, IdentityHasher, RepositoryName, Result};
-use tokio::sync::oneshot;
 
 use branch_queue::{BranchQueue, QueueSlot};
+use request::HeadRequest;
 pub(crate) use request::Step;
-use request::{HeadRequest, RequestResult};
 use under_way::InFlight;
 
 use super::head_update::HeadUpdate;
 use crate::context::Context;
 use crate::model::branch_address::BranchAddress;
 use crate::model::request_context::RequestContext;
+use crate::operation::forwarding::Route;
 use crate::ports::observer::Observer;
 
 /// The queues of all branches in this process. Cheap to clone.
@@ -84,16 +82,19 @@ impl BranchQueues {
         update.check()?;
         let branch = update.branch().expect("only members of a set may move no branch");
         let at = BranchAddress::new(repository, branch);
-        let (request, answer) = HeadRequest::of_one(caller, repository, update, by);
-        self.submit(&at, request, answer).await
+        self.submit(caller, &at, update, by, Route::Here).await
     }
 
     async fn submit(
         &self,
+        caller: &Context,
         at: &BranchAddress,
-        request: HeadRequest,
-        answer: oneshot::Receiver<RequestResult>,
+        update: Box<dyn HeadUpdate>,
+        by: &RequestContext,
+        route: Route,
     ) -> Result<CommitId> {
+        let (mut request, answer) = HeadRequest::of_one(caller, &at.repository, update, by);
+        request.route = route;
         let _under_way = InFlight::begin();
         self.of(at).enter(self, at, request)?;
         let made = answer.await.unwrap_or_else(|_| {

@@ -9,6 +9,7 @@ use braid_types::Result;
 use bytes::Bytes;
 
 use crate::context::Context;
+use crate::operation::forwarding::message::Change;
 use crate::record::{BranchRecord, Layer, RepositoryRecord};
 use crate::view::View;
 
@@ -49,6 +50,11 @@ pub(crate) trait StructuralChange: Send + Sync {
     /// Returns the paths that `decide` looks up.
     fn paths(&self) -> Vec<String> {
         Vec::new()
+    }
+
+    /// Describes it to the owner of a busy branch, if another process can make it.
+    fn forwarded(&self) -> Option<Change> {
+        None
     }
 
     /// Writes further rows in the transaction of the change. Called before the branch is read. A change that

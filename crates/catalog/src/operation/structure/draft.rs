@@ -18,6 +18,7 @@ use crate::model::branch_address::BranchAddress;
 use crate::model::request_context::RequestContext;
 use crate::operation::layers::join::has_room;
 use crate::operation::staging::stage::staged_states;
+use crate::record::branch_owner::Term;
 use crate::record::path_change::{PathChange, PathState};
 use crate::record::ref_change::{RefChange, RefMove};
 use crate::record::request::Answer;
@@ -99,6 +100,11 @@ impl<'a> Draft<'a> {
         request.record(self.scene.context, &mut self.txn, Answer::Existed(vec![changed]));
         self.results.push(request.key());
         Ok(Some(changed))
+    }
+
+    /// Lets the changes be committed only while a term lasts.
+    pub(super) fn rely_on(&mut self, term: &Term) {
+        term.rely_on(&mut *self.txn);
     }
 
     async fn has_open_entries(&self) -> Result<bool> {

@@ -5,6 +5,7 @@ use braid_types::{PathPrefix, Result};
 
 use super::change::{BranchSnapshot, Decision, StructuralChange};
 use super::small_directory::Contents;
+use crate::operation::forwarding::message::Change;
 use crate::record::Layer;
 
 /// Deletes everything under a prefix.
@@ -14,6 +15,10 @@ pub(crate) struct Erase(pub(crate) PathPrefix);
 impl StructuralChange for Erase {
     fn directories(&self) -> Option<Vec<&[u8]>> {
         Some(vec![self.0.as_bytes()])
+    }
+
+    fn forwarded(&self) -> Option<Change> {
+        Some(Change::Erase(self.0.to_string()))
     }
 
     async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<Decision> {

@@ -10,8 +10,10 @@ use futures::future::try_join_all;
 
 use super::change::{BranchSnapshot, Decision, StructuralChange};
 use super::erase::Erase;
+use super::forwarded::write_files;
 use super::move_objects::MoveDirectory;
 use crate::model::file_rules::{Effect, Existing, FileChange};
+use crate::operation::forwarding::message::Change;
 use crate::transaction::load::no_repository;
 
 /// A change of files, decided anew with the branch held exclusively.
@@ -68,6 +70,10 @@ impl StructuralChange for ChangeFiles {
 
     fn paths(&self) -> Vec<String> {
         self.change.operation.keys().into_iter().collect()
+    }
+
+    fn forwarded(&self) -> Option<Change> {
+        write_files(self.repository, &self.change)
     }
 
     async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<Decision> {

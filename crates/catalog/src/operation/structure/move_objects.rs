@@ -9,7 +9,9 @@ use bytes::Bytes;
 use futures::join;
 
 use super::change::{BranchSnapshot, Decision, StructuralChange};
+use super::forwarded::write_move;
 use super::small_directory::Contents;
+use crate::operation::forwarding::message::Change;
 use crate::operation::parts::check_moved_path;
 use crate::record::Layer;
 
@@ -30,6 +32,10 @@ pub struct MoveDirectory {
 impl StructuralChange for MoveDirectory {
     fn directories(&self) -> Option<Vec<&[u8]>> {
         Some(vec![self.source.as_bytes(), self.destination.as_bytes()])
+    }
+
+    fn forwarded(&self) -> Option<Change> {
+        Some(write_move(self))
     }
 
     async fn decide(&self, scene: &BranchSnapshot<'_>) -> Result<Decision> {

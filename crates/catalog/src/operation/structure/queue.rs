@@ -13,11 +13,15 @@ use tokio::time::Instant;
 
 use super::change::{BranchSnapshot, StructuralChange};
 use super::draft::lacked_room;
+use super::forwarded;
 use super::restructure::Member;
 use crate::context::Context;
 use crate::model::branch_address::BranchAddress;
 use crate::model::request_context::RequestContext;
+use crate::operation::forwarding::message::{Restructure, Work};
+use crate::operation::forwarding::{Route, declined};
 use crate::operation::layers::join::has_room;
+use crate::record::branch_owner::Term;
 use crate::transaction::group_queue::{GroupQueues, Grouped};
 use crate::transaction::write::Request;
 
@@ -38,6 +42,7 @@ struct QueuedChange {
     change: Arc<dyn StructuralChange>,
     by: RequestContext,
     fingerprint: [u8; 32],
+    route: Route,
 }
 
 /// Asks whether a branch is still full. All waiting changes share one read, and one join.
@@ -64,14 +69,45 @@ impl StructureQueues {
         }
     }
 
-    /// Applies a change with the next group of its branch. Returns whether anything changed.
+    /// Applies a change with the next group of its branch, at the branch's owner if it has one. Returns whether anything changed.
     pub(crate) async fn run(
         &self,
         at: &BranchAddress,
         request: &Request<'_>,
         change: Arc<dyn StructuralChange>,
     ) -> Result<bool> {
-        let queued = QueuedChange { change, by: request.by().clone(), fingerprint: request.fingerprint() };
+        let (by, fingerprint) = (request.by(), request.fingerprint());
+        let work = || {
+            let change = Some(change.forwarded()?);
+            Some(Work::Restructure(Box::new(Restructure { fingerprint: fingerprint.to_vec(), change })))
+        };
+        let here = |route| {
+            self.run_here(
+                at,
+                QueuedChange { change: Arc::clone(&change), by: by.clone(), fingerprint, route },
+            )
+        };
+        self.context.at_owner(at, by, work, here).await
+    }
+
+    /// Applies a change for another process.
+    pub(crate) async fn run_forwarded(
+        &self,
+        at: &BranchAddress,
+        Restructure { fingerprint, change }: Restructure,
+        by: &RequestContext,
+        term: Term,
+    ) -> Result<bool> {
+        let queued = QueuedChange {
+            change: forwarded::read(change.ok_or_else(declined)?, &at.branch)?,
+            by: by.clone(),
+            fingerprint: fingerprint.try_into().map_err(|_| declined())?,
+            route: Route::Forwarded(term),
+        };
+        self.run_here(at, queued).await
+    }
+
+    async fn run_here(&self, at: &BranchAddress, queued: QueuedChange) -> Result<bool> {
         let mut retries = 0..self.context.settings.attempts;
         loop {
             let result = self.changes.run(&self.context, at, queued.clone()).await;
@@ -101,7 +137,7 @@ impl Grouped for QueuedChange {
     type Answer = bool;
 
     const GROUP_OPERATIONS: usize = limits::LAYERS;
-    // All nodes take turns on the branch, so its throughput depends on the size of the groups.
+    // Groups run one after another, so the branch's throughput depends on their size.
     const LINGER: Duration = Duration::from_millis(20);
 
     fn run<'a>(
@@ -114,7 +150,7 @@ impl Grouped for QueuedChange {
             let members: Vec<_> = requests
                 .iter()
                 .zip(jobs)
-                .map(|(request, job)| Member { request, change: &*job.change })
+                .map(|(request, job)| Member { request, change: &*job.change, route: &job.route })
                 .collect();
             context.restructure_all(at, &members).await
         })

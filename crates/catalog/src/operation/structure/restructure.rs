@@ -5,6 +5,7 @@
 //! fence and every seal or publish writes the record.
 //!
 //! On a cluster the first attempt takes no lock. It marks the same keys, so it conflicts where the locks would have waited.
+//! After a conflict, the changes go to the branch's [owner](crate::operation::forwarding), if that is another process.
 
 use std::collections::BTreeSet;
 use std::pin::pin;
@@ -24,6 +25,7 @@ use crate::context::Context;
 use crate::context::hints::Hint;
 use crate::model::branch_address::BranchAddress;
 use crate::model::protection::DirectChange;
+use crate::operation::forwarding::{Route, elsewhere};
 use crate::record::request::Answer;
 use crate::record::{self, BranchRecord, RepositoryRecord, staged};
 use crate::transaction::attempt::{Attempt, Attempts, lost_race};
@@ -40,6 +42,7 @@ const OLD: Duration = Duration::from_secs(10);
 pub(super) struct Member<'a> {
     pub(super) request: &'a Request<'a>,
     pub(super) change: &'a dyn StructuralChange,
+    pub(super) route: &'a Route,
 }
 
 /// For each member, whether it changed anything; `None` while it has no result.
@@ -64,7 +67,8 @@ impl Context {
     ) -> Result<bool> {
         let at = BranchAddress::new(repository, branch);
         loop {
-            let result = self.restructure_all(&at, &[Member { request, change }]).await.remove(0);
+            let result =
+                self.restructure_all(&at, &[Member { request, change, route: &Route::Here }]).await.remove(0);
             if !lacked_room(&result) {
                 return result;
             }
@@ -138,10 +142,21 @@ impl<'a> Group<'a> {
     /// Makes attempts until one does not lose a race.
     async fn transact(self) -> Result<Results> {
         let Self { context, at, members } = self;
+        if let Some(leaving) = self.leaving() {
+            return Ok(leaving);
+        }
+        let mut has_lost = false;
         if context.is_optimistic(at) && members.iter().all(|member| member.change.directories().is_some()) {
             match Box::pin(self.try_without_locks()).await? {
                 Attempt::Done(results) => return Ok(results),
                 Attempt::LostRace(_) => context.hints().note_lost(at, context.now()),
+            }
+            has_lost = true;
+        }
+        if self.may_leave() && (has_lost || context.owners.owner(at).is_none()) {
+            context.find_owner(at).await;
+            if let Some(leaving) = self.leaving() {
+                return Ok(leaving);
             }
         }
         let (began, mut attempts) = (context.now(), Attempts::new(context));
@@ -156,6 +171,16 @@ impl<'a> Group<'a> {
             }
             txn = self.begin_locking().await?;
         }
+    }
+
+    fn may_leave(self) -> bool {
+        self.members.iter().any(|member| member.route.may_leave())
+    }
+
+    /// Returns the results that send members to the branch's owner, if any can go there.
+    fn leaving(self) -> Option<Results> {
+        let results = self.members.iter().map(|member| member.route.may_leave().then(|| Err(elsewhere())));
+        (self.may_leave() && self.context.owners.other(self.at).is_some()).then(|| results.collect())
     }
 
     /// Makes an attempt that reads everything from one snapshot, and loses to any other change of the branch.
@@ -229,6 +254,9 @@ impl<'a> Group<'a> {
         for (member, result) in self.members.iter().zip(results) {
             if result.is_none() {
                 *result = draft.apply(member.request, member.change).await.transpose();
+                if let (Some(Ok(_)), Some(term)) = (&result, member.route.term()) {
+                    draft.rely_on(term);
+                }
             }
         }
         draft
@@ -237,10 +265,18 @@ impl<'a> Group<'a> {
     async fn stored_results(self, reads: &dyn Reads) -> Results {
         let mut results = Vec::with_capacity(self.members.len());
         for member in self.members {
-            let stored = member.request.replay(self.context, reads).await.transpose();
-            results.push(stored.map(|answer| Ok(answer? != Answer::Existed(vec![false]))));
+            results.push(self.stored_result(member, reads).await.transpose());
         }
         results
+    }
+
+    /// Returns the result of a member that has completed, or that was forwarded in a term that is over.
+    async fn stored_result(self, member: &Member<'_>, reads: &dyn Reads) -> Result<Option<bool>> {
+        match (member.request.replay(self.context, reads).await?, member.route.term()) {
+            (Some(answer), _) => Ok(Some(answer != Answer::Existed(vec![false]))),
+            (None, Some(term)) if !term.lasts(reads.get(&term.key).await?.as_ref())? => Err(elsewhere()),
+            (None, _) => Ok(None),
+        }
     }
 
     async fn write_alongside(self, txn: &mut Write) -> Result<()> {
@@ -291,8 +327,10 @@ impl<'a> Group<'a> {
         self.context.scene(repository, branch, snapshot).await
     }
 
+    /// Returns the keys that [`stored_results`](Self::stored_results) reads.
     fn result_keys(self) -> Vec<Bytes> {
-        self.members.iter().map(|member| member.request.key()).collect()
+        let owner = self.members.iter().find_map(|member| member.route.term()).map(|term| term.key.clone());
+        self.members.iter().map(|member| member.request.key()).chain(owner).collect()
     }
 
     fn opening_reads(self) -> Prefetch {

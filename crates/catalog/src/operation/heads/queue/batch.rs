@@ -4,7 +4,6 @@
 //! trees that were already written are not written again.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
 use braid_kv::Snapshot;
 use braid_types::{CommitId, Error, Result};
@@ -17,12 +16,12 @@ use super::sealing::Sealing;
 use super::{BranchQueues, prefetch};
 use crate::context::Context;
 use crate::model::branch_address::BranchAddress;
+use crate::operation::forwarding::turn::Turn;
+use crate::operation::forwarding::{declined, elsewhere};
 use crate::operation::heads::plan::Plan;
 use crate::operation::heads::publish::{PublishOutcome, Retries};
 use crate::operation::heads::tree_files::Uploads;
-use crate::record::turn::{self, OwnerRecord};
-use crate::transaction::attempt::{Attempts, lost_race};
-use crate::transaction::load::load_row;
+use crate::transaction::attempt::Attempts;
 
 /// Requests that are published together.
 struct Batch<'a> {
@@ -30,8 +29,8 @@ struct Batch<'a> {
     context: &'a Context,
     /// The branch, if it can have an owner.
     shared: Option<BranchAddress>,
-    /// Whether it has asked that owner for a turn. A batch asks once.
-    has_asked: bool,
+    /// The turn that it has asked that owner for. A batch asks once.
+    turn: Option<Turn>,
     /// The branch's queue; `None` for a set.
     queue: Option<&'a Arc<BranchQueue>>,
     /// The requests without a result yet, in order.
@@ -45,13 +44,13 @@ impl BranchQueues {
     /// Completes all of these requests, which belong to one branch or one set.
     pub(super) async fn run_batch(&self, queue: Option<&Arc<BranchQueue>>, requests: Vec<HeadRequest>) {
         let context = &self.context;
-        let is_shared = queue.is_some() && context.settings.has_owners && context.parts.kv.is_remote();
+        let is_shared = queue.is_some() && context.has_peers();
         let shared = requests[0].steps.first().and_then(Step::address).filter(|_| is_shared);
         let mut batch = Batch {
             queues: self,
             context,
             shared,
-            has_asked: false,
+            turn: None,
             queue,
             requests,
             sealing: Sealing::default(),
@@ -64,10 +63,8 @@ impl BranchQueues {
                 batch.requests.drain(..).for_each(|request| request.answer(Err(error.clone())));
             }
         }
-        if let (Some(at), true) = (&batch.shared, batch.has_asked)
-            && let Err(error) = self.end_turn(at).await
-        {
-            tracing::debug!(branch = %at.branch, %error, "leaving a turn to expire");
+        if let Some(turn) = batch.turn {
+            Box::pin(context.end_turn(turn)).await;
         }
     }
 }
@@ -76,11 +73,10 @@ impl Batch<'_> {
     /// Plans and publishes the requests. Those that remain must be replanned.
     async fn go_on(&mut self, uploads: &Uploads, attempts: &mut Attempts) -> Result<()> {
         let context = self.context;
-        let owner = self.shared.as_ref().map(turn::owner_key);
-        let snapshot = prefetch::read(context, &Vec::from_iter(&self.requests), owner).await?;
+        let snapshot = prefetch::read(context, &Vec::from_iter(&self.requests)).await?;
         self.answer_done(&snapshot).await?;
         let gate = self.pass_on_checked(&snapshot).await?;
-        if self.wait_for_owner(&snapshot).await? {
+        if self.defer_to_owner().await {
             return Ok(());
         }
         let observer = self.queues.observer();
@@ -110,25 +106,20 @@ impl Batch<'_> {
         Ok(())
     }
 
-    /// Forwards merges to the branch's owner, if that is another process, and waits for a turn for the rest. Returns whether
-    /// there is such an owner.
-    async fn wait_for_owner(&mut self, snapshot: &Arc<dyn Snapshot>) -> Result<bool> {
-        let (Some(at), Some(queue), false) = (&self.shared, self.queue, self.has_asked) else {
-            return Ok(false);
-        };
-        let owner = load_row::<OwnerRecord>(snapshot, &turn::owner_key(at)).await?;
-        let Some(owner) = owner.filter(|owner| owner.term != queue.term.load(Ordering::Relaxed)) else {
-            return Ok(false);
-        };
+    /// If another process owns the branch, lets the requests leave that can go there, and waits for a turn for the rest. Returns
+    /// whether there is such an owner.
+    async fn defer_to_owner(&mut self) -> bool {
+        let Some(at) = self.shared.as_ref().filter(|_| self.turn.is_none()) else { return false };
+        let Some(owner) = self.context.owners.other(at) else { return false };
         // Only this batch can settle a publish whose outcome is unknown.
         if !self.in_doubt {
-            self.requests = self.queues.forward((queue, at), &owner, std::mem::take(&mut self.requests));
+            let leaving = self.requests.extract_if(.., |request| request.route.may_leave());
+            leaving.for_each(|request| request.answer(Err(elsewhere())));
         }
         if !self.requests.is_empty() {
-            self.has_asked = true;
-            Box::pin(self.queues.wait_for_turn(at, owner, &self.requests)).await?;
+            self.turn = Some(Box::pin(self.context.take_turn(at, owner)).await);
         }
-        Ok(true)
+        true
     }
 
     /// Passes the requests that have checks to the check stage.
@@ -142,25 +133,29 @@ impl Batch<'_> {
             match has_checks {
                 false => self.requests.push(request),
                 // Only the process that has its caller can run them.
-                true if request.ticket.is_some() => request.answer(Err(lost_race("the ticket"))),
+                true if request.route.term().is_some() => request.answer(Err(self.doubted(declined()))),
                 true => self.queues.check(request, self.in_doubt),
             }
         }
         Ok(gate)
     }
 
-    /// Completes the requests that were already applied, those whose id belongs to another request, and those whose ticket
-    /// was taken back.
+    /// Completes the requests that were already applied, those whose id belongs to another request, and those that were
+    /// forwarded in a term that is over.
     async fn answer_done(&mut self, snapshot: &Arc<dyn Snapshot>) -> Result<()> {
         let keys: Vec<Bytes> = self.requests.iter().map(HeadRequest::key).collect();
         let stored = snapshot.get_many(&keys).await?;
         self.context.check_writable().await?;
         let mut results = Vec::with_capacity(stored.len());
         for (request, stored) in self.requests.iter().zip(stored) {
-            results.push(match (request.stored_result(self.context, stored.as_ref()), &request.ticket) {
-                (None, Some(ticket)) if !ticket.is_in(snapshot).await? => Some(Err(lost_race("the ticket"))),
-                (result, _) => result,
-            });
+            results.push(
+                match (request.stored_result(self.context, stored.as_ref()), request.route.term()) {
+                    (None, Some(term)) if !term.lasts(snapshot.get(&term.key).await?.as_ref())? => {
+                        Some(Err(elsewhere()))
+                    }
+                    (result, _) => result,
+                },
+            );
         }
         for (request, result) in std::mem::take(&mut self.requests).into_iter().zip(results) {
             let Some(result) = result else {
@@ -220,7 +215,7 @@ impl Batch<'_> {
             PublishOutcome::Outdated(_) if self.sealing.deferred().is_some() => Ok(false),
             PublishOutcome::Outdated(lost) => {
                 if let Some(at) = &self.shared {
-                    self.queues.claim(at, None).await?;
+                    self.context.find_owner(at).await;
                 }
                 attempts.again(self.context, lost).await?;
                 Ok(false)

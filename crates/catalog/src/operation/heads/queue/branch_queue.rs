@@ -2,7 +2,6 @@
 
 use std::collections::{HashSet, VecDeque};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use braid_types::{Code, Error, Reason, Result};
@@ -14,7 +13,6 @@ use tracing::Instrument;
 
 use super::BranchQueues;
 use super::checking::Inbox;
-use super::forwarding::Outbox;
 use super::request::HeadRequest;
 use crate::graph::KnownAncestors;
 use crate::model::branch_address::BranchAddress;
@@ -43,9 +41,6 @@ pub(crate) struct BranchQueue {
     came: Notify,
     /// The known ancestors of the last batch's head.
     reached: Mutex<Option<KnownAncestors>>,
-    /// The term in which this process [owns](super::owner) the branch; otherwise 0.
-    pub(super) term: AtomicU64,
-    pub(super) outbox: Outbox,
     pub(super) unchecked: Inbox,
 }
 
@@ -83,15 +78,7 @@ impl BranchQueue {
         at: &BranchAddress,
         request: HeadRequest,
     ) -> Result<()> {
-        match self.outbox.offer(at, request) {
-            Some(request) => self.push(queues, at, Entry::Request(Box::new(request))),
-            None => Ok(()),
-        }
-    }
-
-    /// Queues a request that was meant for the branch's owner. It was admitted before, so no limit applies.
-    pub(super) fn take_back(self: &Arc<Self>, queues: &BranchQueues, request: HeadRequest) {
-        self.append(queues, &mut self.waiting.lock(), Entry::Request(Box::new(request)));
+        self.push(queues, at, Entry::Request(Box::new(request)))
     }
 
     /// Waits for a slot.
@@ -118,16 +105,12 @@ impl BranchQueue {
         if waiting.queue.len() >= WAITING {
             return Err(too_many(at));
         }
-        self.append(queues, &mut waiting, entry);
-        Ok(())
-    }
-
-    fn append(self: &Arc<Self>, queues: &BranchQueues, waiting: &mut Waiting, entry: Entry) {
         waiting.queue.push_back(entry);
         self.came.notify_one();
         if !std::mem::replace(&mut waiting.running, true) {
             tokio::spawn(run(queues.clone(), Arc::clone(self)));
         }
+        Ok(())
     }
 
     /// Caches the known ancestors of the branch's head.
@@ -141,10 +124,10 @@ impl BranchQueue {
     }
 
     /// After a batch of several requests, waits briefly for as many new ones. An owner waits for them on top of those that are queued.
-    async fn linger(&self, requests: usize, took: Duration) {
-        let (requests, limit) = match self.term.load(Ordering::Relaxed) {
-            0 => (requests, LINGER),
-            _ => {
+    async fn linger(&self, requests: usize, took: Duration, is_owner: bool) {
+        let (requests, limit) = match is_owner {
+            false => (requests, LINGER),
+            true => {
                 ((requests + self.waiting.lock().queue.len()).min(BATCH_REQUESTS), OWNER_LINGER.min(took / 2))
             }
         };
@@ -231,10 +214,11 @@ async fn run(queues: BranchQueues, queue: Arc<BranchQueue>) {
         match next {
             Next::Batch(requests) => {
                 let (count, is_alone, begun) = (requests.len(), requests[0].commits_layers(), Instant::now());
+                let is_owner = requests.iter().any(|request| request.route.term().is_some());
                 let span = requests[0].span.clone();
                 queues.run_batch(Some(&ending.0), requests).instrument(span).await;
                 if !is_alone {
-                    ending.0.linger(count, begun.elapsed()).await;
+                    ending.0.linger(count, begun.elapsed(), is_owner).await;
                 }
             }
             Next::Slot(begin) => {

@@ -14,9 +14,10 @@ use crate::model::commit_text::CommitText;
 use crate::model::expected::Expected;
 use crate::model::request_context::RequestContext;
 use crate::model::restriction::ChangeGuard;
+use crate::operation::forwarding::Route;
 use crate::operation::heads::head_update::HeadUpdate;
 use crate::operation::heads::plan::{Plan, StepContext};
-use crate::operation::heads::publish::{Completion, TicketRow};
+use crate::operation::heads::publish::Completion;
 use crate::ports::checker::{ChangeKind, Checker};
 use crate::ports::observer::{Observed, Observer};
 use crate::record::request::Answer;
@@ -42,10 +43,7 @@ pub(super) struct HeadRequest {
     answer: oneshot::Sender<RequestResult>,
     is_observed: bool,
     asked: Instant,
-    /// The ticket by which another process forwarded it.
-    pub(super) ticket: Option<TicketRow>,
-    /// Whether it came back from the branch's owner.
-    pub(super) is_returned: bool,
+    pub(super) route: Route,
     /// The caller's tracing span.
     pub(super) span: Span,
 }
@@ -93,7 +91,6 @@ impl HeadRequest {
         let (by, fingerprint) = (by.clone(), identity.finish());
         let span = Span::current();
         let (guard, checker) = (caller.guard.clone(), caller.checker.clone());
-        let (ticket, is_observed, is_returned) = Default::default();
         (
             Self {
                 steps,
@@ -104,10 +101,9 @@ impl HeadRequest {
                 expected,
                 fingerprint,
                 answer,
-                is_observed,
+                is_observed: false,
                 asked: Instant::now(),
-                ticket,
-                is_returned,
+                route: Route::Here,
                 span,
             },
             answered,
@@ -125,7 +121,7 @@ impl HeadRequest {
     /// Returns what to store when these commits are published.
     pub(super) fn completion(&self, made: &[CommitId]) -> Completion<'_> {
         let answer = if self.is_set { Answer::Commits(made.to_vec()) } else { Answer::Commit(made[0]) };
-        Completion { request: self.request(), answer, ticket: self.ticket.as_ref() }
+        Completion { request: self.request(), answer, term: self.route.term() }
     }
 
     /// Returns the result in the row under its key, if it was already applied or its id belongs to another request.

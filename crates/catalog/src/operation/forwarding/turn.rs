@@ -1,0 +1,76 @@
+//! Turns, which keep an update that cannot be forwarded from losing every race against the owner's batches.
+
+use std::time::Duration;
+
+use braid_types::Result;
+use tokio::sync::oneshot;
+use tokio::time::timeout;
+
+use super::message::Work;
+use super::{Forwarded, elsewhere};
+use crate::context::Context;
+use crate::context::owners::Ownership;
+use crate::model::branch_address::BranchAddress;
+use crate::record::branch_owner::OwnerRecord;
+
+/// Longest time that an owner waits for a process that has the turn.
+const LONGEST: Duration = Duration::from_secs(5);
+
+/// A turn that this process has asked for.
+pub(crate) struct Turn {
+    at: BranchAddress,
+    owner: OwnerRecord,
+    id: u64,
+    is_given: bool,
+}
+
+impl Context {
+    /// Waits until the owner of a branch pauses for this process, or fails to.
+    pub(crate) async fn take_turn(&self, at: &BranchAddress, owner: OwnerRecord) -> Turn {
+        let id = u64::from_be_bytes(self.random().bytes());
+        let forwarded = self.forward::<()>(at, &owner, None, Work::BeginTurn(id)).await;
+        if matches!(forwarded, Forwarded::Lost)
+            && let Err(error) = self.elect(at, Some(owner.term)).await
+        {
+            tracing::debug!(branch = %at.branch, %error, "cannot replace the owner of a busy branch");
+        }
+        Turn { at: at.clone(), owner, id, is_given: matches!(forwarded, Forwarded::Answered(Ok(()))) }
+    }
+
+    /// Lets the owner go on. If it does not hear of that, the turn expires.
+    pub(crate) async fn end_turn(&self, turn: Turn) {
+        if turn.is_given {
+            self.forward::<()>(&turn.at, &turn.owner, None, Work::EndTurn(turn.id)).await;
+        }
+    }
+}
+
+impl Ownership {
+    /// Waits for a slot in the branch's queue, and keeps it until the turn ends.
+    pub(crate) async fn give_turn<S: Send + 'static>(
+        &self,
+        term: u64,
+        id: u64,
+        slot: impl Future<Output = Result<S>>,
+    ) -> Result<()> {
+        let mut owner = self.owner.subscribe();
+        // This queue may by then wait for a turn from the very process that is asking.
+        let replaced = owner.wait_for(|owner| owner.as_ref().is_none_or(|owner| owner.record.term != term));
+        let slot = tokio::select! {
+            biased;
+            _ = replaced => return Err(elsewhere()),
+            slot = slot => slot?,
+        };
+        let (end, ended) = oneshot::channel();
+        *self.turn.lock() = Some((id, end));
+        tokio::spawn(async move {
+            let _ = timeout(LONGEST, ended).await;
+            drop((slot, owner));
+        });
+        Ok(())
+    }
+
+    pub(crate) fn end_turn(&self, id: u64) {
+        self.turn.lock().take_if(|(given, _)| *given == id);
+    }
+}

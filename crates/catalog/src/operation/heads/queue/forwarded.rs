@@ -1,0 +1,89 @@
+//! Merges as they are [forwarded](crate::operation::forwarding) to the owner of a busy branch.
+
+use braid_tree::Strategy;
+use braid_types::{BranchName, CommitId, RefExpression, RepositoryName, Result, Time};
+
+use super::BranchQueues;
+use crate::context::Context;
+use crate::guards::refs::is_safe_source;
+use crate::model::branch_address::BranchAddress;
+use crate::model::choices::Choices;
+use crate::model::commit_text::CommitText;
+use crate::model::request_context::RequestContext;
+use crate::model::restriction::ChangeCheck;
+use crate::operation::forwarding::message::{self, Work};
+use crate::operation::forwarding::{Route, declined};
+use crate::operation::heads::head_update::HeadUpdate;
+use crate::operation::heads::merge::{MergeRequest, strategy_name};
+use crate::record::branch_owner::Term;
+
+impl BranchQueues {
+    /// Makes a merge in the queue of the branch's owner, or else in that of this process.
+    pub(crate) async fn merge(
+        &self,
+        caller: &Context,
+        repository: &RepositoryName,
+        merge: &MergeRequest,
+        by: &RequestContext,
+    ) -> Result<CommitId> {
+        merge.check()?;
+        let at = BranchAddress::new(repository, &merge.destination);
+        let work = || needs_no_caller(caller, &at, merge).then(|| Work::Merge(Box::new(write(merge))));
+        let here = |route| self.submit(caller, &at, Box::new(merge.clone()), by, route);
+        self.context.at_owner(&at, by, work, here).await
+    }
+
+    /// Makes a merge for another process.
+    pub(crate) async fn merge_forwarded(
+        &self,
+        at: &BranchAddress,
+        merge: message::Merge,
+        by: &RequestContext,
+        term: Term,
+    ) -> Result<CommitId> {
+        let merge = read(merge, &at.branch)?;
+        merge.check()?;
+        self.submit(&self.context, at, Box::new(merge), by, Route::Forwarded(term)).await
+    }
+}
+
+/// Returns whether a merge expects nothing, has no choices, and is by a caller whom no guard limits there. Any other takes a turn.
+fn needs_no_caller(caller: &Context, at: &BranchAddress, merge: &MergeRequest) -> bool {
+    let is_unlimited = caller.guard.as_deref().is_none_or(|guard| {
+        ChangeCheck::new(Some(guard), &at.repository, &at.branch).is_none()
+            && is_safe_source(guard, &at.repository, &merge.source, &at.branch)
+    });
+    is_unlimited && caller.expected.is_empty() && merge.choices.is_empty()
+}
+
+fn write(merge: &MergeRequest) -> message::Merge {
+    let MergeRequest { source, destination: _, strategy, choices: _, text, squash, allow_empty } = merge;
+    let CommitText { committer, message, metadata, time } = text.clone();
+    message::Merge {
+        source: source.text().to_owned(),
+        strategy: strategy_name(*strategy).to_owned(),
+        committer,
+        message,
+        metadata,
+        seconds: time.map(|time| time.seconds),
+        squash: *squash,
+        allow_empty: *allow_empty,
+    }
+}
+
+fn read(merge: message::Merge, destination: &BranchName) -> Result<MergeRequest> {
+    let message::Merge { source, strategy, committer, message, metadata, seconds, squash, allow_empty } =
+        merge;
+    let known = [Strategy::Refuse, Strategy::SourceWins, Strategy::DestWins]
+        .into_iter()
+        .find(|known| strategy_name(*known) == strategy);
+    Ok(MergeRequest {
+        source: RefExpression::parse(&source)?,
+        destination: destination.clone(),
+        strategy: known.ok_or_else(declined)?,
+        choices: Choices::default(),
+        text: CommitText { committer, message, metadata, time: seconds.map(Time::from_seconds) },
+        squash,
+        allow_empty,
+    })
+}

@@ -1,0 +1,50 @@
+//! The port on which other nodes and gateways forward changes of the busy branches that this process owns.
+//!
+//! A forwarded change does not pass [`call`](crate::call) again: its origin has checked, admitted and logged it, and cancels it at
+//! its deadline. So this port serves only processes that have the installation's key.
+
+use std::time::Duration;
+
+use braid_catalog::Catalog;
+use braid_wire::proto::peer_service_server::{PeerService, PeerServiceServer};
+use braid_wire::proto::{ForwardRequest, ForwardResponse, MAX_MESSAGE_BYTES};
+use futures::future::BoxFuture;
+use tokio::net::TcpListener;
+use tonic::service::interceptor::InterceptedService;
+use tonic::{Request, Response, Status};
+
+use super::ServeError;
+use crate::service::Metadata;
+
+/// Interval of probes, by which the changes of a vanished origin are dropped.
+const PROBE_INTERVAL: Duration = Duration::from_secs(10);
+
+struct Owner(Catalog);
+
+#[tonic::async_trait]
+impl PeerService for Owner {
+    async fn forward(&self, request: Request<ForwardRequest>) -> Result<Response<ForwardResponse>, Status> {
+        let reply = self.0.serve_peer(request.into_inner().call.into()).await;
+        Ok(Response::new(ForwardResponse { reply: reply.into() }))
+    }
+}
+
+impl Metadata {
+    /// Returns the server for the other nodes and gateways, which ends when this service shuts down. Without
+    /// [`Settings::peers`](crate::Settings::peers), it ends at once.
+    pub fn serve_peers(&self, listener: TcpListener) -> BoxFuture<'static, Result<(), ServeError>> {
+        let settings = self.service.settings.peers.clone();
+        let draining = self.service.shutdown.draining.clone();
+        let owner = Owner(self.service.catalog.clone());
+        Box::pin(async move {
+            let Some(key) = settings.map(|settings| settings.key) else { return Ok(()) };
+            let incoming = key.incoming(listener);
+            let server = key.server().http2_keepalive_interval(Some(PROBE_INTERVAL));
+            let service = PeerServiceServer::new(owner).max_decoding_message_size(MAX_MESSAGE_BYTES);
+            // An interceptor refuses a call before its message is read.
+            let check = move |request: Request<()>| key.check(request.metadata(), "node").map(|()| request);
+            let service = InterceptedService::new(service, check);
+            Ok(server.serve_with_incoming_shutdown(service, incoming, draining.cancelled_owned()).await?)
+        })
+    }
+}
