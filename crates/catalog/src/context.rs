@@ -270,6 +270,8 @@ pub struct Context {
     pub(crate) namespace_leases: NamespaceLeases,
     /// Whether the store is known to have data format 4, so that no earlier release uses it.
     pub(crate) has_newest_format: Arc<AtomicBool>,
+    /// Whether the store is known to have data format 5, in which moves can share a layer.
+    pub(crate) groups_moves: Arc<AtomicBool>,
     pub(crate) read_leases: ReadLeases,
     pub(crate) owners: Owners,
     clock: Arc<dyn Clock>,
@@ -330,6 +332,7 @@ impl Context {
             clock: parts.kv.clock(),
             holder: Holder::random(&*parts.random),
             has_newest_format: Arc::default(),
+            groups_moves: Arc::default(),
             hints: Hints::new(settings.fold_layers),
             pool: match settings.compute_threads {
                 0 => Pool::inline(),

@@ -119,7 +119,7 @@ pub use record::job_caller::JobCaller;
 pub use record::reflog::{ReflogAction, ReflogEntry};
 pub use record::setting::RetentionRules;
 pub use record::{
-    BackupRecord, BranchOrigin, BranchRecord, CompletedUpload, Layer, OpenLayer, RepositoryRecord,
+    BackupRecord, BranchOrigin, BranchRecord, CompletedUpload, Layer, Moves, OpenLayer, RepositoryRecord,
     RepositoryState, SealedLayer, UploadPlace, UploadRecord,
 };
 pub use record::{CheckState, HookMode, spread_layout};

@@ -13,7 +13,7 @@
 //! | `J` | the latest long commit of a branch | [`commit_job`] |
 //! | `T` | the owner of a busy branch | [`branch_owner`] |
 //! | `M` | note on an upload: that it was linked; the checksums of a part | [`upload::note`] |
-//! | `b` | branch, with its layers | [`branch`], [`layer`] |
+//! | `b` | branch, with its layers | [`branch`], [`layer`], [`moves`] |
 //! | `c` | commit | [`commit`] |
 //! | `d` | committed files that are not durable yet | [`pending_copy`] |
 //! | `e` | the change feed of a repository, and its consumers | [`feed`], `features::feed::segment_intent` |
@@ -55,6 +55,7 @@ pub(crate) mod key;
 mod layer;
 pub(crate) mod lease;
 pub(crate) mod moved_change;
+mod moves;
 pub(crate) mod ownership;
 pub(crate) mod packs;
 pub(crate) mod path_change;
@@ -81,6 +82,7 @@ pub use branch::{BranchOrigin, BranchRecord, OpenLayer};
 pub use key::spread_layout;
 pub(crate) use key::with_owner;
 pub use layer::{Layer, SealedLayer};
+pub use moves::Moves;
 pub use repository::{CheckState, HookMode, RepositoryRecord, RepositoryState};
 pub use upload::{CompletedUpload, UploadPlace, UploadRecord};
 pub(crate) use value::Row;

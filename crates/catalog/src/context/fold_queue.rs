@@ -24,6 +24,10 @@ const REMEMBERED: usize = 10_000;
 /// that arrive while it runs.
 pub(crate) const NEARLY_FULL: usize = limits::LAYERS * 3 / 4;
 
+/// Number of uncommitted moves up to which further ones share layers. Each cuts listings into more intervals, so a fold cannot wait
+/// beyond half of that.
+pub(crate) const MOST_MOVES: usize = 512;
+
 /// How soon a process folds a branch that has many layers, unless another has done it by then.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Urgency {
@@ -37,8 +41,9 @@ impl Urgency {
     /// Returns the urgency for the process that wrote this record; `None` if it needs no fold.
     pub(crate) fn of(record: &BranchRecord, fold_layers: usize) -> Option<Self> {
         // Each staged layer costs every reader a read of the store. A move costs it none.
-        let is_urgent =
-            record.sealed.len() > NEARLY_FULL || sealed_tokens(&record.sealed).count() > fold_layers;
+        let is_urgent = record.sealed.len() > NEARLY_FULL
+            || record.moves() > MOST_MOVES / 2
+            || sealed_tokens(&record.sealed).count() > fold_layers;
         record.has_many_layers(fold_layers).then_some(if is_urgent { Self::Now } else { Self::Soon })
     }
 }

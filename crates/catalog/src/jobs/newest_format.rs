@@ -37,6 +37,11 @@ impl Context {
         .await
     }
 
+    /// Lets the moves of one transaction share a layer. Call it only for a store with data format 5 or later.
+    pub fn begin_grouping_moves(&self) {
+        self.groups_moves.store(true, Ordering::Relaxed);
+    }
+
     /// Notes that every move of a ref is in the reflog from now on. Call it only for a store with data format 5 or later. It is
     /// idempotent, and cannot be undone.
     #[boxed]

@@ -19,7 +19,8 @@ const WHAT: &str = "branch record";
 const STAGED_ONLY: u8 = 1;
 const STRUCTURAL: u8 = 2;
 const WITH_DELTAS: u8 = 3;
-/// The format of a branch with a shared path, whatever its layers.
+const WITH_GROUPED_MOVES: u8 = 5;
+/// The lowest format of a branch with a shared path.
 const WITH_SHARED_PATHS: u8 = 4;
 
 /// A branch: its head, and the layers of uncommitted change above it.
@@ -148,10 +149,17 @@ impl BranchRecord {
         self.sealed.iter().filter_map(|sealed| sealed.layer.tree())
     }
 
-    /// Returns whether it has more than `most` sealed layers apart from deltas, or half as many layers as it may have.
+    /// Returns whether it has more than `most` sealed layers apart from deltas, or half as many layers as it may have. Each
+    /// move counts as a layer here, since it costs listings as much.
     pub(crate) fn has_many_layers(&self, most: usize) -> bool {
+        let apart_from_deltas = self.sealed.iter().filter(|sealed| !sealed.layer.is_delta());
         self.sealed.len() > most.max(limits::LAYERS / 2)
-            || self.sealed.iter().filter(|sealed| !sealed.layer.is_delta()).count() > most
+            || apart_from_deltas.map(|sealed| sealed.layer.moves().max(1)).sum::<usize>() > most
+    }
+
+    /// Returns the number of uncommitted moves of directories.
+    pub(crate) fn moves(&self) -> usize {
+        self.sealed.iter().map(|sealed| sealed.layer.moves()).sum()
     }
 
     /// Returns whether a path is [shared](HotPath::is_shared).
@@ -168,11 +176,11 @@ impl BranchRecord {
             Layer::Staged(_) => STAGED_ONLY,
             Layer::Moved { .. } | Layer::Erased(_) | Layer::Grafted { .. } => STRUCTURAL,
             Layer::Delta { .. } => WITH_DELTAS,
+            Layer::Moves(_) => WITH_GROUPED_MOVES,
         };
-        let format = match self.hot_paths.iter().any(|hot| hot.is_shared) {
-            true => WITH_SHARED_PATHS,
-            false => self.sealed.iter().map(format_of).max().unwrap_or(STAGED_ONLY),
-        };
+        let lowest =
+            if self.hot_paths.iter().any(|hot| hot.is_shared) { WITH_SHARED_PATHS } else { STAGED_ONLY };
+        let format = self.sealed.iter().map(format_of).fold(lowest, u8::max);
         let stored = StoredBranch {
             incarnation: self.incarnation.as_bytes().to_vec(),
             head: self.head.as_bytes().to_vec(),
@@ -192,7 +200,7 @@ impl BranchRecord {
     }
 
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self> {
-        let stored: StoredBranch = value::decode_up_to(WITH_SHARED_PATHS, bytes, WHAT)?;
+        let stored: StoredBranch = value::decode_up_to(WITH_GROUPED_MOVES, bytes, WHAT)?;
         let lanes = u16::try_from(stored.open_lanes).ok().filter(|&lanes| lanes > 0);
         let incarnation = Incarnation::from_slice(&stored.incarnation);
         Ok(Self {

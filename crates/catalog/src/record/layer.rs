@@ -3,6 +3,7 @@
 use braid_types::{LayerId, MetarangeId, PathPrefix, Result, StagingToken};
 use prost::Message;
 
+use super::moves::{Moves, StoredMoves};
 use super::stager::Stager;
 use super::value;
 
@@ -27,6 +28,8 @@ pub enum Layer {
         /// Its new name.
         to: PathPrefix,
     },
+    /// Several `Moved` of one transaction. Only branches have it, from data format 5 on: the change log has each move alone.
+    Moves(Moves),
     /// Hides everything below it under the prefix. The empty prefix covers all paths.
     Erased(PathPrefix),
     /// Replaces the content under `prefix` with the tree's entries under the same prefix.
@@ -44,7 +47,11 @@ impl Layer {
     pub(crate) fn token(&self) -> Option<StagingToken> {
         match self {
             Self::Staged(token) => Some(*token),
-            Self::Delta { .. } | Self::Moved { .. } | Self::Erased(_) | Self::Grafted { .. } => None,
+            Self::Delta { .. }
+            | Self::Moved { .. }
+            | Self::Moves(_)
+            | Self::Erased(_)
+            | Self::Grafted { .. } => None,
         }
     }
 
@@ -52,8 +59,27 @@ impl Layer {
     pub(crate) fn tree(&self) -> Option<MetarangeId> {
         match self {
             Self::Grafted { tree, .. } | Self::Delta { tree, .. } => Some(*tree),
-            Self::Staged(_) | Self::Moved { .. } | Self::Erased(_) => None,
+            Self::Staged(_) | Self::Moved { .. } | Self::Moves(_) | Self::Erased(_) => None,
         }
+    }
+
+    /// Returns the number of directories that it moves.
+    pub(crate) fn moves(&self) -> usize {
+        match self {
+            Self::Moves(moves) => moves.count(),
+            other => usize::from(matches!(other, Self::Moved { .. })),
+        }
+    }
+
+    /// Returns one layer with the effect of this one and then `next`, if both are moves that can share one.
+    pub(crate) fn followed_by(&self, next: &Self) -> Option<Self> {
+        let Self::Moved { from, to } = next else { return None };
+        let moves = match self {
+            Self::Moved { from, to } => Moves::default().with(from, to)?,
+            Self::Moves(moves) => moves.clone(),
+            _ => return None,
+        };
+        moves.with(from, to).map(Self::Moves)
     }
 
     pub(crate) fn is_delta(&self) -> bool {
@@ -103,6 +129,8 @@ pub(super) struct StoredLayer {
     delta: Option<StoredDelta>,
     #[prost(message, repeated, tag = "7")]
     stagers: Vec<Stager>,
+    #[prost(message, optional, tag = "8")]
+    moves: Option<StoredMoves>,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -141,6 +169,7 @@ impl From<&Layer> for StoredLayer {
             Layer::Moved { from, to } => {
                 stored.moved = Some(StoredMove { from: from.to_string(), to: to.to_string() });
             }
+            Layer::Moves(moves) => stored.moves = Some(moves.stored()),
             Layer::Erased(prefix) => stored.erased = Some(prefix.to_string()),
             Layer::Grafted { prefix, tree } => {
                 let tree = tree.as_bytes().to_vec();
@@ -175,6 +204,9 @@ impl StoredLayer {
             |text: &str| PathPrefix::new(text).map_err(|error| value::corrupt(what, error.message()));
         if let Some(StoredMove { from, to }) = &self.moved {
             return Ok(Layer::Moved { from: prefix(from)?, to: prefix(to)? });
+        }
+        if let Some(moves) = &self.moves {
+            return Moves::from_stored(moves.clone(), what).map(Layer::Moves);
         }
         if let Some(erased) = &self.erased {
             return Ok(Layer::Erased(prefix(erased)?));

@@ -42,7 +42,7 @@ impl Stager {
             Layer::Erased(prefix) | Layer::Grafted { prefix, .. } => {
                 shared_directory(prefix.as_bytes(), prefix.as_bytes())
             }
-            Layer::Staged(_) | Layer::Delta { .. } => String::new(),
+            Layer::Staged(_) | Layer::Delta { .. } | Layer::Moves(_) => String::new(),
         };
         Self { user: user.to_owned(), directory }
     }

@@ -25,6 +25,11 @@ fn layer() -> impl Strategy<Value = SealedLayer> {
     let layer = prop_oneof![
         id16().prop_map(|token| Layer::Staged(StagingToken::from_bytes(token))),
         (prefix(), prefix()).prop_map(|(from, to)| Layer::Moved { from, to }),
+        (1..5).prop_map(|count| {
+            let name = |side: &str, at: i32| PathPrefix::new(format!("{at}/{side}/")).unwrap();
+            let add = |moves: Moves, at| moves.with(&name("old", at), &name("new", count - at));
+            Layer::Moves((0..count).try_fold(Moves::default(), add).unwrap())
+        }),
         prefix().prop_map(Layer::Erased),
         (any::<[u8; 32]>(), id16()).prop_map(|(tree, oldest)| Layer::Delta {
             tree: MetarangeId::from_bytes(tree),

@@ -173,6 +173,7 @@ async fn random_groups_of_two_nodes_equal_their_requests_in_the_order_of_the_fee
         let pick =
             |names: &[&'static str]| names[usize::from(u8::from_be_bytes(random.bytes())) % names.len()];
         let (other, names) = (lake.restarted(), ["", "a0/", "a1/", "a0/x/", "b/", "b/x/", "c/"]);
+        lake.catalog.begin_grouping_moves();
         for round in 0..3 {
             for at in 0..3 {
                 lake.put("main", &format!("{}{round}-{at}", pick(&names)), "2").await;
@@ -197,6 +198,117 @@ async fn random_groups_of_two_nodes_equal_their_requests_in_the_order_of_the_fee
             assert_eq!(lake.content("main").await, model, "seed {seed}");
         }
     }
+}
+
+/// Returns the number of moves in each layer of `main`.
+async fn moves_by_layer(lake: &Lake) -> Vec<usize> {
+    lake.record_of("main").await.sealed.iter().map(|sealed| sealed.layer.moves()).collect()
+}
+
+#[tokio::test]
+async fn moves_share_a_layer_only_in_format_5_and_within_their_transaction() {
+    let lake = directories(&[LARGE; 3], true).await;
+    let format = async || lake.record_of("main").await.encode()[0];
+    lake.change_all(&lake.moves("a", "b", 3)).await;
+    assert_eq!((moves_by_layer(&lake).await, format().await), (vec![1, 1, 1], 2));
+    lake.commit("main").await;
+    lake.catalog.begin_grouping_moves();
+    lake.change_all(&lake.moves("b", "c", 3)).await;
+    lake.change_all(&[lake.directory_change("c0/", "d/"), lake.directory_change("d/", "e/")]).await;
+    lake.change_all(&[lake.directory_change("c1/", "f/")]).await;
+    assert_eq!((moves_by_layer(&lake).await, format().await), (vec![3, 1, 1, 1], 5));
+}
+
+#[tokio::test]
+async fn a_shared_layer_keeps_the_event_and_the_writer_of_each_move() {
+    let lake = directories(&[LARGE; 3], true).await;
+    lake.catalog.begin_grouping_moves();
+    let seen = lake.events().await.len();
+    let mut moves = lake.moves("a", "b", 3);
+    moves[1].by.principal = "second mover".to_owned();
+    lake.change_all(&moves).await;
+    assert_eq!(moves_by_layer(&lake).await, [3]);
+    let events = lake.events().await.split_off(seen);
+    let events: Vec<_> = events.iter().map(|event| (event.kind, &*event.source, &*event.path)).collect();
+    let moved = EventKind::DirectoryMoved;
+    assert_eq!(events, [(moved, "a0/", "b0/"), (moved, "a1/", "b1/"), (moved, "a2/", "b2/")]);
+    let stagers = lake.record_of("main").await.sealed.remove(0).stagers;
+    assert_eq!(stagers.iter().filter(|stager| stager.user == "second mover").count(), 1);
+    assert_eq!(stagers.len(), 2);
+}
+
+#[tokio::test]
+async fn random_shared_layers_are_read_joined_flattened_and_committed_like_their_moves() {
+    let mut shared = 0;
+    for seed in 0..Backend::cases(12) {
+        let lake = directories(&[LARGE; 6], true).await;
+        lake.catalog.begin_grouping_moves();
+        let random: &dyn Random = &SeededRandom::new(seed.into());
+        let name = || {
+            let [top, inner] = random.bytes();
+            format!("a{}/{}", top % 12, if inner % 4 == 0 { "x/" } else { "" })
+        };
+        let mut model = lake.content("main").await;
+        for round in 0..4 {
+            let written = format!("{}{round}", name());
+            lake.put("main", &written, "2").await;
+            model.insert(written, "2".to_owned());
+            let changes: Vec<_> = (0..16).map(|_| lake.directory_change(&name(), &name())).collect();
+            // Small directories make a group wait for further transactions, but keep its order.
+            for (change, result) in changes.iter().zip(lake.change_at_once(&changes).await) {
+                if result.is_ok() {
+                    apply(&mut model, &change.from, &change.to);
+                }
+            }
+            assert_eq!(lake.content("main").await, model, "seed {seed}");
+        }
+        shared += moves_by_layer(&lake).await.iter().filter(|moves| **moves > 1).count();
+        let uncommitted = lake.uncommitted("main").await;
+        match seed % 3 {
+            0 => assert!(lake.join("main", 0).await),
+            1 => assert!(lake.flatten("main").await),
+            _ => {}
+        }
+        assert_eq!(lake.uncommitted("main").await, uncommitted, "seed {seed}");
+        lake.commit("main").await;
+        assert_eq!(lake.content("main@").await, model, "seed {seed}");
+    }
+    assert!(shared > 0);
+}
+
+#[tokio::test]
+async fn a_thousand_moves_in_groups_of_sixteen_need_three_folds_instead_of_fifteen() {
+    if Backend::chosen() != Backend::Memory {
+        return;
+    }
+    for (groups_moves, expected) in [(false, 15), (true, 3)] {
+        let lake = directories(&[LARGE; 16], true).await;
+        let lake = lake.restarted_with(|settings| settings.compute_threads = 0);
+        if groups_moves {
+            lake.catalog.begin_grouping_moves();
+        }
+        // Only the folds that cannot wait become due.
+        tokio::time::pause();
+        let mut folds = 0;
+        for [from, to] in [["a", "b"], ["b", "a"]].into_iter().cycle().take(63) {
+            lake.change_all(&lake.moves(from, to, 16)).await;
+            if lake.catalog.next_to_flatten().now_or_never().is_some() {
+                folds += usize::from(lake.flatten("main").await);
+            }
+        }
+        tokio::time::resume();
+        assert_eq!(folds, expected);
+    }
+}
+
+#[tokio::test]
+async fn a_branch_that_is_not_folded_takes_a_limited_number_of_moves() {
+    let lake = directories(&[LARGE; 32], true).await;
+    lake.catalog.begin_grouping_moves();
+    for [from, to] in [["a", "b"], ["b", "a"]].into_iter().cycle().take(17) {
+        lake.change_all(&lake.moves(from, to, 32)).await;
+    }
+    assert_eq!(moves_by_layer(&lake).await, [[32; 16].to_vec(), [1; 32].to_vec()].concat());
 }
 
 #[tokio::test]

@@ -6,7 +6,7 @@ use braid_tree::{Bounds, TreeId, prefix_end};
 use braid_types::{MetarangeId, StagingToken};
 use bytes::{BufMut, Bytes, BytesMut};
 
-use crate::record::Layer;
+use crate::record::{Layer, Moves};
 
 /// An interval of paths that go through the same layers: those with the prefix `at` whose remainder is in
 /// `lo..hi`. In each layer it maps to an interval with another prefix in place of `at`.
@@ -171,8 +171,8 @@ impl LayerInterval {
     }
 }
 
-/// Partitions the paths under `prefix` into ordered intervals, given layers (newest first) over a tree. Each structural
-/// layer adds at most four intervals.
+/// Partitions the paths under `prefix` into ordered intervals, given layers (newest first) over a tree. Each move,
+/// deletion or graft adds at most four intervals.
 pub(super) fn cut(layers: &[Layer], base: TreeId, prefix: &[u8]) -> Vec<PathInterval> {
     let mut live = vec![Live::all_under(prefix)];
     let mut ended = Vec::new();
@@ -188,6 +188,11 @@ pub(super) fn cut(layers: &[Layer], base: TreeId, prefix: &[u8]) -> Vec<PathInte
                 ended.extend(hidden.into_iter().map(|hidden| hidden.end(None)));
                 moved.iter_mut().for_each(|moved| moved.translate(to.as_bytes(), from.as_bytes()));
                 live.append(&mut moved);
+            }
+            Layer::Moves(moves) => {
+                for piece in std::mem::take(&mut live) {
+                    piece.pass_moves(moves, &mut live, &mut ended);
+                }
             }
             Layer::Erased(prefix) => {
                 let erased = extract(&mut live, prefix.as_bytes());
@@ -231,6 +236,25 @@ impl Live {
 
     fn pass(&mut self, token: StagingToken) {
         self.staged.push((token, self.here.clone()));
+    }
+
+    /// Cuts it at the directories that a layer moves. Adds the parts that go on below the layer to `live`, and the others to `ended`.
+    fn pass_moves(self, moves: &Moves, live: &mut Vec<Self>, ended: &mut Vec<PathInterval>) {
+        let end = end_of(&self.here, self.hi.as_ref());
+        let names = moves.starting_at(&joined(&self.here, &self.lo));
+        let mut rest = vec![self];
+        for (name, source) in names.take_while(|(name, _)| end.as_ref().is_none_or(|end| *name < &end[..])) {
+            for mut inside in extract(&mut rest, name) {
+                match source {
+                    Some(source) => {
+                        inside.translate(name, source);
+                        live.push(inside);
+                    }
+                    None => ended.push(inside.end(None)),
+                }
+            }
+        }
+        live.append(&mut rest);
     }
 
     /// Replaces the prefix `to`, which all its paths have in this layer, with `from` for the layer below.

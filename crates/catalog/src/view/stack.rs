@@ -106,6 +106,11 @@ impl Stack {
                         return Trace { staged, deltas, bottom: None };
                     }
                 }
+                Layer::Moves(moves) => match moves.covering(&path) {
+                    Some((to, Some(from))) => path = joined(from, &path[to.len()..]),
+                    Some((_, None)) => return Trace { staged, deltas, bottom: None },
+                    None => {}
+                },
                 Layer::Erased(prefix) if path.starts_with(prefix.as_bytes()) => {
                     return Trace { staged, deltas, bottom: None };
                 }

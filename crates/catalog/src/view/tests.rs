@@ -21,7 +21,7 @@ use crate::record::Layer;
 type Content = BTreeMap<String, u64>;
 
 /// Names that interfere: directories, their subdirectories, and lookalikes.
-const DIRECTORIES: [&str; 7] = ["a/", "b/", "a/b/", "a/b/c/", "b/a/", "c/", "ab/"];
+const DIRECTORIES: [&str; 10] = ["a/", "b/", "a/b/", "a/b/c/", "b/a/", "c/", "ab/", "a/c/", "b/b/", "d/"];
 const PREFIXES: [&str; 10] = ["", "a", "a/", "a/b", "a/b/", "b/", "a-", "ab", "c/", "zz"];
 const NAMES: [&str; 5] = ["", "a", "b", "b/", "x"];
 
@@ -29,6 +29,8 @@ const NAMES: [&str; 5] = ["", "a", "b", "b/", "x"];
 enum Step {
     Staged(Vec<(String, Option<u64>)>),
     Moved(usize, usize),
+    /// A move that shares the layer below it, if it can.
+    Grouped(usize, usize),
     Erased(usize),
     Grafted(usize, Content),
 }
@@ -52,6 +54,7 @@ fn step() -> impl Strategy<Value = Step> {
     prop_oneof![
         4 => changes.prop_map(|changes| Step::Staged(changes.into_iter().collect())),
         4 => (directory(), directory()).prop_map(|(from, to)| Step::Moved(from, to)),
+        8 => (directory(), directory()).prop_map(|(from, to)| Step::Grouped(from, to)),
         2 => (0..PREFIXES.len()).prop_map(Step::Erased),
         1 => (0..PREFIXES.len(), content()).prop_map(|(prefix, tree)| Step::Grafted(prefix, tree)),
     ]
@@ -76,7 +79,7 @@ fn applied(content: &mut Content, step: &Step) {
                 };
             }
         }
-        Step::Moved(from, to) => {
+        Step::Moved(from, to) | Step::Grouped(from, to) => {
             let (from, to) = (DIRECTORIES[*from], DIRECTORIES[*to]);
             erase(content, to);
             for path in under(content, from) {
@@ -94,7 +97,7 @@ fn applied(content: &mut Content, step: &Step) {
 }
 
 fn is_possible(step: &Step) -> bool {
-    let Step::Moved(from, to) = step else {
+    let (Step::Moved(from, to) | Step::Grouped(from, to)) = step else {
         return true;
     };
     let (from, to) = (DIRECTORIES[*from], DIRECTORIES[*to]);
@@ -131,7 +134,7 @@ impl World {
  if base.len().is_multiple_of(2) { (200, 1_000, 3) } else { (10, 100, 2) };
         let (ranges, pool): (Arc<dyn RangeStore>, _) = (Arc::new(MemoryRangeStore::new()), Pool::new(1));
         let kv = Memory::new(MemorySettings::default(), Arc::new(SystemClock));
-        let (mut expected, mut layers) = (base.clone(), Vec::new());
+        let (mut expected, mut layers) = (base.clone(), Vec::<Layer>::new());
         let tree = write(&ranges, &pool, &format, &base).await;
         for (index, step) in steps.iter().enumerate() {
             applied(&mut expected, step);
@@ -156,7 +159,7 @@ impl World {
                     stage(&kv, &token, changes).await;
                     Layer::Staged(token)
                 }
-                Step::Moved(from, to) => {
+                Step::Moved(from, to) | Step::Grouped(from, to) => {
                     Layer::Moved { from: prefix(DIRECTORIES[*from]), to: prefix(DIRECTORIES[*to]) }
                 }
                 Step::Erased(at) => Layer::Erased(prefix(PREFIXES[*at])),
@@ -165,6 +168,12 @@ impl World {
                     None => Layer::Erased(prefix(PREFIXES[*at])),
                 },
             });
+            if let (Step::Grouped(..), [.., below, new]) = (step, &mut layers[..])
+                && let Some(shared) = below.followed_by(new)
+            {
+                *below = shared;
+                layers.pop();
+            }
         }
         let view = View::new(Stack::of(layers.into_iter().rev(), tree), ranges);
         Self { view, snapshot: kv.snapshot().await.unwrap(), base, expected, format, pool }
@@ -308,7 +317,7 @@ proptest! {
     #[test]
     fn stacks_agree_with_plain_maps(
         base in content(),
-        steps in prop::collection::vec(step(), 0..8),
+        steps in prop::collection::vec(step(), 0..12),
         from in path(),
     ) {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();

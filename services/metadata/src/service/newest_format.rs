@@ -7,7 +7,7 @@ use crate::service::Service;
 
 /// The data format from which background work is shared by repository.
 const SHARED_WORK_FORMAT: u32 = 4;
-/// The data format from which every server records the moves of refs.
+/// The data format from which every server records the moves of refs, and reads a layer of several moves of directories.
 const REFLOG_FORMAT: u32 = 5;
 
 impl Service {
@@ -26,7 +26,8 @@ impl Service {
         self.shared_work_begun.get_or_try_init(begin).await.map(|()| true)
     }
 
-    /// Begins the reflog, unless a release without one can still use the store. A failure is logged, and the next call tries again.
+    /// Begins the reflog and the grouping of moves, unless a release without them can still use the store. A failure is logged, and the
+    /// next call tries again.
     #[boxed]
     pub(crate) async fn begin_reflog(&self) {
         let begin = async {
@@ -35,6 +36,7 @@ impl Service {
             {
                 return Ok(());
             }
+            self.catalog.begin_grouping_moves();
             self.reflog_begun.get_or_try_init(|| self.catalog.begin_reflog()).await.copied()
         };
         if let Err(error) = begin.await {

@@ -12,7 +12,7 @@ use crate::model::request_context::RequestContext;
 use crate::record::path_change::{PathChange, PathState};
 use crate::record::pending_changes::PendingChanges;
 use crate::record::ref_change::{RefChange, RefEvent};
-use crate::record::{Layer, RepositoryRecord};
+use crate::record::{Layer, RepositoryRecord, value};
 use crate::view::{Reads, value_in};
 
 /// Builds the complete events of one repository.
@@ -101,6 +101,7 @@ impl EventMaker<'_> {
         let (kind, path, source, tree) = match what.layer {
             None | Some(Layer::Staged(_) | Layer::Delta { .. }) => return Ok(made),
             Some(Layer::Moved { from, to }) => (EventKind::DirectoryMoved, to, from.to_string(), None),
+            Some(Layer::Moves(_)) => return Err(value::corrupt("change of a ref", "it has several moves")),
             Some(Layer::Erased(prefix)) => (EventKind::DirectoryDeleted, prefix, String::new(), None),
             Some(Layer::Grafted { prefix, tree }) => {
                 (EventKind::DirectoryReplaced, prefix, String::new(), Some(tree))

@@ -203,11 +203,12 @@ impl Join<'_> {
 /// Returns the prefixes under which a structural layer replaces everything.
 fn prefixes(layer: &Layer) -> Vec<Bytes> {
     let prefixes = match layer {
-        Layer::Moved { from, to } => vec![from, to],
-        Layer::Erased(prefix) | Layer::Grafted { prefix, .. } => vec![prefix],
+        Layer::Moved { from, to } => vec![from.as_bytes(), to.as_bytes()],
+        Layer::Moves(moves) => moves.iter().map(|(name, _)| name).collect(),
+        Layer::Erased(prefix) | Layer::Grafted { prefix, .. } => vec![prefix.as_bytes()],
         Layer::Staged(_) | Layer::Delta { .. } => Vec::new(),
     };
-    prefixes.into_iter().map(|prefix| Bytes::copy_from_slice(prefix.as_bytes())).collect()
+    prefixes.into_iter().map(Bytes::copy_from_slice).collect()
 }
 
 /// Returns the consecutive layers that cost least for each layer that their join removes, and at most `most` in all.

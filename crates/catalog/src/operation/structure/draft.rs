@@ -2,9 +2,11 @@
 //!
 //! A layer costs the same few writes regardless of what it covers. Individually rewritten entries go into the open layer,
 //! with rows in its change log. The feed orders those rows before the layers of the same transaction, so no entry is
-//! rewritten once a layer was pushed.
+//! rewritten once a layer was pushed. Consecutive moves that do not touch each other share a layer, but each keeps its own number
+//! and its own row in the change log.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use braid_kv::Held;
 use braid_tree::Value;
@@ -12,7 +14,7 @@ use braid_types::{BranchName, Code, Error, Reason, Result, limits};
 use bytes::Bytes;
 
 use super::change::{BranchSnapshot, Decision, StructuralChange};
-use crate::context::fold_queue::Urgency;
+use crate::context::fold_queue::{MOST_MOVES, Urgency};
 use crate::context::known_stagers::NewStagers;
 use crate::model::branch_address::BranchAddress;
 use crate::model::request_context::RequestContext;
@@ -22,7 +24,7 @@ use crate::record::branch_owner::Term;
 use crate::record::path_change::{PathChange, PathState};
 use crate::record::ref_change::{RefChange, RefMove};
 use crate::record::request::Answer;
-use crate::record::stager::Stager;
+use crate::record::stager::{self, Stager};
 use crate::record::{self, Layer, SealedLayer, staged};
 use crate::transaction::attempt::Attempt;
 use crate::transaction::branch_state::is_empty;
@@ -87,7 +89,8 @@ impl<'a> Draft<'a> {
             return Ok(None);
         }
         let seals = !layers.is_empty() && (!entries.is_empty() || self.has_open_entries().await?);
-        if !layers.is_empty() {
+        let shared = self.shared_layer(&layers);
+        if !layers.is_empty() && shared.is_none() {
             self.check_room(layers.len() + usize::from(seals)).await?;
         }
         if !entries.is_empty() {
@@ -95,7 +98,7 @@ impl<'a> Draft<'a> {
         }
         if !layers.is_empty() {
             self.release_fence(seals);
-            self.push(layers, request.by());
+            self.push(layers, shared, request.by());
         }
         request.record(self.scene.context, &mut self.txn, Answer::Existed(vec![changed]));
         self.results.push(request.key());
@@ -109,6 +112,17 @@ impl<'a> Draft<'a> {
 
     async fn has_open_entries(&self) -> Result<bool> {
         Ok(self.fence.is_some() && !is_empty(&self.scene.snapshot, &self.scene.branch.open).await?)
+    }
+
+    /// Returns the layer that does the work of the newest one and of `layers`. Layers of earlier transactions never change.
+    fn shared_layer(&self, layers: &[Layer]) -> Option<Layer> {
+        let BranchSnapshot { context, branch, .. } = &self.scene;
+        let may_share =
+            self.pushed > 0 && context.groups_moves.load(Ordering::Relaxed) && branch.moves() < MOST_MOVES;
+        match (branch.sealed.last(), layers) {
+            (Some(newest), [layer]) if may_share => newest.layer.followed_by(layer),
+            _ => None,
+        }
     }
 
     async fn check_room(&self, layers: usize) -> Result<()> {
@@ -159,11 +173,20 @@ impl<'a> Draft<'a> {
         fence.seal(&mut *self.txn);
     }
 
-    fn push(&mut self, layers: Vec<Layer>, by: &RequestContext) {
+    /// Pushes layers, or replaces the newest one with that which is `shared` with them.
+    fn push(&mut self, layers: Vec<Layer>, mut shared: Option<Layer>, by: &RequestContext) {
         let BranchSnapshot { context, repository, branch, view, .. } = &mut self.scene;
         for layer in layers {
-            let stagers = vec![Stager::of_layer(&by.principal, &layer)];
-            branch.sealed.push(SealedLayer { stagers, ..context.new_layer(layer.clone()) });
+            let stager = Stager::of_layer(&by.principal, &layer);
+            match (shared.take(), branch.sealed.last_mut()) {
+                (Some(shared), Some(newest)) => {
+                    newest.layer = shared;
+                    newest.stagers = stager::joined(newest.stagers.drain(..).chain([stager]));
+                }
+                _ => branch
+                    .sealed
+                    .push(SealedLayer { stagers: vec![stager], ..context.new_layer(layer.clone()) }),
+            }
             branch.last_layer += 1;
             let what = RefMove {
                 layer_number: Some(branch.last_layer),
