@@ -73,6 +73,7 @@ CURVES = {
     "branch": ("new branches", "branch"),
     "commit-many": ("commits, many branches", "commit --changes 10 --calls {calls}"),
     "merge-many": ("merges, many branches", "merge-train --branches {clients} --calls {calls}"),
+    "merge": ("merges, one branch", "merge-train --calls {calls}"),
     "rename-many": ("renames, many branches", "rename --branches {clients}"),
     "rename": ("renames, one branch", "rename"),
 }

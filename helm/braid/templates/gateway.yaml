@@ -1,8 +1,10 @@
 {{- if and (eq .Values.mode "cluster") .Values.gateway.enabled }}
 {{- $part := .Values.gateway }}
-{{- $pod := dict "root" . "role" "gateway" "part" $part "args" (list "gateway") }}
+{{- $pod := dict "root" . "role" "gateway" "part" $part "args" (list "gateway")
+  "ports" (list (dict "name" "forward" "containerPort" 8005))
+  "env" (list (dict "name" "BRAID_FORWARD_LISTEN" "value" "0.0.0.0:8005")) }}
 {{- with $part.s3Domain }}
-{{- $_ := set $pod "env" (list (dict "name" "BRAID_S3_DOMAIN" "value" .)) }}
+{{- $_ := set $pod "env" (append $pod.env (dict "name" "BRAID_S3_DOMAIN" "value" .)) }}
 {{- end }}
 apiVersion: apps/v1
 kind: Deployment

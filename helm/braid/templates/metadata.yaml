@@ -1,8 +1,8 @@
 {{- if eq .Values.mode "cluster" }}
 {{- $part := .Values.metadata }}
 {{- $pod := dict "root" . "role" "metadata" "part" $part "args" (list "metadata")
-  "ports" (list (dict "name" "grpc" "containerPort" 8001))
-  "env" (list (dict "name" "BRAID_GRPC" "value" "0.0.0.0:8001")) }}
+  "ports" (list (dict "name" "grpc" "containerPort" 8001) (dict "name" "forward" "containerPort" 8005))
+  "env" (list (dict "name" "BRAID_GRPC" "value" "0.0.0.0:8001") (dict "name" "BRAID_FORWARD_LISTEN" "value" "0.0.0.0:8005")) }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:

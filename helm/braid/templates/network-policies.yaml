@@ -43,6 +43,14 @@ spec:
       ports: [{port: {{ int $.Values.monitoring.port }}}]
     {{- end }}
     {{- end }}
+    {{- if has $role (list "metadata" "gateway") }}
+    - from:
+        {{- range list "metadata" "gateway" }}
+        - podSelector:
+            matchLabels: {{- include "braid.selector" (dict "root" $ "role" .) | nindent 14 }}
+        {{- end }}
+      ports: [{port: 8005}]
+    {{- end }}
     {{- if eq $role "worker" }}
     - from:
         {{- range list "metadata" "gateway" "worker" }}
@@ -117,6 +125,14 @@ spec:
         - podSelector:
             matchLabels: {{- include "braid.selector" (dict "root" $ "role" "worker") | nindent 14 }}
       ports: [{port: 8002}]
+    {{- end }}
+    {{- if has $role (list "metadata" "gateway") }}
+    - to:
+        {{- range list "metadata" "gateway" }}
+        - podSelector:
+            matchLabels: {{- include "braid.selector" (dict "root" $ "role" .) | nindent 14 }}
+        {{- end }}
+      ports: [{port: 8005}]
     {{- end }}
     {{- if eq $role "job" }}
     - to:

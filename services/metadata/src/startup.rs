@@ -2,7 +2,7 @@
 
 mod change_metrics;
 pub(crate) mod part_workers;
-mod peers;
+pub(crate) mod peers;
 #[cfg(feature = "testing")]
 mod testing;
 

@@ -1,6 +1,7 @@
 //! Metadata nodes over one TiKV cluster and one object store, all in this process.
 
 mod counts;
+mod forwarding;
 mod nodes;
 
 use braid::{Server, ServerConfig, StorageConfig, StoreServer};
@@ -63,15 +64,18 @@ impl Installation {
     }
 
     async fn node(&self) -> Node {
-        let runtime =
-            tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
-        let config = self.config();
-        let server = runtime.spawn(async { Box::pin(Server::start(config)).await.unwrap() }).await.unwrap();
-        Node { runtime: Some(runtime), server: Some(server) }
+        Node::start(self.config()).await
     }
 }
 
 impl Node {
+    async fn start(config: ServerConfig) -> Self {
+        let runtime =
+            tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
+        let server = runtime.spawn(async { Box::pin(Server::start(config)).await.unwrap() }).await.unwrap();
+        Self { runtime: Some(runtime), server: Some(server) }
+    }
+
     fn server(&self) -> &Server {
         self.server.as_ref().expect("the node runs")
     }

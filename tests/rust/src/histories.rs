@@ -9,6 +9,8 @@ mod files;
 mod flawed;
 mod hot_branch;
 mod importing;
+mod network;
+mod owners;
 mod paging;
 mod round_trips;
 mod world;
@@ -62,6 +64,7 @@ async fn run(seed: u64, mix: Mix, flaw: Option<Flaw>) -> Vec<Operation> {
         client.await.expect("a client's failure is the run's");
     }
     world.cluster().withdraw_all();
+    *world.network.chance.lock() = None;
     read_everything(&mut first).await;
     let recorded = recorded.lock();
     recorded.operations.clone()
@@ -111,6 +114,9 @@ fn run_alone(seed: u64, mix: Mix, flaw: Option<Flaw>) -> (Vec<Operation>, Vec<Op
 /// Counts by kind of request and kind of response.
 type Tally = BTreeMap<(&'static str, &'static str), u64>;
 
+/// The entry for the calls that owners of branches have answered.
+const FORWARDED: (&str, &str) = ("call to an owner", "answered");
+
 /// Checks one seed's history. Returns `None` if too many outcomes are unknown to search exhaustively.
 fn check(seed: u64, mix: Mix) -> Option<Tally> {
     let (history, failed) = run_alone(seed, mix, None);
@@ -122,7 +128,7 @@ fn check(seed: u64, mix: Mix) -> Option<Tally> {
             panic!("seed {seed}: no order of the operations explains the answers");
         }
     }
-    let mut tally = Tally::new();
+    let mut tally = Tally::from([(FORWARDED, network::ANSWERED.take())]);
     for operation in history.iter().chain(&failed) {
         *tally.entry((kind(&operation.ask), word(&operation.answer))).or_default() += 1;
     }
@@ -217,6 +223,8 @@ fn every_history_is_linearizable(mix: Mix, seeds: u64, kinds: &[&str]) {
     let failed = failed.into_inner();
     assert!(failed.is_empty(), "SEEDS=1 FIRST_SEED= reproduces each of these: {failed:?}");
     assert!(undecided * 5 <= end - first, "too few histories are decided");
+    let needs_owners = matches!(mix, Mix::Structural | Mix::Heads) && end - first >= seeds;
+    assert!(!needs_owners || tally[&FORWARDED] > 0, "nothing was forwarded");
     for kind in kinds.iter().filter(|_| end - first >= 50) {
         assert!(tally.contains_key(&(*kind, "done")), "no {kind} was ever done: {tally:?}");
     }

@@ -101,6 +101,16 @@ class Rendered(unittest.TestCase):
                 host in certificate["dnsNames"] or ("." in domain and f"*.{domain}" in certificate["dnsNames"]), host
             )
 
+    def test_only_nodes_and_gateways_forward_to_each_other(self):
+        release, servers = Release("alb"), {"metadata", "gateway"}
+        self.assertEqual(release.having("BRAID_FORWARD_LISTEN"), servers)
+        for direction, side in ("ingress", "from"), ("egress", "to"):
+            for role, policy in release.of("NetworkPolicy").items():
+                rules = [rule for rule in policy["spec"][direction] or [] if {"port": 8005} in rule["ports"]]
+                labels = [peer["podSelector"]["matchLabels"] for rule in rules for peer in rule[side]]
+                peers = {each["app.kubernetes.io/component"] for each in labels}
+                self.assertEqual(peers, servers if role in servers else set())
+
     def test_the_monitoring_port_is_for_prometheus_only(self):
         release = Release("all-ports")
         for service in release.of("Service").values():

@@ -48,3 +48,57 @@ impl Metadata {
         })
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use braid_catalog::Peers;
+    use braid_peers::{InstallationKey, PeerTls};
+    use braid_tls::testing::Authority;
+    use braid_types::Code;
+    use bytes::Bytes;
+
+    use super::*;
+    use crate::installation::{Installation, metadata};
+    use crate::startup::peers::RemotePeers;
+    use crate::{PeerSettings, Settings};
+
+    /// Serves the port, and returns the address that it publishes.
+    async fn served(key: InstallationKey) -> String {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let peers = PeerSettings { key, address: Some(listener.local_addr().unwrap().to_string()) };
+        let settings = Settings { peers: Some(peers.clone()), ..Settings::default() };
+        tokio::spawn(metadata(&Installation::new(), settings).await.serve_peers(listener));
+        RemotePeers::new(peers).own_address().unwrap()
+    }
+
+    async fn call(key: InstallationKey, address: &str) -> Result<(), Code> {
+        let peers = RemotePeers::new(PeerSettings { key, address: None });
+        peers.call(address, Bytes::new()).await.map(drop).map_err(|error| error.code())
+    }
+
+    #[tokio::test]
+    async fn only_processes_of_the_installation_are_served() {
+        let address = served([1; 32].into()).await;
+        assert_eq!(call([1; 32].into(), &address).await, Ok(()));
+        assert_eq!(call([2; 32].into(), &address).await, Err(Code::Unauthenticated));
+    }
+
+    #[tokio::test]
+    async fn with_tls_a_process_is_known_by_the_name_that_it_publishes() {
+        let folder = tempfile::tempdir().unwrap();
+        let authority = Authority::new(folder.path());
+        let tls = PeerTls::load(&authority.issue("node"), &authority.file("ca.pem")).unwrap();
+        let key = InstallationKey::new([1; 32]).with_tls(Some(tls));
+        let address = served(key.clone()).await;
+        assert!(address.starts_with("localhost@127.0.0.1:"), "{address}");
+        assert_eq!(call(key.clone(), &address).await, Ok(()));
+        assert!(call(key, &address.replace("localhost", "another")).await.is_err());
+        assert!(call([1; 32].into(), &address).await.is_err());
+    }
+
+    #[tokio::test]
+    async fn a_call_to_a_frozen_process_fails() {
+        let frozen = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        assert!(call([1; 32].into(), &frozen.local_addr().unwrap().to_string()).await.is_err());
+    }
+}

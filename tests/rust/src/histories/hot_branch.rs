@@ -16,24 +16,24 @@ use super::create_repositories;
 use super::round_trips::put;
 use super::world::{Node, World};
 
-const CLIENTS: usize = 8;
-const ROUNDS: usize = 12;
+pub(super) const CLIENTS: usize = 8;
+pub(super) const ROUNDS: usize = 12;
 
-async fn ask(node: &Node, ask: Ask, id: &str) -> Answer {
+pub(super) async fn ask(node: &Node, ask: Ask, id: &str) -> Answer {
     let by = RequestContext { principal: "ada".into(), request: RequestId::new(id).unwrap(), user_id: None };
     Box::pin(carry_out(&node.catalog, &ask, &by)).await.unwrap()
 }
 
-fn name(client: usize, round: usize) -> String {
+pub(super) fn name(client: usize, round: usize) -> String {
     format!("b-{client}-{round}")
 }
 
-fn merge(name: &str) -> Ask {
+pub(super) fn merge(name: &str) -> Ask {
     Ask::Merge { source: name.into(), destination: TRUNK.into() }
 }
 
 /// Returns nodes, and a world in which each client has a branch with a commit for each round.
-async fn prepared(count: usize, has_owners: bool) -> (World, Vec<Node>) {
+pub(super) async fn prepared(count: usize, has_owners: bool) -> (World, Vec<Node>) {
     let mut world = World::new(1, None).await;
     (world.async_commit, world.lanes) = (Some(true), TikvSettings::default().lanes);
     create_repositories(&world).await;
@@ -51,7 +51,7 @@ async fn prepared(count: usize, has_owners: bool) -> (World, Vec<Node>) {
 }
 
 /// Returns the time that each client takes for its requests.
-async fn times(nodes: &[Node], kind: &str, request: impl Fn(&str) -> Ask) -> Vec<Duration> {
+pub(super) async fn times(nodes: &[Node], kind: &str, request: impl Fn(&str) -> Ask) -> Vec<Duration> {
     let run = async |client: usize| {
         let begun = Instant::now();
         for name in (0..ROUNDS).map(|round| name(client, round)) {

@@ -14,11 +14,14 @@ use braid_tree::testing::MemoryRangeStore;
 use braid_tree::{RangeStore, TreeFormat};
 use braid_types::{Clock, Code, Error, Result, SeededRandom, Time};
 use bytes::Bytes;
+use rand::SeedableRng;
+use rand::rngs::StdRng;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::flawed::{Flaw, FlawedKv};
+use super::network::Network;
 
 /// Number of nodes.
 pub(super) const NODES: usize = 2;
@@ -64,12 +67,14 @@ pub(super) struct World {
     pub(super) async_commit: Option<bool>,
     /// Number of lanes of new branches. With few, writers meet.
     pub(super) lanes: u16,
+    pub(super) network: Arc<Network>,
     nodes: [Mutex<Option<Arc<Node>>>; NODES],
 }
 
 /// One incarnation of a metadata node.
 pub(super) struct Node {
     pub(super) catalog: Catalog,
+    pub(super) address: String,
     pub(super) dead: CancellationToken,
     lifeline: Lifeline,
 }
@@ -101,6 +106,7 @@ impl World {
             flaw,
             async_commit: flaw.map(|_| false),
             lanes: 3,
+            network: Arc::default(),
             nodes: Default::default(),
         }
     }
@@ -131,6 +137,7 @@ impl World {
         let opened = self.place.open_mortal(settings, client, self.clock.clone(), seed);
         let (kv, lifeline) = opened.await.ok()?;
         let kv: Arc<dyn Kv> = Arc::new(kv);
+        let address = format!("node-{seed}");
         let mut parts = Components {
             kv: match self.flaw {
                 None => kv,
@@ -138,6 +145,7 @@ impl World {
             },
             storage: Arc::new(OneNamespace(Arc::clone(&self.ranges))),
             callers: None,
+            peers: (has_owners && self.flaw.is_none()).then(|| self.network.port(&address)),
             random: Arc::new(SeededRandom::new(seed)),
             part_workers: None,
             tables: None,
@@ -149,7 +157,6 @@ impl World {
         let settings = Settings {
             read_lease: if has_newest_format { Duration::from_millis(500) } else { Duration::ZERO },
             tree_format: Some(format),
-            has_owners,
             // The flaws tell sealers from writers by their locks.
             is_optimistic: self.flaw.is_none() && (self.async_commit.is_some() || mixed % 5 != 4),
             compute_threads: 0,
@@ -175,8 +182,11 @@ impl World {
         if has_newest_format {
             // A fault leaves only the rows for background tasks unwritten, as it can when a server starts.
             catalog.use_newest_format().await.ok();
+            catalog.begin_grouping_moves();
         }
-        Some(Node { catalog, dead: CancellationToken::new(), lifeline })
+        let dead = CancellationToken::new();
+        self.network.connect(&address, &catalog, &dead);
+        Some(Node { catalog, address, dead, lifeline })
     }
 
     /// Starts injecting random faults. With some seeds, the calls that decide a commit are mostly lost.
@@ -192,6 +202,7 @@ impl World {
             Effect::Region(RegionFault::UndeterminedResult { applied: true }),
             Effect::Region(RegionFault::UndeterminedResult { applied: false }),
         ];
+        *self.network.chance.lock() = Some(StdRng::seed_from_u64(seed));
         let cluster = self.cluster();
         // Delay calls so that operations interleave.
         cluster.inject(Filter::any().with_chance(0.5), Effect::Delay(Duration::from_millis(1)));

@@ -110,3 +110,35 @@ fn read_files(files: Files, branch: &BranchName) -> Result<ChangeFiles> {
     let repository = RepositoryId::from_slice(&repository_id).ok_or_else(declined)?;
     Ok(ChangeFiles::new(repository, branch.clone(), change))
 }
+
+#[cfg(test)]
+mod tests {
+    use braid_types::{Code, Error};
+
+    use super::*;
+
+    /// Allows only the deletion of directories.
+    #[derive(Debug)]
+    struct Deleter;
+
+    impl FileGuard for Deleter {
+        fn check(&self, action: Action, path: &str, is_prefix: bool) -> Result<()> {
+            let is_allowed = action == Action::DeleteObject && is_prefix;
+            if is_allowed { Ok(()) } else { Err(Error::new(Code::PermissionDenied, path, "not allowed")) }
+        }
+    }
+
+    #[test]
+    fn an_owner_passes_only_the_checks_that_the_origin_has_passed() {
+        let operation = FileOperation::Delete { path: FilePath::new("a").unwrap(), recursive: true };
+        let allowed = allowed(&Deleter, &operation);
+        assert_eq!(allowed.check(Action::DeleteObject, "a/", true), Ok(()));
+        for (action, path, is_prefix) in [
+            (Action::DeleteObject, "a", false),
+            (Action::WriteObject, "a/", true),
+            (Action::DeleteObject, "b/", true),
+        ] {
+            assert_eq!(allowed.check(action, path, is_prefix), Err(declined()));
+        }
+    }
+}
