@@ -64,6 +64,18 @@ spec:
               app.kubernetes.io/component: job
       ports: [{port: 8000}]
     - from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: braid
+              app.kubernetes.io/instance: braid
+              app.kubernetes.io/component: metadata
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: braid
+              app.kubernetes.io/instance: braid
+              app.kubernetes.io/component: gateway
+      ports: [{port: 8005}]
+    - from:
         - podSelector: {}
       ports:
         - port: 8001
@@ -94,6 +106,18 @@ spec:
               app.kubernetes.io/instance: braid
               app.kubernetes.io/component: worker
       ports: [{port: 8002}]
+    - to:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: braid
+              app.kubernetes.io/instance: braid
+              app.kubernetes.io/component: metadata
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: braid
+              app.kubernetes.io/instance: braid
+              app.kubernetes.io/component: gateway
+      ports: [{port: 8005}]
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -118,6 +142,18 @@ spec:
               app.kubernetes.io/instance: braid
               app.kubernetes.io/component: job
       ports: [{port: 8000}]
+    - from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: braid
+              app.kubernetes.io/instance: braid
+              app.kubernetes.io/component: metadata
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: braid
+              app.kubernetes.io/instance: braid
+              app.kubernetes.io/component: gateway
+      ports: [{port: 8005}]
     - from:
         - podSelector: {}
       ports:
@@ -149,6 +185,18 @@ spec:
               app.kubernetes.io/instance: braid
               app.kubernetes.io/component: worker
       ports: [{port: 8002}]
+    - to:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: braid
+              app.kubernetes.io/instance: braid
+              app.kubernetes.io/component: metadata
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: braid
+              app.kubernetes.io/instance: braid
+              app.kubernetes.io/component: gateway
+      ports: [{port: 8005}]
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -530,11 +578,15 @@ spec:
             - configMapRef: {name: braid}
           env:
             - {name: BRAID_HTTP, value: "0.0.0.0:8000"}
+            - name: BRAID_FORWARD_LISTEN
+              value: 0.0.0.0:8005
             # Kubernetes 1.35 and newer label pods so; without the label, all workers count as near.
             - name: BRAID_ZONE
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
           ports:
             - {name: http, containerPort: 8000}
+            - containerPort: 8005
+              name: forward
           startupProbe:
             httpGet: {path: /healthz, port: http}
             periodSeconds: 1
@@ -646,6 +698,8 @@ spec:
             - {name: BRAID_HTTP, value: "0.0.0.0:8000"}
             - name: BRAID_GRPC
               value: 0.0.0.0:8001
+            - name: BRAID_FORWARD_LISTEN
+              value: 0.0.0.0:8005
             - name: BRAID_TLS_CERT
               value: /etc/braid/tls/tls.crt
             - name: BRAID_TLS_KEY
@@ -657,6 +711,8 @@ spec:
             - {name: http, containerPort: 8000}
             - containerPort: 8001
               name: grpc
+            - containerPort: 8005
+              name: forward
           startupProbe:
             httpGet: {path: /healthz, port: http}
             periodSeconds: 1
