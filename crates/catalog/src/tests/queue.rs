@@ -1,6 +1,7 @@
 //! The queue of a branch: batches of commits and merges, each with its own result.
 
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use braid_tree::Strategy;
 use braid_types::{Code, CommitId, Error, RequestId};
@@ -8,7 +9,9 @@ use futures::FutureExt;
 use futures::future::join_all;
 use tokio::sync::oneshot;
 
+use super::backend::Backend;
 use super::lake::*;
+use super::world::World;
 use crate::*;
 
 impl Lake {
@@ -72,6 +75,23 @@ async fn every_merge_of_a_chain_is_its_own_commit_on_top_of_the_one_before() {
         assert_eq!(lake.diff(&before, &after, DiffMode::TwoDot).await, [format!("+s{number}")]);
     }
     assert_eq!(lake.content("main").await.len(), 10);
+}
+
+#[tokio::test(start_paused = true)]
+async fn busy_callers_that_began_apart_join_one_batch() {
+    let mut world = World::on(Backend::Memory).await;
+    world.commit_delay = Duration::from_millis(40);
+    let lake = Lake::over(world).await.restarted_with(|settings| settings.compute_threads = 0);
+    let sources = lake.sides(20).await;
+    lake.commits();
+    join_all([0, 1].map(async |caller| {
+        for source in sources.iter().skip(caller).step_by(2) {
+            tokio::time::sleep(Duration::from_millis(1 + 3 * caller as u64)).await;
+            lake.merge(source, "main").await;
+        }
+    }))
+    .await;
+    assert_eq!(lake.commits(), 11);
 }
 
 #[tokio::test]

@@ -24,11 +24,9 @@ const BATCH_REQUESTS: usize = 64;
 /// Maximum total size of the commit texts in a batch of several requests, in bytes.
 const BATCH_BYTES: usize = 1 << 20;
 
-/// Maximum wait, after a batch of several requests, for as many new ones. Callers take about this long to
-/// send their next request, and one batch is cheaper than two.
-const LINGER: Duration = Duration::from_millis(2);
-/// The same for an owner, whose callers come through other processes. It waits at most half as long as the batch took.
-const OWNER_LINGER: Duration = Duration::from_millis(50);
+/// Limits of the wait for the callers of the last batch, which is half as long as that took. One batch is cheaper than two.
+const SHORTEST_LINGER: Duration = Duration::from_millis(2);
+const LONGEST_LINGER: Duration = Duration::from_millis(50);
 
 /// Maximum number of cached ancestors of a head; a larger set is discarded.
 const REMEMBERED: usize = 200_000;
@@ -123,22 +121,18 @@ impl BranchQueue {
         self.reached.lock().take()
     }
 
-    /// After a batch of several requests, waits briefly for as many new ones. An owner waits for them on top of those that are queued.
-    async fn linger(&self, requests: usize, took: Duration, is_owner: bool) {
-        let (requests, limit) = match is_owner {
-            false => (requests, LINGER),
-            true => {
-                ((requests + self.waiting.lock().queue.len()).min(BATCH_REQUESTS), OWNER_LINGER.min(took / 2))
-            }
-        };
+    /// Waits briefly for the callers of a batch to come back, on top of those that are queued. Busy callers would otherwise stay split
+    /// into two batches that take turns. A caller who is alone is not delayed.
+    async fn linger(&self, answered: usize, took: Duration) {
+        let callers = (answered + self.waiting.lock().queue.len()).min(BATCH_REQUESTS);
         let come_back = async {
-            while self.waiting.lock().queue.len() < requests {
+            while self.waiting.lock().queue.len() < callers {
                 self.came.notified().await;
             }
         };
-        if requests > 1 {
+        if callers > 1 {
             // On timeout, continue with fewer.
-            let _ = tokio::time::timeout(limit, come_back).await;
+            let _ = tokio::time::timeout((took / 2).clamp(SHORTEST_LINGER, LONGEST_LINGER), come_back).await;
         }
     }
 
@@ -214,11 +208,10 @@ async fn run(queues: BranchQueues, queue: Arc<BranchQueue>) {
         match next {
             Next::Batch(requests) => {
                 let (count, is_alone, begun) = (requests.len(), requests[0].commits_layers(), Instant::now());
-                let is_owner = requests.iter().any(|request| request.route.term().is_some());
                 let span = requests[0].span.clone();
                 queues.run_batch(Some(&ending.0), requests).instrument(span).await;
                 if !is_alone {
-                    ending.0.linger(count, begun.elapsed(), is_owner).await;
+                    ending.0.linger(count, begun.elapsed()).await;
                 }
             }
             Next::Slot(begin) => {
