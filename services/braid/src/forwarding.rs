@@ -62,7 +62,7 @@ pub(crate) async fn open(
     match &address {
         Some(address) => tracing::info!(address, "other nodes can forward changes of busy branches here"),
         None => {
-            tracing::info!("other nodes cannot forward changes of busy branches here: see --forward-listen")
+            tracing::info!("other nodes cannot forward changes of busy branches here: see --forward-listen");
         }
     }
     Ok((Some(PeerSettings { key, address }), listener))
