@@ -1,6 +1,6 @@
 //! Entries read in place from their stored form, without a copy.
 
-use braid_types::protobuf::{DecodeError, Fields};
+use braid_types::protobuf::{DecodeError, Fields, text};
 use braid_types::{AddressType, Entry, Time};
 
 use crate::ValueError;
@@ -40,6 +40,32 @@ impl<'a> EntryView<'a> {
     /// [`ValueError::NotAnEntry`].
     pub fn parse(data: &'a [u8]) -> Result<Self, ValueError> {
         parse(data).map_err(|what| ValueError::NotAnEntry { what })
+    }
+
+    /// As [`parse`](Self::parse), and also returns the path as text. The strings are copied into `buffer` and validated together,
+    /// which is several times as fast as validating each. Returns `None` for anything invalid.
+    #[inline]
+    pub(crate) fn parse_with_path(
+        path: &[u8],
+        data: &'a [u8],
+        buffer: &'a mut Vec<u8>,
+    ) -> Option<(&'a str, Self)> {
+        let mut parts = Parts::default();
+        parts.read(data).ok()?;
+        buffer.clear();
+        for text in [path, parts.address, parts.e_tag, parts.content_type] {
+            buffer.extend_from_slice(text);
+        }
+        // Whole blocks of 16 bytes are validated at once, and a rest byte by byte.
+        let padded = buffer.len().next_multiple_of(16);
+        buffer.extend_from_slice(&[0; 16]);
+        let rest = str::from_utf8(&buffer[..padded]).ok()?;
+        // These fail within a character, so each piece is valid by itself.
+        let (path, rest) = rest.split_at_checked(path.len())?;
+        let (address, rest) = rest.split_at_checked(parts.address.len())?;
+        let (checksum, rest) = rest.split_at_checked(parts.e_tag.len())?;
+        let content_type = rest.get(..parts.content_type.len())?;
+        Some((path, parts.view(Texts { address, checksum, content_type }).ok()?))
     }
 
     /// Returns an owned copy of the entry.
@@ -87,31 +113,48 @@ impl<'a> MetadataView<'a> {
 fn parse(data: &[u8]) -> Result<EntryView<'_>, String> {
     let mut parts = Parts::default();
     parts.read(data).map_err(str::to_owned)?;
-    Ok(EntryView {
-        address: parts.address,
-        address_type: address_type(parts.address_type)?,
-        size: u64::try_from(parts.size).map_err(|_| format!("size {} is negative", parts.size))?,
-        checksum: parts.e_tag,
-        content_type: parts.content_type,
-        mtime: time(parts.seconds, parts.nanos)?,
-        metadata: parts.metadata,
-    })
+    let texts = Texts {
+        address: text(parts.address)?,
+        checksum: text(parts.e_tag)?,
+        content_type: text(parts.content_type)?,
+    };
+    parts.view(texts)
+}
+
+/// The strings of [`Parts`], once they are validated.
+struct Texts<'a> {
+    address: &'a str,
+    checksum: &'a str,
+    content_type: &'a str,
 }
 
 /// The stored fields. Absent fields are empty or zero. If a field is stored twice, the last value wins.
 #[derive(Default)]
 struct Parts<'a> {
-    address: &'a str,
+    address: &'a [u8],
     seconds: i64,
     nanos: i32,
     size: i64,
-    e_tag: &'a str,
+    e_tag: &'a [u8],
     metadata: MetadataView<'a>,
     address_type: i32,
-    content_type: &'a str,
+    content_type: &'a [u8],
 }
 
 impl<'a> Parts<'a> {
+    #[inline]
+    fn view(&self, Texts { address, checksum, content_type }: Texts<'a>) -> Result<EntryView<'a>, String> {
+        Ok(EntryView {
+            address,
+            address_type: address_type(self.address_type)?,
+            size: u64::try_from(self.size).map_err(|_| format!("size {} is negative", self.size))?,
+            checksum,
+            content_type,
+            mtime: time(self.seconds, self.nanos)?,
+            metadata: self.metadata,
+        })
+    }
+
     fn read(&mut self, data: &'a [u8]) -> Result<(), DecodeError> {
         let mut fields = Fields::new(data);
         let mut metadata = None;
@@ -121,17 +164,17 @@ impl<'a> Parts<'a> {
                 return Ok(());
             };
             match number {
-                ADDRESS => self.address = fields.text(wire_type)?,
+                ADDRESS => replace(&mut self.address, fields.bytes(wire_type)?)?,
                 LAST_MODIFIED => self.read_time(fields.message(wire_type)?)?,
                 SIZE => self.size = fields.number(wire_type)?.cast_signed(),
-                E_TAG => self.e_tag = fields.text(wire_type)?,
+                E_TAG => replace(&mut self.e_tag, fields.bytes(wire_type)?)?,
                 METADATA => {
                     pair(fields.map_entry()?)?;
                     let start: &[u8] = metadata.get_or_insert(before);
                     self.metadata = MetadataView { fields: &start[..start.len() - fields.rest().len()] };
                 }
                 ADDRESS_TYPE => self.address_type = fields.number(wire_type)? as i32,
-                CONTENT_TYPE => self.content_type = fields.text(wire_type)?,
+                CONTENT_TYPE => replace(&mut self.content_type, fields.bytes(wire_type)?)?,
                 _ => fields.skip(number, wire_type)?,
             }
         }
@@ -147,6 +190,15 @@ impl<'a> Parts<'a> {
             }
         }
         Ok(())
+    }
+}
+
+/// Sets a string field. A value that it replaces must be valid too.
+#[inline]
+fn replace<'a>(field: &mut &'a [u8], value: &'a [u8]) -> Result<(), DecodeError> {
+    match std::mem::replace(field, value) {
+        [] => Ok(()),
+        earlier => text(earlier).map(drop),
     }
 }
 
@@ -174,6 +226,7 @@ fn pair(mut fields: Fields<'_>) -> Result<(&str, &str), DecodeError> {
     Ok(pair)
 }
 
+#[inline]
 fn address_type(stored: i32) -> Result<AddressType, String> {
     match stored {
         0 => Ok(AddressType::ByPrefix),
@@ -183,6 +236,7 @@ fn address_type(stored: i32) -> Result<AddressType, String> {
     }
 }
 
+#[inline]
 fn time(seconds: i64, nanos: i32) -> Result<Time, String> {
     match u32::try_from(nanos) {
         Ok(nanos) if nanos < 1_000_000_000 => Ok(Time { seconds, nanos }),
@@ -210,6 +264,26 @@ mod tests {
             view.copy_to(&mut entry);
             assert_eq!(entry, view.to_entry());
         }
+    }
+
+    #[test]
+    fn strings_that_are_validated_together_are_each_valid() {
+        let pieces: [&[u8]; 6] = [b"", b"plain text of 16", "é".as_bytes(), b"\xc3", b"\xa9", b"\xff"];
+        let field = |tag: u8, text: &[u8]| [&[tag, text.len() as u8], text].concat();
+        for choice in 0..pieces.len().pow(4) {
+            let piece = |place| pieces[choice / pieces.len().pow(place) % pieces.len()];
+            let data = [field(0x0a, piece(1)), field(0x22, piece(2)), field(0x3a, piece(3))].concat();
+            let apart = str::from_utf8(piece(0)).ok().zip(EntryView::parse(&data).ok());
+            let mut buffer = b"left over".to_vec();
+            let together = EntryView::parse_with_path(piece(0), &data, &mut buffer);
+            assert_eq!(format!("{together:?}"), format!("{apart:?}"));
+        }
+    }
+
+    #[test]
+    fn a_string_that_a_later_one_replaces_must_be_valid() {
+        assert_eq!(EntryView::parse(b"\x0a\x01a\x0a\x01b").unwrap().address, "b");
+        assert!(EntryView::parse(b"\x0a\x01\xff\x0a\x01b").is_err());
     }
 
     #[test]

@@ -3,10 +3,14 @@
 mod items;
 
 use braid_boxed::boxed;
+use braid_types::limits;
 use bytes::Bytes;
 
 use crate::{Cursor, TreeError, Wanted, key_after, prefix_end};
 pub use items::{Listed, ListedItems};
+
+/// A page with this many items will probably be full. Its buffer then grows in one step, which saves copying it.
+const LONG_PAGE: usize = 64;
 
 /// The parameters of a listing.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -64,6 +68,7 @@ pub async fn list_page(cursor: &mut dyn Cursor, query: &ListQuery) -> Result<Lis
     let first = if listing.is_none() { most } else { 1 };
     cursor.expect(Wanted { end: prefix_end(&query.prefix), first, most: Some(most), listing });
     cursor.seek(&start).await?;
+    let mut has_room = false;
     loop {
         cursor.take_ready(&mut |key, value| {
             let is_listed =
@@ -73,6 +78,10 @@ pub async fn list_page(cursor: &mut dyn Cursor, query: &ListQuery) -> Result<Lis
             }
             is_listed
         });
+        if !has_room && page.items.len() >= LONG_PAGE {
+            page.items.reserve_for(query.limit.min(limits::PAGE_ITEMS));
+            has_room = true;
+        }
         let Some(record) = cursor.next().await?.filter(|record| query.covers(&record.key)) else { break };
         if page.items.len() == query.limit {
             page.next_after = Some(Bytes::copy_from_slice(page.items.name(query.limit - 1)));

@@ -71,7 +71,7 @@ impl<'a> Fields<'a> {
     /// Reads a string field.
     #[inline]
     pub fn text(&mut self, wire_type: u8) -> Result<&'a str, DecodeError> {
-        std::str::from_utf8(self.bytes(wire_type)?).map_err(|_| "a string is not UTF-8")
+        text(self.bytes(wire_type)?)
     }
 
     /// Reads a message field.
@@ -149,6 +149,12 @@ impl<'a> Fields<'a> {
     fn take_long_varint(&mut self) -> Result<u64, DecodeError> {
         braid_encoding::varint::take(&mut self.rest).map_err(|_| "a number is cut short or too large")
     }
+}
+
+/// Validates the content of a string field.
+#[inline]
+pub fn text(bytes: &[u8]) -> Result<&str, DecodeError> {
+    std::str::from_utf8(bytes).map_err(|_| "a string is not UTF-8")
 }
 
 #[inline]

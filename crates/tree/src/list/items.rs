@@ -4,6 +4,9 @@ use bytes::Bytes;
 
 use crate::{EntryView, Record, TreeError, value};
 
+/// Few items are larger than this.
+const USUAL_ITEM_BYTES: usize = 512;
+
 /// One item of a listing.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Listed {
@@ -72,6 +75,19 @@ impl ListedItems {
         entry.map(Some).map_err(|reason| TreeError::Malformed { key: key(), reason })
     }
 
+    /// Reads the path and the entry at `index`, faster than [`entry_view`](Self::entry_view). Their strings are in `buffer`. Returns
+    /// `None` for a common prefix, and for anything invalid.
+    #[inline]
+    pub fn valid_object<'a>(
+        &'a self,
+        index: usize,
+        buffer: &'a mut Vec<u8>,
+    ) -> Option<(&'a str, EntryView<'a>)> {
+        let span = self.spans[index];
+        let data = value::data(&self.bytes[span.value..span.end]).ok()?;
+        EntryView::parse_with_path(&self.bytes[span.name..span.value], data, buffer)
+    }
+
     /// Returns the items, which share one buffer.
     pub fn into_vec(self) -> Vec<Listed> {
         let bytes = Bytes::from(self.bytes);
@@ -93,6 +109,14 @@ impl ListedItems {
         self.bytes.extend_from_slice(key);
         self.bytes.extend_from_slice(value);
         self.spans.push(Span { name, value: name + key.len(), end: self.bytes.len() });
+    }
+
+    /// Makes room for `count` items in all, a little larger than those so far.
+    pub(super) fn reserve_for(&mut self, count: usize) {
+        let more = count.saturating_sub(self.len());
+        let average = self.bytes.len() / self.len().max(1);
+        self.bytes.reserve(more * (average + average / 16).min(USUAL_ITEM_BYTES));
+        self.spans.reserve(more);
     }
 
     pub(super) fn push_common_prefix(&mut self, prefix: &[u8]) {

@@ -42,8 +42,9 @@ impl ListItems for StoredItems {
 
     fn visit(&self, positions: Range<usize>, visit: &mut dyn FnMut(&ListItemView<'_>)) -> Result<(), Error> {
         let mut viewer = Viewer::new(&self.readable, self.omits_generations);
+        let mut buffer = Vec::new();
         for position in positions {
-            let (path, entry, namespace) = match self.stored.view(position)? {
+            let (path, entry, namespace) = match self.stored.view(position, &mut buffer)? {
                 ListingView::Object { path, entry, namespace } => (path, entry, namespace),
                 ListingView::CommonPrefix(prefix) => {
                     visit(&ListItemView::CommonPrefix(&prefix));

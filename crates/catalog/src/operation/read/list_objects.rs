@@ -74,9 +74,12 @@ impl StoredListings {
         self.items.len()
     }
 
-    /// Reads an item in place. `index` must be less than [`count`](Self::count).
+    /// Reads an item in place. `index` must be less than [`count`](Self::count). Reuse `buffer` for all items.
     #[inline]
-    pub fn view(&self, index: usize) -> Result<ListingView<'_>> {
+    pub fn view<'a>(&'a self, index: usize, buffer: &'a mut Vec<u8>) -> Result<ListingView<'a>> {
+        if let Some((path, entry)) = self.items.valid_object(index, buffer) {
+            return Ok(ListingView::Object { path, entry, namespace: &self.namespace });
+        }
         let name = self.items.name(index);
         Ok(match self.items.entry_view(index)? {
             Some(entry) => ListingView::Object {
