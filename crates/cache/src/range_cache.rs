@@ -283,7 +283,7 @@ impl RangeStore for RangeCache {
             return Ok(index);
         }
         let Some(file) = self.file_at_hand(&key).await? else {
-            return cache.fill(key, self.clone().read_index(*id)).await;
+            return Box::pin(cache.fill(key, self.clone().read_index(*id))).await;
         };
         let index = Arc::new(file.table(id)?.index().clone());
         cache.insert(key, Arc::clone(&index));
@@ -313,7 +313,7 @@ impl RangeStore for RangeCache {
         let missing = blocks.start + first..blocks.start + last + 1;
         let read = match self.file_at_hand(&key).await? {
             Some(file) => self.blocks_of_file(id, &file, missing)?,
-            None => self.join_blocks(id, index, missing).await?,
+            None => Box::pin(self.join_blocks(id, index, missing)).await?,
         };
         cache.counters.answered(found.len() - read.len(), false);
         found.splice(first..=last, read.into_iter().map(Some));

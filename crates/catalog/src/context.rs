@@ -3,6 +3,7 @@
 pub(crate) mod fold_queue;
 pub(crate) mod hints;
 pub(crate) mod known_stagers;
+pub(crate) mod opened_refs;
 pub(crate) mod owners;
 pub(crate) mod read_lease;
 pub(crate) mod request_results;
@@ -31,6 +32,7 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 
 use crate::context::hints::Hints;
+use crate::context::opened_refs::OpenedRefs;
 use crate::context::owners::Owners;
 use crate::context::read_lease::ReadLeases;
 use crate::context::request_results::RequestResults;
@@ -274,6 +276,7 @@ pub struct Context {
     pub(crate) groups_moves: Arc<AtomicBool>,
     pub(crate) read_leases: ReadLeases,
     pub(crate) owners: Owners,
+    pub(crate) opened_refs: Arc<OpenedRefs>,
     clock: Arc<dyn Clock>,
     hints: Hints,
     holder: Holder,
@@ -329,6 +332,7 @@ impl Context {
                 Duration::ZERO
             }),
             owners: Owners::new(),
+            opened_refs: Arc::new(OpenedRefs::new()),
             clock: parts.kv.clock(),
             holder: Holder::random(&*parts.random),
             has_newest_format: Arc::default(),

@@ -41,6 +41,7 @@ mod merging;
 mod model;
 mod moved_changes;
 mod observer;
+mod opened_refs;
 mod optimistic;
 mod packs;
 mod parts;

@@ -14,8 +14,12 @@ pub(crate) async fn value_in(
     let (deltas, tree, at) = match state {
         PathState::Put(value) => return Ok(Some(value.clone())),
         PathState::Deleted => return Ok(None),
-        PathState::Committed { tree, at } => (&[][..], tree, at),
-        PathState::InDeltas { deltas, tree, at } => (&deltas[..], tree, at),
+        PathState::Committed { tree, at } => {
+            return Ok(lookup(ranges, *tree, at.as_deref().unwrap_or(path))
+                .await?
+                .map(|record| record.value));
+        }
+        PathState::InDeltas { deltas, tree, at } => (deltas, tree, at),
     };
     let above: Vec<_> =
         deltas.iter().map(|(tree, at)| lookup(ranges, Some(*tree), at.as_deref().unwrap_or(path))).collect();

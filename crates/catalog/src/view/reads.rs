@@ -7,6 +7,7 @@ use braid_kv::{KeyRange, KvError, ScanOptions, Snapshot, Transaction};
 use braid_types::Error;
 use bytes::Bytes;
 use futures::TryStreamExt;
+use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 
 /// A reader of one state of the store.
@@ -17,24 +18,27 @@ pub(crate) trait Reads: Send + Sync {
     async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError>;
 }
 
+/// Implements [`Reads`] by returning the store's own futures, which costs no allocation.
 macro_rules! impl_reads {
     ($reader:ty) => {
-        #[boxed]
         impl Reads for $reader {
-            async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError> {
-                (**self).get(key).await
+            fn get<'a>(&'a self, key: &'a [u8]) -> BoxFuture<'a, Result<Option<Bytes>, KvError>> {
+                (**self).get(key)
             }
 
-            async fn get_many(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, KvError> {
-                (**self).get_many(keys).await
+            fn get_many<'a>(
+                &'a self,
+                keys: &'a [Bytes],
+            ) -> BoxFuture<'a, Result<Vec<Option<Bytes>>, KvError>> {
+                (**self).get_many(keys)
             }
 
-            async fn scan(
-                &self,
-                range: &KeyRange,
+            fn scan<'a>(
+                &'a self,
+                range: &'a KeyRange,
                 options: ScanOptions,
-            ) -> Result<Vec<(Bytes, Bytes)>, KvError> {
-                (**self).scan(range, options).await
+            ) -> BoxFuture<'a, Result<Vec<(Bytes, Bytes)>, KvError>> {
+                (**self).scan(range, options)
             }
         }
     };

@@ -2,6 +2,8 @@
 //!
 //! Under a [lease](crate::context::read_lease), a full commit id needs no request, and a branch or a tag needs no repository row.
 //! The rows of branches and tags always come from the reader's own snapshot.
+//!
+//! A local store has no round trips to save. There, a ref whose rows are unchanged is [not decoded again](crate::context::opened_refs).
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -13,13 +15,14 @@ use braid_types::{BranchName, CommitId, RefExpression, RefKind, RepositoryName, 
 use tokio::time::Instant;
 
 use crate::context::Context;
+use crate::context::opened_refs::{OpenedRef, RecordingReads};
 use crate::context::read_lease::{KnownRef, Moment, ReadLeases, Target};
 use crate::record::gc::GcKey;
 use crate::record::{self, RepositoryRecord, RepositoryState};
 use crate::transaction::attempt::finish;
 use crate::transaction::load::{load_repository, reload_repository};
 use crate::transaction::resolve::{Resolved, full_commit_id, resolve};
-use crate::view::View;
+use crate::view::{Reads, View};
 
 /// A ref, and what will be read there first.
 #[derive(Clone, Copy)]
@@ -49,17 +52,48 @@ pub(super) struct OpenRef {
 /// id, which a new ref or commit can take.
 type Opened = (OpenRef, Option<Target>);
 
+impl OpenRef {
+    fn new(snapshot: Arc<dyn Snapshot>, OpenedRef { repository, view, head, reset_at }: OpenedRef) -> Self {
+        Self { snapshot, repository, view, head: Some(head), reset_at, is_remembered: false }
+    }
+}
+
 impl Context {
     /// Opens a ref in the `pinned` state, or else in the newest.
-    #[boxed]
     pub(super) async fn open_ref(
         &self,
         read: RefRead<'_>,
         pinned: Option<Arc<dyn Snapshot>>,
     ) -> Result<OpenRef> {
-        if !self.parts.kv.is_remote() {
-            return Ok(self.open_in(self.or_newest(pinned).await?, read, None, false).await?.0);
+        if self.parts.kv.is_remote() {
+            return self.open_remote(read, pinned).await;
         }
+        let snapshot = self.or_newest(pinned).await?;
+        let opened = match self.opened_refs.find(&snapshot, read.repository, read.reference.text()).await? {
+            Some(opened) => opened,
+            None => self.open_local(&snapshot, read).await?,
+        };
+        Ok(OpenRef::new(snapshot, opened))
+    }
+
+    /// Opens a ref from its rows, and keeps it for the next read.
+    #[boxed]
+    async fn open_local(&self, reads: &dyn Reads, read: RefRead<'_>) -> Result<OpenedRef> {
+        let reads = RecordingReads::new(reads);
+        let repository = Arc::new(load_repository(&reads, read.repository).await?);
+        let (opened, resolved) = self.open_at(&reads, repository, read.reference, None).await?;
+        let depends_on_time = resolved.is_prepared || read.reference.as_of()?.is_some();
+        // Each read of such a branch asks for its fold.
+        let awaits_fold =
+            resolved.branch.is_some_and(|(_, branch)| branch.has_many_layers(self.settings.fold_layers));
+        if let Some(rows) = reads.into_rows().filter(|_| !depends_on_time && !awaits_fold) {
+            self.opened_refs.keep(read.reference.text(), rows, opened.clone());
+        }
+        Ok(opened)
+    }
+
+    #[boxed]
+    async fn open_remote(&self, read: RefRead<'_>, pinned: Option<Arc<dyn Snapshot>>) -> Result<OpenRef> {
         let key = ReadLeases::key(read.repository, read.reference);
         let began = pinned.is_none().then(|| Moment { monotonic: Instant::now(), wall: self.now() });
         let known = self.read_leases.get(&key, began);
@@ -138,22 +172,32 @@ impl Context {
             Some(leased) => Arc::clone(&leased.repository),
             None => Arc::new(load_repository(&snapshot, read.repository).await?),
         };
-        let resolved = resolve(self, &snapshot, &repository, read.reference).await?;
-        let view = self.view_of(&snapshot, &repository, &resolved, leased).await?;
+        let (opened, resolved) = self.open_at(&snapshot, repository, read.reference, leased).await?;
         let is_prefix = resolved.kind == RefKind::Commit && full_commit_id(read.reference.base()).is_none();
         let target = (!is_prefix && !resolved.is_prepared).then(|| Target {
-            repository: Arc::clone(&repository),
+            repository: Arc::clone(&opened.repository),
             kind: resolved.kind,
-            commit: resolved.staged_branch().is_none().then_some((resolved.commit, view.stack.base)),
+            commit: resolved.staged_branch().is_none().then_some((resolved.commit, opened.view.stack.base)),
         });
-        let (head, reset_at) =
-            (Some(resolved.commit), resolved.branch.and_then(|(_, branch)| branch.reset_at));
-        Ok((OpenRef { snapshot, repository, view, head, reset_at, is_remembered: false }, target))
+        Ok((OpenRef::new(snapshot, opened), target))
+    }
+
+    async fn open_at(
+        &self,
+        reads: &dyn Reads,
+        repository: Arc<RepositoryRecord>,
+        reference: &RefExpression,
+        leased: Option<&Target>,
+    ) -> Result<(OpenedRef, Resolved)> {
+        let resolved = resolve(self, reads, &repository, reference).await?;
+        let view = self.view_of(reads, &repository, &resolved, leased).await?;
+        let reset_at = resolved.branch.as_ref().and_then(|(_, branch)| branch.reset_at);
+        Ok((OpenedRef { repository, view, head: resolved.commit, reset_at }, resolved))
     }
 
     async fn view_of(
         &self,
-        snapshot: &Arc<dyn Snapshot>,
+        reads: &dyn Reads,
         repository: &RepositoryRecord,
         resolved: &Resolved,
         leased: Option<&Target>,
@@ -163,7 +207,9 @@ impl Context {
             Some((name, branch)) if leased.is_some() => {
                 self.hints().note_branch(repository, name, branch);
             }
-            Some((name, branch)) if snapshot.is_remote() => drop(self.hints().note(repository, name, branch)),
+            Some((name, branch)) if self.parts.kv.is_remote() => {
+                self.hints().note(repository, name, branch);
+            }
             Some((name, branch)) => self.hints().note_layers(repository, name, branch),
             None => {}
         }
@@ -177,7 +223,7 @@ impl Context {
         }
         let tree = match leased.and_then(|leased| leased.commit) {
             Some((id, tree)) if id == resolved.commit => tree,
-            _ => self.live_tree(snapshot, repository, &resolved.commit).await?,
+            _ => self.live_tree(reads, repository, &resolved.commit).await?,
         };
         Ok(View::committed(tree, ranges))
     }

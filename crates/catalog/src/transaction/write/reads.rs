@@ -3,6 +3,7 @@
 use braid_boxed::boxed;
 use braid_kv::{KeyRange, KvError, ScanOptions, Snapshot, Timestamp};
 use bytes::Bytes;
+use futures::future::BoxFuture;
 
 use super::Write;
 use crate::view::{Reads, impl_reads};
