@@ -9,6 +9,7 @@ use http::{HeaderMap, HeaderName};
 use opentelemetry::trace::{TraceContextExt, TraceId};
 use opentelemetry::{Context, global};
 use opentelemetry_http::{HeaderExtractor, HeaderInjector};
+use tracing::level_filters::LevelFilter;
 use tracing::{Span, field};
 use tracing_opentelemetry::OpenTelemetrySpanExt;
 
@@ -24,11 +25,16 @@ pub fn inject(headers: &mut HeaderMap) {
     }
 }
 
-/// Renames the current span. The field `otel.name` has an effect only until the span is entered.
+/// Returns whether a server reports requests that succeed, in traces or in its log. Both need the level `DEBUG`. Otherwise a span
+/// needs only the fields that a line which is logged during the request shows.
+pub fn is_success_reported() -> bool {
+    LevelFilter::current() >= LevelFilter::DEBUG
+}
+
+/// Renames the current span in traces. The field `otel.name` has an effect only until the span is entered.
 pub fn rename(name: impl Into<Cow<'static, str>>) {
-    let span = Span::current();
-    if !span.is_disabled() {
-        span.context().span().update_name(name);
+    if is_success_reported() {
+        Span::current().context().span().update_name(name);
     }
 }
 
@@ -44,9 +50,9 @@ pub fn extract(span: &Span, headers: &HeaderMap) {
         // This fails if no traces are exported.
         let _ = span.set_parent(caller);
     }
-    let own = span.context().span().span_context().trace_id();
-    if own != TraceId::INVALID {
-        trace = own;
+    if is_success_reported() {
+        let own = span.context().span().span_context().trace_id();
+        trace = if own == TraceId::INVALID { trace } else { own };
     }
     if trace != TraceId::INVALID {
         span.record("trace_id", field::display(trace));

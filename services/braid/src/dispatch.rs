@@ -20,6 +20,7 @@ use braid_metadata::LoadSettings;
 use braid_pages::Pages;
 use braid_s3_server::{NeverReplace, S3Endpoint};
 use braid_shares::{Capacity, Slots};
+use futures::FutureExt;
 use futures::future::BoxFuture;
 use tower::Service;
 use tracing::{Instrument, Span};
@@ -28,6 +29,9 @@ use self::body_memory::BodyMemory;
 pub(crate) use self::front_door::FrontDoor;
 use crate::http::{HEALTH_PATH, READY_PATH};
 use crate::{http_span, metrics};
+
+/// A response, to be awaited.
+type Answer<T = Response<Body>> = BoxFuture<'static, T>;
 
 /// The service that handles a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -120,7 +124,8 @@ impl Dispatch {
         (Self { monitors: false, ..self }, monitoring)
     }
 
-    async fn answer(self, request: Request<Body>) -> Response<Body> {
+    /// Begins to answer a request. Every request allocates and copies the future, so what is large in it is boxed.
+    fn answer(&self, request: Request<Body>) -> Answer<Result<Response<Body>, Infallible>> {
         let key_id = self.store.as_ref().map(|store| store.key_id.as_str());
         let (uri, headers) = (request.uri(), request.headers());
         let by_host = || self.gateway.as_ref().is_some_and(|gateway| gateway.has_host(headers));
@@ -129,25 +134,26 @@ impl Dispatch {
         let is_head = request.method() == Method::HEAD;
         let tenant = sender::sender(headers, presigned_by(uri));
         let slot = self.room.try_take(tenant, 1);
-        let answering = async {
-            match destination {
-                Destination::Api | Destination::S3 | Destination::Pages if slot.is_none() => {
-                    overloaded(destination, request.uri())
-                }
-                _ => self.route_within_budget(destination, request).await,
+        let is_limited = matches!(destination, Destination::Api | Destination::S3 | Destination::Pages);
+        let dispatch = self.clone();
+        let answering = async move {
+            let mut response = match slot {
+                None if is_limited => overloaded(destination, request.uri()),
+                _ => dispatch.route_within_budget(destination, request).await,
+            };
+            drop(slot);
+            if [StatusCode::SERVICE_UNAVAILABLE, StatusCode::TOO_MANY_REQUESTS].contains(&response.status()) {
+                response.headers_mut().entry(RETRY_AFTER).or_insert(1.into());
             }
+            http_span::finish(response.status());
+            Ok(if is_head { without_body(response) } else { response })
         };
-        let mut response = tenant.scope(answering.instrument(span.clone())).await;
-        if [StatusCode::SERVICE_UNAVAILABLE, StatusCode::TOO_MANY_REQUESTS].contains(&response.status()) {
-            response.headers_mut().entry(RETRY_AFTER).or_insert(1.into());
-        }
-        http_span::finish(&span, response.status());
-        if is_head { without_body(response) } else { response }
+        Box::pin(tenant.scope(answering.instrument(span)))
     }
 
     /// Routes a request, or refuses it if its body or its download gets no memory.
     async fn route_within_budget(
-        self,
+        &self,
         destination: Destination,
         mut request: Request<Body>,
     ) -> Response<Body> {
@@ -167,56 +173,56 @@ impl Dispatch {
         download_memory::attach(&budget().downloads, response, destination).await.unwrap_or_else(refuse)
     }
 
-    async fn route(self, destination: Destination, mut request: Request<Body>) -> Response<Body> {
+    fn route(&self, destination: Destination, request: Request<Body>) -> Answer {
         match destination {
-            Destination::Api => self.api(request).await,
-            Destination::S3 => self.s3(request).await,
-            Destination::Pages => self.pages(request).await,
-            Destination::Meters if self.monitors => what_is_counted().await,
-            Destination::Meters => StatusCode::NOT_FOUND.into_response(),
-            Destination::Store => match self.store {
-                Some(store) => {
-                    forget_other_credentials(&mut request);
-                    // Only the gateway's own service presigns URLs for the store beside it, each for a new object.
-                    if self.gateway.is_some() && presigned_by(request.uri()).is_some() {
-                        self.front_door.restore_store_host(&mut request);
-                        request.extensions_mut().insert(NeverReplace);
-                    }
-                    answered(store.endpoint.clone().call(request).await)
-                }
-                None => StatusCode::NOT_FOUND.into_response(),
-            },
+            Destination::Api => self.api(request),
+            Destination::S3 => self.s3(request),
+            Destination::Pages => self.pages(request),
+            Destination::Meters if self.monitors => Box::pin(what_is_counted()),
+            Destination::Meters => at_once(StatusCode::NOT_FOUND),
+            Destination::Store => self.store(request),
         }
     }
 
-    async fn api(self, mut request: Request<Body>) -> Response<Body> {
+    fn protocols(&self) -> Option<&Protocols> {
+        self.gateway.as_ref()?.0.get()
+    }
+
+    fn api(&self, mut request: Request<Body>) -> Answer {
         self.front_door.introduce(&mut request);
-        let Some(slot) = self.gateway else { return StatusCode::NOT_FOUND.into_response() };
-        match slot.0.get() {
-            Some(protocols) => answered(protocols.routes.clone().call(request).await),
-            None => unavailable(request.uri().path(), "the server is starting"),
+        match self.protocols() {
+            Some(protocols) => Box::pin(protocols.routes.clone().call(request).map(answered)),
+            None if self.gateway.is_none() => at_once(StatusCode::NOT_FOUND),
+            None => at_once(unavailable(request.uri().path(), "the server is starting")),
         }
     }
 
-    async fn pages(self, mut request: Request<Body>) -> Response<Body> {
+    fn pages(&self, mut request: Request<Body>) -> Answer {
         self.front_door.introduce(&mut request);
-        match self.gateway.and_then(|slot| slot.0.get().map(|protocols| protocols.pages.clone())) {
-            Some(pages) => pages.answer(request).await,
-            None => braid_pages::unavailable("the server is starting"),
+        match self.protocols().map(|protocols| protocols.pages.clone()) {
+            Some(pages) => Box::pin(async move { pages.answer(request).await }),
+            None => at_once(braid_pages::unavailable("the server is starting")),
         }
     }
 
-    async fn s3(self, mut request: Request<Body>) -> Response<Body> {
+    fn s3(&self, mut request: Request<Body>) -> Answer {
         forget_other_credentials(&mut request);
-        match self.gateway.and_then(|slot| slot.0.get().map(|protocols| protocols.s3.clone())) {
-            Some(mut gateway) => {
-                if !gateway.has_host(request.headers()) {
-                    self.front_door.restore_public_host(&mut request);
-                }
-                answered(gateway.call(request).await)
-            }
-            None => StatusCode::SERVICE_UNAVAILABLE.into_response(),
+        let Some(protocols) = self.protocols() else { return at_once(StatusCode::SERVICE_UNAVAILABLE) };
+        if !protocols.s3.has_host(request.headers()) {
+            self.front_door.restore_public_host(&mut request);
         }
+        Box::pin(protocols.s3.clone().call(request).map(answered))
+    }
+
+    fn store(&self, mut request: Request<Body>) -> Answer {
+        let Some(store) = &self.store else { return at_once(StatusCode::NOT_FOUND) };
+        forget_other_credentials(&mut request);
+        // Only the gateway's own service presigns URLs for the store beside it, each for a new object.
+        if self.gateway.is_some() && presigned_by(request.uri()).is_some() {
+            self.front_door.restore_store_host(&mut request);
+            request.extensions_mut().insert(NeverReplace);
+        }
+        Box::pin(store.endpoint.clone().call(request).map(answered))
     }
 }
 
@@ -236,8 +242,7 @@ impl Service<Request<Body>> for Dispatch {
         if [HEALTH_PATH, READY_PATH].contains(&request.uri().path()) {
             return Box::pin(self.checks.call(request));
         }
-        let dispatch = self.clone();
-        Box::pin(async move { Ok(dispatch.answer(request).await) })
+        self.answer(request)
     }
 }
 
@@ -264,6 +269,10 @@ fn without_body(response: Response<Body>) -> Response<Body> {
         parts.headers.entry(CONTENT_LENGTH).or_insert(length.into());
     }
     Response::from_parts(parts, Body::empty())
+}
+
+fn at_once(response: impl IntoResponse) -> Answer {
+    Box::pin(std::future::ready(response.into_response()))
 }
 
 fn answered(result: Result<Response<Body>, Infallible>) -> Response<Body> {

@@ -24,10 +24,14 @@ pub(crate) fn begin(request: &Request<Body>) -> Span {
     span
 }
 
-/// Records the response status.
-pub(crate) fn finish(span: &Span, status: StatusCode) {
+/// Records the response status in the current span, which only traces and debug logs show.
+pub(crate) fn finish(status: StatusCode) {
+    if !braid_trace_context::is_success_reported() {
+        return;
+    }
+    let span = Span::current();
     span.record("http.response.status_code", status.as_u16());
-    tracing::debug!(parent: span, "answered");
+    tracing::debug!("answered");
     if status.is_server_error() {
         span.record("otel.status_code", "ERROR");
     }

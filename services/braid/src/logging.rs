@@ -8,7 +8,7 @@ mod text;
 use std::io::IsTerminal;
 use std::str::FromStr;
 
-use tracing::{Level, Metadata, Subscriber};
+use tracing::{Dispatch, Level, Metadata, Subscriber};
 use tracing_subscriber::filter::{FilterExt, filter_fn};
 use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::registry::LookupSpan;
@@ -59,15 +59,20 @@ pub(crate) fn start(service: &'static str, level: &str) {
     }
 }
 
-/// Every filter names its highest level. Otherwise the spans that libraries open for each frame are all created.
+/// The subscriber names its highest level. Otherwise the spans that libraries open for each frame are all created.
 fn subscriber(
     filter: EnvFilter,
     format: Format,
     traces: Option<Box<dyn Layer<Registry> + Send + Sync>>,
-) -> impl Subscriber + Send + Sync {
+) -> Dispatch {
+    let Some(traces) = traces else { return without_traces(filter, format).into() };
     let filter = filter.and(filter_fn(has_no_secrets).with_max_level_hint(Level::TRACE));
-    let layers = [lines(format).with_filter(filter).boxed()].into_iter().chain(traces);
-    registry().with(layers.collect::<Vec<_>>())
+    registry().with(vec![lines(format).with_filter(filter).boxed(), traces]).into()
+}
+
+/// Filters the whole subscriber, which costs a span much less than filtering one layer.
+fn without_traces(filter: EnvFilter, format: Format) -> impl Subscriber + Send + Sync {
+    registry().with(lines(format)).with(filter_fn(has_no_secrets)).with(filter)
 }
 
 /// Excludes the levels at which libraries print whole requests, with their credentials.
@@ -103,7 +108,18 @@ mod tests {
 
     #[test]
     fn spans_below_the_level_are_not_created() {
-        let subscriber = subscriber(EnvFilter::new("info"), Format::Text, None);
-        assert_eq!(subscriber.max_level_hint(), Some(Level::INFO.into()));
+        assert_eq!(
+            without_traces(EnvFilter::new("info"), Format::Text).max_level_hint(),
+            Some(Level::INFO.into())
+        );
+    }
+
+    #[test]
+    fn no_level_shows_the_requests_that_libraries_print() {
+        tracing::subscriber::with_default(without_traces(EnvFilter::new("trace"), Format::Text), || {
+            assert!(tracing::enabled!(target: "s3s::ops", Level::INFO));
+            assert!(!tracing::enabled!(target: "s3s::ops", Level::DEBUG));
+            assert!(!tracing::enabled!(target: "aws_sigv4", Level::TRACE));
+        });
     }
 }

@@ -66,6 +66,12 @@ impl BoundService {
         listing
     }
 
+    /// Returns the same for lookups and reads of objects whose generations are not used.
+    pub(crate) fn ignoring_generations(mut self) -> Self {
+        self.caller.ignores_generations = true;
+        self
+    }
+
     /// Streams the repositories whose names begin with `prefix`.
     pub(crate) fn repositories<'a>(&'a self, prefix: &'a str) -> Items<'a, Repository> {
         pages(move |page_token| {

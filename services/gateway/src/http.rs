@@ -5,12 +5,12 @@
 
 mod authentication;
 mod headers;
+mod layer;
 
 use std::sync::Arc;
 
 use axum::Router;
-use axum::extract::{DefaultBodyLimit, MatchedPath, Request, State};
-use axum::middleware::{Next, from_fn_with_state};
+use axum::extract::Request;
 use axum::response::Response;
 use braid_metadata::Warnings;
 use braid_meters::Operations;
@@ -19,6 +19,7 @@ use http::Method;
 
 pub(crate) use self::authentication::Anonymous;
 use self::headers::RequestIds;
+use self::layer::FrontLayer;
 use crate::shared::Shared;
 
 /// Maximum body size of a request other than an upload, in bytes.
@@ -55,11 +56,13 @@ pub(crate) enum Access {
 
 impl Protocol {
     pub(crate) fn serves(&self, path: &str) -> bool {
-        let below = |prefix: &&str| {
-            path.strip_prefix(prefix).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
-        };
-        self.prefixes.iter().any(below)
+        self.prefixes.iter().any(|prefix| is_below(path, prefix))
     }
+}
+
+/// Returns whether `path` is `prefix` or a path in it.
+pub(crate) fn is_below(path: &str, prefix: &str) -> bool {
+    path.strip_prefix(prefix).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 
 impl Front {
@@ -87,35 +90,16 @@ impl Front {
 
     /// Puts the middleware in front of the routes of `router`.
     pub(crate) fn guard(self: &Arc<Self>, router: Router<App>, access: Access) -> Router<App> {
-        router.layer(from_fn_with_state((Arc::clone(self), access), around))
+        router.layer(self.layer(access))
+    }
+
+    /// Returns the middleware as a layer. Use no other, because each layer clones all inner layers per request.
+    pub(crate) fn layer(self: &Arc<Self>, access: Access) -> FrontLayer {
+        FrontLayer { front: Arc::clone(self), access }
     }
 }
 
 /// Returns the key under which the requests of a route are counted.
 pub(crate) fn operation_key(method: &Method, route: &str) -> String {
     [method.as_str(), route].join(" ")
-}
-
-/// The only middleware of a route, because each layer clones all inner layers per request.
-pub(crate) async fn around(
-    State((front, access)): State<(Arc<Front>, Access)>,
-    mut request: Request,
-    next: Next,
-) -> Response {
-    let route = request.extensions().get::<MatchedPath>().map_or("", MatchedPath::as_str);
-    let key = operation_key(request.method(), route);
-    let limit = if matches!(access, Access::Open) { OPEN_BODY_BYTES } else { BODY_BYTES };
-    DefaultBodyLimit::max(limit).apply(&mut request);
-    let front = &*front;
-    let handle = |request, warnings: Warnings| async move {
-        let admitted = match access {
-            Access::Open => Ok(request),
-            Access::Authenticated => authentication::authenticate(&front.app, request, &warnings).await,
-        };
-        match admitted {
-            Ok(request) => next.run(request).await,
-            Err(error) => (front.render_error)(error),
-        }
-    };
-    front.answer(&key, request, handle).await
 }

@@ -12,6 +12,7 @@ mod config;
 mod counting;
 mod diffs;
 mod dumps;
+mod endpoints;
 mod error;
 mod events;
 mod expected;
@@ -40,23 +41,22 @@ mod trees;
 mod users;
 mod view;
 
-use std::sync::Arc;
-
 use axum::Router;
 use axum::handler::Handler;
-use axum::middleware::from_fn_with_state;
-use axum::response::IntoResponse;
+use axum::response::{IntoResponse, Response};
 use axum::routing::get;
-use http::StatusCode;
-use utoipa_axum::router::OpenApiRouter;
+use http::{StatusCode, Uri};
 use utoipa_axum::routes;
 
-use crate::http::{Access, App, Front, Protocol, around};
+use crate::http::{Access, App, Front, Protocol, is_below};
+use endpoints::Endpoints;
 use error::ApiError;
 
-/// Everything under `/api/v1`, and related paths that lakeFS's clients use.
-pub(crate) const PROTOCOL: Protocol =
-    Protocol { prefixes: &["/api/v1", "/_health", "/openapi.json"], router };
+/// Base path of the described operations.
+const ROOT: &str = "/api/v1";
+
+/// Everything under [`ROOT`], and related paths that lakeFS's clients use.
+pub(crate) const PROTOCOL: Protocol = Protocol { prefixes: &[ROOT, "/_health", "/openapi.json"], router };
 
 fn router(app: &App) -> Router<App> {
     let (open, described_open) = open().split_for_parts();
@@ -65,16 +65,15 @@ fn router(app: &App) -> Router<App> {
     let front = Front::new(app, counting::operations(&mut description), |error| {
         ApiError::from(error).into_response()
     });
-    let layer = || from_fn_with_state((Arc::clone(&front), Access::Open), around);
     let api = front.guard(open, Access::Open).merge(front.guard(closed, Access::Authenticated));
-    let api = api.fallback(no_endpoint.layer(layer())).method_not_allowed_fallback(no_method.layer(layer()));
+    let api = api.method_not_allowed_fallback(no_method.layer(front.layer(Access::Open)));
     let beside =
         Router::new().route("/_health", get(|| async { "alive!" })).merge(openapi::routes(&description));
-    front.guard(beside, Access::Open).nest("/api/v1", api)
+    front.guard(beside, Access::Open).merge(api).fallback(no_endpoint.layer(front.layer(Access::Open)))
 }
 
 /// Returns the routes that need no authentication.
-fn open() -> OpenApiRouter<App> {
+fn open() -> Endpoints {
     setup::routes().merge(login::routes()).routes(routes!(health))
 }
 
@@ -85,13 +84,13 @@ async fn health() -> StatusCode {
 }
 
 /// Returns the routes that need authentication.
-fn closed() -> OpenApiRouter<App> {
-    let described = CLOSED.iter().fold(OpenApiRouter::new(), |all, routes| all.merge(routes()));
-    described.merge(not_implemented::routes().into())
+fn closed() -> Endpoints {
+    let described = CLOSED.iter().fold(Endpoints::new(), |all, routes| all.merge(routes()));
+    described.merge(not_implemented::routes())
 }
 
 /// The authenticated routes of each module.
-const CLOSED: &[fn() -> OpenApiRouter<App>] = &[
+const CLOSED: &[fn() -> Endpoints] = &[
     config::routes,
     users::routes,
     groups::routes,
@@ -117,8 +116,11 @@ const CLOSED: &[fn() -> OpenApiRouter<App>] = &[
     statuses::routes,
 ];
 
-async fn no_endpoint() -> ApiError {
-    ApiError::new(StatusCode::NOT_FOUND, "invalid API endpoint")
+async fn no_endpoint(uri: Uri) -> Response {
+    match is_below(uri.path(), ROOT) {
+        true => ApiError::new(StatusCode::NOT_FOUND, "invalid API endpoint").into_response(),
+        false => StatusCode::NOT_FOUND.into_response(),
+    }
 }
 
 async fn no_method() -> ApiError {

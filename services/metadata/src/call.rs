@@ -1,6 +1,7 @@
 //! What every request passes: the check of its permissions, the audit log, its span, deadline, request id and retries.
 
 pub(crate) mod audit;
+pub(crate) mod detached;
 mod revocation;
 pub(crate) mod stream;
 pub(crate) mod visible_page;
@@ -481,7 +482,8 @@ impl Service {
                 (None, _) => {}
             }
             match &result {
-                Ok(()) => drop(call.span.record("code", "ok")),
+                Ok(()) if braid_trace_context::is_success_reported() => drop(call.span.record("code", "ok")),
+                Ok(()) => {}
                 Err(error) => report(&call.span, error),
             }
             result

@@ -14,6 +14,8 @@ use braid_catalog::{
 use braid_types::{Commit, CommitId, Error, PathPrefix, Time};
 use braid_wire as wire;
 
+use crate::service::caller::Caller;
+
 use crate::storage::namespaces::whole_address;
 
 pub(crate) fn page_request(size: Option<u32>, token: Option<String>) -> PageRequest {
@@ -96,6 +98,16 @@ pub(crate) fn choices(choices: Vec<wire::ConflictChoice>) -> Choices {
 /// Converts an object for callers, with its full address.
 pub(crate) fn object(object: braid_catalog::Object) -> wire::Object {
     wire::Object::resolved(object.path, object.entry, &object.namespace)
+}
+
+/// As [`object`], with generation 0, which saves a hash.
+pub(crate) fn object_without_generation(object: braid_catalog::Object) -> wire::Object {
+    wire::Object::without_generation(object.path, object.entry, &object.namespace)
+}
+
+/// Returns the conversion of an object that a caller has looked up.
+pub(crate) fn object_for(caller: &Caller) -> fn(braid_catalog::Object) -> wire::Object {
+    if caller.ignores_generations { object_without_generation } else { object }
 }
 
 pub(crate) fn object_summary(object: Option<braid_catalog::Object>) -> wire::ObjectSummary {

@@ -7,6 +7,7 @@ mod foreign_links;
 pub(crate) mod markers;
 mod multipart;
 pub(crate) mod write_once;
+pub(crate) mod written;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -38,7 +39,7 @@ pub(crate) enum Route {
     Url,
     /// By a URL that requires no headers.
     BareUrl,
-    /// Without a URL. In a link, it means that this process has written the data.
+    /// Without a URL.
     Direct,
 }
 
@@ -81,12 +82,10 @@ impl Service {
         let write_once = setting? || (is_bare && !self.etags_are_md5(&record, &namespace).await?);
         let mut uploads = Vec::with_capacity(targets.len());
         for target in targets {
-            uploads.push(
-                match accepts_inline && target.size.is_some_and(|size| record.options.is_inline(size)) {
-                    true => self.inline_upload(target.path),
-                    false => self.new_upload(&record, branch, &namespace, target, route, write_once).await?,
-                },
-            );
+            uploads.push(match accepts_inline && is_inline(&record, &target) {
+                true => self.inline_upload(target.path),
+                false => self.new_upload(&record, branch, &namespace, target, route, write_once).await?,
+            });
         }
         Ok(uploads)
     }
@@ -108,11 +107,9 @@ impl Service {
         } else {
             (self.presign(namespace, &address, &target, route).await?, None)
         };
-        let place = Place { repository: repository.id, branch: branch.clone(), path: target.path.clone() };
-        let expires = self.clock.now().plus(self.settings.intent_ttl).whole_seconds();
         let physical_address = whole_address(&repository.storage_namespace, &address);
         let intent =
-            self.intents.sign(&Intent { place, address, content_type: target.content_type, expires, upload });
+            self.intents.sign(&Intent { upload, ..self.new_intent(repository, branch, &target, address) });
         Ok(Upload {
             path: target.path,
             physical_address,
@@ -121,6 +118,22 @@ impl Service {
             expires_at: Time::from_seconds(signed.expires_at),
             intent,
         })
+    }
+
+    fn new_intent(
+        &self,
+        repository: &RepositoryRecord,
+        branch: &BranchName,
+        target: &UploadTarget,
+        address: String,
+    ) -> Intent {
+        Intent {
+            place: Place { repository: repository.id, branch: branch.clone(), path: target.path.clone() },
+            address,
+            content_type: target.content_type.clone(),
+            expires: self.clock.now().plus(self.settings.intent_ttl).whole_seconds(),
+            upload: None,
+        }
     }
 
     /// Returns an upload without a location. The caller links it with the address of its data as the intent.
@@ -199,49 +212,27 @@ impl Service {
         by: &RequestContext,
     ) -> Result<Vec<Object>, Error> {
         check_count("links", links.len(), limits::TRANSACTION_OPERATIONS)?;
-        let (record, checked) = self.check_links(repository, branch, links).await?;
-        self.stage_links(&record, branch, checked, Route::Url, by).await
-    }
-
-    /// Stages data that this process has written, with its checksums.
-    pub(crate) async fn link_written(
-        &self,
-        asked: LinkUpload,
-        checksums: Bytes,
-        by: &RequestContext,
-    ) -> Result<Object, Error> {
-        let (record, mut checked) =
-            self.check_links(&asked.repository, &asked.branch, vec![asked.link]).await?;
-        checked[0].checksums = checksums;
-        Ok(self.stage_links(&record, &asked.branch, checked, Route::Direct, by).await?.remove(0))
+        let check = |record: &RepositoryRecord| -> Result<Vec<Checked>, Error> {
+            links.iter().map(|link| self.check_link(record, branch, link.clone())).collect()
+        };
+        let (record, checked) = self.check_in(repository, check).await?;
+        let operations = stream::iter(checked).map(move |checked| uploaded(self, checked));
+        let operations: Vec<StagedOperation> = operations.buffered(PARALLEL_HEADS).try_collect().await?;
+        self.catalog.stage_in(&record, branch, &operations, by).await?;
+        Ok(operations
+            .into_iter()
+            .filter_map(|operation| staged(operation, &record.storage_namespace))
+            .collect())
     }
 
     /// Verifies a link, and returns its repository and the operation that stages it.
     pub(crate) async fn link_operation(
         &self,
         LinkUpload { repository, branch, link }: LinkUpload,
-        route: Route,
     ) -> Result<(Arc<RepositoryRecord>, StagedOperation), Error> {
-        let (record, mut checked) = self.check_links(&repository, &branch, vec![link]).await?;
-        Ok((record, checked.remove(0).into_operation(self, route, self.clock.now()).await?))
-    }
-
-    async fn stage_links(
-        &self,
-        record: &RepositoryRecord,
-        branch: &BranchName,
-        checked: Vec<Checked>,
-        route: Route,
-        by: &RequestContext,
-    ) -> Result<Vec<Object>, Error> {
-        let now = self.clock.now().whole_seconds();
-        let operations = stream::iter(checked).map(move |checked| checked.into_operation(self, route, now));
-        let operations: Vec<StagedOperation> = operations.buffered(PARALLEL_HEADS).try_collect().await?;
-        self.catalog.stage_in(record, branch, &operations, by).await?;
-        Ok(operations
-            .into_iter()
-            .filter_map(|operation| staged(operation, &record.storage_namespace))
-            .collect())
+        let check = |record: &RepositoryRecord| self.check_link(record, &branch, link.clone());
+        let (record, checked) = self.check_in(&repository, check).await?;
+        Ok((record, uploaded(self, checked).await?))
     }
 
     /// Stages uploads independently. Results are in the same order.
@@ -271,21 +262,17 @@ impl Service {
     /// Verifies a link and its uploaded data, and returns the change to stage.
     async fn ready(&self, asked: LinkUpload, by: RequestContext) -> Result<StagedChange, Error> {
         let branch = asked.branch.clone();
-        let (repository, operation) = self.link_operation(asked, Route::Url).await?;
+        let (repository, operation) = self.link_operation(asked).await?;
         Ok(StagedChange { repository, branch, operation, by })
     }
 
-    /// Checks all links and finds their repository. A cached repository need not be read again: the intents
+    /// Finds a repository, and checks links in it. A cached repository need not be read again: the intents
     /// name it by id, and staging fails if it is gone or read-only.
-    async fn check_links(
+    async fn check_in<T>(
         &self,
         repository: &RepositoryName,
-        branch: &BranchName,
-        links: Vec<Link>,
-    ) -> Result<(Arc<RepositoryRecord>, Vec<Checked>), Error> {
-        let check = |record: &RepositoryRecord| -> Result<Vec<Checked>, Error> {
-            links.iter().map(|link| self.check_link(record, branch, link.clone())).collect()
-        };
+        check: impl Fn(&RepositoryRecord) -> Result<T, Error>,
+    ) -> Result<(Arc<RepositoryRecord>, T), Error> {
         if let Some(known) = self.catalog.known_repository(repository)
             && let Ok(checked) = check(&known)
         {
@@ -303,13 +290,24 @@ impl Service {
         branch: &BranchName,
         link: Link,
     ) -> Result<Checked, Error> {
+        self.check_link_with(repository, branch, link, None)
+    }
+
+    /// The same, with the `unsigned` intent of data that this process has written in place of the link's.
+    fn check_link_with(
+        &self,
+        repository: &RepositoryRecord,
+        branch: &BranchName,
+        link: Link,
+        unsigned: Option<&Intent>,
+    ) -> Result<Checked, Error> {
         check_new_path(&link.path)?;
         let (address, data, expires) = match inline::data(&link.intent) {
             Some(data) => {
                 check_inline(repository, &link, &data)?;
                 (link.intent.clone(), Data::Inline(self.clock.now().whole_seconds()), None)
             }
-            None => self.check_intent(repository, branch, &link)?,
+            None => self.check_intent(repository, branch, &link, unsigned)?,
         };
         condition(&link)?;
         let checked = Checked { link, address, data, expires, checksums: Bytes::new() };
@@ -322,9 +320,13 @@ impl Service {
         repository: &RepositoryRecord,
         branch: &BranchName,
         link: &Link,
+        unsigned: Option<&Intent>,
     ) -> Result<(String, Data, Option<Time>), Error> {
         let place = Place { repository: repository.id, branch: branch.clone(), path: link.path.clone() };
-        let intent = self.intents.check(&link.intent, &place, self.clock.now())?;
+        let intent = match unsigned {
+            Some(intent) => intent.check(&place, self.clock.now()).map(|()| intent.clone())?,
+            None => self.intents.check(&link.intent, &place, self.clock.now())?,
+        };
         if !intent.content_type.is_empty() && link.content_type != intent.content_type {
             let message = format!(
                 "'{}' was to be uploaded with content type '{}', not '{}'",
@@ -341,21 +343,6 @@ impl Service {
 }
 
 impl Checked {
-    /// Returns the operation that stages the upload. Data that this process wrote gets the time `now`; any other
-    /// data is verified in the object store.
-    async fn into_operation(
-        self,
-        service: &Service,
-        route: Route,
-        now: Time,
-    ) -> Result<StagedOperation, Error> {
-        match route {
-            // The intent stays in this process, which links it under one request id.
-            Route::Direct => Self { expires: None, ..self }.into_put(now),
-            Route::Url | Route::BareUrl => uploaded(service, self).await,
-        }
-    }
-
     fn into_put(self, mtime: Time) -> Result<StagedOperation, Error> {
         let (entry, condition) = (self.entry(mtime), condition(&self.link)?);
         let Self { link, checksums, expires, .. } = self;
@@ -398,6 +385,10 @@ pub(crate) async fn uploaded(service: &Service, mut checked: Checked) -> Result<
     }
     compare(&checked.link, &meta)?;
     checked.into_put(Time::from_seconds(meta.last_modified))
+}
+
+fn is_inline(repository: &RepositoryRecord, target: &UploadTarget) -> bool {
+    target.size.is_some_and(|size| repository.options.is_inline(size))
 }
 
 /// Returns the condition for staging a link.

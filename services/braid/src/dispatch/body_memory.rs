@@ -90,7 +90,7 @@ impl BodyMemory {
             outcome: Arc::default(),
         };
         if after == 0 {
-            memory.reserve().await;
+            Box::pin(memory.reserve()).await;
         } else {
             let body = std::mem::take(request.body_mut());
             *request.body_mut() = memory.clone().reserving_after(after, body);

@@ -22,7 +22,7 @@ pub(super) async fn attach(
     let Some(length) = download_length(&response, destination).filter(|length| *length > SMALL_BYTES) else {
         return Ok(response);
     };
-    let reservation = pool.reserve(length.min(TRANSFER_BYTES)).await?;
+    let reservation = Box::pin(pool.reserve(length.min(TRANSFER_BYTES))).await?;
     Ok(response.map(|body| {
         Body::from_stream(body.into_data_stream().inspect_ok(move |_| {
             let _held = &reservation;

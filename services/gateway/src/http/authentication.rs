@@ -14,24 +14,24 @@ use crate::scripts::ScriptUser;
 use crate::session;
 use crate::shared::Shared;
 
-/// Returns an authenticated request, with the service bound to its caller in its extensions.
+/// Authenticates a request, and puts the service, bound to its caller, in its extensions.
 pub(crate) async fn authenticate(
     app: &Shared,
-    mut request: Request,
+    request: &mut Request,
     warnings: &Warnings,
-) -> Result<Request, Error> {
+) -> Result<(), Error> {
     let peer = request.extensions().get::<Peer>().cloned().unwrap_or_default();
     let principal = match request.extensions_mut().remove() {
         Some(ScriptUser(principal)) => principal,
         None => {
-            let (headers, token) = (request.headers(), session::token(&request));
+            let (headers, token) = (request.headers(), session::token(request));
             app.parts.service.authenticate(headers, token, &peer).await?
         }
     };
     let mut service = app.service_for(principal, warnings);
     service.caller.read_cache_headers(request.headers());
     request.extensions_mut().insert(service);
-    Ok(request)
+    Ok(())
 }
 
 /// A caller of an open route.

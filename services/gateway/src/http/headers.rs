@@ -45,14 +45,9 @@ pub(crate) fn add_common(headers: &mut HeaderMap, id: HeaderValue) {
 
 /// Names the request's span after the endpoint, and records the request id in it.
 fn name_span(request: &Request, id: &HeaderValue) {
-    let span = Span::current();
-    if let Some(endpoint) = request.extensions().get::<MatchedPath>()
-        && !span.is_disabled()
-    {
-        braid_trace_context::rename([request.method().as_str(), endpoint.as_str()].join(" "));
-        span.record("http.route", endpoint.as_str());
+    let route = request.extensions().get::<MatchedPath>().map(MatchedPath::as_str);
+    if let Some(route) = route.filter(|_| braid_trace_context::is_success_reported()) {
+        braid_trace_context::rename([request.method().as_str(), route].join(" "));
     }
-    if let Ok(id) = id.to_str() {
-        span.record("http_request_id", id);
-    }
+    Span::current().record("http.route", route).record("http_request_id", id.to_str().ok());
 }

@@ -10,10 +10,9 @@ use http::StatusCode;
 use http::header::CONTENT_TYPE;
 use serde::Serialize;
 use utoipa::ToSchema;
-use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::App;
+use super::endpoints::Endpoints;
 use super::error::ApiError;
 use super::openapi::Reading;
 use super::query::{PageQuery, Query};
@@ -21,12 +20,8 @@ use super::route::Segments;
 use super::view::Listed;
 use crate::bound_service::BoundService;
 
-pub(crate) fn routes() -> OpenApiRouter<App> {
-    OpenApiRouter::new()
-        .routes(routes!(list))
-        .routes(routes!(one))
-        .routes(routes!(hooks))
-        .routes(routes!(output))
+pub(crate) fn routes() -> Endpoints {
+    Endpoints::new().routes(routes!(list)).routes(routes!(one)).routes(routes!(hooks)).routes(routes!(output))
 }
 
 /// All hooks of one event.

@@ -11,11 +11,10 @@ use futures::{StreamExt, TryStreamExt};
 use http::StatusCode;
 use serde::Deserialize;
 use utoipa::ToSchema;
-use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::App;
 use super::body::JsonBody;
+use super::endpoints::Endpoints;
 use super::error::ApiError;
 use super::expected::{CommitQuery, refuse_any};
 use super::names::{branch_on, ref_at};
@@ -25,8 +24,8 @@ use super::route::Segments;
 use super::view::{CommitList, CommitView, Listed};
 use crate::bound_service::BoundService;
 
-pub(crate) fn routes() -> OpenApiRouter<App> {
-    OpenApiRouter::new().routes(routes!(commit)).routes(routes!(one)).routes(routes!(log))
+pub(crate) fn routes() -> Endpoints {
+    Endpoints::new().routes(routes!(commit)).routes(routes!(one)).routes(routes!(log))
 }
 
 #[derive(Deserialize, ToSchema)]

@@ -5,10 +5,10 @@ use axum::extract::{Extension, State};
 use braid_metadata::{GetServerInfo, Service};
 use serde::Serialize;
 use utoipa::ToSchema;
-use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::App;
+use super::endpoints::Endpoints;
 use super::error::ApiError;
 use super::openapi::Reading;
 use crate::bound_service::BoundService;
@@ -19,8 +19,8 @@ pub(crate) const API_VERSION: &str = "1.84.0";
 /// Minimum retention of unreferenced objects, in seconds.
 const GRACE_SECONDS: u64 = 24 * 3600;
 
-pub(crate) fn routes() -> OpenApiRouter<App> {
-    OpenApiRouter::new()
+pub(crate) fn routes() -> Endpoints {
+    Endpoints::new()
         .routes(routes!(config))
         .routes(routes!(version_config))
         .routes(routes!(storage_config))

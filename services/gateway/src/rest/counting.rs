@@ -3,11 +3,8 @@
 use braid_meters::Operations;
 use utoipa::openapi::OpenApi;
 
-use super::openapi;
+use super::{ROOT, openapi};
 use crate::http::operation_key;
-
-/// Base path of the described operations.
-const ROOT: &str = "/api/v1";
 
 /// Returns the operations of a description, by method and path.
 pub(crate) fn operations(description: &mut OpenApi) -> Operations {

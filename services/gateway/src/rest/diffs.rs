@@ -6,10 +6,9 @@ use braid_types::{BranchName, RefExpression, RepositoryName};
 use braid_wire::{DiffMode, GetBranch, ListDiff, gather_pages};
 use serde::Deserialize;
 use utoipa::ToSchema;
-use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::App;
+use super::endpoints::Endpoints;
 use super::error::ApiError;
 use super::names::{PathsQuery, branch_on};
 use super::openapi::Reading;
@@ -18,8 +17,8 @@ use super::route::Segments;
 use super::view::{DiffList, DiffView, Listed};
 use crate::bound_service::BoundService;
 
-pub(crate) fn routes() -> OpenApiRouter<App> {
-    OpenApiRouter::new().routes(routes!(staged)).routes(routes!(between))
+pub(crate) fn routes() -> Endpoints {
+    Endpoints::new().routes(routes!(staged)).routes(routes!(between))
 }
 
 /// List uncommitted changes.

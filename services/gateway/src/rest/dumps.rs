@@ -9,11 +9,11 @@ use futures::TryStreamExt;
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::App;
 use super::body::JsonBody;
+use super::endpoints::Endpoints;
 use super::error::{ApiError, Message};
 use super::openapi::{Reading, Writing, again};
 use super::query::Query;
@@ -21,8 +21,8 @@ use super::route::Segments;
 use super::tasks::{Task, TaskResult};
 use crate::bound_service::BoundService;
 
-pub(crate) fn routes() -> OpenApiRouter<App> {
-    OpenApiRouter::new()
+pub(crate) fn routes() -> Endpoints {
+    Endpoints::new()
         .routes(routes!(dump_now))
         .routes(routes!(restore_now))
         .routes(routes!(dump, status))

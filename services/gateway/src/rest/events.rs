@@ -11,18 +11,17 @@ use braid_wire::{Event, Watch, cloud_event};
 use futures::{StreamExt, TryStreamExt, stream};
 use http::HeaderMap;
 use serde_json::json;
-use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::App;
+use super::endpoints::Endpoints;
 use super::error::ApiError;
 use super::query::Query;
 use crate::bound_service::BoundService;
 use crate::rest::openapi::Reading;
 use crate::rest::route::Names;
 
-pub(crate) fn routes() -> OpenApiRouter<App> {
-    OpenApiRouter::new().routes(routes!(watch))
+pub(crate) fn routes() -> Endpoints {
+    Endpoints::new().routes(routes!(watch))
 }
 
 /// Watch the changes of a repository.

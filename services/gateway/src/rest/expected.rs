@@ -7,10 +7,9 @@ use braid_types::{BranchName, CommitId, RepositoryName};
 use braid_wire::{ExpectedState, GetChangesDigest};
 use serde::Serialize;
 use utoipa::{IntoParams, ToSchema};
-use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::App;
+use super::endpoints::Endpoints;
 use super::error::ApiError;
 use super::openapi::Reading;
 use super::query::Query;
@@ -21,8 +20,8 @@ const HEAD: &str = "expected_head";
 const SOURCE: &str = "expected_source";
 const CHANGES: &str = "expected_changes";
 
-pub(crate) fn routes() -> OpenApiRouter<App> {
-    OpenApiRouter::new().routes(routes!(digest))
+pub(crate) fn routes() -> Endpoints {
+    Endpoints::new().routes(routes!(digest))
 }
 
 /// What a commit expects.

@@ -8,10 +8,10 @@ use braid_wire::{ExportGcRoots, GcExport, GetRepository};
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::App;
+use super::endpoints::Endpoints;
 use super::error::ApiError;
 use super::openapi::{Reading, Writing};
 use super::query::Query;
@@ -20,8 +20,8 @@ use super::tasks::{Task, TaskResult};
 use crate::bound_service::BoundService;
 use crate::origin::Origin;
 
-pub(crate) fn routes() -> OpenApiRouter<App> {
-    OpenApiRouter::new()
+pub(crate) fn routes() -> Endpoints {
+    Endpoints::new()
         .routes(routes!(commits))
         .routes(routes!(commits_task))
         .routes(routes!(status))

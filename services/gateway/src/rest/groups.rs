@@ -10,11 +10,10 @@ use braid_wire::{
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::App;
 use super::body::JsonBody;
+use super::endpoints::Endpoints;
 use super::error::ApiError;
 use super::openapi::Reading;
 use super::query::{PageQuery, Query};
@@ -23,8 +22,8 @@ use super::users::{UserList, UserView};
 use super::view::Listed;
 use crate::bound_service::BoundService;
 
-pub(crate) fn routes() -> OpenApiRouter<App> {
-    OpenApiRouter::new()
+pub(crate) fn routes() -> Endpoints {
+    Endpoints::new()
         .routes(routes!(list, create))
         .routes(routes!(one, delete))
         .routes(routes!(members))

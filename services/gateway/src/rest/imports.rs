@@ -13,11 +13,11 @@ use braid_wire::{
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::App;
 use super::body::JsonBody;
+use super::endpoints::Endpoints;
 use super::error::{ApiError, Message};
 use super::names::branch_on;
 use super::openapi::{Reading, Writing};
@@ -29,8 +29,8 @@ use crate::bound_service::BoundService;
 /// Default commit message.
 const MESSAGE: &str = "Import objects";
 
-pub(crate) fn routes() -> OpenApiRouter<App> {
-    OpenApiRouter::new().routes(routes!(status, start, cancel))
+pub(crate) fn routes() -> Endpoints {
+    Endpoints::new().routes(routes!(status, start, cancel))
 }
 
 #[derive(Deserialize, ToSchema)]

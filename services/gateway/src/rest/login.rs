@@ -9,11 +9,11 @@ use http::header::{CACHE_CONTROL, LOCATION, SET_COOKIE};
 use http::{HeaderMap, StatusCode};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::App;
 use super::body::JsonBody;
+use super::endpoints::Endpoints;
 use super::error::ApiError;
 use super::query::Query;
 use super::setup::Key;
@@ -24,8 +24,8 @@ use crate::session::{self, cookie, set_cookie};
 /// Holds the secrets of a code flow.
 const FLOW_COOKIE: &str = "braid-oidc";
 
-pub(crate) fn routes() -> OpenApiRouter<App> {
-    OpenApiRouter::new()
+pub(crate) fn routes() -> Endpoints {
+    Endpoints::new()
         .routes(routes!(by_key))
         .routes(routes!(by_token))
         .routes(routes!(start))

@@ -16,11 +16,10 @@ use http::StatusCode;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa::openapi::schema::{Object, ObjectBuilder, Type};
-use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::App;
 use super::body::{self, JsonBody};
+use super::endpoints::Endpoints;
 use super::error::ApiError;
 use super::expected::MergeQuery;
 use super::names::branch_on;
@@ -30,8 +29,8 @@ use super::route::Segments;
 use super::view::{CommitView, MergeResult};
 use crate::bound_service::BoundService;
 
-pub(crate) fn routes() -> OpenApiRouter<App> {
-    OpenApiRouter::new().routes(routes!(base, merge)).routes(routes!(revert)).routes(routes!(cherry_pick))
+pub(crate) fn routes() -> Endpoints {
+    Endpoints::new().routes(routes!(base, merge)).routes(routes!(revert)).routes(routes!(cherry_pick))
 }
 
 #[derive(Deserialize, Default, ToSchema)]

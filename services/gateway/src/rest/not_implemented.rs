@@ -1,10 +1,9 @@
 //! Unimplemented parts of lakeFS's API. They fail explicitly, because an empty response would look like a
 //! result.
 
-use axum::Router;
 use axum::routing::any;
 
-use super::App;
+use super::endpoints::Endpoints;
 use super::error::ApiError;
 
 /// Paths that return `501 Not Implemented` for every method.
@@ -19,8 +18,8 @@ const PATHS: &[&str] = &[
     "/repositories/{repository}/commits",
 ];
 
-pub(crate) fn routes() -> Router<App> {
-    PATHS.iter().fold(Router::new(), |router, path| router.route(path, any(answer)))
+pub(crate) fn routes() -> Endpoints {
+    PATHS.iter().fold(Endpoints::new(), |all, path| all.undescribed(path, any(answer)))
 }
 
 async fn answer() -> ApiError {

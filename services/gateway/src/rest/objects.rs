@@ -11,13 +11,12 @@ mod stage;
 mod stat;
 mod upload;
 
-use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::App;
+use super::endpoints::Endpoints;
 
-pub(crate) fn routes() -> OpenApiRouter<App> {
-    OpenApiRouter::new()
+pub(crate) fn routes() -> Endpoints {
+    Endpoints::new()
         .routes(routes!(read::read, read::head))
         .routes(routes!(stat::stat))
         .routes(routes!(stat::properties))

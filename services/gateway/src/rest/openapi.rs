@@ -1,10 +1,10 @@
 //! The OpenAPI description, for generating clients.
 //!
-//! Each handler describes its own operation, and [`OpenApiRouter`] registers route and description together,
+//! Each handler describes its own operation, and [`Endpoints`] registers route and description together,
 //! so they always match. Request and response types describe themselves. Operations and schemas have lakeFS's
 //! names, which clients rely on.
 //!
-//! [`OpenApiRouter`]: utoipa_axum::router::OpenApiRouter
+//! [`Endpoints`]: super::endpoints::Endpoints
 
 mod answers;
 mod complete;
@@ -37,7 +37,7 @@ pub(crate) fn description(open: OpenApi, closed: OpenApi) -> OpenApi {
     whole.merge(completed(closed, Access::Closed));
     whole.info = Info::new("lakeFS's API as Braid serves it", API_VERSION);
     whole.info.license = Some(License::new("Apache-2.0"));
-    whole.servers = Some(vec![Server::new("/api/v1")]);
+    whole.servers = Some(vec![Server::new(super::ROOT)]);
     let schemes = [
         ("basic", SecurityScheme::Http(Http::new(HttpAuthScheme::Basic))),
         ("bearer", SecurityScheme::Http(Http::new(HttpAuthScheme::Bearer))),

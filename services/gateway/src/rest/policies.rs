@@ -12,10 +12,9 @@ use http::StatusCode;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use utoipa::ToSchema;
-use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::App;
+use super::endpoints::Endpoints;
 use super::error::ApiError;
 use super::openapi::Reading;
 use super::query::{PageQuery, Query};
@@ -23,8 +22,8 @@ use super::route::Segments;
 use super::view::Listed;
 use crate::bound_service::BoundService;
 
-pub(crate) fn routes() -> OpenApiRouter<App> {
-    OpenApiRouter::new()
+pub(crate) fn routes() -> Endpoints {
+    Endpoints::new()
         .routes(routes!(list, create))
         .routes(routes!(one, update, delete))
         .routes(routes!(of_user))

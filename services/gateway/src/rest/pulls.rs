@@ -12,11 +12,10 @@ use braid_wire::{
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::App;
 use super::body::JsonBody;
+use super::endpoints::Endpoints;
 use super::error::ApiError;
 use super::expected::MergeQuery;
 use super::openapi::{Reading, Writing};
@@ -25,8 +24,8 @@ use super::route::Names;
 use super::view::{Listed, MergeResult, PullList, PullView};
 use crate::bound_service::BoundService;
 
-pub(crate) fn routes() -> OpenApiRouter<App> {
-    OpenApiRouter::new().routes(routes!(list, create)).routes(routes!(one, update)).routes(routes!(merge))
+pub(crate) fn routes() -> Endpoints {
+    Endpoints::new().routes(routes!(list, create)).routes(routes!(one, update)).routes(routes!(merge))
 }
 
 /// List pull requests, newest first.

@@ -146,6 +146,9 @@ impl<S: Sync> FromRequestParts<S> for Query {
 /// Decodes a name and value. A value that is not UTF-8 stays encoded.
 fn decoded((name, value): (&str, &str)) -> (String, Result<String, String>) {
     let plain = |text: &str| {
+        if !text.bytes().any(|byte| matches!(byte, b'+' | b'%')) {
+            return Ok(text.to_owned());
+        }
         let blanks = text.replace('+', " ");
         percent_decode_str(&blanks).decode_utf8().map(Cow::into_owned)
     };

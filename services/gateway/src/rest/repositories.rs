@@ -10,11 +10,11 @@ use braid_wire::{
 use http::StatusCode;
 use serde::Deserialize;
 use utoipa::ToSchema;
-use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::App;
 use super::body::JsonBody;
+use super::endpoints::Endpoints;
 use super::error::ApiError;
 use super::openapi::{Reading, Writing};
 use super::query::{PageQuery, Query};
@@ -25,8 +25,8 @@ use crate::bound_service::BoundService;
 /// lakeFS's scheme for namespaces in the local store.
 const LOCAL_SCHEME: &str = "local://";
 
-pub(crate) fn routes() -> OpenApiRouter<App> {
-    OpenApiRouter::new().routes(routes!(list, create)).routes(routes!(one, delete))
+pub(crate) fn routes() -> Endpoints {
+    Endpoints::new().routes(routes!(list, create)).routes(routes!(one, delete))
 }
 
 /// List repositories by name.

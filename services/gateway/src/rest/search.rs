@@ -6,10 +6,9 @@ use braid_metadata::Service;
 use braid_wire::{Search, SearchHit};
 use serde::Serialize;
 use utoipa::ToSchema;
-use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::App;
+use super::endpoints::Endpoints;
 use super::error::ApiError;
 use super::names::{PathsQuery, ref_at};
 use super::query::Query;
@@ -19,8 +18,8 @@ use crate::bound_service::BoundService;
 use crate::origin::Origin;
 use crate::rest::openapi::Reading;
 
-pub(crate) fn routes() -> OpenApiRouter<App> {
-    OpenApiRouter::new().routes(routes!(search))
+pub(crate) fn routes() -> Endpoints {
+    Endpoints::new().routes(routes!(search))
 }
 
 #[derive(Serialize, ToSchema)]

@@ -8,21 +8,18 @@ use http::StatusCode;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use utoipa::ToSchema;
-use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
 use super::App;
 use super::body::JsonBody;
+use super::endpoints::Endpoints;
 use super::error::ApiError;
 use super::view::NewKeyView;
 use crate::http::Anonymous;
 use crate::session::SESSION_COOKIE;
 
-pub(crate) fn routes() -> OpenApiRouter<App> {
-    OpenApiRouter::new()
-        .routes(routes!(state, set_up))
-        .routes(routes!(preferences))
-        .routes(routes!(capabilities))
+pub(crate) fn routes() -> Endpoints {
+    Endpoints::new().routes(routes!(state, set_up)).routes(routes!(preferences)).routes(routes!(capabilities))
 }
 
 async fn is_set_up(app: &App) -> Result<bool, ApiError> {

@@ -1,15 +1,14 @@
 //! Client telemetry. It is accepted and discarded, so there is no usage to report.
 
 use http::StatusCode;
-use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::App;
+use super::endpoints::Endpoints;
 use super::error::ApiError;
 use super::openapi::Reading;
 
-pub(crate) fn routes() -> OpenApiRouter<App> {
-    OpenApiRouter::new().routes(routes!(take)).routes(routes!(usage))
+pub(crate) fn routes() -> Endpoints {
+    Endpoints::new().routes(routes!(take)).routes(routes!(usage))
 }
 
 /// Accept and discard client telemetry.

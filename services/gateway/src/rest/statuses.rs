@@ -7,18 +7,17 @@ use braid_types::{RefExpression, RepositoryName};
 use braid_wire::{self as wire, ListStatuses, ReportStatus};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::App;
 use super::body::JsonBody;
+use super::endpoints::Endpoints;
 use super::error::ApiError;
 use super::openapi::{Reading, Writing};
 use super::route::Segments;
 use crate::bound_service::BoundService;
 
-pub(crate) fn routes() -> OpenApiRouter<App> {
-    OpenApiRouter::new().routes(routes!(list, report))
+pub(crate) fn routes() -> Endpoints {
+    Endpoints::new().routes(routes!(list, report))
 }
 
 #[derive(Deserialize, ToSchema)]

@@ -10,10 +10,9 @@ use http::header::{CONTENT_LENGTH, CONTENT_TYPE, LOCATION};
 use http::{HeaderName, StatusCode};
 use serde::Serialize;
 use utoipa::ToSchema;
-use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::App;
+use super::endpoints::Endpoints;
 use super::error::ApiError;
 use super::openapi::{Data, Reading, again};
 use super::query::Query;
@@ -21,8 +20,8 @@ use super::route::Segments;
 use crate::bound_service::BoundService;
 use crate::origin::Origin;
 
-pub(crate) fn routes() -> OpenApiRouter<App> {
-    OpenApiRouter::new().routes(routes!(file)).routes(routes!(location)).routes(again(
+pub(crate) fn routes() -> Endpoints {
+    Endpoints::new().routes(routes!(file)).routes(routes!(location)).routes(again(
         "/repositories/{repository}/metadata/range/{id}",
         &[("getMetaRange", "getRange")],
         routes!(location),

@@ -16,7 +16,7 @@ pub(crate) use diff::{DiffList, DiffView};
 pub(crate) use key::{KeyList, KeyView, NewKeyView};
 pub(crate) use merge::MergeResult;
 pub(crate) use object::{ObjectList, ObjectStats, Shown, content_type};
-pub(crate) use object_list::object_list;
+pub(crate) use object_list::{object_list, object_stats};
 pub(crate) use page::Listed;
 pub(crate) use pull::{PullList, PullView};
 pub(crate) use reference::{RefList, RefView};

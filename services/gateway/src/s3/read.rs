@@ -80,7 +80,7 @@ impl LakeS3 {
         &self,
         request: S3Request<GetObjectInput>,
     ) -> S3Result<S3Response<GetObjectOutput>> {
-        let service = self.service(&request);
+        let service = self.service(&request).ignoring_generations();
         let input = request.input;
         let found = find(&service, &input.bucket, &input.key).await?;
         found.check(&ReadConditions::from(&input))?;
@@ -99,7 +99,7 @@ impl LakeS3 {
         &self,
         request: S3Request<HeadObjectInput>,
     ) -> S3Result<S3Response<HeadObjectOutput>> {
-        let service = self.service(&request);
+        let service = self.service(&request).ignoring_generations();
         let input = request.input;
         let found = match find(&service, &input.bucket, &input.key).await {
             Err(refusal) if *refusal.code() == S3ErrorCode::AccessDenied => {

@@ -6,7 +6,9 @@ mod directories;
 mod expected;
 mod iceberg;
 mod installation;
+mod objects;
 mod permissions;
+mod routes;
 mod s3_permissions;
 mod webhdfs;
 

@@ -49,7 +49,7 @@ impl ListOptions {
 
     fn object(self, object: braid_catalog::Object) -> wire::Object {
         match self.omits_generations {
-            true => wire::Object::without_generation(object.path, object.entry, &object.namespace),
+            true => convert::object_without_generation(object),
             false => convert::object(object),
         }
     }

@@ -6,8 +6,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use braid_boxed::boxed;
 use braid_objects::Source;
-use braid_types::{BranchName, Code, Error, Random, RepositoryName, inline};
-use braid_wire::{Link, LinkUpload, Upload};
+use braid_types::{BranchName, Code, Error, ObjectPath, Random, RepositoryName, inline};
+use braid_wire::{Link, LinkUpload};
 use bytes::Bytes;
 use futures::TryStreamExt;
 use md5::{Digest, Md5};
@@ -15,17 +15,21 @@ use md5::{Digest, Md5};
 use super::composition::{LEAST_PART, Piece, chained, compose};
 use super::source_failure::SourceFailure;
 use super::{BucketLocation, DataError, ObjectData};
-use crate::service::requests::WithChecksums;
+use crate::service::intent::Intent;
+use crate::service::requests::BeginUpload;
+use crate::uploads::written::WrittenUpload;
 
 /// An upload that is not staged yet.
 #[derive(Debug)]
 pub struct PendingUpload {
     repository: RepositoryName,
     branch: BranchName,
-    upload: Upload,
+    path: ObjectPath,
     content_type: String,
     /// None for an inline object.
-    location: Option<BucketLocation>,
+    stored: Option<(Intent, BucketLocation)>,
+    /// The address of an inline object, once it is written.
+    inline_address: String,
     size: u64,
     etag: String,
 }
@@ -39,25 +43,31 @@ pub struct Staging {
     pub if_absent: bool,
     /// Stage only if the path's object has this checksum.
     pub if_etag: Option<String>,
-    /// See [`WithChecksums`].
+    /// See [`WithChecksums`](crate::WithChecksums).
     pub checksums: Bytes,
 }
 
 impl PendingUpload {
     pub(crate) fn new(
-        repository: RepositoryName,
-        branch: BranchName,
-        upload: Upload,
-        content_type: String,
-        location: Option<BucketLocation>,
+        BeginUpload { repository, branch, target }: BeginUpload,
+        stored: Option<(Intent, BucketLocation)>,
     ) -> Self {
-        Self { repository, branch, upload, content_type, location, size: 0, etag: String::new() }
+        Self {
+            repository,
+            branch,
+            path: target.path,
+            content_type: target.content_type,
+            stored,
+            inline_address: String::new(),
+            size: 0,
+            etag: String::new(),
+        }
     }
 
     /// Writes the data.
     #[boxed]
     pub async fn write(&mut self, source: Source) -> Result<(), DataError> {
-        let Some(location) = &self.location else { return self.write_inline(source).await };
+        let Some((_, location)) = &self.stored else { return self.write_inline(source).await };
         let (source, size) = counted(source);
         self.etag = location.store.write(&location.key, source, self.stored_type()).await?.etag;
         self.size = size.load(Ordering::Relaxed);
@@ -67,7 +77,7 @@ impl PendingUpload {
     /// Copies the data of another object.
     #[boxed]
     pub async fn copy(&mut self, from: &ObjectData) -> Result<(), DataError> {
-        let Some(location) = &self.location else {
+        let Some((_, location)) = &self.stored else {
             return self.write_inline(from.bytes(0..from.object.entry.size).await?.into()).await;
         };
         self.etag = from.copy(location, self.stored_type()).await?.etag;
@@ -82,8 +92,8 @@ impl PendingUpload {
         tail: Source,
         random: Arc<dyn Random>,
     ) -> Result<(), DataError> {
-        let Some(location) =
-            self.location.as_ref().filter(|_| pieces.iter().any(|(_, length)| *length >= LEAST_PART))
+        let Some((_, location)) =
+            self.stored.as_ref().filter(|_| pieces.iter().any(|(_, length)| *length >= LEAST_PART))
         else {
             let failure = SourceFailure::default();
             return self
@@ -96,13 +106,13 @@ impl PendingUpload {
     }
 
     async fn write_inline(&mut self, source: Source) -> Result<(), DataError> {
-        let path = self.upload.path.as_str();
+        let path = self.path.as_str();
         let broken = |error| {
             let message = format!("the data of '{path}' cannot be read: {error}");
             DataError::Refused(Error::new(Code::InvalidArgument, path, message))
         };
         let data = source.into_checked().try_collect::<Vec<_>>().await.map_err(broken)?.concat();
-        self.upload.intent = inline::address(&data);
+        self.inline_address = inline::address(&data);
         (self.size, self.etag) = (data.len() as u64, hex::encode(Md5::digest(data)));
         Ok(())
     }
@@ -112,13 +122,13 @@ impl PendingUpload {
     }
 
     /// Returns the request that stages the written data, and the data's location.
-    pub(crate) fn into_link(self, staging: Staging) -> (WithChecksums<LinkUpload>, Option<BucketLocation>) {
-        let Self { repository, branch, upload: Upload { path, intent, .. }, content_type, size, .. } = self;
-        let (Staging { metadata, if_absent, if_etag, checksums }, checksum) = (staging, self.etag);
+    pub(crate) fn into_link(self, staging: Staging) -> (WrittenUpload, Option<BucketLocation>) {
+        let Self { repository, branch, path, content_type, stored, inline_address, size, etag } = self;
+        let Staging { metadata, if_absent, if_etag, checksums } = staging;
         let link = Link {
             path,
-            intent,
-            checksum,
+            intent: inline_address,
+            checksum: etag,
             size,
             content_type,
             metadata,
@@ -126,7 +136,8 @@ impl PendingUpload {
             if_etag,
             if_generation: None,
         };
-        (WithChecksums(LinkUpload { repository, branch, link }, checksums), self.location)
+        let (intent, location) = stored.unzip();
+        (WrittenUpload { request: LinkUpload { repository, branch, link }, intent, checksums }, location)
     }
 }
 

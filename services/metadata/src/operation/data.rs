@@ -3,13 +3,14 @@
 use std::sync::Arc;
 
 use braid_catalog::{Listing, RequestContext};
-use braid_types::{Code, Error, inline, limits};
+use braid_types::{Code, Error, limits};
 use braid_wire as wire;
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 
-use super::file_data::{detached, discarding};
+use super::file_data::discarding;
 use super::objects::list_request;
+use crate::call::detached::detached;
 use crate::call::{Reply, call};
 use crate::convert;
 use crate::convert::list_options::ListOptions;
@@ -20,7 +21,6 @@ use crate::service::caller::Caller;
 use crate::service::requests::{
     BeginUpload, CopyData, ListDownloads, ReadTreeFile, UploadedPart, UploadedParts, WithChecksums,
 };
-use crate::uploads::Route;
 
 /// An item of a listing with presigned URLs.
 #[derive(Debug, Clone)]
@@ -35,19 +35,26 @@ impl Service {
     /// Returns an object with access to its data. Nothing is read from the object store yet.
     pub fn read_object<'a>(&'a self, caller: &'a Caller, request: wire::StatObject) -> Reply<'a, ObjectData> {
         let call = call!(STAT_OBJECT, request.repository);
-        self.read(caller, call, request, move |request| self.object_data(request))
+        self.read(caller, call, request, move |request| {
+            self.object_data_as(request, convert::object_for(caller))
+        })
     }
 
     /// Opens an object for a caller who has the permission for it.
-    pub(crate) async fn object_data(
+    pub(crate) async fn object_data(&self, request: wire::StatObject) -> Result<ObjectData, Error> {
+        self.object_data_as(request, convert::object).await
+    }
+
+    async fn object_data_as(
         &self,
         wire::StatObject { repository, reference, path }: wire::StatObject,
+        convert: fn(braid_catalog::Object) -> wire::Object,
     ) -> Result<ObjectData, Error> {
         let (found, checksums) = self.catalog.stat_with_checksums(&repository, &reference, &path).await?;
         let namespace = Arc::clone(&found.namespace);
         let history = self.storage_history(&repository).await?;
         let mut data =
-            ObjectData::new(Arc::clone(&self.stores), namespace, history, convert::object(found), checksums);
+            ObjectData::new(Arc::clone(&self.stores), namespace, history, convert(found), checksums);
         data.cached_urls = self.cached_urls(history);
         Ok(data)
     }
@@ -106,22 +113,22 @@ impl Service {
     /// Returns a new address for an object's data. Write the data, then call [`Self::finish_upload`].
     pub fn begin_upload<'a>(&'a self, caller: &'a Caller, request: BeginUpload) -> Reply<'a, PendingUpload> {
         let call = call!(CREATE_UPLOAD, request.repository);
-        let handle = move |BeginUpload { repository, branch, mut target }| async move {
+        let handle = move |mut request: BeginUpload| async move {
             // The limit of presigned uploads does not apply here.
-            target.size.take_if(|size| *size > limits::INLINE_BYTES as u64);
-            let content_type = target.content_type.clone();
-            let upload =
-                self.new_uploads(&repository, &branch, vec![target], Route::Direct, true).await?.remove(0);
-            let location = (upload.physical_address != inline::PREFIX)
-                .then(|| BucketLocation::at(&*self.stores, &upload.physical_address))
-                .transpose()?;
-            Ok(PendingUpload::new(repository, branch, upload, content_type, location))
+            request.target.size.take_if(|size| *size > limits::INLINE_BYTES as u64);
+            let stored = match self.new_ticket(&request.repository, &request.branch, &request.target).await? {
+                Some(ticket) => {
+                    Some((ticket.intent, BucketLocation::at(&*self.stores, &ticket.physical_address)?))
+                }
+                None => None,
+            };
+            Ok(PendingUpload::new(request, stored))
         };
         self.read(caller, call, request, handle)
     }
 
-    /// Stages an upload whose data is written. This goes on if the reply is dropped, so the data is either staged
-    /// or removed.
+    /// Stages an upload whose data is written, and returns the object with generation 0. This goes on if the reply is dropped, so
+    /// the data is either staged or removed.
     pub fn finish_upload(
         self: &Arc<Self>,
         caller: &Caller,
@@ -130,13 +137,12 @@ impl Service {
     ) -> Reply<'static, wire::Object> {
         let (service, caller) = (Arc::clone(self), caller.clone());
         detached(async move {
-            let (request, location) = upload.into_link(staging);
-            let call = call!(LINK_UPLOAD, request.0.repository);
+            let (written, location) = upload.into_link(staging);
+            let call = call!(LINK_UPLOAD, written.request.repository);
             let service = &*service;
-            let handle = move |WithChecksums(link, checksums), by: RequestContext| async move {
-                service.link_written(link, checksums, &by).await
-            };
-            discarding(service.write(&caller, call, request, handle).await, location).await
+            let handle =
+                move |written, by: RequestContext| async move { service.link_written(written, &by).await };
+            discarding(service.write(&caller, call, written, handle).await, location).await
         })
     }
 

@@ -7,12 +7,11 @@ use std::time::Duration;
 use braid_catalog::{Condition, FileChange, FileOperation, RequestContext, StagedOperation};
 use braid_objects::Source;
 use braid_policy::{Action, Permission, Resource};
-use braid_shares::Tenant;
 use braid_types::{AddressType, Code, Entry, Error, FilePath, ObjectPath, Time, limits};
 use braid_wire as wire;
 use bytes::Bytes;
-use tracing::Instrument;
 
+use crate::call::detached::detached;
 use crate::call::{Reply, call};
 use crate::data::{BucketLocation, ObjectData, PendingUpload, Staging};
 use crate::permissions::Permissions;
@@ -20,7 +19,7 @@ use crate::service::Service;
 use crate::service::caller::Caller;
 use crate::service::file_requests::{FileAddress, ReadVersion, ReopenFile, Rewrite, WriteFile};
 use crate::service::requests::BeginUpload;
-use crate::uploads::Route;
+use crate::uploads::written::WrittenUpload;
 
 /// A body up to this size is read first, so that its length is known.
 const SMALL_BYTES: usize = 64 << 10;
@@ -110,11 +109,11 @@ impl Service {
     async fn write_new_file(&self, caller: &Caller, request: WriteFile, source: Source) -> Result<(), Error> {
         let mut upload = self.begin_file(caller, &request.at, String::new(), source.length()).await?;
         upload.write(source).await.map_err(|error| error.about(request.at.path.as_str()))?;
-        let (link, location) =
+        let (written, location) =
             upload.into_link(Staging { metadata: request.attributes.clone(), ..Staging::default() });
-        let link = &link.0;
+        let written = &written;
         let stage = |request: WriteFile, by: RequestContext| async move {
-            let (record, link) = self.link_operation(link.clone(), Route::Direct).await?;
+            let (record, link) = self.written_operation(written, self.clock.now()).await?;
             self.change_files_in(caller, &record, &request.at.branch, request.operation(), Some(link), &by)
                 .await
                 .map(drop)
@@ -178,9 +177,9 @@ impl Service {
             .await
             .map_err(|error| error.about(at.path.as_str()))?;
         let metadata = entry.metadata.into_iter().filter(|(key, _)| key != outdated).collect();
-        let (mut link, location) = upload.into_link(Staging { metadata, ..Staging::default() });
-        link.0.link.if_generation = Some(generation);
-        discarding(self.replace(caller, at, link.0, &parts, begun).await, location).await
+        let (mut written, location) = upload.into_link(Staging { metadata, ..Staging::default() });
+        written.request.link.if_generation = Some(generation);
+        discarding(self.replace(caller, at, &written, &parts, begun).await, location).await
     }
 
     /// Stages a file's new content. As in HDFS, it follows a file that was renamed since the write had `begun`.
@@ -188,12 +187,13 @@ impl Service {
         &self,
         caller: &Caller,
         at: &FileAddress,
-        link: wire::LinkUpload,
+        written: &WrittenUpload,
         parts: &[(ObjectPath, u64)],
         begun: Time,
     ) -> Result<(), Error> {
-        let (path, generation) = (link.link.path.clone(), link.link.if_generation.unwrap_or_default());
-        let (record, link) = &self.link_operation(link, Route::Direct).await?;
+        let path = written.request.link.path.clone();
+        let generation = written.request.link.if_generation.unwrap_or_default();
+        let (record, link) = &self.written_operation(written, self.clock.now()).await?;
         let stage = |Replace { path: now, .. }, by: RequestContext| async move {
             let delete = |(path, generation)| StagedOperation::Delete {
                 path,
@@ -346,13 +346,4 @@ pub(super) async fn discarding<T>(
         location.discard().await;
     }
     staged
-}
-
-/// Runs a write in a task of its own.
-pub(super) fn detached<T: Send + 'static>(
-    write: impl Future<Output = Result<T, Error>> + Send + 'static,
-) -> Reply<'static, T> {
-    let task = tokio::spawn(Tenant::current().scope(Box::pin(write).in_current_span()));
-    let lost = |_| Error::new(Code::Internal, "upload", "the object was not staged").that_may_have_happened();
-    Box::pin(async move { task.await.map_err(lost)? })
 }

@@ -8,7 +8,7 @@ use braid_types::{BranchName, Code, Error, FilePath};
 use braid_wire as wire;
 use bytes::Bytes;
 
-use super::file_data::detached;
+use crate::call::detached::detached;
 use crate::call::{Reply, call};
 use crate::convert;
 use crate::data::{ObjectData, Staging};
@@ -16,7 +16,6 @@ use crate::permissions::Permissions;
 use crate::service::Service;
 use crate::service::caller::Caller;
 use crate::service::file_requests::FileAddress;
-use crate::uploads::Route;
 
 impl Service {
     /// Applies all changes or none, under the rule that a name is a file or a directory.
@@ -49,15 +48,14 @@ impl Service {
             let sizes = both.each_ref().map(|data| data.object.entry.size);
             let pieces = both.into_iter().zip(sizes).collect();
             let random = Arc::clone(&self.random);
-            detached(async move {
+            let composed = detached(async move {
                 upload
                     .compose(pieces, Bytes::new().into(), random)
                     .await
                     .map_err(|error| error.about(at.path.as_str()))?;
-                let (composed, _) = upload.into_link(Staging { metadata, ..Staging::default() });
-                Ok(wire::Link { if_generation, ..composed.0.link })
-            })
-            .await
+                Ok(upload.into_link(Staging { metadata, ..Staging::default() }).0)
+            });
+            Ok(wire::Link { if_generation, ..self.signed_link(composed.await?) })
         })
     }
 
@@ -117,7 +115,7 @@ impl Service {
 
     /// Verifies an upload, and returns the object that it would be, with the condition of its link.
     async fn unstaged(&self, upload: wire::LinkUpload) -> Result<(Object, Condition), Error> {
-        let (record, operation) = Box::pin(self.link_operation(upload, Route::Url)).await?;
+        let (record, operation) = Box::pin(self.link_operation(upload)).await?;
         let StagedOperation::Link { path, entry, condition, .. } = operation else {
             unreachable!("an upload is linked")
         };

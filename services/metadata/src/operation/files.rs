@@ -17,7 +17,7 @@ use crate::permissions::{authorize, to_move_hooks, withhold};
 use crate::service::Service;
 use crate::service::caller::Caller;
 use crate::service::file_requests::{EditFile, FileAddress};
-use crate::uploads::{Route, mismatch, staged};
+use crate::uploads::{mismatch, staged};
 
 /// The content type of S3A's markers.
 const MARKER_TYPE: &str = "application/x-directory";
@@ -129,7 +129,7 @@ impl Service {
             }
             let create = FileOperation::Create { path, overwrite: !link.if_absent, parents };
             let asked = wire::LinkUpload { repository, branch: branch.clone(), link };
-            let (record, link) = self.link_operation(asked, Route::Url).await?;
+            let (record, link) = self.link_operation(asked).await?;
             self.change_files_in(caller, &record, &branch, create, Some(link.clone()), &by).await?;
             Ok(staged(link, &record.storage_namespace).expect("a link is a put"))
         };

@@ -35,7 +35,7 @@ impl Service {
         let call = call!(STAT_OBJECT, request.repository);
         let handle = move |request: wire::StatObject| async move {
             let found = self.catalog.stat(&request.repository, &request.reference, &request.path).await?;
-            Ok(convert::object(found))
+            Ok(convert::object_for(caller)(found))
         };
         self.read(caller, call, request, handle)
     }

@@ -8,7 +8,7 @@ use braid_types::RequestId;
 use braid_wire::proto::MAX_MESSAGE_BYTES;
 use braid_wire::{PREFER_CACHE_HEADER, WARNING_HEADER, ZONE_HEADER};
 use futures::FutureExt;
-use http::{HeaderMap, HeaderValue};
+use http::{HeaderMap, HeaderName, HeaderValue};
 use parking_lot::Mutex;
 
 use crate::service::deadline::Deadline;
@@ -19,6 +19,9 @@ pub(crate) const STOCK_MESSAGE_BYTES: usize = 4 << 20;
 /// Maximum number of warnings in a response, and maximum size of each.
 const WARNINGS: usize = 8;
 const WARNING_BYTES: usize = 600;
+
+const PREFER_CACHE: HeaderName = HeaderName::from_static(PREFER_CACHE_HEADER);
+const ZONE: HeaderName = HeaderName::from_static(ZONE_HEADER);
 
 /// An authenticated caller, and what it says about all its requests.
 #[derive(Debug, Clone)]
@@ -31,6 +34,8 @@ pub struct Caller {
     pub accepts_inline: bool,
     /// Whether objects in lists and diffs may have generation 0, which saves a hash of each.
     pub omits_generations: bool,
+    /// The same for single objects that it looks up or reads.
+    pub ignores_generations: bool,
     /// Whether a list is continued with `after`, so that no snapshot is kept for the token of a full page.
     pub pages_by_name: bool,
     /// Whether it cannot repeat a request. The service then waits out overload and busy branches for most of a minute.
@@ -82,6 +87,7 @@ impl Caller {
             request_id: None,
             accepts_inline: false,
             omits_generations: false,
+            ignores_generations: false,
             pages_by_name: false,
             is_patient: false,
             prefers_cache: false,
@@ -94,8 +100,8 @@ impl Caller {
 
     /// Takes from a request's headers whether the caller prefers the data cache, and its zone.
     pub fn read_cache_headers(&mut self, headers: &HeaderMap) {
-        self.prefers_cache = headers.get(PREFER_CACHE_HEADER).is_some_and(|value| value == "1");
-        self.zone = headers.get(ZONE_HEADER).and_then(|zone| zone.to_str().ok()).map(str::to_owned);
+        self.prefers_cache = headers.get(PREFER_CACHE).is_some_and(|value| value == "1");
+        self.zone = headers.get(ZONE).and_then(|zone| zone.to_str().ok()).map(str::to_owned);
     }
 
     pub(crate) fn message_size(&self) -> MessageSize {

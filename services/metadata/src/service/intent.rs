@@ -2,7 +2,7 @@
 //!
 //! An intent is `body | HMAC-SHA256(body)` in URL-safe base64. The body is protobuf and readable by anyone,
 //! but an intent cannot be forged without the key. Without intents a caller could link, and so read, any
-//! object in the namespace.
+//! object in the namespace. An intent that never leaves the process is not signed.
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -55,6 +55,29 @@ struct Body {
     upload: Option<String>,
 }
 
+impl Intent {
+    /// Refuses an intent that was issued for another place, or has expired at `now`.
+    pub(crate) fn check(&self, place: &Place, now: Time) -> Result<(), Error> {
+        if self.place.repository != place.repository {
+            return Err(refusal(place, "belongs to another repository"));
+        }
+        if self.place.branch != place.branch {
+            return Err(refusal(place, &format!("belongs to branch '{}'", self.place.branch)));
+        }
+        if self.place.path != place.path {
+            return Err(refusal(place, &format!("belongs to path '{}'", self.place.path)));
+        }
+        if self.expires <= now {
+            return Err(refusal(place, &format!("expired at {}", self.expires)));
+        }
+        Ok(())
+    }
+}
+
+fn refusal(Place { path, .. }: &Place, reason: &str) -> Error {
+    Error::new(Code::InvalidIntent, path.as_str(), format!("the upload intent for '{path}' {reason}"))
+}
+
 /// Signs intents and checks them.
 pub(crate) struct Intents {
     keys: DerivedKeys,
@@ -105,29 +128,8 @@ impl Intents {
     /// # Errors
     /// [`Code::InvalidIntent`] if it is forged, expired or for another place; the message says which.
     pub(crate) fn check(&self, text: &str, place: &Place, now: Time) -> Result<Intent, Error> {
-        let path = &place.path;
-        let refuse = |reason: String| {
-            Err(Error::new(
-                Code::InvalidIntent,
-                path.as_str(),
-                format!("the upload intent for '{path}' {reason}"),
-            ))
-        };
-        let Some(intent) = self.open(text) else {
-            return refuse("was not issued by this service".to_owned());
-        };
-        if intent.place.repository != place.repository {
-            return refuse("belongs to another repository".to_owned());
-        }
-        if intent.place.branch != place.branch {
-            return refuse(format!("belongs to branch '{}'", intent.place.branch));
-        }
-        if intent.place.path != place.path {
-            return refuse(format!("belongs to path '{}'", intent.place.path));
-        }
-        if intent.expires <= now {
-            return refuse(format!("expired at {}", intent.expires));
-        }
+        let intent = self.open(text).ok_or_else(|| refusal(place, "was not issued by this service"))?;
+        intent.check(place, now)?;
         Ok(intent)
     }
 

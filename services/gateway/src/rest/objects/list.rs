@@ -1,6 +1,6 @@
 //! Listing objects.
 
-use axum::extract::Extension;
+use axum::extract::{Extension, Request};
 use axum::response::{IntoResponse, Response};
 use braid_metadata::{ListDownloads, ListedDownload, Service};
 use braid_wire::{Download, ListObjects, gather_pages};
@@ -22,9 +22,9 @@ use crate::rest::view::{Listed, ObjectList, ObjectStats, Shown, object_list};
 )]
 pub(crate) async fn list(
     Extension(service): Extension<BoundService>,
-    origin: Origin,
     Segments(segments): Segments<(String, String)>,
     query: Query,
+    asked: Request,
 ) -> Result<Response, ApiError> {
     let (repository, reference) = ref_at(segments)?;
     let PathsQuery { prefix, after, amount, delimiter } = query.paths()?;
@@ -40,6 +40,7 @@ pub(crate) async fn list(
             shown,
         )?);
     }
+    let origin = Origin::of(&asked);
     let list = |size, token| service.call(Service::list_downloads, ListDownloads(page(size, token)));
     let (items, more) = gather_pages(amount, list).await?;
     let stats = |item| match item {

@@ -1,7 +1,7 @@
 //! Reading an object's data.
 
 use axum::body::Body;
-use axum::extract::Extension;
+use axum::extract::{Extension, Request};
 use axum::response::{IntoResponse, Response};
 use braid_metadata::{ObjectData, Service};
 use braid_s3_server::protocol::{forbid_scripts, http_date, printable};
@@ -36,11 +36,11 @@ use crate::rest::view::content_type;
 )]
 pub(crate) async fn read(
     Extension(service): Extension<BoundService>,
-    origin: Origin,
     Segments(segments): Segments<(String, String)>,
     query: Query,
-    headers: HeaderMap,
+    request: Request,
 ) -> Result<Response, ApiError> {
+    let (parts, _) = request.into_parts();
     let at = ObjectAt::new(segments, &query)?;
     if query.flag("presign")? {
         let download = service
@@ -53,18 +53,20 @@ pub(crate) async fn read(
                 },
             )
             .await?;
-        if is_known(&download.object, &headers) {
+        if is_known(&download.object, &parts.headers) {
             return Ok((StatusCode::NOT_MODIFIED, [(ETAG, etag(&download.object))]).into_response());
         }
-        return Ok((StatusCode::FOUND, [(LOCATION, origin.presigned(download.url))]).into_response());
+        return Ok((StatusCode::FOUND, [(LOCATION, Origin::of_parts(&parts).presigned(download.url))])
+            .into_response());
     }
     let data = service
+        .ignoring_generations()
         .call(
             Service::read_object,
             StatObject { repository: at.repository, reference: at.reference, path: at.path },
         )
         .await?;
-    let answer = Answer::to(&data.object, &headers);
+    let answer = Answer::to(&data.object, &parts.headers);
     if answer.status == StatusCode::RANGE_NOT_SATISFIABLE {
         let refusal = ApiError::new(answer.status, "the requested range is outside the object");
         return Ok((answer.headers(), refusal).into_response());
@@ -91,6 +93,7 @@ pub(crate) async fn head(
     let refused = |error: ApiError| error.status();
     let at = ObjectAt::new(segments, &query).map_err(refused)?;
     let object = service
+        .ignoring_generations()
         .call(
             Service::stat_object,
             StatObject { repository: at.repository, reference: at.reference, path: at.path },

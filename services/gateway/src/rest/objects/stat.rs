@@ -1,7 +1,8 @@
 //! Object metadata.
 
 use axum::Json;
-use axum::extract::Extension;
+use axum::extract::{Extension, Request};
+use axum::response::{IntoResponse, Response};
 use braid_metadata::Service;
 use braid_wire::{CreateUpload, GetDownloadUrl, StatObject};
 use http::StatusCode;
@@ -15,7 +16,7 @@ use crate::rest::names::{ObjectAt, ObjectOn, PathQuery};
 use crate::rest::openapi::{Reading, Writing};
 use crate::rest::query::Query;
 use crate::rest::route::Segments;
-use crate::rest::view::{ObjectStats, Shown};
+use crate::rest::view::{ObjectStats, Shown, object_stats};
 
 /// Get an object's metadata.
 #[utoipa::path(
@@ -25,33 +26,21 @@ use crate::rest::view::{ObjectStats, Shown};
 )]
 pub(crate) async fn stat(
     Extension(service): Extension<BoundService>,
-    origin: Origin,
     Segments(segments): Segments<(String, String)>,
     query: Query,
-) -> Result<Json<ObjectStats>, ApiError> {
-    let at = ObjectAt::new(segments, &query)?;
+    request: Request,
+) -> Result<Response, ApiError> {
+    let ObjectAt { repository, reference, path } = ObjectAt::new(segments, &query)?;
     let shown = Shown { metadata: query.flag_or("user_metadata", true)? };
+    let service = service.ignoring_generations();
     if !query.flag("presign")? {
-        let object = service
-            .call(
-                Service::stat_object,
-                StatObject {
-                    repository: at.repository.clone(),
-                    reference: at.reference.clone(),
-                    path: at.path.clone(),
-                },
-            )
-            .await?;
-        return Ok(Json(ObjectStats::of(object, shown)));
+        let object = service.call(Service::stat_object, StatObject { repository, reference, path }).await?;
+        return Ok(object_stats(&object, shown));
     }
-    let download = service
-        .call(
-            Service::get_download_url,
-            GetDownloadUrl { repository: at.repository, reference: at.reference, path: at.path },
-        )
-        .await?;
-    let url = origin.presigned(download.url);
-    Ok(Json(ObjectStats::of(download.object, shown).presigned(url, download.expires_at)))
+    let download =
+        service.call(Service::get_download_url, GetDownloadUrl { repository, reference, path }).await?;
+    let url = Origin::of(&request).presigned(download.url);
+    Ok(Json(ObjectStats::of(download.object, shown).presigned(url, download.expires_at)).into_response())
 }
 
 #[derive(Serialize, ToSchema)]

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use axum::Json;
 use axum::extract::{Extension, Request};
+use axum::response::Response;
 use braid_metadata::{BeginUpload, Service, Staging};
 use braid_objects::Source;
 use braid_types::ObjectPath;
@@ -18,7 +18,7 @@ use crate::rest::names::{ObjectOn, PathQuery};
 use crate::rest::openapi::{Data, Writing};
 use crate::rest::query::Query;
 use crate::rest::route::Segments;
-use crate::rest::view::{ObjectStats, Shown};
+use crate::rest::view::{ObjectStats, Shown, object_stats};
 
 /// Prefix of headers that become user metadata.
 const METADATA_HEADER: &str = "x-lakefs-meta-";
@@ -39,7 +39,7 @@ pub(crate) async fn upload(
     Segments(segments): Segments<(String, String)>,
     query: Query,
     request: Request,
-) -> Result<(StatusCode, Json<ObjectStats>), ApiError> {
+) -> Result<(StatusCode, Response), ApiError> {
     let on = ObjectOn::new(segments, &query)?;
     let if_absent = if_absent(request.headers())?;
     refuse_storage_class(query.text("storageClass")?)?;
@@ -51,7 +51,7 @@ pub(crate) async fn upload(
         .await?;
     upload.write(Source::new(body, length)).await.map_err(|error| error.about(on.path.as_str()))?;
     let object = service.finish_upload(upload, Staging { metadata, if_absent, ..Staging::default() }).await?;
-    Ok((StatusCode::CREATED, Json(ObjectStats::of(object, Shown { metadata: true }))))
+    Ok((StatusCode::CREATED, object_stats(&object, Shown { metadata: true })))
 }
 
 /// Rejects any storage class but `STANDARD`: every object has its bucket's default.

@@ -15,7 +15,7 @@ use crate::rest::query::MAX_AMOUNT;
 use crate::rest::{CLOSED, closed, open};
 
 fn description() -> OpenApi {
-    super::description(open().into_openapi(), closed().into_openapi())
+    super::description(open().split_for_parts().1, closed().split_for_parts().1)
 }
 
 /// Method, path and description of each operation.
@@ -111,7 +111,7 @@ fn no_two_types_go_by_one_name() {
     let mut seen = BTreeMap::new();
     let modules = CLOSED.iter().map(|routes| routes()).chain([open()]);
     for (name, schema) in
-        modules.filter_map(|module| module.into_openapi().components).flat_map(|all| all.schemas)
+        modules.filter_map(|module| module.split_for_parts().1.components).flat_map(|all| all.schemas)
     {
         let schema = serde_json::to_value(schema).unwrap();
         let known = seen.entry(name.clone()).or_insert_with(|| schema.clone());

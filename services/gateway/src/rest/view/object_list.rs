@@ -1,9 +1,10 @@
-//! A page of objects, written as JSON straight from its items. That is several times as fast as
-//! serializing an [`ObjectList`](super::ObjectList), and gives the same bytes.
+//! An object or a page of objects, written straight as JSON. That is several times as fast as serializing
+//! [`ObjectStats`](super::ObjectStats) or an [`ObjectList`](super::ObjectList), and gives the same bytes.
 
 use axum::response::{IntoResponse, Response};
 use braid_types::Error;
-use braid_wire::{ListItemView, ListPage, ObjectView};
+use braid_wire::{ListItemView, ListPage, Object, ObjectView};
+use http::HeaderValue;
 use http::header::CONTENT_TYPE;
 use serde::Serialize;
 
@@ -14,6 +15,13 @@ use super::page::Pagination;
 /// Approximate size of an item in bytes.
 const ITEM_BYTES: usize = 400;
 
+/// Returns the response with one object.
+pub(crate) fn object_stats(object: &Object, shown: Shown) -> Response {
+    let mut json = Json(Vec::with_capacity(ITEM_BYTES));
+    json.object(&ObjectView::of(object), shown);
+    json.into_response()
+}
+
 /// Returns the response with a page.
 pub(crate) fn object_list(page: &ListPage, shown: Shown) -> Result<Response, Error> {
     let count = page.items.count();
@@ -21,27 +29,33 @@ pub(crate) fn object_list(page: &ListPage, shown: Shown) -> Result<Response, Err
     let mut json = Json(Vec::with_capacity((count + 1) * ITEM_BYTES));
     json.raw(r#"{"pagination":"#).value(&pagination).raw(r#","results":["#);
     page.items.visit(0..count, &mut |item| {
-        json.raw(r#"{"path":"#).text(item.name());
         match item {
             ListItemView::Object(object) => json.object(object, shown),
-            ListItemView::CommonPrefix(_) => {
-                json.raw(r#","path_type":"common_prefix","physical_address":"","checksum":"","mtime":0},"#)
-            }
+            ListItemView::CommonPrefix(prefix) => json.common_prefix(prefix),
         };
+        json.raw(",");
     })?;
     json.0.pop_if(|last| *last == b',');
     json.raw("]}");
-    Ok(([(CONTENT_TYPE, "application/json")], json.0).into_response())
+    Ok(json.into_response())
 }
 
 struct Json(Vec<u8>);
 
+impl IntoResponse for Json {
+    fn into_response(self) -> Response {
+        let mut response = Response::new(self.0.into());
+        response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("application/json"));
+        response
+    }
+}
+
 impl Json {
-    /// Writes an object from after its path, and a comma.
     fn object(&mut self, object: &ObjectView<'_>, shown: Shown) -> &mut Self {
-        self.raw(r#","path_type":"object","physical_address":"#).text(object.physical_address);
-        self.raw(r#","checksum":"#).text(object.checksum);
-        self.raw(r#","size_bytes":"#).value(&object.size).raw(r#","mtime":"#).value(&object.mtime.seconds);
+        self.raw(r#"{"path":""#).text(object.path);
+        self.raw(r#"","path_type":"object","physical_address":""#).text(object.physical_address);
+        self.raw(r#"","checksum":""#).text(object.checksum);
+        self.raw(r#"","size_bytes":"#).value(&object.size).raw(r#","mtime":"#).value(&object.mtime.seconds);
         if shown.metadata && object.metadata.is_empty() {
             self.raw(r#","metadata":{}"#);
         } else if shown.metadata {
@@ -49,7 +63,12 @@ impl Json {
         }
         let content_type =
             if object.content_type.is_empty() { DEFAULT_CONTENT_TYPE } else { object.content_type };
-        self.raw(r#","content_type":"#).text(content_type).raw("},")
+        self.raw(r#","content_type":""#).text(content_type).raw(r#""}"#)
+    }
+
+    fn common_prefix(&mut self, prefix: &str) -> &mut Self {
+        self.raw(r#"{"path":""#).text(prefix);
+        self.raw(r#"","path_type":"common_prefix","physical_address":"","checksum":"","mtime":0}"#)
     }
 
     #[inline]
@@ -58,11 +77,16 @@ impl Json {
         self
     }
 
+    /// Writes a string without its quotes.
+    #[inline]
     fn text(&mut self, text: &str) -> &mut Self {
-        match needs_escapes(text.as_bytes()) {
-            false => self.raw("\"").raw(text).raw("\""),
-            true => self.value(&text),
-        }
+        if needs_escapes(text.as_bytes()) { self.escaped(text) } else { self.raw(text) }
+    }
+
+    #[cold]
+    fn escaped(&mut self, text: &str) -> &mut Self {
+        let quoted = serde_json::to_string(text).expect("a string is JSON");
+        self.raw(&quoted[1..quoted.len() - 1])
     }
 
     fn value(&mut self, value: &impl Serialize) -> &mut Self {
@@ -93,7 +117,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_page_has_the_bytes_of_a_serialized_one() {
+    async fn objects_and_pages_have_the_bytes_of_serialized_ones() {
         let mut texts: Vec<_> =
             (0..=0x80).map(|byte| format!("a longer text than one vector {}", char::from(byte))).collect();
         texts.extend(["é\u{2028}😀".to_owned(), "\"".to_owned()]);
@@ -108,6 +132,11 @@ mod tests {
             }
             items.extend([encoder.object(&object), EncodedListItem::common_prefix(text.to_owned())]);
             objects.push((object.to_object().unwrap(), text));
+        }
+        for (object, _) in &objects {
+            let shown = Shown { metadata: true };
+            let written = to_bytes(object_stats(object, shown).into_body(), usize::MAX).await.unwrap();
+            assert_eq!(written, serde_json::to_vec(&ObjectStats::of(object.clone(), shown)).unwrap());
         }
         for (count, has_more, metadata) in
             [(0, false, true), (1, true, true), (items.len(), true, false), (items.len(), false, true)]

@@ -1,0 +1,94 @@
+//! Uploads whose data this process writes. Their intent stays in memory, so it needs no signature, and the data no verification.
+
+use std::sync::Arc;
+
+use braid_catalog::{RepositoryRecord, RequestContext, StagedOperation};
+use braid_policy::Permission;
+use braid_types::{BranchName, Error, RepositoryName, Time};
+use braid_wire::{Link, LinkUpload, Object, UploadTarget};
+use bytes::Bytes;
+
+use super::{Checked, is_inline};
+use crate::permissions::Permissions;
+use crate::service::Service;
+use crate::service::intent::Intent;
+use crate::storage::namespaces::whole_address;
+
+/// The place for data that this process is about to write.
+pub(crate) struct Ticket {
+    pub(crate) intent: Intent,
+    pub(crate) physical_address: String,
+}
+
+/// A request to stage data that this process has written.
+#[derive(Debug, Clone)]
+pub(crate) struct WrittenUpload {
+    pub(crate) request: LinkUpload,
+    /// `None` for inline data, which is in the link.
+    pub(crate) intent: Option<Intent>,
+    /// See [`WithChecksums`](crate::WithChecksums).
+    pub(crate) checksums: Bytes,
+}
+
+impl Permissions for WrittenUpload {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        self.request.permissions()
+    }
+}
+
+impl Service {
+    /// Returns the place for an object's data, or `None` if the object is to be inline. Stages nothing.
+    pub(crate) async fn new_ticket(
+        &self,
+        repository: &RepositoryName,
+        branch: &BranchName,
+        target: &UploadTarget,
+    ) -> Result<Option<Ticket>, Error> {
+        self.check_target(target)?;
+        let record = self.catalog.check_upload(repository, branch).await?;
+        let namespace = self.namespaces.open(&record.storage_namespace)?;
+        if is_inline(&record, target) {
+            return Ok(None);
+        }
+        let address = self.fresh_address(&record, &namespace).await?;
+        let physical_address = whole_address(&record.storage_namespace, &address);
+        Ok(Some(Ticket { intent: self.new_intent(&record, branch, target, address), physical_address }))
+    }
+
+    /// Stages written data, and returns the object without its generation.
+    pub(crate) async fn link_written(
+        &self,
+        written: WrittenUpload,
+        by: &RequestContext,
+    ) -> Result<Object, Error> {
+        let (record, operation) = self.written_operation(&written, self.clock.now().whole_seconds()).await?;
+        self.catalog.stage_in(&record, &written.request.branch, std::slice::from_ref(&operation), by).await?;
+        let StagedOperation::Link { path, entry, .. } = operation else {
+            unreachable!("an upload is linked")
+        };
+        Ok(Object::without_generation(path, entry, &record.storage_namespace))
+    }
+
+    /// Checks the link of written data, and returns its repository and the operation that stages it with the time `mtime`.
+    pub(crate) async fn written_operation(
+        &self,
+        WrittenUpload { request, intent, checksums }: &WrittenUpload,
+        mtime: Time,
+    ) -> Result<(Arc<RepositoryRecord>, StagedOperation), Error> {
+        let check = |record: &RepositoryRecord| {
+            self.check_link_with(record, &request.branch, request.link.clone(), intent.as_ref())
+        };
+        let (record, checked) = self.check_in(&request.repository, check).await?;
+        // This process links the intent under one request id, so its use need not be recorded.
+        let checked = Checked { expires: None, checksums: checksums.clone(), ..checked };
+        Ok((record, checked.into_put(mtime)?))
+    }
+
+    /// Returns the link by which a client stages written data.
+    pub(crate) fn signed_link(&self, WrittenUpload { request, intent, .. }: WrittenUpload) -> Link {
+        match intent {
+            Some(intent) => Link { intent: self.intents.sign(&intent), ..request.link },
+            None => request.link,
+        }
+    }
+}
