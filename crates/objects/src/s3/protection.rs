@@ -1,11 +1,11 @@
 //! How the store finds out that the body of a write has changed on its way.
 //!
 //! A signature can cover the body's SHA-256, which takes longer than all the rest of a large write. It covers only a CRC where
-//! that protects as well:
+//! the store is known to compare that, and in two cases:
 //!
-//! * TLS prevents deliberate changes, so the CRC need only find accidental ones.
-//! * Without TLS, only a tree file goes by its CRC, and only to a store that is known to compute it. The hash would not protect
-//!   a tree from whoever can change traffic: responses are not signed, and a commit stores what it has read from them.
+//! * With TLS, which prevents deliberate changes.
+//! * For a tree file. The hash would not protect a tree from whoever can change traffic: responses are not signed, and a commit
+//!   stores what it has read from them.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -22,7 +22,10 @@ use crate::presign::Payload;
 /// When a store is sent checksums.
 #[derive(Debug)]
 pub(super) enum Checksums {
-    Always,
+    Always {
+        /// Another store may ignore them, as SeaweedFS 4.18 does.
+        is_aws: bool,
+    },
     /// Only where S3 requires one, which it does not for a write.
     Required,
     /// Some stores refuse checksums, and others ignore them. The value is whether this one answered the latest write with the
@@ -42,7 +45,7 @@ pub(super) struct Protected {
 impl Checksums {
     pub(super) fn new(config: &S3Config) -> Self {
         match config.checksums {
-            _ if config.sends_checksums() => Self::Always,
+            _ if config.sends_checksums() => Self::Always { is_aws: config.endpoint_url.is_none() },
             Some(_) => Self::Required,
             None => Self::IfComputed(AtomicBool::new(false)),
         }
@@ -51,9 +54,10 @@ impl Checksums {
     pub(super) fn protect(&self, body: Bytes, transport: Transport, is_tree_file: bool) -> Protected {
         let has_tls = transport == Transport::Tls;
         match self {
-            Self::Always => {
+            Self::Always { is_aws } => {
                 let crc = STANDARD.encode(crc32c::crc32c(&body).to_be_bytes());
-                let payload = if has_tls { Payload::Unsigned(body) } else { Payload::Signed(body) };
+                let payload =
+                    if has_tls && *is_aws { Payload::Unsigned(body) } else { Payload::Signed(body) };
                 let checksum = Some(("CRC32C", "x-amz-checksum-crc32c", crc));
                 Protected { payload, checksum, expected_crc64: None }
             }
@@ -108,8 +112,8 @@ mod tests {
         let crc32c = || Some("4waSgw==".to_owned());
         let crc64 = || Some("rosUhgp5mIg=".to_owned());
         let computed = |is_computed| Checksums::IfComputed(AtomicBool::new(is_computed));
-        assert_eq!(sent(&Checksums::Always, Transport::Tls, false), (false, crc32c()));
-        assert_eq!(sent(&Checksums::Always, Transport::Plain, true), (true, crc32c()));
+        assert_eq!(sent(&Checksums::Always { is_aws: true }, Transport::Tls, false), (false, crc32c()));
+        assert_eq!(sent(&Checksums::Always { is_aws: false }, Transport::Tls, true), (true, crc32c()));
         assert_eq!(sent(&Checksums::Required, Transport::Tls, true), (true, None));
         assert_eq!(sent(&computed(false), Transport::Tls, true), (true, None));
         assert_eq!(sent(&computed(true), Transport::Tls, false), (false, crc64()));
