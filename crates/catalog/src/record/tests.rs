@@ -321,7 +321,7 @@ fn branches_with_staged_layers_alone_are_stored_as_they_always_were() {
 
 #[test]
 fn values_of_a_newer_format_are_refused_by_name() {
-    let error = BranchRecord::decode(&[5, 0]).unwrap_err();
+    let error = BranchRecord::decode(&[6, 0]).unwrap_err();
     assert_eq!(error.code(), Code::UnsupportedFormat);
     assert_eq!(BranchRecord::decode(&[]).unwrap_err().code(), Code::Corrupt);
     assert_eq!(staged::decode(&Bytes::from_static(&[9])).unwrap_err().code(), Code::UnsupportedFormat);
