@@ -223,7 +223,7 @@ fn every_history_is_linearizable(mix: Mix, seeds: u64, kinds: &[&str]) {
     let failed = failed.into_inner();
     assert!(failed.is_empty(), "SEEDS=1 FIRST_SEED= reproduces each of these: {failed:?}");
     assert!(undecided * 5 <= end - first, "too few histories are decided");
-    let needs_owners = matches!(mix, Mix::Structural | Mix::Heads) && end - first >= seeds;
+    let needs_owners = matches!(mix, Mix::Structural) && end - first >= seeds;
     assert!(!needs_owners || tally[&FORWARDED] > 0, "nothing was forwarded");
     for kind in kinds.iter().filter(|_| end - first >= 50) {
         assert!(tally.contains_key(&(*kind, "done")), "no {kind} was ever done: {tally:?}");

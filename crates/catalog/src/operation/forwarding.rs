@@ -2,7 +2,7 @@
 //!
 //! | word | meaning |
 //! |---|---|
-//! | owner | the first process that lost a race on a busy branch; the others [find it](election) when they lose one |
+//! | owner | the first process that lost a race on a busy branch; the others [find it](election) in the store |
 //! | term | one ownership, from its election until the owner is idle or replaced |
 //! | origin | the process that has a request's caller. It checks permissions, admits the request, logs it and holds its deadline |
 //! | turn | a pause in the owner's queue of head updates, for an update that only its origin can make |

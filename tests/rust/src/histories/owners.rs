@@ -103,8 +103,9 @@ async fn four_nodes_merge_and_rename_with_about_the_calls_of_one() {
     let one = calls_per_request(1, true).await;
     let four = calls_per_request(4, true).await;
     let competing = calls_per_request(4, false).await;
+    // The election counts too, and an owner reads the commits that it has not made.
     for kind in 0..2 {
-        assert!(four[kind] <= 2.0 * one[kind] && four[kind] < competing[kind], "{kind}");
+        assert!(four[kind] <= one[kind] + 2.5 && 2.0 * four[kind] < competing[kind], "{kind}");
     }
 }
 

@@ -14,6 +14,7 @@ use crate::record::Row;
 use crate::record::branch_owner::{self, OwnerRecord};
 use crate::transaction::attempt::{Attempt, finish, repeatable, retry};
 use crate::transaction::load::load_row;
+use crate::view::Reads;
 
 /// One look at the row of a branch's owner.
 struct Election<'a> {
@@ -32,6 +33,15 @@ impl Context {
         if let Err(error) = self.elect(at, None).await {
             tracing::debug!(branch = %at.branch, %error, "cannot find the owner of a busy branch");
         }
+    }
+
+    /// Finds the owner of a branch if a read shows a new one. A process that wins every race would not hear of it otherwise.
+    pub(crate) async fn notice_owner(&self, at: &BranchAddress, reads: &dyn Reads) -> Result<()> {
+        let found = load_row::<OwnerRecord>(reads, &branch_owner::key(at)).await?;
+        if found.is_some() && found != self.owners.owner(at).map(|owner| owner.record) {
+            self.find_owner(at).await;
+        }
+        Ok(())
     }
 
     /// Learns the owner of a branch, or becomes it. After a success, the term `ending` is over.

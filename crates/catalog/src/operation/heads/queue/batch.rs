@@ -21,6 +21,7 @@ use crate::operation::forwarding::{declined, elsewhere};
 use crate::operation::heads::plan::Plan;
 use crate::operation::heads::publish::{PublishOutcome, Retries};
 use crate::operation::heads::tree_files::Uploads;
+use crate::record::branch_owner;
 use crate::transaction::attempt::Attempts;
 
 /// Requests that are published together.
@@ -73,9 +74,13 @@ impl Batch<'_> {
     /// Plans and publishes the requests. Those that remain must be replanned.
     async fn go_on(&mut self, uploads: &Uploads, attempts: &mut Attempts) -> Result<()> {
         let context = self.context;
-        let snapshot = prefetch::read(context, &Vec::from_iter(&self.requests)).await?;
+        let owner = self.shared.as_ref().map(branch_owner::key);
+        let snapshot = prefetch::read(context, &Vec::from_iter(&self.requests), owner).await?;
         self.answer_done(&snapshot).await?;
         let gate = self.pass_on_checked(&snapshot).await?;
+        if let Some(at) = &self.shared {
+            context.notice_owner(at, &snapshot).await?;
+        }
         if self.defer_to_owner().await {
             return Ok(());
         }

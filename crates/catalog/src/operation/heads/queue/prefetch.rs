@@ -18,9 +18,13 @@ use crate::view::FIRST_PAGE;
 /// Number of merge sources prefetched concurrently.
 const AHEAD: usize = 16;
 
-/// Returns a snapshot, with the keys that the requests are expected to need prefetched.
-pub(super) async fn read(context: &Context, requests: &[&HeadRequest]) -> Result<Arc<dyn Snapshot>> {
-    let mut keys: BTreeSet<Bytes> = BTreeSet::new();
+/// Returns a snapshot, with the keys that the requests are expected to need prefetched, and one more.
+pub(super) async fn read(
+    context: &Context,
+    requests: &[&HeadRequest],
+    more: Option<Bytes>,
+) -> Result<Arc<dyn Snapshot>> {
+    let mut keys: BTreeSet<Bytes> = more.into_iter().collect();
     for request in requests {
         keys.insert(request.key());
         keys.extend(request.route.term().map(|term| term.key.clone()));

@@ -279,7 +279,7 @@ impl<'a> Line<'a> {
             return Ok(());
         }
         let requests: Vec<_> = self.waiting.iter().map(|waiting| &waiting.request).collect();
-        let snapshot = prefetch::read(self.context, &requests).await?;
+        let snapshot = prefetch::read(self.context, &requests, None).await?;
         prefetch::warm(self.context, &snapshot, &requests).await;
         let (first, uploads) = (self.candidates.len(), Uploads::default());
         self.round += 1;
