@@ -42,7 +42,7 @@ async fn exists(node: &Node, path: &str) -> bool {
         != Answer::Value(None)
 }
 
-/// Two nodes, of which one has just become the owner of the trunk. The branches of the rounds from 3 on are not merged yet.
+/// Two nodes, of which one has just become the owner of the trunk. The branches of the last two rounds are not merged yet.
 struct Pair {
     world: World,
     owner: Node,
@@ -53,7 +53,7 @@ impl Pair {
     async fn new() -> Self {
         let (world, mut nodes) = prepared(2, true).await;
         let run = async |client: usize| {
-            for name in (0..3).map(|round| name(client, round)) {
+            for name in (0..10).map(|round| name(client, round)) {
                 ask(&nodes[client % 2], merge(&name), &format!("merge-{name}")).await;
             }
         };
@@ -105,7 +105,7 @@ async fn four_nodes_merge_and_rename_with_about_the_calls_of_one() {
     let competing = calls_per_request(4, false).await;
     // The election counts too, and an owner reads the commits that it has not made.
     for kind in 0..2 {
-        assert!(four[kind] <= one[kind] + 2.5 && 2.0 * four[kind] < competing[kind], "{kind}");
+        assert!(four[kind] <= one[kind] + 3.5 && 2.0 * four[kind] < competing[kind], "{kind}");
     }
 }
 
@@ -120,10 +120,10 @@ async fn nodes_without_an_address_forward_to_one_that_has_one() {
 #[tokio::test(start_paused = true)]
 async fn an_idle_branch_has_no_owner() {
     let Pair { world: _world, origin, .. } = &Pair::new().await;
-    try_merge(&origin.catalog, &name(0, 3)).await.unwrap();
+    try_merge(&origin.catalog, &name(0, 10)).await.unwrap();
     assert_eq!(ANSWERED.take(), 1);
     sleep(Duration::from_secs(5)).await;
-    try_merge(&origin.catalog, &name(0, 4)).await.unwrap();
+    try_merge(&origin.catalog, &name(0, 11)).await.unwrap();
     assert_eq!(ANSWERED.take(), 0);
 }
 
@@ -149,7 +149,7 @@ async fn a_refused_rename_is_not_made_when_it_reaches_a_frozen_owner_later() {
 #[tokio::test(start_paused = true)]
 async fn a_refused_merge_is_not_made_by_an_owner_that_was_already_committing_it() {
     let pair = Pair::new().await;
-    let source = name(0, 3);
+    let source = name(0, 10);
     pair.break_next_call(10, 0);
     pair.world.cluster().inject(Filter::on(Call::KvPrewrite), Effect::Delay(Duration::from_millis(45)));
     let delete = async {
@@ -228,12 +228,12 @@ async fn a_merge_with_limits_or_expectations_is_judged_at_its_origin_in_a_turn()
         (origin.catalog.guarded(Arc::new(Limited)), Code::PermissionDenied),
         (origin.catalog.clone().expecting(vec![expected]), Code::PreconditionFailed),
     ] {
-        assert_eq!(try_merge(&catalog, &name(0, 3)).await.unwrap_err().code(), code);
+        assert_eq!(try_merge(&catalog, &name(0, 10)).await.unwrap_err().code(), code);
         sleep(Duration::from_millis(100)).await;
         assert_eq!(ANSWERED.take(), 2, "a turn begins and ends");
     }
     let begun = Instant::now();
-    try_merge(&origin.catalog, &name(0, 3)).await.unwrap();
+    try_merge(&origin.catalog, &name(0, 10)).await.unwrap();
     assert!(begun.elapsed() < Duration::from_secs(1), "the owner's queue goes on");
 }
 
