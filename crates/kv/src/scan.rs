@@ -18,12 +18,12 @@ const PAGE: usize = 1000;
 pub async fn scan_all(txn: &dyn Transaction, mut range: KeyRange) -> Result<BTreeMap<Bytes, Bytes>, KvError> {
     let mut rows = BTreeMap::new();
     loop {
+        // Reads of the embedded store never wait, so other calls on this thread would.
+        tokio::task::yield_now().await;
         let page = txn.scan(&range, ScanOptions::first(PAGE)).await?;
         let rest = page.last().filter(|_| page.len() == PAGE).map(|(last, _)| range.after(last));
         rows.extend(page);
         let Some(rest) = rest else { return Ok(rows) };
         range = rest;
-        // Reads of the embedded store never wait, so other calls on this thread would.
-        tokio::task::yield_now().await;
     }
 }

@@ -223,7 +223,7 @@ mod tests {
     }
 
     /// Options whose values never begin with a dash, so that a missing value is better reported as an error.
-    const NO_TEXT: [&str; 29] = [
+    const NO_TEXT: [&str; 30] = [
         "public-key",
         "checkpoint",
         "data-url",
@@ -242,6 +242,7 @@ mod tests {
         "coordinators",
         "peers",
         "advertise",
+        "forward-advertise",
         "webhook-hosts",
         "oidc-issuers",
         "trusted-proxies",

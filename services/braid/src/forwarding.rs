@@ -37,7 +37,13 @@ pub(crate) async fn open(
     config: &ServerConfig,
     master: &MasterKey,
 ) -> anyhow::Result<(Option<PeerSettings>, Option<TcpListener>)> {
-    let KvConfig::Cluster(kv) = &config.kv else { return Ok((None, None)) };
+    let KvConfig::Cluster(kv) = &config.kv else {
+        anyhow::ensure!(
+            config.forwarding.forward_listen.is_none(),
+            "--forward-listen needs --kv tikv://...: a server with the embedded store has no other nodes"
+        );
+        return Ok((None, None));
+    };
     // Whoever has the key of these calls can change branches, just like one who reaches TiKV.
     if kv.tls().is_some() && config.cluster_tls.is_none() {
         tracing::warn!(

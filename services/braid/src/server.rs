@@ -120,6 +120,8 @@ impl Server {
         let opened = wait_for_kv(&bootstrap, |missing| readiness.kv_is_missing(missing)).await;
         let OpenKv { kv, home } = opened?;
         let services = async {
+            // A failure here must not come after the first key, which is printed only once.
+            let (peers, peer_port) = Box::pin(forwarding::open(&config, &bootstrap.master)).await?;
             let keys = Arc::new(bootstrap.keys(&kv).await?);
             let first_key = Box::pin(config.access.setup.apply(&keys, config.first_key)).await?;
             let local_cluster =
@@ -131,7 +133,6 @@ impl Server {
                 ..parts(&bootstrap, &kv, stores, &keys).await?
             };
             watch(&parts);
-            let (peers, peer_port) = Box::pin(forwarding::open(&config, &bootstrap.master)).await?;
             let settings = Settings { peers, ..settings(&config) };
             let metadata = Metadata::new(parts.clone(), settings.clone())?;
             if let Some(port) = peer_port {

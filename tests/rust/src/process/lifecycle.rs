@@ -138,3 +138,13 @@ async fn presigned_urls_outlive_the_process_that_gave_them() {
     assert_eq!(object.entry.address, address, "no new place was asked for");
     assert_eq!(read(&client, "main", "new").await, "new");
 }
+
+#[tokio::test]
+async fn a_port_for_other_nodes_is_refused_without_a_cluster_and_the_first_key_is_not_lost() {
+    let data = tempfile::tempdir().unwrap();
+    refused_start(data.path(), &["--forward-listen", "127.0.0.1:0"])
+        .refused(1, &["--forward-listen", "--kv"]);
+    let server = Server::start(data.path()).await;
+    let (_, printed, _) = server.terminate().await;
+    assert!(printed.contains("BRAID_SECRET_ACCESS_KEY="), "{printed}");
+}
