@@ -6,13 +6,14 @@
 
 use std::ffi::OsString;
 use std::io;
+use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::sync::Arc;
 
 use braid_types::Random;
 use cap_fs_ext::DirExt;
 use cap_std::ambient_authority;
-use cap_std::fs::{Dir, FileType, OpenOptions};
+use cap_std::fs::{Dir, FileType, Metadata, OpenOptions};
 use tokio::task::spawn_blocking;
 
 use crate::failure::Failure;
@@ -90,10 +91,24 @@ impl Target {
 
 fn begin(root: &Dir, name: LocalName, temporary: OsString) -> Result<Partial, TransferError> {
     let folder = enter_all(root, &name.folders)?;
-    check_way(&folder, name.file.as_ref())?;
+    let replaced = check_way(&folder, name.file.as_ref())?;
     let mut options = OpenOptions::new();
     let file = folder.open_with(&temporary, options.write(true).create_new(true))?.into_std();
-    Ok(Partial { folder, temporary, name: name.file, file })
+    let partial = Partial { folder, temporary, name: name.file, file };
+    if let Some(replaced) = replaced {
+        take_mode(&partial.file, &replaced)?;
+    }
+    Ok(partial)
+}
+
+/// Gives a new file the permissions of the one that it replaces, so that a private file stays private. New data never gets setuid.
+fn take_mode(file: &std::fs::File, replaced: &Metadata) -> io::Result<()> {
+    let mode = cap_std::fs::MetadataExt::mode(replaced) & 0o777;
+    // A file system with one mode for all files may refuse to set it.
+    if file.metadata()?.permissions().mode() & 0o777 != mode {
+        file.set_permissions(std::fs::Permissions::from_mode(mode))?;
+    }
+    Ok(())
 }
 
 fn enter_all(root: &Dir, parts: &[OsString]) -> Result<Dir, TransferError> {
@@ -125,12 +140,12 @@ fn blocked(folder: &Dir, part: &Path) -> Option<TransferError> {
     Some(TransferError::file(format_args!("'{}' in its name is {what} here, not a folder", part.display())))
 }
 
-/// Only a regular file may be replaced.
-fn check_way(folder: &Dir, name: &Path) -> Result<(), TransferError> {
+/// Returns what has this name now. Only a regular file may be replaced.
+fn check_way(folder: &Dir, name: &Path) -> Result<Option<Metadata>, TransferError> {
     match folder.symlink_metadata(name) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
         Err(error) => Err(error.into()),
-        Ok(found) if found.is_file() => Ok(()),
+        Ok(found) if found.is_file() => Ok(Some(found)),
         Ok(found) => {
             let what = what_is(found.file_type()).unwrap_or("a folder");
             Err(TransferError::file(format_args!("{what} is in the way")))

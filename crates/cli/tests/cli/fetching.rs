@@ -1,7 +1,7 @@
 //! `get` and `cat`.
 
 use std::fs;
-use std::os::unix::fs::symlink;
+use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -170,6 +170,18 @@ async fn wrong_data_gets_no_name() {
     let alone = get(&lake, "braid://lake/main/d/bad", &target).await;
     assert_eq!(alone.exit, Exit::Refused);
     assert_eq!(names(outer.path()), ["in/good"]);
+}
+
+#[tokio::test]
+async fn a_replaced_file_keeps_its_permissions_but_not_setuid() {
+    let lake = Lake::start().await.with(&[("a", "new")]);
+    let (_outer, target) = target();
+    let file = format!("{target}/a");
+    fs::write(&file, "old").unwrap();
+    fs::set_permissions(&file, fs::Permissions::from_mode(0o4750)).unwrap();
+    assert_eq!(get(&lake, "braid://lake/main/a", &file).await.exit, Exit::Done);
+    assert_eq!(fs::read_to_string(&file).unwrap(), "new");
+    assert_eq!(fs::metadata(&file).unwrap().permissions().mode() & 0o7777, 0o750);
 }
 
 #[tokio::test]
