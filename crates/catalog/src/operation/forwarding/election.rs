@@ -70,6 +70,8 @@ impl Context {
     }
 
     async fn resign_when_idle(self, at: BranchAddress, ownership: Arc<Ownership>, term: u64) {
+        // On another thread, this begins before the election has announced its term.
+        drop(ownership.election.lock().await);
         while ownership.is_own(term) && !ownership.is_idle() {
             sleep(IDLE).await;
         }
