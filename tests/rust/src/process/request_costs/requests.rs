@@ -96,7 +96,7 @@ impl Lake {
                 self.s3.put(&format!("work/{name}"), "bytes".into(), PutOptions::default()).await.unwrap();
             }
             Hot::CreateBranch => {
-                self.post("branches", json!({ "name": name, "source": "main" }).to_string()).await
+                self.post("branches", json!({ "name": name, "source": "main" }).to_string()).await;
             }
             Hot::Commit => {
                 self.post(&format!("branches/{name}/commits"), json!({ "message": name }).to_string()).await;
