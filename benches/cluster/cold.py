@@ -1,7 +1,7 @@
-"""A commit, a diff and a merge on servers that have just started, by REST on Braid and on lakeFS, over one local S3 with latency.
+"""A commit, a diff and a merge on servers that have just started, by REST on Braid and on lakeFS.
 
-The changes are scattered over the whole repository, and the merge has as many on each side. Each call has a restart of its own,
-which also removes lakeFS's cache on the disk.
+Both use one local S3 with latency. The changes are scattered over the whole repository, and the merge has as many on
+each side. Each call has a restart of its own, which also removes lakeFS's cache on the disk.
 
 Variables, besides those of tests/harness/cluster.py:
     BRAID, LAKEFS  the programs

@@ -54,7 +54,7 @@ def upload(cluster: Cluster, original: Path) -> str:
     cluster.variables |= server.first_key().variables() | {"BRAID_ENDPOINT": f"http://{server.grpc}"}
     cluster.execute([cluster.braid, "repo", "create", "lake"])
     cluster.execute([cluster.braid, "put", str(original), OBJECT])
-    return json.loads(cluster.execute([cluster.braid, "stat", OBJECT, "-o", "json"]))["physical_address"]
+    return str(json.loads(cluster.execute([cluster.braid, "stat", OBJECT, "-o", "json"]))["physical_address"])
 
 
 def report(times: dict[str, list[Times]]) -> None:

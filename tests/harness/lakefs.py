@@ -3,6 +3,7 @@
 import json
 import shutil
 from collections.abc import Mapping
+from functools import partial
 from typing import Any
 
 from .cluster import Cluster
@@ -29,7 +30,7 @@ class LakeFs:
         command = [program("LAKEFS"), "--config", str(file)]
         login = ["--access-key-id", self.key.id, "--secret-access-key", self.key.secret]
         cluster.execute([*command, "setup", "--user-name", "admin", *login])
-        self._start = lambda: cluster.start(name, [*command, "run"], self.http)
+        self._start = partial(cluster.start, name, [*command, "run"], self.http)
         self.process = self._start()
 
     def restart_cold(self) -> None:
