@@ -6,9 +6,10 @@ use braid_tree::{PageFormat, TreeFormat};
 use braid_types::DiffMode;
 use tokio::time::Instant;
 
+use super::backend::Backend;
 use super::lake::*;
 use super::observer::Recorder;
-use super::world::{ROUND_TRIP, RemoteRanges};
+use super::world::{ROUND_TRIP, RemoteRanges, World};
 use crate::{Catalog, DiffQuery, DiffRequest, PageRequest};
 
 const MOST_ROUND_TRIPS: u128 = 7;
@@ -36,7 +37,8 @@ impl Lakes {
         let pages = has_pages.then_some(PageFormat { max_in_top: 100, min: 3, max: 3, break_one_in: 1 });
         let format =
             TreeFormat { min_bytes: bytes, max_bytes: bytes, pages, ..TreeFormat::version(2).unwrap() };
-        let warm = Lake::new().await.restarted_with(|settings| {
+        // A paused clock would time out the calls to any other store.
+        let warm = Lake::over(World::on(Backend::Memory).await).await.restarted_with(|settings| {
             settings.tree_format = Some(format);
             // The paused clock would advance while other threads compute.
             settings.compute_threads = 0;
