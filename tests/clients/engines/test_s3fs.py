@@ -20,7 +20,8 @@ def folder(lake, files, tmp_path):
     folder.mkdir()
     (example,) = examples("s3fs-fuse", lake)
     # A call into a folder that hangs returns only when s3fs has ended.
-    in_foreground = example.replace("\ns3fs ", "\nexec timeout --signal KILL 180 s3fs -f ")
+    # By default, it refuses to start unless a tenth of the disk is free.
+    in_foreground = example.replace("\ns3fs ", "\nexec timeout --signal KILL 180 s3fs -f -o free_space_ratio=0 ")
     s3fs = Process("s3fs", ["bash", "-ec", in_foreground], os.environ | {"HOME": str(tmp_path)}, tmp_path)
     try:
         s3fs.wait_until("has mounted the branch", folder.is_mount)
