@@ -84,13 +84,18 @@ def curve(part: str, sizes: list[int], settings: Settings) -> list[Cell]:
     load = CURVES[part][1]
     # A commit takes about 10 ms of CPU time. A client's first merge is trivial, so there are at least two.
     calls = max(2, math.ceil(settings.seconds * settings.quota_percent / CLIENTS_PER_NODE))
+    largest = max(8, *sizes)
     # On one branch, each client renames another directory.
-    least = max(8, *sizes) * CLIENTS_PER_NODE * FILES_PER_DIRECTORY if part == "rename" else 0
+    least = largest * CLIENTS_PER_NODE * FILES_PER_DIRECTORY if part == "rename" else 0
     objects = max(settings.objects, least)
-    return [
-        Cell(part, load.format(calls=calls, clients=nodes * CLIENTS_PER_NODE), nodes, objects, settings.seconds)
-        for nodes in sizes
-    ]
+
+    def cell(nodes: int) -> Cell:
+        # Merges into one branch take turns, so every cluster makes as many, and meets as much periodic work.
+        own_calls = math.ceil(calls * largest / nodes) if part == "merge" else calls
+        options = load.format(calls=own_calls, clients=nodes * CLIENTS_PER_NODE)
+        return Cell(part, options, nodes, objects, settings.seconds)
+
+    return [cell(nodes) for nodes in sizes]
 
 
 def comparison(part: str, settings: Settings, has_before: bool) -> list[Cell]:
