@@ -27,8 +27,8 @@ pub use local::{LocalBuckets, LocalStore, OpenError};
 pub use memory::MemoryStore;
 pub use part_buffer::PartBuffer;
 pub use port::{
-    Behaviour, MAX_KEY_BYTES, MAX_PAGE, MAX_PRESIGN_TTL, ObjectMeta, ObjectStore, Page, PresignGetOptions,
-    PresignPutOptions, Presigned, PutOptions, PutResult, check_key,
+    Behaviour, MAX_DELETIONS, MAX_KEY_BYTES, MAX_PAGE, MAX_PRESIGN_TTL, ObjectMeta, ObjectStore, Page,
+    PresignGetOptions, PresignPutOptions, Presigned, PutOptions, PutResult, check_key,
 };
 pub use range::ByteRange;
 pub use s3::{

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use bytes::Bytes;
+use futures::future::join_all;
 
 use crate::{ByteRange, ObjectError, Transfers};
 
@@ -12,6 +13,12 @@ pub const MAX_KEY_BYTES: usize = 1024;
 
 /// Maximum number of objects in one page of a listing, as in S3.
 pub const MAX_PAGE: usize = 1000;
+
+/// Maximum number of objects that one request deletes, as in S3.
+pub const MAX_DELETIONS: usize = 1000;
+
+/// Number of concurrent requests that each delete one object.
+const DELETED_AT_ONCE: usize = 32;
 
 /// Maximum lifetime of a presigned URL, as in S3.
 pub const MAX_PRESIGN_TTL: Duration = Duration::from_secs(7 * 24 * 3600);
@@ -56,6 +63,15 @@ pub trait ObjectStore: Transfers + Send + Sync + std::fmt::Debug + 'static {
 
     /// Deletes the object if it exists.
     async fn delete(&self, key: &str) -> Result<(), ObjectError>;
+
+    /// Deletes objects, in as few requests as the store allows. Returns [`ObjectError::Denied`] for each key that the store
+    /// refuses to delete, for example by a policy. All others are gone.
+    ///
+    /// # Errors
+    /// Any other failure. Each of the objects may or may not have been deleted.
+    async fn delete_many(&self, keys: &[String]) -> Result<Vec<ObjectError>, ObjectError> {
+        delete_each(self, keys).await
+    }
 
     /// Lists objects whose keys start with `prefix` and are greater than `after`, at most `limit` (and at
     /// most [`MAX_PAGE`]) of them. A page may be shorter than its limit; only `next: None` marks the last
@@ -124,6 +140,24 @@ pub trait ObjectStore: Transfers + Send + Sync + std::fmt::Debug + 'static {
         ttl: Duration,
         options: PresignPutOptions,
     ) -> Result<Presigned, ObjectError>;
+}
+
+/// Does the work of [`ObjectStore::delete_many`] with a request for each key. None is left in flight after a failure.
+pub(crate) async fn delete_each(
+    store: &(impl ObjectStore + ?Sized),
+    keys: &[String],
+) -> Result<Vec<ObjectError>, ObjectError> {
+    let mut refused = Vec::new();
+    for keys in keys.chunks(DELETED_AT_ONCE) {
+        let deletions: Vec<_> = keys.iter().map(|key| store.delete(key)).collect();
+        for deleted in join_all(deletions).await {
+            match deleted {
+                Err(error @ ObjectError::Denied { .. }) => refused.push(error),
+                deleted => deleted?,
+            }
+        }
+    }
+    Ok(refused)
 }
 
 /// What a bucket does differently from a plain one. Its owner can change that at any time.

@@ -193,6 +193,10 @@ impl ObjectStore for S3Bucket {
         }
     }
 
+    async fn delete_many(&self, keys: &[String]) -> Result<Vec<ObjectError>, ObjectError> {
+        self.delete_in_batches(keys).await
+    }
+
     async fn list(
         &self,
         prefix: &str,

@@ -1,4 +1,4 @@
-//! S3 and S3-compatible stores. Reads, listings and writes from memory go through [`sender`], and all else through the SDK.
+//! S3 and S3-compatible stores. Reads, listings, batches of deletions and writes from memory go through [`sender`], and all else through the SDK.
 
 mod attempts;
 mod authorities;
@@ -7,6 +7,7 @@ mod bucket;
 mod client;
 mod config;
 mod copy;
+mod delete;
 mod directory_listing;
 mod encoding;
 mod environment;

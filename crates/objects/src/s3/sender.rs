@@ -137,7 +137,8 @@ impl Sender {
         let signed =
             timeout(self.timeouts.attempt, signed).await.map_err(|_| no_credentials_in_time(key))??;
         let body = payload.bytes().clone();
-        let signed = if request.method == "PUT" { signed.header(CONTENT_LENGTH, body.len()) } else { signed };
+        let has_body = matches!(request.method, "PUT" | "POST");
+        let signed = if has_body { signed.header(CONTENT_LENGTH, body.len()) } else { signed };
         let signed = signed.header(USER_AGENT, concat!("braid/", env!("CARGO_PKG_VERSION")));
         let invalid = |rule: String| ObjectError::InvalidRequest { key: key.to_owned(), rule };
         let signed = signed.body(SdkBody::from(body)).map_err(|error| invalid(error.to_string()))?;

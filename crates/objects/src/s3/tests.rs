@@ -2,6 +2,7 @@
 
 mod conformance;
 mod credentials;
+mod delete;
 mod directory;
 mod other_stores;
 mod put;

@@ -17,6 +17,7 @@ macro_rules! conformance {
         $crate::testing::conformance!($make;
             an_object_reads_back, a_write_replaces, an_empty_object_is_an_object, a_large_object_reads_back,
             ranges_are_clipped, a_missing_object_is_named, deleting_twice_is_deleting,
+            a_batch_deletes_its_keys_and_no_others,
             a_taken_key_is_not_created, one_of_many_creators_wins, odd_keys_are_unrelated,
             listings_are_in_byte_order, listings_come_in_pages, a_page_begins_after_any_text,
             keys_have_limits, presigned_urls_say_what_they_are, urls_do_not_live_for_ever,
@@ -44,7 +45,8 @@ pub(crate) mod suite {
     use super::Arc;
     use crate::testing::{assert_written_now, real_store};
     use crate::{
-        ByteRange, MAX_KEY_BYTES, ObjectError, ObjectStore, PresignGetOptions, PresignPutOptions, PutOptions,
+        ByteRange, MAX_DELETIONS, MAX_KEY_BYTES, ObjectError, ObjectStore, PresignGetOptions,
+        PresignPutOptions, PutOptions,
     };
 
     type Store = Arc<dyn ObjectStore>;
@@ -176,6 +178,21 @@ pub(crate) mod suite {
         assert_eq!(store.get("key", None).await.unwrap_err(), not_found("key"));
         put(store, "key", "again").await;
         assert_eq!(store.get("key", None).await.unwrap(), "again");
+    }
+
+    pub(crate) async fn a_batch_deletes_its_keys_and_no_others(store: &Store) {
+        let kept = ["d/a b", "d/a&b", "d/space", "kept/inside"];
+        let deleted = ["d/a+b", "d/a%20b", "d/a&amp;b", "d/<\"ü'>", "d/space ", "many/0", "many/1000"];
+        for key in kept.iter().chain(&deleted) {
+            put(store, key, "body").await;
+        }
+        let absent = (1..MAX_DELETIONS).map(|number| format!("many/{number}"));
+        let keys: Vec<_> = absent.chain(deleted.map(str::to_owned)).collect();
+        assert_eq!(store.delete_many(&keys).await, Ok(vec![]));
+        assert_eq!(store.delete_many(&[]).await, Ok(vec![]));
+        let left: BTreeSet<_> =
+            store.list_all("").await.unwrap().into_iter().map(|object| object.key).collect();
+        assert_eq!(left, kept.map(str::to_owned).into());
     }
 
     pub(crate) async fn a_taken_key_is_not_created(store: &Store) {

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use futures::TryStreamExt;
 
 use crate::{
-    ByteRange, ByteStream, ObjectError, ObjectMeta, ObjectStore, Page, PartPage, PartPlace,
+    ByteRange, ByteStream, MAX_DELETIONS, ObjectError, ObjectMeta, ObjectStore, Page, PartPage, PartPlace,
     PresignGetOptions, PresignPutOptions, Presigned, PutOptions, PutResult, Reading, Source, Transfers,
     Transport, UploadMeta,
 };
@@ -44,7 +44,7 @@ pub struct Counts {
     pub gets: u64,
     /// Requests for its metadata.
     pub heads: u64,
-    /// Requests to remove one.
+    /// Requests to remove one, or a batch.
     pub deletes: u64,
     /// Requests for a page of a listing.
     pub lists: u64,
@@ -157,6 +157,13 @@ impl ObjectStore for Counted {
     async fn delete(&self, key: &str) -> Result<(), ObjectError> {
         add(&self.counters.deletes, 1);
         self.checked(self.inner.delete(key).await)
+    }
+
+    async fn delete_many(&self, keys: &[String]) -> Result<Vec<ObjectError>, ObjectError> {
+        add(&self.counters.deletes, keys.len().div_ceil(MAX_DELETIONS) as u64);
+        let refused = self.checked(self.inner.delete_many(keys).await)?;
+        add(&self.counters.failures, u64::from(!refused.is_empty()));
+        Ok(refused)
     }
 
     async fn list(

@@ -70,6 +70,15 @@ impl ObjectStore for Prefixed {
         self.inner.delete(&self.full(key)?).await.map_err(|error| error.renamed(key))
     }
 
+    async fn delete_many(&self, keys: &[String]) -> Result<Vec<ObjectError>, ObjectError> {
+        let full: Vec<_> = keys.iter().map(|key| self.full(key)).collect::<Result<_, _>>()?;
+        let bare = |error: ObjectError| {
+            let key = error.key().strip_prefix(&self.prefix).unwrap_or(error.key()).to_owned();
+            error.renamed(&key)
+        };
+        Ok(self.inner.delete_many(&full).await.map_err(bare)?.into_iter().map(bare).collect())
+    }
+
     async fn list(
         &self,
         prefix: &str,

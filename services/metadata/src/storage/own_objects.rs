@@ -1,5 +1,6 @@
 //! A repository's own objects in its storage namespace, for counting and deletion.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
@@ -7,7 +8,6 @@ use braid_catalog::{DataStore, StoredObject, UploadAddress};
 use braid_objects::{MAX_PAGE, ObjectError, ObjectMeta, ObjectStore};
 use braid_tree::FileId;
 use braid_types::{Code, Result};
-use futures::{StreamExt, stream};
 
 use crate::storage::namespaces::{Location, MARKER, Namespace, Namespaces, whole_address};
 use crate::storage::store_error::store_error;
@@ -19,9 +19,6 @@ const TREES: &str = FileId::LAKEFS_FOLDER;
 const BRAID: &str = "_braid/";
 /// The folder of data.
 const DATA: &str = "data/";
-
-/// Number of objects deleted concurrently.
-const DELETED_AT_ONCE: usize = 32;
 
 #[boxed]
 impl DataStore for Namespaces {
@@ -59,9 +56,20 @@ impl DataStore for Namespaces {
         if let Err(error) = opened.ranges.delete_copies(&copied).await {
             tracing::warn!(namespace, %error, "copies of deleted trees are left in the directory bucket");
         }
-        let objects = keys.iter().map(|key| self.locate_upload(&opened, key)).collect::<Result<_>>()?;
-        let deleted = delete_all(objects).await;
-        deleted.map_err(|error| store_error(&error, namespace))
+        let mut places = BTreeMap::new();
+        for address in &keys {
+            let Location { store, key } = self.locate_upload(&opened, address)?;
+            let place = address.strip_suffix(&key).unwrap_or(address);
+            let (_, keys) = places.entry(place).or_insert_with(|| (store, Vec::new()));
+            keys.push(key);
+        }
+        for (store, keys) in places.into_values() {
+            let refused = store.delete_many(&keys).await.map_err(|error| store_error(&error, namespace))?;
+            if let Some(error) = refused.first() {
+                return Err(store_error(error, namespace));
+            }
+        }
+        Ok(())
     }
 
     #[expect(clippy::disallowed_methods, reason = "the catalog calls this only with a permit")]
@@ -88,14 +96,6 @@ fn folders(namespace: &Namespace) -> Vec<Folder> {
         name: DATA,
     });
     [inside(BRAID), inside(TREES), inside(DATA)].into_iter().chain(elsewhere).collect()
-}
-
-#[expect(clippy::disallowed_methods, reason = "the catalog calls this only with a permit")]
-async fn delete_all(objects: Vec<Location>) -> Result<(), ObjectError> {
-    let deletions: Vec<_> = objects.iter().map(|object| object.store.delete(&object.key)).collect();
-    // No request is left in flight after a failure.
-    let ended: Vec<_> = stream::iter(deletions).buffer_unordered(DELETED_AT_ONCE).collect().await;
-    ended.into_iter().collect()
 }
 
 impl Folder {
