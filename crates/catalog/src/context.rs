@@ -51,6 +51,7 @@ use crate::ports::table_store::TableStore;
 use crate::primary::namespace_lease::NamespaceLeases;
 use crate::primary::role_lease::RoleLease;
 use crate::record::lease::Holder;
+use crate::record::pending_deletion::SearchStart;
 use crate::record::{OpenLayer, RepositoryRecord};
 
 /// Number of lanes with which a branch's fence begins. A seal or structural change must lock every lane, so there are
@@ -99,6 +100,8 @@ pub struct Settings {
     /// must still hit the fence, however late it is. Matches the time for which the key-value store keeps old
     /// versions.
     pub fence_delay: Duration,
+    /// A dropped staging token with at most this many rows is deleted by a transaction. A larger one is destroyed as a range.
+    pub small_token_rows: usize,
     /// Time after which a background task's lease expires unless it is renewed.
     pub lease_lifetime: Duration,
     /// Interval at which an import's progress is stored. Must be below 30 seconds, after which another node
@@ -204,6 +207,7 @@ impl Default for Settings {
             request_lifetime: Duration::from_secs(24 * 3600),
             destroy_delay: Duration::from_secs(20 * 60),
             fence_delay: Duration::from_secs(24 * 3600),
+            small_token_rows: 1000,
             lease_lifetime: Duration::from_secs(5 * 60),
             import_beat: Duration::from_secs(1),
             commit_job_after: Duration::from_secs(5),
@@ -264,6 +268,7 @@ pub struct Context {
     pub(crate) partitions: Cache<(RepositoryId, Partition), ()>,
     /// The time before which the clean-up leaves request records alone.
     pub(crate) next_request_pass: Arc<Mutex<Time>>,
+    pub(crate) deletion_search: Arc<Mutex<SearchStart>>,
     pub(crate) results: Arc<RequestResults>,
     pub(crate) reservations: Reservations,
     /// The last time that the object store confirmed.
@@ -310,6 +315,7 @@ impl Context {
                 .weigher(|_, index: &Arc<Index>| index.bytes())
                 .build_async(),
             partitions: Cache::new(10_000),
+            deletion_search: Arc::default(),
             next_request_pass: Arc::default(),
             results: Arc::new(RequestResults::new(Arc::clone(&parts.kv))),
             reservations: Reservations::default(),

@@ -5,6 +5,7 @@ mod callers;
 mod changes;
 mod checks;
 mod choosing;
+mod clean_up;
 mod commit_jobs;
 mod commit_paths;
 mod commit_sets;

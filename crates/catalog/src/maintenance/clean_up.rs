@@ -3,11 +3,6 @@
 //!
 //! Each step is idempotent and may stop anywhere: the next run finds what is left. Nodes
 //! [share](crate::jobs::shared_tasks) the work by repository, under a lease that each of a job's transactions checks.
-//!
-//! A staging token is removed in steps. First its [change log](change_log) is moved out. Its staged entries
-//! are destroyed once no snapshot can see them. Before that, the store resolves all locks left by dead
-//! transactions, since the key that decides one of them may be in that range. The fence stays longer: a late
-//! writer must find the token sealed.
 
 mod change_log;
 mod checks;
@@ -15,13 +10,15 @@ mod due;
 mod generations;
 mod reflog;
 mod requests;
+mod tokens;
 
 use braid_boxed::boxed;
 use braid_kv::{KeyRange, ScanOptions, Transaction};
-use braid_types::{Code, RepositoryId, Result, StagingToken, Time};
+use braid_types::{RepositoryId, Result, Time};
 use bytes::Bytes;
 use parking_lot::Mutex;
 
+use self::due::Due;
 use crate::context::Context;
 use crate::features::exchange::import;
 use crate::features::feed::webhooks;
@@ -29,8 +26,8 @@ use crate::features::pulls;
 use crate::jobs::lease::Lease;
 use crate::jobs::shared_tasks::{Job, SharedRun};
 use crate::jobs::tasks::Task;
-use crate::record::pending_deletion::{self, DroppedToken, PendingDeletion};
-use crate::record::{self, BranchRecord, staged};
+use crate::record::pending_deletion::{DroppedToken, PendingDeletion};
+use crate::record::{self, BranchRecord};
 use crate::transaction::attempt::finish;
 
 /// Number of rows read in one transaction or scan.
@@ -44,9 +41,9 @@ const SUBJECT: &str = "clean-up";
 pub struct CleanUpReport {
     /// Rows of change logs moved out of staging tokens.
     pub changes: usize,
-    /// Staging tokens whose content was destroyed.
+    /// Staging tokens whose content was removed.
     pub tokens: usize,
-    /// Fences destroyed, each some time after the data that it guarded.
+    /// Fences removed, each some time after the data that it guarded.
     pub fences: usize,
     /// Deleted repositories whose records were removed.
     pub repositories: usize,
@@ -60,8 +57,8 @@ impl Context {
     /// Cleans up everything that is due. Returns `None` if other runs have all the work.
     ///
     /// # Errors
-    /// One failure; the other repositories were cleaned up. It is [`Code::Conflict`] if another node took over, and
-    /// [`Code::Unavailable`] if the store could not destroy a range.
+    /// One failure; the other repositories were cleaned up. It is [`Conflict`](braid_types::Code::Conflict) if another node took over, and
+    /// [`Unavailable`](braid_types::Code::Unavailable) if the store could not destroy a range.
     #[boxed]
     pub async fn clean_up(&self) -> Result<Option<CleanUpReport>> {
         match self.begin_run(Task::CleanUp).await? {
@@ -93,7 +90,7 @@ impl Context {
 /// The deletions that are due in one repository.
 struct CleanUpJob<'a> {
     repository: RepositoryId,
-    due: Vec<PendingDeletion>,
+    due: Vec<Due>,
     report: &'a Mutex<CleanUpReport>,
 }
 
@@ -108,20 +105,21 @@ impl Job for CleanUpJob<'_> {
     }
 
     async fn run(&self, context: &Context, lease: &Lease) -> Result<()> {
-        let (mut cleaner, mut unreachable) = (Cleaner { context, lease }, None);
-        for dropped in &self.due {
-            let is_range = matches!(dropped, PendingDeletion::Token(_) | PendingDeletion::Fence(_));
-            if is_range && unreachable.is_some() {
-                continue;
-            }
-            cleaner.lease.keep(context).await?;
-            match cleaner.clean_up(*dropped, self.report).await {
-                // Destroying a range needs every part of the store; the rest of the clean-up does not.
-                Err(error) if is_range && error.code() == Code::Unavailable => unreachable = Some(error),
-                done => done?,
+        let cleaner = Cleaner { context, lease, report: self.report };
+        let mut tokens = Vec::new();
+        for due in &self.due {
+            match due.what {
+                PendingDeletion::Token(_) | PendingDeletion::Fence(_) => tokens.push(due.clone()),
+                PendingDeletion::Restore(id) => context.clean_up_restore(id, lease).await?,
+                PendingDeletion::Repository(id) => {
+                    if context.snapshot().await?.get(&due.key).await?.is_some() {
+                        cleaner.remove_repository(&id).await?;
+                        self.report.lock().repositories += 1;
+                    }
+                }
             }
         }
-        unreachable.map_or(Ok(()), Err)
+        cleaner.remove_tokens(&tokens).await
     }
 }
 
@@ -129,71 +127,17 @@ impl Job for CleanUpJob<'_> {
 struct Cleaner<'a> {
     context: &'a Context,
     lease: &'a Lease,
+    report: &'a Mutex<CleanUpReport>,
 }
 
 impl Cleaner<'_> {
-    async fn clean_up(&mut self, dropped: PendingDeletion, report: &Mutex<CleanUpReport>) -> Result<()> {
-        let Some(row) = self.context.snapshot().await?.get(&dropped.key()).await? else { return Ok(()) };
-        let (record, now) = (DroppedToken::decode(&row)?, self.context.now());
-        if !due::is_due(dropped, record.at, now, &self.context.settings) {
-            return Ok(());
-        }
-        match dropped {
-            PendingDeletion::Token(token) => {
-                self.context.check_time(now).await?;
-                // No snapshot is as old as the token's last writer, so all rows are visible.
-                let changes = self.move_changes(token, record.clone()).await?;
-                report.lock().changes += changes;
-                // That of a backup may be. A backup that begins after this check has the moved rows.
-                if !self.context.has_running_backup(now).await? {
-                    self.destroy_content(token, record.branch).await?;
-                    report.lock().tokens += 1;
-                }
-            }
-            PendingDeletion::Fence(token) => {
-                self.context.check_time(now).await?;
-                self.destroy_fence(token).await?;
-                report.lock().fences += 1;
-            }
-            PendingDeletion::Restore(id) => self.context.clean_up_restore(id, self.lease).await?,
-            PendingDeletion::Repository(id) => {
-                self.remove_repository(&id).await?;
-                report.lock().repositories += 1;
-            }
-        }
-        Ok(())
-    }
-
-    /// Destroys a token's staged entries, which no snapshot can see any more. Its fence stays.
-    async fn destroy_content(&self, token: StagingToken, branch: Option<Bytes>) -> Result<()> {
-        self.destroy(staged::content_range(&token)).await?;
-        let mut txn = self.begin().await?;
-        txn.delete(PendingDeletion::Token(token).key());
-        let fence = DroppedToken { at: self.context.now(), branch, moved: None };
-        txn.put(PendingDeletion::Fence(token).key(), fence.encode());
-        self.commit(txn).await
-    }
-
-    /// Destroys a token's fence, and its staged entries again: a lagging replica may have brought some back.
-    async fn destroy_fence(&self, token: StagingToken) -> Result<()> {
-        self.destroy(staged::whole_range(&token)).await?;
-        self.forget(PendingDeletion::Fence(token)).await
-    }
-
-    /// Destroys a range if the lease still holds. A paused holder may destroy it late, which is safe: nothing
-    /// will ever refer to the range.
-    async fn destroy(&self, range: KeyRange) -> Result<()> {
-        self.commit(self.begin().await?).await?;
-        Ok(self.context.parts.kv.destroy(range).await?)
-    }
-
     /// Removes a deleted repository's refs and commits; the tokens of its branches are dropped in the transactions
     /// that remove the branches.
-    async fn remove_repository(&mut self, id: &RepositoryId) -> Result<()> {
-        let now = self.context.now();
+    async fn remove_repository(&self, id: &RepositoryId) -> Result<()> {
+        let dropped = DroppedToken { at: self.context.now(), branch: None, moved: None, is_destroyed: None };
         self.remove_rows(&record::branch::range(id, ""), |txn, value| {
             for token in BranchRecord::decode(value)?.tokens() {
-                txn.put(PendingDeletion::Token(token).key(), pending_deletion::encode(now));
+                self.context.schedule_deletion(txn, PendingDeletion::Token(token), &dropped);
             }
             Ok(())
         })
@@ -233,7 +177,7 @@ impl Cleaner<'_> {
     }
 
     async fn remove_rows(
-        &mut self,
+        &self,
         range: &KeyRange,
         also: impl Fn(&mut dyn Transaction, &Bytes) -> Result<()> + Send + Sync,
     ) -> Result<()> {

@@ -1,6 +1,10 @@
 //! Pending deletions: `i | t | token` and `i | r | repository id` → the time of the drop; `i | f | token` →
 //! the time at which the token's content was destroyed; `i | u | repository id` → a restore's last heartbeat.
 //! A token's record also holds its branch, and the progress of moving its change log. A fence's holds the branch.
+//!
+//! From data format 5 on, tokens and fences wait in a [`Queue`] instead: `i | T | time | token` and `i | F | time | token`.
+
+use std::ops::RangeInclusive;
 
 use braid_kv::KeyRange;
 use braid_types::{RepositoryId, Result, StagingToken, Time};
@@ -15,6 +19,34 @@ const TOKEN: u8 = b't';
 const REPOSITORY: u8 = b'r';
 const RESTORE: u8 = b'u';
 const FENCE: u8 = b'f';
+
+/// The pending deletions of one kind, in the order of their times.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[repr(u8)]
+pub(crate) enum Queue {
+    Tokens = b'T',
+    Fences = b'F',
+}
+
+impl Queue {
+    fn key(self, seconds: i64, token: &[u8]) -> Bytes {
+        key::key(Table::PendingDeletion, &[&[self as u8], &seconds.max(0).to_be_bytes(), token])
+    }
+
+    /// Returns the key range of the rows with these times, in Unix seconds.
+    pub(crate) fn range(self, seconds: RangeInclusive<i64>) -> KeyRange {
+        KeyRange::new(self.key(*seconds.start(), &[]), self.key(seconds.end().saturating_add(1), &[]))
+    }
+}
+
+/// The times before which a process has found each [`Queue`] empty, in Unix seconds.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct SearchStart {
+    pub(crate) tokens: i64,
+    pub(crate) fences: i64,
+    /// When it last searched them from their beginning.
+    pub(crate) last_full_search: i64,
+}
 
 /// Unreferenced data that awaits deletion.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,6 +70,9 @@ pub(crate) struct DroppedToken {
     pub(crate) branch: Option<Bytes>,
     /// The key of the last row of the change log that was moved out. Rows are moved in the order of their keys.
     pub(crate) moved: Option<Bytes>,
+    /// Whether its content is destroyed as a range, or deleted by a transaction. `None` before that is decided, and in the
+    /// rows of earlier releases.
+    pub(crate) is_destroyed: Option<bool>,
 }
 
 #[derive(Clone, PartialEq, Message)]
@@ -48,12 +83,14 @@ struct StoredDropped {
     branch: Bytes,
     #[prost(bytes = "bytes", tag = "3")]
     moved: Bytes,
+    #[prost(bool, optional, tag = "4")]
+    is_destroyed: Option<bool>,
 }
 
 impl DroppedToken {
     /// Creates the record for a token dropped from the branch with this key.
     pub(crate) fn of(branch: &Bytes, at: Time) -> Self {
-        Self { at, branch: Some(branch.clone()), moved: None }
+        Self { at, branch: Some(branch.clone()), moved: None, is_destroyed: None }
     }
 
     pub(crate) fn encode(&self) -> Bytes {
@@ -61,13 +98,19 @@ impl DroppedToken {
             at: Some(self.at.into()),
             branch: self.branch.clone().unwrap_or_default(),
             moved: self.moved.clone().unwrap_or_default(),
+            is_destroyed: self.is_destroyed,
         })
     }
 
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self> {
         let stored: StoredDropped = value::decode(bytes, WHAT)?;
         let some = |bytes: Bytes| Some(bytes).filter(|bytes| !bytes.is_empty());
-        Ok(Self { at: value::time(stored.at), branch: some(stored.branch), moved: some(stored.moved) })
+        Ok(Self {
+            at: value::time(stored.at),
+            branch: some(stored.branch),
+            moved: some(stored.moved),
+            is_destroyed: stored.is_destroyed,
+        })
     }
 }
 
@@ -81,12 +124,31 @@ impl PendingDeletion {
         }
     }
 
+    /// Returns the key in the [`Queue`] of this kind, if it has one.
+    pub(crate) fn dated_key(&self, at: Time) -> Bytes {
+        match self {
+            Self::Token(token) => Queue::Tokens.key(at.seconds, token.as_bytes()),
+            Self::Fence(token) => Queue::Fences.key(at.seconds, token.as_bytes()),
+            Self::Repository(_) | Self::Restore(_) => self.key(),
+        }
+    }
+
+    pub(crate) fn token(&self) -> Option<StagingToken> {
+        match self {
+            Self::Token(token) | Self::Fence(token) => Some(*token),
+            Self::Repository(_) | Self::Restore(_) => None,
+        }
+    }
+
     pub(crate) fn parse_key(key: &[u8]) -> Result<Self> {
+        let after_time = |rest: &[u8]| StagingToken::from_slice(rest.get(size_of::<i64>()..)?);
         let parsed = match key::rest(key, Table::PendingDeletion, &[]).and_then(<[u8]>::split_first) {
             Some((&TOKEN, id)) => StagingToken::from_slice(id).map(Self::Token),
             Some((&FENCE, id)) => StagingToken::from_slice(id).map(Self::Fence),
             Some((&REPOSITORY, id)) => RepositoryId::from_slice(id).map(Self::Repository),
             Some((&RESTORE, id)) => RepositoryId::from_slice(id).map(Self::Restore),
+            Some((&kind, rest)) if kind == Queue::Tokens as u8 => after_time(rest).map(Self::Token),
+            Some((&kind, rest)) if kind == Queue::Fences as u8 => after_time(rest).map(Self::Fence),
             _ => None,
         };
         parsed.ok_or_else(|| value::corrupt(WHAT, "its key is malformed"))
@@ -102,7 +164,8 @@ pub(crate) fn decode(bytes: &[u8]) -> Result<Time> {
     Ok(value::time(stored.at))
 }
 
-/// Returns the key range of all pending deletions.
-pub(crate) fn range() -> KeyRange {
-    KeyRange::prefix(&key::key(Table::PendingDeletion, &[]))
+/// Returns the key range of the pending deletions that are in no [`Queue`]. Their kinds are lower-case letters.
+pub(crate) fn undated_range() -> KeyRange {
+    let all = KeyRange::prefix(&key::key(Table::PendingDeletion, &[]));
+    KeyRange::new(key::key(Table::PendingDeletion, &[b"a"]), all.end)
 }

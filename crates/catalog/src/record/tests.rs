@@ -242,7 +242,10 @@ fn dropped_things_round_trip() {
         pending_deletion::PendingDeletion::Repository(RepositoryId::from_bytes([2; 16])),
     ] {
         assert_eq!(pending_deletion::PendingDeletion::parse_key(&dropped.key()).unwrap(), dropped);
-        assert!(pending_deletion::range().contains(&dropped.key()));
+        assert!(pending_deletion::undated_range().contains(&dropped.key()));
+        let dated = dropped.dated_key(Time::from_seconds(5));
+        assert_eq!(pending_deletion::PendingDeletion::parse_key(&dated).unwrap(), dropped);
+        assert_eq!(pending_deletion::undated_range().contains(&dated), dropped.token().is_none());
     }
     let at = Time { seconds: 3, nanos: 4 };
     assert_eq!(pending_deletion::decode(&pending_deletion::encode(at)).unwrap(), at);
@@ -254,7 +257,7 @@ fn dropped_things_round_trip() {
         assert_eq!(pending_deletion::decode(&token.encode()).unwrap(), at);
     }
     let old = pending_deletion::DroppedToken::decode(&pending_deletion::encode(at)).unwrap();
-    assert_eq!(old, pending_deletion::DroppedToken { at, branch: None, moved: None });
+    assert_eq!(old, pending_deletion::DroppedToken { at, branch: None, moved: None, is_destroyed: None });
 }
 
 #[test]

@@ -136,7 +136,7 @@ async fn the_more_results_remain_the_later_they_are_read_again() {
 
 #[tokio::test]
 async fn results_are_cleaned_up_while_a_part_of_the_store_is_down() {
-    let lake = Lake::new().await;
+    let lake = Lake::new().await.restarted_with(|settings| settings.small_token_rows = 0);
     lake.put("main", "a", "1").await;
     lake.commit("main").await;
     lake.world.clock.advance(Settings::default().request_lifetime);

@@ -20,7 +20,6 @@ use crate::context::Context;
 use crate::model::branch_address::BranchAddress;
 use crate::record::{self, BranchRecord, OpenLayer, RepositoryRecord};
 use crate::transaction::attempt::finish;
-use crate::transaction::branch_state::drop_tokens;
 
 /// Time that a writer waits for the branch's record to widen the fence. It is short, since the holder is usually another
 /// writer that does the same.
@@ -105,7 +104,7 @@ impl Context {
         if record.open.lanes <= self.fewest_lanes() {
             return fence.keep_open(txn);
         }
-        drop_tokens(txn, key, [record.open.token], self.now());
+        self.drop_tokens(txn, key, [record.open.token]);
         self.open_next_layer(record, fence.lanes_used());
         fence.seal(txn);
     }

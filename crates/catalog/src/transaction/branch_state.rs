@@ -1,7 +1,9 @@
 //! Checks and updates of a branch's record and layers.
 
+use std::sync::atomic::Ordering;
+
 use braid_kv::{ScanOptions, Transaction};
-use braid_types::{BranchName, Code, Error, LayerId, Result, StagingToken, Time};
+use braid_types::{BranchName, Code, Error, LayerId, Result, StagingToken};
 use bytes::Bytes;
 
 use crate::context::Context;
@@ -73,19 +75,33 @@ pub(crate) fn dirty(branch: &BranchName) -> Error {
     Error::new(Code::DirtyBranch, branch.as_str(), message)
 }
 
-/// Schedules the tokens of folded layers for clean-up. `branch` is the branch's key.
-pub(crate) fn drop_layers(txn: &mut dyn Transaction, branch: &Bytes, folded: &[SealedLayer], now: Time) {
-    drop_tokens(txn, branch, sealed_tokens(folded), now);
-}
+impl Context {
+    /// Schedules the tokens of folded layers for clean-up. `branch` is the branch's key.
+    pub(crate) fn drop_layers(&self, txn: &mut dyn Transaction, branch: &Bytes, folded: &[SealedLayer]) {
+        self.drop_tokens(txn, branch, sealed_tokens(folded));
+    }
 
-/// Schedules staging tokens for clean-up. `branch` is the branch's key.
-pub(crate) fn drop_tokens(
-    txn: &mut dyn Transaction,
-    branch: &Bytes,
-    tokens: impl IntoIterator<Item = StagingToken>,
-    now: Time,
-) {
-    for token in tokens {
-        txn.put(PendingDeletion::Token(token).key(), DroppedToken::of(branch, now).encode());
+    /// Schedules staging tokens for clean-up. `branch` is the branch's key.
+    pub(crate) fn drop_tokens(
+        &self,
+        txn: &mut dyn Transaction,
+        branch: &Bytes,
+        tokens: impl IntoIterator<Item = StagingToken>,
+    ) {
+        let record = DroppedToken::of(branch, self.now());
+        for token in tokens {
+            self.schedule_deletion(txn, PendingDeletion::Token(token), &record);
+        }
+    }
+
+    /// Writes a pending deletion. Its key has its time, unless an earlier release can still use the store.
+    pub(crate) fn schedule_deletion(
+        &self,
+        txn: &mut dyn Transaction,
+        what: PendingDeletion,
+        record: &DroppedToken,
+    ) {
+        let is_dated = self.groups_moves.load(Ordering::Relaxed);
+        txn.put(if is_dated { what.dated_key(record.at) } else { what.key() }, record.encode());
     }
 }

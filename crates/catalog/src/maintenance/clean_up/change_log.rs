@@ -7,13 +7,13 @@
 
 use std::collections::BTreeMap;
 
-use braid_kv::{ScanOptions, Transaction};
+use braid_kv::{KeyRange, ScanOptions, Transaction};
 use braid_types::{Result, StagingToken};
 use bytes::Bytes;
 
 use super::Cleaner;
 use crate::record::moved_change::{Origin, Owner};
-use crate::record::pending_deletion::{DroppedToken, PendingDeletion};
+use crate::record::pending_deletion::DroppedToken;
 use crate::record::{self, path_change};
 
 /// Maximum number of rows in a batch.
@@ -24,8 +24,9 @@ const BATCH_BYTES: usize = 4 << 20;
 impl Cleaner<'_> {
     /// Moves the rest of a token's change log. Returns the number of rows.
     pub(super) async fn move_changes(
-        &mut self,
+        &self,
         token: StagingToken,
+        record_key: &Bytes,
         mut dropped: DroppedToken,
     ) -> Result<usize> {
         let Some(owner) = dropped.branch.as_ref().map(|key| Owner::of_branch(key)).transpose()? else {
@@ -47,10 +48,27 @@ impl Cleaner<'_> {
                 txn.put(key, value);
                 count += 1;
             }
-            txn.put(PendingDeletion::Token(token).key(), dropped.encode());
+            txn.put(record_key.clone(), dropped.encode());
             self.commit(txn).await?;
         }
     }
+}
+
+/// Returns `false` only if the feed has all that is left of a token's change log, as it usually does.
+pub(super) async fn has_changes_to_move(
+    txn: &dyn Transaction,
+    token: StagingToken,
+    dropped: &DroppedToken,
+) -> Result<bool> {
+    let Some(branch) = &dropped.branch else { return Ok(false) };
+    let rows = txn.scan(&unmoved(token, dropped.moved.as_ref()), ScanOptions::first(BATCH_ROWS)).await?;
+    Ok(rows.len() == BATCH_ROWS
+        || !not_in_feed(txn, &Owner::of_branch(branch)?, token, rows).await?.is_empty())
+}
+
+fn unmoved(token: StagingToken, moved: Option<&Bytes>) -> KeyRange {
+    let all = path_change::range(&token);
+    moved.map_or(all.clone(), |moved| all.after(moved))
 }
 
 /// Returns whether the owner's repository exists. One that is being removed has no branches, and its log is
@@ -66,9 +84,7 @@ async fn next_rows(
     token: StagingToken,
     moved: Option<&Bytes>,
 ) -> Result<Vec<(Bytes, Bytes)>> {
-    let all = path_change::range(&token);
-    let range = moved.map_or(all.clone(), |moved| all.after(moved));
-    let mut rows = txn.scan(&range, ScanOptions::first(BATCH_ROWS)).await?;
+    let mut rows = txn.scan(&unmoved(token, moved), ScanOptions::first(BATCH_ROWS)).await?;
     let mut bytes = 0;
     let fits = |(_, value): &&(Bytes, Bytes)| {
         bytes += value.len();

@@ -1,12 +1,19 @@
 //! Finding the pending deletions that are due.
 //!
-//! Their keys tell neither time nor repository, so a search reads all of them. A long search makes all processes pause
-//! before the next, so that more nodes do not multiply the reads.
+//! Tokens and fences wait in queues by time, of which a search reads only the part that is due. It reads all other rows, which
+//! are few from data format 5 on. A long search makes all processes pause before the next, so that more nodes do not multiply
+//! the reads.
+//!
+//! A store with versions steps over each deleted row of a range for as long as it keeps them. So a search begins where the last
+//! one found its first row. Only a wrong clock can write before that, and an occasional full search finds such rows.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
+use braid_kv::{KeyRange, Snapshot};
 use braid_types::{RepositoryId, Result, Time};
+use bytes::Bytes;
 use futures::TryStreamExt;
 
 use super::SUBJECT;
@@ -14,7 +21,7 @@ use crate::context::{Context, Settings};
 use crate::jobs::tasks::Task;
 use crate::record::Row;
 use crate::record::moved_change::Owner;
-use crate::record::pending_deletion::{self, DroppedToken, PendingDeletion};
+use crate::record::pending_deletion::{self, DroppedToken, PendingDeletion, Queue, SearchStart};
 use crate::record::visit::{self, VisitRecord};
 use crate::transaction::attempt::finish;
 use crate::transaction::clock::is_waiting;
@@ -25,9 +32,57 @@ use crate::view::scan_rows;
 const ROWS_PER_SECOND: u64 = 10_000;
 const LONGEST_PAUSE: Duration = Duration::from_secs(300);
 
-type ByRepository = BTreeMap<RepositoryId, Vec<PendingDeletion>>;
+/// Seconds between the full searches of a process.
+const FULL_SEARCH_INTERVAL: u64 = 3600;
 
-pub(super) fn is_due(dropped: PendingDeletion, at: Time, now: Time, settings: &Settings) -> bool {
+/// A deletion that is due.
+#[derive(Debug, Clone)]
+pub(super) struct Due {
+    pub(super) what: PendingDeletion,
+    /// The key of its row.
+    pub(super) key: Bytes,
+}
+
+type ByRepository = BTreeMap<RepositoryId, Vec<Due>>;
+
+struct Search<'a> {
+    snapshot: Arc<dyn Snapshot>,
+    settings: &'a Settings,
+    now: Time,
+    due: ByRepository,
+    rows: u64,
+    /// The error of a row that could not be read.
+    read: Result<()>,
+}
+
+impl Search<'_> {
+    /// Collects what is due in a range. Returns the time of its first row, in Unix seconds.
+    async fn scan(&mut self, range: KeyRange) -> Result<Option<i64>> {
+        let mut rows = scan_rows(&self.snapshot, range);
+        let mut first = None;
+        while let Some((key, row)) = rows.try_next().await? {
+            self.rows += 1;
+            match decode(&key, &row) {
+                Ok((repository, what, at)) => {
+                    first.get_or_insert(at.seconds);
+                    if is_due(what, at, self.now, self.settings) {
+                        self.due.entry(repository).or_default().push(Due { what, key });
+                    }
+                }
+                Err(error) => self.read = Err(error),
+            }
+        }
+        Ok(first)
+    }
+
+    /// Collects the rows of a queue that have waited for `delay`. Returns where the next search can begin.
+    async fn scan_queue(&mut self, queue: Queue, from: i64, delay: Duration) -> Result<i64> {
+        let until = self.now.seconds.saturating_sub_unsigned(delay.as_secs());
+        Ok(self.scan(queue.range(from.min(until)..=until)).await?.unwrap_or(until))
+    }
+}
+
+fn is_due(dropped: PendingDeletion, at: Time, now: Time, settings: &Settings) -> bool {
     match dropped {
         PendingDeletion::Token(_) => now >= at.plus(settings.destroy_delay),
         PendingDeletion::Fence(_) => now >= at.plus(settings.fence_delay),
@@ -39,29 +94,29 @@ impl Context {
     /// Returns the deletions that are due, and the error of a row that could not be read.
     pub(super) async fn due_deletions(&self) -> Result<(ByRepository, Result<()>)> {
         let (snapshot, pause_key) = (self.snapshot().await?, visit::round_key(Task::CleanUp.name()));
-        let (mut due, mut read, now) = (ByRepository::new(), Ok(()), self.now());
+        let now = self.now();
         let pause: VisitRecord = load_row(&snapshot, &pause_key).await?.unwrap_or_default();
         if is_waiting(pause.due, now.seconds, LONGEST_PAUSE) {
-            return Ok((due, read));
+            return Ok((ByRepository::new(), Ok(())));
         }
-        let (mut rows, mut count) = (scan_rows(&snapshot, pending_deletion::range()), 0);
-        while let Some((key, row)) = rows.try_next().await? {
-            count += 1;
-            match decode(&key, &row) {
-                Ok((id, dropped, at)) if is_due(dropped, at, now, &self.settings) => {
-                    due.entry(id).or_default().push(dropped);
-                }
-                decoded => read = read.and(decoded.map(drop)),
-            }
+        let mut start = *self.deletion_search.lock();
+        if start.last_full_search.abs_diff(now.seconds) >= FULL_SEARCH_INTERVAL {
+            start = SearchStart { last_full_search: now.seconds, ..SearchStart::default() };
         }
-        if count >= ROWS_PER_SECOND {
-            let next = self.now().plus(Duration::from_secs(count / ROWS_PER_SECOND).min(LONGEST_PAUSE));
+        let settings = &self.settings;
+        let mut search = Search { snapshot, settings, now, due: ByRepository::new(), rows: 0, read: Ok(()) };
+        search.scan(pending_deletion::undated_range()).await?;
+        start.tokens = search.scan_queue(Queue::Tokens, start.tokens, settings.destroy_delay).await?;
+        start.fences = search.scan_queue(Queue::Fences, start.fences, settings.fence_delay).await?;
+        *self.deletion_search.lock() = start;
+        if search.rows >= ROWS_PER_SECOND {
+            let next = self.now().plus(Duration::from_secs(search.rows / ROWS_PER_SECOND).min(LONGEST_PAUSE));
             let mut txn = self.begin().await?;
             txn.put(pause_key, VisitRecord { due: next.seconds, ..pause }.to_row());
             // After a lost race, another process has set the pause.
             let _ = finish(txn, SUBJECT).await?;
         }
-        Ok((due, read))
+        Ok((search.due, search.read))
     }
 }
 

@@ -20,7 +20,7 @@ use crate::record::reflog::ReflogDate;
 use crate::record::request::Answer;
 use crate::record::{self, BranchRecord, RepositoryRecord, SealedLayer, staged};
 use crate::transaction::attempt::{Attempt, Attempts, lost_race};
-use crate::transaction::branch_state::{drop_layers, is_clean, take_folded};
+use crate::transaction::branch_state::{is_clean, take_folded};
 use crate::transaction::load::load_writable;
 use crate::transaction::reflog::{LoggedMove, load_newest_date};
 use crate::transaction::whole_fence::whole_fence;
@@ -253,13 +253,12 @@ impl Plan<'_> {
     }
 
     fn write(&self, txn: &mut Write, records: &[(BranchRecord, Vec<SealedLayer>)]) {
-        let now = self.context.now();
         for (key, commit) in &self.commits {
             txn.put(key.clone(), commit.clone());
         }
         for (key, (record, folded)) in self.updates.keys().zip(records) {
             txn.put(key.clone(), record.encode());
-            drop_layers(&mut **txn, key, folded, now);
+            self.context.drop_layers(&mut **txn, key, folded);
         }
         write_rows(&mut **txn, &self.verdicts);
         for pending in self.pending_copies() {

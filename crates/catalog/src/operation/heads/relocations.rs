@@ -19,7 +19,7 @@ use crate::guards::gc::Admission;
 use crate::operation::layers::fold::FoldedLayers;
 use crate::record::{self, BranchRecord, RepositoryRecord};
 use crate::transaction::attempt::finish;
-use crate::transaction::branch_state::{drop_layers, take_folded};
+use crate::transaction::branch_state::take_folded;
 use crate::transaction::load::load_branch;
 
 impl Plan<'_> {
@@ -84,7 +84,7 @@ impl Plan<'_> {
             }
         }
         let key = record::branch::key(&repository.id, branch);
-        drop_layers(&mut *txn, &key, &folded, context.now());
+        context.drop_layers(&mut *txn, &key, &folded);
         txn.put(key, BranchRecord { base: tree, ..record }.encode());
         // Losing this race is harmless: the layers stay for a later commit.
         finish(txn, branch.as_str()).await.map(drop)

@@ -23,9 +23,9 @@ use crate::context::fold_queue::NEARLY_FULL;
 use crate::model::branch_address::BranchAddress;
 use crate::operation::parts::check_moved_path;
 use crate::record::branch::widest_fence;
+use crate::record::pending_deletion::{DroppedToken, PendingDeletion};
 use crate::record::{self, BranchRecord, Layer, RepositoryRecord, SealedLayer, staged};
 use crate::transaction::attempt::finish;
-use crate::transaction::branch_state::drop_tokens;
 use crate::transaction::load::{load_branch, load_writable};
 use crate::view::{Changes, Composed, Reads, Stack, View, staged_changes};
 
@@ -181,7 +181,9 @@ impl Join<'_> {
     async fn schedule_clean_up(&self, token: StagingToken) -> Result<()> {
         let key = record::branch::key(&self.repository.id, self.name);
         let mut txn = self.context.begin().await?;
-        drop_tokens(&mut *txn, &key, [token], self.context.now().plus(self.context.settings.fence_delay));
+        let record = DroppedToken::of(&key, self.context.now().plus(self.context.settings.fence_delay));
+        // The key has no time, so that the transaction that publishes the rows finds it.
+        txn.put(PendingDeletion::Token(token).key(), record.encode());
         finish(txn, self.name.as_str()).await?.into_result()
     }
 

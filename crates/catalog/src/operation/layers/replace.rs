@@ -15,7 +15,7 @@ use crate::record::commit_job::{self, JobRecord};
 use crate::record::pending_deletion::PendingDeletion;
 use crate::record::{self, BranchRecord, RepositoryRecord, SealedLayer};
 use crate::transaction::attempt::finish;
-use crate::transaction::branch_state::{drop_layers, lock_branch, take_folded};
+use crate::transaction::branch_state::{lock_branch, take_folded};
 use crate::transaction::load::load_row;
 use crate::transaction::stagers::load_stagers;
 use crate::view::Reads;
@@ -77,7 +77,7 @@ impl Context {
             return Ok(false);
         }
         let key = record::branch::key(&repository.id, name);
-        drop_layers(&mut *txn, &key, &taken, self.now());
+        self.drop_layers(&mut *txn, &key, &taken);
         txn.put(key, record.encode());
         let is_done = finish(txn, name.as_str()).await?.is_done();
         if is_done {

@@ -17,7 +17,7 @@ use crate::record::reflog::{BranchRemains, ReflogAction};
 use crate::record::request::Answer;
 use crate::record::{self, BranchRecord, RepositoryRecord};
 use crate::transaction::attempt::Attempt;
-use crate::transaction::branch_state::{dirty, drop_tokens, is_clean};
+use crate::transaction::branch_state::{dirty, is_clean};
 use crate::transaction::load::{load_branch, load_repository, load_row, load_writable};
 use crate::transaction::page::{Names, Page, PageRequest, PageStart, page_of};
 use crate::transaction::reflog::LoggedMove;
@@ -155,7 +155,7 @@ impl Context {
         };
         held.seal(&mut *txn);
         let key = record::branch::key(&repository.id, name);
-        drop_tokens(&mut *txn, &key, branch.tokens(), self.now());
+        self.drop_tokens(&mut *txn, &key, branch.tokens());
         txn.delete(key);
         txn.delete(attributes_key);
         let what = RefMove::new(RefEvent::BranchDeleted, name.as_str(), Some(branch.head), None);

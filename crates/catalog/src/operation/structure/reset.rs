@@ -14,7 +14,6 @@ use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::request::Answer;
 use crate::record::{BranchRecord, RepositoryRecord};
 use crate::transaction::attempt::{Attempt, retry};
-use crate::transaction::branch_state::drop_tokens;
 use crate::transaction::whole_fence::hold_branch;
 use crate::transaction::write::{Opened, Request};
 
@@ -63,7 +62,7 @@ impl Context {
         held.seal(&mut *txn);
         Box::pin(self.check_discarded(&repository, branch, &current)).await?;
         let key = record::branch::key(&repository.id, branch);
-        drop_tokens(&mut *txn, &key, current.tokens(), self.now());
+        self.drop_tokens(&mut *txn, &key, current.tokens());
         let record =
             BranchRecord { sealed: Vec::new(), open: self.fresh_layer(), hot_paths: Vec::new(), ..current };
         txn.put(key, record.encode());

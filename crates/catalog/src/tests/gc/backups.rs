@@ -104,15 +104,29 @@ async fn a_standby_leaves_no_manifest_of_packs_that_a_restore_could_take() {
 }
 
 #[tokio::test]
-async fn staged_rows_stay_while_a_backup_runs() {
+async fn no_staged_rows_are_destroyed_while_a_backup_runs() {
     let bucket = Bucket::new().await;
     bucket.put("main", "a").await;
     bucket.lake.commit("main").await;
     bucket.lake.world.clock.advance(DAY);
     let backup = begin(&bucket, None).await.unwrap();
-    assert_eq!(bucket.lake.clean_up().await.tokens, 0);
+    let destroyer = bucket.lake.restarted_with(|settings| settings.small_token_rows = 0);
+    assert_eq!(destroyer.clean_up().await.tokens, 0);
     finish(&bucket, backup).await;
-    assert!(bucket.lake.clean_up().await.tokens > 0);
+    assert!(destroyer.clean_up().await.tokens > 0);
+}
+
+#[tokio::test]
+async fn a_running_backup_still_reads_the_rows_that_a_transaction_deletes() {
+    let bucket = Bucket::new().await;
+    bucket.put("main", "a").await;
+    let row = crate::record::staged::key(&bucket.lake.record_of("main").await.open.token, b"a");
+    bucket.lake.commit("main").await;
+    bucket.lake.world.clock.advance(DAY);
+    begin(&bucket, None).await.unwrap();
+    let held = bucket.lake.world.kv.held_snapshot().await.unwrap();
+    assert_eq!(bucket.lake.clean_up().await.tokens, 1);
+    assert!(held.get(&row).await.unwrap().is_some());
 }
 
 #[tokio::test]

@@ -1,0 +1,161 @@
+//! Removal of dropped staging tokens.
+//!
+//! A token goes in two steps. Its content goes once no snapshot can see it, after its [change log](super::change_log) was
+//! moved out. Its fence stays longer, because a late writer must find the token sealed.
+//!
+//! Small tokens are deleted by transaction, many at once. A large one is destroyed as a range, which costs every store of a
+//! cluster a call and bypasses snapshots. Before that, the store resolves all locks left by dead transactions, since the key
+//! that decides one of them may be in that range.
+
+use braid_kv::{KeyRange, ScanOptions, Transaction};
+use braid_types::{Code, Result, StagingToken};
+use bytes::Bytes;
+use futures::{StreamExt, TryStreamExt, stream};
+
+use super::change_log::has_changes_to_move;
+use super::due::Due;
+use super::{BATCH, Cleaner};
+use crate::record::pending_deletion::{DroppedToken, PendingDeletion};
+use crate::record::staged;
+
+/// The number of tokens whose keys are in memory together.
+const GROUP: usize = 64;
+
+/// The number of tokens that are read concurrently.
+const READ_AT_ONCE: usize = 8;
+
+/// A step of a token's removal that is due.
+struct Step {
+    /// The key of `record`.
+    key: Bytes,
+    record: DroppedToken,
+    token: StagingToken,
+    is_fence: bool,
+    has_changes_to_move: bool,
+    /// The keys to delete, or `None` if the range must be destroyed.
+    rows: Option<Vec<Bytes>>,
+}
+
+impl Step {
+    fn range(&self) -> KeyRange {
+        if self.is_fence { staged::whole_range(&self.token) } else { staged::content_range(&self.token) }
+    }
+}
+
+impl Cleaner<'_> {
+    /// Takes the next step for each of these tokens.
+    pub(super) async fn remove_tokens(&self, due: &[Due]) -> Result<()> {
+        let mut reachable = Ok(());
+        for group in due.chunks(GROUP) {
+            self.lease.keep(self.context).await?;
+            self.context.checked_now().await?;
+            let steps = self.plan_steps(group).await?;
+            for step in steps.iter().filter(|step| step.has_changes_to_move) {
+                let changes = self.move_changes(step.token, &step.key, step.record.clone()).await?;
+                self.report.lock().changes += changes;
+            }
+            let (small, large): (Vec<_>, Vec<_>) = steps.into_iter().partition(|step| step.rows.is_some());
+            self.delete_small(&small).await?;
+            if reachable.is_ok() {
+                match self.destroy_large(&large).await {
+                    // Destroying a range needs every part of the store, but deleting rows does not.
+                    Err(error) if error.code() == Code::Unavailable => reachable = Err(error),
+                    destroyed => destroyed?,
+                }
+            }
+        }
+        reachable
+    }
+
+    /// No snapshot is as old as the last writer of a token that is due, so its rows no longer change.
+    async fn plan_steps(&self, group: &[Due]) -> Result<Vec<Step>> {
+        let txn = self.context.begin().await?;
+        let keys: Vec<_> = group.iter().map(|due| due.key.clone()).collect();
+        let mut plans = Vec::new();
+        for (due, row) in group.iter().zip(txn.get_many(&keys).await?) {
+            if let Some((token, row)) = due.what.token().zip(row) {
+                plans.push(self.plan_step(&*txn, due, token, DroppedToken::decode(&row)?));
+            }
+        }
+        stream::iter(plans).buffered(READ_AT_ONCE).try_collect().await
+    }
+
+    async fn plan_step(
+        &self,
+        txn: &dyn Transaction,
+        due: &Due,
+        token: StagingToken,
+        record: DroppedToken,
+    ) -> Result<Step> {
+        let is_fence = matches!(due.what, PendingDeletion::Fence(_));
+        let has_changes_to_move = !is_fence && has_changes_to_move(txn, token, &record).await?;
+        let mut step =
+            Step { key: due.key.clone(), record, token, is_fence, has_changes_to_move, rows: None };
+        // A range that looks empty after it was destroyed may still have rows on a replica that lagged or was down. Earlier
+        // releases have destroyed the content behind each of their fences.
+        if !step.record.is_destroyed.unwrap_or(is_fence) {
+            let most = self.context.settings.small_token_rows;
+            let rows = txn.scan(&step.range(), ScanOptions::first(most + 1).keys_only()).await?;
+            step.rows = (rows.len() <= most).then(|| rows.into_iter().map(|(key, _)| key).collect());
+        }
+        Ok(step)
+    }
+
+    /// Deletes in transactions of about [`BATCH`] rows.
+    async fn delete_small(&self, steps: &[Step]) -> Result<()> {
+        let mut rows = 0;
+        let mut first = 0;
+        for (index, step) in steps.iter().enumerate() {
+            rows += step.rows.as_ref().map_or(0, Vec::len);
+            if rows >= BATCH || index + 1 == steps.len() {
+                self.complete(&steps[first..=index]).await?;
+                rows = 0;
+                first = index + 1;
+            }
+        }
+        Ok(())
+    }
+
+    async fn destroy_large(&self, steps: &[Step]) -> Result<()> {
+        for step in steps {
+            // A backup's snapshot may still see the content. One that begins after this check has the moved rows.
+            if !step.is_fence && self.context.has_running_backup(self.context.checked_now().await?).await? {
+                continue;
+            }
+            self.lease.keep(self.context).await?;
+            let mut txn = self.begin().await?;
+            let Some(row) = txn.get(&step.key).await? else { continue };
+            txn.put(
+                step.key.clone(),
+                DroppedToken { is_destroyed: Some(true), ..DroppedToken::decode(&row)? }.encode(),
+            );
+            self.commit(txn).await?;
+            // A paused holder may destroy the range late, which is safe: nothing will ever refer to it.
+            self.context.parts.kv.destroy(step.range()).await?;
+            self.complete(std::slice::from_ref(step)).await?;
+        }
+        Ok(())
+    }
+
+    /// Deletes the rows and the records of steps, and schedules the removal of the fences that are left.
+    async fn complete(&self, steps: &[Step]) -> Result<()> {
+        let now = self.context.now();
+        let mut txn = self.begin().await?;
+        for step in steps {
+            step.rows.iter().flatten().for_each(|key| txn.delete(key.clone()));
+            txn.delete(step.key.clone());
+            if !step.is_fence {
+                let branch = step.record.branch.clone();
+                let fence =
+                    DroppedToken { at: now, branch, moved: None, is_destroyed: Some(step.rows.is_none()) };
+                self.context.schedule_deletion(&mut *txn, PendingDeletion::Fence(step.token), &fence);
+            }
+        }
+        self.commit(txn).await?;
+        let fences = steps.iter().filter(|step| step.is_fence).count();
+        let mut report = self.report.lock();
+        report.fences += fences;
+        report.tokens += steps.len() - fences;
+        Ok(())
+    }
+}
