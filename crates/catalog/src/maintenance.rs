@@ -7,3 +7,4 @@ mod durability;
 pub(crate) mod fsck;
 pub(crate) mod garbage;
 pub(crate) mod jobs;
+mod worker_tasks;

@@ -5,6 +5,7 @@
 
 mod cuts;
 pub(crate) mod diff;
+pub(crate) mod job_part;
 mod task;
 
 use std::sync::Arc;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_cache::Workers;
-use braid_catalog::{Catalog, PartWorkers};
+use braid_catalog::{Catalog, GcStore, PartWorkers};
 use braid_types::Result;
 use bytes::Bytes;
 
@@ -31,8 +31,11 @@ impl PartWorkers for RemoteParts {
     }
 }
 
-/// Computes parts of trees for other processes.
-pub struct PartComputer(Catalog);
+/// Computes parts of trees and of jobs for other processes.
+pub struct PartComputer {
+    catalog: Catalog,
+    store: Arc<dyn GcStore>,
+}
 
 impl PartComputer {
     /// Computes a part.
@@ -41,13 +44,13 @@ impl PartComputer {
     /// If a store fails, or the other process runs a different version of Braid.
     #[boxed]
     pub async fn compute(&self, task: Bytes) -> Result<Bytes> {
-        self.0.compute_part(task).await
+        self.catalog.compute_task(task, Arc::clone(&self.store)).await
     }
 }
 
 impl Metadata {
     /// Returns a computer of tree parts that uses this service's stores.
     pub fn part_computer(&self) -> PartComputer {
-        PartComputer(self.service.catalog.clone())
+        PartComputer { catalog: self.service.catalog.clone(), store: self.service.namespaces.clone() }
     }
 }
