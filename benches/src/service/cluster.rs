@@ -9,6 +9,7 @@
 pub(super) mod billion;
 mod commits;
 pub(super) mod gc;
+mod limits;
 mod reads;
 mod stores;
 

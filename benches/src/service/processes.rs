@@ -39,6 +39,10 @@ impl Process {
         Ok(Self { child, grpc, http })
     }
 
+    pub(super) fn id(&self) -> anyhow::Result<u32> {
+        self.child.id()
+    }
+
     /// Returns the CPU time used so far.
     pub(super) fn computed(&self) -> anyhow::Result<Duration> {
         braid_bench::processor_time(self.child.id()?)

@@ -155,7 +155,7 @@ pub struct Settings {
     pub upload_grace: Duration,
     /// Time for which a new file of a table is safe from garbage collection. Must exceed the longest write to a table.
     pub table_grace: Duration,
-    /// Number of objects whose changes a garbage collection buffers in memory, at about 200 bytes each.
+    /// Maximum number of objects whose changes a garbage collection buffers in memory. A small budget lowers it. At least 1.
     pub gc_buffer_rows: usize,
     /// Approximate number of changes appended to the feed in one transaction.
     pub feed_batch: usize,

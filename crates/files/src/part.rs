@@ -52,18 +52,31 @@ impl Part {
         }
     }
 
-    pub(crate) async fn read(&self, store: &dyn FileStore) -> Result<Bytes> {
-        let check = |bytes: Bytes| match xxh3_64(&bytes) == self.checksum {
-            true => Ok(bytes),
+    fn verify(&self, bytes: &[u8]) -> Result<()> {
+        match xxh3_64(bytes) == self.checksum {
+            true => Ok(()),
             false => Err(damaged(&self.name, format!("the checksum at byte {} is wrong", self.start))),
-        };
+        }
+    }
+
+    pub(crate) async fn read(&self, store: &dyn FileStore) -> Result<Bytes> {
+        let check = |bytes: Bytes| self.verify(&bytes).map(|()| bytes);
         read_checked(store, &self.name, self.start..self.end, check).await?
     }
 
     /// Reads a message that a [`PartsWriter`] wrote.
     pub async fn message<M: Message + Default>(&self, store: &dyn FileStore) -> Result<M> {
-        let plain =
-            zstd::decode_all(&self.read(store).await?[..]).map_err(|error| damaged(&self.name, error))?;
+        self.unpack(&self.read(store).await?)
+    }
+
+    /// Like [`message`](Self::message), for a caller that has read the part's bytes together with others.
+    pub fn message_in<M: Message + Default>(&self, bytes: &[u8]) -> Result<M> {
+        self.verify(bytes)?;
+        self.unpack(bytes)
+    }
+
+    fn unpack<M: Message + Default>(&self, bytes: &[u8]) -> Result<M> {
+        let plain = zstd::decode_all(bytes).map_err(|error| damaged(&self.name, error))?;
         M::decode(&plain[..]).map_err(|error| damaged(&self.name, error))
     }
 }

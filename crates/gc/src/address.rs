@@ -1,6 +1,5 @@
 //! Addresses of uploads: `PLACE data/PARTITION/ID`. Objects under other names are never garbage.
 
-use std::collections::{HashMap, HashSet};
 use std::fmt;
 
 use braid_types::xid;
@@ -57,32 +56,6 @@ impl fmt::Display for Address {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let [partition, id] = self.parts().map(xid::encode);
         write!(f, "data/{partition}/{id}")
-    }
-}
-
-/// Objects that are retained even if no range of the repository refers to them. Stored as hashes: a collision
-/// only retains an extra object.
-#[derive(Debug, Clone, Default)]
-pub struct Pins {
-    hashes: HashSet<u64>,
-    fingerprints: HashMap<u32, u64>,
-}
-
-impl Pins {
-    /// Pins an object.
-    pub fn insert(&mut self, address: Address) {
-        if self.hashes.insert(address.digest()) {
-            *self.fingerprints.entry(address.shard()).or_default() ^= address.digest();
-        }
-    }
-
-    pub(crate) fn contains(&self, address: Address) -> bool {
-        self.hashes.contains(&address.digest())
-    }
-
-    /// Returns a number that changes whenever the pins of a shard change.
-    pub(crate) fn fingerprint(&self, shard: u32) -> u64 {
-        self.fingerprints.get(&shard).copied().unwrap_or_default()
     }
 }
 

@@ -54,11 +54,10 @@ struct HeldObjects {
 
 /// A count in progress. The default branch comes first, then the other refs.
 pub struct Holdings<'a> {
-    ledger: &'a mut Ledger,
+    ledger: &'a Ledger,
     reader: &'a TreeReader,
     progress: &'a dyn Progress,
     places: Arc<[String]>,
-    buffer_rows: usize,
     nodes: Vec<Node>,
     /// The node of each file. All files of the default branch have that of [`Self::DEFAULT_BRANCH`].
     files: HashMap<FileId, u32>,
@@ -72,29 +71,16 @@ impl<'a> Holdings<'a> {
     /// The holder of the default branch.
     pub const DEFAULT_BRANCH: Holder = Holder(0);
 
-    /// Begins a count of the uploads in `places`. More than `buffer_rows` objects are spilled to new files of the ledger.
+    /// Begins a count of the uploads in `places`. What exceeds the ledger's buffer is spilled to new files of it.
     pub fn new(
-        ledger: &'a mut Ledger,
+        ledger: &'a Ledger,
         reader: &'a TreeReader,
         progress: &'a dyn Progress,
         places: Arc<[String]>,
-        buffer_rows: usize,
     ) -> Self {
         let (files, unread_ranges, buffer, buffered_rows, spilled) = Default::default();
         let nodes = vec![Node::default()];
-        Self {
-            ledger,
-            reader,
-            progress,
-            places,
-            buffer_rows,
-            nodes,
-            files,
-            unread_ranges,
-            buffer,
-            buffered_rows,
-            spilled,
-        }
+        Self { ledger, reader, progress, places, nodes, files, unread_ranges, buffer, buffered_rows, spilled }
     }
 
     /// Adds a ref other than the default branch.
@@ -154,7 +140,7 @@ impl<'a> Holdings<'a> {
             self.buffer.entry(object.digest as u8).or_default().rows.push(object);
             self.buffered_rows += 1;
         }
-        if self.buffered_rows < self.buffer_rows {
+        if self.buffered_rows < self.ledger.files.buffer_rows {
             return Ok(());
         }
         let mut file = self.ledger.new_file();
@@ -162,7 +148,7 @@ impl<'a> Holdings<'a> {
             self.spilled.entry(shard).or_default().push(file.add(&objects));
         }
         self.buffered_rows = 0;
-        file.finish(&*self.ledger.store).await
+        file.finish(&*self.ledger.files.store).await
     }
 
     /// Returns what each of these refs holds.
@@ -217,7 +203,7 @@ impl<'a> Holdings<'a> {
     async fn count_shard(&mut self, shard: u8) -> Result<()> {
         let mut objects = self.buffer.remove(&shard).unwrap_or_default().rows;
         for part in self.spilled.remove(&shard).unwrap_or_default() {
-            objects.append(&mut part.message::<HeldObjects>(&*self.ledger.store).await?.rows);
+            objects.append(&mut part.message::<HeldObjects>(&*self.ledger.files.store).await?.rows);
         }
         objects.sort_unstable_by_key(|object| (object.digest, object.node));
         objects.dedup_by_key(|object| (object.digest, object.node));

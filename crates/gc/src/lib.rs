@@ -6,27 +6,41 @@
 //! without references is *condemned*, with the time at which that was detected. Losing the ledger is safe: an
 //! update of an empty one counts everything again.
 //!
+//! Counts are stored as sorted runs of differences, so an update writes what has changed. [`Workers`] compute a large one.
+//!
 //! That time promises that nothing has used the file since, which backups rely on. An update sees only the present, so its
 //! caller also passes the uses that may have come and gone: [`Reuses`], and trees that were [dropped](Update::found_dropped_trees).
 
 mod address;
+mod counts;
 mod export;
+mod file_table;
 mod holdings;
 mod ledger;
+mod manifest;
+mod migration;
 mod object_rows;
+mod pins;
 mod report;
 mod retention;
 mod reuse;
+mod run;
 mod squashes;
+mod task;
+#[cfg(test)]
+mod tests;
 mod tree_reader;
 mod update;
 
-pub use address::{Address, Partition, Pins};
+pub use address::{Address, Partition};
 pub use export::{commits_csv, uncommitted_parquet};
 pub use holdings::{Holder, Holding, Holdings};
-pub use ledger::{Condemned, Ledger, Manifest};
+pub use ledger::{Condemned, DuePosition, Ledger};
+pub use manifest::Manifest;
+pub use pins::Pins;
 pub use retention::{Doubt, FormerHead, Graph, Node, Policy, raise_times};
 pub use reuse::Reuses;
 pub use squashes::add_bases_of_squashes;
-pub use tree_reader::{Progress, TreeReader};
+pub use task::{ListedPage, Listing, Sources, Workers};
+pub use tree_reader::{Progress, TreeReader, with_steps};
 pub use update::{Scope, TreeState, Update};

@@ -1,4 +1,4 @@
-//! The ledger's object rows. A delta has the same form as a row, and is added to it.
+//! The ledger's object rows. A difference has the same form as a row, and is added to it.
 
 use std::collections::HashMap;
 
@@ -7,6 +7,7 @@ use bytes::Bytes;
 use prost::Message;
 
 use crate::address::Address;
+use crate::run::Row;
 
 /// Number of leading directories of a path that a plan shows.
 const PREFIX_DEPTH: usize = 2;
@@ -32,12 +33,33 @@ pub(crate) struct ObjectRow {
     /// Generation and id of the last commit that had the object, and its prefix there; empty if none is known.
     #[prost(bytes = "bytes", tag = "8")]
     pub(crate) origin: Bytes,
+    /// In a change: a live range has the object, so it has references whatever its count was.
+    #[prost(bool, tag = "9")]
+    pub(crate) is_live: bool,
 }
 
-#[derive(Clone, PartialEq, Message)]
-pub(crate) struct ObjectRows {
-    #[prost(message, repeated, tag = "1")]
-    pub(crate) rows: Vec<ObjectRow>,
+impl Row for ObjectRow {
+    type Key = [u8; 24];
+
+    fn key(&self) -> Self::Key {
+        let words = [self.high.to_be_bytes(), self.middle.to_be_bytes(), self.low.to_be_bytes()];
+        *words.as_flattened().first_chunk().expect("three words have 24 bytes")
+    }
+
+    fn references(&self) -> i64 {
+        self.references
+    }
+
+    fn add(&mut self, other: Self) {
+        self.references += other.references;
+        self.is_live |= other.is_live;
+        self.bytes = self.bytes.max(other.bytes);
+        self.place = self.place.max(other.place);
+        self.condemned = self.condemned.max(other.condemned);
+        if other.origin > self.origin {
+            self.origin = other.origin;
+        }
+    }
 }
 
 impl ObjectRow {
@@ -47,6 +69,15 @@ impl ObjectRow {
         let (place, Address([high, middle, low])) = Address::parse(address)?;
         let place = places.iter().position(|own| place.is_empty() || own == place).map(|index| index as u32);
         Some(Self { high, middle, low, bytes, place, ..Self::default() })
+    }
+
+    /// Returns a row of the counts. It needs no size, which comes with the loss of a reference.
+    pub(crate) fn count(&self, references: i64) -> Self {
+        Self { references, bytes: 0, condemned: None, origin: Bytes::new(), is_live: false, ..*self }
+    }
+
+    pub(crate) fn without_references(&self) -> Self {
+        Self { references: 0, ..self.clone() }
     }
 
     pub(crate) fn address(&self) -> Address {
@@ -66,8 +97,13 @@ pub(crate) struct Origins {
 }
 
 impl Origins {
-    pub(crate) fn new((generation, id): (u32, CommitId)) -> Self {
-        Self { commit: [&generation.to_be_bytes()[..], id.as_bytes()].concat(), last: Bytes::new() }
+    /// Encodes a commit for [`new`](Self::new).
+    pub(crate) fn commit((generation, id): (u32, CommitId)) -> Vec<u8> {
+        [&generation.to_be_bytes()[..], id.as_bytes()].concat()
+    }
+
+    pub(crate) fn new(commit: Vec<u8>) -> Self {
+        Self { commit, last: Bytes::new() }
     }
 
     pub(crate) fn of(&mut self, path: &[u8]) -> Bytes {
@@ -90,19 +126,14 @@ impl Sums {
         let Some(sum) = self.0.get_mut(&row.address()) else {
             return self.0.insert(row.address(), row).is_none();
         };
-        sum.references += row.references;
-        sum.place = sum.place.max(row.place);
-        sum.condemned = sum.condemned.max(row.condemned);
-        if row.origin > sum.origin {
-            sum.origin = row.origin;
-        }
+        sum.add(row);
         false
     }
 
-    /// Returns the rows in order, which compresses well.
-    pub(crate) fn into_rows(self) -> ObjectRows {
+    /// Returns the rows in key order.
+    pub(crate) fn into_rows(self) -> Vec<ObjectRow> {
         let mut rows: Vec<_> = self.0.into_values().collect();
         rows.sort_unstable_by_key(ObjectRow::address);
-        ObjectRows { rows }
+        rows
     }
 }

@@ -6,6 +6,8 @@ use braid_boxed::boxed;
 use braid_types::{Garbage, GcPlan, GcShare, Result};
 
 use crate::ledger::Ledger;
+use crate::object_rows::ObjectRow;
+use crate::run::Cursor;
 
 /// Maximum number of shares of one kind in a plan.
 const SHARES: usize = 100;
@@ -35,8 +37,13 @@ impl Ledger {
     pub async fn report(&self) -> Result<GcPlan> {
         let (mut by_commit, mut by_prefix, mut uncommitted) =
             (Shares::default(), Shares::default(), Garbage::default());
-        for shard in self.manifest.due_shards(i64::MAX) {
-            for row in self.objects(shard).await?.rows.iter().filter(|row| row.condemned.is_some()) {
+        let mut rows = Cursor::<ObjectRow>::for_neighbours(&self.files.store);
+        for (_, run) in self.manifest.due_shards(i64::MAX) {
+            rows.open(run);
+            while let Some(row) = rows.next().await? {
+                if row.condemned.is_none() {
+                    continue;
+                }
                 if let Some((commit, prefix)) = row.origin() {
                     by_commit.add(commit.to_hex(), row.bytes);
                     by_prefix.add(String::from_utf8_lossy(prefix).into_owned(), row.bytes);

@@ -1,7 +1,9 @@
 //! A reader of tree files that bypasses the caches, which a collection would flood.
 
 use std::collections::HashSet;
+use std::pin::pin;
 use std::sync::Arc;
+use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_tree::{EntryView, FileId, Metarange, Pool, RangeStore, TreeError, open_range, visit_entries};
@@ -18,6 +20,17 @@ pub(crate) const READ_AHEAD: usize = 8;
 pub trait Progress: Send + Sync {
     /// Called after each step, with the number of files that it read. An error stops the work.
     async fn step(&self, files_read: u64) -> Result<()>;
+}
+
+/// Waits for `work`, and reports a step each second, by which a job keeps its lease.
+pub async fn with_steps<T>(progress: &dyn Progress, work: impl Future<Output = Result<T>>) -> Result<T> {
+    let mut work = pin!(work);
+    loop {
+        match tokio::time::timeout(Duration::from_secs(1), &mut work).await {
+            Ok(ended) => return ended,
+            Err(_) => progress.step(0).await?,
+        }
+    }
 }
 
 /// A reader of one repository's trees.

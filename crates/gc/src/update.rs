@@ -4,21 +4,29 @@
 //! The contents of an expired commit are condemned no earlier than the commit expired, so a commit in
 //! quarantine is complete.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+mod judge;
+mod objects;
+mod witnesses;
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::mem::take;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_files::Part;
-use braid_tree::{EntryView, FileId, MetarangeKind, identify_unlabelled};
-use braid_types::{Code, CommitId, Error, MetarangeId, RangeId, Result};
-use bytes::Bytes;
+use braid_tree::{FileId, MetarangeKind, identify_unlabelled};
+use braid_types::{CommitId, MetarangeId, RangeId, Result};
 use futures::{StreamExt, TryStreamExt, stream};
 
-use crate::address::Pins;
-use crate::ledger::{FileRow, Ledger};
-use crate::object_rows::{ObjectRow, ObjectRows, Origins, Sums};
+use self::objects::ObjectChanges;
+use self::witnesses::Witnesses;
+use crate::counts::checked_count;
+use crate::file_table::FileTable;
+use crate::ledger::Ledger;
+use crate::object_rows::Origins;
+use crate::pins::Pins;
 use crate::reuse::Reuses;
-use crate::tree_reader::{Progress, READ_AHEAD, TreeReader, if_present};
+use crate::task::{Computer, RangeChange, Sources, Workers};
+use crate::tree_reader::{Progress, READ_AHEAD, if_present, with_steps};
 
 /// The liveness of a tree. If a tree has several states, the greatest applies.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -36,8 +44,10 @@ pub enum TreeState {
 
 /// The inputs of an update.
 pub struct Scope<'a> {
-    /// The reader of the repository's trees.
-    pub reader: &'a TreeReader,
+    /// The repository's trees and uploads.
+    pub sources: Sources<'a>,
+    /// The processes that share a large update.
+    pub workers: &'a dyn Workers,
     /// The receiver of progress reports.
     pub progress: &'a dyn Progress,
     /// The locations of the repository's own uploads, each ending in `/`. The storage namespace is first.
@@ -48,50 +58,62 @@ pub struct Scope<'a> {
     pub now: i64,
     /// Number of seconds for which an upload can be linked. It is not condemned during that time.
     pub grace: i64,
-    /// Maximum number of object changes buffered in memory. More are spilled to a file.
-    pub buffer_rows: usize,
 }
 
 /// A change of a file's reference count. A change of 0 condemns a dead file again.
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Default)]
 struct Change {
     references: i64,
     commit: Option<(u32, CommitId)>,
+    /// Whether a file that has died lists it, and one that has become live. With both, it is live throughout.
+    was_live: bool,
+    is_live: bool,
+    min_key: Vec<u8>,
+}
+
+impl Change {
+    /// Adds the change of a file that lists this one.
+    fn add(&mut self, parent: &Self, min_key: &[u8]) {
+        self.references += parent.references;
+        self.commit = self.commit.max(parent.commit);
+        self.was_live |= parent.references < 0;
+        self.is_live |= parent.references > 0;
+        min_key.clone_into(&mut self.min_key);
+    }
 }
 
 /// An update in progress.
 pub struct Update<'a> {
     ledger: &'a mut Ledger,
     scope: Scope<'a>,
-    files: HashMap<FileId, FileRow>,
-    has_changed_files: bool,
-    buffer: BTreeMap<u32, Sums>,
-    buffered_rows: usize,
-    spilled: BTreeMap<u32, Vec<Part>>,
+    files: FileTable,
+    objects: ObjectChanges<'a>,
+    witnesses: Witnesses,
 }
 
 impl<'a> Update<'a> {
-    /// Begins an update by counting the references of these trees. Any other tree is dead.
+    /// Begins an update by counting the references of these trees. Any other tree is dead. `neighbours` are pairs of trees that
+    /// probably share most of their files.
     ///
     /// # Errors
-    /// [`Code::Corrupt`] if a live tree cannot be read, since garbage cannot then be identified.
+    /// [`Code::Corrupt`](braid_types::Code::Corrupt) if a live tree cannot be read, since garbage cannot then be identified.
     pub async fn begin(
         ledger: &'a mut Ledger,
         scope: Scope<'a>,
         trees: &HashMap<MetarangeId, TreeState>,
+        neighbours: &[[MetarangeId; 2]],
     ) -> Result<Self> {
-        let files = ledger.files().await?;
+        ledger.migrate(scope.progress).await?;
+        let files =
+            FileTable::open(ledger.files.clone(), ledger.manifest.files.clone().unwrap_or_default()).await?;
         let changes = tree_changes(&files, trees);
-        let has_changed_files = ledger.manifest.is_new();
-        let mut update = Self {
-            ledger,
-            scope,
-            files,
-            has_changed_files,
-            buffer: BTreeMap::new(),
-            buffered_rows: 0,
-            spilled: BTreeMap::new(),
-        };
+        let steady = steady_neighbours(&files, &changes, neighbours);
+        let witnesses = Witnesses::of_trees(&scope, steady, ledger.files.buffer_rows / 2).await?;
+        let places = Arc::clone(&scope.places);
+        let computer =
+            Computer { sources: scope.sources, files: ledger.files.clone(), places, now: scope.now };
+        let objects = ObjectChanges::new(computer, scope.workers, scope.progress);
+        let mut update = Self { ledger, scope, files, objects, witnesses };
         update.change_trees(changes).await?;
         Ok(update)
     }
@@ -102,216 +124,169 @@ impl<'a> Update<'a> {
         self.change_trees(trees.iter().map(|tree| (*tree, Change::default())).collect()).await
     }
 
-    /// Records an object that a listing found.
-    pub async fn found_object(&mut self, address: &str, bytes: u64) -> Result<()> {
-        self.change_objects(ObjectRow::new(address, bytes, &self.scope.places)).await
+    /// Records the objects in these folders, each of which is a place's `data/` or a partition in it.
+    pub async fn list_uploads(&mut self, folders: Vec<String>) -> Result<()> {
+        self.objects.list(folders).await
     }
 
-    /// Records a tree file that a listing found. If no tree refers to it, it is condemned, unless it belongs
+    /// Records tree files that a listing found. Those that no tree refers to are condemned, unless they belong
     /// to a dump.
-    pub async fn found_file(&mut self, id: RangeId) -> Result<()> {
+    #[boxed]
+    pub async fn found_files(&mut self, ids: &[RangeId]) -> Result<()> {
+        let meanings = |id: RangeId| [FileId::from(id), MetarangeId::from_bytes(*id.as_bytes()).into()];
+        let files = ids.iter().copied().flat_map(meanings).collect();
+        let counts = self.files.references(files).await?;
+        for id in ids {
+            if meanings(*id)
+                .iter()
+                .all(|file| counts[file] == 0 && self.files.condemned_since(*file).is_none())
+            {
+                self.found_unknown_file(*id).await?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn found_unknown_file(&mut self, id: RangeId) -> Result<()> {
         let metarange = MetarangeId::from_bytes(*id.as_bytes());
-        if [id.into(), metarange.into()].iter().any(|file| self.files.contains_key(file)) {
-            return Ok(());
-        }
         if MetarangeKind::of(&metarange) != MetarangeKind::Flat {
-            return self.change_trees(vec![(metarange, Change::default())]).await;
+            return self.found_dropped_trees(&[metarange]).await;
         }
-        let content = if_present(self.scope.reader.ranges.file(id.into()).await)?;
+        let content = if_present(self.scope.sources.reader.ranges.file(id.into()).await)?;
         match content.and_then(|content| identify_unlabelled(*id.as_bytes(), content)) {
-            Some(FileId::Metarange(id)) => self.change_trees(vec![(id, Change::default())]).await,
-            Some(FileId::Range(id)) => self.change_ranges(vec![(id, Change::default())]).await,
+            Some(FileId::Metarange(id)) => self.found_dropped_trees(&[id]).await,
+            Some(FileId::Range(id)) => self.change_ranges([(id, Change::default())].into()).await,
             None => self.scope.progress.step(1).await,
         }
     }
 
+    #[boxed]
     async fn change_trees(&mut self, trees: Vec<(MetarangeId, Change)>) -> Result<()> {
-        let reader = self.scope.reader;
+        let reader = self.scope.sources.reader;
         let read = |(id, change)| async move { reader.metarange(id).await.map(|read| (id, change, read)) };
-        let mut levels: BTreeMap<MetarangeKind, BTreeMap<MetarangeId, Change>> = BTreeMap::new();
+        let mut levels: BTreeMap<MetarangeKind, HashMap<MetarangeId, Change>> = BTreeMap::new();
         for (id, change) in trees {
             levels.entry(MetarangeKind::of(&id)).or_default().insert(id, change);
         }
-        let mut ranges: HashMap<RangeId, (Vec<u8>, Change)> = HashMap::new();
+        let mut ranges: HashMap<RangeId, Change> = HashMap::new();
         // From the top down, so that a page has all its changes when it is counted.
-        while let Some((_, mut level)) = levels.pop_last() {
-            level.retain(|id, change| self.count((*id).into(), change));
-            let mut reads = stream::iter(level).map(read).buffered(READ_AHEAD);
-            while let Some((id, change, read)) = reads.try_next().await? {
-                let Some(metarange) = self.accept(id.into(), read).await? else { continue };
-                for (file, min_key) in metarange.files() {
-                    let sum = match file {
-                        FileId::Metarange(id) => {
-                            levels.entry(MetarangeKind::of(&id)).or_default().entry(id).or_default()
-                        }
-                        FileId::Range(id) => {
-                            &mut ranges.entry(id).or_insert_with(|| (min_key.to_vec(), Change::default())).1
-                        }
-                    };
-                    sum.references += change.references;
-                    sum.commit = sum.commit.max(change.commit);
+        while let Some((kind, level)) = levels.pop_last() {
+            let level = self.count(level).await?;
+            self.witnesses.follow(&self.scope, kind, &level).await?;
+            for batch in level.chunks(self.ledger.files.buffered_files().min(4 * READ_AHEAD)) {
+                let mut reads = stream::iter(Vec::from(batch)).map(read).buffered(READ_AHEAD);
+                while let Some((id, change, read)) = reads.try_next().await? {
+                    self.scope.progress.step(1).await?;
+                    self.files.note_size(id.into(), read.as_ref().map(|(_, bytes)| *bytes))?;
+                    let Some((metarange, _)) = read else { continue };
+                    for (file, min_key) in metarange.files() {
+                        let sum = match file {
+                            FileId::Metarange(id) => {
+                                levels.entry(MetarangeKind::of(&id)).or_default().entry(id).or_default()
+                            }
+                            FileId::Range(id) => ranges.entry(id).or_default(),
+                        };
+                        sum.add(&change, min_key);
+                    }
+                }
+                // Pages come in path order, so few ranges get further changes. One that dies here and is listed again later is
+                // read twice. One that becomes live stays so.
+                if !kind.is_tree() && ranges.len() >= self.ledger.files.buffered_files() {
+                    self.change_ranges(take(&mut ranges)).await?;
                 }
             }
         }
-        // Versions of a range have mostly the same objects, so in path order their changes are combined in
-        // the buffer.
-        let mut ranges: Vec<_> = ranges.into_iter().collect();
-        ranges.sort_unstable_by(|(_, (left, _)), (_, (right, _))| left.cmp(right));
-        self.change_ranges(ranges.into_iter().map(|(id, (_, change))| (id, change)).collect()).await
+        self.change_ranges(ranges).await
     }
 
-    async fn change_ranges(&mut self, mut ranges: Vec<(RangeId, Change)>) -> Result<()> {
-        ranges.retain_mut(|(id, change)| self.count((*id).into(), change));
-        let (reader, places, now) = (self.scope.reader, Arc::clone(&self.scope.places), self.scope.now);
-        let read = |(id, change)| {
-            let rows = reader.entries(id, object_change(change, Arc::clone(&places), now));
-            async move { rows.await.map(|read| (id, read)) }
-        };
-        let mut reads = stream::iter(ranges).map(read).buffered(READ_AHEAD);
-        while let Some((id, read)) = reads.try_next().await? {
-            let rows = self.accept(id.into(), read).await?;
-            self.change_objects(rows.unwrap_or_default()).await?;
-        }
-        Ok(())
-    }
-
-    /// Applies a change to a file's references, and turns it into the change for what the file lists. Returns whether there is one.
-    fn count(&mut self, file: FileId, change: &mut Change) -> bool {
-        self.has_changed_files = true;
-        let row = self.files.entry(file).or_default();
-        let was_live = row.references > 0;
-        row.references += change.references;
-        row.condemned = (row.references == 0).then_some(self.scope.now);
-        let is_live = row.references > 0;
-        change.references = i64::from(is_live) - i64::from(was_live);
-        !(was_live && is_live)
-    }
-
-    /// Records the size of a file that was read. Only a dead file may be missing.
-    async fn accept<T>(&mut self, file: FileId, read: Option<(T, u64)>) -> Result<Option<T>> {
-        self.scope.progress.step(1).await?;
-        let row = self.files.get_mut(&file).expect("it was counted");
-        if read.is_none() && row.references > 0 {
-            let message = format!(
-                "{file} of a retained commit is missing: check the repository with `braid fsck --history`, or set rules under which the commit expires"
-            );
-            return Err(Error::new(Code::Corrupt, file.to_hex(), message));
-        }
-        row.bytes = read.as_ref().map_or(0, |(_, bytes)| *bytes);
-        Ok(read.map(|(content, _)| content))
-    }
-
-    async fn change_objects(&mut self, rows: impl IntoIterator<Item = ObjectRow>) -> Result<()> {
-        for row in rows {
-            self.buffered_rows += usize::from(self.buffer.entry(row.address().shard()).or_default().add(row));
-        }
-        if self.buffered_rows < self.scope.buffer_rows {
-            return Ok(());
-        }
-        let mut file = self.ledger.new_file();
-        for (shard, sums) in std::mem::take(&mut self.buffer) {
-            self.spilled.entry(shard).or_default().push(file.add(&sums.into_rows()));
-        }
-        self.buffered_rows = 0;
-        file.finish(&*self.ledger.store).await
-    }
-
-    /// Writes the shards that have changed. Pinned objects are not condemned.
     #[boxed]
-    pub async fn finish(mut self, pins: &Pins) -> Result<()> {
-        let mut shards: BTreeSet<u32> = self.buffer.keys().chain(self.spilled.keys()).copied().collect();
-        for (number, shard) in &self.ledger.manifest.objects {
-            let is_reused =
-                shard.oldest.is_some_and(|time| self.scope.reuses.has_use_in_shard(*number, time));
-            if is_reused || shard.pins.is_some_and(|before| before != pins.fingerprint(*number)) {
-                shards.insert(*number);
-            }
-        }
-        for shard in shards {
-            let mut objects = self.sum(shard).await?;
-            objects.rows.retain(|row| row.references != 0 || row.place.is_some());
-            objects.rows.iter_mut().for_each(|row| self.scope.judge(row, pins));
-            self.ledger.set_objects(shard, &objects, Some(pins.fingerprint(shard))).await?;
-            self.scope.progress.step(0).await?;
-        }
-        if self.has_changed_files {
-            self.ledger.set_files(self.files).await?;
+    async fn change_ranges(&mut self, ranges: HashMap<RangeId, Change>) -> Result<()> {
+        let of_range = |(id, change): (RangeId, Change)| RangeChange {
+            id: id.as_bytes().to_vec(),
+            references: change.references,
+            commit: change.commit.map(Origins::commit).unwrap_or_default(),
+        };
+        let ranges = self.count(ranges).await?.into_iter().map(of_range).collect();
+        for (id, bytes) in self.objects.read_ranges(ranges).await? {
+            self.files.note_size(id.into(), (bytes > 0).then_some(bytes))?;
         }
         Ok(())
     }
 
-    /// Returns the rows of a shard with all their changes.
-    async fn sum(&mut self, shard: u32) -> Result<ObjectRows> {
-        let (mut sums, mut parts) =
-            (self.buffer.remove(&shard).unwrap_or_default(), self.spilled.remove(&shard).unwrap_or_default());
-        parts.extend(self.ledger.manifest.objects.get(&shard).map(|shard| shard.part.clone()));
-        let reads: Vec<_> =
-            parts.iter().map(|part| part.message::<ObjectRows>(&*self.ledger.store)).collect();
-        let mut reads = stream::iter(reads).buffered(READ_AHEAD);
-        while let Some(read) = reads.try_next().await? {
-            for row in read.rows {
-                sums.add(row);
+    /// Applies changes to the counts of files. Returns the files that do not stay live, each with the change for what it lists.
+    /// They are in path order, in which the versions of a file are together and their changes cancel early.
+    async fn count<I: Copy + Into<FileId>>(
+        &mut self,
+        changes: HashMap<I, Change>,
+    ) -> Result<Vec<(I, Change)>> {
+        let mut unknown = Vec::new();
+        for (id, change) in changes {
+            match (change.was_live && change.is_live) || self.witnesses.have(id.into()) {
+                true => self.files.change(id.into(), change.references, None),
+                false => unknown.push((id, change)),
             }
         }
-        Ok(sums.into_rows())
-    }
-}
-
-impl Scope<'_> {
-    /// Decides whether an object is condemned, and since when.
-    fn judge(&self, row: &mut ObjectRow, pins: &Pins) {
-        if row.references != 0 || pins.contains(row.address()) {
-            (row.condemned, row.origin) = (None, Bytes::new());
-        } else if row.condemned.is_none_or(|time| time == self.now || self.is_reused(row, time)) {
-            row.condemned = Some(self.now.max(row.address().time().min(self.now) + self.grace));
+        let files = unknown.iter().map(|(id, _)| (*id).into()).collect();
+        let counts = with_steps(self.scope.progress, self.files.references(files)).await?;
+        let mut changed = Vec::new();
+        for (id, change) in unknown {
+            let file: FileId = id.into();
+            let was_live = counts[&file] > 0;
+            let is_live = checked_count(counts[&file] + change.references)? > 0;
+            self.files.change(file, change.references, (!is_live).then_some(self.scope.now));
+            if !(was_live && is_live) {
+                changed.push((id, Change { references: i64::from(is_live) - i64::from(was_live), ..change }));
+            }
         }
+        with_steps(self.scope.progress, self.files.spill_if_full()).await?;
+        changed.sort_by_cached_key(|(id, change)| (change.min_key.clone(), *(*id).into().as_bytes()));
+        Ok(changed)
     }
 
-    fn is_reused(&self, row: &ObjectRow, condemned: i64) -> bool {
-        let place = row.place.and_then(|index| self.places.get(index as usize));
-        place.is_some_and(|place| self.reuses.has_use(place, row.address(), condemned))
+    /// Writes the differences, and puts them into the manifest. Pinned objects are not condemned.
+    #[boxed]
+    pub async fn finish(self, pins: &Pins) -> Result<()> {
+        let Self { ledger, scope, files, mut objects, .. } = self;
+        let files = with_steps(scope.progress, files.finish()).await?;
+        let mut shards = ledger.manifest.objects.clone();
+        let changes = objects.count(&mut shards).await?;
+        with_steps(scope.progress, scope.judge_shards(&ledger.files, &mut shards, &changes, pins)).await?;
+        ledger.manifest.files = Some(files);
+        ledger.manifest.objects = shards;
+        ledger.count_written_files();
+        Ok(())
     }
 }
 
 /// Returns the trees whose states are not yet in the ledger.
-fn tree_changes(
-    files: &HashMap<FileId, FileRow>,
-    trees: &HashMap<MetarangeId, TreeState>,
-) -> Vec<(MetarangeId, Change)> {
+fn tree_changes(files: &FileTable, trees: &HashMap<MetarangeId, TreeState>) -> Vec<(MetarangeId, Change)> {
+    let change = |references, commit| Change { references, commit, ..Change::default() };
     // Only the files above a page count its references.
-    let is_tree = |id: &MetarangeId| MetarangeKind::of(id).is_tree();
-    let changed = trees.iter().filter(|(id, _)| is_tree(id)).filter_map(|(id, state)| {
-        let (references, condemned) =
-            files.get(&(*id).into()).map_or((0, None), |row| (row.references, row.condemned));
+    let changed = trees.iter().filter(|(id, _)| MetarangeKind::of(id).is_tree()).filter_map(|(id, state)| {
+        let is_live = files.live_trees.contains(id);
         match *state {
-            TreeState::Live => (references == 0).then_some((*id, Change { references: 1, commit: None })),
-            TreeState::Expired { since, commit } => (condemned < Some(since))
-                .then_some((*id, Change { references: -references, commit: Some(commit) })),
+            TreeState::Live => (!is_live).then(|| (*id, change(1, None))),
+            TreeState::Expired { since, commit } => (files.condemned_since((*id).into()) < Some(since))
+                .then(|| (*id, change(-i64::from(is_live), Some(commit)))),
         }
     });
-    let dropped = files.iter().filter_map(|(file, row)| match file {
-        FileId::Metarange(id) if is_tree(id) && row.references > 0 && !trees.contains_key(id) => {
-            Some((*id, Change { references: -1, commit: None }))
-        }
-        _ => None,
-    });
-    changed.chain(dropped).collect()
+    let dropped = files.live_trees.iter().filter(|id| !trees.contains_key(id));
+    changed.chain(dropped.map(|id| (*id, change(-1, None)))).collect()
 }
 
-/// Returns the delta that a change of a range applies to each of its entries.
-fn object_change(
-    change: Change,
-    places: Arc<[String]>,
-    now: i64,
-) -> impl FnMut(&[u8], &EntryView<'_>) -> Option<ObjectRow> {
-    let mut origins = change.commit.map(Origins::new);
-    move |path, entry| {
-        let mut row = ObjectRow::new(entry.address, entry.size, &places)?;
-        row.references = change.references;
-        if change.references <= 0 {
-            row.condemned = Some(now);
-            row.origin = origins.as_mut().map(|origins| origins.of(path)).unwrap_or_default();
-        }
-        Some(row)
+/// Chooses witnesses: for each changed tree, a neighbour that is live and stays so.
+fn steady_neighbours(
+    files: &FileTable,
+    changes: &[(MetarangeId, Change)],
+    neighbours: &[[MetarangeId; 2]],
+) -> BTreeSet<MetarangeId> {
+    if !files.is_large() {
+        return BTreeSet::new();
     }
+    let changed: HashSet<_> = changes.iter().map(|(id, _)| *id).collect();
+    let pairs = neighbours.iter().flat_map(|&[left, right]| [(left, right), (right, left)]);
+    let useful = pairs.filter(|(tree, other)| {
+        changed.contains(tree) && !changed.contains(other) && files.live_trees.contains(other)
+    });
+    useful.collect::<HashMap<_, _>>().into_values().collect()
 }

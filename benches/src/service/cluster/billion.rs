@@ -2,7 +2,8 @@
 //!
 //! A *real* tree has all of its entries, and is measured up to 100 million objects (`REAL`). A *thinned* tree has as many
 //! descriptors, but real ranges only where the operations touch it, and is measured at every size. GC and packing run only on thinned
-//! trees, because their first runs read every entry.
+//! trees, because their first runs read every entry. The entries of their thin ranges are imported. In an *uploaded* tree,
+//! on which only GC is measured, each is an upload of its own.
 //!
 //! The node is a process of its own with a memory budget of 1 GiB, over the TiKV mock and S3 without latency.
 
@@ -32,7 +33,7 @@ pub(in crate::service) async fn measure(figures: &mut Figures) -> anyhow::Result
     let (mut report, mut failed) = (Report::new(figures), Vec::new());
     for layout in sizes {
         let real = (layout.objects <= largest_real.objects).then_some(Kind::Real);
-        for kind in real.into_iter().chain([Kind::Thinned]) {
+        for kind in real.into_iter().chain([Kind::Thinned, Kind::Uploaded]) {
             report.tree = format!("{layout}_{}", kind.name());
             // One failure does not cost the figures of the other trees.
             if let Err(error) = Box::pin(measure_tree(&mut report, layout, kind)).await {

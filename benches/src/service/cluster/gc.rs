@@ -1,28 +1,32 @@
 //! Garbage collections of a long history, each on a separate node. The store is a local S3 without latency.
 //!
-//! Each commit replaces 100 objects. History is packed beforehand, as servers do in the background. The
-//! objects have no data, but deleting one still costs a request.
+//! Each of `COMMITS` commits replaces `CHANGES` objects. History is packed beforehand, as servers do in the background. All
+//! objects count as uploads. They have no data, so listings find none of them, but their deletions are sent.
+//!
+//! With `CPU_PERCENT`, the workers and their node each get that share of a core. With `CAP_MIB`, that is the memory budget of
+//! each, and the kernel kills one that exceeds it.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use anyhow::Context;
 use braid_cache::{CacheOptions, RangeCache, RangeMemory};
 use braid_client::{CreateTag, GetGcStatus, Pack, Retention, StartGc};
 use braid_dev_s3::Settings;
 use braid_types::{BranchName, Garbage, GcOptions, GcState, RefExpression, RepositoryName, TagName};
 use futures::TryStreamExt;
 
+use super::limits::Limits;
 use super::stores::Cluster;
 use crate::figures::Figures;
 use crate::service::express::{Lake, stores};
 use crate::service::processes::Process;
 
-const COMMITS: usize = 2_000;
-const CHANGES: usize = 100;
 const NAMESPACE: &str = "s3://lake/gc";
 
 pub(in crate::service) async fn measure(figures: &mut Figures) -> anyhow::Result<()> {
-    let cluster = Cluster::start().await?;
+    let folder = tempfile::Builder::new().prefix("braid-benches-").tempdir()?;
+    let cluster = Cluster::start_in(Some(folder.path())).await?;
     cluster.s3.set(Settings::instant())?;
     let repository = make_history(&cluster).await?;
     let puts = cluster
@@ -34,10 +38,70 @@ pub(in crate::service) async fn measure(figures: &mut Figures) -> anyhow::Result
         .map(|count| count.requests)
         .sum();
     figures.count("gc_files_written", puts, "files")?;
-    for (name, released) in [("first", 0), ("idle", 0), ("incremental", 10)] {
-        collect(figures, &cluster, &repository, name, released).await?;
+    collect(figures, &cluster, &repository, Run { name: "first", ..Run::default() }).await?;
+    let mut times = Vec::new();
+    for (name, workers) in [("first_1_worker", 1), ("first_4_workers", 4)] {
+        delete_ledger(&cluster).await?;
+        times.push(collect(figures, &cluster, &repository, Run { name, workers, ..Run::default() }).await?);
+    }
+    if variable("CPU_PERCENT")?.is_some() {
+        figures.ratio("gc_first_4_workers_speedup", times[0].as_secs_f64(), times[1].as_secs_f64())?;
+    }
+    for (name, released) in [("deleting", 0), ("idle", 0), ("incremental", 10)] {
+        collect(figures, &cluster, &repository, Run { name, released, deletes: true, workers: 0 }).await?;
     }
     Ok(())
+}
+
+#[derive(Default)]
+struct Run {
+    name: &'static str,
+    /// The number of tags that are deleted first, from the oldest on.
+    released: usize,
+    /// Whether there is no quarantine.
+    deletes: bool,
+    workers: usize,
+}
+
+fn variable(name: &str) -> anyhow::Result<Option<usize>> {
+    let value = std::env::var(name).ok().map(|value| value.parse());
+    value.transpose().with_context(|| format!("{name} is not a number"))
+}
+
+/// Makes the next run count everything, as a first one does.
+#[expect(clippy::disallowed_methods, reason = "the benchmark deletes from its own store")]
+async fn delete_ledger(cluster: &Cluster) -> anyhow::Result<()> {
+    let store = stores(&cluster.s3).open(&NAMESPACE.parse()?)?;
+    for file in store.list_all("_braid/gc/").await? {
+        store.delete(&file.key).await?;
+    }
+    Ok(())
+}
+
+/// Starts a node and its workers. The node is last.
+async fn start(cluster: &Cluster, workers: usize) -> anyhow::Result<Vec<(Limits, Process)>> {
+    let cap = variable("CAP_MIB")?;
+    let mut environment = cluster.environment.clone();
+    environment.extend(cap.map(|cap| ("BRAID_MEMORY_BUDGET", format!("{cap}MiB"))));
+    let mut processes = Vec::new();
+    for _ in 0..workers {
+        processes.push(Process::start("worker", &environment).await?);
+    }
+    if workers > 0 {
+        let addresses: Vec<_> = processes.iter().map(|worker| worker.grpc.as_str()).collect();
+        environment.push(("BRAID_WORKERS", addresses.join(",")));
+        // Workers open the key-value store after they start serving.
+        tokio::time::sleep(Duration::from_secs(2)).await;
+    }
+    processes.push(Process::start("metadata", &environment).await?);
+    let quota = variable("CPU_PERCENT")?.filter(|_| workers > 0);
+    let limited = |process: Process| {
+        let mut limits = Limits::of(process.id()?);
+        cap.map(|cap| limits.memory((cap as u64) << 20)).transpose()?;
+        quota.map(|percent| limits.cpu(percent as u64)).transpose()?;
+        Ok((limits, process))
+    };
+    processes.into_iter().map(limited).collect()
 }
 
 fn tag(number: usize) -> anyhow::Result<TagName> {
@@ -54,44 +118,57 @@ async fn make_history(cluster: &Cluster) -> anyhow::Result<RepositoryName> {
         stores(&cluster.s3).open(&NAMESPACE.parse()?)?,
     );
     let mut lake = Lake::build(&client, NAMESPACE, Arc::new(trees), Ok).await?;
-    for number in 0..COMMITS {
+    let commits = variable("COMMITS")?.unwrap_or(2_000);
+    let changes = variable("CHANGES")?.unwrap_or(100);
+    anyhow::ensure!(
+        commits >= 20 && changes <= lake.entries,
+        "COMMITS must be at least 20, and CHANGES at most ENTRIES"
+    );
+    for number in 0..commits {
         lake.commit(&client, BranchName::new("main")?, lake.base).await?;
-        if let Some(number) = (number + 1).checked_sub(COMMITS / 2) {
+        if let Some(number) = (number + 1).checked_sub(commits / 2) {
             let (repository, reference) = (lake.repository.clone(), RefExpression::parse("main")?);
             client.create_tag(CreateTag { repository, name: tag(number)?, reference }).await?;
         }
         // A prime spreads consecutive commits over the tree.
-        let first = number * 997 % COMMITS * (lake.entries - CHANGES) / COMMITS;
-        lake.base = lake.rewritten(2 + number as u64, (first..first + CHANGES).collect()).await?;
+        let first = number * 997 % commits * (lake.entries - changes) / commits;
+        lake.base = lake.rewritten(2 + number as u64, (first..first + changes).collect()).await?;
     }
     client.pack(Pack { repository: lake.repository.clone(), rebuild: false }).try_collect::<Vec<_>>().await?;
     Ok(lake.repository)
 }
 
-/// Deletes the oldest `released` tags first.
+/// Returns the time of the run.
 async fn collect(
     figures: &mut Figures,
     cluster: &Cluster,
     repository: &RepositoryName,
-    name: &str,
-    released: usize,
-) -> anyhow::Result<()> {
-    let node = Process::start("metadata", &cluster.environment).await?;
-    let client = cluster.client_of(&node)?;
+    Run { name, released, deletes, workers }: Run,
+) -> anyhow::Result<Duration> {
+    let processes = start(cluster, workers).await?;
+    let ((_, node), workers) = processes.split_last().context("there is a node")?;
+    let client = cluster.client_of(node)?;
     client.set_retention(repository, Retention { default_days: 0, branches: Vec::new() }).await?;
     for number in 0..released {
         client.delete_tag(repository, &tag(number)?).await?;
     }
     cluster.s3.reset_counts();
-    let (begun, computed, options) =
-        (Instant::now(), node.computed()?, GcOptions { quarantine_seconds: Some(0), ..GcOptions::default() });
+    let options = GcOptions { quarantine_seconds: deletes.then_some(0), ..GcOptions::default() };
+    let computed = node.computed()?;
+    let begun = Instant::now();
     let mut status = client.start_gc(StartGc { repository: repository.clone(), options }).await?;
     while matches!(status.state, GcState::Marking | GcState::Deleting) {
         tokio::time::sleep(Duration::from_millis(100)).await;
         status = client.get_gc_status(GetGcStatus { repository: repository.clone() }).await?;
     }
     anyhow::ensure!(status.state == GcState::Finished, "{status:?}");
-    figures.time(&format!("gc_{name}_ms"), begun.elapsed())?;
+    let time = begun.elapsed();
+    figures.time(&format!("gc_{name}_ms"), time)?;
+    for (number, (_, worker)) in workers.iter().enumerate() {
+        // This fails if the worker was killed.
+        figures.mib(&format!("gc_{name}_worker_{number}_peak"), worker.peak_bytes()?)?;
+        figures.time(&format!("gc_{name}_worker_{number}_cpu_ms"), worker.computed()?)?;
+    }
     figures.time(&format!("gc_{name}_cpu_ms"), node.computed()? - computed)?;
     figures.mib(&format!("gc_{name}_peak"), node.peak_bytes()?)?;
     figures.count(&format!("gc_{name}_read"), status.files_read, "files")?;
@@ -99,12 +176,18 @@ async fn collect(
     for (unit, count) in [("commits", commits), ("objects", objects), ("files", files)] {
         figures.count(&format!("gc_{name}_deleted_{unit}"), count, unit)?;
     }
-    for count in cluster.s3.counts().operations {
+    let counts = cluster.s3.counts().operations;
+    figures.count(
+        &format!("gc_{name}_requests"),
+        counts.iter().map(|count| count.requests).sum(),
+        "requests",
+    )?;
+    for count in counts {
         figures.count(
             &format!("gc_{name}_{:?}", count.operation).to_lowercase(),
             count.requests,
             "requests",
         )?;
     }
-    Ok(())
+    Ok(time)
 }

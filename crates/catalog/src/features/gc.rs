@@ -13,6 +13,7 @@ mod idle_branches;
 mod job;
 mod latest_dump;
 mod mark;
+mod memory;
 mod packing;
 mod plan;
 mod ref_shares;
@@ -20,8 +21,10 @@ mod retention;
 mod roots;
 mod run;
 mod schedule;
+mod staged;
 mod sweep;
 mod table_files;
+mod tasks;
 
 pub use self::control::Abandoned;
 pub use self::idle_branches::IdleBranch;

@@ -18,7 +18,7 @@ impl Context {
     #[boxed]
     pub async fn compute_task(&self, task: Bytes, store: Arc<dyn GcStore>) -> Result<Bytes> {
         match JobPart::of_task(&task) {
-            Some(JobPart::Gc(_)) => self.compute_part(task).await,
+            Some(JobPart::Gc(task)) => self.compute_gc_task(task, &*store).await,
             None => self.compute_part(task).await,
             Some(JobPart::Import(_)) => self.compute_part(task).await,
         }

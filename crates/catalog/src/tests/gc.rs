@@ -8,6 +8,7 @@ mod doubts;
 mod former_heads;
 mod idle_branches;
 mod jobs;
+mod large;
 mod pages;
 mod prepared;
 mod races;

@@ -1,14 +1,16 @@
 //! Random work on two repositories, with collections, restores and faults, against a model of every address and byte.
 //!
 //! `lake` has two branches, and imports from a bucket whose objects are deleted later. `pond` links the data of `lake`.
-//! `SEEDS` makes a longer run.
+//! Workers compute the collections, and are killed in the middle. `SEEDS` makes a longer run.
 
 mod checks;
 mod maintenance;
 mod states;
+mod workers;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use braid_client::{
@@ -20,7 +22,7 @@ use braid_types::{Clock, Code, CommitId, Random, SeededRandom, Time};
 
 use self::states::{Item, SOURCES, State, merged, same_texts, to_revert_to};
 use super::support::*;
-use braid_metadata::Settings;
+use braid_metadata::{CatalogSettings, Settings};
 
 const DAY: Duration = Duration::from_secs(24 * 3600);
 const STEPS: usize = 200;
@@ -40,6 +42,7 @@ struct Model {
     node: Node,
     client: Client,
     faulty: Arc<Faulty>,
+    tasks: Arc<workers::Tasks>,
     random: Box<dyn Random>,
     branches: BTreeMap<Place, State>,
     commits: HashMap<(&'static str, CommitId), Made>,
@@ -52,7 +55,7 @@ struct Model {
 fn settings() -> Settings {
     Settings {
         clean_up_interval: Duration::from_millis(50),
-        catalog: Settings::default().catalog.with_tiny_trees(),
+        catalog: CatalogSettings { gc_buffer_rows: 4, ..CatalogSettings::default().with_tiny_trees() },
         ..Settings::default()
     }
 }
@@ -61,8 +64,9 @@ impl Model {
     async fn new(seed: u64) -> Self {
         let installation = Installation::new();
         let faulty = Arc::new(Faulty::new(installation.objects.clone()));
-        let node =
-            installation.with_stores(Arc::new(SingleStore::new(faulty.clone()))).start(settings()).await;
+        let installation = installation.with_stores(Arc::new(SingleStore::new(faulty.clone())));
+        let tasks = Arc::default();
+        let node = workers::start_node(&installation, &tasks).await;
         let (client, mut commits) = (node.client(), HashMap::new());
         for name in ["lake", "pond"] {
             let storage_namespace = Some(format!("s3://ours/{name}"));
@@ -82,6 +86,7 @@ impl Model {
             node,
             client,
             faulty,
+            tasks,
             random,
             branches,
             commits,
@@ -313,9 +318,11 @@ async fn every_acknowledged_address_is_kept_with_its_bytes() {
             Box::pin(model.step()).await;
         }
         model.check_commits().await;
+        model.note("finished tasks", model.tasks.finished.load(Ordering::Relaxed));
+        model.note("interrupted tasks", model.tasks.interrupted.load(Ordering::Relaxed));
         model.node.stop();
         model.seen.into_iter().for_each(|(what, count)| *seen.entry(what).or_default() += count);
     }
     println!("{seeds} seeds of {STEPS} steps: {seen:?}");
-    assert!(seen.len() == 8 && seen.values().all(|count| *count > 0), "{seen:?}");
+    assert!(seen.len() == 10 && seen.values().all(|count| *count > 0), "{seen:?}");
 }

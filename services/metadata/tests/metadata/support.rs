@@ -25,7 +25,7 @@ use tokio_util::sync::CancellationToken;
 use tonic::transport::{Channel, Endpoint};
 use tonic::{Request, Status};
 
-use braid_metadata::{Metadata, ServeError, Settings};
+use braid_metadata::{Metadata, Parts, ServeError, Settings};
 
 use crate::contract::with_policy;
 pub(crate) use crate::installation::{Installation, START, metadata};
@@ -50,6 +50,14 @@ impl Installation {
     }
 
     pub(crate) async fn start(&self, settings: Settings) -> Node {
+        self.start_with_workers(settings, None).await
+    }
+
+    pub(crate) async fn start_with_workers(
+        &self,
+        settings: Settings,
+        workers: Option<Arc<braid_cache::Workers>>,
+    ) -> Node {
         let random: Arc<dyn Random> = self.random.clone();
         let keys = Keys::open(Arc::clone(&self.kv), &self.master, Arc::clone(&random));
         let keys = Arc::new(keys.await.unwrap());
@@ -58,8 +66,9 @@ impl Installation {
         let address = listener.local_addr().unwrap();
         let stop = CancellationToken::new();
         let stopped = stop.clone().cancelled_owned();
-        let serving =
-            tokio::spawn(Metadata::new(self.parts(&keys), settings).unwrap().serve(listener, stopped));
+        let serving = tokio::spawn(
+            Metadata::new(Parts { workers, ..self.parts(&keys) }, settings).unwrap().serve(listener, stopped),
+        );
         Node { installation: self.clone(), address, keys, key, stop, serving }
     }
 }

@@ -16,12 +16,15 @@ pub(super) async fn measure(
     repository: &Repository,
     kind: Kind,
 ) -> anyhow::Result<()> {
+    if kind == Kind::Uploaded {
+        return gc_of_uploads(report, repository).await;
+    }
     commits(report, repository).await?;
     warm_reads(report, repository).await?;
     cold_reads(report, repository).await?;
     match kind {
         Kind::Real => change_main(repository).await?,
-        Kind::Thinned => upkeep(report, repository).await?,
+        Kind::Thinned | Kind::Uploaded => upkeep(report, repository).await?,
     }
     merges(report, repository).await?;
     cold(repository, async |calls| calls.delete("main", A_TENTH).await).await?;
@@ -97,6 +100,15 @@ async fn upkeep(report: &mut Report<'_>, repository: &Repository) -> anyhow::Res
     report.add("gc_per_further_commit", &[gc_of_all.less(gc_of_one)], BRANCHES - 1)?;
     report.add("pack_of_one_commit", &[pack_of_one], 1)?;
     report.add("pack_per_further_commit", &[pack_of_all.less(pack_of_one)], BRANCHES - 1)
+}
+
+async fn gc_of_uploads(report: &mut Report<'_>, repository: &Repository) -> anyhow::Result<()> {
+    change_main(repository).await?;
+    report.add(
+        "gc_of_one_commit_among_uploads",
+        &[cold(repository, async |calls| calls.collect().await).await?],
+        1,
+    )
 }
 
 /// After this, both sides of every merge have changes.

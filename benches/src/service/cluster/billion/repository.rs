@@ -50,12 +50,13 @@ impl Repository {
         let (tiny, large) = (Calls::new(&client, TINY)?, Calls::new(&client, LARGE)?);
         tiny.commit_tree(tiny.create(&cluster, layout).await?.real(0..1).await?.0).await?;
         let (writer, mut thin) = (large.create(&cluster, layout).await?, ThinRanges::new(layout));
+        thin.has_uploads = kind == Kind::Uploaded;
         let (tree, ranges) = match kind {
             Kind::Real => writer.real(0..layout.objects).await?,
-            Kind::Thinned => writer.thinned(&mut thin).await?,
+            Kind::Thinned | Kind::Uploaded => writer.thinned(&mut thin).await?,
         };
         large.commit_tree(tree).await?;
-        if kind == Kind::Thinned {
+        if kind != Kind::Real {
             let s3 = S3Buckets::new(&cluster.s3.config(), Arc::new(SystemClock), Arc::new(SystemRandom));
             let bucket = GeneratingBucket { stored: s3.bucket("lake"), thin: Arc::new(thin) };
             let client = cluster.local_node(Arc::new(StoreSet::new(None, Some(Arc::new(bucket)))))?;

@@ -25,9 +25,10 @@ const TYPE: (&str, &str) = ("type", "ranges");
 #[derive(Debug)]
 pub(super) struct ThinRanges {
     layout: Layout,
-    /// The entry at all their paths: an imported object.
+    /// The entry at all their paths: an imported object, unless each has an upload.
     entry: Entry,
     value: Value,
+    pub(super) has_uploads: bool,
     /// The indexes of the paths that each range stands for.
     spans: HashMap<RangeId, Range<usize>>,
 }
@@ -37,13 +38,15 @@ impl ThinRanges {
         let upload = Uploads::new(1, Addresses::Batched).next_entry();
         let address = format!("{:x<1$}", "s3://source/", upload.address.len());
         let entry = Entry { address, address_type: AddressType::Full, ..upload };
-        Self { layout, value: Value::of(&entry), entry, spans: HashMap::new() }
+        Self { layout, value: Value::of(&entry), entry, has_uploads: false, spans: HashMap::new() }
     }
 
     /// Adds a range. Its descriptor has the sizes of a real one, but not the count, which readers compare with the file.
     pub(super) fn add(&mut self, span: Range<usize>) -> RangeDescriptor {
         let (keys, value, mut hasher) = (self.keys(&span), self.value.as_bytes(), RecordHasher::new());
-        keys.iter().for_each(|key| hasher.add(key.as_bytes(), value));
+        keys.iter()
+            .zip(self.values(&span))
+            .for_each(|(key, value)| hasher.add(key.as_bytes(), value.as_bytes()));
         let id = RangeId::from_bytes(hasher.finish(&BTreeMap::from([(TYPE.0.into(), TYPE.1.into())])));
         let [min_key, max_key] = keys.map(Bytes::from);
         let size = (span.len() * (min_key.len() + value.len())) as u64;
@@ -54,15 +57,21 @@ impl ThinRanges {
 
     /// Generates the file of a range, if it is one of these.
     pub(super) fn file(&self, id: &RangeId) -> Option<Bytes> {
-        let keys = self.keys(self.spans.get(id)?);
+        let span = self.spans.get(id)?;
+        let keys = self.keys(span);
         let mut writer =
             Writer::new(WriterOptions { compression: Compression::None, ..WriterOptions::default() });
-        for key in &keys {
-            writer.add(key.as_bytes(), self.value.as_bytes()).expect("paths ascend");
+        for (key, value) in keys.iter().zip(self.values(span)) {
+            writer.add(key.as_bytes(), value.as_bytes()).expect("paths ascend");
         }
         let properties = [TYPE, ("min_key", &keys[0]), ("max_key", &keys[1])];
         let properties = properties.map(|(name, value)| (name.to_owned(), value.as_bytes().to_vec()));
         Some(writer.finish(&properties.into()).expect("the properties are short").into())
+    }
+
+    fn values(&self, span: &Range<usize>) -> [Value; 2] {
+        let mut uploads = Uploads::new(span.start as u64, Addresses::Batched);
+        [(); 2].map(|()| if self.has_uploads { Value::of(&uploads.next_entry()) } else { self.value.clone() })
     }
 
     fn keys(&self, span: &Range<usize>) -> [String; 2] {

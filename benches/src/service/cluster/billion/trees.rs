@@ -21,6 +21,8 @@ const RANGE_ENTRIES: usize = 7080;
 pub(super) enum Kind {
     Real,
     Thinned,
+    /// Thinned, with uploads in place of imported objects.
+    Uploaded,
 }
 
 impl Kind {
@@ -28,6 +30,7 @@ impl Kind {
         match self {
             Self::Real => "real",
             Self::Thinned => "thinned",
+            Self::Uploaded => "uploaded",
         }
     }
 }

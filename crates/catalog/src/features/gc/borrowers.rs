@@ -13,6 +13,7 @@ use bytes::Bytes;
 use futures::TryStreamExt;
 
 use super::roots::{Roots, load_imports};
+use super::staged::StagedScan;
 use crate::context::Context;
 use crate::guards::deletion::FileUsage;
 use crate::guards::gc::{deleting, is_gone, overlap};
@@ -115,7 +116,7 @@ impl Borrowed {
         places: &[String],
         progress: &dyn Progress,
     ) -> Result<()> {
-        let (roots, reader) = (Roots::read(context, other).await?, tree_reader(context, other).await?);
+        let (mut roots, reader) = (Roots::read(context, other).await?, tree_reader(context, other).await?);
         let mut lenders = HashSet::new();
         let mut visit = |address: &str| {
             let Some((place, address)) = Address::parse(address).filter(|(place, _)| !place.is_empty())
@@ -129,7 +130,7 @@ impl Borrowed {
                 lenders.insert(place.to_owned());
             }
         };
-        roots.visit_staged(progress, &mut visit).await?;
+        StagedScan::new(context, other, progress, &mut roots).visit(&mut visit).await?;
         for tree in roots.trees().into_keys() {
             let seen = self.seen.entry(other.id).or_default();
             if let Some(file) = reader.visit_uploads(tree, seen, progress, &mut visit).await? {

@@ -10,6 +10,7 @@ use braid_types::{Result, xid};
 use super::borrowers::tree_reader;
 use super::plan::FilesRead;
 use super::roots::Roots;
+use super::staged::StagedScan;
 use crate::context::Context;
 use crate::guards::deletion::FileUsage;
 use crate::ports::storage::Folder;
@@ -23,7 +24,7 @@ impl Context {
         repository: &RepositoryRecord,
         uncommitted: bool,
     ) -> Result<(String, String)> {
-        let roots = Roots::read(self, repository).await?;
+        let mut roots = Roots::read(self, repository).await?;
         // The job deletes whatever the list leaves out, and knows nothing of backups or other installations.
         self.deletion_guard(&repository.storage_namespace).permit(FileUsage::garbage_since(i64::MAX)).await?;
         // Later ids come first in a listing, as lakeFS's do.
@@ -33,7 +34,7 @@ impl Context {
         let (name, content) = if uncommitted {
             (
                 format!("uncommitted/{id}/uncommitted/{id}"),
-                uncommitted_parquet(&self.uncommitted_uploads(repository, &roots).await?),
+                uncommitted_parquet(&self.uncommitted_uploads(repository, &mut roots).await?),
             )
         } else {
             let retained = roots.retained(self, repository, self.now().seconds).await?;
@@ -53,12 +54,12 @@ impl Context {
     async fn uncommitted_uploads(
         &self,
         repository: &RepositoryRecord,
-        roots: &Roots,
+        roots: &mut Roots,
     ) -> Result<Vec<Address>> {
         let (mut addresses, mut seen) = (roots.multipart_uploads().await?, HashSet::new());
         let (reader, progress) = (tree_reader(self, repository).await?, FilesRead::default());
         let mut visit = |address: &str| addresses.extend(Address::parse(address).map(|(_, address)| address));
-        roots.visit_staged(&progress, &mut visit).await?;
+        StagedScan::new(self, repository, &progress, roots).visit(&mut visit).await?;
         for tree in roots.uncommitted_trees() {
             if let Some(file) = reader.visit_uploads(tree, &mut seen, &progress, &mut visit).await? {
                 return Err(TreeError::Missing { file }.into());

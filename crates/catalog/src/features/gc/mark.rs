@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 use std::sync::Arc;
 
-use braid_gc::{Address, Ledger, Partition, Pins, Progress, Scope, Update};
+use braid_gc::{Address, Ledger, Partition, Pins, Progress, Scope, Sources, Update};
 use braid_tree::FileId;
 use braid_types::{MetarangeId, Result, Time, xid};
 use bytes::Bytes;
@@ -12,6 +12,8 @@ use super::GcStore;
 use super::borrowers::{Borrowed, tree_reader};
 use super::latest_dump::LatestDump;
 use super::roots::Roots;
+use super::staged::StagedScan;
+use super::tasks::MarkedNamespace;
 use crate::context::Context;
 use crate::ports::storage::Folder;
 use crate::record::gc::{self, Deadline, GcKey, GcRecord};
@@ -62,7 +64,12 @@ impl<'a> Marker<'a> {
         let manifest = load_gc(&snapshot, repository).await?.ledger;
         let margin =
             snapshot.get(&GcKey::Predecessor.key(&repository.id, &[])).await?.map_or(0, |_| CLOCK_SKEW);
-        let ledger = Ledger::open(context.files(repository, Folder::Gc)?, manifest, context.random());
+        let ledger = Ledger::open(
+            context.files(repository, Folder::Gc)?,
+            manifest,
+            context.random(),
+            context.gc_buffer_rows(),
+        );
         Ok((
             Self {
                 context,
@@ -85,28 +92,26 @@ impl<'a> Marker<'a> {
         self.context.check_time_in(&self.repository.storage_namespace, Time::from_seconds(self.now)).await
     }
 
-    /// Updates the ledger. Returns the keys of the rows that are not needed once it is stored.
+    /// Updates the ledger. Returns the keys of the rows that are not needed once it is stored. The roots may be
+    /// replaced with [later ones](StagedScan).
     pub(super) async fn mark(
         &mut self,
         ledger: &mut Ledger,
-        roots: &Roots,
+        roots: &mut Roots,
         full: bool,
     ) -> Result<Vec<Bytes>> {
         // Read from the snapshot first: it may expire before the rest is done.
-        let mut pinned = roots.multipart_uploads().await?;
-        let partitions = self.closed_partitions(roots, &pinned).await?;
+        let uploading = roots.multipart_uploads().await?;
+        let partitions = self.closed_partitions(roots, &uploading).await?;
         let (mut done, dropped): (Vec<_>, Vec<_>) = self.noted_trees(roots).await?.into_iter().unzip();
-        roots
-            .visit_staged(self.progress, &mut |address| {
-                pinned.extend(Address::parse(address).map(|(_, address)| address));
-            })
-            .await?;
+        let _memory = self.context.wait_for_gc_memory(self.progress).await?;
+        let mut pins = self.pin_staged(ledger, roots).await?;
         self.borrowed.search(self.context, self.repository, &self.places, self.progress).await?;
         self.dump
             .search(self.context, self.repository, &roots.graph, self.progress, &mut self.borrowed.pins)
             .await?;
-        let mut pins = self.borrowed.pins.clone();
-        pinned.into_iter().for_each(|address| pins.insert(address));
+        pins.extend(&self.borrowed.pins);
+        uploading.into_iter().for_each(|address| pins.insert(address));
 
         let listed = (!full && !ledger.manifest.is_new()).then_some(&partitions[..]);
         // A new ledger has no dates to correct.
@@ -115,6 +120,20 @@ impl<'a> Marker<'a> {
         done.extend(partitions.iter().map(|partition| GcKey::Partition.key(&self.repository.id, partition)));
         done.append(&mut self.borrowed.forgotten);
         Ok(done)
+    }
+
+    async fn pin_staged(&self, ledger: &Ledger, roots: &mut Roots) -> Result<Pins> {
+        let mut pins = Pins::default();
+        let mut scan = StagedScan::new(self.context, self.repository, self.progress, roots);
+        loop {
+            let mut pin = |address: &str| {
+                Address::parse(address).into_iter().for_each(|(_, address)| pins.insert(address));
+            };
+            if !scan.visit_page(&mut pin).await? {
+                return Ok(pins);
+            }
+            pins.spill_if_full(ledger).await?;
+        }
     }
 
     /// Returns the trees that have been roots without a commit since the previous mark, each with the key of its row.
@@ -150,16 +169,22 @@ impl<'a> Marker<'a> {
         dropped: &[MetarangeId],
     ) -> Result<()> {
         let reader = tree_reader(self.context, self.repository).await?;
+        let namespace = MarkedNamespace {
+            context: self.context,
+            store: self.store,
+            namespace: &self.repository.storage_namespace,
+            own_since: self.own_since,
+        };
         let scope = Scope {
-            reader: &reader,
+            sources: Sources { reader: &reader, listing: &namespace },
+            workers: &namespace,
             progress: self.progress,
             places: Arc::clone(&self.places),
             reuses: &self.borrowed.reuses,
             now: self.now,
             grace: self.grace(),
-            buffer_rows: self.context.settings.gc_buffer_rows,
         };
-        let mut update = Update::begin(ledger, scope, &roots.trees()).await?;
+        let mut update = Update::begin(ledger, scope, &roots.trees(), &roots.neighbours()).await?;
         update.found_dropped_trees(dropped).await?;
         let folders = match partitions {
             Some(partitions) => {
@@ -167,16 +192,17 @@ impl<'a> Marker<'a> {
             }
             None => {
                 for trees in TREES {
-                    self.list(&mut update, &format!("{}{trees}", self.places[0])).await?;
+                    self.list_trees(&mut update, &format!("{}{trees}", self.places[0])).await?;
                 }
                 vec!["data/".to_owned()]
             }
         };
-        for place in self.places.iter() {
-            for folder in &folders {
-                self.list(&mut update, &format!("{place}{folder}")).await?;
-            }
-        }
+        let folders = self
+            .places
+            .iter()
+            .flat_map(|place| folders.iter().map(move |folder| format!("{place}{folder}")))
+            .collect();
+        update.list_uploads(folders).await?;
         update.finish(pins).await
     }
 
@@ -184,22 +210,16 @@ impl<'a> Marker<'a> {
         self.context.settings.upload_grace.as_secs().cast_signed()
     }
 
-    async fn list(&self, update: &mut Update<'_>, folder: &str) -> Result<()> {
+    async fn list_trees(&self, update: &mut Update<'_>, folder: &str) -> Result<()> {
         let mut after: Option<String> = None;
         loop {
             let mut page = self.store.list(folder, after.as_deref()).await?;
             let Some(last) = page.last() else { return Ok(()) };
             after = Some(last.address.clone());
-            page.retain(|found| found.mtime.seconds >= self.own_since);
-            for found in page {
-                if !TREES.iter().any(|trees| folder.ends_with(trees)) {
-                    update.found_object(&found.address, found.size).await?;
-                } else if let Ok(id) = found.address[folder.len()..].parse()
-                    && found.mtime.seconds + self.grace() <= self.now
-                {
-                    update.found_file(id).await?;
-                }
-            }
+            page.retain(|found| (self.own_since..=self.now - self.grace()).contains(&found.mtime.seconds));
+            let ids: Vec<_> =
+                page.iter().filter_map(|found| found.address[folder.len()..].parse().ok()).collect();
+            update.found_files(&ids).await?;
             self.progress.step(0).await?;
         }
     }

@@ -89,7 +89,7 @@ impl Context {
         }
         let mut by_ref = Ok(Vec::new());
         if options.by_ref && plan.is_ok() {
-            by_ref = self.ref_shares(&repository, &mut ledger, Arc::clone(&marker.places), read).await;
+            by_ref = self.ref_shares(&repository, &ledger, Arc::clone(&marker.places), read).await;
         }
         let (written, guard) =
             (ledger.new_files().await?, self.deletion_guard(&repository.storage_namespace));
@@ -110,13 +110,11 @@ impl Context {
         read: &FilesRead,
     ) -> Result<GcPlan> {
         let mut roots = Roots::read(self, repository).await?;
-        let retained = roots.retained(self, repository, marker.now).await?;
-        roots.restore(&retained);
-        roots.expire(&retained, marker.now);
-        marker.mark(ledger, &roots, full).await?;
+        roots.apply_rules(self, repository, marker.now).await?;
+        marker.mark(ledger, &mut roots, full).await?;
         let mut plan = ledger.report().await?;
         plan.total.commits = roots.quarantined(i64::MAX).len() as u64;
-        let (objects, bytes) = Box::pin(self.table_garbage(repository, (marker, &roots), read)).await?;
+        let (objects, bytes) = Box::pin(self.table_garbage(repository, (marker, &mut roots), read)).await?;
         plan.total.objects += objects;
         plan.total.bytes += bytes;
         Ok(plan)

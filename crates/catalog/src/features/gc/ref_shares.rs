@@ -42,13 +42,13 @@ impl Context {
     pub(super) async fn ref_shares(
         &self,
         repository: &RepositoryRecord,
-        ledger: &mut Ledger,
+        ledger: &Ledger,
         places: Arc<[String]>,
         progress: &dyn Progress,
     ) -> Result<Vec<RefShare>> {
+        let _memory = self.wait_for_gc_memory(progress).await?;
         let reader = tree_reader(self, repository).await?;
-        let mut holdings = Holdings::new(ledger, &reader, progress, places, self.settings.gc_buffer_rows);
-        // The snapshot is read first, because it may expire before all trees are read.
+        let mut holdings = Holdings::new(ledger, &reader, progress, places);
         let mut refs = self.read_refs(repository, &mut holdings).await?;
         if refs.len() < 2 {
             return Ok(Vec::new());
@@ -84,10 +84,12 @@ impl Context {
         for (name, branch) in load_all_branches(&snapshot, &repository.id).await? {
             let holder =
                 if name == repository.default_branch { Holdings::DEFAULT_BRANCH } else { holdings.add_ref() };
-            add_staged(&snapshot, &branch, holder, holdings).await?;
+            // One snapshot may not last for all branches, and a share need not be exact.
+            add_staged(&self.snapshot().await?, &branch, holder, holdings).await?;
             let trees = branch.base.into_iter().chain(branch.layer_trees()).collect();
             refs.push(CountedRef { name: name.to_string(), kind: RefKind::Branch, holder, trees });
         }
+        let snapshot = self.snapshot().await?;
         let tags = scan_all(&snapshot, record::tag::range(&repository.id, ""), |key, row| {
             Ok((record::tag::parse_key(&repository.id, key)?, record::tag::decode(row)?))
         });

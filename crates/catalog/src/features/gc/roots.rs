@@ -3,12 +3,11 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
-use braid_gc::{Address, Graph, Node, Progress, TreeState, add_bases_of_squashes, raise_times};
+use braid_gc::{Address, Graph, Node, TreeState, add_bases_of_squashes, raise_times};
 use braid_kv::Snapshot;
 use braid_packs::{Link, LinkKind};
-use braid_tree::{FileId, Record};
+use braid_tree::FileId;
 use braid_types::{BranchName, Commit, CommitId, MetarangeId, RepositoryId, Result};
-use futures::TryStreamExt;
 
 use super::latest_dump::LatestDump;
 use super::retention;
@@ -20,10 +19,10 @@ use crate::record::check::{CheckKey, PreparedCommit};
 use crate::record::gc::{self, Expiry, GcKey};
 use crate::record::setting::{self, RetentionRules, Setting};
 use crate::record::upload::UploadRecord;
-use crate::record::{self, BranchRecord, RepositoryRecord, Row, staged};
+use crate::record::{self, BranchRecord, RepositoryRecord, Row};
 use crate::transaction::load::load_pending_copies;
 use crate::transaction::load::{load_all_branches, no_repository};
-use crate::view::{Reads, scan_all, scan_rows};
+use crate::view::{Reads, scan_all};
 
 pub(super) struct Roots {
     pub(super) snapshot: Arc<dyn Snapshot>,
@@ -36,8 +35,10 @@ pub(super) struct Roots {
     pending: HashSet<FileId>,
     /// The trees of the commits that are prepared for checks.
     prepared: Vec<MetarangeId>,
-    branches: Vec<(BranchName, BranchRecord)>,
+    pub(super) branches: Vec<(BranchName, BranchRecord)>,
     id: RepositoryId,
+    /// For a plan, the time at which the rules were [applied](Self::apply_rules).
+    planned_at: Option<i64>,
 }
 
 pub(super) async fn load_imports(reads: &dyn Reads, id: &RepositoryId) -> Result<Vec<ImportRecord>> {
@@ -112,7 +113,43 @@ impl Roots {
         let returned = find_returned(context, &snapshot, repository, &expired).await?;
         expired.retain(|id, _| !returned.contains(id));
         let prepared = load_prepared_trees(&snapshot, &id, context.now().seconds).await?;
-        Ok(Self { snapshot, graph, links, expired, returned, imports, pending, prepared, branches, id })
+        Ok(Self {
+            snapshot,
+            graph,
+            links,
+            expired,
+            returned,
+            imports,
+            pending,
+            prepared,
+            branches,
+            id,
+            planned_at: None,
+        })
+    }
+
+    /// Replaces the roots with those of a new snapshot.
+    pub(super) async fn renew(&mut self, context: &Context, repository: &RepositoryRecord) -> Result<()> {
+        let planned_at = self.planned_at;
+        *self = Self::read(context, repository).await?;
+        match planned_at {
+            Some(now) => self.apply_rules(context, repository, now).await,
+            None => Ok(()),
+        }
+    }
+
+    /// Expires and restores commits as a run would, but only in memory.
+    pub(super) async fn apply_rules(
+        &mut self,
+        context: &Context,
+        repository: &RepositoryRecord,
+        now: i64,
+    ) -> Result<()> {
+        let retained = self.retained(context, repository, now).await?;
+        self.restore(&retained);
+        self.expire(&retained, now);
+        self.planned_at = Some(now);
+        Ok(())
     }
 
     /// Returns the commits that the rules keep at `now`: all if there are no rules.
@@ -213,24 +250,12 @@ impl Roots {
         trees
     }
 
-    /// Calls `visit` with the address of each staged entry.
-    pub(super) async fn visit_staged(
-        &self,
-        progress: &dyn Progress,
-        visit: &mut (dyn FnMut(&str) + Send),
-    ) -> Result<()> {
-        for (_, branch) in &self.branches {
-            for token in branch.tokens() {
-                let mut rows = scan_rows(&self.snapshot, staged::range(&token));
-                while let Some((key, row)) = rows.try_next().await? {
-                    if let Some(value) = staged::decode(&row)? {
-                        visit(Record { key, value }.entry_view()?.address);
-                    }
-                }
-            }
-            progress.step(0).await?;
-        }
-        Ok(())
+    /// Returns pairs of trees that probably share most of their files.
+    pub(super) fn neighbours(&self) -> Vec<[MetarangeId; 2]> {
+        let tree = |id: &CommitId| self.graph.get(id)?.tree;
+        let commits = self.graph.values().filter_map(|node| Some([node.tree?, tree(node.parents.first()?)?]));
+        let bases = self.branches.iter().filter_map(|(_, branch)| Some([branch.base?, tree(&branch.head)?]));
+        commits.chain(bases).collect()
     }
 
     /// Returns the addresses of multipart uploads, which can be linked for longer than others.

@@ -4,7 +4,7 @@ use std::collections::HashSet;
 
 use braid_boxed::boxed;
 use braid_files::is_damage;
-use braid_gc::{Ledger, Manifest};
+use braid_gc::{Ledger, Manifest, with_steps};
 use braid_types::{Code, CommitId, Error, RepositoryName, Result};
 use bytes::Bytes;
 
@@ -13,7 +13,7 @@ use super::idle_branches::{IdleBranch, OnExpiry};
 use super::job::{BATCH_ROWS, Job};
 use super::mark::Marker;
 use super::roots::Roots;
-use super::sweep::Sweep;
+use super::sweep::{BATCH, Sweep};
 use crate::context::Context;
 use crate::features::exchange::import::record::ImportRecord;
 use crate::guards::deletion::{DeletionGuard, FileUsage};
@@ -89,8 +89,8 @@ async fn collect(job: &Job<'_>, store: &dyn GcStore, on_expiry: OnExpiry<'_>) ->
     let cutoff = marker.now.saturating_sub(quarantine_seconds);
     let mut collection = Collection { job, marker, ledger, cutoff };
     collection.spare_backups(&job.guard()).await?;
-    let roots = Box::pin(collection.expire()).await?;
-    collection.mark(&roots, full).await?;
+    let mut roots = Box::pin(collection.expire()).await?;
+    collection.mark(&mut roots, full).await?;
     let has_due_commits = !roots.quarantined(collection.cutoff).is_empty();
     let packed = if has_due_commits { Box::pin(collection.pack(&roots)).await? } else { 0 };
     drop(roots);
@@ -102,8 +102,9 @@ async fn collect(job: &Job<'_>, store: &dyn GcStore, on_expiry: OnExpiry<'_>) ->
         Err(error) if is_damage(&error) => tracing::warn!(%error, "packs are left at their size"),
         shrunk => shrunk?,
     }
-    let unused = collection.ledger.unused_files(collection.marker.now).await?;
-    job.guard().permit(FileUsage::Unreferenced).await?.delete_files(Folder::Gc, &unused).await?;
+    if full || collection.marker.is_first_run || collection.ledger.is_worth_listing() {
+        collection.delete_unused_files().await?;
+    }
     job.context.delete_retired_files(&job.repository).await
 }
 
@@ -118,6 +119,17 @@ struct Collection<'a> {
 impl Collection<'_> {
     fn expiry_row(&self, id: &CommitId, expiry: Option<Expiry>) -> (Bytes, Option<Bytes>) {
         (GcKey::Expiry.key(&self.job.repository.id, id.as_bytes()), expiry.as_ref().map(Row::to_row))
+    }
+
+    /// Deletes the files of earlier ledgers, and those that lost tasks have left.
+    async fn delete_unused_files(&self) -> Result<()> {
+        let unused = with_steps(self.job, self.ledger.unused_files(self.marker.now)).await?;
+        for names in unused.chunks(BATCH) {
+            // A run that has lost its lease may have listed the files of the next.
+            self.job.save_progress().await?;
+            self.job.guard().permit(FileUsage::Unreferenced).await?.delete_files(Folder::Gc, names).await?;
+        }
+        Ok(())
     }
 
     /// Keeps what became garbage after the oldest backup began.
@@ -192,7 +204,7 @@ impl Collection<'_> {
         Ok(commits)
     }
 
-    async fn mark(&mut self, roots: &Roots, full: bool) -> Result<()> {
+    async fn mark(&mut self, roots: &mut Roots, full: bool) -> Result<()> {
         let done = self.marker.mark(&mut self.ledger, roots, full).await?;
         let quarantined = roots.quarantined(i64::MAX).len() as u64;
         self.job
@@ -226,9 +238,9 @@ impl Collection<'_> {
         job.run.lock().set_phase(Phase::Deleting);
         job.condemn(&self.ledger.due_files(self.cutoff).await?).await?;
         job.barrier(true).await?;
-        let (roots, _) = self.read_roots().await?;
+        let (mut roots, _) = self.read_roots().await?;
         let is_importing = roots.imports.iter().any(ImportRecord::is_running);
-        self.mark(&roots, false).await?;
+        self.mark(&mut roots, false).await?;
         if let Some(importer) =
             is_importing.then_some(&job.repository.name).or(self.marker.borrowed.importer.as_ref())
         {

@@ -4,11 +4,12 @@ use std::cmp::Reverse;
 use std::collections::HashSet;
 use std::time::Duration;
 
-use braid_gc::{Condemned, Ledger, Progress};
+use braid_gc::{Address, Condemned, DuePosition, Ledger, Progress};
 use braid_search::Index;
 use braid_tree::FileId;
-use braid_types::Result;
+use braid_types::{Code, Error, Result};
 use bytes::Bytes;
+use futures::future::join_all;
 
 use super::GcStore;
 use super::job::Job;
@@ -21,8 +22,12 @@ use crate::record::gc::{Condemnation, GcKey};
 use crate::transaction::load::reload_repository;
 use crate::view::scan_all;
 
-/// Maximum number of deletions between two checks of the lease.
-const BATCH: usize = 500;
+/// Number of keys that an object store deletes in one request.
+pub(super) const BATCH: usize = 1_000;
+/// Number of batches of objects that are sent together, after one check of the lease and of the guard.
+const BATCHES_AT_ONCE: usize = 4;
+/// Number of refused batches that a run halves to find the objects that are refused. Further ones stay whole.
+const MOST_SPLITS: u32 = 256;
 
 impl Job<'_> {
     pub(super) fn guard(&self) -> DeletionGuard<'_> {
@@ -30,7 +35,11 @@ impl Job<'_> {
     }
 
     pub(super) fn batch(&self) -> usize {
-        self.run.lock().deletes_per_second.map_or(BATCH, |rate| BATCH.min(rate as usize))
+        self.within_rate(BATCH)
+    }
+
+    fn within_rate(&self, deletions: usize) -> usize {
+        self.run.lock().deletes_per_second.map_or(deletions, |rate| deletions.min(rate as usize))
     }
 
     /// Deletes one batch, on behalf of the collection's caller and within its lease.
@@ -41,12 +50,29 @@ impl Job<'_> {
         keys: Vec<String>,
         bytes: u64,
     ) -> Result<()> {
-        let Job { context, repository, lease, run } = self;
         self.confirm_caller().await?;
+        self.send_deletions(permit, store, keys, bytes).await
+    }
+
+    async fn send_deletions(
+        &self,
+        permit: &Permit<'_>,
+        store: &dyn GcStore,
+        keys: Vec<String>,
+        bytes: u64,
+    ) -> Result<()> {
+        let Job { context, repository, lease, run } = self;
         let deletes_per_second = run.lock().deletes_per_second;
         let pace =
             deletes_per_second.map(|rate| tokio::time::sleep(Duration::from_secs(keys.len() as u64) / rate));
-        lease.delete(context, repository.id, permit.delete_objects(store, keys)).await?;
+        let batches: Vec<_> =
+            keys.chunks(BATCH).map(|keys| permit.delete_objects(store, keys.to_vec())).collect();
+        let deletion = async {
+            // An error after which a request may be in flight comes before a refusal.
+            let errors = join_all(batches).await.into_iter().filter_map(Result::err);
+            errors.min_by_key(is_refusal).map_or(Ok(()), Err)
+        };
+        lease.delete(context, repository.id, deletion).await?;
         run.lock().deleted_bytes += bytes;
         if let Some(pace) = pace {
             pace.await;
@@ -112,10 +138,18 @@ impl Sweep<'_> {
     pub(super) async fn run(mut self, places: &[String]) -> Result<()> {
         self.delete_files().await?;
         self.job.end_deletion_of_files().await?;
-        for shard in self.ledger.manifest.due_shards(self.cutoff) {
-            self.delete_objects(shard, places).await?;
+        let _memory = self.job.context.wait_for_gc_memory(self.job).await?;
+        let mut refusals = Refusals::default();
+        let mut position = Some(DuePosition::default());
+        while let Some(from) = position {
+            let (due, next) = self.ledger.due_objects(&from, self.cutoff, places).await?;
+            let mut deleted = Vec::new();
+            let ended = self.delete_objects(&due, &mut deleted, &mut refusals).await;
+            drop(due);
+            ended.and(self.forget(&deleted).await)?;
+            position = next;
         }
-        Ok(())
+        refusals.into_result()
     }
 
     async fn delete_files(&mut self) -> Result<()> {
@@ -141,18 +175,45 @@ impl Sweep<'_> {
         self.save().await
     }
 
-    async fn delete_objects(&mut self, shard: u32, places: &[String]) -> Result<()> {
-        let (due, mut deleted) = (self.ledger.due_objects(shard, self.cutoff, places).await?, 0);
-        for objects in due.chunks(self.job.batch()) {
-            self.job.save_progress().await?;
-            if self.job.is_paused() {
+    /// Deletes objects, and adds them to `deleted`. One that the store refuses stays condemned, and does not hold up the others.
+    async fn delete_objects(
+        &self,
+        due: &[Condemned<String>],
+        deleted: &mut Vec<Address>,
+        refusals: &mut Refusals,
+    ) -> Result<()> {
+        let job = self.job;
+        let mut groups: Vec<_> = due.chunks(job.within_rate(BATCHES_AT_ONCE * BATCH)).rev().collect();
+        while let Some(objects) = groups.pop() {
+            job.save_progress().await?;
+            if job.is_paused() {
                 break;
             }
-            self.delete(objects.iter().map(|object| object.id.clone()).collect(), objects).await?;
-            self.job.run.lock().deleted_objects += objects.len() as u64;
-            deleted += objects.len();
+            let permit = self.guard.permit(FileUsage::garbage_since(self.cutoff)).await?;
+            job.confirm_caller().await?;
+            let keys = objects.iter().map(|object| object.id.clone()).collect();
+            let bytes = objects.iter().map(|object| object.bytes).sum();
+            match job.send_deletions(&permit, self.store, keys, bytes).await {
+                Ok(()) => {
+                    job.run.lock().deleted_objects += objects.len() as u64;
+                    deleted.extend(objects.iter().filter_map(|object| Some(Address::parse(&object.id)?.1)));
+                }
+                Err(error) if !is_refusal(&error) => return Err(error),
+                Err(_) if objects.len() > 1 && refusals.splits < MOST_SPLITS => {
+                    refusals.splits += 1;
+                    groups.extend(objects.chunks(objects.len().div_ceil(2)));
+                }
+                Err(error) => {
+                    refusals.objects += objects.len();
+                    refusals.first.get_or_insert((objects[0].id.clone(), error));
+                }
+            }
         }
-        self.ledger.forget_objects(shard, &due[..deleted]).await?;
+        Ok(())
+    }
+
+    async fn forget(&mut self, deleted: &[Address]) -> Result<()> {
+        self.ledger.forget_objects(deleted).await?;
         self.save().await
     }
 
@@ -165,6 +226,30 @@ impl Sweep<'_> {
         let permit = self.guard.permit(FileUsage::garbage_since(self.cutoff)).await?;
         self.job.delete(&permit, self.store, keys, garbage.iter().map(|one| one.bytes).sum()).await
     }
+}
+
+/// The objects that the store has refused to delete in one run.
+#[derive(Default)]
+struct Refusals {
+    objects: usize,
+    first: Option<(String, Error)>,
+    splits: u32,
+}
+
+impl Refusals {
+    fn into_result(self) -> Result<()> {
+        let Some((address, error)) = self.first else { return Ok(()) };
+        let message = format!(
+            "{} of the due objects could not be deleted, such as '{address}' ({error}): check the bucket's policy and locks, and run GC again",
+            self.objects
+        );
+        Err(Error::new(Code::PreconditionFailed, address, message))
+    }
+}
+
+/// Returns whether the store has answered a deletion, and would answer the same again.
+fn is_refusal(error: &Error) -> bool {
+    !error.is_retryable() && error.code() != Code::DeadlineExceeded
 }
 
 /// Returns the keys of the objects that belong to a file.

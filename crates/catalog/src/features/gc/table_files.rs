@@ -7,7 +7,7 @@ use std::collections::{HashMap, HashSet};
 
 use braid_gc::{Progress, TreeState};
 use braid_tree::FileId;
-use braid_types::{MetarangeId, Result, Time};
+use braid_types::{Result, Time};
 use futures::TryStreamExt;
 use futures::future::try_join_all;
 
@@ -15,6 +15,7 @@ use super::borrowers::tree_reader;
 use super::job::Job;
 use super::mark::Marker;
 use super::roots::Roots;
+use super::staged::StagedScan;
 use crate::context::Context;
 use crate::features::tables::KEY_BYTES;
 use crate::guards::deletion::FileUsage;
@@ -104,17 +105,27 @@ impl<'a> Reach<'a> {
         }
     }
 
-    /// Marks what the staged entries of `roots`, `trees`, and the latest dump reach.
-    async fn mark(&mut self, marker: &Marker<'_>, roots: &Roots, trees: Vec<MetarangeId>) -> Result<()> {
+    /// Marks what the staged entries of `roots`, their kept trees, and the latest dump reach.
+    async fn mark(
+        &mut self,
+        marker: &Marker<'_>,
+        roots: &mut Roots,
+        is_kept: fn(TreeState) -> bool,
+    ) -> Result<()> {
         let mut found = HashSet::new();
         let mut visit = |address: &str| found.extend(table_key(address).map(str::to_owned));
-        roots.visit_staged(self.progress, &mut visit).await?;
+        StagedScan::new(self.context, self.repository, self.progress, roots).visit(&mut visit).await?;
         let reader = tree_reader(self.context, self.repository).await?;
         let dumped = marker.dump.files.iter().filter_map(|file| match file {
             FileId::Metarange(tree) => Some((*tree, false)),
             FileId::Range(_) => None,
         });
-        let trees: Vec<_> = trees.into_iter().map(|tree| (tree, true)).chain(dumped).collect();
+        let trees: Vec<_> = roots
+            .trees()
+            .into_iter()
+            .filter_map(|(tree, state)| is_kept(state).then_some((tree, true)))
+            .chain(dumped)
+            .collect();
         for (tree, is_needed) in trees {
             let is_table = |address: &str| table_key(address).is_some();
             let missing =
@@ -156,8 +167,8 @@ impl<'a> Reach<'a> {
     }
 
     async fn mark_current_roots(&mut self, marker: &Marker<'_>) -> Result<()> {
-        let roots = Roots::read(self.context, self.repository).await?;
-        self.mark(marker, &roots, roots.trees().into_keys().collect()).await
+        let mut roots = Roots::read(self.context, self.repository).await?;
+        self.mark(marker, &mut roots, |_| true).await
     }
 
     fn doubt(&self) -> Option<String> {
@@ -176,14 +187,13 @@ impl Context {
     pub(super) async fn table_garbage(
         &self,
         repository: &RepositoryRecord,
-        (marker, roots): (&Marker<'_>, &Roots),
+        (marker, roots): (&Marker<'_>, &mut Roots),
         progress: &dyn Progress,
     ) -> Result<(u64, u64)> {
         let Some(mut reach) = Reach::new(self, repository, progress) else { return Ok((0, 0)) };
         let files = reach.list(marker).await?;
         if !files.is_empty() {
-            let live = roots.trees().into_iter().filter(|(_, state)| *state == TreeState::Live);
-            reach.mark(marker, roots, live.map(|(tree, _)| tree).collect()).await?;
+            reach.mark(marker, roots, |state| state == TreeState::Live).await?;
         }
         let garbage = files.iter().filter(|file| !file.is_young && reach.is_garbage(&file.key));
         Ok(garbage.fold((0, 0), |(count, bytes), file| (count + 1, bytes + file.size)))

@@ -25,6 +25,10 @@ pub(super) struct Bucket {
     /// The write time of each object, by its full address.
     pub(super) objects: Mutex<BTreeMap<String, Time>>,
     pub(super) listed: Mutex<Vec<String>>,
+    /// The number of keys in each deletion.
+    pub(super) batches: Mutex<Vec<usize>>,
+    /// An object that cannot be deleted.
+    pub(super) locked: Mutex<Option<String>>,
     created: Time,
 }
 
@@ -48,6 +52,8 @@ impl Bucket {
             lake,
             objects: Mutex::default(),
             listed: Mutex::default(),
+            batches: Mutex::default(),
+            locked: Mutex::default(),
         })
     }
 
@@ -149,7 +155,11 @@ impl DataStore for Bucket {
     }
 
     async fn delete(&self, _: &str, keys: Vec<String>) -> Result<()> {
+        self.batches.lock().push(keys.len());
         for key in keys {
+            if self.locked.lock().as_ref() == Some(&key) {
+                return Err(Error::new(Code::Internal, "bucket", "access is denied"));
+            }
             self.lake.world.fuse.step()?;
             self.objects.lock().remove(&key);
             if let Some(name) = key.strip_prefix(Folder::Search.key()) {

@@ -7,7 +7,7 @@ use braid_objects::{Failure, ObjectStore, Operation, PutOptions};
 use braid_types::{GcOptions, GcState, GcStatus};
 use futures::TryStreamExt;
 
-use super::{DAY, Model, PLACES, settings};
+use super::{DAY, Model, PLACES, workers};
 use crate::support::*;
 
 const FOLDERS: [&str; 7] =
@@ -25,7 +25,7 @@ const FAULTS: [(Operation, Failure); 7] = [
 impl Model {
     /// Replaces the node with one that has nothing in its caches.
     async fn restart(&mut self) {
-        let node = self.node.installation.start(settings()).await;
+        let node = workers::start_node(&self.node.installation, &self.tasks).await;
         self.client = node.client();
         let old = std::mem::replace(&mut self.node, node);
         old.stop();
