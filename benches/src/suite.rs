@@ -21,7 +21,7 @@ enum Suite {
 }
 
 /// The suites that run a whole server.
-const SERVERS: [&str; 14] = [
+const SERVERS: [&str; 15] = [
     "service",
     "merging",
     "references",
@@ -33,6 +33,7 @@ const SERVERS: [&str; 14] = [
     "gc",
     "feed",
     "search",
+    "backup",
     "inline",
     "rights",
     "billion",

@@ -1,7 +1,13 @@
+#![expect(clippy::disallowed_methods, reason = "the tests delete from their own stores")]
+
+mod incremental;
+mod sweeps;
+mod world;
+
 use std::sync::Arc;
 
 use braid_kv::{Kv, Memory, MemorySettings, Mode, Outcome};
-use braid_objects::{Failure, Faulty, MemoryStore, ObjectStore, Operation, PutOptions};
+use braid_objects::{Counted, Failure, Faulty, MemoryStore, ObjectStore, Operation, PutOptions};
 use braid_types::{Code, ManualClock, Result, Time};
 use bytes::Bytes;
 
@@ -36,7 +42,11 @@ async fn backup() -> (Arc<MemoryStore>, Rows) {
 }
 
 async fn read(store: &Arc<MemoryStore>) -> Result<Rows> {
-    let (mut reader, mut rows) = (Reader::open(store.clone()).await?, Vec::new());
+    read_all(Reader::open(store.clone(), store.clone()).await?).await
+}
+
+async fn read_all(mut reader: Reader) -> Result<Rows> {
+    let mut rows = Vec::new();
     while let Some(part) = reader.read_part().await? {
         rows.extend(part);
     }
@@ -44,12 +54,13 @@ async fn read(store: &Arc<MemoryStore>) -> Result<Rows> {
 }
 
 #[tokio::test]
-#[expect(clippy::disallowed_methods, reason = "the test deletes from its own store")]
 async fn a_backup_has_one_state_row_by_row_and_can_be_deleted() {
     let (store, rows) = backup().await;
     assert!(read(&store).await.unwrap() == rows);
     assert_eq!(store.list_all("").await.unwrap().len(), 4);
-    delete(&*store).await.unwrap();
+    let mut world = world::World::new(1, 0).await;
+    world.place = Arc::new(Counted::new(store.clone()));
+    delete_copy(&*store, &world).await.unwrap();
     assert_eq!(store.list_all("").await.unwrap(), []);
 }
 
@@ -65,7 +76,7 @@ async fn damage_and_a_newer_format_are_named() {
         (part::key(1), store.get(&part::key(0), None).await.unwrap(), Code::Corrupt),
         (manifest::KEY.to_owned(), serde_json::to_vec(&shortened).unwrap().into(), Code::Corrupt),
         (manifest::KEY.to_owned(), "{".into(), Code::Corrupt),
-        (manifest::KEY.to_owned(), r#"{"format": 2}"#.into(), Code::UnsupportedFormat),
+        (manifest::KEY.to_owned(), r#"{"format": 3}"#.into(), Code::UnsupportedFormat),
     ] {
         let sound = store.get(&key, None).await.unwrap();
         store.put(&key, content, PutOptions::default()).await.unwrap();

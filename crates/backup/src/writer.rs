@@ -1,21 +1,16 @@
-//! Writing and deleting backups.
+//! Writing a full backup, which earlier releases can read.
 
 use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_kv::{KeyRange, ScanOptions, Snapshot};
-use braid_objects::{ObjectStore, PutOptions};
-use braid_types::{Code, Error, Result};
+use braid_objects::ObjectStore;
+use braid_types::Result;
 use bytes::Bytes;
 
-use crate::manifest::{self, Manifest, Origin, failed};
-use crate::part;
-
-/// Size of keys and values, and number of rows, at which a part ends. A restore writes each in one transaction.
-const PART_BYTES: usize = 4 << 20;
-const PART_ROWS: usize = 20_000;
-/// Number of rows read at once.
-const PAGE: usize = 512;
+use crate::files::put;
+use crate::manifest::{self, Manifest, Origin};
+use crate::part::{self, Changes, PAGE, PART_BYTES, PART_ROWS};
 
 /// Writes one state, part by part. A step that has failed can be repeated.
 pub struct Writer {
@@ -32,17 +27,7 @@ pub struct Writer {
 impl Writer {
     /// Prepares a backup at the top of `store`.
     pub fn new(snapshot: Arc<dyn Snapshot>, store: Arc<dyn ObjectStore>, name: &str, origin: Origin) -> Self {
-        let (name, timestamp) = (name.to_owned(), snapshot.timestamp().into());
-        let manifest = Manifest {
-            format: manifest::FORMAT,
-            name,
-            timestamp,
-            rows: 0,
-            bytes: 0,
-            parts: Vec::new(),
-            origin_checksum: Some(origin.checksum()),
-            origin: Some(origin),
-        };
+        let manifest = Manifest::new(manifest::FULL, name, snapshot.timestamp().into(), origin);
         Self {
             snapshot,
             store,
@@ -55,7 +40,7 @@ impl Writer {
 
     /// Writes the next part, and returns the totals so far; `None` if no row was left.
     pub async fn write_part(&mut self) -> Result<Option<&Manifest>> {
-        let mut bytes: usize = self.part.iter().map(|(key, value)| key.len() + value.len()).sum();
+        let mut bytes = part::size(&self.part);
         while bytes < PART_BYTES
             && self.part.len() < PART_ROWS
             && let Some(row) = self.next_row().await?
@@ -66,8 +51,8 @@ impl Writer {
         if self.part.is_empty() {
             return Ok(None);
         }
-        let content = part::encode(self.part.clone());
-        self.put(&part::key(self.manifest.parts.len()), content.clone()).await?;
+        let content = Changes::between(&[], &self.part).to_file();
+        put(&*self.store, &part::key(self.manifest.parts.len()), content.clone()).await?;
         self.manifest.rows += std::mem::take(&mut self.part).len() as u64;
         self.manifest.bytes += content.len() as u64;
         self.manifest.parts.push(part::checksum(&content));
@@ -78,8 +63,7 @@ impl Writer {
     #[boxed]
     pub async fn finish(&self) -> Result<()> {
         assert!(self.rest.is_none() && self.read.len() == 0 && self.part.is_empty(), "rows are left");
-        self.put(manifest::KEY, serde_json::to_vec_pretty(&self.manifest).expect("a manifest is JSON").into())
-            .await
+        put(&*self.store, manifest::KEY, self.manifest.to_file()).await
     }
 
     async fn next_row(&mut self) -> Result<Option<(Bytes, Bytes)>> {
@@ -90,24 +74,4 @@ impl Writer {
         }
         Ok(self.read.next())
     }
-
-    async fn put(&self, key: &str, content: Bytes) -> Result<()> {
-        self.store.put(key, content, PutOptions::default()).await.map(drop).map_err(|error| {
-            match error.is_retryable() {
-                true => failed(&error, key),
-                false => Error::new(Code::PreconditionFailed, key, error.to_string()),
-            }
-        })
-    }
-}
-
-/// Deletes the backup at the top of `store`, whole or not. The manifest goes first.
-#[boxed]
-#[expect(clippy::disallowed_methods, reason = "callers need a permit of the deletion guard")]
-pub async fn delete(store: &dyn ObjectStore) -> Result<()> {
-    let parts = store.list_all(part::FOLDER).await.map_err(|error| failed(&error, part::FOLDER))?;
-    for key in [manifest::KEY].into_iter().chain(parts.iter().map(|part| part.key.as_str())) {
-        store.delete(key).await.map_err(|error| failed(&error, key))?;
-    }
-    Ok(())
 }

@@ -158,7 +158,13 @@ impl Kv for Tikv {
 
     async fn held_snapshot(&self) -> Result<Arc<dyn Snapshot>, KvError> {
         let (timestamp, _) = self.shared.now().await?;
-        let (shared, inner) = (Arc::clone(&self.shared), self.shared.client.snapshot_at(timestamp));
+        self.held_snapshot_at(u64::from(timestamp).into()).await
+    }
+
+    async fn held_snapshot_at(&self, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>, KvError> {
+        self.shared.not_closed()?;
+        let shared = Arc::clone(&self.shared);
+        let inner = shared.client.snapshot_at(u64::from(timestamp).into());
         Ok(Arc::new(TikvSnapshot { shared, inner, lifetime: Lifetime::Held(Box::default()) }))
     }
 

@@ -89,6 +89,10 @@ impl Kv for Memory {
         Ok(self.0.at(timestamp, pin.taken))
     }
 
+    async fn held_snapshot(&self) -> Result<Arc<dyn Snapshot>, KvError> {
+        self.0.newest().inspect(|snapshot| snapshot.pin())
+    }
+
     async fn begin(&self, mode: Mode) -> Result<Box<dyn Transaction>, KvError> {
         let limit = self.0.settings.limits.transactions;
         let slot = Arc::clone(&self.0.slots).try_acquire_owned().map_err(|_| KvError::Busy { limit })?;

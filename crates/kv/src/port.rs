@@ -122,6 +122,13 @@ pub trait Kv: Send + Sync + 'static {
         self.snapshot().await
     }
 
+    /// Returns a state that some process got as a [held snapshot](Kv::held_snapshot), and holds it too. This call or the first
+    /// read fails with [`KvError::SnapshotExpired`] if old versions were discarded since. A [destroyed](Kv::destroy) range is
+    /// not noticed.
+    async fn held_snapshot_at(&self, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>, KvError> {
+        self.snapshot_at(timestamp).await
+    }
+
     /// Makes later commits have greater timestamps than this one, if the store assigns them itself.
     fn skip_past(&self, timestamp: Timestamp) {
         let _ = timestamp;

@@ -115,6 +115,10 @@ impl Kv for Spread<Arc<dyn Kv>> {
         Ok(Arc::new(self.around(self.inner.held_snapshot().await?)))
     }
 
+    async fn held_snapshot_at(&self, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>, KvError> {
+        Ok(Arc::new(self.around(self.inner.held_snapshot_at(timestamp).await?)))
+    }
+
     async fn begin(&self, mode: Mode) -> Result<Box<dyn Transaction>, KvError> {
         Ok(Box::new(self.around(self.inner.begin(mode).await?)))
     }

@@ -11,6 +11,7 @@ use braid_types::{parse_duration, parse_size};
 use clap::Args;
 
 use crate::config::OperationConfig;
+use crate::values::switch;
 
 /// Options of the servers that users call. Give all of them the same.
 #[derive(Debug, Args)]
@@ -50,6 +51,10 @@ pub(crate) struct OperationOptions {
     /// Number of scheduled backups to keep
     #[arg(long, value_name = "N", env = "BRAID_BACKUP_KEEP", default_value = "7")]
     backup_keep: NonZeroU32,
+
+    /// Write full backups, whose folders can be copied alone; they are slower, and are not resumed
+    #[arg(long, env = "BRAID_BACKUP_FULL", value_parser = switch)]
+    backup_full: bool,
 
     /// Collect the garbage of each repository that has retention rules this often, such as 7d [default: only by `braid gc run`]
     #[arg(long, value_name = "DURATION", env = "BRAID_GC_INTERVAL", value_parser = interval)]
@@ -110,6 +115,7 @@ impl OperationOptions {
                 backup_storage: self.backup_storage.clone(),
                 backup_interval,
                 backup_keep: backup_keep.get() as usize,
+                backup_full: self.backup_full,
                 gc_interval,
             },
         }

@@ -175,12 +175,20 @@ pub struct Schedule {
     pub backup_interval: Option<Duration>,
     /// Number of scheduled backups that are kept.
     pub backup_keep: usize,
+    /// Whether each backup has all of its files in its own folder.
+    pub backup_full: bool,
     /// Time between two collections of a repository that has retention rules.
     pub gc_interval: Option<Duration>,
 }
 
 impl Default for Schedule {
     fn default() -> Self {
-        Self { backup_storage: None, backup_interval: None, backup_keep: 7, gc_interval: None }
+        Self {
+            backup_storage: None,
+            backup_interval: None,
+            backup_keep: 7,
+            backup_full: false,
+            gc_interval: None,
+        }
     }
 }

@@ -53,7 +53,7 @@ def test_a_newer_backup_keeps_its_data_after_an_older_one_is_restored(lake):
 
 
 def test_a_lost_bucket_of_backups_blocks_nothing(drill):
-    drill.up("first", "--backup-storage s3://vault/backups")
+    drill.up("first", "--backup-storage s3://vault/backups --backup-full")
     drill.fill()
     lost, copied = drill.backup(), drill.backup()
     drill.copy(copied["location"], "s3://replica/saved")
@@ -66,6 +66,23 @@ def test_a_lost_bucket_of_backups_blocks_nothing(drill):
     drill.run("backup take-over --yes")
     drill.run("gc run sales")
     assert drill.states() == {copied["name"]: "finished"}
+
+
+def test_a_copy_of_a_backup_needs_the_shared_files_and_no_other_backup(lake):
+    older = lake.backup()
+    lake.put("later", "three")
+    newer = lake.backup()
+    lake.run(f"backup delete {older['name']} --yes")
+    copy = f"s3://vault/{newer['name']}"
+    lake.copy(newer["location"], copy)
+    assert "also copy the folder '_parts/'" in lake.refused(f"backup verify {copy}")
+    lake.copy(f"{BACKUPS}/_parts", "s3://vault/_parts")
+    lake.run(f"backup delete {newer['name']} --yes")
+    assert not lake.s3.uris(BACKUPS)
+    lake.server.kill()
+    lake.run(f"backup restore {copy} --data copy")
+    lake.up("copy")
+    assert lake.cat("later") == "three"
 
 
 def test_the_schedule_survives_a_wrong_clock(drill):

@@ -1,5 +1,6 @@
 //! The records of backups, and what a restored installation does with the rows that it got.
 
+mod runs;
 pub(crate) mod store_usage;
 mod take_over;
 
@@ -7,19 +8,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_kv::{Snapshot, Transaction};
+use braid_kv::Snapshot;
 use braid_types::{Code, Error, Result, Time};
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 
-use crate::context::{Context, Settings};
+use crate::context::Context;
 use crate::guards::backup_list::load_backups;
-use crate::jobs::lease::{JobRow, Lease};
-use crate::jobs::retries::pause_after;
+use crate::jobs::lease::Lease;
 use crate::record::backup::{self, BackupRecord};
 use crate::record::gc::{Expiry, GcKey, GcRecord};
 use crate::record::gc_run::{self, DeletionState, GcRun};
-use crate::record::lease::Holder;
 use crate::record::pending_copy::{self, PendingCopy};
 use crate::record::{RepositoryRecord, Row};
 use crate::transaction::attempt::{Attempt, finish, repeatable, retry};
@@ -27,57 +26,9 @@ use crate::transaction::clock::{CLOCK_SKEW, is_waiting};
 use crate::transaction::load::{copy_queue, load_repositories, load_row};
 use crate::view::scan_all;
 
-/// Seconds without a heartbeat after which a backup counts as abandoned.
-const SILENCE: i64 = 30;
 /// Number of commits whose files are made durable concurrently.
 const COPIED_AT_ONCE: usize = 16;
 const SUBJECT: &str = "backup";
-/// Time between two heartbeats of a running backup.
-const HEARTBEAT: Duration = Duration::from_secs(5);
-
-/// A backup has one run, because it writes the snapshot that its process holds.
-impl JobRow for BackupRecord {
-    fn lifetime(_: &[u8], settings: &Settings) -> Duration {
-        settings.lease_lifetime
-    }
-
-    fn read(_: &[u8], row: &[u8]) -> Result<Self> {
-        Self::from_row(row)
-    }
-
-    fn write(&self) -> Bytes {
-        self.to_row()
-    }
-
-    fn is_open(&self) -> bool {
-        self.is_finished || self.failure.is_none()
-    }
-
-    fn fence(&self) -> u64 {
-        0
-    }
-
-    fn begin_run(&mut self, holder: Holder, _: u64) {
-        self.writer = holder.0.to_vec();
-    }
-
-    fn leased_until(&self) -> Time {
-        Time::from_seconds(self.leased_until)
-    }
-
-    fn set_leased_until(&mut self, until: Time, now: Time) {
-        self.leased_until = until.seconds;
-        self.heartbeat = Some(now.seconds);
-    }
-
-    fn lost(_: &[u8]) -> Error {
-        Error::new(
-            Code::PreconditionFailed,
-            SUBJECT,
-            "the backup was cancelled or deleted, or has paused for too long",
-        )
-    }
-}
 
 impl Context {
     /// Returns whether a schedule with this interval should begin a backup.
@@ -163,84 +114,6 @@ impl Context {
         txn.lock(backup::key(""));
         Lease::grant(self, &mut *txn, backup::key(&backup.name), &mut backup);
         Ok(finish(txn, SUBJECT).await?.map(|()| Some(backup)))
-    }
-
-    /// Stores the progress or the end of a running backup.
-    ///
-    /// # Errors
-    /// [`Code::PreconditionFailed`] if it was deleted, or was not saved for so long that its state may not have been kept.
-    #[boxed]
-    pub async fn save_backup(&self, backup: &BackupRecord) -> Result<()> {
-        let lease = Lease::of(backup::key(&backup.name), backup);
-        let lifetime = lease.lifetime(self);
-        let save = |_: &mut dyn Transaction, stored: &mut BackupRecord| {
-            // GC keeps nothing for a backup whose lease has ended, so that must not be about to happen.
-            let is_valid = stored.is_running(self.now().plus(lifetime / 4))
-                || (stored.is_finished && backup.is_finished);
-            stored.clone_from(backup);
-            if is_valid { Ok(()) } else { Err(lease.lost()) }
-        };
-        lease.hold_for(self, lifetime, &save).await?.map(drop).ok_or_else(|| lease.lost())
-    }
-
-    /// Runs one attempt at a step of a backup, and renews the backup's lease meanwhile. After a transient error it pauses, adds to
-    /// the `failures` in a row, and returns `None`: the step is then to be repeated.
-    pub async fn try_backup_step<T>(
-        &self,
-        backup: &BackupRecord,
-        failures: &mut u64,
-        step: impl Future<Output = Result<T>>,
-    ) -> Result<Option<T>> {
-        let attempt = async {
-            let error = match step.await {
-                Ok(done) => {
-                    *failures = 0;
-                    return Ok(Some(done));
-                }
-                Err(error) => error,
-            };
-            *failures += 1;
-            let Some(pause) = pause_after(*failures, &error) else { return Err(error) };
-            tracing::warn!(backup = backup.name, %error, "a step of the backup will be tried again");
-            tokio::time::sleep(pause).await;
-            Ok(None)
-        };
-        let lease = Lease::of(backup::key(&backup.name), backup);
-        let beat = || async { self.save_backup(backup).await.map(|()| true) };
-        Ok(lease.while_held(HEARTBEAT, attempt, beat).await?.flatten())
-    }
-
-    /// Marks the backups whose processes have died as failed, so that the next one can begin. Returns their names. A process that
-    /// was only paused cannot save its backup afterwards.
-    #[boxed]
-    pub async fn fail_abandoned_backups(&self) -> Result<Vec<String>> {
-        retry(self, || async {
-            let (mut txn, mut names) = (self.begin().await?, Vec::new());
-            let mut abandoned = load_backups(&txn).await?;
-            abandoned.retain(|backup| self.is_abandoned(backup));
-            if abandoned.is_empty() {
-                return Ok(Attempt::Done(names));
-            }
-            self.checked_now().await?;
-            for mut backup in abandoned {
-                backup.failure = Some("its server has stopped".to_owned());
-                txn.put(backup::key(&backup.name), backup.to_row());
-                names.push(backup.name);
-            }
-            Ok(repeatable(finish(txn, SUBJECT).await)?.map(|()| names))
-        })
-        .await
-    }
-
-    fn is_abandoned(&self, backup: &BackupRecord) -> bool {
-        let now = self.now().seconds;
-        let is_alive = is_waiting(backup.leased_until, now, self.settings.lease_lifetime)
-            && match self.parts.kv.is_remote() {
-                true => backup.heartbeat.is_none_or(|heartbeat| now < heartbeat + SILENCE),
-                // Only one process at a time can open an embedded store.
-                false => backup.writer == self.holder().0,
-            };
-        !backup.is_finished && backup.failure.is_none() && !is_alive
     }
 
     /// Copies the files that a backup's state has only in the fast store to the durable one. Files that are already known to be

@@ -125,6 +125,8 @@ fn found_as(record: &BackupRecord, stored: &BackupRecord) -> BackupRecord {
             stored.is_scheduled
         },
         key_check: record.key_check.clone(),
+        runs: record.runs,
+        timestamp: record.timestamp,
         ..stored.clone()
     }
 }

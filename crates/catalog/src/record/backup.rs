@@ -5,6 +5,7 @@ use braid_types::Time;
 use bytes::Bytes;
 use prost::Message;
 
+use super::generation;
 use super::key::{self, Table};
 use super::value::Row;
 
@@ -50,6 +51,12 @@ pub struct BackupRecord {
     /// A text that only the backup's master key opens; empty if that key is unknown.
     #[prost(bytes = "vec", tag = "13")]
     pub key_check: Vec<u8>,
+    /// The number of its runs so far, which is its fence.
+    #[prost(uint64, tag = "14")]
+    pub runs: u64,
+    /// The timestamp of its state, if it is incremental. Only then can another run go on with it.
+    #[prost(uint64, optional, tag = "15")]
+    pub timestamp: Option<u64>,
 }
 
 impl Row for BackupRecord {
@@ -57,6 +64,12 @@ impl Row for BackupRecord {
 }
 
 impl BackupRecord {
+    /// Returns the key ranges that an incremental backup leaves out: the results of requests. They are most rows of a busy
+    /// store, are all replaced within days, and only serve retries, which seldom outlast a restore.
+    pub fn omitted_ranges() -> Vec<KeyRange> {
+        generation::ranges_before(u64::MAX).into()
+    }
+
     /// Returns whether it is finished, and not known to be damaged or unreachable.
     pub fn is_restorable(&self) -> bool {
         self.is_finished && self.failure.is_none()

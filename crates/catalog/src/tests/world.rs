@@ -343,6 +343,15 @@ impl Kv for TestKv {
         Ok(self.world.snapshot(self.inner.snapshot_at(timestamp).await?))
     }
 
+    async fn held_snapshot(&self) -> Result<Arc<dyn Snapshot>, KvError> {
+        self.world.burn()?;
+        Ok(self.world.snapshot(self.inner.held_snapshot().await?))
+    }
+
+    async fn held_snapshot_at(&self, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>, KvError> {
+        Ok(self.world.snapshot(self.inner.held_snapshot_at(timestamp).await?))
+    }
+
     async fn begin(&self, mode: Mode) -> Result<Box<dyn Transaction>, KvError> {
         let interruption = self.world.before_begin.lock().take_if(|(modes, _)| modes.contains(&mode));
         if let Some((_, interruption)) = interruption {

@@ -89,6 +89,22 @@ async fn what_is_older_than_the_retention_is_forgotten_and_no_younger_state() {
     assert_eq!(store.collect_garbage().await, Err(KvError::Closed));
 }
 
+#[tokio::test]
+async fn another_process_reads_a_held_state_only_until_the_safe_point_has_passed_it() {
+    let place = TestPlace::started(braid_tikv::testing::Options::default()).await;
+    let settings = TikvSettings { retention: Some(Duration::from_secs(1200)), ..settings() };
+    let held = place.open(settings, clock()).await.held_snapshot().await.unwrap();
+    held.get(b"a").await.unwrap();
+    let timestamp = held.timestamp();
+    let expired = Err(KvError::SnapshotExpired { timestamp });
+    for (seconds, expected) in [(3000, Ok(None)), (3000, Ok(None)), (4000, expired)] {
+        place.server().expect("it was started").advance(Duration::from_secs(seconds));
+        let other = place.open(settings, clock()).await;
+        other.collect_garbage().await.unwrap();
+        assert_eq!(other.held_snapshot_at(timestamp).await.unwrap().get(b"a").await, expected);
+    }
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_sealer_gets_its_turn_under_64_busy_lanes_with_a_few_requests_a_lane() {
     use braid_kv::conformance::busy::busy_lanes;

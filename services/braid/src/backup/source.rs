@@ -52,7 +52,7 @@ impl SourceOptions {
                 .location
                 .parse()?;
         }
-        let opened = Reader::open(stores.open(&uri)?).await;
+        let opened = Reader::open(stores.open(&uri)?, stores.open(&parent(&uri))?).await;
         if opened.as_ref().is_err_and(|error| error.code() == Code::DataNotFound)
             && let Ok(backups) = stored_backups(&*stores, &uri).await
             && !backups.is_empty()
@@ -89,6 +89,13 @@ pub(super) async fn stored_backups(
     listed
         .with_context(|| format!("cannot list {folder}"))?
         .with_context(|| format!("there is no bucket '{}'", folder.bucket()))
+}
+
+/// Returns the folder around a backup, or the bucket if the backup is at its top.
+fn parent(uri: &StorageUri) -> StorageUri {
+    let text = uri.to_string();
+    let around = text.trim_end_matches('/').rsplit_once('/').and_then(|(around, _)| around.parse().ok());
+    around.unwrap_or_else(|| uri.clone())
 }
 
 /// Returns the newest backup that was finished. A damaged one is not skipped, since an older one loses more changes.

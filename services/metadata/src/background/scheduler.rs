@@ -80,7 +80,10 @@ const TASKS: [Task; 8] = [
     Task {
         interval: |settings| settings.import_interval,
         kind: Kind::Resuming,
-        steps: &[("imports", |service| done(service.resume_imports()))],
+        steps: &[
+            ("imports", |service| done(service.resume_imports())),
+            ("backups", |service| service.resume_backup().map_ok(|()| None).boxed()),
+        ],
     },
     Task {
         interval: |settings| settings.import_interval,

@@ -1,7 +1,11 @@
 //! Backups of the whole installation.
 
+mod removal;
 pub(crate) mod restore_check;
+mod run;
 pub(crate) mod runner;
+#[cfg(test)]
+mod tests;
 
 use braid_catalog::BackupRecord;
 use braid_types::{Code, Error, Time};

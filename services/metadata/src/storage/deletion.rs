@@ -10,11 +10,25 @@
 
 use braid_catalog::Permit;
 use braid_objects::{ObjectError, ObjectStore};
-use braid_types::Error;
+use braid_types::{Code, Error};
+use futures::future::try_join_all;
 
-/// Deletes the backup at the top of `store`.
-pub(crate) async fn delete_backup(_: &Permit<'_>, store: &dyn ObjectStore) -> Result<(), Error> {
-    braid_backup::delete(store).await
+/// Number of files of backups that are deleted concurrently.
+const DELETED_AT_ONCE: usize = 32;
+
+/// Deletes one batch of files in a folder of backups.
+pub(crate) async fn delete_backup_files(
+    _: &Permit<'_>,
+    store: &dyn ObjectStore,
+    keys: &[String],
+) -> Result<(), Error> {
+    for keys in keys.chunks(DELETED_AT_ONCE) {
+        let deletions: Vec<_> = keys.iter().map(|key| store.delete(key)).collect();
+        try_join_all(deletions)
+            .await
+            .map_err(|error| Error::new(Code::Unavailable, error.key(), error.to_string()))?;
+    }
+    Ok(())
 }
 
 /// Aborts a multipart upload that its client has abandoned.

@@ -81,6 +81,15 @@ impl ClusterFixture {
         Server::node(&options, &self.environment()).await
     }
 
+    /// Starts a node that reaches the object store at another endpoint.
+    pub(super) async fn node_through(&self, endpoint: &str) -> Server {
+        let options = self.options();
+        let mut options: Vec<&str> = options.iter().map(String::as_str).collect();
+        let place = options.iter().position(|option| *option == "--s3-endpoint").unwrap();
+        options[place + 1] = endpoint;
+        Server::node(&options, &self.environment()).await
+    }
+
     /// Starts a worker with extra options.
     pub(super) async fn worker(&self, more: &[&str]) -> Server {
         let endpoint = format!("http://{}", self.store.address());

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use braid_kv::ScanOptions;
+use braid_kv::{KeyRange, ScanOptions};
 use braid_packs::Manifest;
 use braid_types::{Code, Garbage, GcState};
 use futures::TryStreamExt;
@@ -224,4 +224,62 @@ async fn nothing_is_deleted_while_a_folder_of_backups_cannot_be_listed() {
     assert_eq!(bucket.stored(), stored);
     catalog.forget_backup(&failed.name).await.unwrap();
     assert_ne!(bucket.collect(Duration::ZERO).await.deleted, Garbage::default());
+}
+
+/// Begins an incremental backup of a state with a staged layer that is due to be destroyed.
+async fn resumable() -> (std::sync::Arc<Bucket>, BackupRecord) {
+    let bucket = Bucket::new().await;
+    bucket.put("main", "a").await;
+    bucket.lake.commit("main").await;
+    bucket.lake.world.clock.advance(DAY);
+    let (begun, state) = bucket.lake.catalog.begin_backup("s3://backups", None).await.unwrap().unwrap();
+    let backup = BackupRecord { timestamp: Some(state.timestamp().into()), ..begun };
+    bucket.lake.catalog.save_backup(&backup).await.unwrap();
+    (bucket, backup)
+}
+
+#[tokio::test]
+async fn a_silent_backup_is_resumed_on_its_whole_state_until_its_tenth_run() {
+    let (bucket, mut backup) = resumable().await;
+    let catalog = &bucket.lake.catalog;
+    let rows = async |backup: &BackupRecord| {
+        let state = catalog.resumed_snapshot(backup).await.ok()?;
+        Some(state.scan(&KeyRange::all(), ScanOptions::first(10_000)).await.unwrap())
+    };
+    let original = rows(&backup).await.unwrap();
+    for run in 2..=11 {
+        assert!(catalog.resume_backup().await.unwrap().is_none(), "its run is alive");
+        bucket.lake.world.clock.advance(Duration::from_secs(30));
+        bucket.lake.clean_up().await;
+        assert!(catalog.fail_abandoned_backups().await.unwrap().is_empty());
+        let resumed = catalog.resume_backup().await.unwrap().unwrap();
+        assert_eq!(catalog.save_backup(&backup).await.unwrap_err().code(), Code::PreconditionFailed);
+        assert_eq!(rows(&resumed).await.as_ref(), (run <= 10).then_some(&original));
+        backup = resumed;
+    }
+}
+
+#[tokio::test]
+async fn a_backup_is_not_resumed_once_the_clean_up_may_destroy_its_rows() {
+    let (bucket, backup) = resumable().await;
+    for seconds in [240, 60] {
+        bucket.lake.world.clock.advance(Duration::from_secs(seconds));
+        assert!(bucket.lake.catalog.resume_backup().await.unwrap().is_none());
+    }
+    assert_eq!(bucket.lake.catalog.fail_abandoned_backups().await.unwrap(), [backup.name]);
+}
+
+#[tokio::test]
+async fn one_run_at_a_time_deletes_old_backups() {
+    let bucket = Bucket::new().await;
+    let catalog = &bucket.lake.catalog;
+    let mut runs = 0;
+    for _ in 0..2 {
+        let deletion = async {
+            runs += 1;
+            catalog.expire_backups_alone(async { panic!("two run at once") }).await
+        };
+        Box::pin(catalog.expire_backups_alone(deletion)).await.unwrap();
+    }
+    assert_eq!(runs, 2);
 }

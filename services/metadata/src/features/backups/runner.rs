@@ -1,23 +1,22 @@
-//! Writing and deleting backups, and the schedule of backups and collections.
+//! Beginning and resuming backups, and the schedule of backups and collections.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_backup::{Origin, Writer};
 use braid_boxed::boxed;
-use braid_catalog::{BackupRecord, Catalog, FileUsage};
-use braid_kv::Snapshot;
+use braid_catalog::BackupRecord;
 use braid_objects::ObjectStore;
 use braid_types::{Code, Error, Result, Time};
 
 use crate::service::Service;
 use crate::service::periodic::count;
 use crate::settings::Settings;
-use crate::storage::deletion::delete_backup;
 use crate::storage::namespaces::canonical;
 
 /// A backup that is dated further ahead was made under a wrong clock.
 const CLOCK_TOLERANCE: Duration = Duration::from_secs(3600);
+/// The data format from which every server reads incremental backups.
+const INCREMENTAL_FORMAT: u32 = 5;
 
 /// Returns the URI of the folder for new backups; `None` for a server that keeps its data in its own folder.
 pub(crate) fn backup_place(settings: &Settings) -> Option<String> {
@@ -39,46 +38,23 @@ impl Service {
         self.keys.require_format_4().await?;
         self.fail_abandoned_backups().await?;
         let key_check = self.keys.key_check().await?;
+        let is_incremental = !self.settings.schedule.backup_full
+            && self.keys.data_format().await?.is_some_and(|format| format >= INCREMENTAL_FORMAT);
         let Some((backup, snapshot)) = self.catalog.begin_backup(&prefix, interval).await? else {
             return Ok(None);
         };
-        let origin = Origin {
-            installation: self.keys.installation().to_owned(),
-            location: backup.location.clone(),
-            pin: backup.pin,
-            scheduled: backup.is_scheduled,
-        };
-        let writer =
-            Writer::new(Arc::clone(&snapshot), self.backup_store(&backup.location)?, &backup.name, origin);
-        let (catalog, stop, mut record) = (
-            self.catalog.clone(),
-            self.shutdown.draining.clone(),
-            BackupRecord { key_check, ..backup.clone() },
-        );
-        tokio::spawn(async move {
-            let stopped = Error::new(Code::Unavailable, "backup", "its server was stopped");
-            let written = stop
-                .run_until_cancelled(Box::pin(write(&catalog, &snapshot, writer, &mut record)))
-                .await
-                .unwrap_or(Err(stopped));
-            count("backups", written.as_ref().map(|()| true));
-            count_backups(if written.is_ok() { "finished" } else { "failed" }, 1);
-            if let Err(error) = written {
-                tracing::warn!(backup = record.name, %error, "the backup has failed");
-                // Otherwise its lease tells.
-                (record.is_finished, record.failure) = (false, Some(error.to_string()));
-                drop(catalog.save_backup(&record).await);
-            } else {
-                set_last_success(record.started);
-            }
-        });
+        let timestamp = is_incremental.then(|| snapshot.timestamp().into());
+        let backup = BackupRecord { key_check, timestamp, ..backup };
+        self.catalog.save_backup(&backup).await?;
+        self.spawn_backup(backup.clone(), Some(snapshot))?;
         Ok(Some(backup))
     }
 
-    pub(crate) async fn remove_backup(&self, backup: &BackupRecord) -> Result<()> {
-        let permit = self.catalog.deletion_guard(&backup.location).permit(FileUsage::Unreferenced).await?;
-        delete_backup(&permit, &*self.backup_store(&backup.location)?).await?;
-        self.catalog.forget_backup(&backup.name).await
+    /// Goes on with a backup whose node was lost.
+    pub(crate) async fn resume_backup(&self) -> Result<()> {
+        let Some(backup) = self.catalog.resume_backup().await? else { return Ok(()) };
+        tracing::info!(backup = backup.name, "resuming the backup of a lost node");
+        self.spawn_backup(backup, None)
     }
 
     async fn fail_abandoned_backups(&self) -> Result<()> {
@@ -123,7 +99,7 @@ impl Service {
         }
     }
 
-    fn backup_store(&self, uri: &str) -> Result<Arc<dyn ObjectStore>> {
+    pub(super) fn backup_store(&self, uri: &str) -> Result<Arc<dyn ObjectStore>> {
         Ok(Arc::clone(&self.namespaces.open(uri)?.store))
     }
 
@@ -141,6 +117,11 @@ impl Service {
         if surplus(self.catalog.backup_records().await?, keep, now).is_empty() {
             return Ok(());
         }
+        self.catalog.expire_backups_alone(self.remove_surplus_backups(keep)).await
+    }
+
+    #[boxed]
+    async fn remove_surplus_backups(&self, keep: usize) -> Result<()> {
         let mut result = Ok(());
         for backup in surplus(self.catalog.backups().await?, keep, self.catalog.checked_now().await?) {
             result = result.and(self.remove_backup(&backup).await);
@@ -183,33 +164,12 @@ fn surplus(backups: Vec<BackupRecord>, keep: usize, now: Time) -> Vec<BackupReco
     surplus
 }
 
-fn count_backups(result: &'static str, number: u64) {
+pub(super) fn count_backups(result: &'static str, number: u64) {
     metrics::counter!("braid_backups_total", "result" => result).increment(number);
 }
 
-fn set_last_success(seconds: i64) {
+pub(super) fn set_last_success(seconds: i64) {
     metrics::gauge!("braid_backup_last_success_timestamp_seconds").set(seconds as f64);
-}
-
-async fn write(
-    catalog: &Catalog,
-    snapshot: &Arc<dyn Snapshot>,
-    mut writer: Writer,
-    record: &mut BackupRecord,
-) -> Result<()> {
-    let failures = &mut 0;
-    while catalog.try_backup_step(record, failures, catalog.make_backup_durable(snapshot)).await?.is_none() {}
-    loop {
-        match catalog.try_backup_step(record, failures, writer.write_part()).await? {
-            Some(Some(totals)) => (record.rows, record.bytes) = (totals.rows, totals.bytes),
-            Some(None) => break,
-            None => continue,
-        }
-        catalog.save_backup(record).await?;
-    }
-    while catalog.try_backup_step(record, failures, writer.finish()).await?.is_none() {}
-    record.is_finished = true;
-    catalog.save_backup(record).await
 }
 
 #[cfg(test)]

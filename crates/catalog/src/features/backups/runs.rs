@@ -1,0 +1,230 @@
+//! The runs of a backup: its lease, its progress, and what happens when its process is lost.
+//!
+//! Destroying a range ignores snapshots, so the clean-up destroys none that a backup reads while its lease lasts. A state is
+//! therefore whole only if the lease has never ended, and the next run must begin *within* the lease of the last.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use braid_boxed::boxed;
+use braid_kv::{Snapshot, Transaction};
+use braid_types::{Code, Error, Result, Time};
+use bytes::Bytes;
+
+use super::SUBJECT;
+use crate::context::{Context, Settings};
+use crate::guards::backup_list::load_backups;
+use crate::jobs::lease::{JobRow, Lease};
+use crate::jobs::retries::{check_run, pause_after};
+use crate::record::Row;
+use crate::record::backup::{self, BackupRecord};
+use crate::record::lease::{self, Holder, LeaseRecord};
+use crate::transaction::attempt::{Attempt, finish, repeatable, retry};
+use crate::transaction::clock::is_waiting;
+use crate::transaction::load::load_row;
+
+/// Seconds without a heartbeat after which the process of a backup counts as lost.
+const SILENCE: i64 = 30;
+/// Time between two heartbeats of a running backup.
+const HEARTBEAT: Duration = Duration::from_secs(5);
+/// The task that deletes the backups which the schedule no longer keeps.
+const EXPIRY: &str = "old-backups";
+
+impl JobRow for BackupRecord {
+    fn lifetime(_: &[u8], settings: &Settings) -> Duration {
+        settings.lease_lifetime
+    }
+
+    fn read(_: &[u8], row: &[u8]) -> Result<Self> {
+        Self::from_row(row)
+    }
+
+    fn write(&self) -> Bytes {
+        self.to_row()
+    }
+
+    fn is_open(&self) -> bool {
+        self.is_finished || self.failure.is_none()
+    }
+
+    fn fence(&self) -> u64 {
+        self.runs
+    }
+
+    fn begin_run(&mut self, holder: Holder, _: u64) {
+        self.writer = holder.0.to_vec();
+        self.runs += 1;
+    }
+
+    fn leased_until(&self) -> Time {
+        Time::from_seconds(self.leased_until)
+    }
+
+    fn set_leased_until(&mut self, until: Time, now: Time) {
+        self.leased_until = until.seconds;
+        self.heartbeat = Some(now.seconds);
+    }
+
+    fn is_free(&self, _: &[u8], context: &Context) -> bool {
+        context.can_resume_backup(self) && context.is_silent(self) && context.is_safely_leased(self)
+    }
+
+    fn lost(_: &[u8]) -> Error {
+        Error::new(
+            Code::PreconditionFailed,
+            SUBJECT,
+            "the backup was cancelled or deleted, or has paused for too long",
+        )
+    }
+}
+
+impl Context {
+    /// Stores the progress or the end of a running backup.
+    ///
+    /// # Errors
+    /// [`Code::PreconditionFailed`] if it was deleted, or was not saved for so long that its state may not have been kept.
+    #[boxed]
+    pub async fn save_backup(&self, backup: &BackupRecord) -> Result<()> {
+        let lease = Lease::of(backup::key(&backup.name), backup);
+        let lifetime = lease.lifetime(self);
+        let save = |_: &mut dyn Transaction, stored: &mut BackupRecord| {
+            let is_valid = self.is_safely_leased(stored) || (stored.is_finished && backup.is_finished);
+            stored.clone_from(backup);
+            if is_valid { Ok(()) } else { Err(lease.lost()) }
+        };
+        lease.hold_for(self, lifetime, &save).await?.map(drop).ok_or_else(|| lease.lost())
+    }
+
+    /// Runs one attempt at a step of a backup, and renews the backup's lease meanwhile. After a transient error it pauses, adds to
+    /// the `failures` in a row, and returns `None`: the step is then to be repeated.
+    pub async fn try_backup_step<T>(
+        &self,
+        backup: &BackupRecord,
+        failures: &mut u64,
+        step: impl Future<Output = Result<T>>,
+    ) -> Result<Option<T>> {
+        let attempt = async {
+            let error = match step.await {
+                Ok(done) => {
+                    *failures = 0;
+                    return Ok(Some(done));
+                }
+                Err(error) => error,
+            };
+            *failures += 1;
+            let Some(pause) = pause_after(*failures, &error) else { return Err(error) };
+            tracing::warn!(backup = backup.name, %error, "a step of the backup will be tried again");
+            tokio::time::sleep(pause).await;
+            Ok(None)
+        };
+        let lease = Lease::of(backup::key(&backup.name), backup);
+        let beat = || async { self.save_backup(backup).await.map(|()| true) };
+        Ok(lease.while_held(HEARTBEAT, attempt, beat).await?.flatten())
+    }
+
+    /// Marks the backups as failed whose processes have died, and which no other can resume. Returns their names. A process that
+    /// was only paused cannot save its backup afterwards.
+    #[boxed]
+    pub async fn fail_abandoned_backups(&self) -> Result<Vec<String>> {
+        retry(self, || async {
+            let (mut txn, mut names) = (self.begin().await?, Vec::new());
+            let mut abandoned = load_backups(&txn).await?;
+            abandoned.retain(|backup| self.is_abandoned(backup));
+            if abandoned.is_empty() {
+                return Ok(Attempt::Done(names));
+            }
+            self.checked_now().await?;
+            for mut backup in abandoned {
+                backup.failure = Some("its server has stopped".to_owned());
+                txn.put(backup::key(&backup.name), backup.to_row());
+                names.push(backup.name);
+            }
+            Ok(repeatable(finish(txn, SUBJECT).await)?.map(|()| names))
+        })
+        .await
+    }
+
+    fn is_abandoned(&self, backup: &BackupRecord) -> bool {
+        let now = self.now().seconds;
+        let is_alive = is_waiting(backup.leased_until, now, self.settings.lease_lifetime)
+            && match self.parts.kv.is_remote() {
+                true => !self.is_silent(backup) || self.can_resume_backup(backup),
+                // Only one process at a time can open an embedded store.
+                false => backup.writer == self.holder().0,
+            };
+        !backup.is_finished && backup.failure.is_none() && !is_alive
+    }
+
+    /// Returns whether another process can go on with a backup. An embedded store keeps no old state over a restart.
+    pub fn can_resume_backup(&self, backup: &BackupRecord) -> bool {
+        backup.timestamp.is_some() && self.parts.kv.is_remote()
+    }
+
+    /// Begins the next run of a backup whose process was lost, and returns its record.
+    #[boxed]
+    pub async fn resume_backup(&self) -> Result<Option<BackupRecord>> {
+        let backups = self.job_rows::<BackupRecord>(backup::range()).await?;
+        let free = backups.into_iter().find(|(key, backup)| backup.is_free(key, self));
+        let Some((key, _)) = free else { return Ok(None) };
+        Ok(Lease::<BackupRecord>::take(self, key).await?.map(|(_, backup)| backup))
+    }
+
+    /// Returns the state that the earlier runs of a [resumed](Self::resume_backup) backup have read.
+    ///
+    /// # Errors
+    /// If it had too many runs. The first read fails with [`Code::SnapshotExpired`] if the store's GC has passed the state.
+    #[boxed]
+    pub async fn resumed_snapshot(&self, backup: &BackupRecord) -> Result<Arc<dyn Snapshot>> {
+        check_run(backup.runs, SUBJECT)?;
+        let timestamp = backup.timestamp.expect("only a backup with a timestamp is resumed");
+        Ok(self.parts.kv.held_snapshot_at(timestamp.into()).await?)
+    }
+
+    /// Makes a backup fail for a `reason`, unless it has ended. No run can save it afterwards.
+    #[boxed]
+    pub async fn stop_backup(&self, name: &str, reason: &str) -> Result<()> {
+        retry(self, || async {
+            let mut txn = self.begin().await?;
+            let found = load_row::<BackupRecord>(&txn, &backup::key(name)).await?;
+            if let Some(open) = found.filter(|found| !found.is_finished && found.failure.is_none()) {
+                txn.put(
+                    backup::key(name),
+                    BackupRecord { failure: Some(reason.to_owned()), ..open }.to_row(),
+                );
+            }
+            repeatable(finish(txn, SUBJECT).await)
+        })
+        .await
+    }
+
+    /// Runs the deletion of old backups, unless one is running. Several would be safe, but each would read all indexes.
+    pub async fn expire_backups_alone(&self, deletion: impl Future<Output = Result<()>>) -> Result<()> {
+        let Some(lease) = self.take_expiry_lease().await? else { return Ok(()) };
+        let beat = || async { lease.save(self, &|_| {}).await };
+        let deleted = lease.while_held(HEARTBEAT, deletion, beat).await;
+        deleted.and(lease.end(self).await)
+    }
+
+    /// Unlike the lease of other tasks, it is not given again to the process that has it.
+    #[boxed]
+    async fn take_expiry_lease(&self) -> Result<Option<Lease>> {
+        let key = lease::key(EXPIRY);
+        let mut txn = self.begin().await?;
+        let found = txn.get(&key).await?.map(|row| LeaseRecord::decode(&row)).transpose()?;
+        if found.is_some_and(|found| !found.is_free(&key, self)) {
+            return Ok(None);
+        }
+        let mut row = found.unwrap_or(LeaseRecord { holder: self.holder(), fence: 0, expires: self.now() });
+        let lease = Lease::grant(self, &mut *txn, key, &mut row);
+        Ok(finish(txn, EXPIRY).await?.is_done().then_some(lease))
+    }
+
+    /// Nothing is kept for a backup whose lease has ended, so that must not be about to happen.
+    fn is_safely_leased(&self, backup: &BackupRecord) -> bool {
+        backup.is_running(self.now().plus(self.settings.lease_lifetime / 4))
+    }
+
+    fn is_silent(&self, backup: &BackupRecord) -> bool {
+        backup.heartbeat.is_some_and(|heartbeat| self.now().seconds >= heartbeat + SILENCE)
+    }
+}

@@ -1,0 +1,74 @@
+//! Deleting backups, behind the deletion guard.
+
+use braid_backup::{Deleter, SWEEP_BYTES};
+use braid_boxed::boxed;
+use braid_catalog::{BackupRecord, Catalog, FileUsage};
+use braid_memory_budget::budget;
+use braid_objects::ObjectStore;
+use braid_types::Result;
+
+use crate::service::Service;
+use crate::storage::deletion::delete_backup_files;
+
+/// The failure of a backup that was deleted while it ran.
+pub(super) const DELETED: &str = "it was deleted";
+
+impl Service {
+    /// Stops a backup if it is running, and deletes it.
+    #[boxed]
+    pub(crate) async fn remove_backup(&self, backup: &BackupRecord) -> Result<()> {
+        self.catalog.check_owner(&backup.location).await?;
+        self.catalog.stop_backup(&backup.name, DELETED).await?;
+        let store = self.backup_store(backup.place())?;
+        delete_files(&self.catalog, &*store, backup, FileUsage::Unreferenced).await?;
+        self.catalog.forget_backup(&backup.name).await?;
+        if let Err(error) = self.remove_abandoned(&*store, backup.place()).await {
+            tracing::warn!(%error, "cannot delete an abandoned backup; the next deletion of a backup tries again");
+        }
+        Ok(())
+    }
+
+    /// Deletes old unfinished backups without a record, as a lost installation leaves them. They would keep shared files forever.
+    async fn remove_abandoned(&self, store: &dyn ObjectStore, place: &str) -> Result<()> {
+        let records = self.catalog.backup_records().await?;
+        for name in braid_backup::abandoned(store, self.clock.now()).await? {
+            if records.iter().all(|record| record.name != name) {
+                let backup =
+                    BackupRecord { location: format!("{place}/{name}"), name, ..BackupRecord::default() };
+                delete_files(&self.catalog, store, &backup, FileUsage::Expired).await?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Deletes the files of a backup, and the shared ones that no other needs. `store` is at the backup's place.
+pub(super) async fn delete_files(
+    catalog: &Catalog,
+    store: &dyn ObjectStore,
+    backup: &BackupRecord,
+    usage: FileUsage,
+) -> Result<()> {
+    let deleter = Guarded { catalog, store, location: &backup.location, usage };
+    if backup.place() == backup.location {
+        return braid_backup::delete_copy(store, &deleter).await;
+    }
+    let _memory = budget().streams.reserve(SWEEP_BYTES).await?;
+    braid_backup::delete(store, &backup.name, &deleter).await
+}
+
+/// Asks the guard before each batch.
+struct Guarded<'a> {
+    catalog: &'a Catalog,
+    store: &'a dyn ObjectStore,
+    location: &'a str,
+    usage: FileUsage,
+}
+
+#[boxed]
+impl Deleter for Guarded<'_> {
+    async fn delete(&self, keys: &[String]) -> Result<()> {
+        let permit = self.catalog.deletion_guard(self.location).permit(self.usage).await?;
+        delete_backup_files(&permit, self.store, keys).await
+    }
+}
