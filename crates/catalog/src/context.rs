@@ -142,6 +142,8 @@ pub struct Settings {
     pub pack_after: usize,
     /// Number of commits that are packed and published together.
     pub pack_batch: usize,
+    /// Number of paths from which a directory that a commit adds or removes is packed as one row. At least 1.
+    pub pack_prefix_paths: u64,
     /// The sizes of packs.
     pub pack_sizes: Sizes,
     /// Number of commits that a merge base search reads before it looks for packs.
@@ -184,7 +186,8 @@ pub struct Settings {
 }
 
 impl Settings {
-    /// Makes ranges and pages so small that a tree of a dozen objects has three levels, and a delta of five writes. For tests.
+    /// Makes ranges and pages so small that a tree of a dozen objects has three levels, a delta of five writes, and a prefix
+    /// row of two paths. For tests.
     #[must_use]
     pub fn with_tiny_trees(self) -> Self {
         let pages = Some(braid_tree::PageFormat::TINY);
@@ -192,6 +195,7 @@ impl Settings {
         Self {
             tree_format: TreeFormat::version(FORMAT_VERSION).map(tiny),
             fold_entries: 5,
+            pack_prefix_paths: 2,
             flatten_entries: 0,
             ..self
         }
@@ -227,6 +231,7 @@ impl Default for Settings {
             cached_commits: budget().scale_cache(100_000),
             pack_after: 256,
             pack_batch: 10_000,
+            pack_prefix_paths: 50_000,
             pack_sizes: Sizes::default(),
             short_walk: 64,
             virtual_base_bytes: 64 << 20,

@@ -6,12 +6,26 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_types::{Code, Commit, CommitId, Error, Random, Result};
+use bytes::Bytes;
 
 use crate::collected::Remaining;
 use crate::commit_row::CommitRow;
+use crate::expansion::Expansion;
 use crate::path_row::PathRow;
+use crate::route::Route;
 use crate::run::{Output, Row};
-use crate::{Graph, Link, Manifest, Packs, PathChange, Position, Sizes};
+use crate::touched::{Touched, path_after};
+use crate::{
+    Graph, Leg, Link, Manifest, Packs, PathChange, Position, PrefixChange, PrefixRow, Sizes, Trees, Witness,
+};
+
+/// A file among the path packs that is no Parquet. A query over all of them then fails with its name, instead of missing changes.
+const NOTICE_NAME: &str = "incomplete-without-prefix-packs.parquet";
+const NOTICE: &str = "\
+The changes of large directories are not in this folder, but have one row each in ../prefixes/.
+Query paths/*[0-9].parquet together with prefixes/*.parquet.
+To get a row for every path, run `braid repo options REPOSITORY --packs paths` and `braid pack REPOSITORY`.
+";
 
 /// Writes new files beside existing packs. Nothing changes for readers until the new manifest is published.
 pub struct Builder {
@@ -22,6 +36,9 @@ pub struct Builder {
     commits: Vec<CommitRow>,
     changes: Vec<PathRow>,
     buffered: usize,
+    /// The packed rows in their order, and then the new ones.
+    prefixes: Vec<PrefixRow>,
+    are_prefixes_changed: bool,
 }
 
 impl Builder {
@@ -37,6 +54,8 @@ impl Builder {
             commits: Vec::new(),
             changes: Vec::new(),
             buffered: 0,
+            prefixes: packs.prefixes().to_vec(),
+            are_prefixes_changed: false,
         }
     }
 
@@ -72,9 +91,84 @@ impl Builder {
         Ok(())
     }
 
+    /// Adds a change of a whole directory by the commit that was added last. The first witness is that commit, or its first parent if
+    /// the directory was removed.
+    pub fn add_prefix(&mut self, change: PrefixChange) {
+        let commit = self.commits.last().expect("a commit is added before its changes");
+        let origin = commit.first_parent().filter(|_| !change.is_added).unwrap_or(commit.position);
+        self.prefixes.push(PrefixRow { position: commit.position, change, route: Route::at(origin) });
+        self.are_prefixes_changed = true;
+    }
+
+    /// Replaces the witness of the prefix row with this index in `packs`, which are those that the builder extends. The paths that
+    /// were changed on the way get rows of their own. Without a new witness, all do.
+    #[boxed]
+    pub async fn replace_witness(
+        &mut self,
+        packs: &Packs,
+        trees: &dyn Trees,
+        index: usize,
+        witness: Option<Witness>,
+    ) -> Result<()> {
+        let mut row = packs.prefixes()[index].clone();
+        match witness {
+            Some(Witness { legs, tree }) => {
+                let written = self.expand_changed(packs, trees, &row, &legs).await?;
+                row.change.paths = row.change.paths.saturating_sub(written);
+                row.change.tree = tree;
+                row.route.extend(&legs);
+            }
+            None => {
+                self.expand_all(packs, trees, &row).await?;
+                row.change.paths = 0;
+            }
+        }
+        self.prefixes[index] = row;
+        self.are_prefixes_changed = true;
+        Ok(())
+    }
+
+    async fn expand_all(&mut self, packs: &Packs, trees: &dyn Trees, row: &PrefixRow) -> Result<()> {
+        let mut expansion = Expansion::open(packs, trees, row, &row.span()).await?;
+        while let Some(change) = expansion.next().await? {
+            self.add_change(row.position, change).await?;
+        }
+        Ok(())
+    }
+
+    /// Returns the number of new rows. The row's paths and the changes of `legs` skip ahead to each other, so the work grows with
+    /// the fewer of them.
+    async fn expand_changed(
+        &mut self,
+        packs: &Packs,
+        trees: &dyn Trees,
+        row: &PrefixRow,
+        legs: &[Leg],
+    ) -> Result<u64> {
+        let span = row.span();
+        let mut touched = Touched::open(packs, legs, &span).await?;
+        let mut expansion = Expansion::open(packs, trees, row, &span).await?;
+        let mut from = span.start.clone();
+        let mut written = 0;
+        while let Some(next) = touched.first_from(&from).await?
+            && span.reaches(&next.start)
+        {
+            if next.start > from {
+                expansion.skip_to(&next.start).await?;
+            }
+            let Some(change) = expansion.next().await? else { break };
+            from = path_after(&change.path);
+            if touched.first_from(&change.path).await?.is_some_and(|changed| changed.contains(&change.path)) {
+                self.add_change(row.position, change).await?;
+                written += 1;
+            }
+        }
+        Ok(written)
+    }
+
     /// Rewrites the packed changes without the entries that only collected commits have.
     pub async fn forget_collected(&mut self, is_collected: impl Fn(&CommitId) -> bool) -> Result<()> {
-        let remaining = Remaining::new(&self.packed, is_collected);
+        let remaining = Remaining::new(&self.packed, &self.prefixes, is_collected);
         self.output.rewrite(&mut self.manifest.paths, |rows| remaining.clear_entries(rows)).await
     }
 
@@ -96,8 +190,28 @@ impl Builder {
     #[boxed]
     pub async fn finish(mut self) -> Result<Manifest> {
         self.write_changes().await?;
+        if self.are_prefixes_changed {
+            self.write_prefixes().await?;
+        }
         self.output.append(&mut self.manifest.graph, self.commits).await?;
         Ok(self.manifest)
+    }
+
+    async fn write_prefixes(&mut self) -> Result<()> {
+        let mut rows = take(&mut self.prefixes);
+        rows.retain(|row| row.change.paths > 0);
+        rows.sort_unstable_by(|one, other| one.key().cmp(&other.key()));
+        if rows.is_empty() {
+            self.manifest.notice = None;
+        } else if self.manifest.notice.is_none() {
+            let Output { store, version, builder, .. } = &self.output;
+            let name = format!("{}/{version}-{builder:032x}-{NOTICE_NAME}", PathRow::FOLDER);
+            store.write(&name, Bytes::from_static(NOTICE.as_bytes())).await?;
+            self.manifest.notice = Some(name);
+        }
+        self.manifest.prefix_paths = rows.iter().map(|row| row.change.paths).sum();
+        self.manifest.prefixes.clear();
+        self.output.append(&mut self.manifest.prefixes, rows).await
     }
 
     async fn write_changes(&mut self) -> Result<()> {

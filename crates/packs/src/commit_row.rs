@@ -42,6 +42,10 @@ impl CommitRow {
             link: Link::of(commit),
         }
     }
+
+    pub(crate) fn first_parent(&self) -> Option<Position> {
+        self.parent_positions.first().map(|parent| *parent as Position)
+    }
 }
 
 impl Row for CommitRow {

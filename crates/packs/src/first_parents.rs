@@ -5,6 +5,7 @@ use std::ops::Range;
 use crate::{Graph, Position};
 
 /// Numbers the commits depth first, so that the descendants of each have consecutive numbers.
+#[derive(Debug)]
 pub(crate) struct FirstParents {
     descendants: Vec<Range<u32>>,
 }

@@ -2,12 +2,14 @@
 
 use std::cmp::Reverse;
 use std::ops::Range;
+use std::sync::OnceLock;
 
 use braid_files::Group;
 use braid_types::{CommitId, Result};
 
 use crate::Link;
 use crate::commit_row::{GraphColumns, read_links};
+use crate::first_parents::FirstParents;
 
 /// The number of a packed commit.
 pub type Position = u32;
@@ -31,6 +33,7 @@ pub struct Graph {
     by_id: Vec<(u32, Position)>,
     /// Sorted by position.
     links: Vec<(Position, Link)>,
+    first_parents: OnceLock<FirstParents>,
 }
 
 fn short(id: &CommitId) -> u32 {
@@ -83,12 +86,16 @@ impl Graph {
         }
         // A stable sort merges the sorted runs.
         by_id.sort_by_key(|(short, _)| *short);
-        Self { ranks, starts, parents, by_id, links }
+        Self { ranks, starts, parents, by_id, links, first_parents: OnceLock::new() }
+    }
+
+    pub(crate) fn first_parents(&self) -> &FirstParents {
+        self.first_parents.get_or_init(|| FirstParents::of(self))
     }
 
     /// Returns the approximate size in memory, in bytes.
     pub(crate) fn weight(&self) -> usize {
-        self.ranks.len() * (size_of::<Rank>() + 16) + size_of_val(&self.links[..])
+        self.ranks.len() * (size_of::<Rank>() + 24) + size_of_val(&self.links[..])
     }
 
     /// Returns the positions of all commits.

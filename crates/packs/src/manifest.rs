@@ -25,6 +25,15 @@ pub struct Manifest {
     pub(crate) graph: Vec<Run>,
     #[prost(message, repeated, tag = "3")]
     pub(crate) paths: Vec<Run>,
+    /// At most one.
+    #[prost(message, repeated, tag = "4")]
+    pub(crate) prefixes: Vec<Run>,
+    /// The number of changes that the prefix rows stand for.
+    #[prost(uint64, tag = "5")]
+    pub(crate) prefix_paths: u64,
+    /// The file that tells other readers of path packs that there are prefix rows.
+    #[prost(string, optional, tag = "6")]
+    pub(crate) notice: Option<String>,
 }
 
 /// Files whose rows are sorted from the first file to the last.
@@ -86,7 +95,12 @@ impl Manifest {
 
     /// Returns the number of changes in the packed commits.
     pub fn changes(&self) -> u64 {
-        self.paths.iter().map(Run::rows).sum()
+        self.paths.iter().map(Run::rows).sum::<u64>() + self.prefix_paths
+    }
+
+    /// Returns whether it has prefix rows, which releases up to 0.4 would overlook.
+    pub fn has_prefixes(&self) -> bool {
+        !self.prefixes.is_empty()
     }
 
     /// Returns the total size of the files.
@@ -106,15 +120,18 @@ impl Manifest {
     }
 
     pub(crate) fn files(&self) -> impl Iterator<Item = &PackFile> {
-        files(&self.graph).chain(files(&self.paths))
+        files(&self.graph).chain(files(&self.paths)).chain(files(&self.prefixes))
+    }
+
+    fn used_names(&self) -> HashSet<String> {
+        self.files().map(|file| file.name.clone()).chain(self.notice.clone()).chain([self.name()]).collect()
     }
 
     /// Returns the files that can be deleted: those replaced by a merge, or left by a failed builder or an
     /// earlier repository. This must be the newest manifest, read after the files were listed. Files for the
     /// next manifest are kept, since their builder may be running.
     pub fn unused(&self, mut listed: Vec<String>) -> Vec<String> {
-        let own = self.name();
-        let used: HashSet<&str> = self.files().map(|file| &*file.name).chain([&*own]).collect();
+        let used = self.used_names();
         listed.retain(|name| {
             !used.contains(&**name) && version_in(name).is_some_and(|version| version != self.version + 1)
         });
@@ -123,8 +140,7 @@ impl Manifest {
 
     /// Returns those of the listed files that this manifest is the first to use.
     pub fn added(&self, listed: &[String]) -> Vec<String> {
-        let own = self.name();
-        let used: HashSet<&str> = self.files().map(|file| &*file.name).chain([&*own]).collect();
+        let used = self.used_names();
         let is_added =
             |name: &&String| used.contains(name.as_str()) && version_in(name) == Some(self.version);
         listed.iter().filter(is_added).cloned().collect()

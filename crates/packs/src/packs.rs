@@ -1,4 +1,4 @@
-//! Queries over the packs of one manifest.
+//! Opening the packs of one manifest, and caching their parts.
 
 use std::sync::Arc;
 
@@ -8,22 +8,21 @@ use braid_memory_budget::{CacheKind, budget};
 use braid_memory_cache::{AsyncCache, CacheBuilder};
 use braid_types::{Code, Error, Result};
 use bytes::Bytes;
-use futures::future::{join, join_all};
-use futures::stream::BoxStream;
+use futures::future::{join, join_all, try_join};
 use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::commit_row::{GRAPH_COLUMNS, LINK_COLUMN};
 use crate::graph::GraphPart;
-use crate::manifest::{PackFile, files};
-use crate::path_row::{PathRow, TOUCH_COLUMNS};
+use crate::manifest::{PackFile, Run, files};
+use crate::path_row::TOUCH_COLUMNS;
 use crate::run::Row;
-use crate::{Fingerprint, Graph, Manifest, Touch};
+use crate::{Graph, Manifest, PrefixRow, Touch};
 
 /// Maximum number of requests in flight for one query.
-const READS: usize = 16;
+pub(crate) const READS: usize = 16;
 
 /// A row group of a file.
-type GroupRef = (Arc<Footer>, usize);
+pub(crate) type GroupRef = (Arc<Footer>, usize);
 
 /// A cache of decoded parts of packs of all repositories, keyed by file name, which is unique. Cheap to
 /// clone.
@@ -31,6 +30,8 @@ type GroupRef = (Arc<Footer>, usize);
 pub struct PackCache {
     /// Keyed by the name of the newest file.
     graphs: AsyncCache<String, Arc<Graph>, Error>,
+    /// Keyed by the name of the newest file.
+    prefixes: AsyncCache<String, Arc<[PrefixRow]>, Error>,
     footers: AsyncCache<String, Arc<Footer>, Error>,
     touches: AsyncCache<(Arc<str>, usize), Arc<[Touch]>, Error>,
 }
@@ -42,7 +43,10 @@ impl Default for PackCache {
         let of_touches = |_: &_, touches: &Arc<[Touch]>| {
             touches.iter().map(|touch| size_of::<Touch>() + touch.path().len()).sum::<usize>()
         };
+        let of_prefixes = |_: &_, rows: &Arc<[PrefixRow]>| rows.iter().map(Row::weight).sum::<usize>();
+        let change_bytes = budget().cache_bytes(CacheKind::PackPaths);
         Self {
+            prefixes: CacheBuilder::new(change_bytes / 4).lru().weigher(of_prefixes).build_async(),
             // A new graph must be admitted, however often the one that it replaces was used.
             graphs: CacheBuilder::new(budget().cache_bytes(CacheKind::PackGraphs))
                 .lru()
@@ -51,9 +55,7 @@ impl Default for PackCache {
             footers: CacheBuilder::new(budget().cache_bytes(CacheKind::PackFooters))
                 .weigher(of_footer)
                 .build_async(),
-            touches: CacheBuilder::new(budget().cache_bytes(CacheKind::PackPaths))
-                .weigher(of_touches)
-                .build_async(),
+            touches: CacheBuilder::new(change_bytes / 4 * 3).weigher(of_touches).build_async(),
         }
     }
 }
@@ -74,8 +76,13 @@ impl PathSpan {
     }
 
     /// Returns whether `path` comes before the end.
-    fn reaches(&self, path: &[u8]) -> bool {
+    pub(crate) fn reaches(&self, path: &[u8]) -> bool {
         self.end.as_ref().is_none_or(|end| *path < **end)
+    }
+
+    pub(crate) fn intersection(&self, other: &Self) -> Self {
+        let end = self.end.iter().chain(&other.end).min().cloned();
+        Self { start: self.start.clone().max(other.start.clone()), end }
     }
 
     fn overlaps(&self, first: &[u8], last: &[u8]) -> bool {
@@ -87,7 +94,8 @@ impl PathSpan {
 pub struct Packs {
     pub(crate) store: Arc<dyn FileStore>,
     pub(crate) manifest: Manifest,
-    cache: PackCache,
+    pub(crate) cache: PackCache,
+    prefixes: Arc<[PrefixRow]>,
     graph: Arc<Graph>,
 }
 
@@ -112,8 +120,21 @@ impl PackCache {
             let prefetches = spans.iter().take(READS).map(|span| self.prefetch(&*store, &manifest, span));
             join(join_all(prefetches), self.read_graph(&store, &manifest)).await.1
         };
-        let graph = self.graphs.try_get_with(&newest, Box::pin(read)).await?;
-        Ok(Packs { graph, store, manifest, cache: self.clone() })
+        let graph = self.graphs.try_get_with(&newest, Box::pin(read));
+        let (graph, prefixes) = try_join(graph, self.read_prefixes(&*store, &manifest)).await?;
+        Ok(Packs { graph, prefixes, store, manifest, cache: self.clone() })
+    }
+
+    async fn read_prefixes(&self, store: &dyn FileStore, manifest: &Manifest) -> Result<Arc<[PrefixRow]>> {
+        let Some(newest) = files(&manifest.prefixes).last() else { return Ok(Arc::default()) };
+        let read = async {
+            let mut rows = Vec::new();
+            for (footer, number) in self.groups(store, files(&manifest.prefixes).collect()).await? {
+                rows.extend(PrefixRow::read(footer.group(store, number, usize::MAX).await?)?);
+            }
+            Ok::<_, Error>(rows.into())
+        };
+        self.prefixes.try_get_with(&newest.name, Box::pin(read)).await
     }
 
     /// Reads and decodes each row group in a task of its own.
@@ -133,19 +154,18 @@ impl PackCache {
 
     /// Caches the first changes of a span. A failure is met again by the read that needs them.
     async fn prefetch(&self, store: &dyn FileStore, manifest: &Manifest, span: &PathSpan) {
-        let groups = self.path_groups(store, manifest, span).await.unwrap_or_default();
+        let groups = self.path_groups(store, &manifest.paths, span).await.unwrap_or_default();
         join_all(groups.into_iter().take(READS).map(|group| self.touches_in(store, group))).await;
     }
 
     /// Returns the row groups that may have changes in `span`.
-    async fn path_groups(
+    pub(crate) async fn path_groups(
         &self,
         store: &dyn FileStore,
-        manifest: &Manifest,
+        runs: &[Run],
         span: &PathSpan,
     ) -> Result<Vec<GroupRef>> {
-        let files =
-            files(&manifest.paths).filter(|file| span.overlaps(&file.first_path, &file.last_path)).collect();
+        let files = files(runs).filter(|file| span.overlaps(&file.first_path, &file.last_path)).collect();
         let mut groups = self.groups(store, files).await?;
         groups.retain(|(footer, number)| {
             footer.bounds(*number).is_none_or(|(first, last)| span.overlaps(first, last))
@@ -153,7 +173,11 @@ impl PackCache {
         Ok(groups)
     }
 
-    async fn touches_in(&self, store: &dyn FileStore, (footer, number): GroupRef) -> Result<Arc<[Touch]>> {
+    pub(crate) async fn touches_in(
+        &self,
+        store: &dyn FileStore,
+        (footer, number): GroupRef,
+    ) -> Result<Arc<[Touch]>> {
         let key = (Arc::clone(&footer.name), number);
         let read = async {
             let mut group = footer.group(store, number, TOUCH_COLUMNS).await?;
@@ -185,6 +209,11 @@ impl Packs {
         &self.graph
     }
 
+    /// Returns the prefix rows, sorted by prefix and position.
+    pub fn prefixes(&self) -> &[PrefixRow] {
+        &self.prefixes
+    }
+
     /// Checks that the store has every file by reading its footer.
     #[boxed]
     pub async fn check(&self) -> Result<()> {
@@ -198,47 +227,5 @@ impl Packs {
         let inside = files(&self.manifest.paths)
             .filter(|file| span.start <= file.first_path && span.reaches(&file.last_path));
         inside.map(|file| file.rows).sum()
-    }
-
-    /// Visits the changes of all packed commits to the paths of `span`, in no particular order.
-    pub async fn touches(&self, span: &PathSpan, mut visit: impl FnMut(&Touch) + Send) -> Result<()> {
-        let mut groups = self.touch_groups(span).await?;
-        while let Some(touches) = groups.try_next().await? {
-            let first = touches.partition_point(|touch| *touch.path() < *span.start);
-            touches[first..].iter().take_while(|touch| span.reaches(touch.path())).for_each(&mut visit);
-        }
-        Ok(())
-    }
-
-    /// Returns the row groups that may have changes to the paths of `span`, in no particular order. Each is sorted by path.
-    pub async fn touch_groups(&self, span: &PathSpan) -> Result<BoxStream<'_, Result<Arc<[Touch]>>>> {
-        let groups = self.groups(span).await?.into_iter();
-        let reads: Vec<_> = groups.map(|group| self.cache.touches_in(&*self.store, group)).collect();
-        Ok(stream::iter(reads).buffer_unordered(READS).boxed())
-    }
-
-    /// Returns for each position the number of paths at which the commit has this content. Reads all path
-    /// packs.
-    #[boxed]
-    pub async fn copies(&self, content: &Fingerprint) -> Result<Vec<i64>> {
-        let read = |(footer, number): GroupRef| footer.group(&*self.store, number, usize::MAX);
-        let reads: Vec<_> = self.groups(&PathSpan::default()).await?.into_iter().map(read).collect();
-        let mut groups = stream::iter(reads).buffer_unordered(READS);
-        let mut copies = vec![0; self.graph.positions().len()];
-        while let Some(group) = groups.try_next().await? {
-            for row in PathRow::read(group)? {
-                copies[row.touch.position as usize] += row.copies_added(content);
-            }
-        }
-        for position in self.graph.positions() {
-            if let Some(parent) = self.graph.parents(position).first() {
-                copies[position as usize] += copies[*parent as usize];
-            }
-        }
-        Ok(copies)
-    }
-
-    async fn groups(&self, span: &PathSpan) -> Result<Vec<GroupRef>> {
-        self.cache.path_groups(&*self.store, &self.manifest, span).await
     }
 }

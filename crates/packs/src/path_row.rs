@@ -11,6 +11,8 @@ use crate::run::Row;
 /// Number of leading columns from which a [`Touch`] is built.
 pub(crate) const TOUCH_COLUMNS: usize = 4;
 
+pub(crate) const POSITION_COLUMN: usize = 1;
+
 /// The difference between a commit and its first parent at one path.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PathChange {
@@ -59,6 +61,10 @@ pub struct Touch {
 }
 
 impl Touch {
+    pub(crate) fn new(position: Position, path: Vec<u8>, new: Option<&Entry>, is_merged: bool) -> Self {
+        Self { path: path.into(), position, version: new.map(version_of), is_merged }
+    }
+
     /// Returns the path.
     pub fn path(&self) -> &[u8] {
         self.path.data()
@@ -96,7 +102,7 @@ struct Side {
 impl PathRow {
     pub(crate) fn new(position: Position, change: PathChange) -> Self {
         let PathChange { path, old, new, is_merged } = change;
-        let touch = Touch { path: path.into(), position, version: new.as_ref().map(version_of), is_merged };
+        let touch = Touch::new(position, path, new.as_ref(), is_merged);
         Self { touch, new: new.map(Side::of).unwrap_or_default(), old: old.map(Side::of).unwrap_or_default() }
     }
 

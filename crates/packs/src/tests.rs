@@ -5,9 +5,13 @@ use std::sync::Arc;
 
 use braid_files::FileStore;
 use braid_files::testing::MemoryFiles;
-use braid_types::{AddressType, Code, Commit, Entry, Result, SeededRandom, Time};
+use braid_types::{AddressType, Code, Commit, Entry, MetarangeId, Result, SeededRandom, Time};
+use bytes::Bytes;
 
-use crate::{Builder, Fingerprint, Manifest, PackCache, Packs, PathChange, PathSpan, Position, Sizes};
+use crate::{
+    Builder, Extent, Fingerprint, Manifest, PackCache, Packs, PathChange, PathSpan, Position, Sizes,
+    TreeReader, Trees,
+};
 
 const SMALL: Sizes = Sizes { group: 8 << 10, file: 8 << 10, buffer: 64 << 10 };
 
@@ -16,6 +20,14 @@ const SMALL: Sizes = Sizes { group: 8 << 10, file: 8 << 10, buffer: 64 << 10 };
 struct Chain {
     store: Arc<MemoryFiles>,
     manifest: Manifest,
+}
+
+struct NoTrees;
+
+impl Trees for NoTrees {
+    fn open(&self, _: MetarangeId, _: Option<Bytes>) -> Box<dyn TreeReader> {
+        unreachable!("path rows need no tree")
+    }
 }
 
 fn entry(size: u32) -> Entry {
@@ -65,7 +77,7 @@ impl Chain {
 async fn writers(packs: &Packs, path: &'static str) -> Result<Vec<Position>> {
     let (span, mut found) =
         (PathSpan { start: path.into(), end: Some(format!("{path}\0").into()) }, Vec::new());
-    packs.touches(&span, |touch| found.push(touch.position)).await?;
+    packs.touches(&NoTrees, &span, &|_| Extent::All, |touch| found.push(touch.position)).await?;
     found.sort_unstable();
     Ok(found)
 }
@@ -85,7 +97,8 @@ async fn many_small_additions_leave_few_runs_and_a_lookup_reads_little_of_each()
     assert!(chain.store.take_reads() <= 3 * runs);
     writers(&packs, "42").await.unwrap();
     assert_eq!(chain.store.take_reads(), 0);
-    let copies = packs.copies(&Fingerprint { size: 342, checksum: "sum".to_owned() }).await.unwrap();
+    let copies =
+        packs.copies(&NoTrees, &Fingerprint { size: 342, checksum: "sum".to_owned() }).await.unwrap();
     assert!((0..1_000).all(|position| copies[position] == i64::from((342..442).contains(&position))));
 }
 
@@ -113,7 +126,7 @@ async fn no_damaged_byte_changes_an_answer() {
     let answers = async || -> Result<_> {
         let packs = chain.open().await?;
         let ranks: Vec<_> = packs.graph().positions().map(|position| packs.graph().rank(position)).collect();
-        let copies = packs.copies(&Fingerprint { size: 1, checksum: "sum".to_owned() }).await?;
+        let copies = packs.copies(&NoTrees, &Fingerprint { size: 1, checksum: "sum".to_owned() }).await?;
         Ok((ranks, writers(&packs, "01").await?, copies))
     };
     let (expected, files) = (answers().await.unwrap(), chain.store.files.lock().clone());

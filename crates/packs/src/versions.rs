@@ -3,13 +3,11 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
-use crate::first_parents::FirstParents;
 use crate::{Graph, Position, Touch};
 
 /// The versions that some paths have in each packed commit.
 pub struct Versions {
     graph: Arc<Graph>,
-    first_parents: FirstParents,
     numbers: HashMap<Vec<u8>, usize>,
     /// The changes of each path, by its number.
     changes: Vec<BTreeMap<Position, Option<i64>>>,
@@ -21,7 +19,6 @@ impl Versions {
     /// Starts without any paths.
     pub fn new(graph: &Arc<Graph>) -> Self {
         Self {
-            first_parents: FirstParents::of(graph),
             graph: Arc::clone(graph),
             numbers: HashMap::new(),
             changes: Vec::new(),
@@ -62,6 +59,6 @@ impl Versions {
 
     fn at(&self, path: usize, position: Position) -> Option<i64> {
         let mut earlier = self.changes[path].range(..=position).rev();
-        *earlier.find(|(at, _)| self.first_parents.descends(position, **at))?.1
+        *earlier.find(|(at, _)| self.graph.first_parents().descends(position, **at))?.1
     }
 }

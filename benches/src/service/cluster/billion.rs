@@ -10,6 +10,7 @@
 mod cost;
 mod layout;
 mod operations;
+mod packed_move;
 mod repository;
 mod thin_ranges;
 mod trees;
@@ -51,5 +52,9 @@ async fn measure_tree(report: &mut Report<'_>, layout: Layout, kind: Kind) -> an
     let started = Instant::now();
     let repository = Box::pin(Repository::make(layout, kind)).await.context("cannot make the repository")?;
     eprintln!("{}: {} ranges, made in {:.0?}", report.tree, repository.ranges, started.elapsed());
-    Box::pin(operations::measure(report, &repository, kind)).await
+    Box::pin(operations::measure(report, &repository, kind)).await?;
+    if kind == Kind::Thinned {
+        Box::pin(packed_move::measure(report, &repository)).await?;
+    }
+    Ok(())
 }

@@ -8,3 +8,4 @@ mod containing;
 pub(crate) mod log;
 pub(crate) mod merge_base;
 mod pack;
+pub(crate) mod witness_trees;

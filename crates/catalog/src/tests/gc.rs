@@ -10,6 +10,8 @@ mod idle_branches;
 mod jobs;
 mod large;
 mod pages;
+mod prefix_model;
+mod prefix_rows;
 mod prepared;
 mod races;
 mod ref_shares;

@@ -1,4 +1,4 @@
-//! `repo options`: inline objects, the retention of events, merges of tables, upload URLs, and copies of the storage.
+//! `repo options`: inline objects, the retention of events, merges of tables, packs, upload URLs, and copies of the storage.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -18,6 +18,9 @@ use crate::failure::Failure;
 use crate::rule_set::{Changed, Manner, Plan, RuleSet, WithRemoved};
 use crate::session::Session;
 use crate::text::{Count, Plain, Size};
+
+/// The key of the repository's metadata that says which rows its packs have.
+const PACKS_KEY: &str = ".braid.packs";
 
 #[derive(Debug, Args)]
 pub(super) struct Options {
@@ -43,6 +46,9 @@ pub(super) struct Options {
     no_units: bool,
     #[command(flatten)]
     manner: Manner,
+    /// Whether packs have one row for a large directory that was added or removed, or one for each path
+    #[arg(long, value_name = "ROWS", allow_hyphen_values = true, value_parser = ["prefixes", "paths"])]
+    packs: Option<String>,
     /// Whether the presigned upload URLs of lakeFS's API stop working once their upload is linked
     #[arg(long, value_name = "KIND", allow_hyphen_values = true, value_parser = [upload_urls::PLAIN, upload_urls::WRITE_ONCE])]
     upload_urls: Option<String>,
@@ -75,6 +81,8 @@ struct OptionsView {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     units: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
+    packs: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
     upload_urls: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     storage_copied_at: Option<String>,
@@ -92,6 +100,7 @@ impl fmt::Display for OptionsView {
         }?;
         self.tables.iter().try_for_each(|tables| write!(f, "\ntables:           {}", Plain(tables)))?;
         self.units.iter().try_for_each(|unit| write!(f, "\nunit:             {}", Plain(unit)))?;
+        self.packs.iter().try_for_each(|rows| write!(f, "\npacks:            {}", Plain(rows)))?;
         self.upload_urls.iter().try_for_each(|kind| write!(f, "\nupload URLs:      {}", Plain(kind)))?;
         self.storage_copied_at.iter().try_for_each(|time| write!(f, "\nstorage copied:   {}", Plain(time)))
     }
@@ -112,6 +121,7 @@ impl Options {
             event_retention_days: options.event_days(),
             tables: metadata.remove(TABLES_KEY),
             units: Units::rules(&metadata),
+            packs: metadata.remove(PACKS_KEY),
             upload_urls: metadata.remove(upload_urls::KEY),
             storage_copied_at: metadata.remove(COPIED_AT_KEY),
         };
@@ -127,6 +137,7 @@ impl Options {
         let repository = self.repository.0.clone();
         let mut set =
             BTreeMap::from_iter(self.upload_urls.clone().map(|kind| (upload_urls::KEY.to_owned(), kind)));
+        set.extend(self.packs.clone().map(|rows| (PACKS_KEY.to_owned(), rows)));
         if let Some(CopiedAt(time)) = self.storage_copied_at {
             let time = time.unwrap_or_else(|| session.clock.now());
             set.insert(COPIED_AT_KEY.to_owned(), time.whole_seconds().to_string());

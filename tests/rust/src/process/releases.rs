@@ -137,6 +137,37 @@ async fn a_folder_of_format_2_opens_whole() {
     opens_whole("format-2").await;
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_packs_of_earlier_releases_are_extended_with_prefix_rows() {
+    for name in ["format-2", "format-3", "format-4"] {
+        let folder = unpack(name);
+        let server =
+            Server::start_with(&folder.path().join("data"), &NO_GRACE, &[("BRAID_TEST_TINY_TREES", "1")])
+                .await;
+        let upgraded = Upgraded { server, folder: folder.path().to_owned() };
+        let run = |line: &str| upgraded.run(line);
+        run("commit braid://lake/main -m upgraded").ok();
+        run("mv braid://lake/main/moved/ braid://lake/main/again/").ok();
+        run("commit braid://lake/main -m again").ok();
+        run("rm braid://lake/main/again/7.txt").ok();
+        run("commit braid://lake/main -m less").ok();
+        let log = |path: &str| -> Vec<Value> {
+            let commits = run(&format!("log -o json braid://lake/main -- {path}")).json();
+            commits.iter().map(|commit| commit["message"].clone()).collect()
+        };
+        for line in
+            ["pack lake", "gc run lake --quarantine 0 --yes", "repo options lake --packs paths", "pack lake"]
+        {
+            run(line).ok();
+            assert_eq!(log("a.txt").last().unwrap(), "first", "{name}: {line}");
+            assert_eq!(log("moved/8.txt"), ["again", "upgraded"], "{name}: {line}");
+            assert_eq!(log("again/7.txt"), ["less", "again"], "{name}: {line}");
+            assert_eq!(log("again/8.txt"), ["again"], "{name}: {line}");
+        }
+        assert_eq!(run("repo options lake -o json").json()[0]["packs"], "paths");
+    }
+}
+
 async fn opens_with_all_features(name: &str) {
     let folder = unpack(name);
     let upgraded = Upgraded::open(folder.path()).await;

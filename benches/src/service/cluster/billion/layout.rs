@@ -16,13 +16,15 @@ const TABLES: usize = 10;
 
 /// Number of directories that are changed: the first and the middle one of each table.
 pub(super) const SITES: usize = 2 * TABLES;
-/// The table that is deleted.
+/// The table that is deleted or moved.
 pub(super) const A_TENTH: &str = "lake/table4/";
 
 /// Ten tables of equal size.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Layout {
     pub(super) objects: usize,
+    /// Whether [`A_TENTH`] has another name, which keeps its place in the order.
+    pub(super) is_moved: bool,
 }
 
 impl Layout {
@@ -31,6 +33,9 @@ impl Layout {
         let (mut path, table) = (data::path(index), index * TABLES / self.objects);
         path.replace_range(5..10, "table");
         path.replace_range(10..11, &"0123456789"[table..=table]);
+        if self.is_moved && path.starts_with(A_TENTH) {
+            path.insert_str(A_TENTH.len() - 1, "_moved");
+        }
         path
     }
 
@@ -57,7 +62,10 @@ impl FromStr for Layout {
         let in_unit = |(suffix, unit)| size.strip_suffix(suffix)?.parse::<usize>().ok()?.checked_mul(unit);
         let objects = [('M', MILLION), ('B', BILLION)].into_iter().find_map(in_unit);
         let objects = objects.filter(|objects| (MILLION..=MOST_OBJECTS).contains(objects));
-        Ok(Self { objects: objects.with_context(|| format!("'{size}' is not a size from 1M to 25B"))? })
+        Ok(Self {
+            objects: objects.with_context(|| format!("'{size}' is not a size from 1M to 25B"))?,
+            is_moved: false,
+        })
     }
 }
 
@@ -82,7 +90,7 @@ mod tests {
 
     #[test]
     fn kept_paths_ascend_and_surround_the_changes() {
-        for layout in [MILLION, MOST_OBJECTS].map(|objects| Layout { objects }) {
+        for layout in [MILLION, MOST_OBJECTS].map(|objects| Layout { objects, is_moved: false }) {
             let ends: Vec<_> =
                 layout.kept().map(|kept| [layout.path(kept.start), layout.path(kept.end - 1)]).collect();
             assert!(ends.as_flattened().is_sorted());

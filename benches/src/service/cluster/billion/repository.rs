@@ -90,16 +90,24 @@ impl Calls {
     }
 
     async fn create(&self, cluster: &Cluster, layout: Layout) -> anyhow::Result<TreeWriter> {
-        let (name, namespace) = (self.repository.clone(), format!("s3://lake/{}", self.repository));
-        let create =
-            CreateRepository { name, storage_namespace: Some(namespace.clone()), default_branch: None };
+        let (name, namespace) = (self.repository.clone(), self.namespace());
+        let create = CreateRepository { name, storage_namespace: Some(namespace), default_branch: None };
         self.client.create_repository(create).await?;
+        self.tree_writer(cluster, layout)
+    }
+
+    fn namespace(&self) -> String {
+        format!("s3://lake/{}", self.repository)
+    }
+
+    pub(super) fn tree_writer(&self, cluster: &Cluster, layout: Layout) -> anyhow::Result<TreeWriter> {
+        let namespace = self.namespace();
         let objects = stores(&cluster.s3).open(&namespace.parse()?)?;
         let memory = Arc::new(RangeMemory::new(CacheOptions::none()));
         TreeWriter::new(Arc::new(RangeCache::new(memory, namespace, objects)), layout)
     }
 
-    async fn commit_tree(&self, tree: TreeId) -> anyhow::Result<()> {
+    pub(super) async fn commit_tree(&self, tree: TreeId) -> anyhow::Result<()> {
         let commit = CommitTree {
             repository: self.repository.clone(),
             branch: BranchName::new("main")?,

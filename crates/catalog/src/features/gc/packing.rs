@@ -3,6 +3,7 @@
 use std::collections::{HashMap, HashSet};
 use std::pin::pin;
 
+use braid_files::is_damage;
 use braid_gc::Progress;
 use braid_tree::{FileId, TreeError};
 use braid_types::{CommitId, MetarangeId, Result};
@@ -21,8 +22,27 @@ const SHRINK_AT_ONE_IN: u64 = 4;
 impl Job<'_> {
     /// Packs all commits, and returns their number.
     pub(super) async fn pack(&self) -> Result<u64> {
-        let (mut packing, mut commits) =
-            (Box::pin(self.context.pack(self.repository.name.clone(), false)), 0);
+        self.pack_before_expiry(HashSet::new()).await
+    }
+
+    /// Packs if that is needed although no commit expires. The packs of a restored dump may read the tree of a later commit, which
+    /// is garbage here.
+    pub(super) async fn pack_after_restore(&self) -> Result<()> {
+        if self.repository.gc_epoch == 0 {
+            return Ok(());
+        }
+        match self.context.has_foreign_witness(&self.repository).await {
+            Ok(true) => self.pack().await.map(drop),
+            Err(error) if !is_damage(&error) => Err(error),
+            _ => Ok(()),
+        }
+    }
+
+    /// Like [`pack`](Self::pack). Afterwards the packs need no tree of these commits.
+    pub(super) async fn pack_before_expiry(&self, expiring: HashSet<CommitId>) -> Result<u64> {
+        let mut packing =
+            Box::pin(self.context.pack_before_expiry(self.repository.name.clone(), false, expiring));
+        let mut commits = 0;
         while let Some(progress) = packing.try_next().await? {
             commits = progress.commits;
             self.step(0).await?;

@@ -157,12 +157,13 @@ impl Collection<'_> {
         let (mut roots, retained) = self.read_roots().await?;
         let expired: HashSet<_> = roots.expire(&retained, self.marker.now).into_iter().collect();
         if expired.is_empty() {
+            self.job.pack_after_restore().await?;
             return Ok(roots);
         }
         if self.job.repository.gc_epoch == 0 {
             self.job.next_epoch(false).await?;
         }
-        match self.job.pack().await {
+        match self.job.pack_before_expiry(expired.clone()).await {
             Err(error) if error.code() == Code::Corrupt => {
                 // A commit that has lost a file cannot be packed until its quarantine has ended.
                 let incomplete = self.find_incomplete(&roots, i64::MAX).await?;

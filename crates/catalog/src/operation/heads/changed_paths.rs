@@ -7,7 +7,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_packs::{Packs, PathSpan};
+use braid_packs::{Extent, Packs, PathSpan, PrefixRow};
 use braid_tree::{Diff, TreeId, key_after};
 use braid_types::{Code, CommitId, Result};
 use bytes::Bytes;
@@ -16,6 +16,7 @@ use futures::TryStreamExt;
 use super::diff_pair::{common_paths, next_from};
 use super::tables::MergeSite;
 use crate::guards::gc::is_collected;
+use crate::operation::history::witness_trees::WitnessTrees;
 
 /// The paths that are asked about.
 #[derive(Clone, Copy)]
@@ -176,7 +177,15 @@ impl MergeSite<'_> {
         let ids = edits.iter().flat_map(|edit| [edit.commit, edit.parent]);
         let wanted: HashMap<_, _> = ids.filter_map(|id| Some((packs.graph().position(&id)?, id))).collect();
         let mut found = HashMap::<_, Vec<_>>::new();
-        let read = packs.touch_groups(&PathSpan::default()).await;
+        let extent = |row: &PrefixRow| match wanted.get(&row.position) {
+            Some(id) if edits.iter().any(|edit| edit.commit == *id) => Extent::All,
+            // Of a parent, it only matters that it has a row.
+            Some(_) => Extent::First,
+            None => Extent::Nothing,
+        };
+        let trees = WitnessTrees(Arc::clone(self.ranges));
+        let everywhere = PathSpan::default();
+        let read = packs.touch_groups(&trees, &everywhere, &extent).await;
         let Some(mut groups) = context.unless_damaged(repository, packs.manifest(), read).await? else {
             return Ok(found);
         };

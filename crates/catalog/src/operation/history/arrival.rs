@@ -7,7 +7,7 @@ use std::cmp::Reverse;
 
 use braid_boxed::boxed;
 use braid_files::is_damage;
-use braid_packs::{Packs, PathSpan, Position, Touch, version_of};
+use braid_packs::{Extent, Packs, PathSpan, Position, PrefixRow, Touch, version_of};
 use braid_tree::{RangeStore, Record, key_after, lookup};
 use braid_types::{Commit, CommitId, Entry, IdentityHasher, RefExpression, Result, Time, inline};
 use bytes::Bytes;
@@ -168,7 +168,12 @@ impl Search<'_> {
                 found.push((touch.position, Change { id, seconds, version: touch.version }));
             }
         };
-        packs.touches(&self.span(), visit).await?;
+        let extent = |row: &PrefixRow| match graph.rank(row.position) {
+            (_, seconds, _) if seconds >= self.object.entry.mtime.seconds => Extent::First,
+            _ => Extent::Nothing,
+        };
+        let trees = self.context.witness_trees(self.object.repository).await?;
+        packs.touches(&trees, &self.span(), &extent, visit).await?;
         found.sort_unstable_by_key(|(position, _)| Reverse(*position));
         let mut line =
             std::iter::successors(Some(start), |at| graph.parents(*at).first().copied()).peekable();

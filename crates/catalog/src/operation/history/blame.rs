@@ -4,7 +4,7 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
-use braid_packs::{PathSpan, Rank, Touch, version_of};
+use braid_packs::{Extent, PathSpan, PrefixRow, Rank, Touch, version_of};
 use braid_tree::{Cursor, TreeCursor, key_after};
 use braid_types::{
     Code, Commit, CommitId, Error, ObjectPath, PathPrefix, RefExpression, RepositoryName, Result,
@@ -99,7 +99,11 @@ impl Context {
                     batch.note(touch.path(), touch.version, packs.graph().rank(touch.position));
                 }
             };
-            let read = packs.touches(&span, visit).await;
+            let extent = |PrefixRow { position, change, .. }: &PrefixRow| {
+                let is_origin = reached[*position as usize] && change.is_added && !change.is_merged;
+                if is_origin { Extent::All } else { Extent::Nothing }
+            };
+            let read = packs.touches(&self.witness_trees(repository).await?, &span, &extent, visit).await;
             if self.unless_damaged(repository, packs.manifest(), read).await?.is_some() {
                 for rank in ancestry.unpacked {
                     self.note_changes(repository, rank, batch).await?;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use braid_packs::{Graph, PathChange, PathSpan, Position, Rank};
-use braid_tree::{Diff, RangeStore, Record, TreeId, lookup};
+use braid_tree::{Diff, Difference, RangeStore, Record, TreeId, lookup};
 use braid_types::{Commit, CommitId, Result};
 use bytes::Bytes;
 use futures::TryStreamExt;
@@ -16,9 +16,16 @@ use crate::view::{Reads, scan_rows};
 /// The changes of one commit, by path.
 pub(super) struct CommitChanges {
     pub(super) commit: Arc<Commit>,
-    diff: Diff,
-    ranges: Arc<dyn RangeStore>,
-    other_parents: Vec<TreeId>,
+    pub(super) diff: Diff,
+    pub(super) trees: ComparedTrees,
+}
+
+/// The trees of a commit and of its parents.
+pub(super) struct ComparedTrees {
+    pub(super) ranges: Arc<dyn RangeStore>,
+    pub(super) old: TreeId,
+    pub(super) new: TreeId,
+    pub(super) other_parents: Vec<TreeId>,
 }
 
 impl Context {
@@ -34,27 +41,38 @@ impl Context {
         let (tree, parents) =
             self.compared_trees(&snapshot, repository, &id, &commit).await?.unwrap_or_default();
         let (ranges, mut parents) = (self.ranges(repository).await?, parents.into_iter());
-        let diff = Diff::new(Arc::clone(&ranges), self.pool(), parents.next().flatten(), tree);
+        let old = parents.next().flatten();
+        let diff = Diff::new(Arc::clone(&ranges), self.pool(), old, tree);
         let diff = diff.between(span.start, span.end);
-        Ok(CommitChanges { commit, diff, ranges, other_parents: parents.collect() })
+        Ok(CommitChanges {
+            commit,
+            diff,
+            trees: ComparedTrees { ranges, old, new: tree, other_parents: parents.collect() },
+        })
     }
 }
 
 impl CommitChanges {
     pub(super) async fn next(&mut self) -> Result<Option<PathChange>> {
         let Some(found) = self.diff.next().await? else { return Ok(None) };
+        self.trees.change(found).await.map(Some)
+    }
+}
+
+impl ComparedTrees {
+    pub(super) async fn change(&self, found: Difference) -> Result<PathChange> {
         let mut is_merged = false;
         for tree in &self.other_parents {
             let there = lookup(&*self.ranges, *tree, &found.key).await?;
             is_merged |= there.as_ref().map(Record::identity) == found.right.as_ref().map(Record::identity);
         }
         let entry = |side: Option<Record>| side.as_ref().map(Record::entry).transpose();
-        Ok(Some(PathChange {
+        Ok(PathChange {
             path: found.key.to_vec(),
             old: entry(found.left)?,
             new: entry(found.right)?,
             is_merged,
-        }))
+        })
     }
 }
 

@@ -44,10 +44,11 @@ impl Context {
         content: &Fingerprint,
     ) -> Result<Vec<Rank>> {
         let (mut found, mut graph) = (HashMap::new(), None);
+        let trees = self.witness_trees(repository).await?;
         // Trees have the same answer, since collected commits are left out.
         if let Ok(Some(packs)) = self.open_packs(&self.snapshot().await?, repository, &[]).await
             && let Ok(Some(copies)) =
-                self.unless_damaged(repository, packs.manifest(), packs.copies(content).await).await
+                self.unless_damaged(repository, packs.manifest(), packs.copies(&trees, content).await).await
         {
             let packed = graph.insert(Arc::clone(packs.graph()));
             for (position, copies) in packed.positions().zip(copies).filter(|(_, copies)| *copies > 0) {

@@ -4,32 +4,39 @@
 //! step leaves valid packs. Of two builders, the first to swap wins, and the other continues from its result.
 //! The lease only avoids duplicate work.
 
+mod rows;
+mod witnesses;
+
 use std::cmp::Reverse;
 use std::collections::{HashMap, HashSet};
 use std::mem::take;
 use std::pin::pin;
+use std::sync::atomic::Ordering;
 
 use braid_boxed::boxed;
 use braid_files::is_damage;
 use braid_kv::ScanOptions;
-use braid_packs::{Builder, Link, Manifest, Packs, PathChange, PathSpan, Position, Rank};
+use braid_packs::{Builder, Link, Manifest, Packs, Position, Rank};
 use braid_types::{CommitId, PackProgress, RepositoryId, RepositoryName, Result, Time};
 use futures::{Stream, StreamExt, TryStreamExt, stream};
 use parking_lot::Mutex;
 
-use super::changes::{CommitChanges, unpacked_commits};
+use self::rows::{CommitRow, CommitRows};
+use self::witnesses::Witnesses;
+use super::changes::unpacked_commits;
 use crate::context::Context;
 use crate::guards::packed::load_packs;
 use crate::jobs::lease::Lease;
 use crate::jobs::shared_tasks::Job;
 use crate::jobs::tasks::Task;
 use crate::jobs::visits::Visit;
+use crate::model::pack_rows::allows_prefix_rows;
 use crate::model::progress::with_ticks;
 use crate::ports::storage::Folder;
 use crate::record::packs::PacksRecord;
 use crate::record::{self, RepositoryRecord};
 use crate::transaction::attempt::{Attempt, repeatable, retry};
-use crate::transaction::load::{load_feed_head, load_writable};
+use crate::transaction::load::{load_feed_head, load_metadata, load_writable};
 
 /// Number of commits whose trees are read concurrently.
 const READ_AHEAD: usize = 8;
@@ -42,10 +49,20 @@ impl Context {
         name: RepositoryName,
         rebuild: bool,
     ) -> impl Stream<Item = Result<PackProgress>> + Send + use<> {
+        self.pack_before_expiry(name, rebuild, HashSet::new())
+    }
+
+    /// Like [`pack`](Self::pack). Afterwards the packs need no tree of these commits, nor of any in quarantine.
+    pub(crate) fn pack_before_expiry(
+        &self,
+        name: RepositoryName,
+        rebuild: bool,
+        expiring: HashSet<CommitId>,
+    ) -> impl Stream<Item = Result<PackProgress>> + Send + use<> {
         let context = self.clone();
         async_stream::try_stream! {
             let repository = load_writable(&context, &context.snapshot().await?, &name).await?;
-            let packer = Packer { context, repository, progress: Mutex::default() };
+            let packer = Packer { context, repository, expiring, progress: Mutex::default() };
             for await tick in with_ticks(packer.run(rebuild)) {
                 tick?;
                 let progress = *packer.progress.lock();
@@ -144,6 +161,7 @@ impl Job for PackJob {
 struct Packer {
     context: Context,
     repository: RepositoryRecord,
+    expiring: HashSet<CommitId>,
     progress: Mutex<PackProgress>,
 }
 
@@ -187,6 +205,9 @@ impl Packer {
         .await?;
         let stamp = u64::from(snapshot.timestamp());
         let ref_changes = load_feed_head(&snapshot, &repository.id).await?.ref_changes;
+        // A wrong value, which an earlier release has let through, must not stop GC.
+        let wants_prefixes = allows_prefix_rows(&load_metadata(&snapshot, repository).await?).unwrap_or(true);
+        let adds_prefixes = wants_prefixes && context.groups_moves.load(Ordering::Relaxed);
         drop(snapshot);
         let mut rest = &unpacked[..];
         self.report(packs.manifest(), rest);
@@ -194,45 +215,90 @@ impl Packer {
             let batch;
             (batch, rest) = rest.split_at(rest.len().min(context.settings.pack_batch));
             let record = PacksRecord {
-                manifest: self.build(&packs, batch, take(&mut lacking)).await?,
+                manifest: self.build(&packs, batch, take(&mut lacking), adds_prefixes).await?,
                 complete_at: rest.is_empty().then_some(stamp),
                 ref_changes,
             };
-            let now = context.now();
-            if let lost @ Attempt::LostRace(_) = context.publish_packs(repository, &record).await? {
+            if let lost @ Attempt::LostRace(_) = self.publish(&record, manifest, rest).await? {
                 return Ok(lost);
             }
-            *manifest = record.manifest;
-            self.report(manifest, rest);
-            context.retire_packs(repository, manifest, now).await?;
             if rest.is_empty() {
-                return Ok(Attempt::Done(()));
+                return match self.replace_witnesses(manifest, wants_prefixes).await? {
+                    Some(next) => {
+                        self.publish(&PacksRecord { manifest: next, ..record }, manifest, rest).await
+                    }
+                    None => Ok(Attempt::Done(())),
+                };
             }
             packs = context.packs.open(store.clone(), manifest.clone()).await?;
         }
     }
 
-    async fn build(&self, packs: &Packs, batch: &[Rank], links: HashMap<Position, Link>) -> Result<Manifest> {
+    #[boxed]
+    async fn publish(
+        &self,
+        record: &PacksRecord,
+        published: &mut Manifest,
+        rest: &[Rank],
+    ) -> Result<Attempt<()>> {
+        let Self { context, repository, .. } = self;
+        let now = context.now();
+        let attempt = context.publish_packs(repository, record).await?;
+        if attempt.is_done() {
+            published.clone_from(&record.manifest);
+            self.report(published, rest);
+            context.retire_packs(repository, published, now).await?;
+        }
+        Ok(attempt)
+    }
+
+    /// Returns the next manifest, if any prefix row must change.
+    async fn replace_witnesses(&self, manifest: &Manifest, wants_prefixes: bool) -> Result<Option<Manifest>> {
+        let Self { context, repository, expiring, .. } = self;
+        // GC begins the first epoch before it packs for an expiry.
+        if !manifest.has_prefixes() || wants_prefixes && repository.gc_epoch == 0 {
+            return Ok(None);
+        }
+        let packs = context.packs.open(context.files(repository, Folder::Packs)?, manifest.clone()).await?;
+        let witnesses = Witnesses { context, repository, packs: &packs, expiring };
+        if wants_prefixes { witnesses.replace_leaving().await } else { witnesses.expand_all().await }
+    }
+
+    async fn build(
+        &self,
+        packs: &Packs,
+        batch: &[Rank],
+        links: HashMap<Position, Link>,
+        adds_prefixes: bool,
+    ) -> Result<Manifest> {
         let mut builder = Builder::new(packs, self.context.settings.pack_sizes, self.context.random());
         builder.add_links(&links).await?;
         let ids: Vec<CommitId> = batch.iter().map(|(_, _, Reverse(id))| *id).collect();
-        let mut commits = stream::iter(ids).map(|id| self.begin(id)).buffered(READ_AHEAD);
-        while let Some((id, mut next, mut changes)) = commits.try_next().await? {
-            let position = builder.add_commit(id, &changes.commit)?;
-            while let Some(change) = next {
-                builder.add_change(position, change).await?;
-                self.progress.lock().changes += 1;
-                next = changes.next().await?;
+        let mut commits = stream::iter(ids).map(|id| self.begin(id, adds_prefixes)).buffered(READ_AHEAD);
+        while let Some((mut next, mut rows)) = commits.try_next().await? {
+            let position = builder.add_commit(rows.directories.id, &rows.directories.commit)?;
+            while let Some(row) = next {
+                match row {
+                    CommitRow::Path(change) => {
+                        self.progress.lock().changes += 1;
+                        builder.add_change(position, change).await?;
+                    }
+                    CommitRow::Prefix(change) => {
+                        self.progress.lock().changes += change.paths;
+                        builder.add_prefix(change);
+                    }
+                }
+                next = rows.next().await?;
             }
             self.progress.lock().commits += 1;
         }
         builder.finish().await
     }
 
-    /// Reads the first change of a commit, which accounts for most of a small commit's latency.
-    async fn begin(&self, id: CommitId) -> Result<(CommitId, Option<PathChange>, CommitChanges)> {
-        let mut changes = self.context.changes_of(&self.repository, id, PathSpan::default()).await?;
-        Ok((id, changes.next().await?, changes))
+    /// Reads the first row of a commit, which accounts for most of a small commit's latency.
+    async fn begin(&self, id: CommitId, adds_prefixes: bool) -> Result<(Option<CommitRow>, CommitRows<'_>)> {
+        let mut rows = CommitRows::open(&self.context, &self.repository, id, adds_prefixes).await?;
+        Ok((rows.next().await?, rows))
     }
 
     fn report(&self, manifest: &Manifest, rest: &[Rank]) {

@@ -8,6 +8,7 @@ use braid_types::{Code, Error, IdentityHasher, Reason, RepositoryName, Repositor
 use bytes::Bytes;
 
 use crate::context::{Context, FORMAT_VERSION};
+use crate::model::pack_rows::allows_prefix_rows;
 use crate::model::protection::Protection;
 use crate::model::request_context::RequestContext;
 use crate::model::table::asks_to_combine;
@@ -162,6 +163,7 @@ impl Context {
         remove: &[String],
         by: &RequestContext,
     ) -> Result<BTreeMap<String, String>> {
+        allows_prefix_rows(set)?;
         asks_to_combine(set)?;
         UnitPatterns::of(set)?;
         let removed: Vec<&str> = remove.iter().map(String::as_str).collect();

@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use braid_packs::{Graph, PathSpan, Rank, Touch, Versions};
+use braid_packs::{Extent, Graph, Packs, PathSpan, PrefixRow, Rank, Touch, Versions};
 use braid_tree::{key_after, prefix_end};
 use braid_types::{Commit, CommitId, Result};
 use bytes::Bytes;
@@ -91,26 +91,58 @@ impl Context {
         // A merge that took one path from a parent may differ from that parent at another path.
         let compares_merges =
             !request.first_parent && (request.paths.len() > 1 || !request.prefixes.is_empty());
-        let mut versions = (compares_merges && !has_all_trees).then(|| Versions::new(graph));
-        for span in &spans {
-            let visit = |touch: &Touch| {
-                if !reached[touch.position as usize] {
-                    return;
-                }
-                versions.iter_mut().for_each(|versions| versions.add(touch));
-                if !touch.is_merged || request.first_parent {
-                    chosen.insert(graph.rank(touch.position), Verdict::Changed);
-                } else if compares_merges {
-                    let verdict = chosen.entry(graph.rank(touch.position)).or_insert(Verdict::Unknown);
-                    *verdict = Verdict::Unknown.max(*verdict);
+        let visit = |touch: &Touch| {
+            if !touch.is_merged || request.first_parent {
+                chosen.insert(graph.rank(touch.position), Verdict::Changed);
+            } else if compares_merges {
+                let verdict = chosen.entry(graph.rank(touch.position)).or_insert(Verdict::Unknown);
+                *verdict = Verdict::Unknown.max(*verdict);
+            }
+        };
+        let search = Search { context: self, repository, packs: &packs, spans: &spans, reached: &reached };
+        if !search.visit(Extent::First, visit).await? {
+            return Ok(None);
+        }
+        let has_undecided_merge = chosen.iter().any(|((_, _, Reverse(id)), verdict)| {
+            *verdict == Verdict::Unknown && graph.position(id).is_some()
+        });
+        if has_all_trees || !has_undecided_merge {
+            return Ok(Some(Candidates::Chosen(chosen, None)));
+        }
+        let mut versions = Versions::new(graph);
+        let is_read = search.visit(Extent::All, |touch| versions.add(touch)).await?;
+        Ok(is_read.then(|| Candidates::Chosen(chosen, Some(Box::new((Arc::clone(graph), versions))))))
+    }
+}
+
+/// The packed changes that a log is about.
+struct Search<'a> {
+    context: &'a Context,
+    repository: &'a RepositoryRecord,
+    packs: &'a Packs,
+    spans: &'a [PathSpan],
+    /// Whether the log reaches the commit at each position.
+    reached: &'a [bool],
+}
+
+impl Search<'_> {
+    /// Returns `false` if the packs cannot be read, and trees have the answer.
+    async fn visit(&self, extent: Extent, mut visit: impl FnMut(&Touch) + Send) -> Result<bool> {
+        let Self { context, repository, packs, spans, reached } = *self;
+        let trees = context.witness_trees(repository).await?;
+        let extent = |row: &PrefixRow| if reached[row.position as usize] { extent } else { Extent::Nothing };
+        for span in spans {
+            let visit_reached = |touch: &Touch| {
+                if reached[touch.position as usize] {
+                    visit(touch);
                 }
             };
-            let read = packs.touches(span, visit).await;
-            if self.unless_damaged(repository, packs.manifest(), read).await?.is_none() {
-                return Ok(None);
+            let read = packs.touches(&trees, span, &extent, visit_reached).await;
+            if context.unless_damaged(repository, packs.manifest(), read).await?.is_none() {
+                return Ok(false);
             }
         }
-        Ok(Some(Candidates::Chosen(chosen, versions.map(|versions| Box::new((Arc::clone(graph), versions))))))
+        Ok(true)
     }
 }
 

@@ -1,0 +1,43 @@
+//! The trees from which packs expand their prefix rows.
+
+use std::sync::Arc;
+
+use braid_boxed::boxed;
+use braid_packs::{TreeReader, Trees};
+use braid_tree::{Cursor, RangeStore, TreeCursor, Wanted};
+use braid_types::{Entry, MetarangeId, Result};
+use bytes::Bytes;
+
+use crate::context::Context;
+use crate::record::RepositoryRecord;
+
+pub(crate) struct WitnessTrees(pub(crate) Arc<dyn RangeStore>);
+
+struct Reader(TreeCursor);
+
+impl Context {
+    pub(crate) async fn witness_trees(&self, repository: &RepositoryRecord) -> Result<WitnessTrees> {
+        self.ranges(repository).await.map(WitnessTrees)
+    }
+}
+
+impl Trees for WitnessTrees {
+    fn open(&self, tree: MetarangeId, end: Option<Bytes>) -> Box<dyn TreeReader> {
+        let mut cursor = TreeCursor::new(Arc::clone(&self.0), Some(tree));
+        cursor.expect(Wanted { end, ..Wanted::default() });
+        Box::new(Reader(cursor))
+    }
+}
+
+#[boxed]
+impl TreeReader for Reader {
+    async fn seek(&mut self, path: &[u8]) -> Result<()> {
+        Ok(self.0.seek(path).await?)
+    }
+
+    async fn next(&mut self) -> Result<Option<(Bytes, Entry)>> {
+        let Some(record) = self.0.next().await? else { return Ok(None) };
+        let entry = record.entry()?;
+        Ok(Some((record.key, entry)))
+    }
+}
