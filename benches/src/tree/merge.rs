@@ -86,11 +86,15 @@ impl Bench {
         Ok(Self { env, store, merge: Merge { base, source, dest, ..Merge::default() }, conflicts })
     }
 
-    /// Measures the time to report all conflicts.
+    /// Measures the time to report the conflicts.
     fn refuse(&self) -> anyhow::Result<Duration> {
         let (took, merged) = timed(|| self.run(&self.merge))?;
         let MergeResult::Conflicts(found) = merged else { anyhow::bail!("there are conflicts") };
-        anyhow::ensure!(found.len() == self.conflicts, "{} conflicts were found", found.len());
+        anyhow::ensure!(
+            found.len() == self.conflicts.min(braid_tree::LISTED_CONFLICTS),
+            "{} conflicts were found",
+            found.len()
+        );
         Ok(took)
     }
 

@@ -3,6 +3,7 @@
 pub(crate) mod fold_queue;
 pub(crate) mod hints;
 pub(crate) mod known_stagers;
+pub(crate) mod merge_memory;
 pub(crate) mod opened_refs;
 pub(crate) mod owners;
 pub(crate) mod read_lease;
@@ -18,7 +19,7 @@ use std::time::Duration;
 use braid_files::FileStore;
 use braid_gc::Partition;
 use braid_kv::{Kv, LanePool, Mode, Snapshot, Timestamp, Transaction};
-use braid_memory_budget::{CacheKind, budget};
+use braid_memory_budget::{Budget, CacheKind, budget};
 use braid_memory_cache::{AsyncCache, Cache, CacheBuilder};
 use braid_packs::{PackCache, Sizes};
 use braid_policy::PathFilter;
@@ -150,6 +151,8 @@ pub struct Settings {
     pub short_walk: u32,
     /// Memory for the files of one virtual merge base, in bytes. Further files go to the storage.
     pub virtual_base_bytes: u64,
+    /// The budget from which merges reserve. It is that of the process, except in tests.
+    pub merge_budget: &'static Budget,
     /// Number of unpacked commits that are searched for the one that brought a file to its branch.
     pub arrival_walk: u32,
     /// Time for which an upload is safe from garbage collection after its address was issued. Must exceed the
@@ -235,6 +238,7 @@ impl Default for Settings {
             pack_sizes: Sizes::default(),
             short_walk: 64,
             virtual_base_bytes: 64 << 20,
+            merge_budget: budget(),
             arrival_walk: 2_048,
             upload_grace: Duration::from_secs(25 * 3600),
             table_grace: Duration::from_secs(25 * 3600),
@@ -291,6 +295,8 @@ pub struct Context {
     hints: Hints,
     holder: Holder,
     pool: Pool,
+    /// The same threads, as far as one merge has memory for them.
+    pub(crate) merge_pool: Pool,
     /// The paths that listings, diffs, searches and totals show.
     pub(crate) visible: PathFilter,
     /// Limits this context's changes of refs.
@@ -308,6 +314,10 @@ pub struct Context {
 impl Context {
     pub(crate) fn new(parts: Components, settings: Settings) -> Self {
         let idle = Duration::from_secs(600);
+        let pool = match settings.compute_threads {
+            0 => Pool::inline(),
+            threads => Pool::new(threads),
+        };
         Self {
             lanes: CacheBuilder::new(10_000).time_to_idle(idle).build(),
             branch_pools: CacheBuilder::new(10_000).time_to_idle(idle).build(),
@@ -349,10 +359,8 @@ impl Context {
             has_newest_format: Arc::default(),
             groups_moves: Arc::default(),
             hints: Hints::new(settings.fold_layers),
-            pool: match settings.compute_threads {
-                0 => Pool::inline(),
-                threads => Pool::new(threads),
-            },
+            merge_pool: merge_memory::merge_pool(&pool, settings.merge_budget),
+            pool,
             visible: PathFilter::ALL,
             guard: None,
             expected: Vec::new(),

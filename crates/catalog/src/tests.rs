@@ -38,6 +38,7 @@ mod large_folds;
 mod leases;
 mod many_writers;
 mod merge_history;
+mod merge_memory;
 mod merging;
 mod model;
 mod moved_changes;

@@ -48,6 +48,10 @@ pub struct Budget {
     pub streams: Pool,
     /// Buffers of HTTP responses that stream data.
     pub downloads: Pool,
+    /// The ranges that merges are working on. This pool and the next come out of the allocator's part.
+    pub merges: Pool,
+    /// The same for small merges only, so that they do not wait for large ones.
+    pub small_merges: Pool,
     bytes: u64,
     spill_folder: Option<PathBuf>,
 }
@@ -69,6 +73,8 @@ impl Budget {
             scripts: Pool::new("scripts", "scripts and previews", percent(15)),
             streams: Pool::new("streams", "listings", percent(12)),
             downloads: Pool::new("downloads", "downloads", percent(13)),
+            merges: Pool::new("merges", "merges", percent(10)),
+            small_merges: Pool::new("small_merges", "merges", percent(5)),
             bytes,
             spill_folder,
         }
@@ -117,9 +123,20 @@ impl Budget {
     }
 
     /// Returns all pools.
-    pub fn pools(&self) -> [&Pool; 8] {
+    pub fn pools(&self) -> [&Pool; 10] {
         let Self { bodies, appends, parts, spill, sending, scripts, streams, downloads, .. } = self;
-        [bodies, appends, parts, spill, sending, scripts, streams, downloads]
+        [
+            bodies,
+            appends,
+            parts,
+            spill,
+            sending,
+            scripts,
+            streams,
+            downloads,
+            &self.merges,
+            &self.small_merges,
+        ]
     }
 }
 
@@ -142,7 +159,8 @@ mod tests {
                 let caches: u64 = CacheKind::ALL.iter().map(|kind| budget.cache_bytes(*kind)).sum();
                 let pools: u64 = budget.pools().iter().map(|pool| pool.usage().limit).sum();
                 let counted = caches + pools - budget.spill.usage().limit;
-                let uncounted = PROGRAM_BYTES + budget.max_requests() as u64 * REQUEST_BYTES + counted / 2;
+                let uncounted =
+                    PROGRAM_BYTES + budget.max_requests() as u64 * REQUEST_BYTES + counted * 3 / 10;
                 // Pools are rounded up to whole KiB.
                 assert!((counted + uncounted) >> 20 <= bytes >> 20, "{bytes}");
             }

@@ -76,7 +76,7 @@ pub use keys::{key_after, prefix_end};
 pub use labelled::{LabelledReader, LabelledRecord, LabelledWriter, Labels, identify_unlabelled};
 pub use list::{ListPage, ListQuery, Listed, ListedItems, list_page};
 pub use lookup::lookup;
-pub use merge::{Choices, Conflict, Merge, MergeResult, Side, Strategy, merge};
+pub use merge::{Choices, Conflict, LISTED_CONFLICTS, Merge, MergeResult, Side, Strategy, merge};
 pub use merge_address::at_address_of;
 pub use merge_lookup::MergeLookup;
 pub use merge_markers::is_resolved_marker;

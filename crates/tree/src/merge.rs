@@ -21,6 +21,9 @@ use crate::three_way::{DEST, in_order};
 use crate::{Folded, Metarange, Pool, RangeStore, Record, Summary, TreeError, TreeFormat, TreeId, open_tree};
 pub(crate) use jobs::MergeJobs;
 
+/// A merge stops at this number of conflicts, which bounds its memory.
+pub const LISTED_CONFLICTS: usize = 2048;
+
 /// One of the two sides of a merge.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Side {
@@ -100,13 +103,23 @@ pub struct Conflict {
     pub source: Option<Record>,
 }
 
+impl Conflict {
+    /// Returns its approximate size in memory.
+    pub fn memory_bytes(&self) -> usize {
+        let records = [&self.base, &self.dest, &self.source].into_iter().flatten();
+        size_of::<Self>()
+            + self.key.len()
+            + records.map(|record| record.value.as_bytes().len()).sum::<usize>()
+    }
+}
+
 /// The result of a merge.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum MergeResult {
     /// The merged tree. The summary counts changes relative to the destination, except within source ranges
     /// that were taken without being read.
     Merged(Folded),
-    /// All unresolved conflicts, in key order. There is no merged tree.
+    /// The unresolved conflicts in key order, up to [`LISTED_CONFLICTS`]. There is no merged tree.
     Conflicts(Vec<Conflict>),
 }
 
@@ -120,8 +133,8 @@ impl From<Result<Folded, Vec<Conflict>>> for MergeResult {
 /// other side's tree with an empty summary, and reads nothing. Where both sides have the same data, the
 /// address of the side that changed it is kept.
 ///
-/// All conflicts are listed; [`Conflicts`](crate::Conflicts) returns them as a stream. Memory use is bounded
-/// as in [`fold()`](crate::fold()) for each of the three trees, but the list of conflicts is unbounded.
+/// The first conflicts are listed; [`Conflicts`](crate::Conflicts) returns all as a stream. Memory use is bounded
+/// as in [`fold()`](crate::fold()) for each of the three trees.
 ///
 /// # Errors
 /// As [`fold()`](crate::fold()). Ranges written before an error or before the first conflict stay in the

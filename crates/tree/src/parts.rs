@@ -21,7 +21,9 @@ use crate::limits::Limits;
 use crate::merge::MergeJobs;
 use crate::run::Bounds;
 use crate::window::Window;
-use crate::{Change, Merge, MergeResult, Pool, RangeStore, TreeError, TreeFormat, TreeId, open_tree};
+use crate::{
+    Change, LISTED_CONFLICTS, Merge, MergeResult, Pool, RangeStore, TreeError, TreeFormat, TreeId, open_tree,
+};
 
 /// Applies changes to the part of a tree within `bounds`. The changes must be within `bounds` and in strictly
 /// ascending key order.
@@ -112,14 +114,17 @@ async fn compute(
 ) -> Result<Part, TreeError> {
     let (mut all, mut are_more) = (Part::default(), true);
     let mut window = Window::new(limits.units);
-    while are_more || !window.is_empty() {
+    let mut conflicts = 0;
+    while (are_more || !window.is_empty()) && conflicts < LISTED_CONFLICTS {
         if are_more && window.has_room() {
             match window.alongside(jobs.next()).await {
                 Some(job) => window.begin(write(Arc::clone(store), job?)),
                 None => are_more = false,
             }
         } else if let Some(part) = window.next().await {
-            all.extend(part?);
+            let part = part?;
+            conflicts += part.segments.iter().map(|segment| segment.conflicts.len()).sum::<usize>();
+            all.extend(part);
         }
     }
     Ok(all)

@@ -27,6 +27,8 @@ const SMALL_BYTES: u64 = 3 << 19;
 /// The queue is unbounded. Each operation limits its own number of queued jobs.
 #[derive(Clone)]
 pub struct Pool {
+    all_threads: usize,
+    /// Number of threads that one operation keeps busy.
     threads: usize,
     /// `None` computes on the caller's thread.
     shared: Option<Arc<Handle>>,
@@ -55,12 +57,18 @@ impl Pool {
     /// Creates a pool with `threads` threads, at least one.
     pub fn new(threads: usize) -> Self {
         let shared = Some(Arc::new(Handle(Arc::default())));
-        Self { threads: threads.max(1), shared, checkpoints: Arc::default() }
+        Self { all_threads: threads.max(1), threads: threads.max(1), shared, checkpoints: Arc::default() }
     }
 
     /// Creates a pool without threads. Work runs inline when it is awaited.
     pub fn inline() -> Self {
-        Self { threads: 1, shared: None, checkpoints: Arc::default() }
+        Self { all_threads: 1, threads: 1, shared: None, checkpoints: Arc::default() }
+    }
+
+    /// Returns the same threads, for operations that have no more in progress than `threads` of them need.
+    #[must_use]
+    pub fn at_most(&self, threads: usize) -> Self {
+        Self { threads: threads.clamp(1, self.threads), ..self.clone() }
     }
 
     /// As [`run`](Self::run), for a job over `bytes` bytes of records. A small job runs inline, but only if
@@ -81,7 +89,7 @@ impl Pool {
         &self.checkpoints
     }
 
-    /// Returns the number of jobs that can run concurrently.
+    /// Returns the number of an operation's jobs that can run concurrently.
     pub fn threads(&self) -> usize {
         self.threads
     }
@@ -102,7 +110,7 @@ impl Pool {
                 let _ = answer.send(panic::catch_unwind(AssertUnwindSafe(work)));
             }
         });
-        handle.0.push(job, self.threads);
+        handle.0.push(job, self.all_threads);
         let result: Result<T, Box<dyn Any + Send>> =
             result.await.expect("a job that is awaited is run before its pool ends");
         result.unwrap_or_else(|panic| panic::resume_unwind(panic))

@@ -1,7 +1,7 @@
 //! Prefetching for consecutive merges.
 
 use braid_boxed::boxed;
-use futures::future;
+use futures::{TryFutureExt, future};
 
 use crate::intervals::ChangedIntervals;
 use crate::limits::Limits;
@@ -10,6 +10,8 @@ use crate::{Pool, RangeDescriptor, RangeStore, TreeError, TreeId, open_tree};
 
 /// Maximum number of differing intervals to prefetch.
 const PLACES: usize = 8;
+/// Maximum size of the records in the prefetched ranges, in bytes.
+const RECORD_BYTES: u64 = 12 << 20;
 
 /// Prefetches the ranges that a merge of `tree` into a tree like `beside` will read first: those that
 /// `beside` does not have. This has an effect only if the store has a cache.
@@ -36,5 +38,10 @@ pub async fn warm(
         let is_known = |range: &RangeDescriptor| known.iter().any(|known| known.id == range.id);
         wanted.extend(own.into_iter().filter(|range| !is_known(range)));
     }
-    future::try_join_all(wanted.iter().map(|range| store.range(&range.id))).await.map(drop)
+    let mut bytes = 0;
+    wanted.retain(|range| {
+        bytes = range.size.saturating_add(bytes);
+        bytes <= RECORD_BYTES
+    });
+    future::try_join_all(wanted.iter().map(|range| store.range(&range.id).map_ok(drop))).await.map(drop)
 }

@@ -7,6 +7,7 @@ pub(crate) mod commit_job;
 pub(crate) mod commit_paths;
 pub(crate) mod commit_set;
 pub(crate) mod commit_tree;
+mod conflict_pages;
 pub(crate) mod conflicts;
 mod decisions;
 mod diff_pair;

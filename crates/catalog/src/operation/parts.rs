@@ -19,6 +19,7 @@ use braid_tree::{
 use braid_types::{Code, Error, Result, limits};
 use bytes::Bytes;
 use futures::{FutureExt, StreamExt};
+use tokio::sync::Mutex;
 
 use crate::context::Context;
 use crate::model::choices::Choices;
@@ -40,7 +41,13 @@ impl Context {
         let ranges = self.parts.storage.ranges(&task.namespace).await?;
         let format = self.format_of_version(task.format_version, &task.namespace)?;
         match task.work {
-            Work::Tree(work) => Ok(self.compute(&ranges, &format, work, task.bounds).await?.encode()?),
+            Work::Tree(work) => {
+                let memory = self.merge_memory();
+                if matches!(work, TreeWork::Merge { .. }) {
+                    memory.admit(0, u64::MAX).await?;
+                }
+                Ok(self.compute(&ranges, &format, work, task.bounds).await?.encode()?)
+            }
             Work::Diff { base, left, right, query } => {
                 let trees = [base, left, right];
                 Ok(encode_items(diff_part(ranges, self.pool(), trees, &query, task.bounds).await?))
@@ -101,9 +108,16 @@ impl Context {
         cuts: Vec<Bytes>,
     ) -> Result<MergeResult> {
         let format = self.tree_format(repository)?;
+        let turns = Arc::default();
         let parts = between(cuts).map(|bounds| {
             let task = PartTask::new(repository, Work::Tree(work.clone()), bounds.clone()).encode();
-            self.part((Arc::clone(workers), task), Arc::clone(ranges), format, (work.clone(), bounds))
+            self.part(
+                (Arc::clone(workers), task),
+                Arc::clone(ranges),
+                format,
+                (work.clone(), bounds),
+                Arc::clone(&turns),
+            )
         });
         Ok(braid_tree::assemble(ranges, self.pool(), &format, base, parts.collect()).await?)
     }
@@ -115,6 +129,7 @@ impl Context {
         ranges: Arc<dyn RangeStore>,
         format: TreeFormat,
         (work, bounds): (TreeWork, Bounds),
+        turns: Arc<Mutex<()>>,
     ) -> PartJob {
         let context = self.clone();
         async move {
@@ -123,6 +138,8 @@ impl Context {
             {
                 return Ok(part);
             }
+            // A merge has reserved memory for one part at a time.
+            let _turn = if matches!(work, TreeWork::Merge { .. }) { Some(turns.lock().await) } else { None };
             context.compute(&ranges, &format, work, bounds).await
         }
         .boxed()
@@ -153,7 +170,7 @@ impl Context {
             }
             TreeWork::Merge { base, dest, source, strategy, choices } => {
                 let merge = Merge { base, dest, source, strategy, choices: choices.of_keys() };
-                braid_tree::merge_part(ranges, self.pool(), format, &merge, bounds).await
+                braid_tree::merge_part(ranges, &self.merge_pool, format, &merge, bounds).await
             }
         }
     }

@@ -37,6 +37,8 @@ pub(crate) trait MergedRepository: Sync {
     async fn has_expired(&self, id: &CommitId) -> Result<bool>;
     async fn metadata(&self) -> Result<BTreeMap<String, String>>;
     async fn register_upload(&self, address: &str) -> Result<()>;
+    /// Counts items of a list against the memory budget, each with text of this length.
+    fn keep(&self, items: usize, text_bytes: usize) -> Result<()>;
 }
 
 /// A commit and its first parents, as far as they were read.

@@ -14,7 +14,9 @@ use crate::descriptor::Child;
 use crate::limits::Limits;
 use crate::pages::{PageWriter, Walk};
 use crate::window::Window;
-use crate::{Conflict, Folded, Metarange, Pool, RangeStore, Summary, TreeError, TreeFormat, TreeId};
+use crate::{
+    Conflict, Folded, LISTED_CONFLICTS, Metarange, Pool, RangeStore, Summary, TreeError, TreeFormat, TreeId,
+};
 
 /// Maximum number of concurrent uploads of finished ranges.
 const UPLOADS: usize = 8;
@@ -69,7 +71,7 @@ impl Assembly {
         mut jobs: impl Stream<Item = Result<PartJob, TreeError>> + Unpin,
     ) -> Result<(), TreeError> {
         let mut are_more = true;
-        while are_more || !self.jobs.is_empty() {
+        while (are_more || !self.jobs.is_empty()) && self.conflicts.len() < LISTED_CONFLICTS {
             match poll_fn(|context| self.poll_event(are_more, &mut jobs, context)).await {
                 Event::Uploaded(uploaded) => uploaded?,
                 Event::Computed(part) => self.place_all(part?).await?,
@@ -154,6 +156,7 @@ impl Assembly {
 
     async fn place(&mut self, segment: Segment) -> Result<(), TreeError> {
         self.conflicts.extend(segment.conflicts);
+        self.conflicts.truncate(LISTED_CONFLICTS);
         if !self.conflicts.is_empty() {
             self.finished.clear();
             self.uploads.clear();

@@ -9,7 +9,7 @@ use futures::future::{self, FutureExt};
 use futures::stream::{self, BoxStream};
 use futures::{Stream, StreamExt, ready};
 
-use super::{Merge, Side, Strategy};
+use super::{LISTED_CONFLICTS, Merge, Side, Strategy};
 use crate::checkpoints::Checkpoints;
 use crate::fetch_ahead::Backlog;
 use crate::fold::{PartJob, Piece, Reused, Segment, Unit, fold_unit};
@@ -145,7 +145,9 @@ impl Task {
         let (mut recorder, mut changes, mut conflicts) = (Recorder::default(), Vec::new(), Vec::new());
         three_way(runs, |outcome, sides| {
             let Some(winner) = self.winner(outcome, sides) else {
-                conflicts.push(recorder.conflict(sides)?);
+                if conflicts.len() < LISTED_CONFLICTS {
+                    conflicts.push(recorder.conflict(sides)?);
+                }
                 return Ok(());
             };
             let mut change = recorder.change(sides, winner)?;

@@ -49,6 +49,18 @@ impl Unshared {
         self.sides[0].iter().take_while(move |child| child.level() == level).map(Child::file)
     }
 
+    /// Returns the number of descriptors that the next [descent](Self::descend) holds in memory.
+    pub fn descriptors_below(&self) -> u64 {
+        let below =
+            self.sides.iter().flatten().map(|child| child.page().map_or(1, |page| page.children as u64));
+        below.fold(0, u64::saturating_add)
+    }
+
+    /// Returns the ranges of the left tree and those of the right, once no pages are left.
+    pub fn into_ranges(self) -> [Vec<RangeDescriptor>; 2] {
+        self.sides.map(|side| side.iter().filter_map(Child::range).cloned().collect())
+    }
+
     /// Goes down one level. Returns `false` if no pages are left.
     #[boxed]
     pub async fn descend(&mut self, store: &dyn RangeStore) -> Result<bool, TreeError> {
@@ -83,5 +95,5 @@ pub async fn unshared_ranges(
 ) -> Result<[Vec<RangeDescriptor>; 2], TreeError> {
     let mut unshared = Unshared::open(store, left, right).await?;
     while unshared.descend(store).await? {}
-    Ok(unshared.sides.map(|side| side.iter().filter_map(Child::range).cloned().collect()))
+    Ok(unshared.into_ranges())
 }

@@ -270,7 +270,7 @@ pub const METRICS: &[Metric] = &[
     Metric::new("braid_memory_budget_bytes", Gauge, Bytes, &[],
         "Memory budget of the process, without a worker's --cache-memory"),
     Metric::new("braid_memory_pool_limit_bytes", Gauge, Bytes, &["pool"],
-        "Size of a pool: bodies, appends, parts, spill (on disk), sending, scripts, streams, downloads"),
+        "Size of a pool: bodies, appends, parts, spill (on disk), sending, scripts, streams, downloads, merges, small_merges"),
     Metric::new("braid_memory_pool_used_bytes", Gauge, Bytes, &["pool"],
         "Part of a pool that is reserved"),
     Metric::new("braid_memory_waits_total", Counter, Count, &["pool"],

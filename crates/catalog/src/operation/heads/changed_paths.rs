@@ -15,6 +15,7 @@ use futures::TryStreamExt;
 
 use super::diff_pair::{common_paths, next_from};
 use super::tables::MergeSite;
+use crate::context::merge_memory::MergeMemory;
 use crate::guards::gc::is_collected;
 use crate::operation::history::witness_trees::WitnessTrees;
 
@@ -43,7 +44,7 @@ pub(super) fn span_of(path: &[u8]) -> PathSpan {
 }
 
 /// Returns the paths of a diff in ascending spans.
-async fn paths_in(mut diff: Diff, spans: &[PathSpan]) -> Result<Vec<String>> {
+async fn paths_in(mut diff: Diff, spans: &[PathSpan], memory: &MergeMemory) -> Result<Vec<String>> {
     let mut found = Vec::new();
     let mut next = None::<String>;
     for span in spans {
@@ -52,6 +53,7 @@ async fn paths_in(mut diff: Diff, spans: &[PathSpan]) -> Result<Vec<String>> {
             next = next_from(&mut diff, b"").await?;
         }
         while let Some(path) = next.take_if(|path| span.contains(path.as_bytes())) {
+            memory.keep(1, path.len())?;
             found.push(path);
             next = next_from(&mut diff, b"").await?;
         }
@@ -64,7 +66,7 @@ async fn paths_in(mut diff: Diff, spans: &[PathSpan]) -> Result<Vec<String>> {
 
 impl MergeSite<'_> {
     fn diff(&self, [left, right]: [TreeId; 2]) -> Diff {
-        Diff::new(Arc::clone(self.ranges), self.context.pool(), left, right)
+        Diff::new(Arc::clone(self.ranges), &self.context.merge_pool, left, right)
     }
 }
 
@@ -99,8 +101,10 @@ impl MergeSite<'_> {
         for commit in commits {
             let Some(trees) = self.live_trees(*commit).await? else { continue };
             return Ok(Some(match among {
-                Among::Differences(compared) => common_paths([self.diff(trees), self.diff(compared)]).await?,
-                Among::Spans(spans) => paths_in(self.diff(trees), spans).await?,
+                Among::Differences(compared) => {
+                    common_paths([self.diff(trees), self.diff(compared)], self.memory).await?
+                }
+                Among::Spans(spans) => paths_in(self.diff(trees), spans, self.memory).await?,
             }));
         }
         Ok(None)
@@ -210,7 +214,7 @@ impl MergeSite<'_> {
     /// Returns those of some ascending paths that are asked about.
     async fn select(&self, paths: &[PathSpan], among: Among<'_>) -> Result<Vec<String>> {
         let spans = match among {
-            Among::Differences(compared) => return paths_in(self.diff(compared), paths).await,
+            Among::Differences(compared) => return paths_in(self.diff(compared), paths, self.memory).await,
             Among::Spans(spans) => spans,
         };
         let is_asked = |path: &&Bytes| {
@@ -218,6 +222,8 @@ impl MergeSite<'_> {
             spans[..begun].last().is_some_and(|span| span.contains(path))
         };
         let asked = paths.iter().map(|path| &path.start).filter(is_asked);
-        Ok(asked.map(|path| String::from_utf8_lossy(path).into_owned()).collect())
+        asked
+            .map(|path| self.memory.keep(1, path.len()).map(|()| String::from_utf8_lossy(path).into_owned()))
+            .collect()
     }
 }

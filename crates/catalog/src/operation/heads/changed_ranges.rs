@@ -1,9 +1,10 @@
 //! Where the sides of a merge have changes, as far as their metaranges tell.
 
-use braid_tree::{Fetches, Passes, RangeDescriptor, RangeStore, Side, TreeId, prefix_end, unshared_ranges};
+use braid_tree::{Fetches, Passes, RangeDescriptor, RangeStore, Side, TreeId, prefix_end};
 use braid_types::Result;
 use bytes::Bytes;
-use futures::try_join;
+
+use crate::context::merge_memory::{MergeMemory, UnsharedRanges, record_bytes};
 
 /// The first and the last key of a range, or of several.
 pub(crate) type Span = (Bytes, Bytes);
@@ -52,19 +53,42 @@ pub(super) fn end_of(directory: impl AsRef<[u8]>) -> Bytes {
 }
 
 impl ChangedRanges {
-    /// The trees are the base, the destination and the source.
-    pub(super) async fn new(ranges: &dyn RangeStore, trees: [TreeId; 3]) -> Result<Self> {
-        let [base, destination, source] = trees;
-        let [ours, theirs] = [destination, source].map(|side| unshared_ranges(ranges, base, side));
-        let (ours, theirs) = try_join!(ours, theirs)?;
+    /// The trees are the base, the destination and the source. Waits for the memory to merge them.
+    pub(super) async fn new(
+        ranges: &dyn RangeStore,
+        trees: [TreeId; 3],
+        memory: &MergeMemory,
+    ) -> Result<Self> {
+        let sides = memory.unshared(ranges, trees[0], &trees[1..]).await?;
+        let [ours, theirs]: [UnsharedRanges; 2] = sides.try_into().expect("there are two sides");
         let (of_source, of_destination) = (spans(&theirs), spans(&ours));
         let [_, ours] = ours;
-        Ok(Self { of_source, of_destination, theirs, ours })
+        let changed = Self { of_source, of_destination, theirs, ours };
+        memory.admit(changed.count(), changed.read_bytes()).await?;
+        Ok(changed)
+    }
+
+    pub(super) fn count(&self) -> usize {
+        self.of_source.iter().chain(&self.of_destination).map(Vec::len).sum()
+    }
+
+    /// Returns the size of the records that the merge may read, unless it follows moves.
+    pub(super) fn read_bytes(&self) -> u64 {
+        let theirs = self.theirs.iter().flatten().zip(self.of_source.iter().flatten());
+        let theirs = theirs
+            .filter(|(range, span)| is_contested(range, &self.of_destination) || self.is_replaced(span));
+        let ours = self.ours.iter().filter(|range| is_contested(range, &self.of_source));
+        record_bytes(theirs.map(|(range, _)| range).chain(ours))
+    }
+
+    /// Returns the approximate size of the records that the diffs of both sides read.
+    pub(super) fn all_bytes(&self) -> u64 {
+        record_bytes(&self.ours).saturating_mul(2).saturating_add(self.source_bytes())
     }
 
     /// Returns the size of the records in the ranges of `of_source`, in bytes.
     pub(super) fn source_bytes(&self) -> u64 {
-        self.theirs.iter().flatten().map(|range| range.size).fold(0, u64::saturating_add)
+        record_bytes(self.theirs.iter().flatten())
     }
 
     /// Returns the ranges that only the base has, and those that only this side has.

@@ -4,14 +4,17 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_tree::{Conflict, Conflicts, Record, Strategy};
+use braid_policy::PathFilter;
+use braid_tree::{Conflict, Conflicts, LISTED_CONFLICTS, Record, Strategy};
 use braid_types::{BranchName, Code, Error, ObjectPath, RefExpression, RepositoryName, Result};
 
+use super::conflict_pages::ConflictPages;
 use super::decisions::Merger;
 use super::head_update::HeadUpdate;
 use super::merge::{MergeRequest, Rules, Sides};
 use super::pick::{Direction, PickRequest, sides};
 use crate::context::Context;
+use crate::context::merge_memory::MergeMemory;
 use crate::model::choices::Choices;
 use crate::operation::history::merge_base::{MergeBase, is_disputed};
 use crate::transaction::load::{load_branch, load_repository};
@@ -37,7 +40,9 @@ pub struct MergeConflict {
 /// The conflicts that a request would fail with, in order of paths.
 pub struct MergeConflicts {
     /// `None` at their end, or if a strategy resolves all of them.
-    conflicts: Option<Conflicts>,
+    conflicts: Option<ConflictPages>,
+    /// Counts `in_tables` until the list ends.
+    memory: Arc<MergeMemory>,
     choices: Choices,
     /// The next of them that no choice resolves, if it was read.
     unresolved: Option<Conflict>,
@@ -70,7 +75,7 @@ impl MergeConflicts {
 
     async fn next_unresolved(&mut self) -> Result<Option<Conflict>> {
         while let Some(conflicts) = &mut self.conflicts {
-            match conflicts.next().await? {
+            match conflicts.next(&self.memory).await? {
                 None => self.conflicts = None,
                 Some(conflict) if self.choices.side(&String::from_utf8_lossy(&conflict.key)).is_some() => {}
                 unresolved => return Ok(unresolved),
@@ -183,10 +188,14 @@ impl Context {
         let (decisions, Sides { base, destination, source, .. }) = merger.prepare(sides, base, rules).await?;
         let tables = decisions.tables;
         let ranges = merger.bases.scratch.reader();
-        let conflicts = (strategy == Strategy::Refuse)
-            .then(|| Conflicts::new(ranges, self.pool(), base, destination, source));
+        let conflicts = (strategy == Strategy::Refuse).then(|| {
+            ConflictPages::new(ranges, &self.merge_pool, [base, destination, source], decisions.read_bytes)
+        });
+        let memory = Arc::clone(&merger.bases.memory);
+        memory.release();
         Ok(MergeConflicts {
             conflicts,
+            memory,
             choices: tables.outcomes.choices(choices)?,
             unresolved: None,
             in_tables: tables.into_refused_paths().into(),
@@ -195,17 +204,57 @@ impl Context {
     }
 }
 
-/// Returns the error for a merge that conflicts on these paths.
-pub(crate) fn conflict_error(branch: &BranchName, paths: &[String]) -> Error {
-    let named: Vec<String> = paths.iter().take(NAMED_CONFLICTS).map(|path| format!("'{path}'")).collect();
-    let more = match paths.len().saturating_sub(NAMED_CONFLICTS) {
-        0 => String::new(),
-        more => format!(" and {more} more"),
-    };
-    let count = match paths.len() {
-        1 => "1 path conflicts".to_owned(),
-        count => format!("{count} paths conflict"),
-    };
-    let message = format!("{count} on branch '{branch}': {}{more}", named.join(", "));
-    Error::new(Code::MergeConflict, paths.first().cloned().unwrap_or_default(), message)
+/// The conflicts of a failed merge that its caller may see.
+#[derive(Default)]
+pub(super) struct ConflictSummary {
+    /// The first of them.
+    pub(super) paths: Vec<String>,
+    count: usize,
+}
+
+impl ConflictSummary {
+    /// If the merge has stopped after `listed`, the rest is counted from `all`.
+    #[boxed]
+    pub(super) async fn new(
+        listed: Vec<Conflict>,
+        all: Conflicts,
+        choices: &Choices,
+        visible: &PathFilter,
+    ) -> Result<Self> {
+        let mut summary = Self::default();
+        for conflict in &listed {
+            summary.add(&String::from_utf8_lossy(&conflict.key), visible);
+        }
+        let Some(last) = listed.get(LISTED_CONFLICTS - 1) else { return Ok(summary) };
+        let mut rest = all.after(&last.key);
+        while let Some(conflict) = rest.next().await? {
+            let path = String::from_utf8_lossy(&conflict.key);
+            if choices.side(&path).is_none() {
+                summary.add(&path, visible);
+            }
+        }
+        Ok(summary)
+    }
+
+    fn add(&mut self, path: &str, visible: &PathFilter) {
+        if visible.contains(path) {
+            self.count += 1;
+            self.paths.extend((self.count <= LISTED_CONFLICTS).then(|| path.to_owned()));
+        }
+    }
+
+    pub(super) fn error(&self, branch: &BranchName) -> Error {
+        let paths = &self.paths;
+        let named: Vec<String> = paths.iter().take(NAMED_CONFLICTS).map(|path| format!("'{path}'")).collect();
+        let more = match self.count.saturating_sub(NAMED_CONFLICTS) {
+            0 => String::new(),
+            more => format!(" and {more} more"),
+        };
+        let count = match self.count {
+            1 => "1 path conflicts".to_owned(),
+            count => format!("{count} paths conflict"),
+        };
+        let message = format!("{count} on branch '{branch}': {}{more}", named.join(", "));
+        Error::new(Code::MergeConflict, paths.first().cloned().unwrap_or_default(), message)
+    }
 }

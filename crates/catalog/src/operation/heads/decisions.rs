@@ -45,6 +45,8 @@ pub(crate) struct Decisions {
     taken_back: BTreeMap<Bytes, Carrier>,
     /// Keeps the ranges that the searches have read in memory for the merge.
     fetches: Fetches,
+    /// The size of the records that the merge may read.
+    pub(super) read_bytes: u64,
 }
 
 impl<'a> Merger<'a> {
@@ -82,6 +84,7 @@ impl<'a> Merger<'a> {
             is_base,
             shares_changes: Some(shares_changes).filter(|shares| !(*shares && self.ignores_expired)),
             unwritten: &self.unwritten,
+            memory: &self.bases.memory,
         }
     }
 }
@@ -112,8 +115,10 @@ impl Merger<'_> {
         let mut units = None;
         let brings_changes = sides.source != sides.base && sides.source != sides.destination;
         if brings_changes && (site.context.parts.tables.is_some() || sides.destination != sides.base) {
-            let changed = Arc::new(ChangedRanges::new(&**ranges, trees).await?);
-            let moves = MoveSearch::new(ranges, site.context.pool(), trees, &changed);
+            let changed = Arc::new(ChangedRanges::new(&**ranges, trees, site.memory).await?);
+            decisions.read_bytes = changed.read_bytes();
+            let moves =
+                MoveSearch::new(ranges, &site.context.merge_pool, trees, &changed, &self.bases.memory);
             let mut searches =
                 Searches { moves, units: UnitSearch::new(&changed), fetches: Fetches::default() };
             decisions.tables =
@@ -150,8 +155,9 @@ impl Merger<'_> {
             Some(units) => units,
             None => {
                 let trees = [sides.base, sides.destination, sides.source];
-                units
-                    .insert(UnitSearch::new(&ChangedRanges::new(&*self.bases.scratch.reader(), trees).await?))
+                units.insert(UnitSearch::new(
+                    &ChangedRanges::new(&*self.bases.scratch.reader(), trees, &self.bases.memory).await?,
+                ))
             }
         };
         for path in &disputed {

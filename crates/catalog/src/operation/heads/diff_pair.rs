@@ -3,6 +3,8 @@
 use braid_tree::Diff;
 use braid_types::Result;
 
+use crate::context::merge_memory::MergeMemory;
+
 /// Two diffs, each at its next path.
 pub(super) struct DiffPair {
     diffs: [Diff; 2],
@@ -30,7 +32,7 @@ impl DiffPair {
 }
 
 /// Returns the paths that both diffs have. The second is not read before the first path of the first.
-pub(super) async fn common_paths(mut diffs: [Diff; 2]) -> Result<Vec<String>> {
+pub(super) async fn common_paths(mut diffs: [Diff; 2], memory: &MergeMemory) -> Result<Vec<String>> {
     let Some(first) = next_from(&mut diffs[0], b"").await? else { return Ok(Vec::new()) };
     diffs[1].seek(first.as_bytes());
     let paths = [Some(first), next_from(&mut diffs[1], b"").await?];
@@ -38,7 +40,10 @@ pub(super) async fn common_paths(mut diffs: [Diff; 2]) -> Result<Vec<String>> {
     let mut found = Vec::new();
     while let Some([low, high]) = pair.paths() {
         let from = high.to_owned();
-        found.extend((low == high).then(|| from.clone()));
+        if low == high {
+            memory.keep(1, from.len())?;
+            found.push(from.clone());
+        }
         pair.advance(from.as_bytes()).await?;
     }
     Ok(found)

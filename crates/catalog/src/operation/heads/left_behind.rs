@@ -40,8 +40,9 @@ impl Context {
             *tree = self.created_commit(repository, id).await?.metarange;
         }
         let ranges = self.ranges(&self.repository(repository).await?).await?;
-        let changed = Arc::new(ChangedRanges::new(&*ranges, trees).await?);
-        let mut search = MoveSearch::new(&ranges, self.pool(), trees, &changed);
+        let memory = Arc::new(self.merge_memory());
+        let changed = Arc::new(ChangedRanges::new(&*ranges, trees, &memory).await?);
+        let mut search = MoveSearch::new(&ranges, &self.merge_pool, trees, &changed, &memory);
         search.scan().await?;
         let mut files = search.finish().await?.left_behind;
         files

@@ -110,7 +110,7 @@ impl Plan<'_> {
     ) -> Result<()> {
         let limits = || ChangeCheck::new(step.guard, &step.repository.name, name);
         let Some(mut changes) = limits() else { return Ok(()) };
-        let pool = self.context.pool();
+        let pool = &self.context.merge_pool;
         let mut conflicts = Conflicts::new(ranges.clone(), pool, base, destination, source);
         while let Some(conflict) = Box::pin(conflicts.next()).await? {
             changes.check(&conflict.key, conflict.source.is_none())?;

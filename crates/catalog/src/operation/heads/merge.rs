@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 
 use braid_boxed::boxed;
 use braid_packs::{Link, LinkKind};
-use braid_tree::{MergeResult, Side, Strategy, TreeId};
+use braid_tree::{Conflicts, MergeResult, Side, Strategy, TreeId};
 use braid_types::{
     BranchName, Code, CommitId, Error, IdentityHasher, RefExpression, RepositoryName, Result, upload_branch,
 };
 use futures::{StreamExt, stream};
 
-use super::conflicts::conflict_error;
+use super::conflicts::ConflictSummary;
 use super::decisions::Merger;
 use super::head_update::HeadUpdate;
 use super::hidden_directories::note_hidden_directories;
@@ -32,6 +32,9 @@ use crate::record::RepositoryRecord;
 use crate::transaction::load::load_writable;
 use crate::transaction::resolve::resolve;
 use crate::view::Reads;
+
+/// The memory of the files that are read ahead for one source.
+const WARMING_BYTES: u64 = 4 << 20;
 
 /// A request to merge a ref into a branch.
 #[derive(Debug, Clone)]
@@ -90,6 +93,7 @@ impl Context {
         };
         let parent = self.load_commit(reads, &repository, parent).await?;
         let ranges = self.ranges(&repository).await?;
+        let Some(_memory) = self.merge_memory().try_small(WARMING_BYTES) else { return Ok(()) };
         Ok(braid_tree::warm(&*ranges, self.pool(), merged.metarange, parent.metarange).await?)
     }
 }
@@ -262,7 +266,7 @@ impl Plan<'_> {
         };
         let merged = match in_parts {
             Some(merged) => merged,
-            None => braid_tree::merge(&ranges, self.context.pool(), &format, &merge).await?,
+            None => braid_tree::merge(&ranges, &self.context.merge_pool, &format, &merge).await?,
         };
         match merged {
             MergeResult::Merged(folded) => {
@@ -284,21 +288,24 @@ impl Plan<'_> {
                 let changes = tables.outcomes.changes();
                 if !changes.is_empty() {
                     let changes = stream::iter(changes).map(Ok).boxed();
-                    tree = Box::pin(braid_tree::fold(&ranges, context.pool(), &format, tree, changes))
+                    tree = Box::pin(braid_tree::fold(&ranges, &context.merge_pool, &format, tree, changes))
                         .await?
                         .tree;
                 }
                 tables.outcomes.note(text);
                 note_left_behind(sides, &decisions.moves.left_behind, text);
                 note_hidden_directories(&ranges, [sides.destination, tree], &tables.clashes, text).await?;
+                // Its files count as its memory until they are uploaded.
+                if merger.bases.memory.is_large() {
+                    self.uploads.idle().await;
+                }
                 Ok(tree)
             }
             MergeResult::Conflicts(conflicts) => {
-                let paths: Vec<String> = conflicts
-                    .iter()
-                    .map(|conflict| String::from_utf8_lossy(&conflict.key).into_owned())
-                    .filter(|path| visible.contains(path))
-                    .collect();
+                let all =
+                    Conflicts::new(ranges, &context.merge_pool, sides.base, sides.destination, sides.source);
+                let summary = ConflictSummary::new(conflicts, all, choices, &visible).await?;
+                let paths = &summary.paths;
                 if paths.is_empty() {
                     return Err(hidden_conflict(branch));
                 }
@@ -307,8 +314,7 @@ impl Plan<'_> {
                         path == table || table == "/" || table.ends_with('/') && path.starts_with(table)
                     })
                 };
-                let error =
-                    decisions.explain(&conflict_error(branch, &paths), &paths, &base.disputed, &visible);
+                let error = decisions.explain(&summary.error(branch), paths, &base.disputed, &visible);
                 Err(tables.outcomes.explain(&error, is_named))
             }
         }

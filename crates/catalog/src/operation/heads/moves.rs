@@ -18,10 +18,13 @@ use bytes::Bytes;
 
 use self::targets::Origin;
 use super::changed_ranges::{ChangedRanges, Span, directories_of, end_of, joined, meets};
+use crate::context::merge_memory::MergeMemory;
 
 /// Number of paths that are looked for together, and of removed files that are. Both bound memory.
 const PROBED_PATHS: usize = 1 << 14;
 const SOUGHT_FILES: usize = 1 << 18;
+/// The memory that following one removed file takes, beyond its old and its new path.
+const SOUGHT_FILE_BYTES: usize = 512;
 /// Maximum number of directories whose new names are looked for at once.
 const SOUGHT_DIRECTORIES: usize = 1_000;
 
@@ -60,6 +63,7 @@ pub(crate) struct MoveSearch {
     /// The base, the destination and the source.
     trees: [TreeId; 3],
     changed: Arc<ChangedRanges>,
+    memory: Arc<MergeMemory>,
     mover: Side,
     /// Where the mover has changes.
     spans: Vec<Span>,
@@ -88,12 +92,14 @@ impl MoveSearch {
         pool: &Pool,
         trees: [TreeId; 3],
         changed: &Arc<ChangedRanges>,
+        memory: &Arc<MergeMemory>,
     ) -> Self {
         Self {
             ranges: Arc::clone(ranges),
             pool: pool.clone(),
             trees,
             changed: Arc::clone(changed),
+            memory: Arc::clone(memory),
             mover: Side::Dest,
             spans: joined(changed.of(Side::Dest).concat()),
             files: Vec::new(),
@@ -166,10 +172,20 @@ impl MoveSearch {
         self.mover = Side::Source;
         self.spans = joined(self.changed.of(Side::Source).concat());
         if self.has_met_removal {
+            self.admit_whole_diffs().await?;
             self.scan().await?;
         }
         self.finish_side().await?;
         Ok(std::mem::take(&mut self.found))
+    }
+
+    /// Following a move reads all changes of a side, also where the other has none.
+    async fn admit_whole_diffs(&mut self) -> Result<()> {
+        // A large merge holds too much to wait again, and has most of that memory already.
+        if self.memory.is_large() {
+            return Ok(());
+        }
+        self.memory.admit(self.changed.count(), self.changed.all_bytes()).await
     }
 
     async fn finish_side(&mut self) -> Result<()> {
@@ -200,7 +216,8 @@ impl MoveSearch {
                 self.emptied.entry(directory).or_insert(Some(added));
             }
         }
-        if self.removed.len() >= SOUGHT_FILES {
+        let bytes: usize = self.removed.iter().map(|file| SOUGHT_FILE_BYTES + 2 * file.path.len()).sum();
+        if self.removed.len() >= SOUGHT_FILES || bytes as u64 >= self.memory.batch_bytes() {
             self.find_targets().await?;
         }
         Ok(())

@@ -97,9 +97,12 @@ impl Plan<'_> {
         repository: &RepositoryRecord,
         sides: Sides,
     ) -> Result<Sides> {
-        let (ranges, pool) = (self.ranges(repository).await?, self.context.pool());
+        let ranges = self.ranges(repository).await?;
+        let pool = &self.context.merge_pool;
+        let memory = self.context.merge_memory();
         // The diff would fetch these step by step, and the merge its other ranges after that.
-        let changed = ChangedRanges::new(&*ranges, [sides.base, sides.destination, sides.source]).await?;
+        let changed =
+            ChangedRanges::new(&*ranges, [sides.base, sides.destination, sides.source], &memory).await?;
         let _fetches = changed.fetch_ahead(&*ranges, |span| changed.is_replaced(span));
         let mut relocations = Diff::of_relocations(Arc::clone(&ranges), pool, sides.source, sides.base);
         let Some(first) = relocations.next().await? else { return Ok(sides) };

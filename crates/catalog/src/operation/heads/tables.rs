@@ -168,6 +168,9 @@ impl TableDecisions {
                 continue;
             }
             if let Some(dispute) = Dispute::about(&merge, &unit, rules).await? {
+                if dispute.side.is_none() {
+                    site.memory.keep(1, dispute.paths.iter().map(Conflict::memory_bytes).sum())?;
+                }
                 self.decide_unit(&unit, dispute);
             }
             outer = Some(unit.directory);

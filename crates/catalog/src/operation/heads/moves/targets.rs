@@ -99,6 +99,7 @@ impl MoveSearch {
         if removed.is_empty() && emptied.is_empty() {
             return Ok(());
         }
+        self.admit_whole_diffs().await?;
         let around: BTreeSet<_> = removed.iter().flat_map(|file| directories_of(&file.path)).collect();
         let lacking = self.select(self.tree(self.mover), around.into_iter().collect(), false).await?;
         for directory in lacking.into_iter().take(SOUGHT_DIRECTORIES) {
@@ -119,7 +120,11 @@ impl MoveSearch {
                 self.found.left_behind.push(file);
             }
         }
-        self.dispute(removed, &targets, &moved).await
+        let path_bytes = removed.iter().map(|file| file.path.len()).sum::<usize>() / removed.len().max(1);
+        let known = self.found.disputed.len();
+        self.dispute(removed, &targets, &moved).await?;
+        // Each has an old and a new path.
+        self.memory.keep(2 * (self.found.disputed.len() - known), path_bytes)
     }
 
     /// Returns the first files that the base has in each directory.

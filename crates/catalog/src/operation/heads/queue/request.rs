@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use braid_shares::Tenant;
 use braid_types::{CommitId, Error, IdentityHasher, RepositoryName, Result};
 use bytes::Bytes;
 use tokio::sync::oneshot;
@@ -43,6 +44,8 @@ pub(super) struct HeadRequest {
     answer: oneshot::Sender<RequestResult>,
     is_observed: bool,
     asked: Instant,
+    /// Whose share of memory its merges count against.
+    tenant: Tenant,
     pub(super) route: Route,
     /// The caller's tracing span.
     pub(super) span: Span,
@@ -103,6 +106,7 @@ impl HeadRequest {
                 answer,
                 is_observed: false,
                 asked: Instant::now(),
+                tenant: Tenant::current(),
                 route: Route::Here,
                 span,
             },
@@ -174,6 +178,7 @@ impl HeadRequest {
             }
             Ok(Some(made))
         };
+        let planned = self.tenant.scope(Box::pin(planned));
         tokio::select! {
             biased;
             () = self.answer.closed() => None,

@@ -167,7 +167,7 @@ impl Found {
             let mut diff = merge.diff(MergedTree::Source).between(from.clone(), until.clone());
             while let Some(difference) = diff.next().await? {
                 searches.moves.add(&difference).await?;
-                searches.units.add(&difference.key);
+                searches.units.add_change(merge, &difference.key)?;
                 if difference.left.is_none() || self.source_may_win && difference.right.is_some() {
                     clashes.add(difference.key.clone()).await?;
                 }
@@ -177,6 +177,7 @@ impl Found {
                     continue;
                 }
                 let path = String::from_utf8_lossy(&difference.key);
+                let known = self.count();
                 if path.starts_with(TABLE_ENTRIES) {
                     self.entries.push(path.to_string());
                 }
@@ -189,10 +190,15 @@ impl Found {
                             (!path.starts_with(TABLE_ENTRIES)).then(|| difference.key.slice(..directory_end));
                     }
                 }
+                merge.site.keep(self.count() - known, path.len())?;
             }
         }
         self.clashes.extend(clashes.finish().await?);
         Ok(())
+    }
+
+    fn count(&self) -> usize {
+        self.entries.len() + self.delta.len() + self.candidates.len()
     }
 
     fn add_candidate(&mut self, directory: &str) {

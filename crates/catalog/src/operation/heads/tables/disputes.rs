@@ -17,6 +17,10 @@ pub(super) fn differ(left: Option<&Record>, right: Option<&Record>) -> bool {
 }
 
 impl TableMerge<'_> {
+    fn kept(&self, conflict: Conflict) -> Result<Conflict> {
+        self.site.keep(1, conflict.memory_bytes()).map(|()| conflict)
+    }
+
     /// Returns whether one side added a version to a Delta log whose predecessor the other side replaced or
     /// deleted. That follows an earlier choice of sides, and is no conflict of paths.
     pub(super) async fn breaks_sequence(&self, table: &Table) -> Result<bool> {
@@ -44,7 +48,12 @@ impl TableMerge<'_> {
                 && differ(dest.as_ref(), theirs.right.as_ref())
                 && !is_resolved_marker(&theirs.key, values)
             {
-                found.push(Conflict { key: theirs.key, base: theirs.left, dest, source: theirs.right });
+                found.push(self.kept(Conflict {
+                    key: theirs.key,
+                    base: theirs.left,
+                    dest,
+                    source: theirs.right,
+                })?);
             }
         }
         Ok(found)
@@ -65,12 +74,12 @@ impl TableMerge<'_> {
             && let Some(difference) = diff.next().await?
         {
             let base = lookup(&**self.ranges, base, &difference.key).await?;
-            found.push(Conflict {
+            found.push(self.kept(Conflict {
                 key: difference.key,
                 base,
                 dest: difference.left,
                 source: difference.right,
-            });
+            })?);
         }
         Ok(found)
     }

@@ -8,6 +8,7 @@ use braid_tree::RangeStore;
 use braid_types::{Commit, CommitId, Result};
 
 use crate::context::Context;
+use crate::context::merge_memory::MergeMemory;
 use crate::guards::gc::load_expiry;
 use crate::operation::heads::merge::{Rules, Sides};
 use crate::operation::heads::pick::Direction;
@@ -29,6 +30,7 @@ pub(crate) struct MergeSite<'a> {
     /// As [`TableMerge::shares_changes`].
     pub(crate) shares_changes: Option<bool>,
     pub(crate) unwritten: &'a UnwrittenFiles,
+    pub(crate) memory: &'a MergeMemory,
 }
 
 impl MergeSite<'_> {
@@ -50,7 +52,7 @@ impl MergeSite<'_> {
             shares_changes: self.shares_changes.filter(|_| sides.pick != Some(Direction::CherryPick)),
             site: self,
             ranges: self.ranges,
-            pool: self.context.pool(),
+            pool: &self.context.merge_pool,
             trees: [sides.base, sides.destination, sides.source],
             parents: parents.each_ref(),
         }
@@ -73,5 +75,9 @@ impl MergedRepository for MergeSite<'_> {
 
     async fn register_upload(&self, address: &str) -> Result<()> {
         self.context.register_upload(self.repository, address).await
+    }
+
+    fn keep(&self, items: usize, text_bytes: usize) -> Result<()> {
+        self.memory.keep(items, text_bytes)
     }
 }

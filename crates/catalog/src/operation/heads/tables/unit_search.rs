@@ -74,8 +74,15 @@ impl UnitSearch {
         search
     }
 
+    /// Takes a path that the source has changed.
+    pub(super) fn add_change(&mut self, merge: &TableMerge<'_>, path: &Bytes) -> Result<()> {
+        let known = self.candidates.len();
+        self.add(path);
+        merge.site.keep(self.candidates.len() - known, path.len())
+    }
+
     /// Takes a path that the source may have changed.
-    pub(super) fn add(&mut self, path: &Bytes) {
+    fn add(&mut self, path: &Bytes) {
         let end = path.iter().rposition(|byte| *byte == b'/').map_or(0, |slash| slash + 1);
         if self.ours.is_empty() || self.last.as_deref() == Some(&path[..end]) {
             return;
@@ -122,7 +129,7 @@ impl UnitSearch {
         for (first, last) in std::mem::take(&mut self.contested) {
             let mut diff = merge.diff(MergedTree::Source).between(first, Some(key_after(&last)));
             while let Some(change) = diff.next().await? {
-                self.add(&change.key);
+                self.add_change(merge, &change.key)?;
             }
         }
         Ok(())

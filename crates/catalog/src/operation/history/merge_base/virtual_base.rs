@@ -16,6 +16,7 @@ use parking_lot::Mutex;
 
 use super::scratch::Scratch;
 use crate::context::Context;
+use crate::context::merge_memory::{MergeMemory, record_bytes};
 use crate::graph::{Fork, SharedPick, Squashes};
 use crate::model::choices::Choices;
 use crate::record::RepositoryRecord;
@@ -27,6 +28,9 @@ const MERGE_BASES: usize = 500;
 /// The bases of bases are followed to this depth, and for this many merges in all. Beyond that, all differences are disputed.
 const DEPTH: usize = 64;
 const MERGES: u32 = 2_000;
+
+/// A disputed path is in this many lists: that of the base, and the changes that make its tree.
+const DISPUTE_ITEMS: usize = 2;
 
 /// The beginning of a disputed path's identity. An entry's is a hash, which is longer.
 const DISPUTED: &[u8] = b"disputed";
@@ -75,6 +79,7 @@ pub(crate) struct BaseBuilder<'a> {
     pub(crate) reads: &'a dyn Reads,
     pub(crate) repository: &'a RepositoryRecord,
     pub(crate) scratch: Scratch,
+    pub(crate) memory: Arc<MergeMemory>,
     /// Counts the merges. Each has a value of its own for its disputes, so that two of them never agree.
     merges: AtomicU32,
 }
@@ -94,7 +99,14 @@ impl<'a> BaseBuilder<'a> {
         may_write: bool,
     ) -> Self {
         let scratch = Scratch::new(stored, context.settings.virtual_base_bytes, may_write);
-        Self { context, reads, repository, scratch, merges: AtomicU32::new(0) }
+        Self {
+            context,
+            reads,
+            repository,
+            scratch,
+            memory: Arc::new(context.merge_memory()),
+            merges: AtomicU32::new(0),
+        }
     }
 
     /// Returns the base of two sides that share history. Without `rules`, bases are merged path by path.
@@ -176,6 +188,7 @@ impl BaseBuilder<'_> {
         for (next, tree) in bases {
             if tree != combined.tree {
                 let unfinished = [outer, &[combined.tree]].concat();
+                self.admit([combined.tree, tree]).await?;
                 let changes =
                     match self.base_of_bases([merged.clone(), vec![next]], rules, &unfinished).await? {
                         Some(base) => self.merge(&mut combined, base, (next, tree), rules).await?,
@@ -187,6 +200,14 @@ impl BaseBuilder<'_> {
             merged.push(next);
         }
         Ok(combined)
+    }
+
+    /// Waits for the memory to merge two bases. Only the ranges in which they differ are read, and those of their base.
+    async fn admit(&self, trees: [TreeId; 2]) -> Result<()> {
+        let unshared = self.memory.unshared(&*self.scratch.reader(), trees[0], &trees[1..]).await?;
+        let bytes = record_bytes(unshared.iter().flatten().flatten());
+        drop(unshared);
+        self.memory.admit(0, bytes.saturating_add(bytes / 2)).await
     }
 
     /// Returns `None` if it is out of reach.
@@ -222,21 +243,31 @@ impl BaseBuilder<'_> {
             Some((rules, first)) => rules.settle(&base, [combined.tree, tree], [first, commit]).await?,
             None => Settlement::default(),
         };
-        let conflicts = Arc::new(Mutex::new(disputed));
+        let conflicts = Arc::new(Mutex::new(Ok(disputed)));
+        let memory = Arc::clone(&self.memory);
         let noted = Arc::clone(&conflicts);
         let choices = braid_tree::Choices::new(move |path| {
             choices.side(&String::from_utf8_lossy(path)).or_else(|| {
-                noted.lock().push(Bytes::copy_from_slice(path));
+                let mut noted = noted.lock();
+                if noted.is_ok()
+                    && let Err(error) = memory.keep(DISPUTE_ITEMS, path.len())
+                {
+                    *noted = Err(error);
+                }
+                // Without memory, the conflict stays and ends the merge.
+                noted.as_mut().ok()?.push(Bytes::copy_from_slice(path));
                 Some(Side::Dest)
             })
         });
         let merge = Merge { base: base.tree, dest: combined.tree, source: tree, choices, ..Merge::default() };
         let format = self.context.tree_format(self.repository)?;
-        match braid_tree::merge(&self.scratch.writer(), self.context.pool(), &format, &merge).await? {
+        let merged =
+            braid_tree::merge(&self.scratch.writer(), &self.context.merge_pool, &format, &merge).await?;
+        let conflicts = std::mem::replace(&mut *conflicts.lock(), Ok(Vec::new()))?;
+        match merged {
             MergeResult::Merged(folded) => combined.tree = folded.tree,
             MergeResult::Conflicts(_) => unreachable!("a side was chosen for every conflict"),
         }
-        let conflicts = std::mem::take(&mut *conflicts.lock());
         let mut all: BTreeMap<_, _> = changes.into_iter().map(|change| (change.key, change.value)).collect();
         all.extend(self.disputes(conflicts.iter()));
         combined.disputed.extend(conflicts);
@@ -249,8 +280,9 @@ impl BaseBuilder<'_> {
         combined: &mut MergeBase,
         tree: TreeId,
     ) -> Result<BTreeMap<Bytes, Option<Value>>> {
-        let mut diff = Diff::new(self.scratch.reader(), self.context.pool(), combined.tree, tree);
+        let mut diff = Diff::new(self.scratch.reader(), &self.context.merge_pool, combined.tree, tree);
         while let Some(difference) = diff.next().await? {
+            self.memory.keep(DISPUTE_ITEMS, difference.key.len())?;
             combined.disputed.insert(Bytes::copy_from_slice(&difference.key));
         }
         Ok(self.disputes(combined.disputed.iter()))
@@ -264,7 +296,7 @@ impl BaseBuilder<'_> {
         let format = self.context.tree_format(self.repository)?;
         let store = self.scratch.writer();
         let fold =
-            braid_tree::fold(&store, self.context.pool(), &format, tree, stream::iter(changes).boxed());
+            braid_tree::fold(&store, &self.context.merge_pool, &format, tree, stream::iter(changes).boxed());
         Ok(Box::pin(fold).await?.tree)
     }
 }
