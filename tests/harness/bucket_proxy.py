@@ -18,7 +18,7 @@ class BucketProxy(http.server.ThreadingHTTPServer):
     request_queue_size = 512
 
     def __init__(self, s3_address: str, holds: Rule) -> None:
-        super().__init__((LOOPBACK, 0), _Forwarder)
+        super().__init__((LOOPBACK, 0), Forwarder)
         self.s3_address, self.holds = s3_address, holds
         self.url = f"http://{LOOPBACK}:{self.server_port}"
         self.is_holding = threading.Event()
@@ -38,7 +38,7 @@ class BucketProxy(http.server.ThreadingHTTPServer):
         self.is_released.set()
 
 
-class _Forwarder(http.server.BaseHTTPRequestHandler):
+class Forwarder(http.server.BaseHTTPRequestHandler):
     server: BucketProxy
     protocol_version = "HTTP/1.1"
     disable_nagle_algorithm = True

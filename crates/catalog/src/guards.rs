@@ -5,6 +5,7 @@ pub(crate) mod checks;
 pub(crate) mod deletion;
 pub(crate) mod gc;
 pub(crate) mod hook_files;
+pub(crate) mod imports;
 pub(crate) mod ownership;
 pub(crate) mod packed;
 pub(crate) mod paged_trees;

@@ -10,6 +10,7 @@
 //! | `R` | the reflog: where branches and tags have been | [`reflog`] |
 //! | `E` | repositories that background tasks are to visit | [`visit`] |
 //! | `H`, `K` | checks: prepared commits, runs, approvals, comments, statuses | [`check`] |
+//! | `I` | what an import has built | [`import::progress`](crate::features::exchange::import::progress) |
 //! | `J` | the latest long commit of a branch | [`commit_job`] |
 //! | `T` | the owner of a busy branch | [`branch_owner`] |
 //! | `M` | note on an upload: that it was linked; the checksums of a part | [`upload::note`] |

@@ -1,4 +1,5 @@
 //! The metadata of Iceberg and Delta tables: reading it, changing it, comparing versions, and merging the tables of two branches.
+//! It also reads S3 Inventories.
 //!
 //! All of it is users' input, so sizes, counts and nesting are bounded. Nothing here writes: functions return the files to write.
 
@@ -7,8 +8,10 @@ pub mod delta;
 mod error;
 mod fingerprints;
 pub mod iceberg;
+pub mod inventory;
 mod memory;
 mod name;
+mod parquet_reader;
 mod plan;
 pub mod scan;
 mod stamp;

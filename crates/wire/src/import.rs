@@ -85,6 +85,24 @@ impl From<StartImport> for StartImportWithOptions {
     }
 }
 
+record! {
+    /// Imports a prefix, and reads an S3 Inventory instead of listing it.
+    StartInventoryImport = StartInventoryImportRequest {
+        /// The repository.
+        repository: RepositoryName,
+        /// The branch.
+        branch: BranchName,
+        /// The address of the inventory's `manifest.json`.
+        manifest: String,
+        /// A prefix in the bucket that the inventory lists, and its destination.
+        source: ImportSource as required,
+        /// The commit to create. Without one, the imported objects stay uncommitted.
+        commit: Option<ImportCommit> as optional,
+        /// As in [`StartImportWithOptions`].
+        allow_empty: bool,
+    } mutation, new(repository: RepositoryName, branch: BranchName, manifest: String, source: ImportSource) without commit, allow_empty
+}
+
 record! { released:
     /// Returns an import.
     GetImport = GetImportRequest {

@@ -292,6 +292,11 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     GET_IMPORT: Read, Short, get_import(GetImport) -> ImportReport, custom(client);
     CANCEL_IMPORT: Write, Short, cancel_import(CancelImport) -> ImportReport, custom(client);
     LIST_IMPORTS: Read, Short, list_imports(ListImports) -> Page<ImportReport>, custom(client);
+    /// Starts an import in the background that reads an S3 Inventory instead of listing.
+    ///
+    /// # Errors
+    /// `invalid_argument` if the source or the inventory's folder cannot be imported, `protected_branch`.
+    START_INVENTORY_IMPORT: Write, Short, start_inventory_import(StartInventoryImport) -> ImportReport;
 
     // PullRequestService
     GET_PULL_REQUEST: Read, Short, get_pull_request(GetPullRequest) -> PullRequestDetails, custom(client);

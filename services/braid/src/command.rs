@@ -223,7 +223,8 @@ mod tests {
     }
 
     /// Options whose values never begin with a dash, so that a missing value is better reported as an error.
-    const NO_TEXT: [&str; 30] = [
+    const NO_TEXT: [&str; 31] = [
+        "inventory",
         "public-key",
         "checkpoint",
         "data-url",

@@ -8,6 +8,7 @@ pub(crate) mod deletion;
 pub(crate) mod folder_files;
 mod importable;
 pub(crate) mod inline_copies;
+pub(crate) mod inventories;
 pub(crate) mod namespaces;
 pub(crate) mod own_objects;
 mod owners;

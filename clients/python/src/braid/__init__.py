@@ -3,6 +3,7 @@
 from braid._branch import Branch
 from braid._client import Client
 from braid._folders import Progress
+from braid._imports import Import
 from braid._indexed import IndexedDataset
 from braid._publish import MergePreview
 from braid._pulls import Approval, PullRequest
@@ -53,6 +54,7 @@ __all__ = [
     "Directory",
     "Event",
     "ExpiredError",
+    "Import",
     "IndexedDataset",
     "InvalidArgumentError",
     "Job",

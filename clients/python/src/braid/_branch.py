@@ -10,16 +10,17 @@ from datetime import datetime, timezone
 from pathlib import Path
 from typing import IO, Any, Literal, overload
 
-from braid import _files, _folders, _publish
+from braid import _files, _folders, _imports, _publish
 from braid._connection import Place
 from braid._folders import OnProgress, Progress
+from braid._imports import Import
 from braid._publish import MergePreview, Side, strategy_of
 from braid._records import Change, Commit, CommitJob, commit_job_of
 from braid._ref import Ref, RefLike, check_text_options, listed, name_of, stream_changes
 from braid._transaction import Transaction
 from braid._upload import Body, Target
 from braid.errors import AlreadyExistsError, InvalidArgumentError, NotFoundError
-from braid.v1 import commit_pb2, object_pb2, publish_pb2, ref_pb2, undo_pb2
+from braid.v1 import commit_pb2, import_pb2, object_pb2, publish_pb2, ref_pb2, undo_pb2
 
 
 class Branch(Ref):
@@ -318,6 +319,38 @@ class Branch(Ref):
             allow_empty=allow_empty,
         )
         return _publish.publish(self._place, request, head=expect_head, source=expect_source)
+
+    def import_objects(
+        self,
+        uri: str,
+        directory: str,
+        *,
+        inventory: str | None = None,
+        message: str | None = None,
+        metadata: Mapping[str, str] | None = None,
+        allow_empty: bool = False,
+    ) -> Import:
+        """Replaces a directory with the objects whose addresses begin with `uri`, without copying them, and waits.
+
+        `inventory` is the `manifest.json` of an S3 Inventory to read instead of listing. With `message`, the import is
+        committed. It fails if there is no such object, unless `allow_empty` is set.
+        """
+        self._refuse_in_transaction("an import")
+        if metadata and message is None:
+            raise InvalidArgumentError("metadata belongs to a commit: give the import a message")
+        destination = directory.removesuffix("/") + "/" if directory else ""
+        source = import_pb2.ImportSource(kind=import_pb2.IMPORT_SOURCE_KIND_PREFIX, uri=uri, destination=destination)
+        request = (
+            import_pb2.StartImportRequest(sources=[source])
+            if inventory is None
+            else import_pb2.StartInventoryImportRequest(source=source, manifest=inventory)
+        )
+        request.repository = self._place.repository
+        request.branch = self.name
+        request.allow_empty = allow_empty
+        if message is not None:
+            request.commit.CopyFrom(import_pb2.ImportCommit(message=message, metadata=metadata))
+        return _imports.run(self._place, request)
 
     def rollback(
         self,

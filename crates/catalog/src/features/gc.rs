@@ -10,6 +10,7 @@ mod borrowers;
 mod control;
 mod export;
 mod idle_branches;
+mod imports;
 mod job;
 mod latest_dump;
 mod mark;

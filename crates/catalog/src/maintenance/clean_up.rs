@@ -157,6 +157,7 @@ impl Cleaner<'_> {
             record::gc::range(id),
             record::setting::range(id),
             import::record::range(Some(id)),
+            import::progress::range(id),
             record::commit_job::range(Some(id)),
             pulls::record::range(id, ""),
             record::attributes::range(id),

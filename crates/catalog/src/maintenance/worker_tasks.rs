@@ -20,7 +20,7 @@ impl Context {
         match JobPart::of_task(&task) {
             Some(JobPart::Gc(task)) => self.compute_gc_task(task, &*store).await,
             None => self.compute_part(task).await,
-            Some(JobPart::Import(_)) => self.compute_part(task).await,
+            Some(JobPart::Import(task)) => self.compute_import_task(task, store).await,
         }
     }
 }

@@ -17,6 +17,8 @@ pub enum JobAction<'a> {
         sources: &'a [ImportSource],
         /// Whether it makes a commit.
         commits: bool,
+        /// The manifest of the inventory that it reads.
+        inventory: Option<&'a str>,
     },
     /// It deletes garbage.
     CollectGarbage,

@@ -9,6 +9,7 @@ pub(crate) enum Table {
     Backup = b'B',
     Visit = b'E',
     CheckedRepository = b'H',
+    ImportProgress = b'I',
     CommitJob = b'J',
     Check = b'K',
     UploadNote = b'M',

@@ -7,6 +7,7 @@ mod bucket;
 mod doubts;
 mod former_heads;
 mod idle_branches;
+mod imports;
 mod jobs;
 mod large;
 mod pages;
@@ -143,6 +144,7 @@ async fn data_stays_while_another_repository_links_or_imports_it() {
         sources,
         commit: Some(CommitText::new("tester", "import")),
         allow_empty: false,
+        inventory: None,
     };
     let store: Arc<dyn ImportStore> = bucket.clone();
     let id = lake.catalog.start_import(&pond.name, &import, &*store, &lake.by()).await.unwrap();

@@ -1,6 +1,8 @@
 //! Imports of objects that are already in a bucket.
 
 mod again;
+mod intervals;
+mod inventory;
 mod replaced;
 mod unordered;
 
@@ -98,7 +100,7 @@ fn object(uri: &str, to: &str) -> ImportSource {
 
 fn import_of(sources: Vec<ImportSource>, is_committed: bool) -> ImportRequest {
     let commit = is_committed.then(|| CommitText::new("ada", "imported"));
-    ImportRequest { branch: branch("main"), sources, commit, allow_empty: false }
+    ImportRequest { branch: branch("main"), sources, commit, allow_empty: false, inventory: None }
 }
 
 impl Lake {

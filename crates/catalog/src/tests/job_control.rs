@@ -138,7 +138,8 @@ async fn the_last_step_of_a_deletion_spares_every_repository_whose_data_is_not_d
 async fn imports_and_folds_are_cancelled_once_and_then_listed_only_among_the_ended() {
     let lake = Lake::new().await;
     let sources = vec![ImportSource::Prefix { uri: "s3://bucket/".into(), destination: prefix("in/") }];
-    let import = ImportRequest { branch: branch("main"), sources, commit: None, allow_empty: false };
+    let import =
+        ImportRequest { branch: branch("main"), sources, commit: None, allow_empty: false, inventory: None };
     let import = format!(
         "import:lake:{}",
         lake.catalog.start_import(&repo(), &import, &EmptyBucket, &lake.by()).await.unwrap()

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use braid_client::{
     Client, Import as Found, ImportCommit, ImportReport, ImportSource, ImportSourceKind, ImportStatus,
-    StartImport, StartImportWithOptions,
+    StartImport, StartInventoryImport,
 };
 use braid_types::{Code, Error, ImportId, RepositoryName};
 use clap::Args;
@@ -30,6 +30,7 @@ const LAST_PAUSE: Duration = Duration::from_millis(300);
   braid import s3://bucket/raw/ braid://lake/main/raw/ -m 'Import raw data'
   braid import s3://bucket/raw/a.csv braid://lake/main/raw/ --object
   braid import s3://bucket/raw/ braid://lake/main/raw/ --detach
+  braid import s3://bucket/ braid://lake/main/ --inventory s3://…/manifest.json
   braid import --follow 5f0c… braid://lake/main/
 
 No data is copied: the new paths refer to the objects in the bucket. All objects whose addresses begin with the URI are imported into
@@ -52,6 +53,10 @@ pub struct Import {
     /// Import a single object; the destination is its path, or a directory with a slash at the end
     #[arg(long, conflicts_with = "follow")]
     object: bool,
+
+    /// Read this manifest.json of an S3 Inventory (CSV or Parquet) instead of listing the bucket
+    #[arg(long, value_name = "URI", conflicts_with_all = ["follow", "object"])]
+    inventory: Option<String>,
 
     /// Empty the destination if no address begins with the URI, and commit even if nothing changes
     #[arg(long, conflicts_with_all = ["follow", "object"])]
@@ -80,7 +85,7 @@ impl Import {
         let Self { follow, detach, .. } = self;
         let found = match follow {
             true => session.client.get_import_report(&repository, self.source.parse()?).await?,
-            false => session.client.start_import_with_report(self.request()?).await?,
+            false => self.start(&session.client).await?,
         };
         if detach {
             return report(found, session.console).await;
@@ -95,7 +100,7 @@ impl Import {
         report(ended, session.console).await
     }
 
-    fn request(self) -> Result<StartImportWithOptions, Failure> {
+    async fn start(self, client: &Client) -> Result<ImportReport, Failure> {
         let (kind, destination) = match self.object {
             true => {
                 let path = object_destination(&self.source, self.destination.path.as_str());
@@ -104,13 +109,19 @@ impl Import {
             false => (ImportSourceKind::Prefix, directory(&self.destination.path)?.to_string()),
         };
         let metadata = map(self.metadata);
-        let start = StartImport {
-            repository: self.destination.repository,
-            branch: self.destination.reference,
-            sources: vec![ImportSource { kind, uri: self.source, destination }],
-            commit: self.message.map(|message| ImportCommit { message, metadata }),
-        };
-        Ok(if self.allow_empty { start.allowing_empty() } else { start.into() })
+        let commit = self.message.map(|message| ImportCommit { message, metadata });
+        let source = ImportSource { kind, uri: self.source, destination };
+        let repository = self.destination.repository;
+        let branch = self.destination.reference;
+        if let Some(manifest) = self.inventory {
+            let mut start = StartInventoryImport::new(repository, branch, manifest, source);
+            start.commit = commit;
+            start.allow_empty = self.allow_empty;
+            return Ok(client.start_inventory_import(start).await?);
+        }
+        let start = StartImport { repository, branch, sources: vec![source], commit };
+        let start = if self.allow_empty { start.allowing_empty() } else { start.into() };
+        Ok(client.start_import_with_report(start).await?)
     }
 }
 

@@ -159,3 +159,28 @@ async fn an_import_tells_what_it_kept_dropped_or_skipped() {
     let said = ["nothing has changed: main already has the 3 objects, so no commit was made"];
     assert_eq!(ran(&lake, &words).await.lines(), said);
 }
+
+#[tokio::test]
+async fn an_inventory_has_a_request_of_its_own_so_that_no_older_server_lists_instead() {
+    let lake = Lake::start().await;
+    lake.on("ImportService/StartInventoryImport", reply(proto::ImportStatus::Finished, 2));
+    let manifest = "s3://reports/daily/today/manifest.json";
+    let words = [
+        "import",
+        "s3://b/raw/",
+        "braid://lake/main/raw",
+        "--inventory",
+        manifest,
+        "-m",
+        "raw",
+        "--allow-empty",
+    ];
+    assert_eq!(ran(&lake, &words).await.exit, Exit::Done);
+    let asked: proto::StartInventoryImportRequest =
+        lake.asked("ImportService/StartInventoryImport").remove(0);
+    assert_eq!((asked.manifest.as_str(), asked.allow_empty), (manifest, true));
+    assert_eq!(
+        (asked.source.unwrap().destination, asked.commit.unwrap().message),
+        ("raw/".into(), "raw".into())
+    );
+}

@@ -58,8 +58,19 @@ impl Callers for JobCallers {
 /// Returns a request that needs the same permissions as a job.
 fn request_of(repository: RepositoryName, action: JobAction<'_>) -> Box<dyn Permissions + Send + Sync> {
     match action {
-        JobAction::Import { branch, sources, commits } => {
-            Box::new(import(repository, branch, sources, commits))
+        JobAction::Import { branch, sources, commits, inventory } => {
+            let listed = import(repository, branch, sources, commits);
+            let (Some(manifest), [source]) = (inventory, &listed.sources[..]) else {
+                return Box::new(listed);
+            };
+            let mut request = wire::StartInventoryImport::new(
+                listed.repository,
+                listed.branch,
+                manifest.to_owned(),
+                source.clone(),
+            );
+            request.commit = listed.commit;
+            Box::new(request)
         }
         JobAction::CollectGarbage => Box::new(wire::StartGc { repository, options: GcOptions::default() }),
         JobAction::DeleteData => Box::new(wire::DeleteRepositoryData { repository }),

@@ -9,6 +9,7 @@ use braid_wire::{
 use super::needs::{Name, Permissions, fixed, forwarded, needs};
 use super::to_move_hooks;
 use crate::service::requests as local;
+use crate::storage::inventories::{folder_of, has_dot_segment};
 
 fixed! {
     local::GetServerInfo => [ReadConfig: Installation];
@@ -227,7 +228,7 @@ impl Permissions for wire::SetBranchExpiry {
 
 /// Some stores resolve `.` and `..` in keys, so a URI with them can be anywhere.
 pub(crate) fn storage(uri: &str, is_prefix: bool) -> Resource<'_> {
-    match uri.split(['/', '\\']).any(|part| part == "." || part == "..") {
+    match has_dot_segment(uri) {
         true => Resource::StoragePrefix(""),
         false if is_prefix => Resource::StoragePrefix(uri),
         false => Resource::Storage(uri),
@@ -554,27 +555,47 @@ impl Permissions for ListConflicts {
 
 impl Permissions for wire::StartImportWithOptions {
     fn permissions(&self) -> Vec<Permission<'_>> {
-        let (repository, branch, mut needed) = (self.repository.name(), self.branch.name(), Vec::new());
-        for source in &self.sources {
-            needed.push(
-                Action::ImportFromStorage.on(storage(&source.uri, source.kind == ImportSourceKind::Prefix)),
-            );
-            match source.kind {
-                ImportSourceKind::Object => needed.push(Action::WriteObject.on(Resource::Object(
+        import(self.repository.name(), self.branch.name(), &self.sources, self.commit.is_some())
+    }
+}
+
+impl Permissions for wire::StartInventoryImport {
+    fn permissions(&self) -> Vec<Permission<'_>> {
+        let sources = std::slice::from_ref(&self.source);
+        let mut needed = import(self.repository.name(), self.branch.name(), sources, self.commit.is_some());
+        needed.push(Action::ImportFromStorage.on(storage(folder_of(&self.manifest), true)));
+        needed
+    }
+}
+
+fn import<'a>(
+    repository: &'a str,
+    branch: &'a str,
+    sources: &'a [wire::ImportSource],
+    commits: bool,
+) -> Vec<Permission<'a>> {
+    let mut needed = Vec::new();
+    for source in sources {
+        needed.push(
+            Action::ImportFromStorage.on(storage(&source.uri, source.kind == ImportSourceKind::Prefix)),
+        );
+        match source.kind {
+            ImportSourceKind::Object => {
+                needed.push(Action::WriteObject.on(Resource::Object(
                     repository,
                     branch,
                     &source.destination,
-                ))),
-                // An import replaces the directory.
-                ImportSourceKind::Prefix => {
-                    let directory = Resource::Prefix(repository, branch, &source.destination);
-                    needed.extend([Action::WriteObject.on(directory), Action::DeleteObject.on(directory)]);
-                }
+                )));
+            }
+            // An import replaces the directory.
+            ImportSourceKind::Prefix => {
+                let directory = Resource::Prefix(repository, branch, &source.destination);
+                needed.extend([Action::WriteObject.on(directory), Action::DeleteObject.on(directory)]);
             }
         }
-        if self.commit.is_some() {
-            needed.extend(needs!(self; CommitBranch: Ref(repository, branch)));
-        }
-        needed
     }
+    if commits {
+        needed.push(Action::CommitBranch.on(Resource::Ref(repository, branch)));
+    }
+    needed
 }

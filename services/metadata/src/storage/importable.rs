@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_catalog::{ImportSource, ImportStore, Importable};
+use braid_catalog::{ImportSource, ImportStore, Importable, InventoryStore};
 use braid_objects::{MAX_PAGE, ObjectError, ObjectMeta, ObjectStore};
 use braid_types::{Code, Error, Result, Time};
 
@@ -59,6 +59,23 @@ impl ImportStore for Namespaces {
         }
     }
 
+    async fn first(&self, uri: &str, after: Option<&str>) -> Result<Option<String>> {
+        let (store, prefix) = self.bucket_of(uri)?;
+        let bucket = &uri[..uri.len() - prefix.len()];
+        let page = store.list(prefix, after.and_then(|address| address.strip_prefix(bucket)), 1).await;
+        let page = page.map_err(|error| source_error(&error, uri))?;
+        Ok(page.items.first().map(|object| [bucket, &object.key].concat()))
+    }
+
+    /// A directory bucket has no order, so each process would list all of it.
+    fn can_seek(&self, uri: &str) -> bool {
+        split_address(uri).is_ok_and(|(bucket, _)| !braid_objects::is_directory_bucket(bucket))
+    }
+
+    fn inventories(&self) -> Option<&dyn InventoryStore> {
+        Some(self)
+    }
+
     async fn list_all(&self, uri: &str) -> Result<Vec<Importable>> {
         let (store, prefix) = self.bucket_of(uri)?;
         let mut objects = store.list_all(prefix).await.map_err(|error| source_error(&error, uri))?;
@@ -75,7 +92,7 @@ impl ImportStore for Namespaces {
 
 impl Namespaces {
     /// Returns the bucket and key of an address.
-    fn bucket_of<'a>(&self, uri: &'a str) -> Result<(Arc<dyn ObjectStore>, &'a str)> {
+    pub(super) fn bucket_of<'a>(&self, uri: &'a str) -> Result<(Arc<dyn ObjectStore>, &'a str)> {
         let (bucket, key) = split_address(uri)?;
         Ok((self.bucket(bucket)?, key))
     }
@@ -83,7 +100,7 @@ impl Namespaces {
 
 /// Converts an error about a source that the caller named. A missing or forbidden source is not a server
 /// error.
-fn source_error(error: &ObjectError, uri: &str) -> Error {
+pub(super) fn source_error(error: &ObjectError, uri: &str) -> Error {
     let (code, message) = match error {
         ObjectError::NotFound { .. } => (Code::DataNotFound, format!("there is no object '{uri}'")),
         ObjectError::Denied { reason, .. } => {

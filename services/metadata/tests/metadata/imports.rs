@@ -19,7 +19,7 @@ fn source(kind: ImportSourceKind, uri: &str, destination: &str) -> ImportSource 
     ImportSource { kind, uri: uri.to_owned(), destination: destination.to_owned() }
 }
 
-fn prefix_of(uri: &str, destination: &str) -> ImportSource {
+pub(super) fn prefix_of(uri: &str, destination: &str) -> ImportSource {
     source(ImportSourceKind::Prefix, uri, destination)
 }
 
@@ -39,7 +39,7 @@ async fn fill(node: &Node, count: usize) {
     }
 }
 
-async fn ended(client: &Client, mut import: Import) -> Import {
+pub(super) async fn ended(client: &Client, mut import: Import) -> Import {
     while import.status == ImportStatus::Running {
         tokio::task::yield_now().await;
         import = client.get_import(&lake(), import.id).await.unwrap();
@@ -158,6 +158,7 @@ async fn a_node_takes_over_what_nobody_does() {
         sources: vec![source],
         commit: None,
         allow_empty: false,
+        inventory: None,
     };
     let by = braid_catalog::RequestContext {
         principal: "ada".to_owned(),

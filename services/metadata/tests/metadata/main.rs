@@ -20,6 +20,7 @@ mod history;
 mod imports;
 mod inline;
 mod installation;
+mod inventories;
 mod jobs;
 mod lifecycle;
 mod link_each;

@@ -89,7 +89,8 @@ pub(super) async fn import(
 ) -> Result<Answer> {
     let commit = commit.then(|| CommitText::new("client", "import"));
     let sources = sources.iter().map(source).collect();
-    let request = ImportRequest { branch: at.branch.clone(), sources, commit, allow_empty: true };
+    let request =
+        ImportRequest { branch: at.branch.clone(), sources, commit, allow_empty: true, inventory: None };
     let id = catalog.start_import(&at.repository, &request, &Bucket, by).await?;
     let is_patient = id.as_bytes()[0].is_multiple_of(4);
     for _ in 0..LOOKS {

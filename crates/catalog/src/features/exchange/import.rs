@@ -4,6 +4,8 @@
 //! |---|---|
 //! | source | a prefix of addresses and the directory that it becomes, or one address and its path |
 //! | run | one process' work on an import, under a lease that is part of the import's record |
+//! | interval | the destination paths between two bounds |
+//! | fragment | a tree with some of the objects: those of an interval, or of a file of an inventory |
 //! | gathered | what the sources hold, as one tree of its own by the new paths |
 //!
 //! An import is requested ([`Context::start_import`]) and then run
@@ -16,26 +18,38 @@
 //! An object that the branch has with the same address, size and checksum keeps its entry. If that holds for all, and none is
 //! removed, the branch stays as it is.
 //!
-//! If a run crashes, the next one lists from the start. Trees are canonical, so ranges that were already
-//! written are not written again.
+//! The tree is built in [intervals](pass), by workers if there are any, and the next run goes on from those that were stored. Trees are
+//! canonical, so the result does not depend on the cuts. An [inventory] can take the place of the listing.
 
+mod builder;
 mod compare;
+mod cuts;
+mod fragment;
 mod gather;
 mod gathered;
 mod intervals;
+mod inventory;
 mod listing;
+mod memory;
 mod order;
+mod pass;
+mod path_interval;
+pub(crate) mod progress;
 mod publish;
 pub(crate) mod record;
 mod run;
+mod store;
+mod task;
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use braid_boxed::boxed;
 use braid_kv::{Mode, ScanOptions};
-use braid_types::{BranchName, Code, Error, IdentityHasher, ImportId, RepositoryName, Result, Time, limits};
+use braid_types::{BranchName, Code, Error, IdentityHasher, ImportId, RepositoryName, Result, limits};
 
 use self::record::{ImportRecord, ImportState};
+pub use self::store::{ImportStore, Importable, InventoryFile, InventoryStore};
 use crate::catalog::Catalog;
 use crate::context::Context;
 use crate::model::commit_text::CommitText;
@@ -47,51 +61,6 @@ use crate::record::request::Answer;
 use crate::transaction::attempt::{Attempt, repeatable, retry};
 use crate::transaction::load::{load_branch, load_repository};
 use crate::transaction::page::{Page, PageRequest, PageStart};
-
-/// An object store to import from.
-#[boxed]
-pub trait ImportStore: Send + Sync + 'static {
-    /// Rejects a source that is unreachable or in `namespace`, the repository's own.
-    ///
-    /// # Errors
-    /// [`Code::InvalidArgument`] names the source and the rule.
-    fn check(&self, namespace: &str, source: &ImportSource) -> Result<()>;
-
-    /// Lists objects whose addresses begin with `uri` and are greater than `after`, in the store's order.
-    /// Returns one page of any size, which is empty at the end.
-    async fn list(&self, uri: &str, after: Option<&str>) -> Result<Vec<Importable>>;
-
-    /// Lists all objects whose addresses begin with `uri`, in any order. Called only if that of
-    /// [`list`](Self::list) turns out not to be byte order.
-    async fn list_all(&self, uri: &str) -> Result<Vec<Importable>> {
-        let mut objects: Vec<Importable> = Vec::new();
-        loop {
-            let mut page = self.list(uri, objects.last().map(|last| last.address.as_str())).await?;
-            if page.is_empty() {
-                return Ok(objects);
-            }
-            objects.append(&mut page);
-        }
-    }
-
-    /// Looks up one object.
-    async fn find(&self, uri: &str) -> Result<Importable>;
-}
-
-/// An object that can be imported.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Importable {
-    /// Its full address, such as `s3://bucket/key`.
-    pub address: String,
-    /// Its size in bytes.
-    pub size: u64,
-    /// Its entity tag, without quotes.
-    pub etag: String,
-    /// Its MIME type; may be empty.
-    pub content_type: String,
-    /// Its modification time.
-    pub mtime: Time,
-}
 
 /// A request to import objects.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -105,6 +74,8 @@ pub struct ImportRequest {
     pub commit: Option<CommitText>,
     /// Whether a prefix without objects may empty its destination, and whether a commit is made even if nothing changes.
     pub allow_empty: bool,
+    /// The address of the manifest of an inventory, which is read instead of a listing. There must be one source, a prefix.
+    pub inventory: Option<String>,
 }
 
 impl Context {
@@ -124,6 +95,10 @@ impl Context {
         for ImportSource::Prefix { uri, .. } | ImportSource::Object { uri, .. } in &import.sources {
             self.refuse_alias(uri).await?;
         }
+        if let Some(manifest) = &import.inventory {
+            self.check_inventories_allowed(manifest)?;
+            self.refuse_alias(manifest).await?;
+        }
         let id = id_of(by);
         let request = by.with(import.identity(repository));
         self.write(&request, repository, import.branch.as_str(), &|txn, _, repository| {
@@ -134,12 +109,25 @@ impl Context {
                 for source in &import.sources {
                     store.check(&repository.storage_namespace, source)?;
                 }
+                if let Some(manifest) = &import.inventory {
+                    let (inventories, _) = inventory::open(store, &import.sources)?;
+                    inventories.check_manifest(&repository.storage_namespace, manifest)?;
+                }
                 txn.put(record::key(&repository.id, &id), self.new_import(id, import, by).encode());
                 Ok(Answer::Done)
             })
         })
         .await?;
         Ok(id)
+    }
+
+    /// A server of an earlier release would take such an import over, and list the bucket.
+    fn check_inventories_allowed(&self, manifest: &str) -> Result<()> {
+        if self.groups_moves.load(Ordering::Relaxed) {
+            return Ok(());
+        }
+        let message = "an import from an inventory needs data format 5: upgrade all servers, and run `braid kv upgrade`";
+        Err(Error::new(Code::PreconditionFailed, manifest, message))
     }
 
     fn new_import(&self, id: ImportId, import: &ImportRequest, by: &RequestContext) -> ImportRecord {
@@ -149,6 +137,7 @@ impl Context {
             sources: import.sources.clone(),
             commit: import.commit.clone(),
             allow_empty: import.allow_empty,
+            inventory: import.inventory.clone(),
             by: by.clone(),
             started: self.now(),
             updated: self.now(),
@@ -259,6 +248,9 @@ impl ImportRequest {
         if let Some(commit) = &self.commit {
             hasher = hasher.strings(&[&commit.committer, &commit.message]).map(&commit.metadata);
             hasher = commit.identify_time(hasher);
+        }
+        if let Some(manifest) = &self.inventory {
+            hasher = hasher.strings(&["inventory", manifest]);
         }
         // Requests that predate this option keep their identity.
         if self.allow_empty { hasher.string("allow empty") } else { hasher }

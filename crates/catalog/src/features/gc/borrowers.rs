@@ -17,6 +17,7 @@ use super::staged::StagedScan;
 use crate::context::Context;
 use crate::guards::deletion::FileUsage;
 use crate::guards::gc::{deleting, is_gone, overlap};
+use crate::guards::imports::ImportedAddresses;
 use crate::record::gc::{self, Deadline, FormerBorrower, GcKey, NO_REPOSITORY};
 use crate::record::{RepositoryRecord, Row};
 use crate::transaction::load::{load_repositories, load_row};
@@ -32,6 +33,8 @@ pub(super) struct Borrowed {
     pub(super) forgotten: Vec<Bytes>,
     /// Another repository with a running import that the sweep could damage.
     pub(super) importer: Option<RepositoryName>,
+    /// What all such imports may take.
+    pub(super) imported: ImportedAddresses,
     seen: HashMap<RepositoryId, HashSet<FileId>>,
 }
 
@@ -50,12 +53,11 @@ impl Borrowed {
             progress.step(0).await?;
             let (snapshot, is_owner) = (context.snapshot().await?, other.id == owner.id);
             let imports = load_imports(&snapshot, &other.id).await?;
-            if !is_owner
-                && imports
-                    .iter()
-                    .any(|import| import.is_running() && import.collectable_sources().into_iter().any(is_own))
-            {
-                self.importer = Some(other.name.clone());
+            for import in imports.iter().filter(|import| !is_owner && import.is_running()) {
+                if import.collectable_sources().into_iter().any(is_own) {
+                    self.importer = Some(other.name.clone());
+                    self.imported.add(&import.sources);
+                }
             }
             let mut must_read = snapshot.get(&GcKey::BorrowedComplete.key(&other.id, &[])).await?.is_none();
             let restored: Deadline =

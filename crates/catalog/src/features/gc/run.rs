@@ -15,7 +15,6 @@ use super::mark::Marker;
 use super::roots::Roots;
 use super::sweep::{BATCH, Sweep};
 use crate::context::Context;
-use crate::features::exchange::import::record::ImportRecord;
 use crate::guards::deletion::{DeletionGuard, FileUsage};
 use crate::jobs::retries::check_run;
 use crate::model::request_context::RequestContext;
@@ -240,29 +239,24 @@ impl Collection<'_> {
         job.condemn(&self.ledger.due_files(self.cutoff).await?).await?;
         job.barrier(true).await?;
         let (mut roots, _) = self.read_roots().await?;
-        let is_importing = roots.imports.iter().any(ImportRecord::is_running);
         self.mark(&mut roots, false).await?;
-        if let Some(importer) =
-            is_importing.then_some(&job.repository.name).or(self.marker.borrowed.importer.as_ref())
-        {
-            job.run.lock().note =
-                Some(format!("nothing was deleted, because an import is running in repository '{importer}'"));
-            return Ok(());
-        }
         // A backup that begins later has nothing that this mark found to be garbage.
         let guard = job.guard();
         self.spare_backups(&guard).await?;
+        let mut spared =
+            job.spare_imports(&roots.imports, &self.marker.borrowed, &self.ledger, self.cutoff).await?;
         // Queued changes refer to trees for their old entries.
         job.context.catch_up(&job.repository).await?;
         self.end_quarantine(roots, packed).await?;
-        let pinned = &self.marker.dump.files;
+        spared.files.extend(&self.marker.dump.files);
         Sweep {
             job,
             guard: &guard,
             store: self.marker.store,
             ledger: &mut self.ledger,
             cutoff: self.cutoff,
-            pinned,
+            pinned: &spared.files,
+            imported: &spared.objects,
         }
         .run(&self.marker.places)
         .await

@@ -15,6 +15,7 @@ use super::GcStore;
 use super::job::Job;
 use super::roots::load_pending;
 use crate::guards::deletion::{DeletionGuard, FileUsage, Permit};
+use crate::guards::imports::ImportedAddresses;
 use crate::guards::paged_trees::is_paged;
 use crate::ports::storage::Folder;
 use crate::record::Row;
@@ -132,6 +133,8 @@ pub(super) struct Sweep<'a> {
     pub(super) cutoff: i64,
     /// Files that stay although no commit of the repository needs them.
     pub(super) pinned: &'a HashSet<FileId>,
+    /// Objects that stay for running imports.
+    pub(super) imported: &'a ImportedAddresses,
 }
 
 impl Sweep<'_> {
@@ -142,7 +145,8 @@ impl Sweep<'_> {
         let mut refusals = Refusals::default();
         let mut position = Some(DuePosition::default());
         while let Some(from) = position {
-            let (due, next) = self.ledger.due_objects(&from, self.cutoff, places).await?;
+            let (mut due, next) = self.ledger.due_objects(&from, self.cutoff, places).await?;
+            due.retain(|object| !self.imported.contains(&object.id));
             let mut deleted = Vec::new();
             let ended = self.delete_objects(&due, &mut deleted, &mut refusals).await;
             drop(due);

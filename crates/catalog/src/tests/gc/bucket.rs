@@ -133,6 +133,7 @@ impl Bucket {
             sources: vec![ImportSource::Object { uri, destination: path(at) }],
             commit: None,
             allow_empty: false,
+            inventory: None,
         };
         let store: Arc<dyn ImportStore> = self.clone();
         let id = self.lake.catalog.start_import(&repo(), &import, &*store, &self.lake.by()).await?;

@@ -52,8 +52,13 @@ impl Lender {
 
     async fn import(&self, source: ImportSource) {
         let lake = &self.bucket.lake;
-        let import =
-            ImportRequest { branch: branch("main"), sources: vec![source], commit: None, allow_empty: false };
+        let import = ImportRequest {
+            branch: branch("main"),
+            sources: vec![source],
+            commit: None,
+            allow_empty: false,
+            inventory: None,
+        };
         let store: Arc<dyn ImportStore> = self.bucket.clone();
         let id = lake.catalog.start_import(&self.pond.name, &import, &*store, &lake.by()).await.unwrap();
         assert!(Box::pin(lake.catalog.run_import(&self.pond.name, id, &store)).await.unwrap());

@@ -4,20 +4,12 @@ use braid_types::Result;
 use bytes::Bytes;
 use serde_json::{Map, Value, json};
 
-use super::budget::{Budget, ROWS, VALUE_BYTES};
-use super::column::{Column, misaligned};
-use super::input::Input;
-use super::malformed;
-use super::schema::{Field, Levels, Shape};
-use super::thrift::Struct;
-
-const MAGIC: &[u8] = b"PAR1";
-
-// The fields of `FileMetaData` and `RowGroup`.
-const SCHEMA: usize = 2;
-const ROW_GROUPS: usize = 4;
-const GROUP_COLUMNS: usize = 1;
-const GROUP_ROWS: usize = 3;
+use crate::parquet_reader::budget::{Budget, ROWS, VALUE_BYTES};
+use crate::parquet_reader::column::{Column, misaligned};
+use crate::parquet_reader::input::Input;
+use crate::parquet_reader::schema::{Field, Levels, Shape};
+use crate::parquet_reader::thrift::Struct;
+use crate::parquet_reader::{GROUP_COLUMNS, GROUP_ROWS, MAGIC, ROW_GROUPS, SCHEMA, malformed};
 
 /// Maximum number of columns of one kind of action, without the parsed ones.
 const ACTION_COLUMNS: usize = 256;

@@ -10,9 +10,9 @@ use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 use serde_json::{Value, json};
 
-use super::budget::{ACTION_BYTES, ROWS};
 use super::write::{CheckpointWriter, GROUP_ROWS};
 use super::write_checkpoint;
+use crate::parquet_reader::budget::{ACTION_BYTES, ROWS};
 use crate::testing::{CHECKPOINT_ACTIONS, any_checkpoint, checkpoint_actions};
 
 type Actions = Vec<(&'static str, Value)>;

@@ -13,8 +13,8 @@ use parquet::schema::parser::parse_message_type;
 use serde_json::Value;
 
 use self::Type::{Boolean, Int, List, Long, Map, Struct, Text};
-use super::budget::{ROWS, VALUE_BYTES};
 use crate::error::invalid;
+use crate::parquet_reader::budget::{ROWS, VALUE_BYTES};
 
 /// A row group ends when it has this many rows, or bytes of values.
 pub(super) const GROUP_ROWS: usize = 20_000;

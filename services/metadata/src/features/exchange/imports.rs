@@ -2,7 +2,7 @@
 
 pub(crate) mod runner;
 
-use braid_catalog::{ImportRecord, ImportRequest, ImportSource, ImportState, RequestContext};
+use braid_catalog::{CommitText, ImportRecord, ImportRequest, ImportSource, ImportState, RequestContext};
 use braid_policy::{Action, Resource};
 use braid_types::{Error, ImportId, ObjectPath, PathPrefix, RepositoryName};
 use braid_wire::{self as wire, ImportStatus};
@@ -23,27 +23,34 @@ impl Service {
     ) -> Reply<'a, wire::ImportReport> {
         let call = call!(START_IMPORT, request.repository);
         let handle = move |request: wire::StartImportWithOptions, by: RequestContext| async move {
-            let sources = request.sources.into_iter().map(source).collect::<Result<_, _>>()?;
-            let text = |commit: wire::ImportCommit| {
-                convert::commit_text(&by.principal, commit.message, commit.metadata, None)
+            let import = ImportRequest {
+                branch: request.branch,
+                sources: request.sources.into_iter().map(source).collect::<Result<_, _>>()?,
+                commit: request.commit.map(|commit| commit_text(commit, &by)),
+                allow_empty: request.allow_empty,
+                inventory: None,
             };
-            let commit = request.commit.map(text);
-            let import =
-                ImportRequest { branch: request.branch, sources, commit, allow_empty: request.allow_empty };
-            let store = &*self.namespaces;
-            let id = self
-                .catalog_for_jobs_of(caller)
-                .start_import(&request.repository, &import, store, &by)
-                .await?;
-            let stop = self.shutdown.draining.clone();
-            self.imports().spawn(
-                self.checkers.catalog(self.catalog.clone(), Some(caller)),
-                request.repository.clone(),
-                id,
-                &by.principal,
-                stop,
-            );
-            Ok(shown(self.import(&request.repository, id).await?))
+            self.begin_import(caller, &request.repository, &import, &by).await
+        };
+        self.write(caller, call, request, handle)
+    }
+
+    /// Starts an import that reads an inventory.
+    pub fn start_inventory_import<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::StartInventoryImport,
+    ) -> Reply<'a, wire::ImportReport> {
+        let call = call!(START_INVENTORY_IMPORT, request.repository);
+        let handle = move |request: wire::StartInventoryImport, by: RequestContext| async move {
+            let import = ImportRequest {
+                branch: request.branch,
+                sources: vec![source(request.source)?],
+                commit: request.commit.map(|commit| commit_text(commit, &by)),
+                allow_empty: request.allow_empty,
+                inventory: Some(request.manifest),
+            };
+            self.begin_import(caller, &request.repository, &import, &by).await
         };
         self.write(caller, call, request, handle)
     }
@@ -111,6 +118,21 @@ impl Service {
 }
 
 impl Service {
+    /// Records an import, and runs it in the background.
+    async fn begin_import(
+        &self,
+        caller: &Caller,
+        repository: &RepositoryName,
+        import: &ImportRequest,
+        by: &RequestContext,
+    ) -> Result<wire::ImportReport, Error> {
+        let id =
+            self.catalog_for_jobs_of(caller).start_import(repository, import, &*self.namespaces, by).await?;
+        let catalog = self.checkers.catalog(self.catalog.clone(), Some(caller));
+        self.imports().spawn(catalog, repository.clone(), id, &by.principal, self.shutdown.draining.clone());
+        Ok(shown(self.import(repository, id).await?))
+    }
+
     /// Reads an import. If it has finished, notes the hook files that it wrote or committed.
     async fn import(&self, repository: &RepositoryName, id: ImportId) -> Result<ImportRecord, Error> {
         let record = self.catalog.import(repository, id).await?;
@@ -121,6 +143,10 @@ impl Service {
         }
         Ok(record)
     }
+}
+
+fn commit_text(commit: wire::ImportCommit, by: &RequestContext) -> CommitText {
+    convert::commit_text(&by.principal, commit.message, commit.metadata, None)
 }
 
 fn source(source: wire::ImportSource) -> Result<ImportSource, Error> {

@@ -4,7 +4,6 @@ use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 
 use braid_tree::{Record, RecordEncoder};
 use braid_types::{AddressType, Code, Entry, Error, ObjectPath, PathPrefix, Result, content_type};
@@ -14,11 +13,11 @@ use futures::{Stream, StreamExt, TryStreamExt, stream};
 
 use super::intervals::Page;
 use super::listing::pages;
+use super::path_interval::{Mapping, PathInterval};
+use super::record::ImportRecord;
 use super::{ImportStore, Importable};
 use crate::model::import_source::ImportSource;
 
-/// Number of pages buffered for the reader, over all sources.
-const PAGES: usize = 256;
 /// Number of pages buffered for one source, however many there are.
 const LEAST_PAGES: usize = 16;
 
@@ -31,7 +30,7 @@ const NAMED: usize = 5;
 /// The content type that S3 reports for objects uploaded without one.
 const UNNAMED_TYPE: &str = "binary/octet-stream";
 
-type Records = Pin<Box<dyn Stream<Item = Result<Record>> + Send>>;
+pub(super) type Records = Pin<Box<dyn Stream<Item = Result<Record>> + Send>>;
 
 /// The destinations of an import.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -75,40 +74,51 @@ impl ImportSource {
         }
     }
 
-    fn uri(&self) -> &str {
+    pub(super) fn mapping(&self) -> Option<Mapping> {
+        Some(Mapping::new(self.uri(), self.directory()?.as_str()))
+    }
+
+    pub(super) fn uri(&self) -> &str {
         match self {
             Self::Prefix { uri, .. } | Self::Object { uri, .. } => uri,
         }
     }
 }
 
-/// Returns the sources' objects in strictly ascending path order. `found` counts objects as they are listed.
+/// Returns the objects that the sources have in an interval, in strictly ascending path order. About `ahead` pages are buffered
+/// for the reader, over all sources.
 ///
 /// # Errors
-/// [`Code::NothingToImport`] names the prefixes without objects, unless they are allowed.
+/// [`Code::NothingToImport`] names the prefixes without objects, unless they are allowed. That shows only in the interval of all paths,
+/// with which every import begins.
 pub(super) async fn gather(
     store: &Arc<dyn ImportStore>,
-    sources: &[ImportSource],
-    allow_empty: bool,
-    found: &Arc<AtomicU64>,
-) -> Result<impl Stream<Item = Result<Record>> + Send + use<>> {
+    import: &ImportRecord,
+    interval: &PathInterval,
+    ahead: usize,
+) -> Result<Records> {
+    let sources = &import.sources;
     let prefixes = sources.iter().filter(|source| source.directory().is_some()).count();
-    let buffer = (PAGES / prefixes.max(1)).max(LEAST_PAGES);
+    let buffer = (ahead / prefixes.max(1)).max(LEAST_PAGES).min(ahead);
     let mut streams: Vec<(usize, Records)> = Vec::new();
     for (number, source) in sources.iter().enumerate() {
-        if let ImportSource::Prefix { uri, destination } = source {
-            let listed = pages(Arc::clone(store), uri.clone(), buffer);
-            streams.push((number, Box::pin(moved(Box::pin(listed), uri, destination, Arc::clone(found)))));
+        if let Some(mapping) = source.mapping()
+            && let Some(addresses) = mapping.addresses(interval)
+        {
+            let listed = pages(Arc::clone(store), mapping.uri.clone(), addresses, buffer);
+            let mut encoder = RecordEncoder::default();
+            let records = listed.map_ok(move |page| stream::iter(records_of(page, &mapping, &mut encoder)));
+            streams.push((number, Box::pin(records.try_flatten())));
         }
     }
-    for (number, record) in single(store, sources, found).await? {
+    for (number, record) in single(store, sources, interval).await? {
         streams.push((number, Box::pin(stream::iter([Ok(record)]))));
     }
     let heads = begun(streams).await?;
-    if heads.len() < sources.len() && !allow_empty {
+    if heads.len() < sources.len() && interval.is_whole() && !import.allow_empty {
         return Err(without_objects(sources, &heads));
     }
-    Ok(merged(heads))
+    Ok(Box::pin(merged(heads)))
 }
 
 /// Reads the first record of each non-empty stream.
@@ -139,16 +149,17 @@ fn without_objects(sources: &[ImportSource], heads: &[Head]) -> Error {
 async fn single(
     store: &Arc<dyn ImportStore>,
     sources: &[ImportSource],
-    found: &Arc<AtomicU64>,
+    interval: &PathInterval,
 ) -> Result<Vec<(usize, Record)>> {
     let mut looks: Vec<BoxFuture<'static, Result<(usize, String, Importable)>>> = Vec::new();
     for (number, source) in sources.iter().enumerate() {
-        if let ImportSource::Object { uri, destination } = source {
-            let (store, found) = (Arc::clone(store), Arc::clone(found));
+        if let ImportSource::Object { uri, destination } = source
+            && interval.contains(destination.as_str())
+        {
+            let store = Arc::clone(store);
             let (uri, path) = (uri.clone(), destination.to_string());
             looks.push(Box::pin(async move {
                 let object = store.find(&uri).await?;
-                found.fetch_add(1, Ordering::Relaxed);
                 Ok((number, path, object))
             }));
         }
@@ -161,27 +172,13 @@ async fn single(
     Ok(records)
 }
 
-/// Maps listed objects to their destination paths. The directory's own marker object, which some tools
-/// create, is skipped.
-fn moved(
-    pages: Pin<Box<dyn Stream<Item = Result<Page>> + Send>>,
-    uri: &str,
-    destination: &PathPrefix,
-    found: Arc<AtomicU64>,
-) -> impl Stream<Item = Result<Record>> + Send + use<> {
-    let cut = uri.rfind('/').map_or(0, |at| at + 1);
-    let (destination, mut encoder) = (destination.as_str().to_owned(), RecordEncoder::default());
-    pages
-        .map_ok(move |page| {
-            let mut records = Vec::with_capacity(page.len());
-            for object in page.into_iter().filter(|object| object.address.len() > cut) {
-                let path = [&destination, &object.address[cut..]].concat();
-                records.push(record(path, object, &mut encoder));
-            }
-            found.fetch_add(records.len() as u64, Ordering::Relaxed);
-            stream::iter(records)
-        })
-        .try_flatten()
+/// Maps objects to their destination paths.
+pub(super) fn records_of(page: Page, mapping: &Mapping, encoder: &mut RecordEncoder) -> Vec<Result<Record>> {
+    let mut records = Vec::with_capacity(page.len());
+    for object in page.into_iter().filter(|object| !mapping.is_marker(&object.address)) {
+        records.push(record(mapping.path(&object.address), object, encoder));
+    }
+    records
 }
 
 fn record(path: String, object: Importable, encoder: &mut RecordEncoder) -> Result<Record> {

@@ -8,6 +8,7 @@ use std::collections::VecDeque;
 use std::mem;
 
 use super::Importable;
+use super::path_interval::AddressInterval;
 
 /// Maximum length of a split point in bytes: that of S3's keys.
 const LONGEST_SPLIT: usize = 1024;
@@ -46,8 +47,11 @@ enum State {
 }
 
 impl Intervals {
-    pub(super) fn new(prefix: String, buffer: usize) -> Self {
-        Self { intervals: [Interval::new(ListRequest { prefix, after: None }, None)].into(), buffer }
+    pub(super) fn new(prefix: String, within: AddressInterval, buffer: usize) -> Self {
+        Self {
+            intervals: [Interval::new(ListRequest { prefix, after: within.after }, within.until)].into(),
+            buffer,
+        }
     }
 
     /// Returns the request that the reader needs soonest, if there is room for its page.
@@ -125,7 +129,8 @@ impl Interval {
         let directory = subdirectory(&self.next.prefix, first)?;
         // It sorts after any likely content of the directory. The later interval lists all other content.
         let end = format!("{directory}{}", char::MAX);
-        if last >= end.as_str() || end.len() > LONGEST_SPLIT {
+        let is_last = self.until.as_ref().is_some_and(|until| *until <= end);
+        if is_last || last >= end.as_str() || end.len() > LONGEST_SPLIT {
             return None;
         }
         let prefix = mem::replace(&mut self.next.prefix, directory.to_owned());

@@ -9,21 +9,24 @@ use tokio::task::{JoinError, JoinSet};
 
 use super::ImportStore;
 use super::intervals::{Intervals, Page};
+use super::order::check_start;
+use super::path_interval::AddressInterval;
 
 /// Maximum number of concurrent requests.
 const REQUESTS: usize = 8;
 
-/// Lists all objects whose addresses begin with `uri`, in order. About `buffer` pages are listed ahead of the reader.
+/// Lists an interval of the addresses that begin with `uri`, in order. About `buffer` pages are listed ahead of the reader.
 pub(super) fn pages(
     store: Arc<dyn ImportStore>,
     uri: String,
+    within: AddressInterval,
     buffer: usize,
 ) -> impl Stream<Item = Result<Page>> + Send {
     async_stream::try_stream! {
         let (sender, mut receiver) = mpsc::channel(1);
         // Dropping the stream aborts the task.
         let mut task = JoinSet::new();
-        task.spawn(list(store, uri.clone(), buffer, sender));
+        task.spawn(list(store, uri.clone(), within, buffer, sender));
         while let Some(page) = receiver.recv().await {
             yield page;
         }
@@ -34,10 +37,15 @@ pub(super) fn pages(
 async fn list(
     store: Arc<dyn ImportStore>,
     uri: String,
+    within: AddressInterval,
     buffer: usize,
     reader: mpsc::Sender<Page>,
 ) -> Result<()> {
-    let (mut intervals, mut requests) = (Intervals::new(uri.clone(), buffer), JoinSet::new());
+    if let Some(after) = &within.after {
+        check_start(&*store, &uri, after).await?;
+    }
+    let mut intervals = Intervals::new(uri.clone(), within, buffer);
+    let mut requests = JoinSet::new();
     loop {
         while requests.len() < REQUESTS
             && let Some(request) = intervals.next_request()
@@ -96,7 +104,10 @@ mod tests {
 
     #[tokio::test]
     async fn a_panic_is_not_the_end_of_the_listing() {
-        let error = pages(Arc::new(Panicking), "s3://b/".to_owned(), 8).try_concat().await.unwrap_err();
+        let error = pages(Arc::new(Panicking), "s3://b/".to_owned(), AddressInterval::default(), 8)
+            .try_concat()
+            .await
+            .unwrap_err();
         assert!(error.message().starts_with("the listing of 's3://b/' failed"), "{error}");
     }
 }

@@ -90,6 +90,8 @@ impl Publisher<'_> {
         for _ in 1..ATTEMPTS {
             match self.attempt(false).await {
                 Err(error) if error == outdated(self.claim) => {}
+                // GC may have deleted the state of the branch with which the import was being compared.
+                Err(error) if error.code() == Code::Corrupt => {}
                 ended => return ended,
             }
         }

@@ -65,14 +65,15 @@ pub struct ImportRecord {
     pub commit: Option<CommitText>,
     /// Whether a prefix without objects may empty its destination.
     pub allow_empty: bool,
+    /// The manifest of the inventory that is read instead of a listing.
+    pub inventory: Option<String>,
     /// The request that started it.
     pub by: RequestContext,
     /// The time of that request.
     pub started: Time,
     /// The time of its last update.
     pub updated: Time,
-    /// Number of objects found so far, and finally the number imported. Restarts when another node takes over
-    /// the import.
+    /// Number of objects found so far, and finally the number imported. A new run goes back to what was stored.
     pub objects: u64,
     /// The error of the last run, while a retry is pending.
     pub trouble: Option<Error>,
@@ -146,45 +147,46 @@ mod tests {
     }
 
     proptest! {
-        #[test]
-        fn imports_round_trip(
-            ids: [[u8; 16]; 2], tree: [u8; 32], text in ".{1,9}", objects: u64, state in 0..4usize, seed: u64,
-        ) {
-            let (repository, id) = (RepositoryId::from_bytes(ids[0]), ImportId::from_bytes(ids[1]));
-            let holder = Holder::random(&braid_types::SeededRandom::new(seed));
-            let commit = CommitText {
-                committer: text.clone(),
-                message: text.clone(),
-                metadata: [(text.clone(), text.clone())].into(),
-                time: (seed % 2 == 0).then(|| Time::from_seconds(6)),
-            };
-            let text_bytes = text.clone().into_bytes();
-            let record = ImportRecord {
-                id,
-                branch: BranchName::new("main").unwrap(),
-                sources: vec![
-                    ImportSource::Prefix { uri: text.clone(), destination: PathPrefix::new("a/").unwrap() },
-                    ImportSource::Object { uri: text.clone(), destination: ObjectPath::new("b").unwrap() },
-                ],
-                commit: (objects % 2 == 0).then_some(commit),
-                allow_empty: objects % 3 == 0,
-                by: RequestContext {
-                    principal: text.clone(),
-                    request: RequestId::new("r").unwrap(),
-                    user_id: Some(crate::UserId { number: seed, created: 6, is_scoped: true }),
-                },
-                started: Time::from_seconds(7),
-                updated: Time::from_seconds(8),
-                objects,
-                trouble: (state == 0).then(|| Error::new(Code::Unavailable, text.clone(), text.clone())),
-                state: states(tree, text)[state].clone(),
-                lease: Some(LeaseRecord { holder, fence: seed, expires: Time::from_seconds(9) }),
-                credentials: Bytes::from(text_bytes),
-            };
-            prop_assert_eq!(ImportRecord::decode(id, &record.encode()).unwrap(), record);
-            let key = key(&repository, &id);
-            prop_assert!(range(Some(&repository)).contains(&key) && range(None).contains(&key));
-            prop_assert_eq!(parse_key(&key).unwrap(), (repository, id));
+            #[test]
+            fn imports_round_trip(
+                ids: [[u8; 16]; 2], tree: [u8; 32], text in ".{1,9}", objects: u64, state in 0..4usize, seed: u64,
+            ) {
+                let (repository, id) = (RepositoryId::from_bytes(ids[0]), ImportId::from_bytes(ids[1]));
+                let holder = Holder::random(&braid_types::SeededRandom::new(seed));
+                let commit = CommitText {
+                    committer: text.clone(),
+                    message: text.clone(),
+                    metadata: [(text.clone(), text.clone())].into(),
+                    time: (seed % 2 == 0).then(|| Time::from_seconds(6)),
+                };
+                let text_bytes = text.clone().into_bytes();
+                let record = ImportRecord {
+                    id,
+                    branch: BranchName::new("main").unwrap(),
+                    sources: vec![
+                        ImportSource::Prefix { uri: text.clone(), destination: PathPrefix::new("a/").unwrap() },
+                        ImportSource::Object { uri: text.clone(), destination: ObjectPath::new("b").unwrap() },
+                    ],
+                    commit: (objects % 2 == 0).then_some(commit),
+                    allow_empty: objects % 3 == 0,
+    inventory: (objects % 5 == 0).then(|| text.clone()),
+                    by: RequestContext {
+                        principal: text.clone(),
+                        request: RequestId::new("r").unwrap(),
+                        user_id: Some(crate::UserId { number: seed, created: 6, is_scoped: true }),
+                    },
+                    started: Time::from_seconds(7),
+                    updated: Time::from_seconds(8),
+                    objects,
+                    trouble: (state == 0).then(|| Error::new(Code::Unavailable, text.clone(), text.clone())),
+                    state: states(tree, text)[state].clone(),
+                    lease: Some(LeaseRecord { holder, fence: seed, expires: Time::from_seconds(9) }),
+                    credentials: Bytes::from(text_bytes),
+                };
+                prop_assert_eq!(ImportRecord::decode(id, &record.encode()).unwrap(), record);
+                let key = key(&repository, &id);
+                prop_assert!(range(Some(&repository)).contains(&key) && range(None).contains(&key));
+                prop_assert_eq!(parse_key(&key).unwrap(), (repository, id));
+            }
         }
-    }
 }

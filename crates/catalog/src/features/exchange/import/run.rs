@@ -8,17 +8,19 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_tree::TreeError;
 use braid_types::{
     Code, Error, IdentityHasher, ImportId, RepositoryId, RepositoryName, RequestId, Result, Time,
 };
 use bytes::Bytes;
-use futures::StreamExt;
 
 use super::ImportStore;
-use super::gather::{Places, gather};
+use super::builder::{Builder, Input};
+use super::fragment::Fragment;
+use super::gather::Places;
 use super::gathered::Gathered;
-use super::order::OrderedStore;
+use super::order::{OrderedStore, is_unordered};
+use super::pass::Pass;
+use super::progress::Progress;
 use super::publish::Publisher;
 use super::record::{self, ImportRecord, ImportState};
 use crate::context::{Context, Settings};
@@ -61,7 +63,6 @@ impl JobRow for ImportRecord {
 
     fn begin_run(&mut self, holder: Holder, _: u64) {
         self.lease = Some(LeaseRecord { holder, fence: self.fence() + 1, expires: Time::default() });
-        self.objects = 0;
         self.trouble = None;
     }
 
@@ -141,7 +142,7 @@ impl Context {
             return Ok(false);
         };
         let claim = Claim { lease, repository: repository.id, id };
-        let found = Arc::new(AtomicU64::new(0));
+        let found = AtomicU64::new(record.objects);
         let work = Box::pin(self.do_import(queues, &repository, &record, &claim, store, &found));
         let beat = || self.import_heartbeat(&repository, &record, &claim, &found);
         let error = match claim.lease.while_held(self.settings.import_beat, work, beat).await {
@@ -194,6 +195,7 @@ impl Context {
         if record.updated.plus(REMEMBERED) > now || self.check_time(now).await.is_err() {
             return Ok(());
         }
+        self.forget_progress(repository, &record.id).await?;
         let mut txn = self.begin().await?;
         if let ImportState::Finished { tree, .. } = record.state {
             note_uncommitted_trees(&mut *txn, repository, tree.as_slice());
@@ -211,18 +213,11 @@ impl Context {
         record: &ImportRecord,
         claim: &Claim,
         store: &Arc<dyn ImportStore>,
-        found: &Arc<AtomicU64>,
+        found: &AtomicU64,
     ) -> Result<()> {
         check_run(claim.lease.fence(), "import")?;
         self.wait_for_collections(repository, record).await?;
-        let checked = Arc::new(OrderedStore::checking(store));
-        let mut gathered = self.gather_import(repository, record, Arc::clone(&checked), found).await;
-        if checked.was_unordered() {
-            found.store(0, Ordering::Relaxed);
-            let sorted = OrderedStore::sorting(store, &record.sources).await?;
-            gathered = self.gather_import(repository, record, Arc::new(sorted), found).await;
-        }
-        let listed = gathered?;
+        let listed = self.gather_import(repository, record, claim, store, found).await?;
         if !self.import_heartbeat(repository, record, claim, found).await? {
             return Err(claim.lease.lost());
         }
@@ -252,20 +247,27 @@ impl Context {
         &self,
         repository: &RepositoryRecord,
         record: &ImportRecord,
-        store: Arc<OrderedStore>,
-        found: &Arc<AtomicU64>,
+        claim: &Claim,
+        store: &Arc<dyn ImportStore>,
+        found: &AtomicU64,
     ) -> Result<Gathered> {
-        let store: Arc<dyn ImportStore> = store;
-        let places = Places::of(&record.sources);
         let ranges = self.ranges(repository).await?;
-        let records = gather(&store, &record.sources, record.allow_empty, found).await?;
-        let records = self.recording_importer(repository, &record.by, records);
-        let records = Box::pin(records.map(|record| record.map_err(TreeError::from)));
-        let format = self.tree_format(repository)?;
-        let built = braid_tree::build(&ranges, self.pool(), &format, records).await?;
-        // A path that several sources yield was counted more than once.
-        found.store(built.summary.added, Ordering::Relaxed);
-        Gathered::new(&*ranges, built.tree, built.summary.added, places).await
+        let checked = Arc::new(OrderedStore::checking(store));
+        let mut builder = Builder { context: self, repository, record, store: checked, ranges, found };
+        let mut built = match &record.inventory {
+            Some(manifest) => builder.read_inventory(manifest, &claim.lease).await,
+            None => list(&builder, claim, "listing").await,
+        };
+        if built.as_ref().is_err_and(is_unordered) {
+            builder.store = Arc::new(OrderedStore::sorting(store, &record.sources).await?);
+            built = list(&builder, claim, "sorted listing").await;
+        }
+        let built = built?;
+        let objects = built.as_ref().map_or(0, |all| all.objects);
+        // A path that an inventory has twice was counted twice.
+        found.store(objects, Ordering::Relaxed);
+        let tree = built.as_ref().map(Fragment::tree).transpose()?;
+        Gathered::new(&*builder.ranges, tree, objects, Places::of(&record.sources)).await
     }
 
     /// Stores the progress, and confirms the caller. Returns whether the run goes on.
@@ -293,7 +295,13 @@ impl Context {
             branch: &record.branch,
             sources: &record.sources,
             commits: record.commit.is_some(),
+            inventory: record.inventory.as_deref(),
         };
         self.confirm_caller(Some(&caller), &repository.name, action).await.map(|()| true)
     }
+}
+
+async fn list(builder: &Builder<'_>, claim: &Claim, scope: &str) -> Result<Option<Fragment>> {
+    let progress = Progress::new(builder, &claim.lease, IdentityHasher::new().string(scope));
+    Pass { builder, input: Input::default(), progress }.run().await
 }

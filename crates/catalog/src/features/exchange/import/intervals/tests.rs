@@ -24,7 +24,7 @@ impl Listing {
         Self {
             addresses: keys.into_iter().map(|key| format!("{BUCKET}{key}")).collect(),
             page,
-            intervals: Intervals::new(BUCKET.to_owned(), buffer),
+            intervals: Intervals::new(BUCKET.to_owned(), AddressInterval::default(), buffer),
             responses: Vec::new(),
             read: Vec::new(),
             requests: 0,

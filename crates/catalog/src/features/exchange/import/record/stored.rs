@@ -57,6 +57,8 @@ struct StoredImport {
     is_skipped: bool,
     #[prost(bytes = "bytes", tag = "22")]
     credentials: Bytes,
+    #[prost(string, optional, tag = "23")]
+    inventory: Option<String>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, prost::Enumeration)]
@@ -110,6 +112,7 @@ impl ImportRecord {
             updated: Some(self.updated.into()),
             objects: self.objects,
             allow_empty: self.allow_empty,
+            inventory: self.inventory.clone(),
             lease: self.lease.map(|lease| lease.encode().to_vec()).unwrap_or_default(),
             credentials: self.credentials.clone(),
             ..StoredImport::default()
@@ -140,6 +143,7 @@ impl ImportRecord {
                 time: commit.time.map(Into::into),
             }),
             allow_empty: stored.allow_empty,
+            inventory: stored.inventory,
             by: RequestContext {
                 principal: stored.principal,
                 request: RequestId::new(stored.request)?,

@@ -12,10 +12,10 @@ const FIELDS: usize = 12;
 
 /// The type and the start of each field, by id.
 #[derive(Default)]
-pub(super) struct Struct([Option<(u8, Input)>; FIELDS]);
+pub(crate) struct Struct([Option<(u8, Input)>; FIELDS]);
 
 impl Struct {
-    pub(super) fn read(input: &mut Input) -> Result<Self> {
+    pub(crate) fn read(input: &mut Input) -> Result<Self> {
         let mut parsed = Self::default();
         let mut id = 0;
         while let Some(kind) = input.thrift(|reader| reader.field(&mut id))? {
@@ -27,11 +27,11 @@ impl Struct {
         Ok(parsed)
     }
 
-    pub(super) fn has(&self, id: usize) -> bool {
+    pub(crate) fn has(&self, id: usize) -> bool {
         self.0[id].is_some()
     }
 
-    pub(super) fn is_false(&self, id: usize) -> bool {
+    pub(crate) fn is_false(&self, id: usize) -> bool {
         matches!(self.0[id], Some((FALSE, _)))
     }
 
@@ -42,25 +42,25 @@ impl Struct {
         }
     }
 
-    pub(super) fn number(&self, id: usize) -> Result<usize> {
+    pub(crate) fn number(&self, id: usize) -> Result<usize> {
         count(self.field(id, &[I32, I64])?.zigzag()?)
     }
 
-    pub(super) fn optional_number(&self, id: usize) -> Result<Option<usize>> {
+    pub(crate) fn optional_number(&self, id: usize) -> Result<Option<usize>> {
         self.has(id).then(|| self.number(id)).transpose()
     }
 
-    pub(super) fn binary(&self, id: usize) -> Result<Bytes> {
+    pub(crate) fn binary(&self, id: usize) -> Result<Bytes> {
         let field = self.field(id, &[BINARY])?;
         field.clone().thrift(|reader| Ok(field.0.slice_ref(reader.binary()?)))
     }
 
-    pub(super) fn child(&self, id: usize) -> Result<Self> {
+    pub(crate) fn child(&self, id: usize) -> Result<Self> {
         Self::read(&mut self.field(id, &[STRUCT])?)
     }
 
     /// Returns a list of structs. The caller stops at the first error.
-    pub(super) fn children(&self, id: usize) -> Result<impl ExactSizeIterator<Item = Result<Self>> + use<>> {
+    pub(crate) fn children(&self, id: usize) -> Result<impl ExactSizeIterator<Item = Result<Self>> + use<>> {
         let mut input = self.field(id, &[LIST])?;
         let length = input.thrift(|reader| Ok(reader.list()?.length))?;
         Ok((0..length).map(move |_| Self::read(&mut input)))

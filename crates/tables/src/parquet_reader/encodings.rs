@@ -17,21 +17,21 @@ const INT64: usize = 2;
 const BYTE_ARRAY: usize = 6;
 
 // The values of `Encoding`.
-pub(super) const PLAIN: usize = 0;
+pub(crate) const PLAIN: usize = 0;
 const PLAIN_DICTIONARY: usize = 2;
-pub(super) const RLE: usize = 3;
+pub(crate) const RLE: usize = 3;
 const DELTA_BINARY_PACKED: usize = 5;
 const DELTA_LENGTH_BYTE_ARRAY: usize = 6;
 const DELTA_BYTE_ARRAY: usize = 7;
 const RLE_DICTIONARY: usize = 8;
 
-pub(super) fn damaged_page() -> Error {
+pub(crate) fn damaged_page() -> Error {
     malformed("has a damaged page")
 }
 
 /// Bit-packed numbers.
 #[derive(Default)]
-pub(super) struct Bits {
+pub(crate) struct Bits {
     input: Input,
     buffer: u128,
     buffered: u32,
@@ -57,7 +57,7 @@ impl Bits {
 
 /// Numbers in the hybrid of run-length encoding and bit-packing.
 #[derive(Default)]
-pub(super) struct Runs {
+pub(crate) struct Runs {
     bits: Bits,
     width: u32,
     /// The current number, and how often it still repeats.
@@ -76,12 +76,12 @@ impl Runs {
         Ok(Self { bits: Bits::new(bytes), width, repeats, ..Self::default() })
     }
 
-    pub(super) fn of_levels(bytes: Bytes, highest: u32) -> Result<Self> {
+    pub(crate) fn of_levels(bytes: Bytes, highest: u32) -> Result<Self> {
         Self::new(bytes, u32::BITS - highest.leading_zeros())
     }
 
     /// Returns the next number, and how many times in a row it is known to come.
-    pub(super) fn peek(&mut self) -> Result<(u32, usize)> {
+    pub(crate) fn peek(&mut self) -> Result<(u32, usize)> {
         while self.repeats == 0 {
             if self.packed > 0 {
                 (self.number, self.repeats) = (self.bits.next(self.width)? as u32, 1);
@@ -100,7 +100,7 @@ impl Runs {
     }
 
     /// Passes at most as many numbers as [`Self::peek`] has returned.
-    pub(super) fn advance(&mut self, numbers: usize) {
+    pub(crate) fn advance(&mut self, numbers: usize) {
         self.repeats -= numbers;
     }
 
@@ -113,7 +113,7 @@ impl Runs {
 
 /// The values of a page that have not been read yet.
 #[derive(Default)]
-pub(super) enum Values {
+pub(crate) enum Values {
     #[default]
     Empty,
     /// It is an error only if the page has a value that is not null.
@@ -136,7 +136,7 @@ pub(super) enum Values {
 }
 
 impl Values {
-    pub(super) fn new(
+    pub(crate) fn new(
         mut input: Input,
         encoding: usize,
         physical_type: usize,
@@ -166,7 +166,7 @@ impl Values {
         })
     }
 
-    pub(super) fn next(&mut self, dictionary: &[Value]) -> Result<Value> {
+    pub(crate) fn next(&mut self, dictionary: &[Value]) -> Result<Value> {
         Ok(match self {
             Self::Empty => return Err(damaged_page()),
             Self::Unsupported => return Err(malformed("has a value of an unsupported type or encoding")),

@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::budget::{Budget, VALUE_BYTES};
 use super::encodings::{PLAIN, RLE, Runs, Values, damaged_page};
-use super::input::Input;
+use super::input::{Input, Unread};
 use super::malformed;
 use super::schema::{Leaf, Levels};
 use super::thrift::Struct;
@@ -49,6 +49,9 @@ const ZSTD: usize = 6;
 /// What starting a page counts for, apart from its bytes.
 const PAGE_BYTES: usize = 4 << 10;
 
+/// Maximum size of the header of a page, with its statistics, in a file that is not in memory.
+const HEADER_BYTES: usize = 16 << 10;
+
 #[derive(Default)]
 struct Page {
     entries: usize,
@@ -57,7 +60,7 @@ struct Page {
     values: Values,
 }
 
-pub(super) struct Column {
+pub(crate) struct Column {
     leaf: Leaf,
     codec: usize,
     dictionary: Vec<Value>,
@@ -67,28 +70,48 @@ pub(super) struct Column {
     /// The pages after it, and the number of their entries.
     rest: Input,
     entries: usize,
+    /// What follows `rest`, unless the whole file is in memory.
+    unread: Option<Unread>,
 }
 
-pub(super) fn misaligned() -> Error {
+pub(crate) fn misaligned() -> Error {
     malformed("has columns that disagree about its rows")
 }
 
 impl Column {
-    pub(super) fn open(file: &Bytes, chunk: &Struct, leaf: Leaf) -> Result<Self> {
-        let metadata = chunk.child(METADATA)?;
-        let dictionary = metadata.optional_number(DICTIONARY_OFFSET)?.filter(|offset| *offset > 0);
+    pub(crate) fn open(file: &Bytes, chunk: &Struct, leaf: Leaf) -> Result<Self> {
         let mut rest = Input(file.clone());
-        rest.take(dictionary.unwrap_or(metadata.number(DATA_OFFSET)?))?;
-        let (codec, entries) = (metadata.number(CODEC)?, metadata.number(CHUNK_ENTRIES)?);
-        Ok(Self { leaf, codec, dictionary: Vec::new(), page: Page::default(), held: 0, rest, entries })
+        rest.take(first_page(chunk)?)?;
+        Self::new(chunk, leaf, rest, None)
     }
 
-    pub(super) fn has_ended(&self) -> bool {
+    /// Opens a column whose pages are fetched when they are needed.
+    pub(crate) fn open_unread(file: &Unread, chunk: &Struct, leaf: Leaf) -> Result<Self> {
+        Self::new(chunk, leaf, Input::default(), Some(file.at(first_page(chunk)? as u64)))
+    }
+
+    fn new(chunk: &Struct, leaf: Leaf, rest: Input, unread: Option<Unread>) -> Result<Self> {
+        let metadata = chunk.child(METADATA)?;
+        let codec = metadata.number(CODEC)?;
+        let entries = metadata.number(CHUNK_ENTRIES)?;
+        Ok(Self {
+            leaf,
+            codec,
+            dictionary: Vec::new(),
+            page: Page::default(),
+            held: 0,
+            rest,
+            entries,
+            unread,
+        })
+    }
+
+    pub(crate) fn has_ended(&self) -> bool {
         self.page.entries == 0 && self.entries == 0
     }
 
     /// Returns the levels of the next entry, and how many entries in a row are known to have them.
-    pub(super) fn peek(&mut self, budget: &mut Budget) -> Result<(Levels, usize)> {
+    pub(crate) fn peek(&mut self, budget: &mut Budget) -> Result<(Levels, usize)> {
         while self.page.entries == 0 {
             if self.has_ended() {
                 return Err(misaligned());
@@ -101,7 +124,7 @@ impl Column {
     }
 
     /// Passes entries, which must have these levels. A run of them takes one step.
-    pub(super) fn pass(&mut self, mut entries: usize, expected: Levels, budget: &mut Budget) -> Result<()> {
+    pub(crate) fn pass(&mut self, mut entries: usize, expected: Levels, budget: &mut Budget) -> Result<()> {
         while entries > 0 {
             budget.spend(size_of::<Levels>())?;
             let (levels, run) = self.peek(budget)?;
@@ -118,21 +141,45 @@ impl Column {
     }
 
     /// Reads an entry that must have a value, and this repetition level.
-    pub(super) fn value(&mut self, repetition: u32, budget: &mut Budget) -> Result<Value> {
+    pub(crate) fn value(&mut self, repetition: u32, budget: &mut Budget) -> Result<Value> {
         self.pass(1, Levels { repetition, ..self.leaf.levels }, budget)?;
         let value = self.page.values.next(&self.dictionary)?;
         budget.grow_action(value.as_str().map_or(0, str::len))?;
         Ok(value)
     }
 
+    /// Reads an entry of a column that is not nested. It may be null.
+    pub(crate) fn flat_value(&mut self, budget: &mut Budget) -> Result<Value> {
+        if self.peek(budget)?.0 == self.leaf.levels {
+            return self.value(0, budget);
+        }
+        self.pass(1, Levels::default(), budget).map(|()| Value::Null)
+    }
+
+    /// Returns the header and the stored bytes of the next page.
+    fn take_page(&mut self, budget: &mut Budget) -> Result<(Struct, Bytes)> {
+        if let Some(unread) = &mut self.unread {
+            unread.fill(&mut self.rest, HEADER_BYTES)?;
+        }
+        let before = self.rest.0.len();
+        let header = Struct::read(&mut self.rest)?;
+        let header_size = before - self.rest.0.len();
+        let size = header.number(COMPRESSED_SIZE)?;
+        if let Some(unread) = &mut self.unread {
+            budget.hold(size)?;
+            unread.fill(&mut self.rest, size)?;
+        }
+        let stored = self.rest.take(size)?;
+        budget.spend(PAGE_BYTES + header_size + size)?;
+        Ok((header, stored))
+    }
+
     fn turn_page(&mut self, budget: &mut Budget) -> Result<()> {
         self.page = Page::default();
         budget.release(std::mem::take(&mut self.held));
-        let (unread, held) = (self.rest.0.len(), budget.held());
-        let header = Struct::read(&mut self.rest)?;
-        let (stored, size) =
-            (self.rest.take(header.number(COMPRESSED_SIZE)?)?, header.number(UNCOMPRESSED_SIZE)?);
-        budget.spend(PAGE_BYTES + unread - self.rest.0.len())?;
+        let held = budget.held();
+        let (header, stored) = self.take_page(budget)?;
+        let size = header.number(UNCOMPRESSED_SIZE)?;
         budget.hold(size)?;
         self.page = match header.number(PAGE_TYPE)? {
             V1_PAGE => {
@@ -182,6 +229,13 @@ impl Column {
             values: Values::new(content, header.number(V2_ENCODING)?, self.leaf.physical_type, budget)?,
         })
     }
+}
+
+/// Returns the offset of a column's first page.
+fn first_page(chunk: &Struct) -> Result<usize> {
+    let metadata = chunk.child(METADATA)?;
+    let dictionary = metadata.optional_number(DICTIONARY_OFFSET)?.filter(|offset| *offset > 0);
+    Ok(dictionary.unwrap_or(metadata.number(DATA_OFFSET)?))
 }
 
 /// Returns exactly `size` bytes.

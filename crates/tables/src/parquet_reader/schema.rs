@@ -29,21 +29,21 @@ const LOGICAL_MAP: usize = 2;
 const LOGICAL_LIST: usize = 3;
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub(super) struct Levels {
-    pub(super) definition: u32,
-    pub(super) repetition: u32,
+pub(crate) struct Levels {
+    pub(crate) definition: u32,
+    pub(crate) repetition: u32,
 }
 
 #[derive(Clone, Copy)]
-pub(super) struct Leaf {
+pub(crate) struct Leaf {
     /// Its position among the columns of the file.
-    pub(super) index: usize,
-    pub(super) physical_type: usize,
-    pub(super) levels: Levels,
+    pub(crate) index: usize,
+    pub(crate) physical_type: usize,
+    pub(crate) levels: Levels,
 }
 
 #[derive(Clone, Copy)]
-pub(super) enum Shape {
+pub(crate) enum Shape {
     Leaf(Leaf),
     Struct,
     /// A group that stands for its only child, as both groups around the elements of a list do.
@@ -54,15 +54,15 @@ pub(super) enum Shape {
     Pair,
 }
 
-pub(super) struct Field {
-    pub(super) name: String,
+pub(crate) struct Field {
+    pub(crate) name: String,
     /// The levels at which it is present.
-    pub(super) levels: Levels,
-    pub(super) is_repeated: bool,
-    pub(super) shape: Shape,
-    pub(super) children: Vec<Field>,
+    pub(crate) levels: Levels,
+    pub(crate) is_repeated: bool,
+    pub(crate) shape: Shape,
+    pub(crate) children: Vec<Field>,
     /// The number of leaves under it.
-    pub(super) width: usize,
+    pub(crate) width: usize,
 }
 
 type Elements<'a> = &'a mut dyn ExactSizeIterator<Item = Result<Struct>>;
@@ -74,7 +74,7 @@ struct Parser<'a> {
 
 impl Field {
     /// Returns the root of a schema.
-    pub(super) fn parse(elements: Elements<'_>) -> Result<Self> {
+    pub(crate) fn parse(elements: Elements<'_>) -> Result<Self> {
         if elements.len() > FIELDS {
             return Err(malformed(format_args!("has more than {FIELDS} fields")));
         }
@@ -82,13 +82,13 @@ impl Field {
     }
 
     /// Keeps the children that `keep` accepts and leaves with a column. The field becomes a struct.
-    pub(super) fn retain(&mut self, mut keep: impl FnMut(&mut Self) -> bool) {
+    pub(crate) fn retain(&mut self, mut keep: impl FnMut(&mut Self) -> bool) {
         self.children.retain_mut(|child| keep(child) && child.width > 0);
         self.width = self.children.iter().map(|child| child.width).sum();
         self.shape = Shape::Struct;
     }
 
-    pub(super) fn leaves(&self) -> Vec<Leaf> {
+    pub(crate) fn leaves(&self) -> Vec<Leaf> {
         match self.shape {
             Shape::Leaf(leaf) => vec![leaf],
             _ => self.children.iter().flat_map(Self::leaves).collect(),

@@ -1,0 +1,89 @@
+"""An import by a listing and from an inventory, with different numbers of workers. Needs root.
+
+The node and each worker have one thread and the same CPU quota. The source is generated, and has no latency.
+All imports must give the same tree.
+
+Variables, besides those of tests/harness/cluster.py:
+    BRAID, BEFORE  the program, and an earlier one that lists without workers
+    OBJECTS        3000000
+    WORKERS        "0 1 4"
+    PARTS          "listing inventory"
+    QUOTA          20, in percent of a core
+"""
+
+import json
+import os
+import time
+from dataclasses import dataclass
+from pathlib import Path
+
+from harness import MIB, Cluster, CpuQuotas, Failure, Server, counts, figure, program, programs, run, setting
+from import_source import MANIFEST, PREFIX, Source, SourceProxy
+
+OPTIONS = {"listing": [], "inventory": ["--inventory", MANIFEST]}
+
+
+@dataclass(frozen=True)
+class Result:
+    seconds: float
+    tree: str
+
+
+def peak_bytes(server: Server) -> int:
+    return int(Path(f"/proc/{server.pid}/status").read_text().split("VmHWM:")[1].split()[0]) * 1024
+
+
+def measure(name: str, braid: str, source: Source, part: str, workers: int) -> Result:
+    with CpuQuotas(period_ms=20) as quotas, Cluster(braid) as cluster:
+        cluster.tikv()
+        cluster.s3()
+        proxy = SourceProxy(cluster.s3_address, source)
+        with proxy:
+            cluster.variables |= {"BRAID_S3_ENDPOINT": proxy.url, "TOKIO_WORKER_THREADS": "1"}
+            key = cluster.create_key()
+            servers = [*cluster.workers(workers), cluster.node()]
+            node = servers[-1]
+            cluster.command(node, key, "repo", "create", "lake")
+            for server in servers:
+                quotas.add(server.pid)
+            quotas.limit(setting("QUOTA", 20) / 100)
+            before = [server.cpu_seconds() for server in servers]
+            began = time.monotonic()
+            said = cluster.command(node, key, "import", PREFIX, "braid://lake/main/", "--json", *OPTIONS[part])
+            seconds = time.monotonic() - began
+            used = [server.cpu_seconds() - earlier for server, earlier in zip(servers, before, strict=True)]
+            quotas.limit(None)
+            cluster.check_logs()
+            report = json.loads(said)
+            if report["objects"] != len(source.keys):
+                raise Failure(f"{name} has {report['objects']} objects instead of {len(source.keys)}")
+            figure(f"{name}.time", seconds, "s")
+            figure(f"{name}.cpu_of_node", used[-1], "s")
+            figure(f"{name}.cpu_of_workers", sum(used[:-1]), "s")
+            figure(f"{name}.listings", proxy.listings, "requests")
+            figure(f"{name}.largest_process", max(map(peak_bytes, servers)) / MIB, "MiB")
+            return Result(seconds, report["metarange_id"])
+
+
+def main() -> None:
+    parts = os.environ.get("PARTS", "").split() or list(OPTIONS)
+    if not set(parts) <= set(OPTIONS):
+        raise Failure(f"PARTS can have only: {' '.join(OPTIONS)}")
+    source = Source(counts("OBJECTS", "3000000")[0])
+    trees = set()
+    if before := programs().get("before."):
+        trees.add(measure("before.import.listing.workers_0", before, source, "listing", 0).tree)
+    for part in parts:
+        results = {}
+        for workers in counts("WORKERS", "0 1 4", least=0):
+            name = f"import.{part}.workers_{workers}"
+            results[workers] = measure(name, program("BRAID"), source, part, workers)
+            trees.add(results[workers].tree)
+            if workers > 1 and 1 in results:
+                figure(f"{name}.against_one", results[1].seconds / results[workers].seconds, "x")
+    if len(trees) > 1:
+        raise Failure(f"the imports gave different trees: {sorted(trees)}")
+
+
+if __name__ == "__main__":
+    run(main)

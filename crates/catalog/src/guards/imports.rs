@@ -1,0 +1,112 @@
+//! What GC must leave to running imports.
+//!
+//! An import may take any object of its sources, even garbage. It may also write a tree file that is garbage already, since equal
+//! content has the same name. But every entry that it writes has an address in its sources, so a file with any other entry is not its
+//! own. That holds whatever the import does next, and the two need no locks. An import that begins during a sweep waits for it.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+
+use braid_boxed::boxed;
+use braid_gc::Progress;
+use braid_tree::{FileId, RangeStore, TreeError, visit_entries};
+use braid_types::Result;
+use futures::future::try_join_all;
+
+use crate::context::Context;
+use crate::model::import_source::ImportSource;
+use crate::record::RepositoryRecord;
+
+/// Number of files that are read concurrently.
+const READS_AT_ONCE: usize = 8;
+
+/// The addresses that some running imports may take.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct ImportedAddresses {
+    prefixes: HashSet<String>,
+    objects: HashSet<String>,
+}
+
+impl ImportedAddresses {
+    pub(crate) fn add(&mut self, sources: &[ImportSource]) {
+        for source in sources {
+            match source {
+                ImportSource::Prefix { uri, .. } => self.prefixes.insert(uri.clone()),
+                ImportSource::Object { uri, .. } => self.objects.insert(uri.clone()),
+            };
+        }
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.prefixes.is_empty() && self.objects.is_empty()
+    }
+
+    pub(crate) fn contains(&self, address: &str) -> bool {
+        self.prefixes.iter().any(|prefix| address.starts_with(prefix)) || self.objects.contains(address)
+    }
+}
+
+#[boxed]
+impl Context {
+    /// Returns those of the files that are `due` for deletion which the repository's own imports may need. Nothing below them is left
+    /// to be deleted, so any tree that can be opened stays complete.
+    pub(crate) async fn files_of_imports(
+        &self,
+        repository: &RepositoryRecord,
+        addresses: ImportedAddresses,
+        mut due: Vec<FileId>,
+        progress: &dyn Progress,
+    ) -> Result<HashSet<FileId>> {
+        let ranges = self.ranges(repository).await?;
+        let addresses = Arc::new(addresses);
+        let mut foreign = HashSet::new();
+        due.sort_by_key(FileId::kind);
+        let levels = due.chunk_by(|left, right| left.kind() == right.kind());
+        for files in levels.flat_map(|level| level.chunks(READS_AT_ONCE)).collect::<Vec<_>>() {
+            let reads: Vec<_> = files
+                .iter()
+                .map(|file| self.has_foreign_entry(&*ranges, *file, &addresses, &foreign))
+                .collect();
+            let verdicts = try_join_all(reads).await?;
+            foreign.extend(
+                files.iter().zip(verdicts).filter_map(|(file, is_foreign)| is_foreign.then_some(*file)),
+            );
+            progress.step(files.len() as u64).await?;
+        }
+        Ok(due.into_iter().filter(|file| !foreign.contains(file)).collect())
+    }
+
+    /// Returns whether a file is known to have an entry with another address. `foreign` are such files of the levels below.
+    async fn has_foreign_entry(
+        &self,
+        ranges: &dyn RangeStore,
+        file: FileId,
+        addresses: &Arc<ImportedAddresses>,
+        foreign: &HashSet<FileId>,
+    ) -> Result<bool> {
+        let judged = async {
+            match file {
+                FileId::Metarange(id) => {
+                    Ok(ranges.metarange(&id).await?.files().any(|(child, _)| foreign.contains(&child)))
+                }
+                FileId::Range(id) => {
+                    let table = ranges.range(&id).await?;
+                    let addresses = Arc::clone(addresses);
+                    let scan = move || {
+                        let mut is_foreign = false;
+                        visit_entries(&id, &table, |_, entry| {
+                            is_foreign |= !addresses.contains(entry.address);
+                        })
+                        .map(|()| is_foreign)
+                    };
+                    self.pool().run(scan).await
+                }
+            }
+        };
+        match judged.await {
+            // An import may be about to write it.
+            Err(TreeError::Missing { .. } | TreeError::Corrupt { .. }) => Ok(false),
+            judged => Ok(judged?),
+        }
+    }
+}
