@@ -153,12 +153,12 @@ impl<R: JobRow> Lease<R> {
     }
 
     /// Deletes within the first half of the lease, so that no request is left in flight when another run begins.
-    pub(crate) async fn delete(
+    pub(crate) async fn delete<T>(
         &self,
         context: &Context,
         repository: RepositoryId,
-        deletion: impl Future<Output = Result<()>>,
-    ) -> Result<()> {
+        deletion: impl Future<Output = Result<T>>,
+    ) -> Result<T> {
         let lifetime = self.lifetime(context);
         let Term { asked, until, .. } = *self.term.lock();
         let rest = lifetime.saturating_sub(asked.elapsed()).min(until.since(context.now()));
@@ -169,9 +169,9 @@ impl<R: JobRow> Lease<R> {
         }
         let _reserved = context.reservations.reserve(DELETING, Resource::Repository(repository));
         self.term.lock().is_deleting = true;
-        timeout(left, deletion).await.map_err(|_| late())??;
+        let outcome = timeout(left, deletion).await.map_err(|_| late())??;
         self.term.lock().is_deleting = false;
-        Ok(())
+        Ok(outcome)
     }
 }
 

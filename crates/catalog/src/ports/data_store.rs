@@ -1,7 +1,7 @@
 //! The catalog's interface to the objects that a repository owns.
 
 use braid_boxed::boxed;
-use braid_types::Result;
+use braid_types::{Error, Result};
 
 /// An object that a repository owns in its storage namespace.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -30,8 +30,9 @@ pub trait DataStore: Send + Sync + 'static {
     /// of the namespace's holder is excluded.
     async fn own_objects(&self, namespace: &str, after: Option<&str>) -> Result<Vec<StoredObject>>;
 
-    /// Deletes the objects with these keys. Missing ones are ignored.
-    async fn delete(&self, namespace: &str, keys: Vec<String>) -> Result<()>;
+    /// Deletes the objects with these keys. Missing ones are ignored. Returns an error for each key that the store refuses to
+    /// delete, with that key as its subject.
+    async fn delete(&self, namespace: &str, keys: Vec<String>) -> Result<Vec<Error>>;
 
     /// Releases a namespace that is now empty.
     async fn release(&self, namespace: &str) -> Result<()>;

@@ -46,12 +46,12 @@ impl DataStore for Objects {
         Ok(keys.filter(|object| after.is_none_or(|after| *object.key > *after)).take(2).collect())
     }
 
-    async fn delete(&self, namespace: &str, keys: Vec<String>) -> Result<()> {
+    async fn delete(&self, namespace: &str, keys: Vec<String>) -> Result<Vec<braid_types::Error>> {
         let mut objects = self.0.lock();
         for key in keys {
             objects.remove(&format!("{namespace}/{key}"));
         }
-        Ok(())
+        Ok(Vec::new())
     }
 
     async fn release(&self, _namespace: &str) -> Result<()> {

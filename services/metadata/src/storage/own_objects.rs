@@ -7,7 +7,7 @@ use braid_boxed::boxed;
 use braid_catalog::{DataStore, StoredObject, UploadAddress};
 use braid_objects::{MAX_PAGE, ObjectError, ObjectMeta, ObjectStore};
 use braid_tree::FileId;
-use braid_types::{Code, Result};
+use braid_types::{Code, Error, Result};
 
 use crate::storage::namespaces::{Location, MARKER, Namespace, Namespaces, whole_address};
 use crate::storage::store_error::store_error;
@@ -49,7 +49,7 @@ impl DataStore for Namespaces {
     }
 
     #[expect(clippy::disallowed_methods, reason = "the catalog calls this only with a permit")]
-    async fn delete(&self, namespace: &str, keys: Vec<String>) -> Result<()> {
+    async fn delete(&self, namespace: &str, keys: Vec<String>) -> Result<Vec<Error>> {
         let opened = self.open(namespace)?;
         let is_copied = |key: &&String| key.starts_with(TREES) || key.starts_with(FileId::PAGES_FOLDER);
         let copied: Vec<String> = keys.iter().filter(is_copied).cloned().collect();
@@ -63,19 +63,18 @@ impl DataStore for Namespaces {
             let (_, keys) = places.entry(place).or_insert_with(|| (store, Vec::new()));
             keys.push(key);
         }
-        for (store, keys) in places.into_values() {
+        let mut refusals = Vec::new();
+        for (place, (store, keys)) in places {
             let refused = store.delete_many(&keys).await.map_err(|error| store_error(&error, namespace))?;
-            if let Some(error) = refused.first() {
-                return Err(store_error(error, namespace));
-            }
+            refusals.extend(refused.iter().map(|error| store_error(error, &[place, error.key()].concat())));
         }
-        Ok(())
+        Ok(refusals)
     }
 
     #[expect(clippy::disallowed_methods, reason = "the catalog calls this only with a permit")]
     async fn release(&self, namespace: &str) -> Result<()> {
         DataStore::check_holder(self, namespace).await?;
-        DataStore::delete(self, namespace, vec![MARKER.to_owned()]).await
+        DataStore::delete(self, namespace, vec![MARKER.to_owned()]).await?.pop().map_or(Ok(()), Err)
     }
 }
 

@@ -27,8 +27,8 @@ use crate::view::scan_all;
 pub(super) const BATCH: usize = 1_000;
 /// Number of batches of objects that are sent together, after one check of the lease and of the guard.
 const BATCHES_AT_ONCE: usize = 4;
-/// Number of refused batches that a run halves to find the objects that are refused. Further ones stay whole.
-const MOST_SPLITS: u32 = 256;
+/// Number of refused objects at which a run gives up. Each costs a request, and the server may lack the permission for all.
+const MOST_REFUSALS: usize = 10_000;
 
 impl Job<'_> {
     pub(super) fn guard(&self) -> DeletionGuard<'_> {
@@ -51,34 +51,35 @@ impl Job<'_> {
         keys: Vec<String>,
         bytes: u64,
     ) -> Result<()> {
-        self.confirm_caller().await?;
-        self.send_deletions(permit, store, keys, bytes).await
+        if let Some(refusal) = self.send_deletions(permit, store, keys).await?.pop() {
+            return Err(refusal);
+        }
+        self.run.lock().deleted_bytes += bytes;
+        Ok(())
     }
 
+    /// Returns the store's refusals.
     async fn send_deletions(
         &self,
         permit: &Permit<'_>,
         store: &dyn GcStore,
         keys: Vec<String>,
-        bytes: u64,
-    ) -> Result<()> {
+    ) -> Result<Vec<Error>> {
+        self.confirm_caller().await?;
         let Job { context, repository, lease, run } = self;
         let deletes_per_second = run.lock().deletes_per_second;
         let pace =
             deletes_per_second.map(|rate| tokio::time::sleep(Duration::from_secs(keys.len() as u64) / rate));
-        let batches: Vec<_> =
-            keys.chunks(BATCH).map(|keys| permit.delete_objects(store, keys.to_vec())).collect();
-        let deletion = async {
-            // An error after which a request may be in flight comes before a refusal.
-            let errors = join_all(batches).await.into_iter().filter_map(Result::err);
-            errors.min_by_key(is_refusal).map_or(Ok(()), Err)
-        };
-        lease.delete(context, repository.id, deletion).await?;
-        run.lock().deleted_bytes += bytes;
+        let batches: Vec<_> = keys
+            .chunks(BATCH)
+            .map(|keys| permit.delete_objects_unless_refused(store, keys.to_vec()))
+            .collect();
+        let deletion = async { join_all(batches).await.into_iter().collect::<Result<Vec<_>>>() };
+        let refused = lease.delete(context, repository.id, deletion).await?;
         if let Some(pace) = pace {
             pace.await;
         }
-        Ok(())
+        Ok(refused.concat())
     }
 
     fn condemnation(&self, file: FileId) -> Bytes {
@@ -142,7 +143,7 @@ impl Sweep<'_> {
         self.delete_files().await?;
         self.job.end_deletion_of_files().await?;
         let _memory = self.job.context.wait_for_gc_memory(self.job).await?;
-        let mut refusals = Refusals::default();
+        let mut refusals = Vec::new();
         let mut position = Some(DuePosition::default());
         while let Some(from) = position {
             let (mut due, next) = self.ledger.due_objects(&from, self.cutoff, places).await?;
@@ -153,7 +154,7 @@ impl Sweep<'_> {
             ended.and(self.forget(&deleted).await)?;
             position = next;
         }
-        refusals.into_result()
+        report_refusals(&refusals)
     }
 
     async fn delete_files(&mut self) -> Result<()> {
@@ -184,33 +185,27 @@ impl Sweep<'_> {
         &self,
         due: &[Condemned<String>],
         deleted: &mut Vec<Address>,
-        refusals: &mut Refusals,
+        refusals: &mut Vec<Error>,
     ) -> Result<()> {
         let job = self.job;
-        let mut groups: Vec<_> = due.chunks(job.within_rate(BATCHES_AT_ONCE * BATCH)).rev().collect();
-        while let Some(objects) = groups.pop() {
+        for objects in due.chunks(job.within_rate(BATCHES_AT_ONCE * BATCH)) {
             job.save_progress().await?;
             if job.is_paused() {
                 break;
             }
             let permit = self.guard.permit(FileUsage::garbage_since(self.cutoff)).await?;
-            job.confirm_caller().await?;
             let keys = objects.iter().map(|object| object.id.clone()).collect();
-            let bytes = objects.iter().map(|object| object.bytes).sum();
-            match job.send_deletions(&permit, self.store, keys, bytes).await {
-                Ok(()) => {
-                    job.run.lock().deleted_objects += objects.len() as u64;
-                    deleted.extend(objects.iter().filter_map(|object| Some(Address::parse(&object.id)?.1)));
-                }
-                Err(error) if !is_refusal(&error) => return Err(error),
-                Err(_) if objects.len() > 1 && refusals.splits < MOST_SPLITS => {
-                    refusals.splits += 1;
-                    groups.extend(objects.chunks(objects.len().div_ceil(2)));
-                }
-                Err(error) => {
-                    refusals.objects += objects.len();
-                    refusals.first.get_or_insert((objects[0].id.clone(), error));
-                }
+            let refused = job.send_deletions(&permit, self.store, keys).await?;
+            let kept: HashSet<&str> = refused.iter().map(Error::subject).collect();
+            for object in objects.iter().filter(|object| !kept.contains(object.id.as_str())) {
+                let mut run = job.run.lock();
+                run.deleted_objects += 1;
+                run.deleted_bytes += object.bytes;
+                deleted.extend(Address::parse(&object.id).map(|(_, address)| address));
+            }
+            refusals.extend(refused);
+            if refusals.len() >= MOST_REFUSALS {
+                return report_refusals(refusals);
             }
         }
         Ok(())
@@ -232,28 +227,15 @@ impl Sweep<'_> {
     }
 }
 
-/// The objects that the store has refused to delete in one run.
-#[derive(Default)]
-struct Refusals {
-    objects: usize,
-    first: Option<(String, Error)>,
-    splits: u32,
-}
-
-impl Refusals {
-    fn into_result(self) -> Result<()> {
-        let Some((address, error)) = self.first else { return Ok(()) };
-        let message = format!(
-            "{} of the due objects could not be deleted, such as '{address}' ({error}): check the bucket's policy and locks, and run GC again",
-            self.objects
-        );
-        Err(Error::new(Code::PreconditionFailed, address, message))
-    }
-}
-
-/// Returns whether the store has answered a deletion, and would answer the same again.
-fn is_refusal(error: &Error) -> bool {
-    !error.is_retryable() && error.code() != Code::DeadlineExceeded
+/// Fails a run in which the store has refused to delete objects.
+fn report_refusals(refusals: &[Error]) -> Result<()> {
+    let Some(error) = refusals.first() else { return Ok(()) };
+    let address = error.subject();
+    let message = format!(
+        "{} of the due objects could not be deleted, such as '{address}' ({error}): check the bucket's policy and locks, and run GC again",
+        refusals.len()
+    );
+    Err(Error::new(Code::PreconditionFailed, address, message))
 }
 
 /// Returns the keys of the objects that belong to a file.

@@ -155,11 +155,13 @@ impl DataStore for Bucket {
         unreachable!("a collection lists by prefix")
     }
 
-    async fn delete(&self, _: &str, keys: Vec<String>) -> Result<()> {
+    async fn delete(&self, _: &str, keys: Vec<String>) -> Result<Vec<Error>> {
+        let mut refused = Vec::new();
         self.batches.lock().push(keys.len());
         for key in keys {
             if self.locked.lock().as_ref() == Some(&key) {
-                return Err(Error::new(Code::Internal, "bucket", "access is denied"));
+                refused.push(Error::new(Code::Internal, key, "access is denied"));
+                continue;
             }
             self.lake.world.fuse.step()?;
             self.objects.lock().remove(&key);
@@ -175,7 +177,7 @@ impl DataStore for Bucket {
                 self.lake.world.ranges.remove(id.as_bytes());
             }
         }
-        Ok(())
+        Ok(refused)
     }
 
     async fn release(&self, _: &str) -> Result<()> {

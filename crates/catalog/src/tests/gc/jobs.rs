@@ -48,7 +48,8 @@ async fn a_jump_of_the_clock_does_not_end_a_deletion_that_this_process_is_waitin
     };
     lease.delete(catalog, repository.id, deletion).await.unwrap();
     assert!(is_released().await);
-    let late = lease.delete(catalog, repository.id, async { unreachable!("the lease has ended") }).await;
+    let late =
+        lease.delete::<()>(catalog, repository.id, async { unreachable!("the lease has ended") }).await;
     assert_eq!(late.unwrap_err().code(), Code::DeadlineExceeded);
 }
 
@@ -65,7 +66,7 @@ async fn the_next_run_waits_out_the_lease_only_if_a_deletion_may_be_in_flight() 
     assert!(take().await.is_none());
     world.clock.advance(Duration::from_secs(1));
     let second = take().await.unwrap();
-    second.delete(catalog, id, async { Err(transient.clone()) }).await.unwrap_err();
+    second.delete::<()>(catalog, id, async { Err(transient.clone()) }).await.unwrap_err();
     assert!(second.postpone(catalog, 2, &transient, &|_| {}).await.unwrap());
     world.clock.advance(catalog.settings.lease_lifetime - Duration::from_secs(1));
     assert!(take().await.is_none());
