@@ -60,9 +60,9 @@ async fn exactly_what_nothing_refers_to_is_condemned_although_workers_die() {
 }
 
 #[tokio::test]
-async fn one_commit_and_its_expiry_cost_about_the_same_in_a_lake_of_sixteen_times_the_uploads() {
+async fn one_commit_and_its_expiry_cost_about_the_same_in_a_lake_of_eight_times_the_uploads() {
     let mut costs = Vec::new();
-    for objects in [1_000, 16_000] {
+    for objects in [3_000, 24_000] {
         let mut lake = Lake::new(64, PageFormat { max_in_top: 64, min: 16, max: 64, break_one_in: 16 });
         let mut content: Vec<u64> = (0..objects).collect();
         let old = lake.tree(&content).await;

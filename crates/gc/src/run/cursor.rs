@@ -11,6 +11,9 @@ use futures::future::BoxFuture;
 use super::reader::BlockReader;
 use super::{Block, Child, Row, Run};
 
+/// Reading such a run whole costs less than a request for its index.
+const SMALL_RUN_BYTES: u64 = 16 << 10;
+
 /// A position in a run, which only moves forward.
 pub(crate) struct Cursor<R> {
     reader: BlockReader,
@@ -34,6 +37,9 @@ impl<R: Row> Cursor<R> {
 
     /// For reading few rows.
     pub(crate) fn sparse(store: &Arc<dyn FileStore>, run: &Run) -> Self {
+        if run.earlier_files == 0 && run.root.end - run.start <= SMALL_RUN_BYTES {
+            return Self::scan(store, run);
+        }
         Self::new(BlockReader::new(store, None), Some(run))
     }
 

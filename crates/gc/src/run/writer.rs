@@ -73,7 +73,7 @@ impl Output {
         let number = self.number;
         let part = self.open.get_or_insert_with(|| PartsWriter::new(&format!("{stem}-{number}"))).add(block);
         // With whole blocks, these are 4 MiB.
-        if part.end >= 16 * self.files.block_rows().pow(2) as u64 {
+        if part.end >= 16 * self.files.block_rows().max(10).pow(2) as u64 {
             self.flush().await?;
         }
         // Heartbeats are sent only while the work waits.

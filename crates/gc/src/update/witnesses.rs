@@ -13,6 +13,9 @@ use futures::{StreamExt, stream};
 use super::{Change, Scope};
 use crate::tree_reader::READ_AHEAD;
 
+/// However little memory there is, one path of pages through a tree must fit.
+const FEWEST_FILES: usize = 8_192;
+
 #[derive(Default)]
 pub(super) struct Witnesses {
     /// The files that stay live.
@@ -28,7 +31,7 @@ impl Witnesses {
         trees: BTreeSet<MetarangeId>,
         most_files: usize,
     ) -> Result<Self> {
-        let mut witnesses = Self { most_files, ..Self::default() };
+        let mut witnesses = Self { most_files: most_files.max(FEWEST_FILES), ..Self::default() };
         witnesses.read(scope, trees).await?;
         Ok(witnesses)
     }
