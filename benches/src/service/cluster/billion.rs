@@ -31,8 +31,21 @@ pub(in crate::service) async fn measure(figures: &mut Figures) -> anyhow::Result
     let sizes: Vec<Layout> =
         sizes.split_whitespace().map(str::parse).collect::<Result<_, _>>().context("SIZES")?;
     let largest_real: Layout = variable("REAL", "100M").parse().context("REAL")?;
+    let is_only_move = match &*variable("OPERATIONS", "all") {
+        "all" => false,
+        "mv" => true,
+        other => anyhow::bail!("OPERATIONS must be 'all' or 'mv', not '{other}'"),
+    };
     let (mut report, mut failed) = (Report::new(figures), Vec::new());
     for layout in sizes {
+        report.tree = format!("{layout}_{}", Kind::Thinned.name());
+        if let Err(error) = Box::pin(packed_move::measure(&mut report, layout)).await {
+            eprintln!("{}: {error:#}", report.tree);
+            failed.push(report.tree.clone());
+        }
+        if is_only_move {
+            continue;
+        }
         let real = (layout.objects <= largest_real.objects).then_some(Kind::Real);
         for kind in real.into_iter().chain([Kind::Thinned, Kind::Uploaded]) {
             report.tree = format!("{layout}_{}", kind.name());
@@ -52,9 +65,5 @@ async fn measure_tree(report: &mut Report<'_>, layout: Layout, kind: Kind) -> an
     let started = Instant::now();
     let repository = Box::pin(Repository::make(layout, kind)).await.context("cannot make the repository")?;
     eprintln!("{}: {} ranges, made in {:.0?}", report.tree, repository.ranges, started.elapsed());
-    Box::pin(operations::measure(report, &repository, kind)).await?;
-    if kind == Kind::Thinned {
-        Box::pin(packed_move::measure(report, &repository)).await?;
-    }
-    Ok(())
+    Box::pin(operations::measure(report, &repository, kind)).await
 }

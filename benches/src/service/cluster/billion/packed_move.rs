@@ -11,11 +11,12 @@ use super::thin_ranges::ThinRanges;
 const ROUNDS: usize = 5;
 
 /// Moves the table back and forth, and packs each move on a new node.
-pub(super) async fn measure(report: &mut Report<'_>, repository: &Repository) -> anyhow::Result<()> {
+pub(super) async fn measure(report: &mut Report<'_>, layout: Layout) -> anyhow::Result<()> {
+    let repository = Box::pin(Repository::empty(layout)).await?;
     let (node, calls) = repository.new_node().await?;
     let mut trees = Vec::new();
     for is_moved in [true, false] {
-        let layout = Layout { is_moved, ..repository.layout };
+        let layout = Layout { is_moved, ..layout };
         let writer = calls.tree_writer(&repository.cluster, layout)?;
         trees.push(writer.thinned(&mut ThinRanges::new(layout)).await?.0);
     }

@@ -40,8 +40,8 @@ pub(super) struct Repository {
 }
 
 impl Repository {
-    /// Makes the repository. A thinned one is also collected and packed, by a node in this process that can read all its ranges.
-    pub(super) async fn make(layout: Layout, kind: Kind) -> anyhow::Result<Self> {
+    /// Makes the repository without a tree.
+    pub(super) async fn empty(layout: Layout) -> anyhow::Result<Self> {
         let folder = tempfile::Builder::new().prefix("braid-benches-").tempdir()?;
         let mut cluster = Cluster::start_in(Some(folder.path())).await?;
         cluster.s3.set(Settings::instant())?;
@@ -49,7 +49,16 @@ impl Repository {
         let client = cluster.local_node(stores(&cluster.s3))?;
         let (tiny, large) = (Calls::new(&client, TINY)?, Calls::new(&client, LARGE)?);
         tiny.commit_tree(tiny.create(&cluster, layout).await?.real(0..1).await?.0).await?;
-        let (writer, mut thin) = (large.create(&cluster, layout).await?, ThinRanges::new(layout));
+        large.create(&cluster, layout).await?;
+        Ok(Self { cluster, layout, ranges: 0, _bucket: folder })
+    }
+
+    /// Makes the repository. A thinned one is also collected and packed, by a node in this process that can read all its ranges.
+    pub(super) async fn make(layout: Layout, kind: Kind) -> anyhow::Result<Self> {
+        let Self { cluster, _bucket: folder, .. } = Box::pin(Self::empty(layout)).await?;
+        let large = Calls::new(&cluster.local_node(stores(&cluster.s3))?, LARGE)?;
+        let writer = large.tree_writer(&cluster, layout)?;
+        let mut thin = ThinRanges::new(layout);
         thin.has_uploads = kind == Kind::Uploaded;
         let (tree, ranges) = match kind {
             Kind::Real => writer.real(0..layout.objects).await?,
