@@ -198,6 +198,7 @@ impl Settings {
         Self {
             tree_format: TreeFormat::version(FORMAT_VERSION).map(tiny),
             fold_entries: 5,
+            gc_buffer_rows: self.gc_buffer_rows.min(64),
             pack_prefix_paths: 2,
             flatten_entries: 0,
             ..self

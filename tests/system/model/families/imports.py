@@ -1,5 +1,7 @@
 """Objects whose data is outside their repository's storage."""
 
+from contextlib import contextmanager
+
 from harness import BUCKET
 
 from ..expectations import expect, expect_equal
@@ -14,13 +16,21 @@ RUNNING, FINISHED = 1, 2
 
 @step(2)
 def import_prefix(world):
+    with importing(world, world.node()):
+        pass
+
+
+@contextmanager
+def importing(world, node):
+    """Starts an import on this node, and waits for it after the block."""
     repository, branch = world.branch()
     directory, uri = world.choose(DIRECTORIES), f"s3://{BUCKET}/{world.unique('external')}/"
     files = {name: new_data(world) for name in ("x", "sub/z")}
     for name, data in files.items():
         world.bucket.send("PUT", uri + name, data)
     source = {"kind": "IMPORT_SOURCE_KIND_PREFIX", "uri": uri, "destination": directory}
-    started = world.node().call("StartImport", repository, branch=branch.name, sources=[source])
+    started = node.call("StartImport", repository, branch=branch.name, sources=[source])
+    yield
 
     def ended():
         job = world.node().call("GetImport", repository, id=started.id)
