@@ -82,7 +82,6 @@ impl IncrementalWriter {
     }
 
     /// Waits until a lane has taken a step, and returns the totals so far; `None` if no row was left.
-    #[boxed]
     pub async fn write_part(&mut self) -> Result<Option<&Manifest>> {
         self.start_lanes().await?;
         let Some(ended) = self.running.join_next().await else { return Ok(None) };

@@ -11,10 +11,6 @@
 use braid_catalog::Permit;
 use braid_objects::{ObjectError, ObjectStore};
 use braid_types::{Code, Error};
-use futures::future::try_join_all;
-
-/// Number of files of backups that are deleted concurrently.
-const DELETED_AT_ONCE: usize = 32;
 
 /// Deletes one batch of files in a folder of backups.
 pub(crate) async fn delete_backup_files(
@@ -22,13 +18,9 @@ pub(crate) async fn delete_backup_files(
     store: &dyn ObjectStore,
     keys: &[String],
 ) -> Result<(), Error> {
-    for keys in keys.chunks(DELETED_AT_ONCE) {
-        let deletions: Vec<_> = keys.iter().map(|key| store.delete(key)).collect();
-        try_join_all(deletions)
-            .await
-            .map_err(|error| Error::new(Code::Unavailable, error.key(), error.to_string()))?;
-    }
-    Ok(())
+    let failed = |code, error: &ObjectError| Error::new(code, error.key(), error.to_string());
+    let refused = store.delete_many(keys).await.map_err(|error| failed(Code::Unavailable, &error))?;
+    refused.first().map_or(Ok(()), |error| Err(failed(Code::PreconditionFailed, error)))
 }
 
 /// Aborts a multipart upload that its client has abandoned.
