@@ -287,8 +287,8 @@ pub struct Context {
     pub(crate) namespace_leases: NamespaceLeases,
     /// Whether the store is known to have data format 4, so that no earlier release uses it.
     pub(crate) has_newest_format: Arc<AtomicBool>,
-    /// Whether the store is known to have data format 5, in which moves can share a layer.
-    pub(crate) groups_moves: Arc<AtomicBool>,
+    /// Whether the store is known to have data format 5, so that no release before 0.5 uses it.
+    pub(crate) has_format_5: Arc<AtomicBool>,
     pub(crate) read_leases: ReadLeases,
     pub(crate) owners: Owners,
     pub(crate) opened_refs: Arc<OpenedRefs>,
@@ -358,7 +358,7 @@ impl Context {
             clock: parts.kv.clock(),
             holder: Holder::random(&*parts.random),
             has_newest_format: Arc::default(),
-            groups_moves: Arc::default(),
+            has_format_5: Arc::default(),
             hints: Hints::new(settings.fold_layers),
             merge_pool: merge_memory::merge_pool(&pool, settings.merge_budget),
             pool,

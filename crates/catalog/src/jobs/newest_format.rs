@@ -37,9 +37,10 @@ impl Context {
         .await
     }
 
-    /// Lets the moves of one transaction share a layer. Call it only for a store with data format 5 or later.
-    pub fn begin_grouping_moves(&self) {
-        self.groups_moves.store(true, Ordering::Relaxed);
+    /// Turns on layers of several moves, the queues of the clean-up, prefix packs and imports from inventories.
+    /// Call it only for a store with data format 5 or later.
+    pub fn use_format_5(&self) {
+        self.has_format_5.store(true, Ordering::Relaxed);
     }
 
     /// Notes that every move of a ref is in the reflog from now on. Call it only for a store with data format 5 or later. It is

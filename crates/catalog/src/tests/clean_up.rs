@@ -15,7 +15,7 @@ use crate::transaction::attempt::finish;
 async fn in_format_5() -> Lake {
     let lake = Lake::new().await;
     lake.catalog.use_newest_format().await.unwrap();
-    lake.catalog.begin_grouping_moves();
+    lake.catalog.use_format_5();
     lake
 }
 
@@ -102,7 +102,7 @@ async fn the_keys_of_earlier_releases_are_written_until_format_5_and_read_afterw
     commit_files(&lake, "b", 1).await;
     lake.clean_up().await;
     assert_eq!((rows(&lake, b"it").await, rows(&lake, b"if").await, rows(&lake, b"i").await), (1, 1, 2));
-    lake.catalog.begin_grouping_moves();
+    lake.catalog.use_format_5();
     for _ in 0..2 {
         wait_for_fences(&lake);
         assert_eq!(lake.clean_up().await.fences, 1);
@@ -131,7 +131,7 @@ async fn a_token_that_a_slow_clock_has_dated_is_found_within_an_hour() {
 async fn a_crash_at_any_step_leaves_no_row_behind_and_loses_no_event() {
     for step in 1.. {
         let lake = in_format_5().await.restarted_with(|settings| settings.small_token_rows = 8);
-        lake.catalog.begin_grouping_moves();
+        lake.catalog.use_format_5();
         lake.fill("main", "large/", 5).await;
         lake.commit("main").await;
         commit_files(&lake, "a", 1).await;

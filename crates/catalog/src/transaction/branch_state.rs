@@ -101,7 +101,7 @@ impl Context {
         what: PendingDeletion,
         record: &DroppedToken,
     ) {
-        let is_dated = self.groups_moves.load(Ordering::Relaxed);
+        let is_dated = self.has_format_5.load(Ordering::Relaxed);
         txn.put(if is_dated { what.dated_key(record.at) } else { what.key() }, record.encode());
     }
 }

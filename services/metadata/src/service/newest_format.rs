@@ -26,7 +26,7 @@ impl Service {
         self.shared_work_begun.get_or_try_init(begin).await.map(|()| true)
     }
 
-    /// Begins the reflog and the grouping of moves, unless a release without them can still use the store. A failure is logged, and the
+    /// Begins the reflog and the rest of data format 5, unless an earlier release can still use the store. A failure is logged, and the
     /// next call tries again.
     #[boxed]
     pub(crate) async fn begin_reflog(&self) {
@@ -36,7 +36,7 @@ impl Service {
             {
                 return Ok(());
             }
-            self.catalog.begin_grouping_moves();
+            self.catalog.use_format_5();
             self.reflog_begun.get_or_try_init(|| self.catalog.begin_reflog()).await.copied()
         };
         if let Err(error) = begin.await {

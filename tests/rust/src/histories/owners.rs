@@ -86,7 +86,7 @@ async fn calls_per_request(count: usize, has_owners: bool) -> [f64; 2] {
         fill(&nodes[0], &format!("{}/", name(client, 0))).await;
     }
     ask(&nodes[0], Ask::Commit { branch: TRUNK.into() }, "commit").await;
-    nodes.iter().for_each(|node| node.catalog.begin_grouping_moves());
+    nodes.iter().for_each(|node| node.catalog.use_format_5());
     take();
     let next = |from: &str| {
         let (client, round) = from.rsplit_once('-').unwrap();

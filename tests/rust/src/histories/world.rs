@@ -182,7 +182,7 @@ impl World {
         if has_newest_format {
             // A fault leaves only the rows for background tasks unwritten, as it can when a server starts.
             catalog.use_newest_format().await.ok();
-            catalog.begin_grouping_moves();
+            catalog.use_format_5();
         }
         let dead = CancellationToken::new();
         self.network.connect(&address, &catalog, &dead);

@@ -123,7 +123,7 @@ impl Context {
 
     /// A server of an earlier release would take such an import over, and list the bucket.
     fn check_inventories_allowed(&self, manifest: &str) -> Result<()> {
-        if self.groups_moves.load(Ordering::Relaxed) {
+        if self.has_format_5.load(Ordering::Relaxed) {
             return Ok(());
         }
         let message = "an import from an inventory needs data format 5: upgrade all servers, and run `braid kv upgrade`";

@@ -207,7 +207,7 @@ impl Packer {
         let ref_changes = load_feed_head(&snapshot, &repository.id).await?.ref_changes;
         // A wrong value, which an earlier release has let through, must not stop GC.
         let wants_prefixes = allows_prefix_rows(&load_metadata(&snapshot, repository).await?).unwrap_or(true);
-        let adds_prefixes = wants_prefixes && context.groups_moves.load(Ordering::Relaxed);
+        let adds_prefixes = wants_prefixes && context.has_format_5.load(Ordering::Relaxed);
         drop(snapshot);
         let mut rest = &unpacked[..];
         self.report(packs.manifest(), rest);

@@ -118,7 +118,7 @@ impl<'a> Draft<'a> {
     fn shared_layer(&self, layers: &[Layer]) -> Option<Layer> {
         let BranchSnapshot { context, branch, .. } = &self.scene;
         let may_share =
-            self.pushed > 0 && context.groups_moves.load(Ordering::Relaxed) && branch.moves() < MOST_MOVES;
+            self.pushed > 0 && context.has_format_5.load(Ordering::Relaxed) && branch.moves() < MOST_MOVES;
         match (branch.sealed.last(), layers) {
             (Some(newest), [layer]) if may_share => newest.layer.followed_by(layer),
             _ => None,

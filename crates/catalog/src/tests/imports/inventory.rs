@@ -75,7 +75,7 @@ fn request() -> ImportRequest {
 
 impl Lake {
     async fn start_from(&self, inventory: &Inventory) -> ImportId {
-        self.catalog.begin_grouping_moves();
+        self.catalog.use_format_5();
         self.catalog.start_import(&repo(), &request(), inventory, &self.by()).await.unwrap()
     }
 
@@ -173,7 +173,7 @@ async fn an_inventory_needs_the_newest_data_format_and_one_prefix() {
         lake.catalog.start_import(&repo(), &import, &*inventory, &lake.by()).await.unwrap_err().code()
     };
     assert_eq!(refusal(request()).await, Code::PreconditionFailed);
-    lake.catalog.begin_grouping_moves();
+    lake.catalog.use_format_5();
     for sources in [vec![object("s3://bucket/a", "a")], vec![directory("s3://bucket/", "a/"); 2]] {
         assert_eq!(refusal(ImportRequest { sources, ..request() }).await, Code::InvalidArgument);
     }
