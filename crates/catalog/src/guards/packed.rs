@@ -5,7 +5,7 @@ use braid_boxed::boxed;
 use braid_files::is_damage;
 use braid_kv::Transaction;
 use braid_packs::{Manifest, Packs, PathSpan};
-use braid_types::{CommitId, Error, Result};
+use braid_types::{Code, CommitId, Error, Result};
 
 use crate::context::Context;
 use crate::graph::{Ancestry, Fork, Search, merge_base, merge_base_while};
@@ -190,7 +190,8 @@ fn emptied(manifest: &Manifest) -> PacksRecord {
 }
 
 fn irreplaceable(repository: &RepositoryRecord, error: &Error) -> Error {
-    if !is_damage(error) {
+    // That includes the tree of a witness.
+    if error.code() != Code::Corrupt {
         return error.clone();
     }
     let name = &repository.name;

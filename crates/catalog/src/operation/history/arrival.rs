@@ -6,10 +6,9 @@
 use std::cmp::Reverse;
 
 use braid_boxed::boxed;
-use braid_files::is_damage;
 use braid_packs::{Extent, Packs, PathSpan, Position, PrefixRow, Touch, version_of};
 use braid_tree::{RangeStore, Record, key_after, lookup};
-use braid_types::{Commit, CommitId, Entry, IdentityHasher, RefExpression, Result, Time, inline};
+use braid_types::{Code, Commit, CommitId, Entry, IdentityHasher, RefExpression, Result, Time, inline};
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 
@@ -87,13 +86,13 @@ impl Context {
 }
 
 impl Search<'_> {
-    /// Returns `None` if there are no packs, or if they are damaged.
+    /// Returns `None` if there are no packs, or if they or the tree of a witness are damaged.
     async fn with_packs(&self, known: Option<(CommitId, Time)>) -> Result<Option<Time>> {
         let found = match self.context.open_packs(self.reads, self.object.repository, &[self.span()]).await {
             Ok(Some(packs)) => self.run(Some(&packs), known).await.map(Some),
             other => other.map(|_| None),
         };
-        found.or_else(|error| if is_damage(&error) { Ok(None) } else { Err(error) })
+        found.or_else(|error| if error.code() == Code::Corrupt { Ok(None) } else { Err(error) })
     }
 
     /// `known` is the result for a former head, which holds unless the path has changed since.

@@ -180,7 +180,7 @@ async fn packs_that_are_rebuilt_during_a_quarantine_never_need_its_trees() {
 }
 
 #[tokio::test]
-async fn wherever_gc_is_stopped_no_row_loses_its_witness() {
+async fn wherever_gc_is_stopped_no_witness_is_in_quarantine() {
     for step in 0.. {
         let bucket = new_bucket().await;
         let lake = &bucket.lake;
@@ -194,10 +194,9 @@ async fn wherever_gc_is_stopped_no_row_loses_its_witness() {
         assert_eq!(blame(lake, "a/").await, Ok(vec![changed, added]), "at step {step}");
         if lake.try_content(&added.to_hex()).await.is_err() {
             assert_eq!(rows(lake).await, ["+a/ 1"], "at step {step}");
-        }
-        if is_finished {
             break;
         }
+        assert!(!is_finished, "the commit has not expired");
     }
 }
 
