@@ -59,11 +59,8 @@ def revert(client: Client, branch: str) -> None:
 
 
 def preview(client: Client, branch: str) -> None:
-    once(
-        client,
-        "Preview",
-        change={"merge": client.request("Merge", source="theirs", destination=branch, strategy=SOURCE_WINS)},
-    )
+    change = {"repository": "lake", "source": "theirs", "destination": branch, "strategy": SOURCE_WINS}
+    once(client, "Preview", change={"merge": change})
 
 
 def list_conflicts(client: Client, branch: str) -> None:
