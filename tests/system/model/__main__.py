@@ -22,7 +22,7 @@ from .world import NotNow, World
 
 # The families and steps that move the bucket's clock, or empty the bucket.
 NEED_LOCAL_S3 = {"clock", "deadlines", "express", "kills", "recovery", "revocations", "skew"}
-NEED_LOCAL_S3 |= {"collect_after_mistakes", "collect_with_damaged_metadata", "lost_workers"}
+NEED_LOCAL_S3 |= {"collect_after_mistakes", "resumed_backups", "collect_with_damaged_metadata", "lost_workers"}
 
 
 def take_step(world, step):
