@@ -13,12 +13,11 @@ use super::idle_branches::{IdleBranch, OnExpiry};
 use super::job::{BATCH_ROWS, Job};
 use super::mark::Marker;
 use super::roots::Roots;
-use super::sweep::{BATCH, Sweep};
+use super::sweep::{BATCH, Sweep, ledger_keys};
 use crate::context::Context;
 use crate::guards::deletion::{DeletionGuard, FileUsage};
 use crate::jobs::retries::check_run;
 use crate::model::request_context::RequestContext;
-use crate::ports::storage::Folder;
 use crate::record::gc::{Expiry, GcKey};
 use crate::record::gc_run::{GcRun, Phase};
 use crate::record::{Row, packs};
@@ -126,7 +125,8 @@ impl Collection<'_> {
         for names in unused.chunks(BATCH) {
             // A run that has lost its lease may have listed the files of the next.
             self.job.save_progress().await?;
-            self.job.guard().permit(FileUsage::Unreferenced).await?.delete_files(Folder::Gc, names).await?;
+            let permit = self.job.guard().permit(FileUsage::Unreferenced).await?;
+            permit.delete_objects(self.marker.store, ledger_keys(names)).await?;
         }
         Ok(())
     }

@@ -25,7 +25,7 @@ pub(super) struct Bucket {
     /// The write time of each object, by its full address.
     pub(super) objects: Mutex<BTreeMap<String, Time>>,
     pub(super) listed: Mutex<Vec<String>>,
-    /// The number of keys in each deletion.
+    /// The number of keys in each deletion of trees or data.
     pub(super) batches: Mutex<Vec<usize>>,
     /// An object that cannot be deleted.
     pub(super) locked: Mutex<Option<String>>,
@@ -157,6 +157,13 @@ impl DataStore for Bucket {
 
     async fn delete(&self, _: &str, keys: Vec<String>) -> Result<Vec<Error>> {
         let mut refused = Vec::new();
+        if keys.iter().all(|key| key.starts_with(Folder::Gc.key())) {
+            self.lake.world.fuse.step()?;
+            for key in &keys {
+                self.lake.world.ranges.folder(Folder::Gc).files.lock().remove(&key[Folder::Gc.key().len()..]);
+            }
+            return Ok(refused);
+        }
         self.batches.lock().push(keys.len());
         for key in keys {
             if self.locked.lock().as_ref() == Some(&key) {
