@@ -70,3 +70,8 @@ impl Backend {
         }
     }
 }
+
+/// Returns the steps at which a test crashes: all of them in memory, and every `stride`th on a slower store.
+pub(super) fn crash_steps(stride: usize) -> impl Iterator<Item = i64> {
+    (1..).step_by(if Backend::chosen() == Backend::Memory { 1 } else { stride })
+}

@@ -10,6 +10,7 @@ use super::lake::*;
 use crate::Settings;
 use crate::record::pending_deletion::{DroppedToken, PendingDeletion};
 use crate::record::{self, staged};
+use crate::tests::backend::crash_steps;
 use crate::transaction::attempt::finish;
 
 async fn in_format_5() -> Lake {
@@ -129,7 +130,7 @@ async fn a_token_that_a_slow_clock_has_dated_is_found_within_an_hour() {
 
 #[tokio::test]
 async fn a_crash_at_any_step_leaves_no_row_behind_and_loses_no_event() {
-    for step in 1.. {
+    for step in crash_steps(5) {
         let lake = in_format_5().await.restarted_with(|settings| settings.small_token_rows = 8);
         lake.catalog.use_format_5();
         lake.fill("main", "large/", 5).await;

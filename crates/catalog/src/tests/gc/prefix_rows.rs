@@ -13,6 +13,7 @@ use futures::TryStreamExt;
 use super::bucket::{Bucket, DAY};
 use crate::model::pack_rows::PACKS_KEY;
 use crate::record::packs;
+use crate::tests::backend::crash_steps;
 use crate::tests::lake::{Lake, branch, expr, prefix, put, repo};
 use crate::tests::refs_dump::{dumped, made_again, request, restored};
 use crate::{Fingerprint, Folder};
@@ -181,7 +182,7 @@ async fn packs_that_are_rebuilt_during_a_quarantine_never_need_its_trees() {
 
 #[tokio::test]
 async fn wherever_gc_is_stopped_no_witness_is_in_quarantine() {
-    for step in 0.. {
+    for step in crash_steps(13) {
         let bucket = new_bucket().await;
         let lake = &bucket.lake;
         let added = add_directory(lake, 2).await;

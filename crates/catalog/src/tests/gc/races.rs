@@ -19,7 +19,7 @@ use crate::operation::heads::commit_set::{SetAction, SetMember};
 use crate::operation::heads::commit_tree::CommitTree;
 use crate::record::gc::{Condemnation, GcKey};
 use crate::record::{self, Row};
-use crate::tests::backend::Backend;
+use crate::tests::backend::crash_steps;
 use crate::tests::lake::{Lake, branch, expr, repo};
 use crate::tests::refs_dump::{dumped, made_again, request, restored};
 use crate::tests::world::World;
@@ -27,7 +27,7 @@ use crate::transaction::attempt::finish;
 
 /// Every step in memory; some of them on the slower stores.
 pub(super) fn steps(stride: usize) -> impl Iterator<Item = i64> {
-    (1..10_000).step_by(if matches!(Backend::chosen(), Backend::Memory) { 1 } else { stride })
+    crash_steps(stride).take_while(|step| *step < 10_000)
 }
 
 async fn collect_now(bucket: Arc<Bucket>) {

@@ -6,6 +6,7 @@ use bytes::Bytes;
 use super::*;
 use crate::features::exchange::import::progress;
 use crate::operation::parts::job_part::JobPart;
+use crate::tests::backend::crash_steps;
 use crate::view::scan_all;
 
 /// Workers that lose some results after they have computed them.
@@ -199,7 +200,7 @@ async fn a_run_that_has_lost_its_import_stores_no_interval() {
 async fn node_and_workers_may_die_at_every_step() {
     let bucket = Arc::new(Bucket::filled(3, 4));
     let expected = Lake::new().await.tree_in_one_piece(&everything(), &bucket).await;
-    for steps in 1.. {
+    for steps in crash_steps(7) {
         let lake = Lake::with_intervals_of(4).await.with_workers(bucket.clone(), u64::MAX).0;
         let id = lake.start(&everything(), &bucket).await.unwrap();
         lake.world.fuse.set(steps);

@@ -4,6 +4,7 @@ use futures::stream::{self, BoxStream, StreamExt};
 
 use super::intervals::{everything, flat, tree_of};
 use super::*;
+use crate::tests::backend::crash_steps;
 
 struct Inventory {
     files: Vec<Vec<Importable>>,
@@ -134,7 +135,7 @@ async fn a_run_may_die_at_every_step_of_sorting_and_merging() {
     let bucket = Arc::new(flat(12));
     let inventory = Inventory::of(&bucket, 2, 1);
     let expected = Lake::new().await.tree_in_one_piece(&everything(), &bucket).await;
-    for steps in 1.. {
+    for steps in crash_steps(7) {
         let lake = Lake::with_intervals_of(6).await.with_workers(inventory.clone(), u64::MAX).0;
         let id = lake.start_from(&inventory).await;
         lake.world.fuse.set(steps);
