@@ -49,7 +49,7 @@ def measure(name: str, braid: str, source: Source, part: str, workers: int) -> R
             quotas.limit(setting("QUOTA", 20) / 100)
             before = [server.cpu_seconds() for server in servers]
             began = time.monotonic()
-            said = cluster.command(node, key, "import", PREFIX, "braid://lake/main/", "--json", *OPTIONS[part])
+            said = cluster.command(node, key, "import", PREFIX, "braid://lake/main/", "-o", "json", *OPTIONS[part])
             seconds = time.monotonic() - began
             used = [server.cpu_seconds() - earlier for server, earlier in zip(servers, before, strict=True)]
             quotas.limit(None)
