@@ -11,6 +11,7 @@ use braid_wire::proto::ComputePartResponse;
 use bytes::Bytes;
 use futures::Stream;
 use tokio::time::timeout;
+use tokio_util::task::AbortOnDropHandle;
 use tonic::Status;
 use tracing::{Instrument, Span};
 
@@ -26,7 +27,7 @@ pub(crate) type ComputedPart = Pin<Box<dyn Stream<Item = Result<ComputePartRespo
 /// Computes parts of trees.
 #[boxed]
 pub trait Computer: Send + Sync + 'static {
-    /// Computes a part.
+    /// Computes a part. It must not keep the runtime from running other tasks.
     async fn compute(&self, task: Bytes) -> Result<Bytes, Error>;
 }
 
@@ -34,10 +35,12 @@ pub trait Computer: Send + Sync + 'static {
 pub(crate) fn answer(computer: Arc<dyn Computer>, task: Bytes) -> ComputedPart {
     let span = Span::current();
     Box::pin(try_stream! {
-        let mut computing = computer.compute(task).instrument(span);
+        // In this task, a long stretch of computing would hold back the heartbeats, and the node would repeat the work.
+        let work = async move { computer.compute(task).await };
+        let mut computing = AbortOnDropHandle::new(tokio::spawn(work.instrument(span)));
         let mut part = loop {
             match timeout(HEARTBEAT_INTERVAL, &mut computing).await {
-                Ok(part) => break part.map_err(|error| Status::internal(error.to_string()))?,
+                Ok(part) => break part.map_err(internal)?.map_err(internal)?,
                 Err(_) => yield ComputePartResponse::default(),
             }
         };
@@ -46,4 +49,37 @@ pub(crate) fn answer(computer: Arc<dyn Computer>, task: Bytes) -> ComputedPart {
             yield ComputePartResponse { part: piece };
         }
     })
+}
+
+fn internal(error: impl std::fmt::Display) -> Status {
+    Status::internal(error.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Barrier;
+
+    use futures::TryStreamExt;
+
+    use super::*;
+
+    struct Blocked(Barrier);
+
+    #[boxed]
+    impl Computer for Blocked {
+        async fn compute(&self, task: Bytes) -> Result<Bytes, Error> {
+            tokio::task::block_in_place(|| self.0.wait());
+            Ok(task)
+        }
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+    async fn heartbeats_go_on_while_a_computation_does_not_yield() {
+        let computer = Arc::new(Blocked(Barrier::new(2)));
+        let mut responses = answer(computer.clone(), Bytes::from("part"));
+        assert_eq!(responses.try_next().await.unwrap(), Some(ComputePartResponse::default()));
+        computer.0.wait();
+        let rest: Vec<_> = responses.map_ok(|response| response.part).try_collect().await.unwrap();
+        assert_eq!(rest.concat(), b"part");
+    }
 }

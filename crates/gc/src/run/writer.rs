@@ -76,7 +76,7 @@ impl Output {
         if part.end >= 16 * self.files.block_rows().max(10).pow(2) as u64 {
             self.flush().await?;
         }
-        // Heartbeats are sent only while the work waits.
+        // A run renews its lease only while the work waits.
         tokio::task::yield_now().await;
         Ok((part, number))
     }

@@ -9,6 +9,7 @@ use braid_types::Result;
 use bytes::Bytes;
 
 use crate::service::Metadata;
+use crate::service::blocking::may_block;
 
 /// Number of parts of a large tree per worker, so that a slow or lost worker delays little.
 const PARTS_PER_WORKER: usize = 2;
@@ -44,7 +45,7 @@ impl PartComputer {
     /// If a store fails, or the other process runs a different version of Braid.
     #[boxed]
     pub async fn compute(&self, task: Bytes) -> Result<Bytes> {
-        self.catalog.compute_task(task, Arc::clone(&self.store)).await
+        may_block(self.catalog.compute_task(task, Arc::clone(&self.store))).await
     }
 }
 
