@@ -181,6 +181,17 @@ async fn a_transaction_over_a_limit_is_refused_before_anything_is_sent() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_large_value_before_many_small_ones_stays_within_the_memory_quota() {
+    let cluster = small_cluster().await;
+    let write_batch_bytes = Settings::default().write_batch_bytes;
+    let client = client_with(&cluster, Settings { write_batch_bytes, ..settings() }).await;
+    let mut txn = begin(&client).await;
+    txn.put(b("a"), vec![0; 300 << 10].into());
+    (0..1_000).for_each(|number| txn.put(format!("b{number}").into(), b("")));
+    committed(txn).await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn no_write_is_sent_for_an_old_transaction() {
     let cluster = small_cluster().await;
     let transaction_age = Duration::from_millis(1);

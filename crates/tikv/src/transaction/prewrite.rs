@@ -189,7 +189,7 @@ impl Prewrite<'_> {
         PrewriteRequest {
             use_async_commit: is_async,
             secondaries: self.secondaries.as_ref().filter(|_| has_primary()).cloned().unwrap_or_default(),
-            mutations: mutations.to_vec(),
+            mutations: in_order_for_quota(mutations),
             primary_lock: self.primary.clone(),
             start_version: self.start.into(),
             lock_ttl: match is_async {
@@ -253,6 +253,18 @@ impl Prewrite<'_> {
         };
         Ok(Conflict { key: self.core.keyspace.leave(&key), reason })
     }
+}
+
+/// Returns the mutations, beginning with one of at most their mean size.
+///
+/// TiKV charges its memory quota with their number times the size of the first. With a large one there, it would be busy for ever.
+fn in_order_for_quota(mutations: &[Mutation]) -> Vec<Mutation> {
+    let size = |mutation: &Mutation| mutation.key.len() + mutation.value.len();
+    let total: usize = mutations.iter().map(size).sum();
+    let first = mutations.iter().position(|mutation| size(mutation) * mutations.len() <= total);
+    let mut ordered = mutations.to_vec();
+    ordered.rotate_left(first.unwrap_or_default());
+    ordered
 }
 
 /// Converts a lock wait timeout to a conflict.

@@ -17,6 +17,8 @@ use crate::testing::region_error;
 
 /// Largest write that is replicated as one, in bytes: `raft-entry-max-size`.
 const MAX_ENTRY: usize = 8 << 20;
+/// Memory for the commands in progress, in bytes: `storage.memory-quota`.
+const MEMORY_QUOTA: usize = 256 << 20;
 
 impl StoreCall for PrewriteRequest {
     const CALL: Call = Call::KvPrewrite;
@@ -47,6 +49,11 @@ impl StoreCall for PrewriteRequest {
     }
 
     fn apply(self, site: &mut Site<'_>) -> PrewriteResponse {
+        // TiKV estimates the size of a list from its first item.
+        let first = self.mutations.first().map_or(0, |sent| sent.key.len() + sent.value.len());
+        if first * self.mutations.len() > MEMORY_QUOTA {
+            return PrewriteResponse::refused(region_error::scheduler_is_busy());
+        }
         // Each lock repeats the primary key.
         let lock = self.primary_lock.len();
         let size = self.mutations.iter().map(|sent| sent.key.len() + sent.value.len() + lock).sum();

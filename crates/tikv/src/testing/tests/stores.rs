@@ -109,6 +109,16 @@ async fn a_write_that_is_too_large_is_refused() {
 }
 
 #[tokio::test]
+async fn the_memory_quota_takes_each_mutation_to_be_as_large_as_the_first() {
+    let world = World::of_two_regions().await;
+    let mut request = PrewriteRequest { context: world.context("a").await, ..put("a", 10) };
+    request.mutations[0].value = vec![0; 300 << 10].into();
+    request.mutations.resize(1_000, put("b", 10).mutations.remove(0));
+    let answer = world.leader("a").await.kv_prewrite(request).await.unwrap().into_inner();
+    assert!(answer.region_error.unwrap().server_is_busy.is_some());
+}
+
+#[tokio::test]
 async fn a_new_leader_commits_after_what_readers_of_the_old_one_saw() {
     let world = World::of_two_regions().await;
     let start = world.cluster.timestamp();
