@@ -34,7 +34,9 @@ pub use features::checks::runs::RunFilter;
 pub use features::checks::trees::{CommitDiff, CommitFiles};
 pub use features::exchange::dump::{Dump, DumpEvent, Dumped};
 pub use features::exchange::import::record::{ImportChanges, ImportRecord, ImportState};
-pub use features::exchange::import::{ImportRequest, ImportStore, Importable, InventoryFile, InventoryStore};
+pub use features::exchange::import::{
+    ImportRequest, ImportStore, Importable, InventoryFile, InventoryManifest, InventoryStore,
+};
 pub use features::exchange::restore::{CreateOver, Restore, RestoreEvent, RestoreRequest, Restored};
 pub use features::feed::watch::WatchRequest;
 pub use features::feed::webhooks::{WebhookAuthor, WebhookHandle};

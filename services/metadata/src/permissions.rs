@@ -5,6 +5,7 @@ pub(crate) mod job_callers;
 pub(crate) mod needs;
 mod of_access_requests;
 mod of_file_requests;
+mod of_import_requests;
 mod of_requests;
 mod paths;
 mod ref_facts;

@@ -1,6 +1,6 @@
 //! The files `manifest.json` and `manifest.checksum`.
 
-use braid_types::Result;
+use braid_types::{Result, Time};
 use md5::{Digest, Md5};
 use serde::Deserialize;
 
@@ -9,6 +9,8 @@ use crate::error::invalid;
 
 /// The only version that AWS has published.
 const VERSION: &str = "2016-11-30";
+/// Its date in Unix seconds. An earlier creation time is a mistake, such as one of units.
+const VERSION_DATE: i64 = 1_480_464_000;
 
 /// What an inventory consists of.
 #[derive(Debug, Clone, Deserialize)]
@@ -18,6 +20,9 @@ pub struct Manifest {
     pub source_bucket: String,
     /// Its files.
     pub files: Vec<ManifestFile>,
+    /// Unix milliseconds, which AWS writes as text.
+    #[serde(default)]
+    creation_timestamp: serde_json::Value,
     version: String,
     file_format: String,
     file_schema: String,
@@ -62,6 +67,13 @@ impl Manifest {
             }
         }
         Ok(manifest)
+    }
+
+    /// Returns when the store began to make the inventory, if the manifest tells.
+    pub fn created(&self) -> Option<Time> {
+        let field = &self.creation_timestamp;
+        let milliseconds = field.as_i64().or_else(|| field.as_str()?.parse().ok())?;
+        Some(Time::from_seconds(milliseconds / 1000)).filter(|created| created.seconds >= VERSION_DATE)
     }
 
     /// Returns the names of the columns if the files are CSV. Parquet files name their own.

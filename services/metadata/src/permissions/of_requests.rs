@@ -2,14 +2,12 @@
 
 use braid_policy::{Action, EVERY_REF, Permission, Resource};
 use braid_types::{ObjectPath, RepositoryName, ResetScope};
-use braid_wire::{
-    self as wire, ApplyStep, HeadChange, ImportSourceKind, ListConflicts, Operation, SetMember,
-};
+use braid_wire::{self as wire, ApplyStep, HeadChange, ListConflicts, Operation, SetMember};
 
 use super::needs::{Name, Permissions, fixed, forwarded, needs};
 use super::to_move_hooks;
 use crate::service::requests as local;
-use crate::storage::inventories::{folder_of, has_dot_segment};
+use crate::storage::namespaces::has_dot_segment;
 
 fixed! {
     local::GetServerInfo => [ReadConfig: Installation];
@@ -551,51 +549,4 @@ impl Permissions for ListConflicts {
             .map(|side| Action::ListObjects.on(Resource::Within(repository.name(), side, "")))
             .into()
     }
-}
-
-impl Permissions for wire::StartImportWithOptions {
-    fn permissions(&self) -> Vec<Permission<'_>> {
-        import(self.repository.name(), self.branch.name(), &self.sources, self.commit.is_some())
-    }
-}
-
-impl Permissions for wire::StartInventoryImport {
-    fn permissions(&self) -> Vec<Permission<'_>> {
-        let sources = std::slice::from_ref(&self.source);
-        let mut needed = import(self.repository.name(), self.branch.name(), sources, self.commit.is_some());
-        needed.push(Action::ImportFromStorage.on(storage(folder_of(&self.manifest), true)));
-        needed
-    }
-}
-
-fn import<'a>(
-    repository: &'a str,
-    branch: &'a str,
-    sources: &'a [wire::ImportSource],
-    commits: bool,
-) -> Vec<Permission<'a>> {
-    let mut needed = Vec::new();
-    for source in sources {
-        needed.push(
-            Action::ImportFromStorage.on(storage(&source.uri, source.kind == ImportSourceKind::Prefix)),
-        );
-        match source.kind {
-            ImportSourceKind::Object => {
-                needed.push(Action::WriteObject.on(Resource::Object(
-                    repository,
-                    branch,
-                    &source.destination,
-                )));
-            }
-            // An import replaces the directory.
-            ImportSourceKind::Prefix => {
-                let directory = Resource::Prefix(repository, branch, &source.destination);
-                needed.extend([Action::WriteObject.on(directory), Action::DeleteObject.on(directory)]);
-            }
-        }
-    }
-    if commits {
-        needed.push(Action::CommitBranch.on(Resource::Ref(repository, branch)));
-    }
-    needed
 }

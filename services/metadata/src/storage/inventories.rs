@@ -6,7 +6,9 @@
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_catalog::{ImportSource, ImportStore, Importable, InventoryFile, InventoryStore};
+use braid_catalog::{
+    ImportSource, ImportStore, Importable, InventoryFile, InventoryManifest, InventoryStore,
+};
 use braid_objects::{ByteRange, MAX_PAGE, ObjectError, ObjectStore};
 use braid_tables::inventory::{Manifest, Object, ReadSpan, VerifiedFile, read_objects};
 use braid_types::{Code, Error, PathPrefix, Result};
@@ -17,7 +19,7 @@ use tokio::sync::mpsc;
 
 use crate::storage::audit_files::is_in_audit_log;
 use crate::storage::importable::source_error;
-use crate::storage::namespaces::{Namespaces, split_address};
+use crate::storage::namespaces::{Namespaces, has_dot_segment, split_address};
 
 /// Maximum size of a manifest, which has about 200 bytes for each file.
 const MANIFEST_BYTES: u64 = 8 << 20;
@@ -27,11 +29,6 @@ pub(crate) fn folder_of(manifest: &str) -> &str {
     let bucket_end = split_address(manifest).map_or(manifest.len(), |(_, key)| manifest.len() - key.len());
     let end = manifest.rmatch_indices('/').nth(1).map_or(0, |(slash, _)| slash + 1);
     &manifest[..end.max(bucket_end)]
-}
-
-/// Returns whether a store or a proxy might resolve an address to one with another prefix.
-pub(crate) fn has_dot_segment(address: &str) -> bool {
-    address.split(['/', '\\']).any(|part| part == "." || part == "..")
 }
 
 #[boxed]
@@ -48,7 +45,7 @@ impl InventoryStore for Namespaces {
         })
     }
 
-    async fn files(&self, address: &str, uri: &str) -> Result<Vec<InventoryFile>> {
+    async fn manifest(&self, address: &str, uri: &str) -> Result<InventoryManifest> {
         let json = self.read_small(address).await?;
         // AWS writes the checksum last.
         let checksum = self.read_small(&format!("{}checksum", address.trim_end_matches("json"))).await?;
@@ -70,7 +67,7 @@ impl InventoryStore for Namespaces {
             let csv_schema = manifest.csv_schema().map(str::to_owned);
             files.push(InventoryFile { address: named, size: file.size, md5: file.md5.clone(), csv_schema });
         }
-        Ok(files)
+        Ok(InventoryManifest { files, created: manifest.created() })
     }
 
     fn objects(

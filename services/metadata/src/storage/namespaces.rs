@@ -356,6 +356,11 @@ pub(crate) fn split_address(address: &str) -> Result<(&str, &str)> {
     })
 }
 
+/// Returns whether a store or a proxy might resolve an address to one with another prefix.
+pub(crate) fn has_dot_segment(address: &str) -> bool {
+    address.split(['/', '\\']).any(|part| part == "." || part == "..")
+}
+
 pub(crate) fn whole_address(namespace: &str, address: &str) -> String {
     upload_address_type(address).resolve(namespace, address).concat()
 }

@@ -120,6 +120,24 @@ async fn a_damaged_or_incomplete_inventory_is_refused_and_changes_nothing() {
 }
 
 #[tokio::test]
+async fn an_inventory_may_lack_only_objects_that_are_newer_than_it() {
+    let (node, client) = Node::with_lake().await;
+    let theirs = node.installation.stores.open(&"s3://theirs".parse::<StorageUri>().unwrap()).unwrap();
+    theirs.put("raw/other", "x".into(), PutOptions::default()).await.unwrap();
+    let written = theirs.head("raw/other").await.unwrap().last_modified;
+    let reports = Reports::of(&node);
+    let mut manifest = reports.write_rows("daily/data/1.csv.gz", &row("raw/filtered/a")).await;
+    for (created, is_refused) in
+        [(None, true), (Some(written / 1000), true), (Some(written + 1), true), (Some(written), false)]
+    {
+        manifest["creationTimestamp"] = json!(created.map(|seconds| format!("{seconds}000")));
+        reports.publish(&manifest).await;
+        let error = import(&client).await.error_message;
+        assert_eq!(error.map(|error| error.contains("'s3://theirs/raw/other'")), is_refused.then_some(true));
+    }
+}
+
+#[tokio::test]
 async fn an_inventory_must_be_where_an_import_may_read() {
     let (_node, client) = Node::with_lake().await;
     let own = client.get_repository(&lake()).await.unwrap().storage_namespace;

@@ -23,6 +23,7 @@
 
 mod builder;
 mod compare;
+mod coverage;
 mod cuts;
 mod fragment;
 mod gather;
@@ -49,7 +50,7 @@ use braid_kv::{Mode, ScanOptions};
 use braid_types::{BranchName, Code, Error, IdentityHasher, ImportId, RepositoryName, Result, limits};
 
 use self::record::{ImportRecord, ImportState};
-pub use self::store::{ImportStore, Importable, InventoryFile, InventoryStore};
+pub use self::store::{ImportStore, Importable, InventoryFile, InventoryManifest, InventoryStore};
 use crate::catalog::Catalog;
 use crate::context::Context;
 use crate::model::commit_text::CommitText;

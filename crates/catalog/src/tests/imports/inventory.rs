@@ -4,13 +4,19 @@ use futures::stream::{self, BoxStream, StreamExt};
 
 use super::intervals::{everything, flat, tree_of};
 use super::*;
+use crate::InventoryManifest;
 use crate::tests::backend::crash_steps;
+
+const CREATED: i64 = 2_000_000_000;
 
 struct Inventory {
     files: Vec<Vec<Importable>>,
     /// The error at the end of the last file.
     fault: Mutex<Option<Code>>,
     reads: AtomicU64,
+    /// What the bucket has beyond the rows.
+    others: Mutex<Vec<Importable>>,
+    listings: AtomicU64,
 }
 
 impl Inventory {
@@ -26,7 +32,13 @@ impl Inventory {
             rows.sort_by_cached_key(|_| random.bytes::<4>());
         }
         let files = rows.chunks(rows.len().div_ceil(files).max(1)).map(<[_]>::to_vec).collect();
-        Arc::new(Self { files, fault: Mutex::default(), reads: AtomicU64::new(0) })
+        Arc::new(Self {
+            files,
+            fault: Mutex::default(),
+            reads: AtomicU64::new(0),
+            others: Mutex::default(),
+            listings: AtomicU64::new(0),
+        })
     }
 }
 
@@ -36,8 +48,13 @@ impl ImportStore for Inventory {
         Ok(())
     }
 
-    async fn list(&self, _: &str, _: Option<&str>) -> Result<Vec<Importable>> {
-        unreachable!("nothing is listed")
+    async fn list(&self, _: &str, after: Option<&str>) -> Result<Vec<Importable>> {
+        self.listings.fetch_add(1, Ordering::SeqCst);
+        let mut page = [self.files.concat(), self.others.lock().clone()].concat();
+        page.retain(|object| Some(object.address.as_str()) > after);
+        page.sort_by_key(|object| object.address.clone());
+        page.truncate(2);
+        Ok(page)
     }
 
     async fn find(&self, _: &str) -> Result<Importable> {
@@ -55,9 +72,12 @@ impl InventoryStore for Inventory {
         Ok(())
     }
 
-    async fn files(&self, _: &str, _: &str) -> Result<Vec<InventoryFile>> {
+    async fn manifest(&self, _: &str, _: &str) -> Result<InventoryManifest> {
         let file = |index: usize| InventoryFile { address: index.to_string(), ..InventoryFile::default() };
-        Ok((0..self.files.len()).map(file).collect())
+        Ok(InventoryManifest {
+            files: (0..self.files.len()).map(file).collect(),
+            created: Some(Time::from_seconds(CREATED)),
+        })
     }
 
     fn objects(&self, file: &InventoryFile, _: &str) -> Result<BoxStream<'static, Result<Vec<Importable>>>> {
@@ -163,6 +183,32 @@ async fn an_inventory_that_is_empty_or_damaged_at_its_very_end_changes_nothing()
         lake.run_from(id, &inventory).await.unwrap();
         assert_eq!(ended_code(&lake.import_state(id).await), Some(code));
         assert_eq!((lake.branch_head("main").await, lake.content("main").await.len()), (head, 1));
+    }
+}
+
+#[tokio::test]
+async fn an_inventory_whose_filter_is_narrower_than_the_source_changes_nothing() {
+    let object = |key: &str, time| Importable {
+        mtime: Time::from_seconds(time),
+        ..importable(&format!("s3://bucket/in/{key}"), "1")
+    };
+    // The last is the marker of the source's own directory, which no import takes.
+    for (older, is_refused) in [("c", true), ("m", true), ("z", true), ("", false)] {
+        let mut inventory = Inventory::of(&flat(0), 1, 0);
+        let rows = (0..50).map(|number| object(&format!("m/{number}"), 0)).collect();
+        Arc::get_mut(&mut inventory).unwrap().files.push(rows);
+        inventory.others.lock().extend(["a", "b", "m/new", "x", "y"].map(|key| object(key, CREATED)));
+        inventory.others.lock().push(object(older, CREATED - 1));
+        let lake = Lake::new().await;
+        let id = lake.start_from(&inventory).await;
+        lake.run_from(id, &inventory).await.unwrap();
+        assert_eq!(
+            ended_code(&lake.import_state(id).await),
+            is_refused.then_some(Code::InvalidArgument),
+            "{older}"
+        );
+        assert_eq!(lake.content("main").await.len(), if is_refused { 0 } else { 50 });
+        assert!(inventory.listings.load(Ordering::SeqCst) <= 5);
     }
 }
 

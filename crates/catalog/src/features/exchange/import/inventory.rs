@@ -14,6 +14,7 @@ use futures::{StreamExt, TryStreamExt, stream};
 use prost::Message;
 
 use super::builder::{Builder, BuiltInterval, Input};
+use super::coverage::find_omitted;
 use super::fragment::{Fragment, merged, newer, take_overlapping};
 use super::gather::records_of;
 use super::pass::Pass;
@@ -21,7 +22,7 @@ use super::path_interval::{Mapping, PathInterval};
 use super::progress::Progress;
 use super::record::ImportRecord;
 use super::task::Work;
-use super::{ImportStore, InventoryFile, InventoryStore};
+use super::{ImportStore, InventoryFile, InventoryManifest, InventoryStore};
 use crate::jobs::lease::Lease;
 use crate::model::import_source::ImportSource;
 
@@ -46,20 +47,29 @@ pub(super) fn open<'a>(
 
 #[boxed]
 impl Builder<'_> {
-    /// Builds the tree of the objects that an inventory has in the import's source.
+    /// Builds the tree of the objects that an inventory has in the import's source. `bucket` may list in any order.
     pub(super) async fn read_inventory(
         &self,
         manifest: &str,
+        bucket: &dyn ImportStore,
         lease: &Lease<ImportRecord>,
     ) -> Result<Option<Fragment>> {
-        let (inventories, Mapping { uri, .. }) = open(&*self.store, &self.record.sources)?;
-        let files = inventories.files(manifest, &uri).await?;
+        let (inventories, mapping) = open(bucket, &self.record.sources)?;
+        let uri = mapping.uri.as_str();
+        let InventoryManifest { files, created } = inventories.manifest(manifest, uri).await?;
         let results = Progress::new(self, lease, IdentityHasher::new().string("inventory"));
         let mut fragments = self.sort_files(&files, &results).await?;
         if fragments.is_empty() && !self.record.allow_empty {
             let message =
                 format!("inventory '{manifest}' has no object with the prefix '{uri}': nothing was changed");
             return Err(Error::new(Code::NothingToImport, uri, message));
+        }
+        if let Some(omitted) = find_omitted(bucket, &mapping, &fragments, created).await? {
+            let message = format!(
+                "inventory '{manifest}' is incomplete, so nothing was changed: it lacks the older object '{omitted}'. If it has a \
+                 filter, import only that prefix; otherwise use a later inventory, or import without one"
+            );
+            return Err(Error::new(Code::InvalidArgument, manifest, message));
         }
         while let Some(overlapping) = take_overlapping(&mut fragments) {
             fragments.extend(self.merge_once(Input { fragments: overlapping }, lease, &results).await?);

@@ -82,6 +82,11 @@ impl Mapping {
         [&self.path_prefix, &address[self.uri.len()..]].concat()
     }
 
+    /// Returns the address that has a path; `None` if the path is outside of the destination.
+    pub(super) fn address(&self, path: &str) -> Option<String> {
+        Some([&self.uri, path.strip_prefix(&self.path_prefix)?].concat())
+    }
+
     /// Returns whether an address is the marker object of the source's own directory, which some tools create.
     pub(super) fn is_marker(&self, address: &str) -> bool {
         address == self.uri && address.ends_with('/')
@@ -89,11 +94,10 @@ impl Mapping {
 
     /// Returns the addresses whose paths are in an interval; `None` if there can be none.
     pub(super) fn addresses(&self, paths: &PathInterval) -> Option<AddressInterval> {
-        let address = |path: &str| Some([&self.uri, path.strip_prefix(&self.path_prefix)?].concat());
-        let after = address(&paths.after).filter(|_| !paths.after.is_empty());
+        let after = self.address(&paths.after).filter(|_| !paths.after.is_empty());
         let is_before = after.is_none() && self.path_prefix < paths.after;
         let is_behind = paths.until.as_ref().is_some_and(|until| *until < self.path_prefix);
-        let until = paths.until.as_deref().and_then(address);
+        let until = paths.until.as_deref().and_then(|until| self.address(until));
         (!is_before && !is_behind).then_some(AddressInterval { after, until })
     }
 }

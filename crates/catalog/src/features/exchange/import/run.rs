@@ -255,7 +255,7 @@ impl Context {
         let checked = Arc::new(OrderedStore::checking(store));
         let mut builder = Builder { context: self, repository, record, store: checked, ranges, found };
         let mut built = match &record.inventory {
-            Some(manifest) => builder.read_inventory(manifest, &claim.lease).await,
+            Some(manifest) => builder.read_inventory(manifest, &**store, &claim.lease).await,
             None => list(&builder, claim, "listing").await,
         };
         if built.as_ref().is_err_and(is_unordered) {

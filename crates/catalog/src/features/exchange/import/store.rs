@@ -73,13 +73,22 @@ pub trait InventoryStore: Send + Sync {
     /// Rejects the address of a manifest unless its folder could be imported into a repository with this `namespace`.
     fn check_manifest(&self, namespace: &str, manifest: &str) -> Result<()>;
 
-    /// Returns the files of an inventory, after verifying that its manifest is intact and is about the bucket of `uri`.
-    async fn files(&self, manifest: &str, uri: &str) -> Result<Vec<InventoryFile>>;
+    /// Reads the manifest at an address, and verifies that it is intact and is about the bucket of `uri`.
+    async fn manifest(&self, address: &str, uri: &str) -> Result<InventoryManifest>;
 
     /// Returns pages of those objects in a file that a listing of `uri` would have had, in any order. Unless the file is intact, the
     /// stream ends with an error.
     fn objects(&self, file: &InventoryFile, uri: &str)
     -> Result<BoxStream<'static, Result<Vec<Importable>>>>;
+}
+
+/// What an inventory says about itself.
+#[derive(Debug, Clone)]
+pub struct InventoryManifest {
+    /// Its files.
+    pub files: Vec<InventoryFile>,
+    /// When the store began to make it, if that is known.
+    pub created: Option<Time>,
 }
 
 /// A file of an inventory, as its manifest describes it.
