@@ -88,28 +88,66 @@ impl Footer {
         number: usize,
         columns: usize,
     ) -> Result<Group> {
-        let all = self.metadata.row_group(number).columns();
-        let wanted = &all[..columns.min(all.len())];
-        let (start, end) = (span(&wanted[0]).start, span(&wanted[wanted.len() - 1]).end);
+        Ok(self.read_groups(store, number..number + 1, columns).await?.remove(0))
+    }
+
+    /// Reads a whole row group in one request, with those after it that fit into `most_bytes`.
+    #[boxed]
+    pub async fn groups_from(
+        self: Arc<Self>,
+        store: &dyn FileStore,
+        first: usize,
+        most_bytes: u64,
+    ) -> Result<Vec<Group>> {
+        let limit = self.span_of(first, usize::MAX).start + most_bytes;
+        let count = self.groups().end;
+        let end = (first + 1..count).find(|number| self.span_of(*number, usize::MAX).end > limit);
+        self.read_groups(store, first..end.unwrap_or(count), usize::MAX).await
+    }
+
+    async fn read_groups(
+        self: Arc<Self>,
+        store: &dyn FileStore,
+        numbers: Range<usize>,
+        columns: usize,
+    ) -> Result<Vec<Group>> {
+        let start = self.span_of(numbers.start, columns).start;
+        let end = self.span_of(numbers.end - 1, columns).end;
         let check = |bytes: Bytes| {
-            for (place, span) in wanted.iter().map(span).enumerate() {
-                let found =
-                    bytes.get((span.start - start) as usize..(span.end - start) as usize).map(xxh3_64);
-                if found.is_none() || found.as_ref() != self.checksums.get(number * all.len() + place) {
-                    return Err(damaged(&self.name, format!("the checksum at byte {} is wrong", span.start)));
-                }
-            }
-            Ok(bytes)
+            let window = Window { start, bytes };
+            numbers.clone().try_for_each(|number| self.verify(&window, number, columns)).map(|()| window)
         };
-        let bytes = read_checked(store, &self.name, start..end, check).await??;
-        let columns = wanted.len();
-        Ok(Group {
-            footer: self,
+        let content = Arc::new(read_checked(store, &self.name, start..end, check).await??);
+        let group = |number| Group {
+            footer: Arc::clone(&self),
             number,
             next_column: 0,
-            columns,
-            content: Arc::new(Window { start, bytes }),
-        })
+            columns: self.chunks(number, columns).len(),
+            content: Arc::clone(&content),
+        };
+        Ok(numbers.map(group).collect())
+    }
+
+    fn verify(&self, Window { start, bytes }: &Window, group: usize, columns: usize) -> Result<()> {
+        let first_checksum = group * self.metadata.row_group(group).num_columns();
+        for (place, span) in self.chunks(group, columns).iter().map(span).enumerate() {
+            let found = bytes.get((span.start - start) as usize..(span.end - start) as usize).map(xxh3_64);
+            if found.is_none() || found.as_ref() != self.checksums.get(first_checksum + place) {
+                return Err(damaged(&self.name, format!("the checksum at byte {} is wrong", span.start)));
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns at most the first `columns` of a row group.
+    fn chunks(&self, group: usize, columns: usize) -> &[ColumnChunkMetaData] {
+        let all = self.metadata.row_group(group).columns();
+        &all[..columns.min(all.len())]
+    }
+
+    fn span_of(&self, group: usize, columns: usize) -> Range<u64> {
+        let chunks = self.chunks(group, columns);
+        span(&chunks[0]).start..span(&chunks[chunks.len() - 1]).end
     }
 }
 

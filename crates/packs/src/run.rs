@@ -11,6 +11,9 @@ use parquet::errors::ParquetError;
 use crate::Position;
 use crate::manifest::{PackFile, Run, file_name};
 
+/// The stored bytes that a merge reads of a run in one request.
+const READ_BYTES: u64 = 2 << 20;
+
 /// A kind of row.
 pub(crate) trait Row: Sized + Send + Sync {
     const FOLDER: &str;
@@ -157,23 +160,29 @@ impl Output {
 
 struct RunReader<R> {
     files: VecDeque<PackFile>,
-    groups: VecDeque<(Arc<Footer>, usize)>,
+    /// The open file, and the first of its row groups that is not read yet.
+    unread: Option<(Arc<Footer>, usize)>,
+    groups: VecDeque<Group>,
     rows: VecDeque<R>,
 }
 
 impl<R: Row> RunReader<R> {
     fn new(run: Run) -> Self {
-        Self { files: run.files.into(), groups: VecDeque::new(), rows: VecDeque::new() }
+        Self { files: run.files.into(), unread: None, groups: VecDeque::new(), rows: VecDeque::new() }
     }
 
     /// Leaves `rows` empty only at the end of the run.
     async fn fill(&mut self, store: &dyn FileStore) -> Result<()> {
         while self.rows.is_empty() {
-            if let Some((footer, number)) = self.groups.pop_front() {
-                self.rows = R::read(footer.group(store, number, usize::MAX).await?)?.into();
+            if let Some(group) = self.groups.pop_front() {
+                self.rows = R::read(group)?.into();
+            } else if let Some((footer, next)) = &mut self.unread
+                && footer.groups().contains(next)
+            {
+                self.groups = Arc::clone(footer).groups_from(store, *next, READ_BYTES).await?.into();
+                *next += self.groups.len();
             } else if let Some(file) = self.files.pop_front() {
-                let footer = file.footer(store).await?;
-                self.groups = footer.groups().map(|number| (Arc::clone(&footer), number)).collect();
+                self.unread = Some((file.footer(store).await?, 0));
             } else {
                 break;
             }
