@@ -18,8 +18,8 @@ pub trait FileStore: Send + Sync + 'static {
     /// Returns the names of all files.
     async fn list(&self) -> Result<Vec<String>>;
 
-    /// Deletes a file, if it exists.
-    async fn delete(&self, name: &str) -> Result<()>;
+    /// Deletes those of the files that exist, in as few requests as the store allows.
+    async fn delete(&self, names: &[String]) -> Result<()>;
 }
 
 /// Number of times that bytes are read before their file counts as damaged.

@@ -61,8 +61,8 @@ impl FileStore for MemoryFiles {
         Ok(self.files.lock().keys().cloned().collect())
     }
 
-    async fn delete(&self, name: &str) -> Result<()> {
-        self.files.lock().remove(name);
+    async fn delete(&self, names: &[String]) -> Result<()> {
+        self.files.lock().retain(|name, _| !names.contains(name));
         Ok(())
     }
 }

@@ -113,7 +113,7 @@ async fn unused_files_are_deleted_but_not_those_of_a_later_builder() {
     later.extend(1).await;
     chain.store.write("paths/9-0-1.parquet", "of an earlier repository".into()).await.unwrap();
     for name in chain.manifest.unused(chain.store.list().await.unwrap()) {
-        chain.store.delete(&name).await.unwrap();
+        chain.store.delete(&[name]).await.unwrap();
     }
     later.open().await.unwrap().check().await.unwrap();
     assert_eq!(chain.store.files.lock().len(), later.manifest.files().count());
@@ -146,4 +146,16 @@ async fn no_damaged_byte_changes_an_answer() {
     }
     chain.store.damage_responses();
     assert_eq!(answers().await.unwrap(), expected, "damage on the way is no damage of the file");
+}
+
+#[tokio::test]
+async fn rewriting_reads_the_row_groups_of_a_file_together() {
+    let mut chain = Chain::default();
+    chain.extend(1_000).await;
+    let mut builder = Builder::new(&chain.open().await.unwrap(), SMALL, &SeededRandom::new(1));
+    let files: usize = chain.manifest.paths.iter().map(|run| run.files.len()).sum();
+    chain.store.take_reads();
+    builder.forget_collected(|_| false).await.unwrap();
+    assert_eq!(chain.store.take_reads(), 2 * files as u64);
+    assert_eq!(builder.finish().await.unwrap().changes(), 1_000);
 }

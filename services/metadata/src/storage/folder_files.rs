@@ -57,7 +57,10 @@ impl FileStore for FolderFiles {
     }
 
     #[expect(clippy::disallowed_methods, reason = "the catalog calls this only with a permit")]
-    async fn delete(&self, name: &str) -> Result<()> {
-        self.store.delete(&self.key(name)).await.map_err(|error| store_error(&error, name))
+    async fn delete(&self, names: &[String]) -> Result<()> {
+        let keys: Vec<_> = names.iter().map(|name| self.key(name)).collect();
+        let failed = |error: &ObjectError| store_error(error, error.key());
+        let refused = self.store.delete_many(&keys).await.map_err(|error| failed(&error))?;
+        refused.first().map_or(Ok(()), |error| Err(failed(error)))
     }
 }

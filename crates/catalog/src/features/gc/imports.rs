@@ -41,10 +41,7 @@ impl Job<'_> {
             spared.files = self.context.files_of_imports(&self.repository, own, due, self).await?;
         }
         if let Some(importer) = importer {
-            let mut run = self.run.lock();
-            let other = run.note.take().map(|note| format!("; {note}")).unwrap_or_default();
-            run.note =
-                Some(format!("what the running import in repository '{importer}' may need was kept{other}"));
+            self.add_note(&format!("what the running import in repository '{importer}' may need was kept"));
         }
         Ok(spared)
     }

@@ -115,6 +115,13 @@ impl<'a> Job<'a> {
         .await
     }
 
+    /// Puts a note before the others of the run.
+    pub(super) fn add_note(&self, note: &str) {
+        let mut run = self.run.lock();
+        let others = run.note.take().map(|others| format!("; {others}")).unwrap_or_default();
+        run.note = Some(format!("{note}{others}"));
+    }
+
     pub(super) fn is_paused(&self) -> bool {
         self.run.lock().is_pause_requested
     }

@@ -4,8 +4,9 @@ use std::collections::{HashMap, HashSet};
 use std::pin::pin;
 
 use braid_files::is_damage;
-use braid_gc::Progress;
-use braid_tree::{FileId, TreeError};
+use braid_gc::{Progress, with_steps};
+use braid_packs::Fate;
+use braid_tree::{FileId, RangeStore, TreeError};
 use braid_types::{CommitId, MetarangeId, Result};
 use futures::TryStreamExt;
 
@@ -31,10 +32,33 @@ impl Job<'_> {
         if self.repository.gc_epoch == 0 {
             return Ok(());
         }
-        match self.context.has_foreign_witness(&self.repository).await {
-            Ok(true) => self.pack().await.map(drop),
-            Err(error) if !is_damage(&error) => Err(error),
-            _ => Ok(()),
+        match self.trees_of_witnesses(|fate| fate == Fate::Foreign).await?.is_empty() {
+            true => Ok(()),
+            false => self.pack().await.map(drop),
+        }
+    }
+
+    /// Returns the files of collected commits that packs still read, because a lost file has kept them from choosing another witness.
+    pub(super) async fn spare_witnesses(&self) -> Result<HashSet<FileId>> {
+        let ranges = self.context.ranges(&self.repository).await?;
+        let mut files = HashSet::new();
+        for tree in self.trees_of_witnesses(|fate| fate == Fate::Collected).await? {
+            files.extend(with_steps(self, files_of(&*ranges, tree, &files)).await?);
+        }
+        if !files.is_empty() {
+            self.add_note(
+                "the trees of expired commits that had lost a file were kept, because the history of their paths is in them: if \
+                 `braid log` or `braid blame` names a missing file, put it back",
+            );
+        }
+        Ok(files)
+    }
+
+    /// Damaged packs need no trees.
+    async fn trees_of_witnesses(&self, is_wanted: fn(Fate) -> bool) -> Result<HashSet<MetarangeId>> {
+        match self.context.trees_of_witnesses(&self.repository, is_wanted).await {
+            Err(error) if is_damage(&error) => Ok(HashSet::new()),
+            found => found,
         }
     }
 
@@ -58,18 +82,7 @@ impl Job<'_> {
         let (ranges, mut incomplete) = (self.context.ranges(&self.repository).await?, HashSet::new());
         let mut stored = HashSet::new();
         for (commit, tree) in trees {
-            let (mut files, mut listed) = (HashSet::new(), vec![FileId::from(tree)]);
-            while let Some(file) = listed.pop() {
-                if !stored.contains(&file)
-                    && files.insert(file)
-                    && let FileId::Metarange(id) = file
-                {
-                    match ranges.metarange(&id).await {
-                        Err(TreeError::Missing { .. }) => {}
-                        read => listed.extend(read?.files().map(|(file, _)| file)),
-                    }
-                }
-            }
+            let files = files_of(&*ranges, tree, &stored).await?;
             match self.context.missing_files(&self.repository, files.clone()).await?.is_empty() {
                 true => stored.extend(files),
                 false => drop(incomplete.insert(commit)),
@@ -102,4 +115,26 @@ impl Job<'_> {
             false => Ok(()),
         }
     }
+}
+
+/// Returns the files that a tree names, without the `known` ones and those below them.
+async fn files_of(
+    ranges: &dyn RangeStore,
+    tree: MetarangeId,
+    known: &HashSet<FileId>,
+) -> Result<HashSet<FileId>> {
+    let mut files = HashSet::new();
+    let mut listed = vec![FileId::from(tree)];
+    while let Some(file) = listed.pop() {
+        if !known.contains(&file)
+            && files.insert(file)
+            && let FileId::Metarange(id) = file
+        {
+            match ranges.metarange(&id).await {
+                Err(TreeError::Missing { .. }) => {}
+                read => listed.extend(read?.files().map(|(file, _)| file)),
+            }
+        }
+    }
+    Ok(files)
 }

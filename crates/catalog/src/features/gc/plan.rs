@@ -14,10 +14,11 @@ use super::idle_branches::IdleBranch;
 use super::mark::Marker;
 use super::ref_shares::RefShare;
 use super::roots::Roots;
-use super::sweep::{BATCH, ledger_keys};
+use super::sweep::BATCH;
 use crate::context::Context;
 use crate::guards::deletion::FileUsage;
 use crate::model::progress::with_ticks;
+use crate::ports::storage::Folder;
 use crate::record::RepositoryRecord;
 use crate::transaction::load::load_writable;
 
@@ -94,7 +95,7 @@ impl Context {
         let (written, guard) =
             (ledger.new_files().await?, self.deletion_guard(&repository.storage_namespace));
         for names in written.chunks(BATCH) {
-            guard.permit(FileUsage::Scratch).await?.delete_objects(store, ledger_keys(names)).await?;
+            guard.permit(FileUsage::Scratch).await?.delete_files(Folder::Gc, names).await?;
         }
         Ok(GcPlanReport {
             plan: plan?,

@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use braid_boxed::boxed;
 use braid_files::is_damage;
 use braid_gc::{Ledger, Manifest, with_steps};
-use braid_types::{Code, CommitId, Error, RepositoryName, Result};
+use braid_types::{Code, CommitId, Error, RangeId, RepositoryName, Result};
 use bytes::Bytes;
 
 use super::GcStore;
@@ -13,11 +13,12 @@ use super::idle_branches::{IdleBranch, OnExpiry};
 use super::job::{BATCH_ROWS, Job};
 use super::mark::Marker;
 use super::roots::Roots;
-use super::sweep::{BATCH, Sweep, ledger_keys};
+use super::sweep::{BATCH, Sweep};
 use crate::context::Context;
 use crate::guards::deletion::{DeletionGuard, FileUsage};
 use crate::jobs::retries::check_run;
 use crate::model::request_context::RequestContext;
+use crate::ports::storage::Folder;
 use crate::record::gc::{Expiry, GcKey};
 use crate::record::gc_run::{GcRun, Phase};
 use crate::record::{Row, packs};
@@ -64,13 +65,23 @@ impl Context {
                 if job.is_paused() {
                     Phase::Paused
                 } else {
-                    job.run.lock().note = Some(error.to_string());
+                    job.run.lock().note = Some(failure_note(&error));
                     Phase::Failed
                 }
             }
         };
         job.end_deletion_of_files().await?;
         job.end(phase).await.map(|()| true)
+    }
+}
+
+fn failure_note(error: &Error) -> String {
+    let is_about_tree_file = error.code() == Code::Corrupt && error.subject().parse::<RangeId>().is_ok();
+    match is_about_tree_file {
+        true => format!(
+            "{error}; put an intact copy of the file back if you have one. A corrupted file that no kept commit has can also be deleted"
+        ),
+        false => error.to_string(),
     }
 }
 
@@ -126,7 +137,7 @@ impl Collection<'_> {
             // A run that has lost its lease may have listed the files of the next.
             self.job.save_progress().await?;
             let permit = self.job.guard().permit(FileUsage::Unreferenced).await?;
-            permit.delete_objects(self.marker.store, ledger_keys(names)).await?;
+            permit.delete_files(Folder::Gc, names).await?;
         }
         Ok(())
     }
@@ -168,10 +179,8 @@ impl Collection<'_> {
                 let incomplete = self.find_incomplete(&roots, i64::MAX).await?;
                 roots = self.quarantine(&incomplete.iter().map(|(id, _)| *id).collect()).await?;
                 if incomplete.iter().any(|(_, expiry)| expiry.since > self.cutoff) {
-                    let mut run = self.job.run.lock();
-                    let hold = run.note.take().map(|hold| format!("; {hold}")).unwrap_or_default();
-                    run.note = Some(format!(
-                        "{error}, so other commits expire only once those that have lost files have left the quarantine{hold}"
+                    self.job.add_note(&format!(
+                        "{error}, so other commits expire only once those that have lost files have left the quarantine"
                     ));
                     return Ok(roots);
                 }
@@ -249,6 +258,7 @@ impl Collection<'_> {
         job.context.catch_up(&job.repository).await?;
         self.end_quarantine(roots, packed).await?;
         spared.files.extend(&self.marker.dump.files);
+        spared.files.extend(Box::pin(job.spare_witnesses()).await?);
         Sweep {
             job,
             guard: &guard,

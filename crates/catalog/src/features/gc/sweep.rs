@@ -238,11 +238,6 @@ fn report_refusals(refusals: &[Error]) -> Result<()> {
     Err(Error::new(Code::PreconditionFailed, address, message))
 }
 
-/// Returns the keys of files of the ledger.
-pub(super) fn ledger_keys(names: &[String]) -> Vec<String> {
-    names.iter().map(|name| [Folder::Gc.key(), name.as_str()].concat()).collect()
-}
-
 /// Returns the keys of the objects that belong to a file.
 fn keys_of(file: FileId) -> Vec<String> {
     let derived = match file {

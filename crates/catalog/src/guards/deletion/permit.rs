@@ -25,11 +25,7 @@ impl<'a> Permit<'a> {
     /// Deletes files of a folder. Missing ones are ignored.
     #[boxed]
     pub async fn delete_files(&self, folder: Folder, names: &[String]) -> Result<()> {
-        let files = self.context.parts.storage.files(self.namespace, folder)?;
-        for name in names {
-            files.delete(name).await?;
-        }
-        Ok(())
+        self.context.parts.storage.files(self.namespace, folder)?.delete(names).await
     }
 
     /// Deletes objects by their keys or addresses, and the fast copies of the trees among them.

@@ -157,13 +157,6 @@ impl DataStore for Bucket {
 
     async fn delete(&self, _: &str, keys: Vec<String>) -> Result<Vec<Error>> {
         let mut refused = Vec::new();
-        if keys.iter().all(|key| key.starts_with(Folder::Gc.key())) {
-            self.lake.world.fuse.step()?;
-            for key in &keys {
-                self.lake.world.ranges.folder(Folder::Gc).files.lock().remove(&key[Folder::Gc.key().len()..]);
-            }
-            return Ok(refused);
-        }
         self.batches.lock().push(keys.len());
         for key in keys {
             if self.locked.lock().as_ref() == Some(&key) {

@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use braid_packs::Packs;
-use braid_tree::TreeFormat;
+use braid_tree::{FileId, RangeStore, TreeFormat};
 use braid_types::{Code, CommitId, GcState, Result};
 use futures::TryStreamExt;
 
@@ -216,6 +216,45 @@ async fn a_lost_witness_refuses_its_directory_but_stops_neither_other_paths_nor_
     assert_eq!(error.code(), Code::Corrupt);
     assert!(error.message().contains(&tree.to_hex()) && error.message().contains("--rebuild"), "{error}");
     assert_eq!(blame(lake, "readme").await, Ok(vec![last]));
+}
+
+#[tokio::test]
+async fn gc_keeps_the_rest_of_a_damaged_witness_so_that_its_file_can_be_put_back() {
+    let bucket = new_bucket().await;
+    let lake = &bucket.lake;
+    let store = &lake.world.ranges;
+    let added = add_directory(lake, 3).await;
+    let last = lake.edit("main", &["a/00=2"]).await;
+    pack(lake).await;
+    let tree = lake.catalog.commit_at(&repo(), &expr(&added.to_hex())).await.unwrap().1.metarange.unwrap();
+    let mut first = FileId::from(tree);
+    while let FileId::Metarange(id) = first {
+        first = store.metarange(&id).await.unwrap().files().next().unwrap().0;
+    }
+    let intact = store.bytes(first.as_bytes());
+    let collect = async || {
+        lake.world.clock.advance(2 * DAY);
+        bucket.start(Duration::ZERO).await;
+        let status = bucket.run().await.unwrap();
+        (status.state, status.note.unwrap_or_default())
+    };
+
+    store.damage(first.as_bytes(), |bytes| bytes.fill(7));
+    let (state, note) = collect().await;
+    assert!(
+        state == GcState::Failed && note.contains(&first.to_hex()) && note.contains("intact copy"),
+        "{note}"
+    );
+    store.remove(first.as_bytes());
+    let (state, note) = collect().await;
+    assert!(state == GcState::Finished && note.contains("put it back"), "{note}");
+    store.set(*first.as_bytes(), intact);
+    collect().await;
+    assert_eq!(blame(lake, "a/").await, Ok(vec![last, added, added]));
+
+    lake.catalog.pack(repo(), true).try_collect::<Vec<_>>().await.unwrap();
+    assert_eq!(collect().await, (GcState::Finished, String::new()));
+    assert!(!store.ids().contains(tree.as_bytes()));
 }
 
 #[tokio::test]

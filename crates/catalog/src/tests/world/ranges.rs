@@ -135,8 +135,8 @@ impl FileStore for TestFiles {
     }
 
     #[expect(clippy::disallowed_methods, reason = "it passes the call on")]
-    async fn delete(&self, name: &str) -> Result<()> {
-        self.alive()?.delete(name).await
+    async fn delete(&self, names: &[String]) -> Result<()> {
+        self.alive()?.delete(names).await
     }
 }
 

@@ -1,15 +1,15 @@
 //! Replacing the witnesses of prefix rows before their trees go.
 //!
 //! GC packs before it puts commits into quarantine, and again before it deletes their trees. No builder chooses a witness that has
-//! expired, and one that chose it earlier loses the race for the manifest against that second packing. So no row needs a tree that GC
-//! deletes, unless that tree had lost a file before.
+//! expired, and one that chose it earlier loses the race for the manifest against that second packing. Only a witness that has lost a
+//! file cannot be replaced, and GC keeps the rest of its tree.
 
 use std::collections::HashSet;
 
 use braid_boxed::boxed;
 use braid_packs::{Builder, Crossing, Fate, Leg, Manifest, Packs, Position, PrefixRow, Successors, Witness};
 use braid_tree::TreeId;
-use braid_types::{CommitId, Result};
+use braid_types::{CommitId, MetarangeId, Result};
 
 use crate::context::Context;
 use crate::graph::Ancestry;
@@ -35,16 +35,21 @@ pub(super) struct Witnesses<'a> {
 }
 
 impl Context {
-    /// Returns whether the packs need the tree of a commit that the repository does not have.
+    /// Returns the trees that the packs need of commits with such a fate.
     #[boxed]
-    pub(crate) async fn has_foreign_witness(&self, repository: &RepositoryRecord) -> Result<bool> {
+    pub(crate) async fn trees_of_witnesses(
+        &self,
+        repository: &RepositoryRecord,
+        is_wanted: fn(Fate) -> bool,
+    ) -> Result<HashSet<MetarangeId>> {
         let manifest = load_packs(&self.snapshot().await?, repository).await?.manifest;
         if !manifest.has_prefixes() {
-            return Ok(false);
+            return Ok(HashSet::new());
         }
         let packs = self.packs.open(self.files(repository, Folder::Packs)?, manifest).await?;
         let witnesses = Witnesses { context: self, repository, packs: &packs, expiring: &HashSet::new() };
-        Ok(!witnesses.rows_where(|fate| fate == Fate::Foreign).await?.is_empty())
+        let rows = witnesses.rows_where(is_wanted).await?;
+        Ok(rows.into_iter().map(|index| packs.prefixes()[index].change.tree).collect())
     }
 }
 
