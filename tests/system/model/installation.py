@@ -104,10 +104,10 @@ class Installation:
             node.close()
             self.nodes[index] = self.connect(index)
 
-    def restart(self, machine):
+    def restart(self, machine, variables=None):
         """Kills a process, and starts another in its place."""
         self.servers[machine].kill()
-        self._start(machine)
+        self._start(machine, variables)
         self.reconnect()
 
     def kill(self):
@@ -133,14 +133,14 @@ class Installation:
         # Unlike a kill, this releases its leases.
         server.stop()
 
-    def _start(self, machine):
+    def _start(self, machine, variables=None):
         role = machine.rstrip("0123456789")
         if role == "node":
             role = "metadata" if "gateway" in self.servers else "up"
         options = [] if role == "coordinator" else self.store
         # The others know a coordinator by its address.
         grpc = self.servers[machine].grpc if role == "coordinator" and machine in self.servers else None
-        self.servers[machine] = self._server(machine, role, *options, grpc=grpc)
+        self.servers[machine] = self._server(machine, role, *options, grpc=grpc, variables=variables)
 
     def _server(self, machine, role, *options, grpc=None, variables=None):
         name = f"{self.name}-{machine}"

@@ -15,8 +15,8 @@ from .refs import record_commit
 LEASE = 6 * MINUTE
 
 
-def restart(world, machine):
-    world.live.restart(machine)
+def restart(world, machine, variables=None):
+    world.live.restart(machine, variables)
     # The dead process's locks end, but not yet its lease of a GC run.
     world.clock.advance(MINUTE)
     world.notify("time_passed")
