@@ -68,7 +68,8 @@ write_lake() {
     ask cat braid://lake/main/inline.txt
     ask find -o json braid://lake/main@ label:cat
     ask blame -o json braid://lake/main/
-    ask log -o json braid://lake/main -- a.txt
+    # From format 5 on, the packs have only a prefix row for the second.
+    for path in a.txt many/7.txt; do ask log -o json braid://lake/main -- "$path"; done
     ask gc status -o json lake
     ask gc rules -o json lake
     ask repo options -o json lake
