@@ -5,19 +5,21 @@ All imports must give the same tree.
 
 Variables, besides those of tests/harness/cluster.py:
     BRAID, BEFORE  the program, and an earlier one that lists without workers
-    OBJECTS        3000000
+    OBJECTS        2000000
     WORKERS        "0 1 4"
     PARTS          "listing inventory"
     QUOTA          20, in percent of a core
+    CAP_MIB        the memory budget of each process, above which the kernel kills it
 """
 
 import json
 import os
 import time
+from contextlib import ExitStack
 from dataclasses import dataclass
-from pathlib import Path
 
 from harness import MIB, Cluster, CpuQuotas, Failure, Server, counts, figure, program, programs, run, setting
+from harness.cgroup import Cgroup, peak_mebibytes
 from import_source import MANIFEST, PREFIX, Source, SourceProxy
 
 OPTIONS = {"listing": [], "inventory": ["--inventory", MANIFEST]}
@@ -29,23 +31,29 @@ class Result:
     tree: str
 
 
-def peak_bytes(server: Server) -> int:
-    return int(Path(f"/proc/{server.pid}/status").read_text().split("VmHWM:")[1].split()[0]) * 1024
+def limit_memory(server: Server, groups: ExitStack) -> None:
+    if cap := os.environ.get("CAP_MIB"):
+        group = Cgroup(int(cap) * MIB)
+        groups.callback(group.folder.rmdir)
+        (group.folder / "cgroup.procs").write_text(str(server.pid))
 
 
 def measure(name: str, braid: str, source: Source, part: str, workers: int) -> Result:
-    with CpuQuotas(period_ms=20) as quotas, Cluster(braid) as cluster:
+    with ExitStack() as groups, CpuQuotas(period_ms=20) as quotas, Cluster(braid) as cluster:
         cluster.tikv()
         cluster.s3()
         proxy = SourceProxy(cluster.s3_address, source)
         with proxy:
             cluster.variables |= {"BRAID_S3_ENDPOINT": proxy.url, "TOKIO_WORKER_THREADS": "1"}
+            if cap := os.environ.get("CAP_MIB"):
+                cluster.variables["BRAID_MEMORY_BUDGET"] = f"{cap}MiB"
             key = cluster.create_key()
             servers = [*cluster.workers(workers), cluster.node()]
             node = servers[-1]
             cluster.command(node, key, "repo", "create", "lake")
             for server in servers:
                 quotas.add(server.pid)
+                limit_memory(server, groups)
             quotas.limit(setting("QUOTA", 20) / 100)
             before = [server.cpu_seconds() for server in servers]
             began = time.monotonic()
@@ -54,6 +62,8 @@ def measure(name: str, braid: str, source: Source, part: str, workers: int) -> R
             used = [server.cpu_seconds() - earlier for server, earlier in zip(servers, before, strict=True)]
             quotas.limit(None)
             cluster.check_logs()
+            if lost := node.metric("braid_worker_parts_total", outcome="failed"):
+                raise Failure(f"{name} has repeated the work of {lost:.0f} tasks")
             report = json.loads(said)
             if report["objects"] != len(source.keys):
                 raise Failure(f"{name} has {report['objects']} objects instead of {len(source.keys)}")
@@ -61,7 +71,7 @@ def measure(name: str, braid: str, source: Source, part: str, workers: int) -> R
             figure(f"{name}.cpu_of_node", used[-1], "s")
             figure(f"{name}.cpu_of_workers", sum(used[:-1]), "s")
             figure(f"{name}.listings", proxy.listings, "requests")
-            figure(f"{name}.largest_process", max(map(peak_bytes, servers)) / MIB, "MiB")
+            figure(f"{name}.largest_process", max(map(peak_mebibytes, servers)), "MiB")
             return Result(seconds, report["metarange_id"])
 
 
@@ -69,7 +79,7 @@ def main() -> None:
     parts = os.environ.get("PARTS", "").split() or list(OPTIONS)
     if not set(parts) <= set(OPTIONS):
         raise Failure(f"PARTS can have only: {' '.join(OPTIONS)}")
-    source = Source(counts("OBJECTS", "3000000")[0])
+    source = Source(counts("OBJECTS", "2000000")[0])
     trees = set()
     if before := programs().get("before."):
         trees.add(measure("before.import.listing.workers_0", before, source, "listing", 0).tree)

@@ -5,7 +5,6 @@
 //! put is durable once acknowledged; group commit lets its rate exceed the sync rate.
 
 mod backend;
-mod backups;
 mod cluster;
 mod express;
 mod feed;
@@ -15,6 +14,7 @@ mod gateway;
 mod history;
 mod http;
 mod inline;
+mod limits;
 mod merging;
 mod pool;
 mod processes;
@@ -62,7 +62,7 @@ pub(crate) fn measure(figures: &mut Figures, suite: &str) -> anyhow::Result<()> 
         "express" => block_on(express::measure(figures)),
         "feed" => block_on(feed::measure(figures)),
         "search" => block_on(search::measure(figures)),
-        "backup" => block_on(backups::measure(figures)),
+        "backup" => block_on(cluster::backups::measure(figures)),
         "inline" => block_on(inline::measure(figures)),
         _ => anyhow::bail!("there is no suite '{suite}'"),
     }

@@ -6,10 +6,10 @@
 //! speed of a commit. The figures therefore include each process's CPU time and an estimate for separate
 //! machines.
 
+pub(super) mod backups;
 pub(super) mod billion;
 mod commits;
 pub(super) mod gc;
-mod limits;
 mod reads;
 mod stores;
 

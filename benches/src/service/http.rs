@@ -49,6 +49,15 @@ impl Callers {
     }
 }
 
+/// Returns the text at a target.
+pub(super) async fn get_text(server: SocketAddr, target: &str) -> anyhow::Result<String> {
+    let request = Request::get(target).header(HOST, server.to_string()).body(Empty::new())?;
+    let connection = connect(server).await?;
+    let response = connection.lock().await.send_request(request).await?;
+    ensure!(response.status() == StatusCode::OK, "{target} is answered with {}", response.status());
+    Ok(String::from_utf8(response.into_body().collect().await?.to_bytes().into())?)
+}
+
 async fn connect(server: SocketAddr) -> anyhow::Result<Arc<Mutex<SendRequest<Empty<Bytes>>>>> {
     let stream = TcpStream::connect(server).await.context("cannot connect")?;
     stream.set_nodelay(true)?;

@@ -1,4 +1,6 @@
 //! Servers that run from the binary that ships, and their CPU time.
+//!
+//! With `CAP_MIB`, that is the memory budget of each, and the kernel kills one that exceeds it.
 
 use std::net::SocketAddr;
 use std::path::Path;
@@ -7,11 +9,13 @@ use std::time::Duration;
 use anyhow::Context;
 use braid_client::Credentials;
 
+use super::limits::{Limits, variable};
 use crate::child::Child;
 use crate::machine::ThreadTimes;
 
 /// A server on free ports, killed on drop.
 pub(super) struct Process {
+    pub(super) limits: Limits,
     child: Child,
     /// The gRPC address.
     pub(super) grpc: String,
@@ -34,13 +38,11 @@ impl Process {
     }
 
     async fn serving(mut child: Child) -> anyhow::Result<Self> {
+        let mut limits = Limits::of(child.id()?);
+        variable("CAP_MIB")?.map(|cap| limits.memory((cap as u64) << 20)).transpose()?;
         let grpc = child.printed_after("gRPC ").await?.trim_start_matches("http://").to_owned();
         let http = child.printed_after("HTTP ").await?.trim_start_matches("http://").parse()?;
-        Ok(Self { child, grpc, http })
-    }
-
-    pub(super) fn id(&self) -> anyhow::Result<u32> {
-        self.child.id()
+        Ok(Self { limits, child, grpc, http })
     }
 
     /// Returns the CPU time used so far.
@@ -64,5 +66,6 @@ impl Process {
 fn spawn(arguments: &[&str], environment: &[(&str, String)]) -> anyhow::Result<Child> {
     let fixed = [("BRAID_GRPC", "127.0.0.1:0"), ("BRAID_HTTP", "127.0.0.1:0"), ("BRAID_LOG", "warn")];
     let fixed = fixed.map(|(name, value)| (name, value.to_owned()));
-    Child::start("BRAID", arguments, &[environment, &fixed].concat())
+    let budget = variable("CAP_MIB")?.map(|cap| ("BRAID_MEMORY_BUDGET", format!("{cap}MiB")));
+    Child::start("BRAID", arguments, &[environment, &fixed, budget.as_slice()].concat())
 }

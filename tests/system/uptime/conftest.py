@@ -1,7 +1,7 @@
 """A memory limit that the kernel enforces."""
 
 import pytest
-from cgroup import LIMIT, Cgroup
+from harness.cgroup import LIMIT, Cgroup
 from harness.failures import wait_until
 
 

@@ -10,7 +10,7 @@ from itertools import count, product
 from typing import Any
 
 import grpc
-from cgroup import LIMIT, Cgroup, peak_mebibytes
+from harness.cgroup import LIMIT, Cgroup, peak_mebibytes
 from harness.client import Client, Refused, at_once
 from harness.failures import wait_until
 from harness.writers import Load

@@ -14,8 +14,8 @@ import pytest
 from botocore.auth import S3SigV4QueryAuth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
-from cgroup import LIMIT, peak_mebibytes
 from harness import Key
+from harness.cgroup import LIMIT, peak_mebibytes
 from harness.client import Client, Refused, at_once
 from harness.failures import Failure, wait_until
 from harness.writers import Load

@@ -31,23 +31,25 @@ pub(in crate::service) async fn measure(figures: &mut Figures) -> anyhow::Result
     let sizes: Vec<Layout> =
         sizes.split_whitespace().map(str::parse).collect::<Result<_, _>>().context("SIZES")?;
     let largest_real: Layout = variable("REAL", "100M").parse().context("REAL")?;
-    let is_only_move = match &*variable("OPERATIONS", "all") {
-        "all" => false,
-        "mv" => true,
-        other => anyhow::bail!("OPERATIONS must be 'all' or 'mv', not '{other}'"),
+    let operations = variable("OPERATIONS", "all");
+    let kinds: &[Kind] = match &*operations {
+        "all" => &[Kind::Real, Kind::Thinned, Kind::Uploaded],
+        "gc" => &[Kind::Uploaded],
+        "mv" => &[],
+        other => anyhow::bail!("OPERATIONS must be 'all', 'gc' or 'mv', not '{other}'"),
     };
     let (mut report, mut failed) = (Report::new(figures), Vec::new());
     for layout in sizes {
         report.tree = format!("{layout}_{}", Kind::Thinned.name());
-        if let Err(error) = Box::pin(packed_move::measure(&mut report, layout)).await {
+        if operations != "gc"
+            && let Err(error) = Box::pin(packed_move::measure(&mut report, layout)).await
+        {
             eprintln!("{}: {error:#}", report.tree);
             failed.push(report.tree.clone());
         }
-        if is_only_move {
-            continue;
-        }
-        let real = (layout.objects <= largest_real.objects).then_some(Kind::Real);
-        for kind in real.into_iter().chain([Kind::Thinned, Kind::Uploaded]) {
+        for &kind in
+            kinds.iter().filter(|kind| **kind != Kind::Real || layout.objects <= largest_real.objects)
+        {
             report.tree = format!("{layout}_{}", kind.name());
             // One failure does not cost the figures of the other trees.
             if let Err(error) = Box::pin(measure_tree(&mut report, layout, kind)).await {

@@ -3,8 +3,7 @@
 //! Each of `COMMITS` commits replaces `CHANGES` objects. History is packed beforehand, as servers do in the background. All
 //! objects count as uploads. They have no data, so listings find none of them, but their deletions are sent.
 //!
-//! With `CPU_PERCENT`, the workers and their node each get that share of a core. With `CAP_MIB`, that is the memory budget of
-//! each, and the kernel kills one that exceeds it.
+//! With `CPU_PERCENT`, the workers and their node each get that share of a core.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -16,10 +15,11 @@ use braid_dev_s3::Settings;
 use braid_types::{BranchName, Garbage, GcOptions, GcState, RefExpression, RepositoryName, TagName};
 use futures::TryStreamExt;
 
-use super::limits::Limits;
 use super::stores::Cluster;
 use crate::figures::Figures;
 use crate::service::express::{Lake, stores};
+use crate::service::http::get_text;
+use crate::service::limits::variable;
 use crate::service::processes::Process;
 
 const NAMESPACE: &str = "s3://lake/gc";
@@ -39,13 +39,14 @@ pub(in crate::service) async fn measure(figures: &mut Figures) -> anyhow::Result
         .sum();
     figures.count("gc_files_written", puts, "files")?;
     collect(figures, &cluster, &repository, Run { name: "first", ..Run::default() }).await?;
-    let mut times = Vec::new();
-    for (name, workers) in [("first_1_worker", 1), ("first_4_workers", 4)] {
+    let with_workers = async |figures: &mut Figures, name, workers| {
         delete_ledger(&cluster).await?;
-        times.push(collect(figures, &cluster, &repository, Run { name, workers, ..Run::default() }).await?);
-    }
+        collect(figures, &cluster, &repository, Run { name, workers, ..Run::default() }).await
+    };
+    let four = with_workers(figures, "first_4_workers", 4).await?;
     if variable("CPU_PERCENT")?.is_some() {
-        figures.ratio("gc_first_4_workers_speedup", times[0].as_secs_f64(), times[1].as_secs_f64())?;
+        let one = with_workers(figures, "first_1_worker", 1).await?;
+        figures.ratio("gc_first_4_workers_speedup", one.as_secs_f64(), four.as_secs_f64())?;
     }
     for (name, released) in [("deleting", 0), ("idle", 0), ("incremental", 10)] {
         collect(figures, &cluster, &repository, Run { name, released, deletes: true, workers: 0 }).await?;
@@ -63,11 +64,6 @@ struct Run {
     workers: usize,
 }
 
-fn variable(name: &str) -> anyhow::Result<Option<usize>> {
-    let value = std::env::var(name).ok().map(|value| value.parse());
-    value.transpose().with_context(|| format!("{name} is not a number"))
-}
-
 /// Makes the next run count everything, as a first one does.
 #[expect(clippy::disallowed_methods, reason = "the benchmark deletes from its own store")]
 async fn delete_ledger(cluster: &Cluster) -> anyhow::Result<()> {
@@ -79,10 +75,8 @@ async fn delete_ledger(cluster: &Cluster) -> anyhow::Result<()> {
 }
 
 /// Starts a node and its workers. The node is last.
-async fn start(cluster: &Cluster, workers: usize) -> anyhow::Result<Vec<(Limits, Process)>> {
-    let cap = variable("CAP_MIB")?;
+async fn start(cluster: &Cluster, workers: usize) -> anyhow::Result<Vec<Process>> {
     let mut environment = cluster.environment.clone();
-    environment.extend(cap.map(|cap| ("BRAID_MEMORY_BUDGET", format!("{cap}MiB"))));
     let mut processes = Vec::new();
     for _ in 0..workers {
         processes.push(Process::start("worker", &environment).await?);
@@ -94,14 +88,18 @@ async fn start(cluster: &Cluster, workers: usize) -> anyhow::Result<Vec<(Limits,
         tokio::time::sleep(Duration::from_secs(2)).await;
     }
     processes.push(Process::start("metadata", &environment).await?);
-    let quota = variable("CPU_PERCENT")?.filter(|_| workers > 0);
-    let limited = |process: Process| {
-        let mut limits = Limits::of(process.id()?);
-        cap.map(|cap| limits.memory((cap as u64) << 20)).transpose()?;
-        quota.map(|percent| limits.cpu(percent as u64)).transpose()?;
-        Ok((limits, process))
-    };
-    processes.into_iter().map(limited).collect()
+    if let Some(percent) = variable("CPU_PERCENT")?.filter(|_| workers > 0) {
+        processes.iter_mut().try_for_each(|process| process.limits.cpu(percent as u64))?;
+    }
+    Ok(processes)
+}
+
+/// Fails if the node has lost a task on a worker, because that work would be measured twice.
+async fn refuse_lost_tasks(node: &Process) -> anyhow::Result<()> {
+    let metrics = get_text(node.http, "/metrics").await?;
+    let mut counts = metrics.lines().filter(|line| line.starts_with("braid_worker_parts_total"));
+    let lost = counts.find(|line| line.contains("failed") && !line.ends_with(" 0"));
+    lost.map_or(Ok(()), |line| anyhow::bail!("work was repeated: {line}"))
 }
 
 fn tag(number: usize) -> anyhow::Result<TagName> {
@@ -146,7 +144,7 @@ async fn collect(
     Run { name, released, deletes, workers }: Run,
 ) -> anyhow::Result<Duration> {
     let processes = start(cluster, workers).await?;
-    let ((_, node), workers) = processes.split_last().context("there is a node")?;
+    let (node, workers) = processes.split_last().context("there is a node")?;
     let client = cluster.client_of(node)?;
     client.set_retention(repository, Retention { default_days: 0, branches: Vec::new() }).await?;
     for number in 0..released {
@@ -163,8 +161,9 @@ async fn collect(
     }
     anyhow::ensure!(status.state == GcState::Finished, "{status:?}");
     let time = begun.elapsed();
+    refuse_lost_tasks(node).await?;
     figures.time(&format!("gc_{name}_ms"), time)?;
-    for (number, (_, worker)) in workers.iter().enumerate() {
+    for (number, worker) in workers.iter().enumerate() {
         // This fails if the worker was killed.
         figures.mib(&format!("gc_{name}_worker_{number}_peak"), worker.peak_bytes()?)?;
         figures.time(&format!("gc_{name}_worker_{number}_cpu_ms"), worker.computed()?)?;
@@ -182,6 +181,7 @@ async fn collect(
         counts.iter().map(|count| count.requests).sum(),
         "requests",
     )?;
+    figures.mib(&format!("gc_{name}_written"), counts.iter().map(|count| count.bytes_in).sum())?;
     for count in counts {
         figures.count(
             &format!("gc_{name}_{:?}", count.operation).to_lowercase(),

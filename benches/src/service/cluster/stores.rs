@@ -24,7 +24,7 @@ pub(super) struct Cluster {
     client: ClientConfig,
     pub(super) environment: Vec<(&'static str, String)>,
     tikv: Child,
-    parts: Parts,
+    pub(super) parts: Parts,
     caller: Principal,
 }
 

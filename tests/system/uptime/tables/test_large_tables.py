@@ -10,8 +10,8 @@ import shutil
 import time
 
 import pytest
-from cgroup import peak_mebibytes
 from harness import Failure
+from harness.cgroup import peak_mebibytes
 from lakes import start
 from large_delta import DeltaCheckpoint, DeltaVersions
 from large_iceberg import Iceberg

@@ -23,7 +23,7 @@ pub(super) async fn measure(
     warm_reads(report, repository).await?;
     cold_reads(report, repository).await?;
     match kind {
-        Kind::Real => change_main(repository).await?,
+        Kind::Real => change_main(repository, 0).await?,
         Kind::Thinned | Kind::Uploaded => upkeep(report, repository).await?,
     }
     merges(report, repository).await?;
@@ -94,7 +94,7 @@ async fn upkeep(report: &mut Report<'_>, repository: &Repository) -> anyhow::Res
     let collect = || cold(repository, async |calls| calls.collect().await);
     let pack = || cold(repository, async |calls| calls.pack().await);
     let (gc_of_all, pack_of_all) = (collect().await?, pack().await?);
-    change_main(repository).await?;
+    change_main(repository, 0).await?;
     let (gc_of_one, pack_of_one) = (collect().await?, pack().await?);
     report.add("gc_of_one_commit", &[gc_of_one], 1)?;
     report.add("gc_per_further_commit", &[gc_of_all.less(gc_of_one)], BRANCHES - 1)?;
@@ -103,18 +103,18 @@ async fn upkeep(report: &mut Report<'_>, repository: &Repository) -> anyhow::Res
 }
 
 async fn gc_of_uploads(report: &mut Report<'_>, repository: &Repository) -> anyhow::Result<()> {
-    change_main(repository).await?;
-    report.add(
-        "gc_of_one_commit_among_uploads",
-        &[cold(repository, async |calls| calls.collect().await).await?],
-        1,
-    )
+    let mut costs = Vec::new();
+    for round in 0..COLD_ROUNDS {
+        change_main(repository, round).await?;
+        costs.push(cold(repository, async |calls| calls.collect().await).await?);
+    }
+    report.add("gc_of_one_commit_among_uploads", &costs, 1)
 }
 
 /// After this, both sides of every merge have changes.
-async fn change_main(repository: &Repository) -> anyhow::Result<()> {
+async fn change_main(repository: &Repository, round: usize) -> anyhow::Result<()> {
     let (_node, calls) = repository.new_node().await?;
-    calls.copy("main", repository.layout.path(0), repository.layout.changed(BRANCHES)).await?;
+    calls.copy("main", repository.layout.path(0), repository.layout.changed(BRANCHES + round)).await?;
     calls.commit("main").await
 }
 
