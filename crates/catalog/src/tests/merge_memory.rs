@@ -120,6 +120,13 @@ async fn a_merge_that_can_never_fit_is_refused_for_good() {
 }
 
 #[tokio::test]
+async fn a_changed_directory_counts_without_the_names_of_its_files() {
+    let lake = with_large_ranges().await;
+    diverge(&lake, 400, &format!("/{}", "f".repeat(900))).await;
+    within(&lake, 128 << 10).0.try_merge("side", "main", Strategy::SourceWins).await.unwrap();
+}
+
+#[tokio::test]
 async fn the_disputes_of_several_bases_are_counted() {
     let lake = with_large_ranges().await;
     diverge(&lake, 200, &"f".repeat(900)).await;

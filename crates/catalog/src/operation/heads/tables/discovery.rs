@@ -190,7 +190,8 @@ impl Found {
                             (!path.starts_with(TABLE_ENTRIES)).then(|| difference.key.slice(..directory_end));
                     }
                 }
-                merge.site.keep(self.count() - known, path.len())?;
+                let longest = if path.starts_with(TABLE_ENTRIES) { path.len() } else { directory_end };
+                merge.site.keep(self.count() - known, longest)?;
             }
         }
         self.clashes.extend(clashes.finish().await?);

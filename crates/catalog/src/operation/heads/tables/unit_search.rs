@@ -78,7 +78,7 @@ impl UnitSearch {
     pub(super) fn add_change(&mut self, merge: &TableMerge<'_>, path: &Bytes) -> Result<()> {
         let known = self.candidates.len();
         self.add(path);
-        merge.site.keep(self.candidates.len() - known, path.len())
+        merge.site.keep(self.candidates.len() - known, self.last.as_ref().map_or(0, Bytes::len))
     }
 
     /// Takes a path that the source may have changed.
