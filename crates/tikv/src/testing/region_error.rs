@@ -51,12 +51,13 @@ pub(super) fn raft_entry_too_large(region_id: u64, size: usize) -> Error {
     }
 }
 
-/// Returns the error for a write lost in a leader change.
+/// Returns the error for a command beyond the memory quota.
 pub(super) fn scheduler_is_busy() -> Error {
     let busy = ServerIsBusy { reason: "scheduler is busy".to_owned(), ..Default::default() };
     Error { server_is_busy: Some(busy), ..Default::default() }
 }
 
+/// Returns the error for a write lost in a leader change.
 pub(super) fn stale_command() -> Error {
     Error { message: "stale command".to_owned(), stale_command: Some(StaleCommand {}), ..Default::default() }
 }
