@@ -190,6 +190,10 @@ actions! {
     WriteRefAttributes in braid: Data,
     /// Delete data from a repository's storage, or stop and undo that.
     DeleteData in braid: Administration,
+    /// Plan, start, approve and cancel erasures, and read their receipts. Those show paths.
+    EraseData in braid: Administration,
+    /// Set and release legal holds, and decide whether erasures need an approval.
+    ManageErasureRules in braid: Administration,
     /// Check a repository, pack its history or load it into the cache.
     MaintainRepository in braid: Administration,
     /// Read the change feed, and list its consumers and webhooks.

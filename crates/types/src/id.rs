@@ -115,6 +115,10 @@ random_id!(
     /// Names one import of objects.
     ImportId, "import id"
 );
+bytes_id!(
+    /// Names one erasure, and its receipt.
+    ErasureId, 16, "erasure id"
+);
 random_id!(
     /// Distinguishes a branch from a later one of the same name.
     Incarnation, "incarnation"

@@ -7,6 +7,7 @@ pub mod content_type;
 mod diff;
 mod duration;
 mod entry;
+pub mod erasure;
 mod error;
 mod event;
 mod file_path;
@@ -54,7 +55,7 @@ pub use file_path::{FilePath, RenameMode};
 pub use gc::{Garbage, GcOptions, GcPlan, GcShare, GcState, GcStatus};
 pub use hash::IdentityHasher;
 pub use id::{
-    CommitId, ImportId, Incarnation, LayerId, MetarangeId, RangeId, RepositoryId, RequestId, StagingToken,
+    CommitId, ErasureId, ImportId, Incarnation, LayerId, MetarangeId, RangeId, RepositoryId, RequestId, StagingToken,
 };
 pub use name::{BranchName, RepositoryName, TagName};
 pub use path::{ObjectPath, PathPrefix};

@@ -82,6 +82,12 @@ reasons! {
     CommitRunning = "commit_running";
     /// The commit was cancelled, and its changes are still uncommitted.
     CommitCancelled = "commit_cancelled";
+    /// The object exists, but its data was erased. The message says when, and names the receipt.
+    Erased = "erased";
+    /// A legal hold forbids the erasure of the path that is the error's subject.
+    LegalHold = "legal_hold";
+    /// The erasure would now affect other objects than its plan shows.
+    PlanChanged = "plan_changed";
 }
 
 impl Reason {

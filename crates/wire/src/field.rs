@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 
 use braid_types::{
-    BranchName, Code, CommitId, ConsumerName, Error, EventKind, FilePath, ImportId, MetarangeId, ObjectPath,
+    BranchName, Code, CommitId, ConsumerName, ErasureId, Error, EventKind, FilePath, ImportId, MetarangeId, ObjectPath,
     PathPattern, PathPrefix, Position, PullId, RefExpression, RepositoryId, RepositoryName, TagName, Time,
     WatchFrom,
 };
@@ -89,6 +89,7 @@ text! {
     RefExpression, |text: String| RefExpression::parse(&text), |value: Self| value.to_string();
     RepositoryId, |text: String| text.parse(), |id: Self| id.to_hex();
     CommitId, |text: String| text.parse(), |id: Self| id.to_hex();
+    ErasureId, |text: String| text.parse(), |id: Self| id.to_hex();
     ImportId, |text: String| text.parse(), |id: Self| id.to_hex();
     MetarangeId, |text: String| text.parse(), |id: Self| id.to_hex();
     PullId, |text: String| text.parse(), |value: Self| value.to_string();
