@@ -11,7 +11,7 @@ use prost::Message;
 use prost_types::field_descriptor_proto::Type;
 use prost_types::{FileDescriptorSet, MethodDescriptorProto};
 
-const CONTRACTS: [&str; 32] = [
+const CONTRACTS: [&str; 33] = [
     "braid/v1/access.proto",
     "braid/v1/attributes.proto",
     "braid/v1/audit.proto",
@@ -22,6 +22,7 @@ const CONTRACTS: [&str; 32] = [
     "braid/v1/commit.proto",
     "braid/v1/coordinator.proto",
     "braid/v1/data_cache.proto",
+    "braid/v1/erasure.proto",
     "braid/v1/errors.proto",
     "braid/v1/feed.proto",
     "braid/v1/file_system.proto",

@@ -123,6 +123,17 @@ impl Client {
         items::<A, T>(self.open(self.encode_with_new_id(rpc, request.into())), rpc.properties.kind.effect())
     }
 
+    /// Like `stream`, but keeps the message's request id.
+    pub(crate) fn stream_message<M, A, T>(&self, rpc: Streaming<M, A>, message: &M) -> Entries<T>
+    where
+        M: Message,
+        A: Message + Default,
+        T: Send + 'static,
+        Vec<T>: TryFrom<A, Error = Error>,
+    {
+        items::<A, T>(self.open(encode(rpc, message)), rpc.properties.kind.effect())
+    }
+
     /// Streams all items of a list, page by page, all from one state.
     pub(crate) fn pages<T, F, C>(&self, list: C) -> Entries<T>
     where

@@ -18,7 +18,7 @@ use crate::encoded::{Encoded, OpenStream};
 type EncodeAfter = fn(Bytes) -> Option<Vec<u8>>;
 
 /// The methods whose streams can go on.
-const METHODS: [(&str, Option<EncodeAfter>); 11] = [
+const METHODS: [(&str, Option<EncodeAfter>); 13] = [
     (rpc::STREAM_OBJECTS.path, Some(after_objects)),
     (rpc::STREAM_DOWNLOADS.path, Some(after_downloads)),
     (rpc::DIFF.path, Some(after_diff)),
@@ -30,6 +30,8 @@ const METHODS: [(&str, Option<EncodeAfter>); 11] = [
     (rpc::LIST_CONFLICTS.path, None),
     (rpc::BLAME.path, None),
     (rpc::LIST_COMMITS_CONTAINING.path, None),
+    (rpc::READ_ERASURE.path, None),
+    (rpc::GET_ERASURE_RECEIPT.path, None),
 ];
 
 /// A call, and what has been received of its stream.

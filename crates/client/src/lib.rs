@@ -54,6 +54,7 @@ mod credentials;
 mod data_cache;
 mod deprecated;
 mod encoded;
+mod erasures;
 mod feed;
 mod gather;
 mod gc;
@@ -84,7 +85,7 @@ mod warnings;
 mod tests;
 
 pub use braid_types as types;
-pub use braid_types::PackProgress;
+pub use braid_types::{ErasureId, PackProgress};
 pub use braid_wire::client_api::*;
 pub use call::Entries;
 pub use client::Client;

@@ -52,7 +52,7 @@ record! {
         repository: RepositoryName,
         /// The erasure.
         id: ErasureId,
-    } with new
+    } mutation, new(repository: RepositoryName, id: ErasureId) without
 }
 
 record! {
@@ -197,7 +197,7 @@ record! {
         /// The repository in which it was started.
         repository: RepositoryName,
     } with new and {
-        /// `awaiting_approval`, `running`, `finished`, `failed` or `cancelled`. One that has failed or was cancelled has erased nothing.
+        /// `awaiting_approval`, `running`, `finished`, `failed` or `cancelled`.
         state: String,
         /// Why the data is erased.
         reason: String,
@@ -207,7 +207,7 @@ record! {
         requested_at: Option<Time> as optional,
         /// Who approved it.
         approved_by: Option<String>,
-        /// When it became irrevocable.
+        /// When it began. Without this time, it has erased nothing.
         erased_at: Option<Time> as optional,
         /// The number of distinct pieces of data.
         files: u64,

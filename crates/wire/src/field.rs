@@ -7,9 +7,9 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 
 use braid_types::{
-    BranchName, Code, CommitId, ConsumerName, ErasureId, Error, EventKind, FilePath, ImportId, MetarangeId, ObjectPath,
-    PathPattern, PathPrefix, Position, PullId, RefExpression, RepositoryId, RepositoryName, TagName, Time,
-    WatchFrom,
+    BranchName, Code, CommitId, ConsumerName, ErasureId, Error, EventKind, FilePath, ImportId, MetarangeId,
+    ObjectPath, PathPattern, PathPrefix, Position, PullId, RefExpression, RepositoryId, RepositoryName,
+    TagName, Time, WatchFrom,
 };
 
 /// A value with one representation in a message.

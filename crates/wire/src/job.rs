@@ -10,7 +10,7 @@ record! {
     Job = Job {
         /// Its id, such as `gc:lake` or `fold:lake:main`.
         id: String,
-        /// `gc`, `delete`, `import`, `fold`, `hooks`, `webhook`, `backup` or `upkeep`. Expect more to be added.
+        /// `gc`, `delete`, `erase`, `import`, `fold`, `hooks`, `webhook`, `backup` or `upkeep`. Expect more to be added.
         kind: String,
         /// `running`, `waiting`, `retrying`, `finished`, `failed` or `cancelled`.
         state: String,

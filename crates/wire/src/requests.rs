@@ -443,6 +443,40 @@ macro_rules! with_requests { ($with:ident) => { $with! {
     /// Deletes a backup, or stops a running one.
     DELETE_BACKUP: WriteOnce, Waiting, delete_backup(DeleteBackup) -> ();
 
+    // ErasureService
+    START_ERASURE: Write, Stream, start_erasure(StartErasure) -> ErasureReport, custom(client);
+    APPROVE_ERASURE: Write, Stream, approve_erasure(ApproveErasure) -> ErasureReport, custom(client);
+    /// Finds all that an erasure would affect, and erases nothing. The last item has the summary. A stream that breaks is not
+    /// continued, because the next plan may differ.
+    ///
+    /// # Errors
+    /// Whatever would refuse the erasure, such as the reason `legal_hold`; `unimplemented` from an older server.
+    PLAN_ERASURE: Read, Stream, plan_erasure(PlanErasure) -> ErasureReport;
+    /// Returns the state of an erasure.
+    ///
+    /// # Errors
+    /// `setting_not_found` if there is none.
+    GET_ERASURE: Read, Short, get_erasure(GetErasure) -> Erasure;
+    /// Lists a page of a repository's erasures, newest first. [`Client::erasures`] streams all pages.
+    LIST_ERASURES: Read, Short, list_erasures(ListErasures) -> Page<Erasure>;
+    /// Streams the objects, refs and remnants of an erasure. The last item has the summary.
+    READ_ERASURE: Read, Stream, read_erasure(ReadErasure) -> ErasureReport;
+    /// Streams the signed JSON receipt of a finished erasure.
+    GET_ERASURE_RECEIPT: Read, Stream, get_erasure_receipt(GetErasureReceipt) -> ReceiptPart;
+    /// Checks a receipt against the bucket. Faults are items and not errors. The last item has the summary.
+    VERIFY_ERASURE: Read, Stream, verify_erasure(VerifyErasure) -> ErasureReport;
+    /// Returns a repository's legal holds, and whether its erasures need an approval.
+    GET_ERASURE_RULES: Read, Short, get_erasure_rules(GetErasureRules) -> ErasureRules;
+    /// Demands an approval for each erasure. To end that takes this request from two users.
+    SET_ERASURE_APPROVAL: WriteOnce, Short, set_erasure_approval(SetErasureApproval) -> ErasureRules;
+    /// Forbids the erasure of all data that a path has or has had.
+    ADD_LEGAL_HOLD: WriteOnce, Short, add_legal_hold(AddLegalHold) -> ErasureRules;
+    /// Releases a legal hold.
+    ///
+    /// # Errors
+    /// `setting_not_found` if there is none.
+    RELEASE_LEGAL_HOLD: WriteOnce, Short, release_legal_hold(ReleaseLegalHold) -> ErasureRules;
+
     // JobService
     /// Lists a page of the jobs that the caller may see, ordered by id. [`Client::jobs`] streams all pages.
     LIST_JOBS: Read, Short, list_jobs(ListJobs) -> Page<Job>;

@@ -1,5 +1,8 @@
 use braid_types::{Code, Error, RepositoryName};
-use braid_wire::{DumpEvent, Fsck, FsckEvent, ReadAudit, proto, status_from_error};
+use braid_wire::{
+    DumpEvent, ErasureSelection, Fsck, FsckEvent, PlanErasure, ReadAudit, StartErasure, proto,
+    status_from_error,
+};
 use futures::{StreamExt, TryStreamExt};
 use prost::Message;
 use prost_types::Timestamp;
@@ -8,6 +11,8 @@ use super::fake::{Fake, Reply};
 
 const AUDIT: &str = "AuditService/ReadAudit";
 const FSCK: &str = "RepositoryService/Fsck";
+const PLAN: &str = "ErasureService/PlanErasure";
+const START: &str = "ErasureService/StartErasure";
 const DUMP: &str = "RepositoryService/DumpRefs";
 
 fn ended(message: &impl Message, code: Code) -> Reply {
@@ -106,4 +111,30 @@ async fn a_dump_starts_again_unless_it_is_done() {
     let events: Vec<_> = fake.client().dump_refs(&lake()).try_collect().await.unwrap();
     assert!(matches!(events[..], [DumpEvent::Progress(_), DumpEvent::Done(_)]));
     assert_eq!(fake.asked().len(), 2);
+}
+
+#[tokio::test]
+async fn the_start_of_an_erasure_is_repeated_with_its_request_id() {
+    let response = |erasure| proto::StartErasureResponse {
+        reports: vec![proto::ErasureReport { erasure, ..Default::default() }],
+    };
+    let erasure = proto::Erasure { id: "ab".repeat(16), repository: "lake".into(), ..Default::default() };
+    let fake = Fake::start().await;
+    fake.on(START, stopped(&response(None))).on(START, stopped(&response(Some(erasure))));
+    let request = StartErasure::new(lake(), ErasureSelection::default(), "d".into(), "leak".into());
+    let reports: Vec<_> = fake.client().start_erasure(request).try_collect().await.unwrap();
+    assert!(reports[1].erasure.is_some());
+    let first: proto::StartErasureRequest = fake.asked()[0].decode();
+    let second: proto::StartErasureRequest = fake.asked()[1].decode();
+    assert!(first == second && !first.request_id.is_empty());
+}
+
+#[tokio::test]
+async fn a_broken_plan_of_an_erasure_repeats_no_item() {
+    let response = proto::PlanErasureResponse { reports: vec![proto::ErasureReport::default()] };
+    let fake = Fake::start().await;
+    fake.on(PLAN, stopped(&response)).on(PLAN, Reply::ok(&response));
+    let request = PlanErasure::new(lake(), ErasureSelection::default());
+    let items: Vec<_> = fake.client().plan_erasure(request).collect().await;
+    assert!(matches!(items[..], [Ok(_), Err(_)]));
 }

@@ -242,3 +242,36 @@ impl Weigh for AuditRecord {
         1024 + self.path.len() + self.resource.len() + self.detail.len()
     }
 }
+
+impl Weigh for braid_wire::Erasure {
+    fn weight(&self) -> usize {
+        let optional = self.approved_by.iter().chain(&self.error).map(String::len).sum::<usize>();
+        224 + self.reason.len() + self.requested_by.len() + optional
+    }
+}
+
+impl Weigh for braid_wire::ErasureObject {
+    fn weight(&self) -> usize {
+        let texts = [&self.repository, &self.path, &self.address, &self.checksum];
+        80 + texts.into_iter().chain(&self.refs).map(|text| 4 + text.len()).sum::<usize>()
+    }
+}
+
+impl Weigh for braid_wire::ErasureReport {
+    fn weight(&self) -> usize {
+        let texts = [
+            self.progress.as_ref().map(String::len),
+            self.reference.as_ref().map(|reference| reference.repository.len() + reference.name.len()),
+            self.remnant.as_ref().map(|remnant| remnant.subject.len() + remnant.what.len()),
+            self.finding.as_ref().map(|finding| finding.subject.len() + finding.what.len()),
+            self.summary.as_ref().map(|summary| 96 + 72 * summary.repositories.len()),
+        ];
+        48 + self.object.weight() + self.erasure.weight() + texts.into_iter().flatten().sum::<usize>()
+    }
+}
+
+impl Weigh for braid_wire::ReceiptPart {
+    fn weight(&self) -> usize {
+        16 + self.text.len()
+    }
+}
