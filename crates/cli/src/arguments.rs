@@ -41,6 +41,12 @@ pub(crate) fn etag(text: &str) -> Result<String, String> {
     }
 }
 
+/// Parses a public key or a hash.
+pub(crate) fn digits(text: &str) -> Result<String, &'static str> {
+    let is_valid = text.len() == 64 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
+    is_valid.then(|| text.to_owned()).ok_or("it must be 64 hexadecimal digits")
+}
+
 /// Parses a time, such as `2026-01-31T12:00:00Z`, or a date, which is midnight UTC.
 pub(crate) fn time(text: &str) -> Result<Time, &'static str> {
     Time::parse_time_or_date(text)

@@ -10,9 +10,9 @@ use crate::commands::watch::{self};
 use crate::commands::webhook::{self};
 use crate::commands::{
     admin, apply, audit, blame, branch, can_i, cat, check, checkout, cherry_pick, clone, commit, commit_set,
-    completion, contains, cp, diff, du, dump, fsck, gc, get, grant, group, import, info, job, log, login, ls,
-    merge, merge_base, mount, mv, pack, policy, pr, pull, put, reflog, repo, reset, restore, revert, rm,
-    secret, show, stat, status, table, tag, token, user, warm, whoami,
+    completion, contains, cp, diff, du, dump, erase, fsck, gc, get, grant, group, import, info, job, log,
+    login, ls, merge, merge_base, mount, mv, pack, policy, pr, pull, put, reflog, repo, reset, restore,
+    revert, rm, secret, show, stat, status, table, tag, token, user, warm, whoami,
 };
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -126,6 +126,8 @@ pub enum Command {
     CherryPick(cherry_pick::CherryPick),
     /// Delete the data that no retained commit needs
     Gc(gc::Gc),
+    /// Erase the data of objects from all history, with a signed receipt
+    Erase(erase::Erase),
     /// List, show and cancel background jobs of all kinds
     Job(job::Job),
     /// Check the stored data of a repository for damage
@@ -216,6 +218,7 @@ impl Command {
             Self::Revert(command) => command.run(session).await,
             Self::CherryPick(command) => command.run(session).await,
             Self::Gc(command) => Box::pin(command.run(session)).await,
+            Self::Erase(command) => Box::pin(command.run(session)).await,
             Self::Secret(command) => Box::pin(command.run(session)).await,
             Self::Host(command) => Box::pin(command.run(session)).await,
             Self::Job(command) => Box::pin(command.run(session)).await,

@@ -11,7 +11,7 @@ pub enum Exit {
     Refused,
     /// 2: invalid usage; no request was sent.
     Usage,
-    /// 3: some files of a folder were not transferred, or some rows not compared; they were listed.
+    /// 3: some files of a folder were not transferred, some rows not compared, or some content not erased; they were listed.
     Partial,
     /// 4: a check found faults, or rows differ; they were listed.
     Faulty,

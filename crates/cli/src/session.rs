@@ -38,17 +38,20 @@ const TEXT_BYTES: u64 = 4 << 20;
 impl Session<'_> {
     /// Reads a small text file, or standard input for `-`.
     pub(crate) async fn read_text(&mut self, file: &Path) -> Result<String, Failure> {
+        self.read_text_up_to(file, TEXT_BYTES).await
+    }
+
+    /// Like `read_text`, for a file of at most `limit` bytes.
+    pub(crate) async fn read_text_up_to(&mut self, file: &Path, limit: u64) -> Result<String, Failure> {
         let (mut content, shown) = (Vec::new(), file.display());
         let read = async {
             match file == Path::new("-") {
-                true => (&mut self.stdin).take(TEXT_BYTES + 1).read_to_end(&mut content).await,
-                false => {
-                    tokio::fs::File::open(file).await?.take(TEXT_BYTES + 1).read_to_end(&mut content).await
-                }
+                true => (&mut self.stdin).take(limit + 1).read_to_end(&mut content).await,
+                false => tokio::fs::File::open(file).await?.take(limit + 1).read_to_end(&mut content).await,
             }
         };
-        if read.await.map_err(Failure::local(format!("read '{shown}'")))? as u64 > TEXT_BYTES {
-            return Err(Failure::Unfit(format!("'{shown}' has more than {TEXT_BYTES} bytes")));
+        if read.await.map_err(Failure::local(format!("read '{shown}'")))? as u64 > limit {
+            return Err(Failure::Unfit(format!("'{shown}' has more than {limit} bytes")));
         }
         text_of(content).map_err(|reason| Failure::Unfit(format!("'{shown}' {reason}")))
     }

@@ -10,7 +10,7 @@ const GROUPS: [(&str, &str); 9] = [
     ("Working copies", "clone status pull checkout reset"),
     ("Change feed", "watch consumer webhook"),
     ("Access", "login logout token user group policy grant revoke grants can-i audit secret key"),
-    ("Administration", "job gc fsck pack backup dump restore host admin"),
+    ("Administration", "job gc erase fsck pack backup dump restore host admin"),
     ("Servers", "metadata gateway worker coordinator store config storage kv health dev-s3"),
 ];
 

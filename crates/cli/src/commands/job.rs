@@ -30,7 +30,7 @@ Each line has the state, the start, the id, the user, the progress and the last 
     #[command(after_help = "Example:
   braid job show gc:lake")]
     Show {
-        /// gc:REPO, delete:REPO, import:REPO:ID, fold:REPO:BRANCH, hooks:REPO, webhook:REPO:NAME, backup:NAME,
+        /// gc:REPO, delete:REPO, erase:REPO:ID, import:REPO:ID, fold:REPO:BRANCH, hooks:REPO, webhook:REPO:NAME, backup:NAME,
         /// upkeep:TASK or upkeep:TASK:REPO
         id: String,
     },
@@ -38,6 +38,7 @@ Each line has the state, the start, the id, the user, the progress and the last 
     #[command(after_help = "Example:
   braid job cancel fold:lake:main
 
+An erasure can be cancelled while it awaits approval, or retries before it has erased anything.
 Hooks and upkeep begin again. A webhook stays stopped until it is deleted and created again.")]
     Cancel {
         /// The id that `braid job list` prints
@@ -52,7 +53,7 @@ struct List {
     /// The same as the argument
     #[arg(long, value_name = "NAME", conflicts_with = "repository")]
     repo: Option<RepositoryAddress>,
-    /// Only this kind: gc, delete, import, fold, hooks, webhook, backup or upkeep
+    /// Only this kind: gc, delete, erase, import, fold, hooks, webhook, backup or upkeep
     #[arg(long, allow_hyphen_values = true)]
     kind: Option<String>,
     /// Include the jobs that have finished, failed or were cancelled

@@ -28,6 +28,7 @@ pub(crate) mod cp;
 pub(crate) mod diff;
 pub(crate) mod du;
 pub(crate) mod dump;
+pub(crate) mod erase;
 mod filters;
 pub(crate) mod find;
 pub(crate) mod fsck;

@@ -10,6 +10,7 @@ mod cluster;
 mod commit;
 mod conflict;
 mod data;
+mod erasure;
 mod fsck;
 mod gc;
 mod import;
@@ -43,6 +44,10 @@ pub(crate) use cluster::{CoordinatorLine, CoordinatorView, DrainedView, WorkerLi
 pub(crate) use commit::{CommitLine, CommitView};
 pub(crate) use conflict::ConflictView;
 pub(crate) use data::{DataView, DeletedDataView};
+pub(crate) use erasure::{
+    ErasureApprovalView, ErasureDetails, ErasureLine, ErasureOutcome, ErasurePlan, ErasureVerdict, HoldLine,
+    ReleasedHoldView,
+};
 pub(crate) use fsck::{FaultView, FsckSummary};
 pub(crate) use gc::{GcPlanView, GcStatusView, RulesView, UndoView};
 pub(crate) use import::ImportView;

@@ -4,6 +4,7 @@ use braid_client::{AuditSummary, VerifyAudit};
 use clap::Args;
 use futures::TryStreamExt;
 
+use crate::arguments::digits;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -30,11 +31,6 @@ pub(super) struct Verify {
     /// An earlier end of the log, from which it must go on, as that run printed it
     #[arg(long, value_parser = checkpoint)]
     checkpoint: Option<String>,
-}
-
-fn digits(text: &str) -> Result<String, &'static str> {
-    let is_valid = text.len() == 64 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
-    is_valid.then(|| text.to_owned()).ok_or("it must be 64 hexadecimal digits")
 }
 
 fn checkpoint(text: &str) -> Result<String, &'static str> {

@@ -1,0 +1,160 @@
+//! `erase hold` and `erase approval`: what a repository demands of erasures.
+
+use braid_client::{
+    AddLegalHold, Client, GetErasureRules, ListObjects, ReleaseLegalHold, SetErasureApproval,
+};
+use braid_types::{Code, Error, ObjectPath, PathPrefix, RefExpression, RepositoryName};
+use clap::{Args, Subcommand};
+
+use super::selection::{likely_mistake, path, repository};
+use crate::address::RepositoryAddress;
+use crate::arguments::not_blank;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::session::Session;
+use crate::view::{ErasureApprovalView, HoldLine, ReleasedHoldView};
+
+#[derive(Debug, Subcommand)]
+pub(super) enum Hold {
+    /// Forbid the erasure of all data that a path has or has had
+    #[command(
+        after_help = "A hold stops only erasures. It does not stop garbage collection, or the deletion of the repository.
+
+Example:
+  braid erase hold add lake contracts/ --reason 'Case 114'"
+    )]
+    Add {
+        #[command(flatten)]
+        held: Held,
+        /// Why it is held
+        #[arg(long, value_name = "TEXT", value_parser = not_blank, allow_hyphen_values = true)]
+        reason: String,
+    },
+    /// Release a legal hold
+    #[command(after_help = "Example:
+  braid erase hold release lake contracts/")]
+    Release(Held),
+    /// List the legal holds, each with its time, user, path and reason
+    #[command(after_help = "Example:
+  braid erase hold list lake")]
+    List {
+        /// braid://repository, or its name
+        repository: RepositoryAddress,
+    },
+}
+
+#[derive(Debug, Args)]
+pub(super) struct Held {
+    /// braid://repository, or its name
+    #[arg(value_parser = repository)]
+    repository: RepositoryName,
+    /// The path of an object, or of a directory with a slash at the end [default: the whole repository]
+    #[arg(value_parser = path)]
+    path: Option<String>,
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = "One user can turn approvals on. They end only when two users have turned them off.
+
+Examples:
+  braid erase approval lake
+  braid erase approval lake on")]
+pub(super) struct Approval {
+    /// braid://repository, or its name
+    repository: RepositoryAddress,
+    /// The new setting
+    #[arg(value_parser = ["on", "off"])]
+    setting: Option<String>,
+}
+
+impl Hold {
+    pub(super) async fn run(self, session: &mut Session<'_>) -> Result<Exit, Failure> {
+        match self {
+            Self::Add { held: Held { repository, path }, reason } => {
+                let path = path.unwrap_or_default();
+                check_held_path(&repository, &path, session).await?;
+                let rules =
+                    session.client.add_legal_hold(AddLegalHold::new(repository, &path, reason)).await?;
+                for hold in rules.holds.into_iter().filter(|hold| hold.path == path) {
+                    session.console.report(&HoldLine::from(hold)).await?;
+                }
+            }
+            Self::Release(Held { repository, path }) => {
+                let released = path.unwrap_or_default();
+                session.client.release_legal_hold(ReleaseLegalHold::new(repository, &released)).await?;
+                session.console.report(&ReleasedHoldView { released }).await?;
+            }
+            Self::List { repository } => {
+                for hold in session.client.get_erasure_rules(GetErasureRules::new(repository.0)).await?.holds
+                {
+                    session.console.show(&HoldLine::from(hold)).await?;
+                }
+            }
+        }
+        Ok(Exit::Done)
+    }
+}
+
+impl Approval {
+    pub(super) async fn run(self, session: &mut Session<'_>) -> Result<Exit, Failure> {
+        let repository = self.repository.0;
+        let rules = match self.setting {
+            Some(setting) => {
+                session
+                    .client
+                    .set_erasure_approval(SetErasureApproval::new(repository, setting == "on"))
+                    .await?
+            }
+            None => session.client.get_erasure_rules(GetErasureRules::new(repository)).await?,
+        };
+        session.console.show(&ErasureApprovalView::from(rules)).await?;
+        Ok(Exit::Done)
+    }
+}
+
+/// A mistyped hold protects nothing. But its path may be only in history, so one that looks right gets only a warning.
+async fn check_held_path(
+    repository: &RepositoryName,
+    path: &str,
+    session: &mut Session<'_>,
+) -> Result<(), Failure> {
+    if path.is_empty() {
+        return Ok(());
+    }
+    match (is_on_default_branch(&session.client, repository, path).await, likely_mistake(path)) {
+        (Ok(true), _) | (Err(_), None) => {}
+        (_, Some(mistake)) => {
+            return Err(Failure::Usage(format!("'{path}' was not found, and is not held: {mistake}")));
+        }
+        (Ok(false), None) => {
+            let advice =
+                if path.ends_with('/') { "" } else { "; to hold a directory, end its path with a slash" };
+            session.console.warn(&format!("the default branch has no object at '{path}' now{advice}"));
+        }
+    }
+    Ok(())
+}
+
+async fn is_on_default_branch(
+    client: &Client,
+    repository: &RepositoryName,
+    path: &str,
+) -> Result<bool, Error> {
+    let reference = RefExpression::parse(client.get_repository(repository).await?.default_branch.as_str())?;
+    if !path.ends_with('/') {
+        return match client.stat_object(repository, &reference, &ObjectPath::existing(path)?).await {
+            Err(error) if error.code() == Code::ObjectNotFound => Ok(false),
+            found => found.map(|_| true),
+        };
+    }
+    let request = ListObjects {
+        repository: repository.clone(),
+        reference,
+        prefix: PathPrefix::new(path)?,
+        delimiter: None,
+        after: None,
+        page_size: Some(1),
+        page_token: None,
+    };
+    Ok(!client.list_objects(request).await?.items.is_empty())
+}
