@@ -54,6 +54,12 @@ variable "express_zone" {
   default     = ""
 }
 
+variable "erase_versions" {
+  description = "Lets the roles delete old versions of objects, as braid erase must in a versioned bucket. The backup bucket is left out"
+  type        = bool
+  default     = false
+}
+
 variable "kms_key" {
   description = "ARN of a KMS key that encrypts new objects in the data and backup buckets; empty leaves the keys to S3"
   type        = string
@@ -162,7 +168,7 @@ resource "aws_s3_bucket_cors_configuration" "lake" {
   }
 }
 
-# The roles lack s3:DeleteObjectVersion, so no pod can destroy an old version.
+# Without erase_versions, the roles lack s3:DeleteObjectVersion, so no pod can destroy an old version.
 resource "aws_s3_bucket_versioning" "bucket" {
   for_each = { for name, bucket in local.buckets : name => bucket if var.versioning_days > 0 }
   bucket   = each.value.id
@@ -247,13 +253,18 @@ data "aws_partition" "current" {}
 locals {
   # Every folder that the roles use, with the ARNs of its bucket and of its objects.
   folders = concat(
-    [for bucket in local.buckets : {
-      bucket = bucket.arn, objects = "${bucket.arn}/${var.prefix}/*", writable = true, kms_key = var.kms_key
+    [for name, bucket in local.buckets : {
+      bucket   = bucket.arn
+      objects  = "${bucket.arn}/${var.prefix}/*"
+      writable = true
+      erasable = name == "lake"
+      kms_key  = var.kms_key
     }],
     [for each in var.other_storage : {
       bucket   = "arn:${data.aws_partition.current.partition}:s3:::${split("/", each.uri)[2]}"
       objects  = "arn:${data.aws_partition.current.partition}:s3:::${trimsuffix(trimprefix(each.uri, "s3://"), "/")}/*"
       writable = each.writable
+      erasable = each.writable
       kms_key  = each.kms_key
     }],
   )
@@ -282,6 +293,22 @@ data "aws_iam_policy_document" "storage" {
       "s3:PutObject", "s3:PutObjectTagging", "s3:DeleteObject", "s3:AbortMultipartUpload", "s3:ListMultipartUploadParts",
     ]
     resources = [for folder in local.folders : folder.objects if folder.writable]
+  }
+
+  # An erasure looks for all that a bucket keeps of an object.
+  statement {
+    actions = [
+      "s3:GetBucketVersioning", "s3:GetReplicationConfiguration", "s3:ListBucketVersions", "s3:ListBucketMultipartUploads",
+    ]
+    resources = [for folder in local.folders : folder.bucket if folder.writable]
+  }
+
+  dynamic "statement" {
+    for_each = var.erase_versions ? ["s3:DeleteObjectVersion"] : []
+    content {
+      actions   = [statement.value]
+      resources = [for folder in local.folders : folder.objects if folder.erasable]
+    }
   }
 
   dynamic "statement" {

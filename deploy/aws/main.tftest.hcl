@@ -92,12 +92,30 @@ run "sources_are_read_and_only_writable_folders_are_written" {
         "s3:DeleteObject"     = ["${aws_s3_bucket.lake.arn}/braid/*", "arn:aws:s3:::company/survey/*"]
         "kms:Decrypt"         = ["arn:aws:kms:us-east-1:123456789012:key/raw", "arn:aws:kms:us-east-1:123456789012:key/company"]
         "kms:GenerateDataKey" = ["arn:aws:kms:us-east-1:123456789012:key/company"]
+
+        "s3:ListBucketVersions"  = [aws_s3_bucket.lake.arn, "arn:aws:s3:::company"]
+        "s3:DeleteObjectVersion" = []
       } :
       toset(expected) == toset(flatten([
         for statement in data.aws_iam_policy_document.storage.statement : statement.resources if contains(statement.actions, action)
       ]))
     ])
     error_message = "An action is allowed on too much or on too little."
+  }
+}
+
+run "versions_can_be_erased_only_in_the_data_bucket" {
+  variables {
+    backup_bucket  = "backups"
+    erase_versions = true
+    other_storage  = [{ uri = "s3://public" }]
+  }
+
+  assert {
+    condition = toset(["${aws_s3_bucket.lake.arn}/braid/*"]) == toset(flatten([
+      for statement in data.aws_iam_policy_document.storage.statement : statement.resources if contains(statement.actions, "s3:DeleteObjectVersion")
+    ]))
+    error_message = "Versions can be deleted in too many or too few places."
   }
 }
 

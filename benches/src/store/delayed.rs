@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_objects::{
-    ByteRange, ObjectError, ObjectMeta, ObjectStore, Page, PresignGetOptions, PresignPutOptions, Presigned,
-    PutOptions, PutResult, Transfers,
+    BucketRetention, ByteRange, Leftover, ObjectError, ObjectMeta, ObjectStore, Page, PresignGetOptions,
+    PresignPutOptions, Presigned, PutOptions, PutResult, Transfers,
 };
 use bytes::Bytes;
 
@@ -53,6 +53,23 @@ impl ObjectStore for Delayed {
     #[expect(clippy::disallowed_methods, reason = "it passes the call on")]
     async fn delete(&self, key: &str) -> Result<(), ObjectError> {
         self.slowly(self.inner.delete(key)).await
+    }
+
+    #[expect(clippy::disallowed_methods, reason = "it passes the call on")]
+    async fn erase(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
+        self.slowly(self.inner.erase(keys)).await
+    }
+
+    async fn leftovers(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
+        self.slowly(self.inner.leftovers(keys)).await
+    }
+
+    async fn keys_with_versions(&self, prefix: &str) -> Result<Vec<String>, ObjectError> {
+        self.slowly(self.inner.keys_with_versions(prefix)).await
+    }
+
+    async fn retention(&self) -> Result<BucketRetention, ObjectError> {
+        self.slowly(self.inner.retention()).await
     }
 
     async fn list(

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_objects::{
-    ByteRange, ObjectError, ObjectMeta, ObjectStore, Page, PresignGetOptions, PresignPutOptions, Presigned,
-    PutOptions, PutResult, Transfers,
+    BucketRetention, ByteRange, Leftover, ObjectError, ObjectMeta, ObjectStore, Page, PresignGetOptions,
+    PresignPutOptions, Presigned, PutOptions, PutResult, Transfers,
 };
 use bytes::Bytes;
 use parking_lot::Mutex;
@@ -57,6 +57,29 @@ impl ObjectStore for Overlay {
     async fn delete(&self, key: &str) -> Result<(), ObjectError> {
         self.keys.lock().remove(key);
         self.written.delete(key).await
+    }
+
+    #[expect(clippy::disallowed_methods, reason = "it passes the call on")]
+    async fn erase(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
+        self.keys.lock().retain(|key| !keys.contains(key));
+        self.written.erase(keys).await?;
+        self.leftovers(keys).await
+    }
+
+    async fn leftovers(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
+        let mut left = self.written.leftovers(keys).await?;
+        left.extend(self.below.leftovers(keys).await?);
+        left.sort_by(|one, other| one.key.cmp(&other.key));
+        left.dedup_by(|one, other| one.key == other.key);
+        Ok(left)
+    }
+
+    async fn keys_with_versions(&self, prefix: &str) -> Result<Vec<String>, ObjectError> {
+        self.written.keys_with_versions(prefix).await
+    }
+
+    async fn retention(&self) -> Result<BucketRetention, ObjectError> {
+        self.written.retention().await
     }
 
     async fn list(

@@ -24,6 +24,7 @@ pub enum Operation {
     HeadObject,
     ListBuckets,
     ListMultipartUploads,
+    ListObjectVersions,
     ListObjects,
     ListObjectsV2,
     ListParts,
@@ -49,10 +50,20 @@ impl Operation {
     }
 
     fn of_bucket(method: &Method, target: &Target) -> Self {
-        let other = ["location", "versioning", "versions", "policy", "encryption", "lifecycle", "cors"];
+        let other = [
+            "location",
+            "versioning",
+            "versions",
+            "policy",
+            "encryption",
+            "lifecycle",
+            "cors",
+            "replication",
+        ];
         match method.as_str() {
             "GET" if target.asks("session") => Self::CreateSession,
             "GET" if target.asks("uploads") => Self::ListMultipartUploads,
+            "GET" if target.asks("versions") => Self::ListObjectVersions,
             "GET" if target.asks("list-type") => Self::ListObjectsV2,
             "GET" if !other.iter().any(|name| target.asks(name)) => Self::ListObjects,
             "HEAD" => Self::HeadBucket,
@@ -92,6 +103,7 @@ impl Operation {
                 | Self::HeadObject
                 | Self::ListBuckets
                 | Self::ListMultipartUploads
+                | Self::ListObjectVersions
                 | Self::ListObjects
                 | Self::ListObjectsV2
                 | Self::ListParts

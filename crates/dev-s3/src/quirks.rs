@@ -27,7 +27,7 @@ pub enum Quirk {
     RefusesMultipartEtags,
     /// Content without a checksum is refused, as in a bucket of AWS with Object Lock.
     NeedsChecksums,
-    /// Writes and deletions leave versions, which can be listed, as in a versioned bucket.
+    /// Writes and deletions leave versions, which can be listed, read and deleted, as in a versioned bucket.
     KeepsVersions,
     /// A copy ignores the conditions on its source, as in Ceph 16.
     IgnoresCopyConditions,

@@ -193,10 +193,12 @@ async fn middleware(
 ) -> Result<Middleware, StartError> {
     let key = InternalKey { access_key_id: ACCESS_KEY_ID.to_owned(), secret: SECRET_ACCESS_KEY.to_owned() };
     let store = match &options.data {
-        Some(folder) => LocalStore::open(folder, Arc::clone(&clock))?,
+        Some(folder) => LocalStore::open_with_files_only(folder, Arc::clone(&clock))?,
         None => LocalStore::in_memory(Arc::clone(&clock))?,
     };
     let buckets = Arc::new(Registry::open(Arc::clone(&store), &key, Arc::clone(&random)).await?);
+    // Versions do not outlive the process.
+    buckets.empty(crate::operations::CONTENTS).await?;
     for bucket in &options.buckets {
         buckets.create(bucket).await?;
     }
@@ -209,7 +211,7 @@ async fn middleware(
     Ok(Middleware {
         front: Front::new(service.build(), keys.clone(), Encryption::Always, Arc::clone(&random))
             .with_tags()
-            .with_version_listings(),
+            .with_versions(),
         authentication: Authentication { keys, sessions: Sessions::new(clock, random) },
         settings,
         counters: Counters::default(),

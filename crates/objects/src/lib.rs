@@ -1,6 +1,7 @@
 //! The object store port: S3, local disk, memory; presigned URLs.
 
 mod crc;
+mod erasure;
 mod error;
 mod key;
 pub mod local;
@@ -21,6 +22,7 @@ mod wrap;
 
 pub use braid_types::integrity::is_directory_bucket;
 pub use crc::CrcPolynomial;
+pub use erasure::{BucketRetention, Leftover};
 pub use error::ObjectError;
 pub use key::InternalKey;
 pub use local::{LocalBuckets, LocalStore, OpenError};

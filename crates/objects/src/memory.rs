@@ -2,8 +2,8 @@
 
 mod transfers;
 
-use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,8 +16,8 @@ use parking_lot::RwLock;
 
 use crate::port::{check_key, check_ttl};
 use crate::{
-    ByteRange, MAX_PAGE, ObjectError, ObjectMeta, ObjectStore, Page, PresignGetOptions, PresignPutOptions,
-    Presigned, PutOptions, PutResult,
+    BucketRetention, ByteRange, Leftover, MAX_PAGE, ObjectError, ObjectMeta, ObjectStore, Page,
+    PresignGetOptions, PresignPutOptions, Presigned, PutOptions, PutResult,
 };
 
 /// Objects in a map. Its presigned URLs are well formed, but are not served.
@@ -111,6 +111,32 @@ impl ObjectStore for MemoryStore {
         check_key(key)?;
         self.objects.write().remove(key);
         Ok(())
+    }
+
+    async fn erase(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
+        keys.iter().map(String::as_str).try_for_each(check_key)?;
+        for key in keys {
+            self.uploads.write().abort_all(key);
+            self.objects.write().remove(key);
+        }
+        self.leftovers(keys).await
+    }
+
+    async fn leftovers(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
+        keys.iter().map(String::as_str).try_for_each(check_key)?;
+        let leftover = |key: &String| {
+            let has_object = self.objects.read().contains_key(key);
+            Leftover::found(key, has_object, self.uploads.read().has_any(key))
+        };
+        Ok(BTreeSet::from_iter(keys).into_iter().filter_map(leftover).collect())
+    }
+
+    async fn keys_with_versions(&self, prefix: &str) -> Result<Vec<String>, ObjectError> {
+        Ok(self.list_all(prefix).await?.into_iter().map(|object| object.key).collect())
+    }
+
+    async fn retention(&self) -> Result<BucketRetention, ObjectError> {
+        Ok(BucketRetention::NONE)
     }
 
     async fn list(

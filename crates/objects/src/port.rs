@@ -6,7 +6,7 @@ use braid_boxed::boxed;
 use bytes::Bytes;
 use futures::future::join_all;
 
-use crate::{ByteRange, ObjectError, Transfers};
+use crate::{BucketRetention, ByteRange, Leftover, ObjectError, Transfers};
 
 /// Maximum key length in bytes of UTF-8, as in S3.
 pub const MAX_KEY_BYTES: usize = 1024;
@@ -72,6 +72,27 @@ pub trait ObjectStore: Transfers + Send + Sync + std::fmt::Debug + 'static {
     async fn delete_many(&self, keys: &[String]) -> Result<Vec<ObjectError>, ObjectError> {
         delete_each(self, keys).await
     }
+
+    /// Removes all that the store has of exactly these keys: objects, noncurrent versions, delete markers and unfinished
+    /// uploads. It bypasses no lock; a version that must stay is hidden by a delete marker. Then it looks again, and returns
+    /// the [`leftovers`](Self::leftovers).
+    ///
+    /// S3 can take a few requests for each key, and takes fewest for neighbouring keys. The local store may rewrite its index
+    /// once in each call, so it is best given many keys at once.
+    ///
+    /// # Errors
+    /// Any failure but a refusal. Any part of the work may be done, and another call does the rest.
+    async fn erase(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError>;
+
+    /// Returns one entry for each of these keys of which the store has or may have content, in byte order. Changes nothing.
+    async fn leftovers(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError>;
+
+    /// Lists the keys that start with `prefix` and have an object or a noncurrent version, in byte order and in memory. If
+    /// versions may not be listed, these are the keys of objects, and [`leftovers`](Self::leftovers) reports that doubt for any key.
+    async fn keys_with_versions(&self, prefix: &str) -> Result<Vec<String>, ObjectError>;
+
+    /// Reads the bucket's settings for versions and replicas.
+    async fn retention(&self) -> Result<BucketRetention, ObjectError>;
 
     /// Lists objects whose keys start with `prefix` and are greater than `after`, at most `limit` (and at
     /// most [`MAX_PAGE`]) of them. A page may be shorter than its limit; only `next: None` marks the last

@@ -12,7 +12,9 @@ use braid_types::{Random, SystemClock, SystemRandom};
 use clap::{Args, Subcommand};
 use serde::Serialize;
 
-use self::trials::{BODY, absent, conditions, copy_whole, delete, give_up, list, read, upload, use_urls};
+use self::trials::{
+    BODY, absent, conditions, copy_whole, delete, erase, give_up, list, read, upload, use_urls,
+};
 use crate::logging;
 use crate::options::S3Options;
 
@@ -54,7 +56,7 @@ struct Finding {
     problem: Option<String>,
     /// What the operator should know, although nothing is missing.
     #[serde(skip_serializing_if = "Option::is_none")]
-    note: Option<&'static str>,
+    note: Option<String>,
     /// Whether the store said that a permission is missing.
     #[serde(skip)]
     is_denied: bool,
@@ -91,7 +93,7 @@ fn line(finding: &Finding) -> String {
         None => format!(
             "ok       {}{}",
             finding.check,
-            finding.note.map(|note| format!(": {note}")).unwrap_or_default()
+            finding.note.as_ref().map(|note| format!(": {note}")).unwrap_or_default()
         ),
         Some(problem) => {
             let needs = match finding.is_denied && !finding.permissions.is_empty() {
@@ -151,15 +153,16 @@ async fn check(store: &dyn ObjectStore, is_directory: bool, random: &dyn Random)
         behaviour.needs_checksums,
         "the bucket needs checksums, so lakeFS's clients and browsers upload through the gateway",
     );
-    findings.add(
-        "delete objects",
-        &["s3:DeleteObject"],
-        delete(store, &[key, copy, parts, parts_copy, by_url]).await,
-    );
+    let keys = [key, copy, parts, parts_copy, by_url];
+    findings.add("delete objects", &["s3:DeleteObject"], delete(store, &keys).await);
     findings.note(
         behaviour.keeps_versions,
         "the bucket keeps versions, so GC frees no space until a lifecycle rule expires them",
     );
+    // A server works without the permissions to erase, so their lack is only noted.
+    if let Some(obstacle) = erase(store, &keys).await.unwrap_or_else(|error| Some(error.to_string())) {
+        findings.note(true, &format!("`braid erase` would report a remnant: {obstacle}"));
+    }
     findings.found
 }
 
@@ -173,9 +176,10 @@ struct Findings {
 
 impl Findings {
     /// Adds a note to the last finding, if it applies.
-    fn note(&mut self, applies: bool, note: &'static str) {
+    fn note(&mut self, applies: bool, note: &str) {
         if let Some(last) = self.found.last_mut().filter(|_| applies) {
-            last.note = Some(note);
+            let earlier = last.note.take().map(|earlier| earlier + "; ").unwrap_or_default();
+            last.note = Some(earlier + note);
         }
     }
 
@@ -257,6 +261,18 @@ mod tests {
             assert_eq!(lines.len(), expected.len(), "{lines:?}");
             assert!(lines.iter().zip(expected).all(|(line, start)| line.starts_with(start)), "{lines:?}");
         }
+    }
+
+    #[tokio::test]
+    async fn an_obstacle_to_erasing_is_noted_and_fails_no_check() {
+        let server = serve(&[]).await;
+        let store = Faulty::new(open(&server.config()));
+        // This failure changes only reads, so the five deletions before the erasure pass.
+        store.fail(Operation::Delete, 5, Failure::FlippedBit);
+        store.fail(Operation::Delete, 1, Failure::Unavailable);
+        let findings = check(&store, false, &SeededRandom::new(1)).await;
+        let last = line(findings.last().unwrap());
+        assert!(last.starts_with("ok       delete objects: `braid erase` would report"), "{last}");
     }
 
     #[tokio::test]

@@ -31,12 +31,14 @@ impl Operations {
         request: S3Request<DeleteBucketInput>,
     ) -> S3Result<S3Response<DeleteBucketOutput>> {
         let bucket = request.input.bucket;
-        if !self.buckets.is_empty(&bucket).await.map_err(S3Error::internal_error)? {
+        let has_versions = !self.versions.keys(&bucket, "", "", 1).is_empty();
+        if has_versions || !self.buckets.is_empty(&bucket).await.map_err(S3Error::internal_error)? {
             return Err(s3_error!(BucketNotEmpty, "bucket \"{bucket}\" is not empty"));
         }
         self.buckets.end_uploads(&bucket).await.map_err(S3Error::internal_error)?;
         self.buckets.remove(&bucket).await.map_err(S3Error::internal_error)?;
         self.versions.forget(&bucket);
+        self.replication.write().remove(&bucket);
         Ok(S3Response::new(DeleteBucketOutput::default()))
     }
 
@@ -73,8 +75,10 @@ impl Operations {
     ) -> S3Result<S3Response<GetBucketVersioningOutput>> {
         only_ordinary(&request.input.bucket, "versions")?;
         let keeps_versions = self.has_quirk(&request.input.bucket, Quirk::KeepsVersions);
+        let name =
+            if keeps_versions { BucketVersioningStatus::ENABLED } else { BucketVersioningStatus::SUSPENDED };
         let status =
-            keeps_versions.then(|| BucketVersioningStatus::from_static(BucketVersioningStatus::ENABLED));
+            self.is_versioned(&request.input.bucket).then(|| BucketVersioningStatus::from_static(name));
         Ok(S3Response::new(GetBucketVersioningOutput { status, ..GetBucketVersioningOutput::default() }))
     }
 }

@@ -4,10 +4,13 @@ mod access;
 mod buckets;
 mod lists;
 mod objects;
+mod replication;
 mod tags;
 mod uploads;
+mod version_lists;
 mod versions;
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use braid_objects::LocalStore;
@@ -15,12 +18,13 @@ use braid_s3_server::local_s3;
 use braid_types::Random;
 use http::{HeaderMap, Method, Uri};
 use parking_lot::RwLock;
-use s3s::dto::MultipartUpload;
+use s3s::dto::{MultipartUpload, ReplicationConfiguration};
 use s3s::{S3, S3Request, S3Result, s3_error};
 
 pub(crate) use access::BucketsOnly;
 use lists::Line;
 use tags::Tags;
+pub(crate) use versions::CONTENTS;
 use versions::Versions;
 
 use crate::bucket::BucketKind;
@@ -40,6 +44,8 @@ pub(crate) struct Operations {
     tags: Tags,
     upload_tags: Tags,
     versions: Versions,
+    replication: RwLock<BTreeMap<String, ReplicationConfiguration>>,
+    store: Arc<LocalStore>,
 }
 
 impl Operations {
@@ -50,7 +56,7 @@ impl Operations {
         random: &Arc<dyn Random>,
     ) -> Self {
         Self {
-            inner: Arc::new(local_s3(store, Arc::clone(&buckets) as _)),
+            inner: Arc::new(local_s3(Arc::clone(&store), Arc::clone(&buckets) as _)),
             buckets,
             settings,
             writes: WritesInProgress::default(),
@@ -58,7 +64,9 @@ impl Operations {
             uploads: Listings::new(Arc::clone(random)),
             tags: Tags::default(),
             upload_tags: Tags::default(),
-            versions: Versions::default(),
+            versions: Versions::new(Arc::clone(&store)),
+            replication: RwLock::default(),
+            store,
         }
     }
 }
@@ -104,10 +112,12 @@ operations! {
         create_bucket => new_bucket(CreateBucketInput) -> CreateBucketOutput;
         create_multipart_upload => begin(CreateMultipartUploadInput) -> CreateMultipartUploadOutput;
         delete_bucket => remove_bucket(DeleteBucketInput) -> DeleteBucketOutput;
+        delete_bucket_replication => delete_replication(DeleteBucketReplicationInput) -> DeleteBucketReplicationOutput;
         delete_object => delete(DeleteObjectInput) -> DeleteObjectOutput;
         delete_object_tagging => delete_tags(DeleteObjectTaggingInput) -> DeleteObjectTaggingOutput;
         delete_objects => delete_many(DeleteObjectsInput) -> DeleteObjectsOutput;
         get_bucket_location => location(GetBucketLocationInput) -> GetBucketLocationOutput;
+        get_bucket_replication => get_replication(GetBucketReplicationInput) -> GetBucketReplicationOutput;
         get_bucket_versioning => versioning(GetBucketVersioningInput) -> GetBucketVersioningOutput;
         get_object => get(GetObjectInput) -> GetObjectOutput;
         get_object_tagging => get_tags(GetObjectTaggingInput) -> GetObjectTaggingOutput;
@@ -119,6 +129,7 @@ operations! {
         list_objects => list_v1(ListObjectsInput) -> ListObjectsOutput;
         list_objects_v2 => list_v2(ListObjectsV2Input) -> ListObjectsV2Output;
         list_parts => page_of_parts(ListPartsInput) -> ListPartsOutput;
+        put_bucket_replication => put_replication(PutBucketReplicationInput) -> PutBucketReplicationOutput;
         put_object => put(PutObjectInput) -> PutObjectOutput;
         put_object_tagging => put_tags(PutObjectTaggingInput) -> PutObjectTaggingOutput;
         upload_part_copy => copy_part(UploadPartCopyInput) -> UploadPartCopyOutput;

@@ -35,7 +35,9 @@ impl Operations {
         request: S3Request<AbortMultipartUploadInput>,
     ) -> S3Result<S3Response<AbortMultipartUploadOutput>> {
         self.upload_tags.replace(&request.input.bucket, &request.input.upload_id, Vec::new());
-        self.inner.abort_multipart_upload(request).await
+        let response = self.inner.abort_multipart_upload(request).await?;
+        self.store.settled().await;
+        Ok(response)
     }
 
     pub(super) async fn copy_part(
@@ -81,10 +83,11 @@ impl Operations {
         self.check_sizes(input, &numbers).await?;
         let is_conditional = input.if_match.is_some() || input.if_none_match.is_some();
         let _write = self.writes.begin(&input.bucket, &input.key, is_conditional)?;
+        self.before_change(&input.bucket, &input.key).await?;
         let omits_etag = self.has_quirk(&input.bucket, Quirk::CompletesWithoutEtag);
         let mut response = self.inner.complete_multipart_upload(request).await?;
         let tags = self.upload_tags.replace(&input.bucket, &input.upload_id, Vec::new());
-        response.output.version_id = self.note_write(&input.bucket, &input.key, tags).await;
+        response.output.version_id = self.note_write(&input.bucket, &input.key, tags).await?;
         if omits_etag {
             response.output.e_tag = Some(ETag::Strong(String::new()));
         }

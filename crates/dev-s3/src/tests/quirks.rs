@@ -159,3 +159,23 @@ async fn a_versioned_bucket_lists_what_was_replaced_and_deleted() {
     }
     assert_eq!(lines, ["d/a 4 true", "d/a deleted", "d/a 2 false", "d/a 1 false", "d/b 1 true"]);
 }
+
+#[tokio::test]
+async fn a_version_is_read_and_deleted_by_its_id_and_the_one_before_returns() {
+    let running = start(Settings { quirks: [Quirk::KeepsVersions].into(), ..Settings::instant() }).await;
+    for body in ["1", "22"] {
+        running.put(LAKE, "a", body).await;
+    }
+    let delete = running.client.delete_object().bucket(LAKE).key("a");
+    let get = running.client.get_object().bucket(LAKE).key("a");
+    let marker = delete.clone().send().await.unwrap().version_id;
+    let listed = running.client.list_object_versions().bucket(LAKE).send().await.unwrap();
+    let newest = listed.versions()[0].version_id.clone();
+    let get_newest = get.clone().set_version_id(newest.clone());
+    assert_eq!(get_newest.clone().send().await.unwrap().content_length, Some(2));
+    for (id, length) in [(marker, 2), (newest, 1)] {
+        delete.clone().set_version_id(id).send().await.unwrap();
+        assert_eq!(get.clone().send().await.unwrap().content_length, Some(length));
+    }
+    assert!(get_newest.send().await.is_err());
+}

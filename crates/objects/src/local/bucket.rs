@@ -15,8 +15,8 @@ use super::upload::GATHER_BYTES;
 use crate::port::ABSENT_KEY;
 use crate::presign::Presigner;
 use crate::{
-    Buckets, ByteRange, InternalKey, ObjectError, ObjectMeta, ObjectStore, Page, PresignGetOptions,
-    PresignPutOptions, Presigned, PutOptions, PutResult,
+    BucketRetention, Buckets, ByteRange, InternalKey, Leftover, ObjectError, ObjectMeta, ObjectStore, Page,
+    PresignGetOptions, PresignPutOptions, Presigned, PutOptions, PutResult,
 };
 
 /// The buckets of the local store. They exist implicitly.
@@ -85,6 +85,23 @@ impl ObjectStore for LocalBucket {
         }
         let mut probe = self.store.upload(ABSENT_KEY)?;
         probe.write(vec![0; GATHER_BYTES].into()).await
+    }
+
+    async fn erase(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
+        self.store.erase(&self.bucket, keys).await?;
+        self.leftovers(keys).await
+    }
+
+    async fn leftovers(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
+        self.store.leftovers(&self.bucket, keys).await
+    }
+
+    async fn keys_with_versions(&self, prefix: &str) -> Result<Vec<String>, ObjectError> {
+        Ok(self.list_all(prefix).await?.into_iter().map(|object| object.key).collect())
+    }
+
+    async fn retention(&self) -> Result<BucketRetention, ObjectError> {
+        Ok(BucketRetention::NONE)
     }
 
     async fn list(

@@ -74,13 +74,17 @@ pub(super) type Answer = Result<Option<String>, LocalError>;
 
 impl Change {
     pub(super) fn key(&self) -> &str {
+        &self.place().key
+    }
+
+    pub(super) fn place(&self) -> &Place {
         match self {
             Self::Put { place, .. }
             | Self::Delete { place, .. }
             | Self::StartUpload { place, .. }
             | Self::PutPart { place, .. }
             | Self::CompleteUpload(Completion { place, .. })
-            | Self::AbortUpload { place, .. } => &place.key,
+            | Self::AbortUpload { place, .. } => place,
         }
     }
 
@@ -257,6 +261,7 @@ impl Work<'_, '_> {
             return Ok(());
         };
         if object.is_small {
+            self.tables.has_dropped_content = true;
             self.tables.small.remove((&*place.bucket, &*place.key))?;
         }
         for segment in object.content {

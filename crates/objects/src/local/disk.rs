@@ -99,6 +99,10 @@ impl Files for DiskFiles {
 
     fn open_index(&self, path: &str) -> Result<redb::Database, redb::DatabaseError> {
         self.check_not_lost(&self.path(path))?;
+        self.create_index(path)
+    }
+
+    fn create_index(&self, path: &str) -> Result<redb::Database, redb::DatabaseError> {
         redb::Builder::new()
             .set_cache_size(budget().cache_bytes(CacheKind::ObjectIndex) as usize)
             .create(self.path(path))

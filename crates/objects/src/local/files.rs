@@ -31,6 +31,9 @@ pub(crate) trait Files: Send + Sync + Debug + 'static {
 
     /// Opens or creates the index database. It must not be open already.
     fn open_index(&self, path: &str) -> Result<redb::Database, redb::DatabaseError>;
+
+    /// Creates an empty database that is to replace the index. It can be renamed while it is open.
+    fn create_index(&self, path: &str) -> Result<redb::Database, redb::DatabaseError>;
 }
 
 /// A file being written.

@@ -57,6 +57,11 @@ impl Files for InMemory {
         Ok(())
     }
 
+    fn create_index(&self, path: &str) -> Result<redb::Database, redb::DatabaseError> {
+        self.create(path)?;
+        self.open_index(path)
+    }
+
     fn open_index(&self, _: &str) -> Result<redb::Database, redb::DatabaseError> {
         redb::Builder::new().create_with_backend(redb::backends::InMemoryBackend::new())
     }

@@ -1,9 +1,11 @@
 //! The index of objects and their content, in one redb database.
 
+mod scrub;
+
 use std::sync::Arc;
 
 use bytes::Bytes;
-use parking_lot::RwLock;
+use parking_lot::{Mutex, RwLock};
 use redb::{Database, ReadableDatabase, ReadableTable, Table, TableDefinition};
 
 use super::error::OpenError;
@@ -29,12 +31,17 @@ const COUNTERS: TableDefinition<&str, u64> = TableDefinition::new("counters");
 const BOOT: &str = "boot";
 /// Number of committed batches.
 const BATCH: &str = "batch";
+/// The last batch after which the file held no deleted content. Earlier releases do not advance it, so their batches count as
+/// deletions.
+const CLEAN_BATCH: &str = "clean batch";
 
 /// The open index. It is reopened after a failed write, because redb then rejects all operations.
 #[derive(Debug)]
 pub(super) struct Index {
     files: Arc<dyn Files>,
     open: RwLock<Option<Open>>,
+    /// Held by a commit or a scrub. Its value is whether the file's name is durable.
+    writing: Mutex<bool>,
 }
 
 /// The database and a snapshot of its last commit. The snapshot is shared because opening one takes longer
@@ -52,6 +59,8 @@ pub(super) struct Tables<'t> {
     pub(super) parts: Table<'t, (&'static str, u16), &'static [u8]>,
     pub(super) files: Table<'t, (u64, u64), ()>,
     pub(super) small: Table<'t, (&'static str, &'static str), &'static [u8]>,
+    /// Whether content has been removed from `small`.
+    pub(super) has_dropped_content: bool,
 }
 
 /// The tables in a snapshot.
@@ -77,9 +86,13 @@ impl Index {
     /// Opens the index. Also returns the number of times it has been opened, including this one.
     pub(super) fn open(files: Arc<dyn Files>) -> Result<(Self, u64), OpenError> {
         let database = files.open_index(PATH)?;
+        scrub::remove_copy(&*files)?;
         let boot = count_opening(&database).map_err(|error| OpenError::Write(Box::new(error)))?;
         let newest = Snapshot::of(&database).map_err(|error| OpenError::Write(Box::new(error)))?;
-        Ok((Self { files, open: RwLock::new(Some(Open { database, newest })) }, boot))
+        Ok((
+            Self { files, open: RwLock::new(Some(Open { database, newest })), writing: Mutex::new(true) },
+            boot,
+        ))
     }
 
     /// Runs `look` on the state as of the last commit.
@@ -92,11 +105,13 @@ impl Index {
         look(&open.as_ref().ok_or(redb::Error::DatabaseClosed)?.newest)
     }
 
-    /// Runs `change` and commits it atomically and durably. Only one thread may call this.
+    /// Runs `change` and commits it atomically and durably.
     pub(super) fn write<T>(
         &self,
         change: impl FnOnce(&mut Tables<'_>) -> Result<T, redb::Error>,
     ) -> Result<T, WriteError> {
+        let mut is_name_durable = self.writing.lock();
+        self.sync_name(&mut is_name_durable).map_err(nothing_happened)?;
         let before = self.batches().map_err(nothing_happened)?;
         let outcome = match self.open.read().as_ref() {
             Some(open) => commit(&open.database, before + 1, change),
@@ -113,7 +128,7 @@ impl Index {
     }
 
     fn batches(&self) -> Result<u64, redb::Error> {
-        self.read(|snapshot| Ok(snapshot.counters.get(BATCH)?.map_or(0, |count| count.value())))
+        self.read(|snapshot| counter(&snapshot.counters, BATCH))
     }
 
     /// Makes the last commit visible to readers.
@@ -138,6 +153,10 @@ impl Index {
     }
 }
 
+fn counter(counters: &impl ReadableTable<&'static str, u64>, name: &str) -> Result<u64, redb::Error> {
+    Ok(counters.get(name)?.map_or(0, |count| count.value()))
+}
+
 fn nothing_happened(cause: redb::Error) -> WriteError {
     WriteError { cause: Box::new(cause), may_have_happened: false }
 }
@@ -150,14 +169,21 @@ fn commit<T>(
     let mut transaction = database.begin_write()?;
     transaction.set_quick_repair(true);
     let answer = {
-        transaction.open_table(COUNTERS)?.insert(BATCH, batch)?;
-        change(&mut Tables {
+        let mut tables = Tables {
             objects: transaction.open_table(OBJECTS)?,
             uploads: transaction.open_table(UPLOADS)?,
             parts: transaction.open_table(PARTS)?,
             files: transaction.open_table(FILES)?,
             small: transaction.open_table(SMALL)?,
-        })?
+            has_dropped_content: false,
+        };
+        let answer = change(&mut tables)?;
+        let mut counters = transaction.open_table(COUNTERS)?;
+        counters.insert(BATCH, batch)?;
+        if !tables.has_dropped_content && counter(&counters, CLEAN_BATCH)? + 1 == batch {
+            counters.insert(CLEAN_BATCH, batch)?;
+        }
+        answer
     };
     transaction.commit()?;
     Ok(answer)
@@ -174,7 +200,7 @@ fn count_opening(database: &Database) -> Result<u64, redb::Error> {
     transaction.open_table(SMALL)?;
     let boot = {
         let mut counters = transaction.open_table(COUNTERS)?;
-        let boot = counters.get(BOOT)?.map_or(0, |count| count.value()) + 1;
+        let boot = counter(&counters, BOOT)? + 1;
         counters.insert(BOOT, boot)?;
         boot
     };

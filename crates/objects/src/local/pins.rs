@@ -9,8 +9,9 @@ use std::thread::JoinHandle;
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
 
-use super::files::Files;
+use super::change::Place;
 use super::record::FileId;
+use super::remover::Remover;
 
 /// Tracks the content files that are being read, and owns the removal thread.
 #[derive(Debug)]
@@ -23,6 +24,10 @@ pub(super) struct Pins {
 #[derive(Debug)]
 enum Job {
     Remove(FileId),
+    /// Remember a file that may be unreferenced.
+    Doubt(FileId),
+    /// Make sure of all earlier removals.
+    Flush(oneshot::Sender<io::Result<()>>),
     /// Signal that all earlier jobs are done.
     Tell(oneshot::Sender<()>),
 }
@@ -30,7 +35,8 @@ enum Job {
 #[derive(Debug, Default)]
 struct Pin {
     readers: usize,
-    doomed: bool,
+    /// Set once the file is unreferenced, to the place whose content it was.
+    doomed: Option<Place>,
 }
 
 /// Keeps content files from being removed.
@@ -49,17 +55,16 @@ pub(super) struct FileGuard {
 }
 
 impl Pins {
-    /// Starts the thread that removes files; it first runs `sweep`.
-    pub(super) fn start(
-        files: Arc<dyn Files>,
-        sweep: impl FnOnce() + Send + 'static,
-    ) -> io::Result<(Arc<Self>, JoinHandle<()>)> {
+    /// Starts the thread that removes files; it first sweeps.
+    pub(super) fn start(mut remover: Remover) -> io::Result<(Arc<Self>, JoinHandle<()>)> {
         let (sender, jobs) = mpsc::channel();
         let thread = std::thread::Builder::new().name("objects-remover".to_owned()).spawn(move || {
-            sweep();
+            remover.sweep();
             for job in jobs {
                 match job {
-                    Job::Remove(file) => remove(&*files, file),
+                    Job::Remove(file) => remover.remove(file),
+                    Job::Doubt(file) => remover.doubt(file),
+                    Job::Flush(done) => drop(done.send(remover.flush())),
                     // The receiver may be gone.
                     Job::Tell(done) => drop(done.send(())),
                 }
@@ -83,14 +88,39 @@ impl Pins {
     }
 
     /// Removes files as soon as they have no readers. The index must no longer reference them.
-    pub(super) fn doom(&self, files: impl IntoIterator<Item = FileId>) {
+    pub(super) fn doom<'p>(&self, dropped: impl Iterator<Item = (&'p Place, Vec<FileId>)>) {
         let mut read = self.read.lock();
-        for file in files {
-            match read.get_mut(&file) {
-                Some(pin) => pin.doomed = true,
-                None => self.remove(file),
+        for (place, files) in dropped {
+            for file in files {
+                match read.get_mut(&file) {
+                    Some(pin) => pin.doomed = Some(place.clone()),
+                    None => self.remove(file),
+                }
             }
         }
+    }
+
+    /// Removes the unreferenced files of these keys without waiting for their readers, which may then fail.
+    pub(super) fn evict(&self, bucket: &str, keys: &[String]) {
+        for (file, pin) in &mut *self.read.lock() {
+            if pin.doomed.take_if(|place| place.bucket == bucket && keys.contains(&place.key)).is_some() {
+                self.remove(*file);
+            }
+        }
+    }
+
+    /// Takes note of files that were dropped by a commit with an unknown outcome.
+    pub(super) fn doubt(&self, files: impl Iterator<Item = FileId>) {
+        for file in files {
+            self.send(Job::Doubt(file));
+        }
+    }
+
+    /// Like [`Self::settled`], but fails unless the files are gone for good.
+    pub(super) async fn flush(&self) -> io::Result<()> {
+        let (done, told) = oneshot::channel();
+        self.send(Job::Flush(done));
+        told.await.map_err(io::Error::other)?
     }
 
     /// Returns a guard for a file that is about to be created.
@@ -101,9 +131,7 @@ impl Pins {
     /// Waits until the sweep has finished and all files that are removable by now have been removed.
     pub(super) async fn settled(&self) {
         let (done, told) = oneshot::channel();
-        if let Some(remover) = &*self.remover.lock() {
-            let _ = remover.send(Job::Tell(done));
-        }
+        self.send(Job::Tell(done));
         // An error means that the thread has exited and removes no more files.
         let _ = told.await;
     }
@@ -120,15 +148,19 @@ impl Pins {
         if pin.readers > 0 {
             return;
         }
-        if read.remove(&file).is_some_and(|pin| pin.doomed) {
+        if read.remove(&file).is_some_and(|pin| pin.doomed.is_some()) {
             self.remove(file);
         }
     }
 
     fn remove(&self, file: FileId) {
+        self.send(Job::Remove(file));
+    }
+
+    fn send(&self, job: Job) {
         if let Some(remover) = &*self.remover.lock() {
             // If the thread has stopped, the next start removes the file.
-            let _ = remover.send(Job::Remove(file));
+            let _ = remover.send(job);
         }
     }
 }
@@ -152,19 +184,6 @@ impl Drop for FileGuard {
     fn drop(&mut self) {
         if !self.keep {
             self.pins.remove(self.file);
-        }
-    }
-}
-
-/// Removes a file, whether or not it was fully written.
-fn remove(files: &dyn Files, file: FileId) {
-    for path in [file.path(), file.temporary_path()] {
-        match files.remove(&path) {
-            Ok(()) => return,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-            Err(error) => {
-                tracing::warn!(%path, %error, "content file not removed; the next start tries again");
-            }
         }
     }
 }

@@ -20,6 +20,7 @@ use super::index::{Index, Snapshot};
 use super::listing::{self, Listed, ListingQuery};
 use super::pins::Pins;
 use super::record::{Attributes, FileId, StoredObject};
+use super::remover::Remover;
 use super::small;
 use super::sweep;
 use super::upload::{Upload, Written};
@@ -30,8 +31,8 @@ use crate::{MAX_PAGE, ObjectError, Page, check_key};
 #[derive(Debug)]
 pub struct LocalStore {
     files: Arc<dyn Files>,
-    index: Arc<Index>,
-    pins: Arc<Pins>,
+    pub(super) index: Arc<Index>,
+    pub(super) pins: Arc<Pins>,
     clock: Arc<dyn Clock>,
     small: usize,
     boot: u64,
@@ -50,6 +51,15 @@ impl LocalStore {
     /// [`OpenError`] if the disk fails, or another process has the store open.
     pub fn open(root: &Path, clock: Arc<dyn Clock>) -> Result<Arc<Self>, OpenError> {
         Self::open_in(Arc::new(DiskFiles::open(root)?), clock, small::MOST_BYTES)
+    }
+
+    /// Like [`Self::open`], but gives small objects files too. They take longer to write, and deleting one leaves none of its
+    /// bytes in the index.
+    ///
+    /// # Errors
+    /// As [`Self::open`].
+    pub fn open_with_files_only(root: &Path, clock: Arc<dyn Clock>) -> Result<Arc<Self>, OpenError> {
+        Self::open_in(Arc::new(DiskFiles::open(root)?), clock, 0)
     }
 
     /// Creates a store in memory.
@@ -74,7 +84,8 @@ impl LocalStore {
         files.sync_dir("")?;
         let index = Arc::new(index);
         let stop = Arc::new(AtomicBool::new(false));
-        let (pins, remover) = start_remover(&files, &index, boot, &stop)?;
+        let remover = Remover::new(Arc::clone(&files), Arc::clone(&index), boot, Arc::clone(&stop));
+        let (pins, remover) = Pins::start(remover)?;
         let (writer, index_thread) = Writer::start(Arc::clone(&index), Arc::clone(&pins))?;
         Ok(Arc::new(Self {
             files,
@@ -236,16 +247,6 @@ impl Drop for LocalStore {
             let _ = thread.join();
         }
     }
-}
-
-fn start_remover(
-    files: &Arc<dyn Files>,
-    index: &Arc<Index>,
-    boot: u64,
-    stop: &Arc<AtomicBool>,
-) -> std::io::Result<(Arc<Pins>, JoinHandle<()>)> {
-    let (swept, index, stop) = (Arc::clone(files), Arc::clone(index), Arc::clone(stop));
-    Pins::start(Arc::clone(files), move || sweep::sweep(&*swept, &index, boot, &stop))
 }
 
 pub(super) fn place(bucket: &str, key: &str) -> Place {

@@ -7,19 +7,24 @@ use super::files::Files;
 use super::index::Index;
 use super::record::FileId;
 
-/// Removes the leftovers of all openings before `boot`. Returns early when `stop` is set.
-pub(super) fn sweep(files: &dyn Files, index: &Index, boot: u64, stop: &AtomicBool) {
+/// Removes the leftovers of all openings before `boot`. Ends early when `stop` is set. Returns whether it met no error.
+pub(super) fn sweep(files: &dyn Files, index: &Index, boot: u64, stop: &AtomicBool) -> bool {
+    let mut has_succeeded = true;
     let mut removed = 0;
     let dirs = std::iter::once(("tmp".to_owned(), true)).chain(shards().map(|shard| (shard, false)));
     for (dir, temporary) in dirs {
         match sweep_dir(files, index, boot, stop, &dir, temporary) {
             Ok(count) => removed += count,
-            Err(error) => tracing::warn!(%dir, %error, "folder not swept; the next start tries again"),
+            Err(error) => {
+                tracing::warn!(%dir, %error, "folder not swept; the next start tries again");
+                has_succeeded = false;
+            }
         }
     }
     if removed > 0 {
         tracing::info!(removed, "removed unreferenced content");
     }
+    has_succeeded
 }
 
 /// Returns the folders that hold content files.

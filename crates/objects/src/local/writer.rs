@@ -52,18 +52,26 @@ impl Writer {
 }
 
 fn commit(index: &Index, pins: &Pins, batch: Vec<Request>) {
-    let mut dropped = Vec::new();
+    let mut dropped = vec![Vec::new(); batch.len()];
     let answers = index.write(|tables| {
-        batch.iter().map(|request| request.change.apply(tables, &mut dropped)).collect::<Result<Vec<_>, _>>()
+        let requests = batch.iter().zip(&mut dropped);
+        requests
+            .map(|(request, dropped)| request.change.apply(tables, dropped))
+            .collect::<Result<Vec<_>, _>>()
     });
     match answers {
         Ok(answers) => {
-            pins.doom(dropped);
+            pins.doom(batch.iter().map(|request| request.change.place()).zip(dropped));
             for (request, answer) in batch.into_iter().zip(answers) {
                 settle(request, answer);
             }
         }
-        Err(error) => fail(batch, &error),
+        Err(error) => {
+            if error.may_have_happened {
+                pins.doubt(dropped.into_iter().flatten());
+            }
+            fail(batch, &error);
+        }
     }
 }
 

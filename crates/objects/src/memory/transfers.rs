@@ -30,6 +30,14 @@ struct Upload {
 }
 
 impl Uploads {
+    pub(super) fn has_any(&self, key: &str) -> bool {
+        self.open.keys().any(|(its_key, _)| its_key == key)
+    }
+
+    pub(super) fn abort_all(&mut self, key: &str) {
+        self.open.retain(|(its_key, _), _| its_key != key);
+    }
+
     fn of(&mut self, key: &str, upload: &str) -> Result<&mut Upload, ObjectError> {
         let place = (key.to_owned(), upload.to_owned());
         self.open.get_mut(&place).ok_or_else(|| ObjectError::NoSuchUpload { key: key.to_owned() })

@@ -13,14 +13,16 @@ use braid_types::{Clock, Random};
 use bytes::Bytes;
 
 use super::config::{S3Config, S3Encryption, S3Timeouts};
+use super::erase::Visit;
 use super::listing::{ListedPage, PageRequest, check_advance, following_token};
 use super::regions::{Regions, Route};
 use super::{directory_listing, request_error};
 use crate::port::ABSENT_KEY;
 use crate::presign::Presigner;
 use crate::{
-    Behaviour, Buckets, ByteRange, MAX_PAGE, ObjectError, ObjectMeta, ObjectStore, Page, PresignGetOptions,
-    PresignPutOptions, Presigned, PutOptions, PutResult, Transport, check_key, is_directory_bucket,
+    Behaviour, BucketRetention, Buckets, ByteRange, Leftover, MAX_PAGE, ObjectError, ObjectMeta, ObjectStore,
+    Page, PresignGetOptions, PresignPutOptions, Presigned, PutOptions, PutResult, Transport, check_key,
+    is_directory_bucket,
 };
 
 /// The buckets of one S3 account, which share one connection pool.
@@ -195,6 +197,22 @@ impl ObjectStore for S3Bucket {
 
     async fn delete_many(&self, keys: &[String]) -> Result<Vec<ObjectError>, ObjectError> {
         self.delete_in_batches(keys).await
+    }
+
+    async fn erase(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
+        self.visit(keys, Visit::Erase).await
+    }
+
+    async fn leftovers(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
+        self.visit(keys, Visit::Look).await
+    }
+
+    async fn keys_with_versions(&self, prefix: &str) -> Result<Vec<String>, ObjectError> {
+        self.versioned_keys(prefix).await
+    }
+
+    async fn retention(&self) -> Result<BucketRetention, ObjectError> {
+        self.read_retention().await
     }
 
     async fn list(

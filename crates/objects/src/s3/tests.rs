@@ -4,6 +4,7 @@ mod conformance;
 mod credentials;
 mod delete;
 mod directory;
+mod erase;
 mod other_stores;
 mod put;
 mod read;

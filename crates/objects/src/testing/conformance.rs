@@ -21,6 +21,8 @@ macro_rules! conformance {
             a_taken_key_is_not_created, one_of_many_creators_wins, odd_keys_are_unrelated,
             listings_are_in_byte_order, listings_come_in_pages, a_page_begins_after_any_text,
             keys_have_limits, presigned_urls_say_what_they_are, urls_do_not_live_for_ever,
+            erasing_takes_all_of_its_keys_and_nothing_of_longer_ones, erasing_tells_odd_keys_apart,
+            erasing_no_key_or_an_invalid_one_erases_nothing,
         );
     };
     ($make:path; $($name:ident),+ $(,)?) => {
@@ -43,6 +45,7 @@ pub(crate) mod suite {
     use futures::future::join_all;
 
     use super::Arc;
+    pub(crate) use crate::testing::conformance_erasure::*;
     use crate::testing::{assert_written_now, real_store};
     use crate::{
         ByteRange, MAX_DELETIONS, MAX_KEY_BYTES, ObjectError, ObjectStore, PresignGetOptions,
@@ -61,7 +64,7 @@ pub(crate) mod suite {
 
     /// Returns keys that are difficult for paths, URLs or XML. An all-blank key is left out because the SDK
     /// treats it as missing.
-    fn odd_keys() -> Vec<String> {
+    pub(crate) fn odd_keys() -> Vec<String> {
         let keys = [
             "a",
             "a/",

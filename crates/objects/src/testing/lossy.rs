@@ -152,6 +152,20 @@ impl Lossy {
         state.names.iter().filter(|(path, node)| **node != Node::Folder && *path != "index.redb").count()
     }
 
+    /// Returns whether any file contains these bytes.
+    #[cfg(test)]
+    pub(crate) fn contains(&self, bytes: &[u8]) -> bool {
+        let state = self.state.lock();
+        let has_them = |file: usize| memchr::memmem::find(&state.files[file].now, bytes).is_some();
+        state.names.values().any(|node| matches!(node, Node::File(file) if has_them(*file)))
+    }
+
+    /// Lets a dead machine work again, with all that it had in memory.
+    #[cfg(test)]
+    pub(crate) fn revive(&self) {
+        self.state.lock().changes_left = None;
+    }
+
     /// Flips a bit of every content file.
     #[cfg(test)]
     pub(crate) fn damage_content(&self) {
@@ -275,6 +289,10 @@ impl Files for Lossy {
         let inside: Vec<(String, Node)> = inside.map(|(path, node)| (path.clone(), *node)).collect();
         state.durable_names.extend(inside);
         Ok(())
+    }
+
+    fn create_index(&self, path: &str) -> Result<redb::Database, redb::DatabaseError> {
+        self.open_index(path)
     }
 
     fn open_index(&self, path: &str) -> Result<redb::Database, redb::DatabaseError> {

@@ -3,6 +3,8 @@
 #[cfg(test)]
 mod conformance;
 #[cfg(test)]
+mod conformance_erasure;
+#[cfg(test)]
 mod conformance_transfers;
 mod lossy;
 mod served;

@@ -9,9 +9,9 @@ use bytes::Bytes;
 use futures::TryStreamExt;
 
 use crate::{
-    ByteRange, ByteStream, MAX_DELETIONS, ObjectError, ObjectMeta, ObjectStore, Page, PartPage, PartPlace,
-    PresignGetOptions, PresignPutOptions, Presigned, PutOptions, PutResult, Reading, Source, Transfers,
-    Transport, UploadMeta,
+    BucketRetention, ByteRange, ByteStream, Leftover, MAX_DELETIONS, ObjectError, ObjectMeta, ObjectStore,
+    Page, PartPage, PartPlace, PresignGetOptions, PresignPutOptions, Presigned, PutOptions, PutResult,
+    Reading, Source, Transfers, Transport, UploadMeta,
 };
 
 /// Counts each call to the wrapped store, whether or not it succeeds.
@@ -164,6 +164,26 @@ impl ObjectStore for Counted {
         let refused = self.checked(self.inner.delete_many(keys).await)?;
         add(&self.counters.failures, u64::from(!refused.is_empty()));
         Ok(refused)
+    }
+
+    async fn erase(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
+        add(&self.counters.deletes, 1);
+        self.checked(self.inner.erase(keys).await)
+    }
+
+    async fn leftovers(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
+        add(&self.counters.lists, 1);
+        self.checked(self.inner.leftovers(keys).await)
+    }
+
+    async fn keys_with_versions(&self, prefix: &str) -> Result<Vec<String>, ObjectError> {
+        add(&self.counters.lists, 1);
+        self.checked(self.inner.keys_with_versions(prefix).await)
+    }
+
+    async fn retention(&self) -> Result<BucketRetention, ObjectError> {
+        add(&self.counters.heads, 1);
+        self.checked(self.inner.retention().await)
     }
 
     async fn list(

@@ -9,9 +9,9 @@ use futures::TryStreamExt;
 use parking_lot::Mutex;
 
 use crate::{
-    ByteRange, ByteStream, ObjectError, ObjectMeta, ObjectStore, Page, PartPage, PartPlace,
-    PresignGetOptions, PresignPutOptions, Presigned, PutOptions, PutResult, Reading, Source, Transfers,
-    UploadMeta,
+    BucketRetention, ByteRange, ByteStream, Leftover, ObjectError, ObjectMeta, ObjectStore, Page, PartPage,
+    PartPlace, PresignGetOptions, PresignPutOptions, Presigned, PutOptions, PutResult, Reading, Source,
+    Transfers, UploadMeta,
 };
 
 /// The kinds of request that can be made to fail.
@@ -96,6 +96,20 @@ impl Faulty {
         Some(faults[at].failure)
     }
 
+    /// Runs a request about several keys, which fails as a whole with the first fault that one of them meets.
+    async fn run_batch<T>(
+        &self,
+        operation: Operation,
+        keys: &[String],
+        request: impl Future<Output = Result<T, ObjectError>> + Send,
+    ) -> Result<T, ObjectError> {
+        let met = keys.iter().find_map(|key| Some((self.next(operation, key)?, key)));
+        match met {
+            Some((failure, key)) => under(Some(failure), key, request).await,
+            None => request.await,
+        }
+    }
+
     async fn run<T>(
         &self,
         operation: Operation,
@@ -155,6 +169,22 @@ impl ObjectStore for Faulty {
 
     async fn delete(&self, key: &str) -> Result<(), ObjectError> {
         self.run(Operation::Delete, key, self.inner.delete(key)).await
+    }
+
+    async fn erase(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
+        self.run_batch(Operation::Delete, keys, self.inner.erase(keys)).await
+    }
+
+    async fn leftovers(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
+        self.run_batch(Operation::List, keys, self.inner.leftovers(keys)).await
+    }
+
+    async fn keys_with_versions(&self, prefix: &str) -> Result<Vec<String>, ObjectError> {
+        self.run(Operation::List, prefix, self.inner.keys_with_versions(prefix)).await
+    }
+
+    async fn retention(&self) -> Result<BucketRetention, ObjectError> {
+        self.run(Operation::Head, "", self.inner.retention()).await
     }
 
     async fn list(

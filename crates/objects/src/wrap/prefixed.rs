@@ -9,9 +9,9 @@ use futures::TryStreamExt;
 
 use crate::port::check_key;
 use crate::{
-    Behaviour, ByteRange, ByteStream, ObjectError, ObjectMeta, ObjectStore, Page, PartPage, PartPlace,
-    PresignGetOptions, PresignPutOptions, Presigned, PutOptions, PutResult, Reading, Source, Transfers,
-    Transport, UploadMeta,
+    Behaviour, BucketRetention, ByteRange, ByteStream, Leftover, ObjectError, ObjectMeta, ObjectStore, Page,
+    PartPage, PartPlace, PresignGetOptions, PresignPutOptions, Presigned, PutOptions, PutResult, Reading,
+    Source, Transfers, Transport, UploadMeta,
 };
 
 /// Prepends a prefix to every key and strips it from every result. The prefix counts towards the wrapped
@@ -46,6 +46,23 @@ impl Prefixed {
         error.renamed(named)
     }
 
+    fn all_full(&self, keys: &[String]) -> Result<Vec<String>, ObjectError> {
+        keys.iter().map(|key| self.full(key)).collect()
+    }
+
+    fn bare_error(&self, error: ObjectError) -> ObjectError {
+        let key = error.key().strip_prefix(&self.prefix).unwrap_or(error.key()).to_owned();
+        error.renamed(&key)
+    }
+
+    fn bare_leftovers(
+        &self,
+        found: Result<Vec<Leftover>, ObjectError>,
+    ) -> Result<Vec<Leftover>, ObjectError> {
+        let found = found.map_err(|error| self.bare_error(error))?;
+        Ok(found.into_iter().map(|left| Leftover { key: self.without(left.key), ..left }).collect())
+    }
+
     fn bare(&self, meta: ObjectMeta) -> ObjectMeta {
         ObjectMeta { key: self.without(meta.key), ..meta }
     }
@@ -71,12 +88,26 @@ impl ObjectStore for Prefixed {
     }
 
     async fn delete_many(&self, keys: &[String]) -> Result<Vec<ObjectError>, ObjectError> {
-        let full: Vec<_> = keys.iter().map(|key| self.full(key)).collect::<Result<_, _>>()?;
-        let bare = |error: ObjectError| {
-            let key = error.key().strip_prefix(&self.prefix).unwrap_or(error.key()).to_owned();
-            error.renamed(&key)
-        };
+        let full = self.all_full(keys)?;
+        let bare = |error| self.bare_error(error);
         Ok(self.inner.delete_many(&full).await.map_err(bare)?.into_iter().map(bare).collect())
+    }
+
+    async fn erase(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
+        self.bare_leftovers(self.inner.erase(&self.all_full(keys)?).await)
+    }
+
+    async fn leftovers(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
+        self.bare_leftovers(self.inner.leftovers(&self.all_full(keys)?).await)
+    }
+
+    async fn keys_with_versions(&self, prefix: &str) -> Result<Vec<String>, ObjectError> {
+        let keys = self.inner.keys_with_versions(&format!("{}{prefix}", self.prefix)).await;
+        Ok(keys.map_err(|error| error.renamed(prefix))?.into_iter().map(|key| self.without(key)).collect())
+    }
+
+    async fn retention(&self) -> Result<BucketRetention, ObjectError> {
+        self.inner.retention().await
     }
 
     async fn list(

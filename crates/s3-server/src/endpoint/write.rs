@@ -99,6 +99,7 @@ impl LocalS3 {
         }
     }
 
+    /// Deleting the version `null`, which is the only one, also purges the store's files of its content.
     pub(super) async fn delete(
         &self,
         request: S3Request<DeleteObjectInput>,
@@ -109,6 +110,9 @@ impl LocalS3 {
         }
         let condition = write_condition(input.if_match, None)?;
         self.store.delete(&input.bucket, &input.key, condition).await.map_err(s3_error)?;
+        if input.version_id.is_some() {
+            self.store.purge(&input.bucket, &[input.key]).await.map_err(s3_error)?;
+        }
         Ok(S3Response::new(DeleteObjectOutput::default()))
     }
 
@@ -117,14 +121,24 @@ impl LocalS3 {
         request: S3Request<DeleteObjectsInput>,
     ) -> S3Result<S3Response<DeleteObjectsOutput>> {
         let input = request.input;
+        let versions: Vec<_> = input.delete.objects.iter().map(|object| object.version_id.clone()).collect();
         let removals = input.delete.objects.into_iter().map(|object| self.remove(&input.bucket, object));
         let (mut deleted, mut errors) = (Vec::new(), Vec::new());
-        for (key, outcome) in futures::future::join_all(removals).await {
+        let outcomes = futures::future::join_all(removals).await;
+        for ((key, outcome), version_id) in outcomes.into_iter().zip(versions) {
             match outcome {
-                Ok(()) => deleted.push(DeletedObject { key: Some(key), ..DeletedObject::default() }),
+                Ok(()) => {
+                    deleted.push(DeletedObject { key: Some(key), version_id, ..DeletedObject::default() });
+                }
                 Err(error) => errors.push(listed_error(key, &error)),
             }
         }
+        let purged: Vec<String> = deleted
+            .iter()
+            .filter(|gone| gone.version_id.is_some())
+            .filter_map(|gone| gone.key.clone())
+            .collect();
+        self.store.purge(&input.bucket, &purged).await.map_err(s3_error)?;
         let quiet = input.delete.quiet.unwrap_or(false);
         Ok(S3Response::new(DeleteObjectsOutput {
             deleted: (!quiet).then_some(deleted),
@@ -147,7 +161,8 @@ impl LocalS3 {
     }
 
     async fn remove(&self, bucket: &str, object: ObjectIdentifier) -> (String, S3Result<()>) {
-        if object.version_id.is_some() || object.size.is_some() || object.last_modified_time.is_some() {
+        let is_other_version = object.version_id.as_deref().is_some_and(|id| id != "null");
+        if is_other_version || object.size.is_some() || object.last_modified_time.is_some() {
             return (
                 object.key,
                 Err(refuse!(NotImplemented, "a delete supports only an etag as its condition")),

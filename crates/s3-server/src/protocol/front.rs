@@ -45,10 +45,10 @@ impl Front {
         Self { extras: Extras { tags: true, ..self.extras }, ..self }
     }
 
-    /// Allows `ListObjectVersions`, for a service that has it.
+    /// Allows requests for versions and for replication rules, for a service that has them.
     #[must_use]
-    pub fn with_version_listings(self) -> Self {
-        Self { extras: Extras { version_listings: true, ..self.extras }, ..self }
+    pub fn with_versions(self) -> Self {
+        Self { extras: Extras { versions: true, ..self.extras }, ..self }
     }
 
     /// Handles a request, rejecting it if the library would misinterpret it. `bucket` is the bucket in the

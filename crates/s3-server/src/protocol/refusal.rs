@@ -42,7 +42,7 @@ pub fn refused(error: S3Error) -> Response<Body> {
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Extras {
     pub(super) tags: bool,
-    pub(super) version_listings: bool,
+    pub(super) versions: bool,
 }
 
 /// Returns the reason to reject the request, if any.
@@ -82,11 +82,19 @@ pub(super) fn refusal(
             && method != Method::POST
             && !names.contains(&"uploadId")
     };
-    let lists_versions = |name| {
-        extras.version_listings && target == Target::Bucket && method == Method::GET && name == "versions"
+    let is_of_versions = |name: &str| {
+        extras.versions
+            && match (method.as_str(), target, name) {
+                ("GET", Target::Bucket, "versions")
+                | ("GET" | "PUT" | "DELETE", Target::Bucket, "replication") => true,
+                ("GET" | "HEAD" | "DELETE", Target::Object, "versionId") => {
+                    !names.contains(&"tagging") && !names.contains(&"uploadId")
+                }
+                _ => false,
+            }
     };
     if let Some((name, _)) = parameters(uri).find(|parameter| {
-        !is_known(method, target, *parameter) && !is_tagging(parameter.0) && !lists_versions(parameter.0)
+        !is_known(method, target, *parameter) && !is_tagging(parameter.0) && !is_of_versions(parameter.0)
     }) {
         return Some(not_implemented(&format!("parameter \"{name}\" of {method}")));
     }

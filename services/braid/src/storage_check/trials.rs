@@ -128,3 +128,16 @@ pub(super) async fn delete(store: &dyn ObjectStore, keys: &[String]) -> Result<(
     }
     Ok(())
 }
+
+/// Erases the keys. Returns the first reason for which content may outlast an erasure in this bucket.
+#[expect(clippy::disallowed_methods, reason = "the check removes only what it has just written")]
+pub(super) async fn erase(store: &dyn ObjectStore, keys: &[String]) -> Result<Option<String>, ObjectError> {
+    if let Some(left) = store.erase(keys).await?.into_iter().next() {
+        return Ok(Some(left.what));
+    }
+    Ok(match store.retention().await?.replicas {
+        Some(replicas) if replicas.is_empty() => None,
+        Some(replicas) => Some(format!("the bucket is replicated to {}", replicas.join(", "))),
+        None => Some("cannot look for replicas; allow s3:GetReplicationConfiguration".to_owned()),
+    })
+}

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_objects::{
-    ByteRange, MemoryStore, ObjectError, ObjectMeta, ObjectStore, Page, PresignGetOptions, PresignPutOptions,
-    Presigned, PutOptions, PutResult, Transfers,
+    BucketRetention, ByteRange, Leftover, MemoryStore, ObjectError, ObjectMeta, ObjectStore, Page,
+    PresignGetOptions, PresignPutOptions, Presigned, PutOptions, PutResult, Transfers,
 };
 use bytes::Bytes;
 use tokio::sync::{Semaphore, mpsc};
@@ -93,6 +93,23 @@ impl ObjectStore for Held {
     #[expect(clippy::disallowed_methods, reason = "it passes the call on")]
     async fn delete(&self, key: &str) -> Result<(), ObjectError> {
         self.inner.delete(key).await
+    }
+
+    #[expect(clippy::disallowed_methods, reason = "it passes the call on")]
+    async fn erase(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
+        self.inner.erase(keys).await
+    }
+
+    async fn leftovers(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
+        self.inner.leftovers(keys).await
+    }
+
+    async fn keys_with_versions(&self, prefix: &str) -> Result<Vec<String>, ObjectError> {
+        self.inner.keys_with_versions(prefix).await
+    }
+
+    async fn retention(&self) -> Result<BucketRetention, ObjectError> {
+        self.inner.retention().await
     }
 
     async fn list(

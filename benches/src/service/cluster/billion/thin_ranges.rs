@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_objects::{
-    Buckets, ByteRange, ObjectError, ObjectMeta, ObjectStore, Page, PresignGetOptions, PresignPutOptions,
-    Presigned, PutOptions, PutResult, Transfers,
+    BucketRetention, Buckets, ByteRange, Leftover, ObjectError, ObjectMeta, ObjectStore, Page,
+    PresignGetOptions, PresignPutOptions, Presigned, PutOptions, PutResult, Transfers,
 };
 use braid_sstable::{Compression, RecordHasher, Writer, WriterOptions};
 use braid_tree::{RangeDescriptor, Value};
@@ -115,6 +115,23 @@ impl ObjectStore for GeneratingBucket {
     #[expect(clippy::disallowed_methods, reason = "it passes on the deletions of a node")]
     async fn delete(&self, key: &str) -> Result<(), ObjectError> {
         self.stored.delete(key).await
+    }
+
+    #[expect(clippy::disallowed_methods, reason = "it passes the call on")]
+    async fn erase(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
+        self.stored.erase(keys).await
+    }
+
+    async fn leftovers(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {
+        self.stored.leftovers(keys).await
+    }
+
+    async fn keys_with_versions(&self, prefix: &str) -> Result<Vec<String>, ObjectError> {
+        self.stored.keys_with_versions(prefix).await
+    }
+
+    async fn retention(&self) -> Result<BucketRetention, ObjectError> {
+        self.stored.retention().await
     }
 
     async fn list(

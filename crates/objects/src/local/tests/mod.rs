@@ -1,6 +1,7 @@
 //! The local store on a real disk, and on one that loses unsynced data.
 
 mod crash;
+mod erase;
 mod full;
 mod model;
 mod reading;

@@ -57,6 +57,7 @@ conformance!(fixture;
     a_missing_object_is_named, deleting_twice_is_deleting, a_taken_key_is_not_created, one_of_many_creators_wins,
     odd_keys_are_unrelated, listings_come_in_pages, a_page_begins_after_any_text, keys_have_limits,
     urls_do_not_live_for_ever,
+    erasing_takes_all_of_its_keys_and_nothing_of_longer_ones, erasing_tells_odd_keys_apart,
 );
 conformance_transfers!(fixture;
     a_stream_of_unknown_length_is_an_object, parts_of_streams_are_read, a_source_that_fails_leaves_nothing,

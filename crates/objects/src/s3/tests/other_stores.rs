@@ -15,14 +15,14 @@ use crate::{
 
 const BUCKET: &str = "lake";
 
-struct Other {
-    server: DevS3,
-    store: Arc<dyn ObjectStore>,
-    sdk: aws_sdk_s3::Client,
+pub(super) struct Other {
+    pub(super) server: DevS3,
+    pub(super) store: Arc<dyn ObjectStore>,
+    pub(super) sdk: aws_sdk_s3::Client,
 }
 
 /// Starts a server whose objects have their keys as content.
-async fn with(quirks: &[Quirk], keys: &[&str]) -> Other {
+pub(super) async fn with(quirks: &[Quirk], keys: &[&str]) -> Other {
     let settings = Settings { quirks: quirks.iter().copied().collect(), ..Settings::instant() };
     let options = Options { buckets: vec![BUCKET.parse().unwrap()], settings, ..Options::default() };
     let server = DevS3::start(options, Arc::new(SystemClock), Arc::new(SeededRandom::new(1))).await.unwrap();
