@@ -33,7 +33,8 @@ mod workers;
 pub use counters::{CacheCounts, CacheLevelCounts};
 pub use data::{
     BLOCK_BYTES, Block, Blocks, CacheHost, DataCache, DataCacheOptions, DataMember, DataObject, DataWorker,
-    DataWorkers, EXTENT_BYTES, Grant, GrantKeys, InvalidGrant, Reading, WarmedBlocks,
+    DataWorkers, EXTENT_BYTES, Grant, GrantKeys, InvalidGrant, Purger, Reading, SyncProgress, TombstonePage,
+    TombstonePages, WarmedBlocks,
 };
 pub use fast_copy::{CopyState, FastCopy};
 pub use file_cache::{FileCache, FileCacheOptions, Use};

@@ -17,6 +17,9 @@ use crate::values::size;
 
 const LEAST_BYTES: u64 = 16 << 20;
 
+/// The cache's folder in `--cache-dir`.
+const FOLDER: &str = "data";
+
 /// Size and port of a worker's data cache.
 #[derive(Debug, Args)]
 pub(crate) struct DataOptions {
@@ -46,12 +49,16 @@ pub(crate) struct Surroundings<'a> {
 }
 
 impl DataOptions {
-    /// Opens the cache and its port, if the options ask for them.
+    /// Opens the cache and its port, if the options ask for them. Otherwise deletes what an earlier process has cached.
     pub(crate) async fn open(&self, worker: Surroundings<'_>) -> anyhow::Result<Option<DataServer>> {
         let Surroundings { folder, advertise, zone, tls, keys, stores } = worker;
         let (Some(limit_bytes), Some(address), Some(folder)) =
             (self.data_cache_bytes, self.data_listen, folder)
         else {
+            if let Some(folder) = folder.map(|folder| folder.join(FOLDER)) {
+                let failure = format!("cannot empty the unused data cache: delete '{}'", folder.display());
+                tokio::task::spawn_blocking(move || DataCache::discard(&folder)).await?.context(failure)?;
+            }
             return Ok(None);
         };
         let listener = http::bind_as(address, "data", "data-listen").await?;
@@ -60,7 +67,7 @@ impl DataOptions {
             None => default_url(listener.local_addr()?, advertise, tls.is_some())?,
         };
         let host: CacheHost = cache_host(&url, zone).with_context(|| format!("'{url}' is not a URL"))?;
-        let (folder, clock) = (folder.join("data"), Arc::new(SystemClock));
+        let (folder, clock) = (folder.join(FOLDER), Arc::new(SystemClock));
         let failure = format!("cannot use the data cache in '{}'", folder.display());
         let options = DataCacheOptions { folder, limit_bytes };
         let cache = DataCache::open(options, stores, clock.clone(), Arc::new(SystemRandom)).await;

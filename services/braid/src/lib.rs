@@ -4,6 +4,7 @@ mod access_options;
 mod backup;
 mod bootstrap;
 mod cache_options;
+mod cache_purger;
 mod cluster;
 mod command;
 mod config;

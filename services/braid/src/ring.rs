@@ -9,6 +9,7 @@ use braid_peers::{InstallationKey, PeerTls};
 use braid_worker::{WorkerConnector, follow_data_caches};
 use tokio_util::sync::CancellationToken;
 
+use crate::cache_purger::CachePurger;
 use crate::cluster::KnownCluster;
 use crate::config::ServerConfig;
 
@@ -40,13 +41,6 @@ pub(crate) fn cluster(
     let key = installation_key(master, WORKERS, config.cluster_tls.clone());
     let workers = braid_worker::connect(&config.workers, key.clone())?.seen_from(config.zone.clone());
     let workers = Arc::new(workers.seen_by(config.worker_name.clone()));
-    let data_workers = Arc::new(DataWorkers::new(grant_keys(master)));
-    // Workers give out no URLs.
-    if config.worker_name.is_none() {
-        let following = follow_data_caches(Arc::clone(&workers), Arc::clone(&data_workers), key.clone());
-        tokio::spawn(stop.clone().run_until_cancelled_owned(following));
-    }
-    let connector = WorkerConnector::new(key);
     let coordinators = match &config.coordinators[..] {
         [] => None,
         addresses => {
@@ -54,6 +48,21 @@ pub(crate) fn cluster(
             Some(Coordinators::new(addresses.to_vec(), key)?)
         }
     };
+    let purger = Arc::new(CachePurger {
+        ring: Arc::clone(&workers),
+        coordinators: coordinators.clone(),
+        key: key.clone(),
+    });
+    let data_workers = Arc::new(DataWorkers::new(grant_keys(master)).with_purger(purger.clone()));
+    // Workers give out no URLs.
+    if config.worker_name.is_none() {
+        let following = follow_data_caches(Arc::clone(&workers), Arc::clone(&data_workers), key.clone());
+        tokio::spawn(stop.clone().run_until_cancelled_owned(following));
+        tokio::spawn(
+            stop.clone().run_until_cancelled_owned(purger.follow_drained(Arc::clone(&data_workers))),
+        );
+    }
+    let connector = WorkerConnector::new(key);
     if let Some(coordinators) = coordinators.clone() {
         let (followed, connector) = (Arc::clone(&workers), connector.clone());
         let following = async move {

@@ -4,6 +4,7 @@ mod client;
 mod convert;
 mod follow;
 mod port;
+mod purge;
 mod request;
 mod response;
 mod server;
@@ -11,5 +12,6 @@ mod service;
 
 pub use convert::cache_host;
 pub use follow::follow_data_caches;
+pub use purge::purge_data_caches;
 pub use server::DataServer;
 pub(crate) use service::DataService;

@@ -12,5 +12,5 @@ mod tests;
 
 pub use client::{WorkerConnector, connect};
 pub use computing::Computer;
-pub use data::{DataServer, cache_host, follow_data_caches};
+pub use data::{DataServer, cache_host, follow_data_caches, purge_data_caches};
 pub use server::{ServeError, WorkerServer};

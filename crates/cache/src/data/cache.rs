@@ -3,8 +3,9 @@
 use std::collections::VecDeque;
 use std::fmt;
 use std::ops::Range;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_objects::Stores;
@@ -14,12 +15,16 @@ use futures::stream::{self, BoxStream};
 use futures::{StreamExt, TryStreamExt};
 use parking_lot::RwLock;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::time::Instant;
 
+use super::block_files;
 use super::disk::Disk;
 use super::fetch::{Fetcher, Flight, Route, count_block};
+use super::lease::Lease;
 use super::object::{BLOCK_BYTES, BlockId, DataObject, EXTENT_BLOCKS, Identified, PIECE_BLOCKS};
 use super::peers::Peers;
 use super::read_ahead::ReadAhead;
+use super::tombstone_pages::TombstonePage;
 use super::worker::{Block, Blocks, DataWorker, WarmedBlocks};
 
 /// The most fetched blocks that wait in memory for all readers together. Beyond it, each reader gets one block at a time.
@@ -45,6 +50,17 @@ pub struct Reading {
     pub extent: u64,
 }
 
+/// How far a worker is with a node's tombstones.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct SyncProgress {
+    /// It has all of them, none of their data is on its disk, and its lease is renewed.
+    pub is_confirmed: bool,
+    /// The index of a page that it lacks.
+    pub missing_page: Option<usize>,
+    /// What the node must hand back with its next call.
+    pub mark: u64,
+}
+
 /// The cache. Clones share it.
 #[derive(Clone)]
 pub struct DataCache(Arc<Core>);
@@ -52,6 +68,7 @@ pub struct DataCache(Arc<Core>);
 struct Core {
     limit_bytes: u64,
     disk: Arc<Disk>,
+    lease: Lease,
     fetcher: Arc<Fetcher>,
     peers: RwLock<Peers>,
     ahead: Arc<Semaphore>,
@@ -74,9 +91,61 @@ impl DataCache {
         let failed = |error: std::io::Error| Error::new(Code::Internal, "data cache", error.to_string());
         let opened = tokio::task::spawn_blocking(move || Disk::open(folder, limit_bytes)).await;
         let disk = Arc::new(opened.map_err(|error| failed(error.into()))?.map_err(failed)?);
+        let lease = Lease::new(u64::from_be_bytes(random.bytes()));
         let fetcher = Arc::new(Fetcher::new(stores, Arc::clone(&disk), random));
         let (peers, ahead) = (RwLock::new(Peers::none()), Arc::new(Semaphore::new(AHEAD_BLOCKS)));
-        Ok(Self(Arc::new(Core { limit_bytes, disk, fetcher, peers, ahead, clock })))
+        Ok(Self(Arc::new(Core { limit_bytes, disk, lease, fetcher, peers, ahead, clock })))
+    }
+
+    /// Deletes the blocks in the folder of a cache that is no longer opened, since no erasure would reach them. Blocks the thread.
+    ///
+    /// # Errors
+    /// If any may be left.
+    pub fn discard(folder: &Path) -> std::io::Result<()> {
+        block_files::retain(folder, |_| false)
+    }
+
+    /// Adds a page of a node's tombstones. Once it has the pages of all `digests`, it deletes their data and renews its lease.
+    ///
+    /// # Errors
+    /// If erased data may be left on the disk.
+    #[boxed]
+    pub async fn sync_tombstones(
+        &self,
+        digests: &[[u8; 16]],
+        page: &TombstonePage,
+        mark: Option<u64>,
+    ) -> Result<SyncProgress, Error> {
+        let Core { disk, lease, .. } = &*self.0;
+        disk.tombstones.add(page);
+        let missing_page = disk.tombstones.missing(digests);
+        if missing_page.is_none() {
+            disk.purge().await.map_err(|error| {
+                let message = format!("erased data cannot be deleted from the worker's --cache-dir: {error}");
+                Error::new(Code::Internal, "data cache", message)
+            })?;
+        }
+        let is_confirmed = missing_page.is_none() && mark.is_some_and(|mark| lease.renew(mark));
+        Ok(SyncProgress { is_confirmed, missing_page, mark: lease.mark() })
+    }
+
+    /// Takes a lease on the word of a node that knows no erasures, unless another node has sent a tombstone.
+    pub fn assume_nothing_erased(&self, term: Duration) {
+        if self.0.disk.tombstones.count() == 0 {
+            self.0.lease.extend(Instant::now() + term);
+        }
+    }
+
+    /// Decides whether a read may begin. Without a lease, it first waits a few seconds for a node.
+    ///
+    /// # Errors
+    /// If the data is erased, or is imported and may be erased.
+    #[boxed]
+    pub async fn admit(&self, object: &DataObject) -> Result<(), Error> {
+        if object.is_own {
+            self.0.lease.wait().await;
+        }
+        self.0.check(&Identified::new(object.clone())).await
     }
 
     /// Returns the size limit.
@@ -128,13 +197,14 @@ impl DataCache {
     /// Loads a piece of an object from the object store, as far as it is not on the disk.
     ///
     /// # Errors
-    /// Those of [`read_piece`](Self::read_piece), and of the object store.
+    /// Those of [`read_piece`](Self::read_piece), of [`admit`](Self::admit), and of the object store.
     #[boxed]
     pub async fn warm(&self, object: DataObject, blocks: Range<u64>) -> Result<WarmedBlocks, Error> {
         check_piece(&object, &blocks)?;
+        self.admit(&object).await?;
+        let route = if self.0.lease.is_held() { Route::STORE } else { Route::PAST_DISK };
         let mut warmed = WarmedBlocks { fetched_bytes: 0, are_kept: true };
-        for (block, flight) in self.0.fetcher.begin(&Arc::new(Identified::new(object)), blocks, &Route::STORE)
-        {
+        for (block, flight) in self.0.fetcher.begin(&Arc::new(Identified::new(object)), blocks, &route) {
             match flight {
                 Some(flight) => warmed.fetched_bytes += flight.arrival().await?.content.len() as u64,
                 None => self.0.disk.refresh(block),
@@ -151,6 +221,21 @@ impl DataCache {
             Ok(reader.next().await?.map(|block| (block, reader)))
         })
         .boxed()
+    }
+}
+
+impl Core {
+    /// Refuses erased data. Without a lease the object store decides, but it keeps an imported original after its erasure.
+    async fn check(&self, Identified { object, data, .. }: &Identified) -> Result<(), Error> {
+        let can_tell = object.is_own || self.lease.wait().await;
+        match self.disk.tombstones.get(*data) {
+            Some(tombstone) => Err(tombstone.error(&object.address)),
+            None if can_tell => Ok(()),
+            None => {
+                let message = "no node has told this worker lately what is erased: ask for a new URL";
+                Err(Error::new(Code::Unavailable, "data cache", message))
+            }
+        }
     }
 }
 
@@ -181,13 +266,23 @@ struct Reader {
 
 impl Reader {
     async fn next(&mut self) -> Result<Option<Block>, Error> {
+        self.cache.check(&self.object).await?;
+        let block = self.next_block().await;
+        // An erasure during a fetch overrules both its data and its error.
+        self.cache.check(&self.object).await?;
+        block
+    }
+
+    async fn next_block(&mut self) -> Result<Option<Block>, Error> {
         self.read_ahead();
         let Some((id, mut flight, _memory)) = self.begun.pop_front() else { return Ok(None) };
         let block = loop {
             if let Some(flight) = flight {
                 break flight.arrival().await?;
             }
-            if let Some(content) = self.cache.disk.read(id).await {
+            if self.cache.lease.is_held()
+                && let Some(content) = self.cache.disk.read(id).await
+            {
                 count_block("disk");
                 break Block { content, may_keep: true };
             }
@@ -222,8 +317,11 @@ impl Reader {
 
     /// Another worker's extent passes through here and is not kept, unless a node chose this worker for it.
     fn route(&self, extent: u64) -> Route {
+        if !self.cache.lease.is_held() {
+            return Route::PAST_DISK;
+        }
         let Some(chosen_for) = self.chosen_for else { return Route::STORE };
         let peer = self.cache.peers.read().owner(self.object.id, extent);
-        Route { keeps: peer.is_none() || extent == chosen_for, peer }
+        Route { keeps: peer.is_none() || extent == chosen_for, peer, reads_disk: true }
     }
 }

@@ -12,12 +12,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use braid_types::Time;
 use bytes::Bytes;
-use parking_lot::Mutex;
+use parking_lot::{Mutex, RwLock};
 use tokio::task::spawn_blocking;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
+use super::block_files::{name, retain, shard};
 use super::eviction::Eviction;
-use super::object::{BLOCK_BYTES, BlockId, ObjectId};
+use super::object::BlockId;
+use super::tombstones::Tombstones;
 
 const FORMAT: u8 = 1;
 const TRAILER_BYTES: usize = 9;
@@ -28,22 +30,30 @@ pub(super) struct Disk {
     folder: PathBuf,
     index: Mutex<Eviction>,
     is_failing: AtomicBool,
+    /// What may not be written.
+    pub(super) tombstones: Tombstones,
+    /// Shared by each write, from its look at the tombstones to its end.
+    writing: RwLock<()>,
+    /// The number of tombstones at the start of the last purge that succeeded. It is locked during a purge.
+    purged: Arc<tokio::sync::Mutex<usize>>,
 }
 
 impl Disk {
     /// Opens a folder with what an earlier process left in it. Blocks the thread.
     pub(super) fn open(folder: PathBuf, limit: u64) -> io::Result<Self> {
-        let disk =
-            Self { folder, index: Mutex::new(Eviction::new(limit)), is_failing: AtomicBool::new(false) };
-        for shard in 0..=u8::MAX {
-            let shard = disk.shard(shard);
-            create_folder(&shard)?;
-            for file in fs::read_dir(shard)? {
-                if let Some(block) = file?.file_name().to_str().and_then(parse_name) {
-                    disk.add(block);
-                }
-            }
-        }
+        let disk = Self {
+            folder,
+            index: Mutex::new(Eviction::new(limit)),
+            is_failing: AtomicBool::new(false),
+            tombstones: Tombstones::default(),
+            writing: RwLock::new(()),
+            purged: Arc::default(),
+        };
+        (0..=u8::MAX).try_for_each(|number| create_folder(&shard(&disk.folder, number)))?;
+        retain(&disk.folder, |block| {
+            disk.add(block);
+            true
+        })?;
         metrics::gauge!("braid_data_cache_limit_bytes").set(limit as f64);
         show_size(&disk.index.lock());
         Ok(disk)
@@ -69,11 +79,35 @@ impl Disk {
         spawn_blocking(move || disk.read_or_forget(block)).await.ok()?
     }
 
-    /// Keeps a block, if the disk takes it.
+    /// Keeps a block, if the disk takes it and its data is not erased.
     pub(super) async fn keep(self: &Arc<Self>, block: BlockId, content: Bytes) {
         let disk = Arc::clone(self);
         // It fails only while the process ends.
         let _ = spawn_blocking(move || disk.write_and_add(block, &content)).await;
+    }
+
+    /// Deletes the files of all erased data. It goes on when its caller is gone.
+    pub(super) async fn purge(self: &Arc<Self>) -> io::Result<()> {
+        let mut purged = Arc::clone(&self.purged).lock_owned().await;
+        let count = self.tombstones.count();
+        if *purged == count {
+            return Ok(());
+        }
+        let disk = Arc::clone(self);
+        spawn_blocking(move || disk.delete_erased().map(|()| *purged = count)).await?
+    }
+
+    /// Goes by the folder, because the index forgets a file that could not be deleted.
+    fn delete_erased(&self) -> io::Result<()> {
+        // Wait for the writes that have not seen the newest tombstones.
+        drop(self.writing.write());
+        retain(&self.folder, |block| {
+            let is_erased = self.tombstones.get(block.data).is_some();
+            if is_erased {
+                self.forget(block);
+            }
+            !is_erased
+        })
     }
 
     fn read_or_forget(&self, block: BlockId) -> Option<Bytes> {
@@ -87,15 +121,22 @@ impl Disk {
             metrics::counter!("braid_data_cache_faults_total", "kind" => "damaged").increment(1);
             tracing::warn!(file = %path.display(), %error, "a cached block cannot be used, and is fetched again");
         }
-        let mut index = self.index.lock();
-        index.remove(block);
-        show_size(&index);
-        drop(index);
+        self.forget(block);
         self.delete(block);
         None
     }
 
+    fn forget(&self, block: BlockId) {
+        let mut index = self.index.lock();
+        index.remove(block);
+        show_size(&index);
+    }
+
     fn write_and_add(&self, block: BlockId, content: &[u8]) {
+        let _writing = self.writing.read();
+        if self.tombstones.get(block.data).is_some() {
+            return;
+        }
         let path = self.path(block);
         // The folder may have been removed, to empty the cache.
         let again =
@@ -130,12 +171,8 @@ impl Disk {
         let _ = fs::remove_file(self.path(block));
     }
 
-    fn shard(&self, shard: u8) -> PathBuf {
-        self.folder.join(format!("{shard:02x}"))
-    }
-
     fn path(&self, block: BlockId) -> PathBuf {
-        self.shard(block.object.0[0] ^ block.number as u8).join(name(block))
+        shard(&self.folder, block.object.0[0] ^ block.number as u8).join(name(block))
     }
 }
 
@@ -145,18 +182,6 @@ fn create_folder(path: &Path) -> io::Result<()> {
 
 fn show_size(index: &Eviction) {
     metrics::gauge!("braid_data_cache_bytes").set(index.bytes() as f64);
-}
-
-fn name(BlockId { object, number, bytes }: BlockId) -> String {
-    format!("{:032x}-{number}-{bytes}", u128::from_be_bytes(object.0))
-}
-
-fn parse_name(text: &str) -> Option<BlockId> {
-    let (object, rest) = text.split_once('-')?;
-    let (number, bytes) = rest.split_once('-')?;
-    let object = ObjectId(u128::from_str_radix(object, 16).ok()?.to_be_bytes());
-    let block = BlockId { object, number: number.parse().ok()?, bytes: bytes.parse().ok()? };
-    (block.bytes <= BLOCK_BYTES).then_some(block)
 }
 
 fn trailer(block: BlockId, content: &[u8]) -> [u8; TRAILER_BYTES] {

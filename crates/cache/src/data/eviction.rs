@@ -147,13 +147,15 @@ impl Eviction {
 mod tests {
     use std::ops::Range;
 
+    use braid_types::erasure::DataId;
+
     use super::*;
     use crate::data::object::ObjectId;
 
     const ROOM: u64 = 100;
 
     fn block(number: u64) -> BlockId {
-        BlockId { object: ObjectId([0; 16]), number, bytes: 1 }
+        BlockId { object: ObjectId([0; 16]), data: DataId([0; 16]), number, bytes: 1 }
     }
 
     /// Reads each block three times at once, and returns how many were there.

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use braid_objects::Stores;
 use braid_retry::Retries;
-use braid_types::{Code, Error, Random, RetryPolicy};
+use braid_types::{Code, Error, Random, Reason, RetryPolicy};
 use futures::channel::oneshot::{self, Receiver, Sender};
 use futures::future::Shared;
 use futures::{FutureExt, TryStreamExt};
@@ -35,6 +35,8 @@ pub(super) struct Route {
     /// The worker to ask before the object store.
     pub(super) peer: Option<Arc<Peer>>,
     pub(super) keeps: bool,
+    /// Whether a block on the disk counts.
+    pub(super) reads_disk: bool,
 }
 
 /// A block that is being fetched.
@@ -68,7 +70,10 @@ pub(super) fn count_block(from: &'static str) {
 
 impl Route {
     /// The route of an owner.
-    pub(super) const STORE: Self = Self { peer: None, keeps: true };
+    pub(super) const STORE: Self = Self { peer: None, keeps: true, reads_disk: true };
+
+    /// The route of a worker that may have missed an erasure.
+    pub(super) const PAST_DISK: Self = Self { peer: None, keeps: false, reads_disk: false };
 
     fn key(&self, block: BlockId) -> FlightKey {
         (block, self.peer.is_some())
@@ -106,7 +111,7 @@ impl Fetcher {
         let mut flights = self.flights.lock();
         for block in blocks.map(|number| object.block(number)) {
             let flight = flights.get(&route.key(block)).cloned().inspect(|_| count_block("shared"));
-            if flight.is_some() || self.disk.contains(block) {
+            if flight.is_some() || (route.reads_disk && self.disk.contains(block)) {
                 found.push((block, flight));
                 continue;
             }
@@ -134,6 +139,10 @@ impl Run {
     async fn fetch(mut self) {
         if let Some(peer) = self.route.peer.clone().filter(|peer| peer.health.is_good()) {
             let Err(error) = self.fetch_from(&peer).await else { return peer.health.succeeded() };
+            // The store may still have an imported original.
+            if error.reason() == Some(Reason::Erased) {
+                return self.fail(&error);
+            }
             metrics::counter!("braid_data_cache_faults_total", "kind" => "worker").increment(1);
             tracing::debug!(worker = peer.name, %error, "a worker did not send blocks");
             if error.is_retryable() {
@@ -143,11 +152,14 @@ impl Run {
         let mut retries = Retries::new(STORE_RETRIES, Arc::clone(&self.fetcher.random));
         while let Err(error) = self.fetch_from_store().await {
             if let Err(error) = retries.after(error).await {
-                while !self.missing.is_empty() {
-                    self.deliver(Err(error.clone()));
-                }
-                return;
+                return self.fail(&error);
             }
+        }
+    }
+
+    fn fail(&mut self, error: &Error) {
+        while !self.missing.is_empty() {
+            self.deliver(Err(error.clone()));
         }
     }
 

@@ -3,6 +3,7 @@
 use std::ops::Range;
 
 use braid_objects::split_address;
+use braid_types::erasure::{DataId, DataRef};
 use braid_types::integrity::{Recorded, looks_like_etag, looks_like_md5};
 use sha2::{Digest, Sha256};
 
@@ -40,16 +41,19 @@ pub(super) struct ObjectId(pub(super) [u8; 16]);
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) struct BlockId {
     pub(super) object: ObjectId,
+    /// The id by which it is erased.
+    pub(super) data: DataId,
     pub(super) number: u64,
     /// Less than [`BLOCK_BYTES`] for the last one.
     pub(super) bytes: u64,
 }
 
-/// An object with its id.
+/// An object with its ids.
 #[derive(Debug)]
 pub(super) struct Identified {
     pub(super) object: DataObject,
     pub(super) id: ObjectId,
+    pub(super) data: DataId,
 }
 
 impl DataObject {
@@ -89,6 +93,11 @@ impl DataObject {
         offset(blocks.start)..offset(blocks.end)
     }
 
+    /// Returns the id by which it is erased.
+    pub fn data_id(&self) -> DataId {
+        DataRef::at(&self.address, self.size, &self.checksum).id()
+    }
+
     pub(super) fn id(&self) -> ObjectId {
         let mut hash = Sha256::new();
         hash.update(self.size.to_be_bytes());
@@ -117,11 +126,11 @@ impl ObjectId {
 
 impl Identified {
     pub(super) fn new(object: DataObject) -> Self {
-        Self { id: object.id(), object }
+        Self { id: object.id(), data: object.data_id(), object }
     }
 
     pub(super) fn block(&self, number: u64) -> BlockId {
         let span = self.object.span(&(number..number + 1));
-        BlockId { object: self.id, number, bytes: span.end - span.start }
+        BlockId { object: self.id, data: self.data, number, bytes: span.end - span.start }
     }
 }

@@ -9,6 +9,7 @@ use bytes::Bytes;
 use futures::stream::BoxStream;
 
 use super::object::DataObject;
+use super::tombstone_pages::TombstonePages;
 
 /// The content of a block.
 #[derive(Debug, Clone)]
@@ -39,4 +40,11 @@ pub trait DataWorker: fmt::Debug + Send + Sync + 'static {
 
     /// Loads blocks of an object into the cache.
     async fn warm(&self, object: &DataObject, blocks: Range<u64>) -> Result<WarmedBlocks, Error>;
+}
+
+/// The way to all workers whose disks may hold data, also those that get no readers.
+#[boxed]
+pub trait Purger: fmt::Debug + Send + Sync + 'static {
+    /// Has each delete the erased data, and returns the names of those that have not confirmed it.
+    async fn purge(&self, erased: &TombstonePages) -> Vec<String>;
 }

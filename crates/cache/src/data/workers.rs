@@ -4,13 +4,17 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_types::{Code, Error, Time};
+use braid_types::erasure::ErasedData;
+use braid_types::{Code, Error, Reason, Time};
 use parking_lot::RwLock;
+use tokio::sync::{OnceCell, watch};
+use tokio::task::spawn_blocking;
 
 use super::grant::{Grant, GrantKeys};
 use super::hot_extents::HotExtents;
 use super::object::{DataObject, EXTENT_BLOCKS};
-use super::worker::{DataWorker, WarmedBlocks};
+use super::tombstone_pages::TombstonePages;
+use super::worker::{DataWorker, Purger, WarmedBlocks};
 use crate::ring::Ring;
 
 /// The data port of a worker, as clients reach it.
@@ -39,12 +43,22 @@ pub struct DataMember {
     pub worker: Arc<dyn DataWorker>,
 }
 
-/// The changing set of workers that cache data. Nothing here asks a worker, except [`warm`](Self::warm).
+/// The changing set of workers that cache data. Nothing here asks a worker, except [`warm`](Self::warm) and
+/// [`purge_erased`](Self::purge_erased).
 #[derive(Debug)]
 pub struct DataWorkers {
     members: RwLock<Members>,
     hot: HotExtents,
     keys: GrantKeys,
+    /// `None` until the node has loaded its tombstones.
+    erased: watch::Sender<Option<Arc<Erased>>>,
+    purger: Option<Arc<dyn Purger>>,
+}
+
+#[derive(Debug)]
+struct Erased {
+    data: Arc<ErasedData>,
+    pages: OnceCell<Arc<TombstonePages>>,
 }
 
 #[derive(Debug)]
@@ -57,7 +71,49 @@ impl DataWorkers {
     /// Creates an empty set, whose grants are signed with `keys`.
     pub fn new(keys: GrantKeys) -> Self {
         let members = RwLock::new(Members { ring: Ring::new([]), list: Vec::new() });
-        Self { members, hot: HotExtents::new(), keys }
+        Self { members, hot: HotExtents::new(), keys, erased: watch::Sender::new(None), purger: None }
+    }
+
+    /// Sets how [`purge_erased`](Self::purge_erased) reaches workers. Without that, none confirms.
+    pub fn with_purger(self, purger: Arc<dyn Purger>) -> Self {
+        Self { purger: Some(purger), ..self }
+    }
+
+    /// Sets all that this node knows to be erased. Before the first call, it renews no worker's lease.
+    pub fn set_erased(&self, data: Arc<ErasedData>) {
+        self.erased.send_if_modified(|known| {
+            let is_new = known.as_ref().is_none_or(|known| !Arc::ptr_eq(&known.data, &data));
+            if is_new {
+                *known = Some(Arc::new(Erased { data, pages: OnceCell::new() }));
+            }
+            is_new
+        });
+    }
+
+    /// Returns a future that ends at the first change of the tombstones after this call.
+    pub fn tombstones_changed(&self) -> impl Future<Output = ()> + use<> {
+        let mut changes = self.erased.subscribe();
+        async move {
+            let _ = changes.changed().await;
+        }
+    }
+
+    /// Returns the tombstones to send to workers; `None` until they are set.
+    #[boxed]
+    pub async fn tombstones(&self) -> Option<Arc<TombstonePages>> {
+        let erased = self.erased.borrow().clone()?;
+        let data = Arc::clone(&erased.data);
+        let divide = || spawn_blocking(move || Arc::new(TombstonePages::of(&data)));
+        erased.pages.get_or_try_init(divide).await.ok().cloned()
+    }
+
+    /// Has all workers delete what was [set as erased](Self::set_erased). Returns the names of those that have not confirmed it.
+    #[boxed]
+    pub async fn purge_erased(&self) -> Vec<String> {
+        match (&self.purger, self.tombstones().await) {
+            (Some(purger), Some(erased)) => purger.purge(&erased).await,
+            _ => self.names(),
+        }
     }
 
     /// Adds a worker, in place of any with its name.
@@ -121,7 +177,7 @@ impl DataWorkers {
         let mut warmed = Err(Error::new(Code::Unavailable, "workers", "no worker that caches data is left"));
         for owner in self.owners(&object.id().extent(piece.start / EXTENT_BLOCKS)) {
             warmed = owner.worker.warm(object, piece.clone()).await;
-            if warmed.is_ok() {
+            if warmed.as_ref().err().is_none_or(|error| error.reason() == Some(Reason::Erased)) {
                 break;
             }
         }

@@ -5,13 +5,13 @@ use std::ops::Range;
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_cache::{Block, Blocks, DataObject, DataWorker, WarmedBlocks};
+use braid_cache::{Block, Blocks, DataObject, DataWorker, TombstonePages, WarmedBlocks};
 use braid_peers::{InstallationKey, InvalidAddress};
-use braid_types::Error;
+use braid_types::{Code, Error};
 use braid_wire::proto::data_cache_service_client::DataCacheServiceClient;
 use braid_wire::proto::{
-    ReadBlocksRequest, ReadBlocksResponse, SetDataPeersRequest, WarmBlocksRequest, WarmBlocksResponse,
-    WatchDataCacheRequest, WatchDataCacheResponse,
+    ReadBlocksRequest, ReadBlocksResponse, SetDataPeersRequest, SyncTombstonesRequest, WarmBlocksRequest,
+    WarmBlocksResponse, WatchDataCacheRequest, WatchDataCacheResponse,
 };
 use braid_wire::{Call, error_from_status};
 use futures::{StreamExt, stream};
@@ -20,7 +20,7 @@ use tonic::service::interceptor::InterceptedService;
 use tonic::transport::Channel;
 use tonic::{Status, Streaming};
 
-use super::convert::piece_to_wire;
+use super::convert::{page_to_wire, piece_to_wire};
 
 /// Silence after which a worker counts as lost. It describes its cache twice a second.
 pub(super) const SILENCE: Duration = Duration::from_secs(2);
@@ -30,6 +30,12 @@ const BLOCK_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Time for loading a piece. Two attempts fit into the minute that clients wait for progress.
 const WARM_TIMEOUT: Duration = Duration::from_secs(25);
+
+/// Time for a call with tombstones, in which the worker may list its whole folder.
+const SYNC_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Calls besides those with a page: one for a mark, one to hand it back, and one in case it has grown old.
+const SYNC_CALLS: usize = 3;
 
 pub(super) struct RemoteCache {
     pub(super) address: String,
@@ -49,8 +55,32 @@ impl RemoteCache {
     }
 
     pub(super) async fn set_peers(&self, addresses: Vec<String>) -> Result<(), Error> {
-        let request = SetDataPeersRequest { own_address: self.address.clone(), addresses };
+        let request =
+            SetDataPeersRequest { own_address: self.address.clone(), addresses, syncs_tombstones: true };
         within(SILENCE, self.client.clone().set_data_peers(request)).await.map(drop)
+    }
+
+    /// Sends the pages that the worker lacks, until it confirms that their data has left its disk.
+    #[boxed]
+    pub(super) async fn sync_tombstones(&self, erased: &TombstonePages) -> Result<(), Error> {
+        let mut page = Vec::new();
+        let mut mark = None;
+        for _ in 0..erased.pages.len() + SYNC_CALLS {
+            let request = SyncTombstonesRequest { page_digests: erased.digests.concat(), page, mark };
+            let progress =
+                within(SYNC_TIMEOUT, self.client.clone().sync_tombstones(request)).await?.into_inner();
+            if progress.is_confirmed {
+                return Ok(());
+            }
+            let missing = progress.missing_page.and_then(|index| erased.pages.get(index as usize));
+            page = missing.map(page_to_wire).unwrap_or_default();
+            mark = Some(progress.mark);
+        }
+        Err(Error::new(
+            Code::Unavailable,
+            &self.address,
+            "a worker was sent all tombstones and has not confirmed them",
+        ))
     }
 }
 

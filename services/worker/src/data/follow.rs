@@ -1,7 +1,7 @@
 //! How a node knows which of its workers cache data.
 //!
 //! It keeps a stream open to each. So it learns of a process that ends at once, and of a lost machine within seconds, with or without
-//! coordinators. It tells those that cache data of each other.
+//! coordinators. It tells those that cache data of each other, and of what is erased.
 
 use std::collections::{BTreeSet, HashMap};
 use std::convert::Infallible;
@@ -33,7 +33,10 @@ const LONG_PAUSE: Duration = Duration::from_secs(30);
 /// Interval for naming the workers again, as a node that reaches fewer may have named others.
 const REMINDER: Duration = Duration::from_secs(30);
 
-/// Keeps in `caching` those of `workers` that cache data and respond. Never returns.
+/// Interval for renewing a worker's lease, which lasts 10 seconds.
+const RENEWAL: Duration = Duration::from_secs(2);
+
+/// Keeps in `caching` those of `workers` that cache data, respond, and confirm its tombstones. Never returns.
 #[boxed]
 pub async fn follow_data_caches(workers: Arc<Workers>, caching: Arc<DataWorkers>, key: InstallationKey) {
     let known = Arc::new(Known { caching, changes: watch::Sender::new(()) });
@@ -88,20 +91,55 @@ impl Known {
             return Ok(());
         };
         let name = worker.address.clone();
-        tracing::info!(worker = name, url, "a worker caches data");
-        self.caching.add(DataMember { name, host, limit_bytes, worker: worker.clone() });
-        self.changes.send_replace(());
+        let member = DataMember { name, host, limit_bytes, worker: worker.clone() };
         tokio::select! {
             ended = until_silent(messages) => ended,
             Err(error) = self.name_peers(worker) => Err(error),
+            Err(error) = self.send_tombstones(worker, member) => Err(error),
+        }
+    }
+
+    /// Sends readers to a worker for as long as it confirms.
+    async fn send_tombstones(&self, worker: &RemoteCache, member: DataMember) -> Result<Infallible, Error> {
+        loop {
+            let changed = self.caching.tombstones_changed();
+            let Some(erased) = self.caching.tombstones().await else {
+                changed.await;
+                continue;
+            };
+            let synced = worker.sync_tombstones(&erased).await;
+            let pause = if synced.is_ok() { RENEWAL } else { LONG_PAUSE };
+            match synced {
+                Ok(()) => self.add(&member),
+                Err(error) if error.code() == Code::Unimplemented && erased.pages.is_empty() => {
+                    self.add(&member);
+                }
+                Err(error) if matches!(error.code(), Code::Unimplemented | Code::Internal) => {
+                    tracing::warn!(worker = member.name, %error, "a worker cannot delete erased data, and gets no readers");
+                    self.remove(&member.name);
+                }
+                Err(error) => return Err(error),
+            }
+            let _ = timeout(pause, changed).await;
         }
     }
 
     async fn name_peers(&self, worker: &RemoteCache) -> Result<Infallible, Error> {
         let mut changes = self.changes.subscribe();
         loop {
-            worker.set_peers(self.caching.names()).await?;
+            let names = self.caching.names();
+            if names.contains(&worker.address) {
+                worker.set_peers(names).await?;
+            }
             let _ = timeout(REMINDER, changes.changed()).await;
+        }
+    }
+
+    fn add(&self, member: &DataMember) {
+        if !self.caching.names().contains(&member.name) {
+            tracing::info!(worker = member.name, url = member.host.url, "a worker caches data");
+            self.caching.add(member.clone());
+            self.changes.send_replace(());
         }
     }
 

@@ -101,6 +101,7 @@ impl Port {
     async fn read(&self, head: &Parts) -> Result<Response, Refusal> {
         let request = DataRequest::parse(head)?;
         let grant = self.keys.verify(request.grant(), self.clock.now()).map_err(Refusal::Grant)?;
+        self.cache.admit(&grant.object).await.map_err(Refusal::Failed)?;
         let wanted = request.wanted(&grant.object)?;
         if head.method == Method::HEAD {
             return Ok(response::data(&grant, &wanted, stream::empty()));

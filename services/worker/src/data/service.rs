@@ -3,12 +3,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_cache::{Block, DataCache, DataWorker, WarmedBlocks};
+use braid_cache::{Block, DataCache, DataWorker, SyncProgress, WarmedBlocks};
 use braid_peers::InstallationKey;
 use braid_wire::proto::data_cache_service_server::DataCacheService;
 use braid_wire::proto::{
-    ReadBlocksRequest, ReadBlocksResponse, SetDataPeersRequest, SetDataPeersResponse, WarmBlocksRequest,
-    WarmBlocksResponse, WatchDataCacheRequest, WatchDataCacheResponse,
+    ReadBlocksRequest, ReadBlocksResponse, SetDataPeersRequest, SetDataPeersResponse, SyncTombstonesRequest,
+    SyncTombstonesResponse, WarmBlocksRequest, WarmBlocksResponse, WatchDataCacheRequest,
+    WatchDataCacheResponse,
 };
 use braid_wire::status_from_error;
 use futures::stream::BoxStream;
@@ -18,10 +19,13 @@ use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status};
 
 use super::client::RemoteCache;
-use super::convert::piece_from_wire;
+use super::convert::{ids_from_wire, page_from_wire, piece_from_wire};
 use super::server::DataServer;
 
 const HEARTBEAT: Duration = Duration::from_millis(500);
+
+/// The lease that a node of an older release gives by naming the workers, which it does every 30 seconds.
+const OLDER_NODES_TERM: Duration = Duration::from_secs(40);
 
 /// Every worker serves it. One without a cache says so.
 pub(crate) struct DataService {
@@ -70,7 +74,10 @@ impl DataCacheService for DataService {
         &self,
         request: Request<SetDataPeersRequest>,
     ) -> Result<Response<SetDataPeersResponse>, Status> {
-        let SetDataPeersRequest { own_address, addresses } = request.into_inner();
+        let SetDataPeersRequest { own_address, addresses, syncs_tombstones } = request.into_inner();
+        if !syncs_tombstones {
+            self.cache()?.assume_nothing_erased(OLDER_NODES_TERM);
+        }
         self.cache()?.set_peers(&own_address, &addresses, |address| {
             Some(Arc::new(RemoteCache::new(address, &self.key).ok()?) as Arc<dyn DataWorker>)
         });
@@ -95,5 +102,22 @@ impl DataCacheService for DataService {
         let WarmedBlocks { fetched_bytes, are_kept } =
             self.cache()?.warm(object, blocks).await.map_err(|error| status_from_error(&error))?;
         Ok(Response::new(WarmBlocksResponse { fetched_bytes, are_kept }))
+    }
+
+    async fn sync_tombstones(
+        &self,
+        request: Request<SyncTombstonesRequest>,
+    ) -> Result<Response<SyncTombstonesResponse>, Status> {
+        let Some(cache) = &self.cache else {
+            return Ok(Response::new(SyncTombstonesResponse { is_confirmed: true, ..Default::default() }));
+        };
+        let SyncTombstonesRequest { page_digests, page, mark } = request.into_inner();
+        let invalid = || Status::invalid_argument("digests and ids must have 16 bytes each");
+        let digests = ids_from_wire(&page_digests).ok_or_else(invalid)?;
+        let page = page_from_wire(&page).ok_or_else(invalid)?;
+        let SyncProgress { is_confirmed, missing_page, mark } =
+            cache.sync_tombstones(digests, &page, mark).await.map_err(|error| status_from_error(&error))?;
+        let missing_page = missing_page.map(|index| index as u32);
+        Ok(Response::new(SyncTombstonesResponse { is_confirmed, missing_page, mark }))
     }
 }

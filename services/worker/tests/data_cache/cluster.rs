@@ -33,7 +33,7 @@ async fn in_zone(lake: &Lake, zone: &str) -> Worker {
 }
 
 /// Returns a node and two workers, the object's first owner first.
-async fn owners(lake: &Lake, object: &DataObject) -> (Arc<DataWorkers>, Worker, Worker) {
+pub(crate) async fn owners(lake: &Lake, object: &DataObject) -> (Arc<DataWorkers>, Worker, Worker) {
     let (one, two) = (lake.worker().await, lake.worker().await);
     let node = node(&[&one, &two]).await;
     let is_first = node.hosts(object, 0, None, lake.clock.now())[0].url == one.url;

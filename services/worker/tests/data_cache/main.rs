@@ -3,9 +3,13 @@
 #[cfg(test)]
 mod cluster;
 #[cfg(test)]
+mod erasing;
+#[cfg(test)]
 mod grants;
 #[cfg(test)]
 mod keeping;
+#[cfg(test)]
+mod older;
 #[cfg(test)]
 mod protocol;
 #[cfg(test)]

@@ -22,7 +22,7 @@ use tokio::task::JoinHandle;
 
 pub(crate) const MIB: usize = 1 << 20;
 pub(crate) const LIFETIME: Duration = Duration::from_secs(900);
-const CLUSTER_KEY: [u8; 32] = [7; 32];
+pub(crate) const CLUSTER_KEY: [u8; 32] = [7; 32];
 const START: Time = Time::from_seconds(1_790_000_000);
 
 pub(crate) fn keys() -> GrantKeys {
@@ -103,8 +103,21 @@ impl Lake {
         self.worker_with(Arc::new(TempDir::new().unwrap()), Some(64 * MIB), None).await
     }
 
-    /// Starts a worker, with a data cache if it has a `limit`.
+    /// Starts a worker, with a data cache if it has a `limit`. It needs no node.
     pub(crate) async fn worker_with(
+        &self,
+        folder: Arc<TempDir>,
+        limit: Option<usize>,
+        zone: Option<&str>,
+    ) -> Worker {
+        let worker = self.worker_without_lease(folder, limit, zone).await;
+        if let Some(cache) = &worker.cache {
+            cache.assume_nothing_erased(LIFETIME);
+        }
+        worker
+    }
+
+    pub(crate) async fn worker_without_lease(
         &self,
         folder: Arc<TempDir>,
         limit: Option<usize>,
@@ -162,6 +175,7 @@ impl Drop for Worker {
 pub(crate) async fn node(workers: &[&Worker]) -> Arc<DataWorkers> {
     let addresses: Vec<String> = workers.iter().map(|worker| worker.address.clone()).collect();
     let (ring, caching) = (connect(&addresses, CLUSTER_KEY).unwrap(), Arc::new(DataWorkers::new(keys())));
+    caching.set_erased(Arc::default());
     tokio::spawn(follow_data_caches(Arc::new(ring), Arc::clone(&caching), CLUSTER_KEY.into()));
     let caches: Vec<&DataCache> = workers.iter().filter_map(|worker| worker.cache.as_ref()).collect();
     until(|| caches.iter().all(|cache| cache.peers() + 1 == caches.len())).await;
