@@ -90,6 +90,7 @@ class Lake:
         process = self.cluster.start("mount", command)
         process.wait_for("shows commit")
         self.mounting = process.child
+        self.mount_log = process.log
         try:
             yield folder
         finally:
@@ -330,3 +331,18 @@ def test_a_reader_of_paths_finds_a_directory_beyond_the_first_page(lake, monkeyp
     with lake.mount("lake/limited/") as folder:
         assert (folder / "many/z/a").read_bytes() == b"1"
         assert os.listdir(folder) == ["many"]
+
+
+def test_an_erased_file_is_listed_and_its_read_fails_with_the_receipt(lake):
+    lake.run("repo", "create", "erasing")
+    lake.commit("erasing/main", {"secret": b"s" * 9000, "other": b"o"})
+    with lake.mount("erasing/main/") as folder:
+        assert (folder / "secret").read_bytes() == b"s" * 9000
+    lake.run("erase", "erasing", "secret", "--reason", "A request", "--yes")
+    with lake.mount("erasing/main/") as folder:
+        assert (folder / "secret").stat().st_size == 9000
+        with pytest.raises(OSError) as raised:
+            (folder / "secret").read_bytes()
+        assert raised.value.errno == errno.EIO
+        assert (folder / "other").read_bytes() == b"o"
+    assert "the data of 'secret' was erased on" in lake.mount_log.read_text()

@@ -11,13 +11,14 @@ from collections.abc import Iterator, Sequence
 
 from braid._check import Check
 from braid._connection import INLINE, INLINE_PREFIX, Place
+from braid._erased import refuse_erased
 from braid._http import BrokenError, Response
 from braid._integrity import Origin, Verdict, judge
 from braid._lookups import Answer, Kind
 from braid._retries import Retries
 from braid._rpc import Headers
 from braid._store import StaleUrlError, Tag, broken, refusal
-from braid.errors import BraidError, ConflictError, CorruptError, NotFoundError
+from braid.errors import BraidError, ConflictError, CorruptError, ErasedError, NotFoundError
 from braid.v1 import file_system_pb2, object_pb2
 
 # Objects up to this size are always read whole, so that every read of them is verified.
@@ -44,6 +45,7 @@ class Download:
 
     def read(self, start: int = 0, end: int | None = None) -> bytes:
         """Returns the bytes from `start` to before `end`; fewer only at the end of the object."""
+        refuse_erased(self.entry)
         size = self.entry.size
         end = size if end is None else min(end, size)
         if start >= end:
@@ -55,6 +57,7 @@ class Download:
 
     def chunks(self, start: int, end: int) -> Iterator[bytes]:
         """Yields a range as it arrives. Use it only if the iteration ends without an error."""
+        refuse_erased(self.entry)
         if self.entry.physical_address.startswith(INLINE_PREFIX):
             yield base64.b64decode(self.entry.physical_address[len(INLINE_PREFIX) :])[start:end]
             return
@@ -67,7 +70,7 @@ class Download:
                 for chunk in self._chunks_once(start, end):
                     start += len(chunk)
                     yield chunk
-            except _MismatchError:
+            except (_MismatchError, ErasedError):
                 raise
             except BraidError as error:
                 if start > before:
@@ -87,8 +90,18 @@ class Download:
         elif isinstance(error, StaleUrlError):
             retries.allow_renewal(error)
             self._renew(cached=False)
+        elif error.code == "data_not_found":
+            raise self._erasure() or error from None
         else:
             retries.wait_after(error)
+
+    def _erasure(self) -> ErasedError | None:
+        """Asks the server about missing data: the object store cannot tell whether it was erased or lost."""
+        try:
+            self._renew(cached=False)
+        except BraidError as error:
+            return error if isinstance(error, ErasedError) else None
+        return None
 
     def _chunks_once(self, start: int, end: int) -> Iterator[bytes]:
         path, size = self.entry.path, self.entry.size
@@ -132,6 +145,8 @@ class Download:
                 b"".join(self.chunks(self.entry.size - 1, self.entry.size))
                 if check.passes(self._verdict()):
                     return
+        except ErasedError:
+            raise
         except BraidError as error:
             raise _MismatchError(f"the data of '{self.entry.path}' cannot be verified: {error}") from None
         raise self._mismatch()

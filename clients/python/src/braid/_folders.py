@@ -12,6 +12,7 @@ from typing import IO
 from braid import _files, _listing, _upload
 from braid._connection import INLINE, Place
 from braid._download import WHOLE_BYTES, Download, stream_urls
+from braid._erased import ErasedFiles
 from braid._parallel import in_order
 from braid._transaction import Transaction, stage
 from braid._upload import Body, Target
@@ -107,7 +108,9 @@ def _download_directory(place: Place, prefix: str, folder: Path, parallel: int, 
     if not usage.objects:
         raise NotFoundError(f"there is no object in '{place.address(prefix)}'", subject=prefix)
     meter = _Meter(usage.objects, usage.bytes, tell)
+    erased = ErasedFiles()
 
+    @erased.noting()
     def fetch(found: object_pb2.Download) -> None:
         path = found.object.path
         name = path[len(prefix) :]
@@ -120,6 +123,7 @@ def _download_directory(place: Place, prefix: str, folder: Path, parallel: int, 
 
     for _ in in_order(fetch, stream_urls(place, prefix, INLINE + place.connection.cache_headers()), parallel):
         pass
+    erased.raise_any()
     return meter.progress
 
 

@@ -33,7 +33,12 @@ _BY_CODE: dict[str, type[errors.BraidError]] = {
     "data_not_found": errors.CorruptError,
 }
 
-_BY_REASON: dict[str, type[errors.BraidError]] = {"unexpected_state": errors.UnexpectedStateError}
+_BY_REASON: dict[str, type[errors.BraidError]] = {
+    "erased": errors.ErasedError,
+    "legal_hold": errors.LegalHoldError,
+    "plan_changed": errors.UnexpectedStateError,
+    "unexpected_state": errors.UnexpectedStateError,
+}
 
 _OF_LOOKUPS: dict[str, type[errors.BraidError]] = {
     "object_not_found": errors.NotFoundError,
@@ -55,7 +60,7 @@ def error_of(failure: grpc.RpcError, endpoint: str, is_write: bool) -> errors.Br
 
 def error_of_lookup(detail: ErrorDetail) -> errors.BraidError | None:
     """Returns the exception for a usual failure in a batch. Others need a status or retries, as a single call has."""
-    kind = _OF_LOOKUPS.get(detail.code)
+    kind = errors.ErasedError if detail.reason == "erased" else _OF_LOOKUPS.get(detail.code)
     return _error_of_detail(kind, detail) if kind else None
 
 

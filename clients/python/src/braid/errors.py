@@ -85,7 +85,11 @@ class NothingToDoError(PreconditionFailedError):
 
 
 class UnexpectedStateError(PreconditionFailedError):
-    """A ref or the uncommitted changes are not as a commit or a merge expects. Nothing was changed."""
+    """The state is not as a commit, a merge or the plan of an erasure expects. Nothing was changed."""
+
+
+class LegalHoldError(PreconditionFailedError):
+    """A legal hold on a path forbids the erasure."""
 
 
 class ConflictError(BraidError):
@@ -122,6 +126,15 @@ class CorruptError(BraidError):
     """Data is missing, or differs from what was written."""
 
     code = "corrupt"
+
+
+class ErasedError(BraidError):
+    """The object's data was erased. The message says when, and by which receipt.
+
+    It is no `FileNotFoundError`, which libraries take for a file that was never written.
+    """
+
+    code = "data_not_found"
 
 
 class UnsupportedError(BraidError, NotImplementedError):

@@ -20,6 +20,7 @@ from braid import _files, _folders, _moves, _writes
 from braid._branch import Branch
 from braid._client import Client
 from braid._download import Download, changed
+from braid._erased import ErasedFiles
 from braid._fs_listing import as_list, has_slash, surrounding
 from braid._fs_patterns import _Patterns
 from braid._fs_writing import TEXT_OPTIONS, open_writer, target_of
@@ -158,12 +159,14 @@ class BraidFileSystem(_Patterns):
                 if inside := file[len(lpath.rstrip("/")) + 1 :].removesuffix("/"):
                     _folders.file_in(Path(lpath), inside, name)
         callback.set_size(len(files))
+        erased = ErasedFiles()
         for name, at, file in callback.wrap(zip(names, self._look_up(names, with_urls=True), files, strict=True)):
-            with callback.branched(name, file) as child:
+            with callback.branched(name, file) as child, erased.noting():
                 if at and isinstance(file, str | os.PathLike):
                     _save(at, Path(file), child)
                 else:
                     self.get_file(name, file, child, **options)
+        erased.raise_any()
 
     def get_file(
         self, rpath: str, lpath: Any = None, callback: Any = DEFAULT_CALLBACK, outfile: Any = None, **options: Any

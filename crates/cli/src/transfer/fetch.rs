@@ -6,6 +6,7 @@ use std::pin::pin;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use braid_client::{Body, Client, Download, Object, RefKind, StreamDownloads, resumed};
+use braid_types::erasure::Tombstone;
 use braid_types::{Error, PathPrefix, Random, RefExpression, RepositoryName, View};
 use futures::{StreamExt, TryStreamExt};
 
@@ -93,6 +94,10 @@ async fn settle(
     (download, place): (Download, Result<Place, TransferError>),
 ) -> Result<Outcome, Failure> {
     let path = path_of(&download).to_owned();
+    // Also a dry run, and one that would find the file unchanged, name it.
+    if let Some(tombstone) = Tombstone::of_address(&download.object.entry.address) {
+        return Outcome::of(&path, Err(tombstone.error(&path).into()));
+    }
     let size = download.object.entry.size;
     if let (true, Some(target), Ok(Place::File(name))) = (fetching.changed, target, &place)
         && is_unchanged(target, name, &download.object).await

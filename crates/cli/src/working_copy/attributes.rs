@@ -17,6 +17,7 @@ use crate::failure::Failure;
 use crate::transfer::{Attributes, MODIFIED_KEY, file_name};
 use crate::working_copy::WorkingCopy;
 use crate::working_copy::changes::{Change, Changes};
+use crate::working_copy::erased::refuse_renamed;
 use crate::working_copy::remote;
 use crate::working_copy::stamp::Stamp;
 
@@ -80,6 +81,9 @@ impl WorkingCopy {
             }
             let origin = removed.origin(path, *stamp, self.folder.join(path)).await;
             let origin = origin.map_err(Failure::local(format!("read '{path}'")))?;
+            if let Some(origin) = origin {
+                refuse_renamed(origin, &entries[origin], path)?;
+            }
             carried.origins.extend(origin.map(|origin| (path.clone(), origin.to_owned())));
             if let Some((origin, attributes)) = origin.and_then(|origin| movable.get_key_value(origin)) {
                 carried.dropped.remove(*origin);

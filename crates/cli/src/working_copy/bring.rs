@@ -15,7 +15,6 @@ use crate::working_copy::decide::Prefer;
 use crate::working_copy::disk::Entry;
 use crate::working_copy::index::Tree;
 use crate::working_copy::link::{Link, Source};
-use crate::working_copy::names::leave_out;
 use crate::working_copy::plan::{Plan, plan};
 use crate::working_copy::remote::{self, Files, Targets, is_gone, named};
 use crate::working_copy::scan::Scan;
@@ -39,7 +38,7 @@ pub(crate) struct Preview {
     pub(crate) plan: Plan,
     /// The folder as the plan found it.
     pub(crate) scan: Scan,
-    /// Objects that the folder cannot hold, with the reason.
+    /// Objects that the folder cannot hold or that are erased, with the reason.
     pub(crate) left_out: Vec<(String, String)>,
     /// Differences between the rows and the commit.
     pub(super) targets: Targets,
@@ -57,7 +56,7 @@ impl WorkingCopy {
         let (mut targets, mut left_out) = (Targets::new(), Vec::new());
         if goal.commit != self.link.commit || self.index.toward.is_some() {
             let mut files = self.files_at(&goal.commit).await?;
-            left_out = leave_out(&mut files, self.ignores_case);
+            left_out = self.leave_out(&mut files);
             targets = self.index.differences(files);
             self.forget_unknown_commit(&mut targets, console).await?;
         }
@@ -183,14 +182,18 @@ impl WorkingCopy {
         let (failed, mut refused) = (tally.failed(), BTreeSet::new());
         if !preview.plan.is_empty() {
             self.begin(goal, &preview.plan)?;
-            let executor = PlanExecutor::new(self, goal.commit, &preview.scan.files, parallel)?;
+            let executor =
+                PlanExecutor::new(self, goal.commit, &preview.scan.files, parallel)?.leaving_out_erased();
             let record = |done| match done {
                 Done::Deleted(path) => self.index.set(path, None),
                 Done::Fetched(path, stamp) => {
                     self.index.set(path.clone(), Some(preview.plan.fetch[&path].clone()));
                     self.written.push((path, stamp));
                 }
-                Done::Refused(path) => drop(refused.insert(path)),
+                Done::Refused(path) => {
+                    self.index.is_complete = false;
+                    refused.insert(path);
+                }
             };
             Box::pin(executor.carry_out(&preview.plan, record, tally, console)).await?;
         }

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use braid_client::{Client, Download, StreamDownloads, resumed};
-use braid_types::{CommitId, Error, ObjectPath, Random, RefExpression};
+use braid_types::{CommitId, Error, ObjectPath, Random, Reason, RefExpression};
 use futures::stream::{self, BoxStream, StreamExt, TryStreamExt};
 use walkdir::WalkDir;
 
@@ -27,9 +27,12 @@ pub(crate) enum Done {
     Deleted(String),
     /// The file was written, and has this stamp.
     Fetched(String, Stamp),
-    /// The disk does not take the file's name.
+    /// The disk does not take the file's name, or its data is erased.
     Refused(String),
 }
+
+/// A path of the folder with its download, or with the error that says it is erased.
+type Wanted = (String, Result<Download, Error>);
 
 /// Applies plans to a folder.
 pub(crate) struct PlanExecutor<'a> {
@@ -46,6 +49,8 @@ pub(crate) struct PlanExecutor<'a> {
     unlinked: Mutex<BTreeSet<u64>>,
     /// Number of concurrent downloads.
     parallel: usize,
+    /// Whether an erased object counts as absent, and not as a failure.
+    leaves_out_erased: bool,
 }
 
 impl<'a> PlanExecutor<'a> {
@@ -65,7 +70,13 @@ impl<'a> PlanExecutor<'a> {
             known,
             unlinked: Mutex::default(),
             parallel,
+            leaves_out_erased: false,
         })
+    }
+
+    /// Lets an update finish without erased objects. A file that one of them would replace is deleted.
+    pub(crate) fn leaving_out_erased(self) -> Self {
+        Self { leaves_out_erased: true, ..self }
     }
 
     /// Deletes files, then downloads the others, and passes each step to `record`. A failure at one path is
@@ -82,16 +93,18 @@ impl<'a> PlanExecutor<'a> {
     ) -> Result<(), Failure> {
         let meter = Meter::start(console, Some(plan.fetch.values().map(|version| version.size).sum()));
         for path in &plan.delete {
-            match self.check_unchanged(path).and_then(|()| Ok(self.target.delete(path)?)) {
+            match self.delete(path) {
                 Ok(()) => record(Done::Deleted(path.clone())),
                 Err(error) => tally.take(Outcome::of(path, Err(error))?, console).await?,
             }
         }
         plan.clear.iter().for_each(|folder| self.clear(folder, plan));
-        let fetched = self.downloads(plan).map(|download| async {
-            let download = download?;
-            let path = self.relative(&download).to_owned();
-            let fetched = Box::pin(self.fetch(&path, download, &meter)).await;
+        let fetched = self.downloads(plan).map(|wanted| async {
+            let (path, download) = wanted?;
+            let fetched = match download {
+                Ok(download) => Box::pin(self.fetch(&path, download, &meter)).await,
+                Err(erased) => Err(erased.into()),
+            };
             Ok::<_, Failure>((path, fetched))
         });
         let mut fetched = fetched.buffer_unordered(self.parallel);
@@ -104,12 +117,38 @@ impl<'a> PlanExecutor<'a> {
                     record(Done::Refused(path.clone()));
                     Outcome::Skipped { path, reason: "this disk does not take its name".to_owned() }
                 }
+                Err(TransferError::File(Failure::Service(error)))
+                    if self.leaves_out_erased && error.reason() == Some(Reason::Erased) =>
+                {
+                    self.leave_out(path, &error, &mut record)?
+                }
                 fetched => Outcome::of(path, fetched.map(|stamp| stamp.size))?,
             };
             tally.take(outcome, console).await?;
         }
         meter.finish();
         Ok(())
+    }
+
+    fn delete(&self, path: &str) -> Result<(), TransferError> {
+        self.check_unchanged(path)?;
+        Ok(self.target.delete(path)?)
+    }
+
+    fn leave_out(
+        &self,
+        path: String,
+        erased: &Error,
+        mut record: impl FnMut(Done),
+    ) -> Result<Outcome, Failure> {
+        if self.known.contains_key(&path)
+            && let Err(error) = self.delete(&path)
+        {
+            return Outcome::of(path, Err(error));
+        }
+        record(Done::Deleted(path.clone()));
+        record(Done::Refused(path.clone()));
+        Ok(Outcome::Skipped { path, reason: erased.to_string() })
     }
 
     /// Removes a folder that has nothing left but folders and disposable files. If that fails, so does the
@@ -130,12 +169,15 @@ impl<'a> PlanExecutor<'a> {
     }
 
     /// Returns the downloads of all files of the plan.
-    fn downloads<'b>(&'b self, plan: &'b Plan) -> BoxStream<'b, Result<Download, Failure>> {
+    fn downloads<'b>(&'b self, plan: &'b Plan) -> BoxStream<'b, Result<Wanted, Failure>> {
         let Source { repository, prefix, .. } = &self.source;
         if is_few(plan.fetch.len(), self.known.len()) {
             let asked = stream::iter(plan.fetch.keys()).map(move |path| async move {
-                let path = ObjectPath::existing(format!("{prefix}{path}"))?;
-                Ok(self.client.get_download_url(repository, &self.commit, &path).await?)
+                let object = ObjectPath::existing(format!("{prefix}{path}"))?;
+                match self.client.get_download_url(repository, &self.commit, &object).await {
+                    Err(error) if error.reason() != Some(Reason::Erased) => Err(Failure::from(error)),
+                    download => Ok((path.clone(), download)),
+                }
             });
             return asked.buffered(self.parallel).boxed();
         }
@@ -146,6 +188,7 @@ impl<'a> PlanExecutor<'a> {
         let all = resumed(open, |download: &Download| download.object.path.as_str());
         let wanted =
             all.try_filter(|download| std::future::ready(plan.fetch.contains_key(self.relative(download))));
+        let wanted = wanted.map_ok(move |download| (self.relative(&download).to_owned(), Ok(download)));
         wanted.map_err(|error: Error| error.into()).boxed()
     }
 

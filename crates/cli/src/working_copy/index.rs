@@ -194,7 +194,7 @@ impl Index {
                 .for_each(|row| row.seen = row.seen.filter(|seen| !seen.stamp.is_whole_second()));
         }
         let toward = toward.map(|commit| commit.parse()).transpose().ok()?;
-        let version = |(size, checksum, modified)| Version { size, checksum, modified };
+        let version = |(size, checksum, modified)| Version { size, checksum, modified, erased: None };
         let pending = pending.into_iter().map(|(path, target)| (path, target.map(version))).collect();
         Some(Self { tree, birth, rows, is_complete, toward, pending, upload, is_old_format })
     }
@@ -215,7 +215,7 @@ impl Index {
     }
 
     fn header(&self) -> Header {
-        let stored = |Version { size, checksum, modified }| (size, checksum, modified);
+        let stored = |Version { size, checksum, modified, .. }| (size, checksum, modified);
         Header {
             format: FORMAT,
             tree: self.tree.clone(),
@@ -234,14 +234,14 @@ impl Index {
 }
 
 fn line(path: &str, row: &Row) -> Line {
-    let Version { size, checksum, modified } = row.version.clone();
+    let Version { size, checksum, modified, .. } = row.version.clone();
     Line(path.to_owned(), size, checksum, modified, row.seen.map(|seen| (seen.stamp, seen.is_same)))
 }
 
 fn read(line: &str) -> Option<(String, Row)> {
     let Line(path, size, checksum, modified, seen) = serde_json::from_str(line).ok()?;
     let seen = seen.map(|(stamp, is_same)| Seen { stamp, is_same });
-    Some((path, Row { version: Version { size, checksum, modified }, seen }))
+    Some((path, Row { version: Version { size, checksum, modified, erased: None }, seen }))
 }
 
 #[cfg(test)]
@@ -251,7 +251,7 @@ mod tests {
     fn row(checksum: &str, seen: Option<bool>) -> Row {
         let stamp = Stamp { size: 1, modified: -2, touched: 3, inode: u64::MAX };
         let seen = seen.map(|is_same| Seen { stamp, is_same });
-        Row { version: Version { size: 1, checksum: checksum.to_owned(), modified: 5 }, seen }
+        Row { version: Version { size: 1, checksum: checksum.to_owned(), modified: 5, erased: None }, seen }
     }
 
     fn index() -> Index {

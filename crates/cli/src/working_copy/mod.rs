@@ -17,6 +17,7 @@ mod compare;
 mod copy;
 mod decide;
 mod disk;
+mod erased;
 mod index;
 mod link;
 mod moves;

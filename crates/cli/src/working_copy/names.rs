@@ -76,7 +76,7 @@ mod tests {
     use crate::working_copy::version::Version;
 
     fn left_out(paths: &[&str], ignores_case: bool) -> Vec<String> {
-        let version = Version { size: 1, checksum: String::new(), modified: 0 };
+        let version = Version { size: 1, checksum: String::new(), modified: 0, erased: None };
         let mut files: Files = paths.iter().map(|path| (path.to_string(), version.clone())).collect();
         let left_out = leave_out(&mut files, ignores_case);
         assert_eq!(files.len() + left_out.len(), paths.len());

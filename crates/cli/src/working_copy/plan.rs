@@ -156,7 +156,7 @@ mod tests {
     type Files = BTreeMap<String, char>;
 
     fn version(data: char) -> Version {
-        Version { size: 1, checksum: data.to_string(), modified: 0 }
+        Version { size: 1, checksum: data.to_string(), modified: 0, erased: None }
     }
 
     /// Plans as if the folder had been compared with the base, and applies the plan to a map.

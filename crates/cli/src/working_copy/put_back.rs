@@ -35,6 +35,7 @@ impl WorkingCopy {
         };
         leave_out(&mut files, self.ignores_case);
         if let Some(path) = paths.unmatched(files.keys()) {
+            self.refuse_erased(commit, path).await?;
             return Err(Failure::Unfit(format!(
                 "commit {} has no file at '{path}', so nothing was put back",
                 ShortId(commit)

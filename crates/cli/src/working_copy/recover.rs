@@ -67,7 +67,7 @@ impl WorkingCopy {
                 return if is_lost { Ok(None) } else { Err(error.into()) };
             }
         };
-        let is_complete = leave_out(&mut files, self.ignores_case).is_empty();
+        let is_complete = self.leave_out(&mut files).is_empty();
         Ok(Some((files, is_complete)))
     }
 

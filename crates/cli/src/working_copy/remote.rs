@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use braid_client::{Client, Diff, DiffItem, DiffMode, ListItem, ListObjects, Object, StreamObjects, resumed};
-use braid_types::{Code, CommitId, Entry, Error, ObjectPath, RefExpression};
+use braid_types::{Code, CommitId, Entry, Error, ObjectPath, Reason, RefExpression};
 use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::transfer::path_of_item;
@@ -29,7 +29,7 @@ pub(crate) fn is_gone(error: &Error) -> bool {
     matches!(
         error.code(),
         Code::DataNotFound | Code::CommitNotFound | Code::RefNotFound | Code::MetarangeNotFound
-    )
+    ) && error.reason() != Some(Reason::Erased)
 }
 
 /// Returns whether `error`, from reading a commit of the source, says that it can no longer be read. A user who is limited to a

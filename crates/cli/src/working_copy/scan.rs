@@ -156,7 +156,7 @@ mod tests {
     const LATER: Time = Time::from_seconds(8_000_000_000);
 
     fn rows(paths: &[&str]) -> BTreeMap<String, Row> {
-        let version = Version { size: 3, checksum: ABC.to_owned(), modified: 5 };
+        let version = Version { size: 3, checksum: ABC.to_owned(), modified: 5, erased: None };
         paths.iter().map(|path| (path.to_string(), Row { version: version.clone(), seen: None })).collect()
     }
 

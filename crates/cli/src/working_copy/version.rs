@@ -1,6 +1,7 @@
 //! The version of a path in a commit.
 
 use braid_types::Entry;
+use braid_types::erasure::Tombstone;
 
 use crate::transfer::MODIFIED_KEY;
 
@@ -13,6 +14,8 @@ pub(crate) struct Version {
     pub(crate) checksum: String,
     /// Modification time of the file, in Unix seconds; the upload time if the uploader recorded none.
     pub(crate) modified: i64,
+    /// Set if the server has just shown the data as erased. The index does not store it.
+    pub(crate) erased: Option<Box<Tombstone>>,
 }
 
 impl Version {
@@ -23,6 +26,7 @@ impl Version {
             size: entry.size,
             checksum: entry.checksum.clone(),
             modified: noted.unwrap_or(entry.mtime.seconds),
+            erased: Tombstone::of_address(&entry.address).map(Box::new),
         }
     }
 

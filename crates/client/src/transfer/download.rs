@@ -15,6 +15,7 @@ use tokio::io::{AsyncWrite, AsyncWriteExt};
 use tokio::time::timeout;
 
 use super::checksum::{found_in, needs_md5, recorded_as_copy, stored_crc};
+use super::erased::refuse_erased;
 use super::store::{Next, Refusal, traced};
 use super::{Progress, TransferError};
 use crate::client::Client;
@@ -48,7 +49,8 @@ impl Client {
     /// The data is checked before its last bytes are written: use it only if this succeeds.
     ///
     /// # Errors
-    /// [`TransferError::Sink`] if the data cannot be written; `data_not_found` if it no longer exists;
+    /// [`TransferError::Sink`] if the data cannot be written; `data_not_found` if it no longer exists,
+    /// with the reason `erased` if it was erased;
     /// `corrupt` if it does not match its entry; `conflict` if the object was replaced before a new URL was
     /// requested; `unavailable` if the object store cannot be reached.
     pub async fn get<W: AsyncWrite + Unpin + Send>(
@@ -71,6 +73,7 @@ impl Client {
         sink: &mut W,
         progress: Option<Progress>,
     ) -> Result<(), TransferError> {
+        refuse_erased(&download.object)?;
         let mut writing = Writing::new(sink, progress, download.object.entry.size);
         if let Some(data) = inline::data(&download.object.entry.address) {
             writing.write(download.object.path.as_str(), &data).await?;
@@ -113,7 +116,11 @@ impl Client {
                     }
                     Verdict::Same => return writing.deliver(&download.object).await,
                 },
-                Err(refusal) => next = refusal.recover(&mut retries).await?,
+                Err(refusal) => {
+                    next = self
+                        .recover_download((repository, reference), &download.object, refusal, &mut retries)
+                        .await?;
+                }
             }
         }
     }

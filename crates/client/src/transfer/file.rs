@@ -21,6 +21,7 @@ use reqwest::Response;
 
 use super::checksum::{found_in, needs_md5, recorded_as_copy, stored_crc};
 use super::download::{ended_early, mismatch, next_chunk};
+use super::erased::refuse_erased;
 use super::store::{Next, Refusal};
 use super::{Progress, TransferError};
 use crate::client::Client;
@@ -58,6 +59,7 @@ impl Client {
         progress: Option<Progress>,
         smallest_range: u64,
     ) -> Result<(), TransferError> {
+        refuse_erased(&download.object)?;
         let file = file.try_clone().map_err(|error| unwritable(&download, error))?;
         let most_ranges = download.object.entry.size / smallest_range;
         let first = match most_ranges < 2 || download.url.contains(CACHED_DOWNLOAD) {
@@ -101,7 +103,11 @@ impl Client {
             }
             match self.request_data(download, None).await {
                 Ok(response) => return Ok(response),
-                Err(refusal) => next = refusal.recover(&mut retries).await?,
+                Err(refusal) => {
+                    next = self
+                        .recover_download((repository, reference), &download.object, refusal, &mut retries)
+                        .await?;
+                }
             }
         }
     }
@@ -179,7 +185,9 @@ impl Assembly<'_> {
                 Err(refusal) => Err(refusal),
             };
             let Err(refusal) = received else { return Ok(share) };
-            if refusal.recover(&mut retries).await? == Next::Renew {
+            if self.client.recover_download(self.at, &download.object, refusal, &mut retries).await?
+                == Next::Renew
+            {
                 download =
                     self.client.avoiding_cache().renewed(repository, reference, download.object).await?;
             }

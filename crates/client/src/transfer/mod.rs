@@ -9,6 +9,7 @@ mod checksum;
 mod compare;
 mod copies;
 mod download;
+mod erased;
 mod error;
 mod file;
 mod parts;

@@ -13,6 +13,7 @@ use http::header::CONTENT_RANGE;
 
 use super::checksum::{found_in, recorded_as_copy};
 use super::download::next_chunk;
+use super::erased::refuse_erased;
 use super::store::{Next, Refusal};
 use crate::client::Client;
 
@@ -33,6 +34,7 @@ impl Client {
         mut download: Download,
         range: Range<u64>,
     ) -> Result<Bytes, Error> {
+        refuse_erased(&download.object)?;
         let path = download.object.path.clone();
         if range.is_empty() || range.end > download.object.entry.size {
             return Err(Error::new(
@@ -63,7 +65,10 @@ impl Client {
                     self.settle((repository, reference), &download.object, found, None).await?;
                     return Ok(data);
                 }
-                Err(refusal) => refusal.recover(&mut retries).await?,
+                Err(refusal) => {
+                    self.recover_download((repository, reference), &download.object, refusal, &mut retries)
+                        .await?
+                }
             };
         }
     }

@@ -6,6 +6,7 @@ use std::pin::pin;
 use braid_client::{
     Apply, ApplyOperation, ApplyResult, Client, Copy, ListItem, Operation, StreamObjects, resumed,
 };
+use braid_types::erasure::Tombstone;
 use braid_types::limits::PAGE_ITEMS;
 use braid_types::{Code, Error, ObjectPath, PathPrefix, RefExpression, View};
 use futures::{StreamExt, TryStreamExt};
@@ -14,11 +15,12 @@ use serde::Serialize;
 use super::{CopiedView, Cp};
 use crate::address::{BranchTreeAddress, TreeAddress, directory};
 use crate::commands::show::expression;
+use crate::console::Console;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
 use crate::spinner::Spinner;
-use crate::text::{Count, Size};
+use crate::text::{Count, Plain, Size};
 use crate::transfer::path_of_item;
 
 /// A copy of a directory in progress.
@@ -35,6 +37,9 @@ struct Totals {
     objects: u64,
     bytes: u64,
     skipped: u64,
+    /// Objects that cannot be copied, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    erased: Option<u64>,
 }
 
 impl Cp {
@@ -47,15 +52,16 @@ impl Cp {
         let mut copying = Copying { options: self, client, source, destination, totals: Totals::default() };
         copying.check().await?;
         copying.pin_source().await?;
-        let copied = copying.copy_all(&Spinner::start(session.console)).await;
+        let copied = copying.copy_all(&Spinner::start(session.console), session.console).await;
         session.console.bar.finish_and_clear();
         let totals = copying.totals;
         if copied.is_err() && totals.objects > 0 {
             session.console.note(format_args!("copied {totals} before this failed"));
         }
         copied?;
+        let exit = if totals.erased.is_some() { Exit::Partial } else { Exit::Done };
         session.console.report(&DirectoryView { names, totals }).await?;
-        Ok(Exit::Done)
+        Ok(exit)
     }
 }
 
@@ -123,13 +129,23 @@ impl Copying<'_> {
         StreamObjects { repository, reference, prefix: prefix.clone(), delimiter: None, after }
     }
 
-    async fn copy_all(&mut self, spinner: &Spinner) -> Result<(), Error> {
+    async fn copy_all(&mut self, spinner: &Spinner, console: &mut Console) -> Result<(), Error> {
         let (client, request) = (self.client.clone(), self.listing(&self.source.path, None));
         let open = |after| client.stream_objects(StreamObjects { after, ..request.clone() });
         let mut batches = pin!(resumed(open, path_of_item).chunks(PAGE_ITEMS));
         while let Some(items) = batches.next().await {
             let mut copies = Vec::with_capacity(items.len());
             for item in items {
+                if let Ok(ListItem::Object(object)) = &item
+                    && let Some(tombstone) = Tombstone::of_address(&object.entry.address)
+                {
+                    console.say(&format_args!(
+                        "failed: {}",
+                        Plain(tombstone.error(object.path.as_str()).message())
+                    ));
+                    *self.totals.erased.get_or_insert(0) += 1;
+                    continue;
+                }
                 copies.extend(self.copy_of(item?)?);
             }
             self.apply(copies).await?;
@@ -194,6 +210,9 @@ impl fmt::Display for Totals {
         write!(f, "{} ({})", Count(self.objects, "object"), Size(self.bytes))?;
         if self.skipped > 0 {
             write!(f, ", skipped {}", self.skipped)?;
+        }
+        if let Some(erased) = self.erased {
+            write!(f, ", without {erased} erased")?;
         }
         Ok(())
     }
