@@ -45,9 +45,13 @@ pub enum Call {
 
 /// Converts `error` to a status that any client accepts. Only its message is cut, and a subject that is longer than any path.
 pub fn status_from_error(error: &Error) -> Status {
-    // A client that goes by the status alone must not take lost data for a path that does not exist.
-    let is_lost = error.reason() == Some(Reason::DataLost);
-    let code = if is_lost { Code::Corrupt } else { error.code() }.grpc() as i32;
+    // A client that goes by the status alone must not take lost or erased data for a path that does not exist.
+    let code = match error.reason() {
+        Some(Reason::DataLost) => Code::Corrupt,
+        Some(Reason::Erased) => Code::PreconditionFailed,
+        _ => error.code(),
+    };
+    let code = code.grpc() as i32;
     let subject = cut(error.subject(), MOVED_PATH_BYTES, "");
     let status_with = |message: &str| {
         let value = detail_with(error, &subject, message).encode_to_vec();

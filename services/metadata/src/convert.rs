@@ -1,6 +1,7 @@
 //! Conversions between catalog and wire types.
 
 pub(crate) mod list_options;
+mod objects;
 pub(crate) mod stored_items;
 
 use std::collections::BTreeMap;
@@ -11,11 +12,13 @@ use braid_catalog::{
     RepositoryState, RequestContext, RetentionRules, RollbackRequest, SetAction, SetMember, Side, Strategy,
     TagInfo, Usage,
 };
+use braid_types::erasure::ErasedData;
 use braid_types::{Commit, CommitId, Error, PathPrefix, Time};
 use braid_wire as wire;
 
-use crate::service::caller::Caller;
-
+pub(crate) use self::objects::{
+    Conversion, entry, hide_erased, object, object_for, object_without_generation,
+};
 use crate::storage::namespaces::whole_address;
 
 pub(crate) fn page_request(size: Option<u32>, token: Option<String>) -> PageRequest {
@@ -95,21 +98,6 @@ pub(crate) fn choices(choices: Vec<wire::ConflictChoice>) -> Choices {
     Choices::new(choices.into_iter().map(choice).collect())
 }
 
-/// Converts an object for callers, with its full address.
-pub(crate) fn object(object: braid_catalog::Object) -> wire::Object {
-    wire::Object::resolved(object.path, object.entry, &object.namespace)
-}
-
-/// As [`object`], with generation 0, which saves a hash.
-pub(crate) fn object_without_generation(object: braid_catalog::Object) -> wire::Object {
-    wire::Object::without_generation(object.path, object.entry, &object.namespace)
-}
-
-/// Returns the conversion of an object that a caller has looked up.
-pub(crate) fn object_for(caller: &Caller) -> fn(braid_catalog::Object) -> wire::Object {
-    if caller.ignores_generations { object_without_generation } else { object }
-}
-
 pub(crate) fn object_summary(object: Option<braid_catalog::Object>) -> wire::ObjectSummary {
     let Some(object) = object else { return wire::ObjectSummary::default() };
     let generation = object.entry.generation();
@@ -177,7 +165,8 @@ pub(crate) fn diff_kind(kind: DifferenceKind) -> wire::DiffKind {
     }
 }
 
-pub(crate) fn conflict(conflict: braid_catalog::MergeConflict) -> wire::MergeConflict {
+pub(crate) fn conflict(conflict: braid_catalog::MergeConflict, erased: &ErasedData) -> wire::MergeConflict {
+    let object = |side| object(side, erased);
     wire::MergeConflict {
         path: conflict.path,
         base: conflict.base.map(object),

@@ -7,6 +7,7 @@ mod location;
 mod multipart_upload;
 mod object_data;
 mod pending_upload;
+mod provenance;
 mod source_failure;
 mod tree_file;
 
@@ -17,4 +18,5 @@ pub(crate) use location::BucketLocation;
 pub use multipart_upload::OpenMultipartUpload;
 pub use object_data::ObjectData;
 pub use pending_upload::{PendingUpload, Staging};
+pub(crate) use provenance::CopySources;
 pub use tree_file::TreeFile;

@@ -3,6 +3,7 @@
 mod apply;
 mod copies;
 mod direct;
+mod erased;
 mod foreign_links;
 pub(crate) mod markers;
 mod multipart;
@@ -24,6 +25,7 @@ use futures::future::join;
 use futures::{StreamExt, TryStreamExt, stream};
 use md5::{Digest, Md5};
 
+use crate::convert;
 use crate::service::Service;
 use crate::service::intent::{Intent, Place};
 use crate::storage::namespaces::{Location, Namespace, upload_address_type, whole_address};
@@ -221,7 +223,7 @@ impl Service {
         self.catalog.stage_in(&record, branch, &operations, by).await?;
         Ok(operations
             .into_iter()
-            .filter_map(|operation| staged(operation, &record.storage_namespace))
+            .filter_map(|operation| self.staged(operation, &record.storage_namespace))
             .collect())
     }
 
@@ -247,7 +249,7 @@ impl Service {
         let mut ended = Vec::with_capacity(ready.len());
         let mut changes = Vec::with_capacity(ready.len());
         for ready in stream::iter(ready).buffered(PARALLEL_HEADS).collect::<Vec<_>>().await {
-            ended.push(ready.as_ref().map(linked).map_err(Error::clone));
+            ended.push(ready.as_ref().map(|change| self.linked(change)).map_err(Error::clone));
             changes.extend(ready);
         }
         let mut staged = self.catalog.stage_each(changes).await.into_iter();
@@ -311,7 +313,9 @@ impl Service {
         };
         condition(&link)?;
         let checked = Checked { link, address, data, expires, checksums: Bytes::new() };
-        checked.entry(Time::default()).check(checked.link.path.as_str())?;
+        let entry = checked.entry(Time::default());
+        entry.check(checked.link.path.as_str())?;
+        self.refuse_erased_upload(repository, &checked.link.path, &entry)?;
         Ok(checked)
     }
 
@@ -339,6 +343,24 @@ impl Service {
         let Place { repository, branch, path } = place;
         let upload = intent.upload.map(|upload| Box::new(UploadPlace { repository, branch, path, upload }));
         Ok((intent.address, Data::Stored(location, upload), Some(intent.expires)))
+    }
+
+    /// Returns the object that a link stages.
+    fn linked(&self, change: &StagedChange) -> Object {
+        self.staged(change.operation.clone(), &change.repository.storage_namespace).expect("a link is a put")
+    }
+
+    pub(crate) fn staged(&self, operation: StagedOperation, namespace: &str) -> Option<Object> {
+        match operation {
+            StagedOperation::Put { path, entry, .. } | StagedOperation::Link { path, entry, .. } => {
+                Some(convert::entry(path, entry, namespace, &self.namespaces.erased()))
+            }
+            StagedOperation::Delete { .. }
+            | StagedOperation::Move { .. }
+            | StagedOperation::Copy { .. }
+            | StagedOperation::CopyData { .. }
+            | StagedOperation::Edit { .. } => None,
+        }
     }
 }
 
@@ -449,24 +471,6 @@ fn check_inline(repository: &RepositoryRecord, link: &Link, data: &[u8]) -> Resu
 
 pub(crate) fn mismatch(path: &str, reason: &str) -> Error {
     Error::new(Code::UploadMismatch, path, format!("'{path}' cannot be linked: {reason}"))
-}
-
-/// Returns the object that a link stages.
-fn linked(change: &StagedChange) -> Object {
-    staged(change.operation.clone(), &change.repository.storage_namespace).expect("a link is a put")
-}
-
-pub(crate) fn staged(operation: StagedOperation, namespace: &str) -> Option<Object> {
-    match operation {
-        StagedOperation::Put { path, entry, .. } | StagedOperation::Link { path, entry, .. } => {
-            Some(Object::resolved(path, entry, namespace))
-        }
-        StagedOperation::Delete { .. }
-        | StagedOperation::Move { .. }
-        | StagedOperation::Copy { .. }
-        | StagedOperation::CopyData { .. }
-        | StagedOperation::Edit { .. } => None,
-    }
 }
 
 /// Refuses a path that is too long for a new object. Existing objects may have longer ones.

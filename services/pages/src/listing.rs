@@ -1,6 +1,7 @@
 //! All objects of a folder at one moment, for what is done to them together.
 
 use braid_metadata::Service;
+use braid_types::erasure::Tombstone;
 use braid_types::{PathPrefix, RefExpression, Result};
 use braid_wire::{ListItem, Object, StreamObjects};
 use futures::TryStreamExt;
@@ -13,6 +14,8 @@ pub(crate) struct Listed {
     pub(crate) path: String,
     pub(crate) size: u64,
     pub(crate) checksum: String,
+    /// Set if the listing has shown that its data was erased.
+    pub(crate) tombstone: Option<Tombstone>,
 }
 
 impl Listed {
@@ -40,7 +43,13 @@ pub(crate) async fn objects_below(
     while let Some(batch) = batches.try_next().await? {
         for item in Vec::<ListItem>::try_from(batch)? {
             if let ListItem::Object(Object { path, entry, .. }) = item {
-                objects.push(Listed { path: path.into(), size: entry.size, checksum: entry.checksum });
+                let tombstone = Tombstone::of_address(&entry.address);
+                objects.push(Listed {
+                    path: path.into(),
+                    size: entry.size,
+                    checksum: entry.checksum,
+                    tombstone,
+                });
             }
         }
         if objects.len() > most {

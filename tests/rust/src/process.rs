@@ -15,6 +15,7 @@ mod data_cache;
 mod demo;
 mod demo_on_nodes;
 mod documentation;
+mod erased_data;
 mod examples;
 mod express;
 mod feed;

@@ -135,6 +135,14 @@ fn lost_data_does_not_have_the_status_of_a_missing_path() {
 }
 
 #[test]
+fn erased_data_has_neither_the_status_of_a_missing_path_nor_that_of_damage() {
+    let erased = Error::new(Code::DataNotFound, "a", "it was erased").with_reason(Reason::Erased);
+    let status = status_from_error(&erased);
+    assert_eq!(status.code(), tonic::Code::FailedPrecondition);
+    assert_eq!(error_from_status(&status, Call::Read), erased);
+}
+
+#[test]
 fn a_cut_message_says_where_the_rest_is() {
     let path = "p".repeat(2000);
     let missing = status_from_error(&Error::new(Code::ObjectNotFound, &path, format!("no '{path}' here")));

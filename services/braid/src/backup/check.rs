@@ -70,6 +70,10 @@ pub(super) async fn check(
         repositories.clear();
     }
     let scope = CheckScope { data: level >= CheckLevel::Heads, history: level == CheckLevel::History };
+    if scope.data {
+        // Erasures may be newer than the backup. The check of a repository reports records that cannot be read.
+        metadata.service().adopt_all_erasures().await?;
+    }
     let mut summary =
         Summary { backup: backup.to_owned(), repositories: repositories.len(), ..Summary::default() };
     for repository in repositories {

@@ -11,7 +11,7 @@ use s3s::{S3Error, S3Request, S3Response, S3Result, s3_error as refuse};
 use super::address::{WriteAddress, write_address};
 use super::checksums::{self, Kept, Method, set_checksums};
 use super::conditions::Conditions;
-use super::error::{data_error, write_error};
+use super::error::{data_error, s3_error, write_error};
 use super::read::{Found, find};
 use super::write::{Described, begin, stage};
 use super::{LakeS3, metadata, tags};
@@ -104,7 +104,7 @@ async fn copy_data(
     kept: &Kept,
 ) -> S3Result<String> {
     let mut upload = begin(service, at, &described.content_type, Some(source.data.object.entry.size)).await?;
-    upload.copy(&source.data).await.map_err(|error| data_error(&error, &source.key))?;
+    upload.copy(&service.service, &source.data).await.map_err(|error| data_error(&error, &source.key))?;
     stage(service, at, upload, described, kept).await
 }
 
@@ -180,6 +180,7 @@ pub(super) async fn source(
         }
     };
     let found = find(service, bucket, key).await?;
+    found.data.refuse_erased().map_err(|error| s3_error(&error))?;
     let other = |_: S3Error| refuse!(PreconditionFailed, "the copy source does not match the precondition");
     // A copy has no "not modified" response, so any unmet condition is a failed precondition.
     found.check(conditions).map_err(other)?;

@@ -67,7 +67,7 @@ impl LakeS3 {
             }
             None => Checksum::default(),
         };
-        let put = upload.data.copy_part(number, &source.data, range).await;
+        let put = upload.data.copy_part(&service.service, number, &source.data, range).await;
         let etag = put.map_err(|error| data_error(&error, &input.key))?;
         let sent = SentPart { size, checksums };
         upload.keep(&service, number, &etag, &sent).await?;

@@ -83,6 +83,7 @@ impl LakeS3 {
         let service = self.service(&request).ignoring_generations();
         let input = request.input;
         let found = find(&service, &input.bucket, &input.key).await?;
+        found.data.refuse_erased().map_err(|error| s3_error(&error))?;
         found.check(&ReadConditions::from(&input))?;
         let selected = found.select(input.range, input.part_number, input.checksum_mode.is_some())?;
         let body = found.data.read(selected.range.clone()).await;

@@ -74,7 +74,7 @@ fn class(error: &Error) -> (u16, &'static str) {
         (Code::InvalidArgument, _) => (400, ILLEGAL_ARGUMENT),
         (Code::Unimplemented, _) => (400, "java.lang.UnsupportedOperationException"),
         _ if error.is_retryable() => (503, "org.apache.hadoop.ipc.RetriableException"),
-        (_, Some(Reason::DataLost)) => (410, IO),
+        (_, Some(Reason::DataLost | Reason::Erased)) => (410, IO),
         (code, _) if code.http() >= 500 => (500, IO),
         _ => (403, IO),
     }

@@ -75,7 +75,7 @@ impl Call {
                 }
                 None => self.service.call(Service::read_object, asked).await?,
             };
-            check_offset(&data, offset, offset > 0)?;
+            check_readable(&data, offset, offset > 0)?;
             let is_whole = offset == 0 && length >= Some(data.object.entry.size);
             return Ok(self.keeping(version.filter(|_| !is_whole), content(data, offset, length).await?));
         }
@@ -87,7 +87,7 @@ impl Call {
             } else {
                 self.service.call(Service::read_object, asked.clone()).await?
             };
-            check_offset(&data, offset, offset > 0)?;
+            check_readable(&data, offset, offset > 0)?;
             let cached = data.cached_url(offset, self.zone(), UrlForm::WebHdfs { length });
             if let Some(url) = cached.filter(|url| url.starts_with("https:") == self.origin.is_secure()) {
                 return self.redirect(url);
@@ -97,7 +97,7 @@ impl Call {
             );
         };
         let data = self.service.call(Service::read_version, ReadVersion(asked, version.to_owned())).await?;
-        check_offset(&data, offset, false)?;
+        check_readable(&data, offset, false)?;
         content(data, offset, length).await
     }
 }
@@ -121,7 +121,8 @@ async fn content(data: ObjectData, offset: u64, length: Option<u64>) -> Answer {
     Ok((headers, Body::from_stream(chunks)).into_response())
 }
 
-fn check_offset(data: &ObjectData, offset: u64, needs_a_byte: bool) -> Result<(), Exception> {
+fn check_readable(data: &ObjectData, offset: u64, needs_a_byte: bool) -> Result<(), Exception> {
+    data.refuse_erased()?;
     let (path, size) = (&data.object.path, data.object.entry.size);
     if offset > size || (offset == size && needs_a_byte) {
         return Err(Exception::io(format!("Offset={offset} out of the range [0, {size}) of '{path}'")));

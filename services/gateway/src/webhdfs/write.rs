@@ -56,7 +56,7 @@ impl Call {
         let at = self.location.on_branch()?;
         if !self.is_second_step()? {
             self.service.call(Service::check_file_access, at).await?;
-            self.service.call(Service::stat_object, self.location.object()?).await?;
+            self.service.call(Service::read_object, self.location.object()?).await?.refuse_erased()?;
             return self.redirect(self.second_step(&[])?);
         }
         self.rewrite(at, Rewrite::Append(source(body))).await.map_err(failed_write)?;

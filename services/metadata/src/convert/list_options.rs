@@ -1,8 +1,11 @@
 //! Work that a caller of a list or a diff can do without.
 
+use std::sync::Arc;
+
 use braid_catalog::{Changed, DiffRequest, PageRequest, StoredListings};
 use braid_policy::PathFilter;
 use braid_types::RepositoryName;
+use braid_types::erasure::ErasedData;
 use braid_wire as wire;
 
 use crate::convert;
@@ -34,23 +37,28 @@ impl ListOptions {
         (asked.repository, diff, self.page_request(asked.page_size, asked.page_token))
     }
 
-    pub(crate) fn list_items(self, stored: StoredListings, readable: PathFilter) -> StoredItems {
-        StoredItems { stored, readable, omits_generations: self.omits_generations }
+    pub(crate) fn list_items(
+        self,
+        stored: StoredListings,
+        readable: PathFilter,
+        erased: Arc<ErasedData>,
+    ) -> StoredItems {
+        StoredItems { stored, readable, erased, omits_generations: self.omits_generations }
     }
 
-    pub(crate) fn diff_item(self, changed: Changed, sight: &Sight) -> wire::DiffItem {
+    pub(crate) fn diff_item(self, changed: Changed, sight: &Sight, erased: &ErasedData) -> wire::DiffItem {
         match changed {
-            Changed::Path(side) => {
-                wire::DiffItem::Entry(convert::diff_entry(side, |object| sight.shown(self.object(object))))
-            }
+            Changed::Path(side) => wire::DiffItem::Entry(convert::diff_entry(side, |object| {
+                sight.shown(self.object(object, erased))
+            })),
             Changed::CommonPrefix(changes) => wire::DiffItem::CommonPrefix(changes),
         }
     }
 
-    fn object(self, object: braid_catalog::Object) -> wire::Object {
+    fn object(self, object: braid_catalog::Object, erased: &ErasedData) -> wire::Object {
         match self.omits_generations {
-            true => convert::object_without_generation(object),
-            false => convert::object(object),
+            true => convert::object_without_generation(object, erased),
+            false => convert::object(object, erased),
         }
     }
 }

@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::ops::Range;
+use std::sync::Arc;
 
 use braid_catalog::{Differences, ListingView, StoredChange, StoredListings};
 use braid_policy::{PathFilter, PathScan};
 use braid_tree::EntryView;
+use braid_types::erasure::{DataRef, ErasedData};
 use braid_types::{Entry, Error, ObjectPath, inline};
 use braid_wire::{
     DiffItemEncoder, EncodedDiffItem, EncodedListItem, ListItemEncoder, ListItemView, ListItems, ObjectView,
@@ -13,12 +15,14 @@ use braid_wire::{
 use futures::Stream;
 
 use crate::convert;
+use crate::storage::namespaces::Namespaces;
 
 #[derive(Debug)]
 pub(crate) struct StoredItems {
     pub(crate) stored: StoredListings,
     /// The paths whose inline content may be shown.
     pub(crate) readable: PathFilter,
+    pub(crate) erased: Arc<ErasedData>,
     pub(crate) omits_generations: bool,
 }
 
@@ -51,7 +55,7 @@ impl ListItems for StoredItems {
                     continue;
                 }
             };
-            visit(&ListItemView::Object(viewer.object(path, &entry, namespace)));
+            visit(&ListItemView::Object(viewer.object(path, &entry, namespace, &self.erased)));
         }
         Ok(())
     }
@@ -61,13 +65,15 @@ impl ListItems for StoredItems {
 pub(crate) fn encode_diff(
     mut differences: Differences,
     readable: &PathFilter,
+    namespaces: Arc<Namespaces>,
     omits_generations: bool,
 ) -> impl Stream<Item = Result<EncodedDiffItem, Error>> + Send + use<> {
     let mut viewers = [(); 2].map(|()| Viewer::new(readable, omits_generations));
     let mut encoder = DiffItemEncoder::default();
     async_stream::try_stream! {
         while let Some(change) = differences.next_stored().await? {
-            yield encode_change(change, differences.namespace(), &mut viewers, &mut encoder)?;
+            let erased = namespaces.erased();
+            yield encode_change(change, differences.namespace(), &erased, &mut viewers, &mut encoder)?;
         }
     }
 }
@@ -75,6 +81,7 @@ pub(crate) fn encode_diff(
 fn encode_change(
     change: StoredChange,
     namespace: &str,
+    erased: &ErasedData,
     viewers: &mut [Viewer; 2],
     encoder: &mut DiffItemEncoder,
 ) -> Result<EncodedDiffItem, Error> {
@@ -85,7 +92,7 @@ fn encode_change(
     let (path, mut sides) = (ObjectPath::text_of_key(&found.key)?, [None, None]);
     for ((side, viewer), record) in sides.iter_mut().zip(viewers).zip([&found.left, &found.right]) {
         if let Some(record) = record {
-            *side = Some(viewer.object(path, &record.entry_view()?, namespace));
+            *side = Some(viewer.object(path, &record.entry_view()?, namespace, erased));
         }
     }
     Ok(encoder.entry(path, convert::diff_kind(found.kind), &sides, found.conflict))
@@ -106,9 +113,19 @@ impl Viewer {
     }
 
     #[inline]
-    fn object<'a>(&'a mut self, path: &'a str, entry: &EntryView<'a>, namespace: &str) -> ObjectView<'a> {
+    fn object<'a>(
+        &'a mut self,
+        path: &'a str,
+        entry: &EntryView<'a>,
+        namespace: &str,
+        erased: &ErasedData,
+    ) -> ObjectView<'a> {
         self.resolved.clear();
-        if entry.address.starts_with(inline::PREFIX) && !self.readable.test(path.as_bytes()).is_member {
+        let EntryView { address_type, address, size, checksum, .. } = *entry;
+        if let Some(tombstone) = erased.find(DataRef { namespace, address_type, address, size, checksum }) {
+            self.resolved.push_str(&tombstone.address());
+        } else if entry.address.starts_with(inline::PREFIX) && !self.readable.test(path.as_bytes()).is_member
+        {
             self.resolved.push_str(inline::WITHHELD);
         } else {
             self.resolved.extend(entry.address_type.resolve(namespace, entry.address));

@@ -72,8 +72,8 @@ impl ObjectData {
     /// Returns the URL of the worker that caches the data at `offset`, one in `zone` if it can. That worker serves any part of
     /// the object, for as long as a presigned URL lasts. Keep the URL out of logs.
     ///
-    /// Returns `None` if no worker caches data, or this object is not cached: it is empty, inline, or linked without an entity
-    /// tag.
+    /// Returns `None` if no worker caches data, or this object is not cached: it is empty, inline, erased, or linked without an
+    /// entity tag.
     pub fn cached_url(&self, offset: u64, zone: Option<&str>, form: UrlForm) -> Option<String> {
         let (urls, object) = self.cached()?;
         let grant = urls.grant(object, offset);
@@ -93,7 +93,7 @@ impl ObjectData {
     }
 
     fn cached(&self) -> Option<(&CachedUrls, DataObject)> {
-        let urls = self.cached_urls.as_ref()?;
+        let urls = self.cached_urls.as_ref().filter(|_| self.tombstone().is_none())?;
         Some((urls, urls.data_object(&self.object.entry, &self.namespace)?))
     }
 }

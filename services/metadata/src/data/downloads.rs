@@ -9,6 +9,7 @@ use braid_cache::Grant;
 use braid_catalog::{ListRequest, Listing};
 use braid_objects::PresignGetOptions;
 use braid_policy::{Action, PathFilter, Resource};
+use braid_types::erasure::{DataRef, Tombstone};
 use braid_types::{Error, ObjectPath, Time, inline};
 use braid_types::{RefExpression, RepositoryName};
 use braid_wire::{DataOrigin, Download, GetDownloadUrl, StreamDownloads, proto};
@@ -99,7 +100,7 @@ impl Service {
         let listed = self.listed(&asked.repository, &asked.reference, &list, sight.visible).await?;
         let made = listed.try_filter_map(async |listing| Ok(object(listing))).map_ok(move |object| {
             let downloads = Arc::clone(&downloads);
-            async move { downloads.download(object).await }
+            async move { downloads.listed(object).await }
         });
         Ok(made.try_buffered(READ_AHEAD))
     }
@@ -161,7 +162,18 @@ impl Downloads {
         Self { ttl, cache: None, ..self }
     }
 
+    /// Returns the URL of an object that was asked for by its path. Fails if its data was erased.
     pub(crate) async fn download(&self, object: braid_catalog::Object) -> Result<Download, Error> {
+        let download = self.listed(object).await?;
+        match Tombstone::of_address(&download.object.entry.address) {
+            Some(tombstone) => Err(tombstone.error(download.object.path.as_str())),
+            None => Ok(download),
+        }
+    }
+
+    /// Returns the URL of an object in a listing. An erased one gets an empty URL that has expired, so a client that does not know
+    /// its kind of address asks for a new one, and gets the error.
+    pub(crate) async fn listed(&self, object: braid_catalog::Object) -> Result<Download, Error> {
         if let Some((principal, repository, reference)) = &self.reader {
             let needed = [Action::ReadObject.on(Resource::Object(
                 repository.as_str(),
@@ -175,20 +187,25 @@ impl Downloads {
                 );
             })?;
         }
-        if let Some((url, expires_at)) = self.cached_url(&object) {
-            return Ok(Download { object: convert::object(object), url, expires_at });
+        let erased = self.namespaces.erased();
+        let url = match erased.find(DataRef::of(&object.namespace, &object.entry)) {
+            Some(_) => None,
+            None => self.url(&object).await?,
+        };
+        let (url, expires_at) = url.unwrap_or_default();
+        Ok(Download { object: convert::object(object, &erased), url, expires_at })
+    }
+
+    /// Returns a URL and when it expires; `None` if the caller takes the data from its address.
+    async fn url(&self, object: &braid_catalog::Object) -> Result<Option<(String, Time)>, Error> {
+        if let Some(cached) = self.cached_url(object) {
+            return Ok(Some(cached));
         }
         let namespace = self.namespaces.open(&object.namespace)?;
         let location = match (inline::data(&object.entry.address), &self.copies) {
             (None, _) => self.namespaces.locate(&namespace, &object.entry)?,
             (Some(data), Some(copies)) => copies.write(&namespace, data).await?,
-            (Some(_), None) => {
-                return Ok(Download {
-                    object: convert::object(object),
-                    url: String::new(),
-                    expires_at: Time::default(),
-                });
-            }
+            (Some(_), None) => return Ok(None),
         };
         let options = PresignGetOptions {
             content_type: Some(object.entry.content_type.clone())
@@ -197,8 +214,7 @@ impl Downloads {
         };
         let signed = location.store.presign_get(&location.key, self.ttl, options).await;
         let signed = signed.map_err(|error| store_error(&error, object.path.as_str()))?;
-        let expires_at = Time::from_seconds(signed.expires_at);
-        Ok(Download { object: convert::object(object), url: signed.url, expires_at })
+        Ok(Some((signed.url, Time::from_seconds(signed.expires_at))))
     }
 
     fn cached_url(&self, object: &braid_catalog::Object) -> Option<(String, Time)> {

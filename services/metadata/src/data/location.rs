@@ -31,6 +31,11 @@ impl BucketLocation {
         Ok(Self { bucket: bucket.to_owned(), store, key: key.to_owned() })
     }
 
+    /// Returns the physical address that it was resolved from.
+    pub(super) fn address(&self) -> String {
+        format!("{}/{}", self.bucket, self.key)
+    }
+
     /// Returns whether the object store can copy between the two locations server-side.
     pub(crate) fn is_beside(&self, other: &Self) -> bool {
         self.bucket == other.bucket

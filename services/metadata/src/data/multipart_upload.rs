@@ -4,9 +4,12 @@ use std::ops::Range;
 
 use braid_boxed::boxed;
 use braid_objects::{ObjectError, PartPlace, Source};
+use braid_types::RepositoryName;
+use braid_types::erasure::DataRef;
 use bytes::Bytes;
 
-use super::{BucketLocation, DataError, ObjectData};
+use super::{BucketLocation, CopySources, DataError, ObjectData};
+use crate::service::Service;
 
 /// A multipart upload that accepts parts.
 #[derive(Debug)]
@@ -14,6 +17,7 @@ pub struct OpenMultipartUpload {
     /// The checksums that it was started with.
     pub checksums: Bytes,
     pub(crate) id: String,
+    pub(crate) repository: RepositoryName,
     pub(crate) location: BucketLocation,
 }
 
@@ -28,10 +32,17 @@ impl OpenMultipartUpload {
     #[boxed]
     pub async fn copy_part(
         &self,
+        service: &Service,
         number: u16,
         from: &ObjectData,
         range: Option<Range<u64>>,
     ) -> Result<String, DataError> {
+        let sources = CopySources::new([from]).map_err(DataError::Refused)?;
+        let address = self.location.address();
+        sources
+            .note(service, &self.repository, DataRef::at(&address, 0, ""))
+            .await
+            .map_err(DataError::Refused)?;
         Ok(from.copy_to_part(range, &self.location, self.part(number)).await?.etag)
     }
 

@@ -6,8 +6,9 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use braid_cache::{DataError, StoredData};
 use braid_objects::{ByteStream, ObjectError, PartPlace, PutResult, Source, Stores};
-use braid_types::inline;
+use braid_types::erasure::Tombstone;
 use braid_types::integrity::{Recorded, StorageHistory};
+use braid_types::{Error, inline};
 use braid_wire::Object;
 use bytes::Bytes;
 use futures::TryStreamExt;
@@ -36,6 +37,7 @@ enum Data {
 }
 
 impl ObjectData {
+    /// `object` must come from [`convert`](crate::convert), which marks erased data by its address.
     pub(crate) fn new(
         stores: Arc<dyn Stores>,
         namespace: Arc<str>,
@@ -46,7 +48,18 @@ impl ObjectData {
         Self { object, checksums, stores, namespace, history, cached_urls: None }
     }
 
+    /// Returns when and by which erasure the data was erased.
+    pub fn tombstone(&self) -> Option<Tombstone> {
+        Tombstone::of_address(&self.object.entry.address)
+    }
+
+    /// Fails if the data was erased, as every read does. It is for responses that need no read, such as "not modified".
+    pub fn refuse_erased(&self) -> Result<(), Error> {
+        self.tombstone().map_or(Ok(()), |tombstone| Err(tombstone.error(self.object.path.as_str())))
+    }
+
     fn data(&self) -> Result<Data, DataError> {
+        self.refuse_erased().map_err(DataError::Refused)?;
         let address = &self.object.entry.address;
         match inline::data(address).filter(|data| data.len() as u64 == self.size()) {
             Some(data) => Ok(Data::Inline(data.into())),
@@ -72,7 +85,7 @@ impl ObjectData {
 
     /// Returns where a range is. The store has no empty range, and may not have an empty object, so neither needs a request.
     fn data_in(&self, range: &Range<u64>) -> Result<Data, DataError> {
-        if range.is_empty() {
+        if range.is_empty() && self.tombstone().is_none() {
             return Ok(Data::Inline(Bytes::new()));
         }
         Ok(match self.data()? {
@@ -89,7 +102,7 @@ impl ObjectData {
     ///
     /// # Errors
     /// `corrupt` if the store has other data than was uploaded, `precondition_failed` if it has other data than was imported, and
-    /// `data_not_found` if it has none.
+    /// `data_not_found` if it has none or the data was erased.
     #[boxed]
     pub async fn read(&self, range: Option<Range<u64>>) -> Result<ByteStream<ObjectError>, DataError> {
         let range = self.clipped(range);

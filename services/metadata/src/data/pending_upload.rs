@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use braid_boxed::boxed;
 use braid_objects::Source;
+use braid_types::erasure::DataRef;
 use braid_types::{BranchName, Code, Error, ObjectPath, Random, RepositoryName, inline};
 use braid_wire::{Link, LinkUpload};
 use bytes::Bytes;
@@ -14,7 +15,8 @@ use md5::{Digest, Md5};
 
 use super::composition::{LEAST_PART, Piece, chained, compose};
 use super::source_failure::SourceFailure;
-use super::{BucketLocation, DataError, ObjectData};
+use super::{BucketLocation, CopySources, DataError, ObjectData};
+use crate::service::Service;
 use crate::service::intent::Intent;
 use crate::service::requests::BeginUpload;
 use crate::uploads::written::WrittenUpload;
@@ -76,7 +78,34 @@ impl PendingUpload {
 
     /// Copies the data of another object.
     #[boxed]
-    pub async fn copy(&mut self, from: &ObjectData) -> Result<(), DataError> {
+    pub async fn copy(&mut self, service: &Service, from: &ObjectData) -> Result<(), DataError> {
+        let sources = CopySources::new([from]).map_err(DataError::Refused)?;
+        self.begin_copy(service, &sources).await.map_err(DataError::Refused)?;
+        self.write_copy(from).await?;
+        self.end_copy(service, &sources).await.map_err(DataError::Refused)
+    }
+
+    /// Records the sources of stored data before any of it is written.
+    pub(crate) async fn begin_copy(&self, service: &Service, sources: &CopySources) -> Result<(), Error> {
+        let Some((_, location)) = &self.stored else { return Ok(()) };
+        sources.note(service, &self.repository, DataRef::at(&location.address(), 0, "")).await
+    }
+
+    /// Records the sources of inline data, whose identity is known only now. Removes stored data that an erasure has overtaken.
+    pub(crate) async fn end_copy(&self, service: &Service, sources: &CopySources) -> Result<(), Error> {
+        let Some((_, location)) = &self.stored else {
+            return sources
+                .note(service, &self.repository, DataRef::at(inline::PREFIX, self.size, &self.etag))
+                .await;
+        };
+        let checked = sources.check(service).await;
+        if checked.is_err() {
+            location.discard().await;
+        }
+        checked
+    }
+
+    async fn write_copy(&mut self, from: &ObjectData) -> Result<(), DataError> {
         let Some((_, location)) = &self.stored else {
             return self.write_inline(from.bytes(0..from.object.entry.size).await?.into()).await;
         };
@@ -85,7 +114,7 @@ impl PendingUpload {
         Ok(())
     }
 
-    /// Writes the first bytes of other objects, and then `tail`.
+    /// Writes the first bytes of other objects, and then `tail`. It belongs between [`Self::begin_copy`] and [`Self::end_copy`].
     pub(crate) async fn compose(
         &mut self,
         pieces: Vec<Piece>,

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use braid_cache::{DataObject, DataWorkers, WarmedBlocks};
 use braid_catalog::Listing;
 use braid_policy::PathFilter;
+use braid_types::erasure::{DataRef, ErasedData};
 use braid_types::{Code, Error, ObjectPath};
 use braid_wire::{WarmData, WarmDataProgress};
 use futures::stream::BoxStream;
@@ -19,6 +20,7 @@ use crate::data::CachedUrls;
 use crate::operation::objects::list_request;
 use crate::service::Service;
 use crate::service::caller::Caller;
+use crate::storage::namespaces::Namespaces;
 
 /// Pieces in flight for each worker, and for all of them.
 const PIECES_PER_WORKER: usize = 16;
@@ -28,18 +30,20 @@ const MOST_PIECES: usize = 512;
 enum Step {
     /// An object that is never cached.
     Skip,
+    Erased(Error),
     Load(Arc<(ObjectPath, DataObject)>, Range<u64>),
 }
 
 /// What a step did.
 enum Done {
     Skipped,
+    Erased(Error),
     Loaded { bytes: u64, is_last: bool, warmed: WarmedBlocks },
 }
 
 impl Service {
     /// Loads the data of all objects under a prefix into the workers' cache, and streams the totals so far. The work advances as
-    /// the response is read.
+    /// the response is read. If an object was erased, all others are loaded before the stream ends with its error.
     pub fn warm_data<'a>(
         &'a self,
         caller: &'a Caller,
@@ -51,7 +55,7 @@ impl Service {
             let urls = urls.filter(|urls| !urls.workers.names().is_empty()).ok_or_else(no_data_cache)?;
             let list = list_request(request.prefix, None, None);
             let listed = self.listed(&request.repository, &request.reference, &list, PathFilter::ALL).await?;
-            Ok(warm(urls, listed.boxed()))
+            Ok(warm(urls, Arc::clone(&self.namespaces), listed.boxed()))
         };
         self.stream(caller, call, request, open)
     }
@@ -65,6 +69,7 @@ fn no_data_cache() -> Error {
 
 fn warm(
     urls: CachedUrls,
+    namespaces: Arc<Namespaces>,
     listed: BoxStream<'static, Result<Listing, Error>>,
 ) -> BoxStream<'static, Result<WarmDataProgress, Error>> {
     let workers = Arc::clone(&urls.workers);
@@ -72,17 +77,32 @@ fn warm(
     totals.limit_bytes = workers.limit_bytes();
     let first = stream::once(ready(Ok(totals.clone())));
     let in_flight = (workers.names().len() * PIECES_PER_WORKER).clamp(1, MOST_PIECES);
-    let steps = listed.map_ok(move |listing| steps(&urls, listing)).try_flatten();
-    let done = steps.map_ok(move |step| take(Arc::clone(&workers), step)).try_buffer_unordered(in_flight);
-    let progress = done.map_ok(move |done| {
-        add(&mut totals, &done);
-        totals.clone()
-    });
+    let steps = listed.map_ok(move |listing| steps(&urls, &namespaces.erased(), listing)).try_flatten();
+    let mut done =
+        steps.map_ok(move |step| take(Arc::clone(&workers), step)).try_buffer_unordered(in_flight).boxed();
+    let progress = async_stream::try_stream! {
+        let mut outcome: Result<(), Error> = Ok(());
+        while let Some(step) = done.try_next().await? {
+            add(&mut totals, &step);
+            if let Done::Erased(error) = step {
+                outcome = outcome.and(Err(error));
+            }
+            yield totals.clone();
+        }
+        outcome?;
+    };
     first.chain(progress).boxed()
 }
 
-fn steps(urls: &CachedUrls, listing: Listing) -> BoxStream<'static, Result<Step, Error>> {
+fn steps(
+    urls: &CachedUrls,
+    erased: &ErasedData,
+    listing: Listing,
+) -> BoxStream<'static, Result<Step, Error>> {
     let Listing::Object(object) = listing else { return stream::empty().boxed() };
+    if let Err(error) = erased.check(DataRef::of(&object.namespace, &object.entry), object.path.as_str()) {
+        return stream::once(ready(Ok(Step::Erased(error)))).boxed();
+    }
     let Some(data) = urls.data_object(&object.entry, &object.namespace) else {
         return stream::once(ready(Ok(Step::Skip))).boxed();
     };
@@ -91,7 +111,11 @@ fn steps(urls: &CachedUrls, listing: Listing) -> BoxStream<'static, Result<Step,
 }
 
 async fn take(workers: Arc<DataWorkers>, step: Step) -> Result<Done, Error> {
-    let Step::Load(object, piece) = step else { return Ok(Done::Skipped) };
+    let (object, piece) = match step {
+        Step::Skip => return Ok(Done::Skipped),
+        Step::Erased(error) => return Ok(Done::Erased(error)),
+        Step::Load(object, piece) => (object, piece),
+    };
     let (path, data) = &*object;
     let span = data.span(&piece);
     let warmed = workers.warm(data, piece).await.map_err(|error| {
@@ -102,7 +126,7 @@ async fn take(workers: Arc<DataWorkers>, step: Step) -> Result<Done, Error> {
 
 fn add(totals: &mut WarmDataProgress, done: &Done) {
     match *done {
-        Done::Skipped => totals.skipped_objects += 1,
+        Done::Skipped | Done::Erased(_) => totals.skipped_objects += 1,
         Done::Loaded { bytes, warmed: WarmedBlocks { are_kept: false, .. }, .. } => {
             totals.unkept_bytes += bytes;
         }

@@ -27,7 +27,8 @@ impl Service {
         let handle = move |request: wire::Watch| async move {
             let wire::Watch { repository, filter, from, consumer, until_now } = request;
             let request = WatchRequest { filter: filter.unwrap_or_default(), from, consumer, until_now };
-            let events = events(&self.catalog, self.catalog.repository(&repository).await?, request).await?;
+            let record = self.catalog.repository(&repository).await?;
+            let events = events(&self.catalog, Arc::clone(&self.namespaces), record, request).await?;
             let mut visible = VisibleEvents::new(caller.principal.rights.clone(), repository);
             Ok(events.try_filter_map(move |event| std::future::ready(Ok(visible.select(event)))))
         };
@@ -170,6 +171,7 @@ impl Service {
         let handle = move |request: wire::ReadDeadLetters| async move {
             Ok(dead_letters(
                 Arc::clone(self.webhooks()),
+                Arc::clone(&self.namespaces),
                 self.keys.server_bindings().await?,
                 self.catalog.webhook(&request.repository, &request.name).await?,
                 &request,

@@ -4,6 +4,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use braid_catalog::SearchRequest;
 use braid_types::Error;
+use braid_types::erasure::ErasedData;
 use braid_wire as wire;
 use futures::{StreamExt, TryStreamExt, stream};
 
@@ -57,8 +58,9 @@ impl Service {
         let read = |page| async move {
             let (page, count) = catalog.search(repository, reference, request, &page).await?;
             total.store(count.unwrap_or_default(), Ordering::Relaxed);
+            let erased = &self.namespaces.erased();
             let hits = stream::iter(page.items)
-                .map(|object| hit(object, sight, downloads))
+                .map(|object| hit(object, sight, erased, downloads))
                 .buffered(READ_AHEAD)
                 .try_collect()
                 .await?;
@@ -81,15 +83,17 @@ impl Service {
 async fn hit(
     object: braid_catalog::Object,
     sight: &Sight,
+    erased: &ErasedData,
     downloads: Option<&Downloads>,
 ) -> Result<wire::SearchHit, Error> {
     let Some(downloads) = downloads else {
         return Ok(wire::SearchHit {
-            object: sight.shown(convert::object(object)),
+            object: sight.shown(convert::object(object, erased)),
             url: None,
             expires_at: None,
         });
     };
-    let wire::Download { object, url, expires_at } = downloads.download(object).await?;
-    Ok(wire::SearchHit { object, url: Some(url), expires_at: Some(expires_at) })
+    let wire::Download { object, url, expires_at } = downloads.listed(object).await?;
+    let (url, expires_at) = (!url.is_empty()).then_some((url, expires_at)).unzip();
+    Ok(wire::SearchHit { object, url, expires_at })
 }

@@ -1,5 +1,7 @@
 //! Commits: history, differences, merges.
 
+use std::sync::Arc;
+
 use braid_catalog::{
     ChangeSummary, CommitPaths, CommitTree, DiffRequest, LogRequest, MergeConflicts, RequestContext,
     SetAction, SetMember,
@@ -19,6 +21,7 @@ use crate::convert::stored_items::encode_diff;
 use crate::permissions::{Permissions, Sight};
 use crate::service::Service;
 use crate::service::caller::Caller;
+use crate::storage::namespaces::Namespaces;
 
 impl Service {
     /// Commits a branch's uncommitted changes.
@@ -144,7 +147,12 @@ impl Service {
             };
             let differences =
                 self.catalog.showing(sight.visible.clone()).diff(&request.repository, &diff).await?;
-            Ok(encode_diff(differences, &sight.readable, caller.omits_generations))
+            Ok(encode_diff(
+                differences,
+                &sight.readable,
+                Arc::clone(&self.namespaces),
+                caller.omits_generations,
+            ))
         };
         self.stream(caller, call, request, open)
     }
@@ -193,7 +201,12 @@ impl Service {
             let query = convert::diff_query(request.prefix, request.delimiter, request.after);
             let differences =
                 self.catalog.showing(sight.visible.clone()).diff_branch(repository, branch, &query).await?;
-            Ok(encode_diff(differences, &sight.readable, caller.omits_generations))
+            Ok(encode_diff(
+                differences,
+                &sight.readable,
+                Arc::clone(&self.namespaces),
+                caller.omits_generations,
+            ))
         };
         self.stream(caller, call, request, open)
     }
@@ -229,7 +242,7 @@ impl Service {
             let destination = RefExpression::parse(request.destination.as_str())?;
             let found =
                 self.catalog.ref_conflicts(&request.repository, &request.source, &destination).await?;
-            Ok(conflicts(found, sight))
+            Ok(conflicts(found, sight, Arc::clone(&self.namespaces)))
         };
         self.stream(caller, call, request, open)
     }
@@ -262,7 +275,7 @@ impl Service {
                     self.catalog.revert_conflicts(&repository, &pick).await?
                 }
             };
-            Ok(conflicts(found, sight))
+            Ok(conflicts(found, sight, Arc::clone(&self.namespaces)))
         };
         self.stream(caller, call, request, open)
     }
@@ -372,7 +385,8 @@ impl Service {
             (&self.catalog.showing(sight.visible.clone()), &repository, &diff, &sight);
         let read = |request| async move {
             let page = catalog.list_diff(repository, diff, &request).await?;
-            convert::page(page, |changed| Ok(options.diff_item(changed, sight)))
+            let erased = self.namespaces.erased();
+            convert::page(page, |changed| Ok(options.diff_item(changed, sight, &erased)))
         };
         size_limited_page(options.message_size, request, read).await
     }
@@ -421,10 +435,10 @@ fn sight_of_conflicts(caller: &Caller, request: &impl Permissions) -> Result<Sig
 fn conflicts(
     found: MergeConflicts,
     sight: Sight,
+    namespaces: Arc<Namespaces>,
 ) -> impl Stream<Item = Result<wire::MergeConflict, Error>> + Send {
-    let all = items_of(found, async |mut found| {
-        Ok(found.next().await?.map(|conflict| (convert::conflict(conflict), found)))
-    });
+    let all = items_of(found, async |mut found| Ok(found.next().await?.map(|conflict| (conflict, found))));
+    let all = all.map_ok(move |conflict| convert::conflict(conflict, &namespaces.erased()));
     all.try_filter_map(move |wire::MergeConflict { path, base, source, destination }| {
         let [base, source, destination] =
             [base, source, destination].map(|side| side.map(|object| sight.shown(object)));

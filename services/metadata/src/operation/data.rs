@@ -25,7 +25,7 @@ use crate::service::requests::{
 /// An item of a listing with presigned URLs.
 #[derive(Debug, Clone)]
 pub enum ListedDownload {
-    /// An object and its URL.
+    /// An object and its URL, which is empty if its data was erased.
     Object(wire::Download),
     /// A prefix that several paths share.
     CommonPrefix(String),
@@ -48,13 +48,13 @@ impl Service {
     async fn object_data_as(
         &self,
         wire::StatObject { repository, reference, path }: wire::StatObject,
-        convert: fn(braid_catalog::Object) -> wire::Object,
+        convert: convert::Conversion,
     ) -> Result<ObjectData, Error> {
         let (found, checksums) = self.catalog.stat_with_checksums(&repository, &reference, &path).await?;
         let namespace = Arc::clone(&found.namespace);
         let history = self.storage_history(&repository).await?;
-        let mut data =
-            ObjectData::new(Arc::clone(&self.stores), namespace, history, convert(found), checksums);
+        let object = convert(found, &self.namespaces.erased());
+        let mut data = ObjectData::new(Arc::clone(&self.stores), namespace, history, object, checksums);
         data.cached_urls = self.cached_urls(history);
         Ok(data)
     }
@@ -83,7 +83,7 @@ impl Service {
                 .await?;
             let presign = |item| async move {
                 match item {
-                    Listing::Object(object) => downloads.download(object).await.map(ListedDownload::Object),
+                    Listing::Object(object) => downloads.listed(object).await.map(ListedDownload::Object),
                     Listing::CommonPrefix(prefix) => Ok(ListedDownload::CommonPrefix(prefix.to_string())),
                 }
             };
@@ -176,10 +176,11 @@ impl Service {
         request: wire::UploadAddress,
     ) -> Reply<'a, OpenMultipartUpload> {
         let call = call!(GET_MULTIPART_UPLOAD, request.repository);
-        let handle = move |address| async move {
+        let handle = move |address: wire::UploadAddress| async move {
+            let repository = address.repository.clone();
             let (upload, checksums) = self.multipart(address).await?;
             let location = BucketLocation::at(&*self.stores, &upload.physical_address)?;
-            Ok(OpenMultipartUpload { id: upload.upload_id, checksums, location })
+            Ok(OpenMultipartUpload { id: upload.upload_id, checksums, repository, location })
         };
         self.read(caller, call, request, handle)
     }

@@ -13,7 +13,8 @@ use bytes::Bytes;
 
 use crate::call::detached::detached;
 use crate::call::{Reply, call};
-use crate::data::{BucketLocation, ObjectData, PendingUpload, Staging};
+use crate::convert;
+use crate::data::{BucketLocation, CopySources, ObjectData, PendingUpload, Staging};
 use crate::permissions::Permissions;
 use crate::service::Service;
 use crate::service::caller::Caller;
@@ -171,11 +172,15 @@ impl Service {
         if size == Some(entry.size) && parts.is_empty() {
             return self.check_file_access(caller, at.clone()).await;
         }
+        pieces.retain(|(_, length)| *length > 0);
+        let sources = CopySources::new(pieces.iter().map(|(data, _)| data))?;
         let mut upload = self.begin_file(caller, at, entry.content_type, size).await?;
+        upload.begin_copy(self, &sources).await?;
         upload
             .compose(pieces, tail, Arc::clone(&self.random))
             .await
             .map_err(|error| error.about(at.path.as_str()))?;
+        upload.end_copy(self, &sources).await?;
         let metadata = entry.metadata.into_iter().filter(|(key, _)| key != outdated).collect();
         let (mut written, location) = upload.into_link(Staging { metadata, ..Staging::default() });
         written.request.link.if_generation = Some(generation);
@@ -298,6 +303,7 @@ impl Service {
             let history = self.storage_history(&asked.repository).await?;
             let entry = located(address, size, checksum, Time::from_seconds(seconds));
             let object = wire::Object { path: asked.path, entry, generation: 0 };
+            let object = convert::hide_erased(object, &namespace, &self.namespaces.erased());
             Ok(ObjectData::new(Arc::clone(&self.stores), namespace.into(), history, object, Bytes::new()))
         };
         self.read(caller, call, request, handle)

@@ -11,7 +11,7 @@ use bytes::Bytes;
 use crate::call::detached::detached;
 use crate::call::{Reply, call};
 use crate::convert;
-use crate::data::{ObjectData, Staging};
+use crate::data::{CopySources, ObjectData, Staging};
 use crate::permissions::Permissions;
 use crate::service::Service;
 use crate::service::caller::Caller;
@@ -43,7 +43,9 @@ impl Service {
                 self.read(caller, call, request.clone(), move |request| self.file_and_tail(request)).await?;
             let wire::PrepareAppend { repository, branch, link, .. } = request;
             let at = FileAddress { repository, branch, path: FilePath::new(link.path.as_str())? };
+            let sources = CopySources::new(&both)?;
             let mut upload = self.begin_file(caller, &at, link.content_type, None).await?;
+            upload.begin_copy(self, &sources).await?;
             let (if_generation, metadata) = (Some(both[0].object.generation), link.metadata);
             let sizes = both.each_ref().map(|data| data.object.entry.size);
             let pieces = both.into_iter().zip(sizes).collect();
@@ -53,9 +55,12 @@ impl Service {
                     .compose(pieces, Bytes::new().into(), random)
                     .await
                     .map_err(|error| error.about(at.path.as_str()))?;
-                Ok(upload.into_link(Staging { metadata, ..Staging::default() }).0)
+                Ok(upload)
             });
-            Ok(wire::Link { if_generation, ..self.signed_link(composed.await?) })
+            let upload = composed.await?;
+            upload.end_copy(self, &sources).await?;
+            let (written, _) = upload.into_link(Staging { metadata, ..Staging::default() });
+            Ok(wire::Link { if_generation, ..self.signed_link(written) })
         })
     }
 
@@ -72,7 +77,13 @@ impl Service {
         }
         Ok([file, tail].map(|object| {
             let (stores, namespace) = (Arc::clone(&self.stores), Arc::clone(&object.namespace));
-            ObjectData::new(stores, namespace, history, convert::object(object), Bytes::new())
+            ObjectData::new(
+                stores,
+                namespace,
+                history,
+                convert::object(object, &self.namespaces.erased()),
+                Bytes::new(),
+            )
         }))
     }
 

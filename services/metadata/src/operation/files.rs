@@ -13,11 +13,13 @@ use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::call::stream::{Batches, items_of};
 use crate::call::{Reply, call};
+use crate::convert;
 use crate::permissions::{authorize, to_move_hooks, withhold};
 use crate::service::Service;
 use crate::service::caller::Caller;
 use crate::service::file_requests::{EditFile, FileAddress};
-use crate::uploads::{mismatch, staged};
+use crate::storage::namespaces::Namespaces;
+use crate::uploads::mismatch;
 
 /// The content type of S3A's markers.
 const MARKER_TYPE: &str = "application/x-directory";
@@ -46,7 +48,11 @@ impl Service {
         let handle = move |wire::GetFileStatus { repository, reference, path, with_objects, .. }| async move {
             let catalog = self.catalog.showing(visible(caller, &repository, &reference, &path));
             let readable = with_objects.then(|| readable(caller, &repository, &reference, &path));
-            shown(catalog.file_status(&repository, &reference, &path).await?, readable.as_ref())
+            shown(
+                catalog.file_status(&repository, &reference, &path).await?,
+                readable.as_ref(),
+                &self.namespaces,
+            )
         };
         self.read(caller, call, request, handle)
     }
@@ -95,7 +101,8 @@ impl Service {
             let entries =
                 pages.map_ok(|entries| stream::iter(entries.into_iter().map(Ok::<_, Error>))).try_flatten();
             let limit = if limit == 0 { usize::MAX } else { limit as usize };
-            Ok(entries.take(limit).map(move |found| shown(found?, readable.as_ref())))
+            let namespaces = Arc::clone(&self.namespaces);
+            Ok(entries.take(limit).map(move |found| shown(found?, readable.as_ref(), &namespaces)))
         };
         self.stream(caller, call, request, open)
     }
@@ -131,7 +138,7 @@ impl Service {
             let asked = wire::LinkUpload { repository, branch: branch.clone(), link };
             let (record, link) = self.link_operation(asked).await?;
             self.change_files_in(caller, &record, &branch, create, Some(link.clone()), &by).await?;
-            Ok(staged(link, &record.storage_namespace).expect("a link is a put"))
+            Ok(self.staged(link, &record.storage_namespace).expect("a link is a put"))
         };
         self.write(caller, call, request, handle)
     }
@@ -323,12 +330,16 @@ fn readable(
 }
 
 /// Converts a status. Given the paths whose inline content may be read, it adds the object of a file.
-fn shown(found: PathEntry, readable: Option<&PathFilter>) -> Result<wire::FileStatus, Error> {
+fn shown(
+    found: PathEntry,
+    readable: Option<&PathFilter>,
+    namespaces: &Namespaces,
+) -> Result<wire::FileStatus, Error> {
     let (Some(readable), Some(entry), false) = (readable, &found.entry, found.is_directory) else {
         return Ok(status(found));
     };
-    let object =
-        wire::Object::resolved(ObjectPath::existing(found.path.as_str())?, entry.clone(), &found.namespace);
+    let path = ObjectPath::existing(found.path.as_str())?;
+    let object = convert::entry(path, entry.clone(), &found.namespace, &namespaces.erased());
     let mut shown = status(found);
     shown.object = Some(withhold(object, |path| readable.contains(path)));
     Ok(shown)

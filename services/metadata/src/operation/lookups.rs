@@ -99,7 +99,8 @@ impl Service {
         };
         if !lookup.with_url {
             let call = call!(STAT_OBJECT, repository);
-            let handle = move |_| find().map_ok(convert::object);
+            let handle =
+                move |_| find().map_ok(move |found| convert::object(found, &self.namespaces.erased()));
             return self.read(caller, call, lookup.object.clone(), handle).await.map(Found::Object);
         }
         let request = wire::GetDownloadUrl {

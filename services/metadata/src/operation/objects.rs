@@ -1,5 +1,7 @@
 //! Objects: reading, uploading, downloading, deleting.
 
+use std::sync::Arc;
+
 use braid_catalog::{
     Applied, Condition, ListRequest, MoveDirectory, Page, PageRequest, RequestContext, StagedOperation,
 };
@@ -35,7 +37,7 @@ impl Service {
         let call = call!(STAT_OBJECT, request.repository);
         let handle = move |request: wire::StatObject| async move {
             let found = self.catalog.stat(&request.repository, &request.reference, &request.path).await?;
-            Ok(convert::object_for(caller)(found))
+            Ok(convert::object_for(caller)(found, &self.namespaces.erased()))
         };
         self.read(caller, call, request, handle)
     }
@@ -91,7 +93,7 @@ impl Service {
                 .list_stored_objects(&request.repository, &request.reference, &list, &page)
                 .await?;
             Ok(wire::ListPage {
-                items: Box::new(options.list_items(stored, sight.readable)),
+                items: Box::new(options.list_items(stored, sight.readable, self.namespaces.erased())),
                 has_more: !next_token.is_empty(),
             })
         };
@@ -114,10 +116,12 @@ impl Service {
                 .showing(sight.visible)
                 .object_cursor(&request.repository, &request.reference, &list)
                 .await?;
-            let pages = items_of((cursor, sight.readable), move |(mut cursor, readable)| async move {
-                let items = options.list_items(cursor.next_stored(MESSAGE_ITEMS).await?, readable.clone());
+            let start = (cursor, sight.readable, Arc::clone(&self.namespaces));
+            let pages = items_of(start, move |(mut cursor, readable, namespaces)| async move {
+                let stored = cursor.next_stored(MESSAGE_ITEMS).await?;
+                let items = options.list_items(stored, readable.clone(), namespaces.erased());
                 let batches = wire::ListBatch::encode_all(&items, MESSAGE_BYTES)?;
-                Ok((!batches.is_empty()).then_some((batches, (cursor, readable))))
+                Ok((!batches.is_empty()).then_some((batches, (cursor, readable, namespaces))))
             });
             Ok(pages.map_ok(|batches| stream::iter(batches).map(Ok)).try_flatten())
         };
@@ -418,7 +422,10 @@ impl Service {
             let (stored, next_token) =
                 catalog.list_stored_objects(repository, reference, list, &request).await?;
             convert::page(
-                Page { items: options.list_items(stored, readable.clone()).encode()?, next_token },
+                Page {
+                    items: options.list_items(stored, readable.clone(), self.namespaces.erased()).encode()?,
+                    next_token,
+                },
                 Ok,
             )
         };

@@ -13,7 +13,7 @@ use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::service::Service;
 use crate::service::caller::Caller;
-use crate::uploads::copies::{answered, copying};
+use crate::uploads::copies::copying;
 use crate::uploads::{Checked, PARALLEL_HEADS, check_count, uploaded, write_condition};
 
 /// The repositories that objects are put in, by name.
@@ -36,7 +36,7 @@ impl Service {
     ) -> Result<Vec<ApplyResult>, Error> {
         let (request, opened) = self.check_steps(asked, by).await?;
         let applied = self.catalog.apply(&request, by).await?;
-        Ok(results(caller, request, &applied, &opened))
+        Ok(results(self, caller, request, &applied, &opened))
     }
 
     /// The same under the file system's rule for names.
@@ -49,7 +49,7 @@ impl Service {
         let (request, opened) =
             self.check_steps(wire::Apply { preconditions, operations }.into(), by).await?;
         let applied = self.catalog.apply_files(&request, by).await?;
-        Ok(results(caller, request, &applied, &opened))
+        Ok(results(self, caller, request, &applied, &opened))
     }
 
     async fn check_steps(
@@ -72,6 +72,7 @@ impl Service {
             .buffered(PARALLEL_HEADS)
             .try_collect()
             .await?;
+        self.refuse_erased_copies(&operations).await?;
         let preconditions = asked
             .preconditions
             .into_iter()
@@ -169,6 +170,7 @@ fn precondition(asked: wire::Precondition) -> Precondition {
 }
 
 fn results(
+    service: &Service,
     caller: &Caller,
     request: ApplyRequest,
     applied: &[Applied],
@@ -178,14 +180,20 @@ fn results(
         .operations
         .into_iter()
         .zip(applied)
-        .map(|(done, applied)| result(caller, done, applied, opened))
+        .map(|(done, applied)| result(service, caller, done, applied, opened))
         .collect()
 }
 
-fn result(caller: &Caller, done: ApplyOperation, applied: &Applied, opened: &Repositories) -> ApplyResult {
+fn result(
+    service: &Service,
+    caller: &Caller,
+    done: ApplyOperation,
+    applied: &Applied,
+    opened: &Repositories,
+) -> ApplyResult {
     let namespace = opened.get(&done.at.repository).map(|record| &*record.storage_namespace);
     let is_edit = matches!(done.operation, StagedOperation::Edit { .. });
-    match answered(done.operation, applied, namespace.unwrap_or_default()) {
+    match service.answered(done.operation, applied, namespace.unwrap_or_default()) {
         Some(object) if is_edit => {
             ApplyResult::Put(caller.shown(&done.at.repository, &done.at.branch, object))
         }

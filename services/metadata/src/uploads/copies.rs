@@ -7,9 +7,10 @@ use braid_catalog::{
 use braid_types::{BranchName, Error, RepositoryName};
 use braid_wire::{Copy, CopyObject, Object, SetObjectMetadata};
 
+use crate::convert;
 use crate::service::Service;
 use crate::service::requests::CopyData;
-use crate::uploads::{check_new_path, staged, write_condition};
+use crate::uploads::{check_new_path, write_condition};
 
 impl Service {
     /// Stages a copy of an object at another path. Both share the data and its modification time.
@@ -78,9 +79,28 @@ impl Service {
         let operation =
             ApplyOperation { at: BranchAddress { repository, branch }, repository_id, operation: copy };
         let request = ApplyRequest { preconditions: Vec::new(), operations: vec![operation.clone()] };
+        self.refuse_erased_copies(&request.operations).await?;
         let applied = self.catalog.apply(&request, by).await?.remove(0);
-        let object = answered(operation.operation, &applied, &record.storage_namespace);
+        let object = self.answered(operation.operation, &applied, &record.storage_namespace);
         Ok(object.expect("what was copied is an object"))
+    }
+
+    /// Returns the object that an operation put, in a repository with this storage namespace.
+    pub(crate) fn answered(
+        &self,
+        operation: StagedOperation,
+        applied: &Applied,
+        namespace: &str,
+    ) -> Option<Object> {
+        match (operation, applied) {
+            (
+                StagedOperation::Copy { path, .. }
+                | StagedOperation::CopyData { path, .. }
+                | StagedOperation::Edit { path, .. },
+                Applied::Copied(entry),
+            ) => Some(convert::entry(path, entry.clone(), namespace, &self.namespaces.erased())),
+            (operation, _) => self.staged(operation, namespace),
+        }
     }
 }
 
@@ -92,17 +112,4 @@ pub(crate) fn copying(asked: Copy) -> Result<StagedOperation, Error> {
     let source = CopySource { reference, path: source };
     let metadata = metadata.map(|metadata| metadata.entries);
     Ok(StagedOperation::Copy { source, path, metadata, condition })
-}
-
-/// Returns the object that an operation put, in a repository with this storage namespace.
-pub(crate) fn answered(operation: StagedOperation, applied: &Applied, namespace: &str) -> Option<Object> {
-    match (operation, applied) {
-        (
-            StagedOperation::Copy { path, .. }
-            | StagedOperation::CopyData { path, .. }
-            | StagedOperation::Edit { path, .. },
-            Applied::Copied(entry),
-        ) => Some(Object::resolved(path, entry.clone(), namespace)),
-        (operation, _) => staged(operation, namespace),
-    }
 }

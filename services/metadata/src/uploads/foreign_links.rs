@@ -4,11 +4,12 @@
 //! multipart object is a hash of hashes, and callers may have a better one.
 
 use braid_catalog::{ImportSource, ImportStore, RequestContext, StagedOperation};
+use braid_types::erasure::DataRef;
 use braid_types::{AddressType, Code, Entry, Error};
 use braid_wire::{LinkObject, Object};
 
 use crate::service::Service;
-use crate::uploads::{check_new_path, mismatch, staged, write_condition};
+use crate::uploads::{check_new_path, mismatch, write_condition};
 
 impl Service {
     /// Stages an object from another bucket, or from elsewhere in the repository's bucket.
@@ -17,6 +18,11 @@ impl Service {
         let record = self.catalog.repository_for_request(&asked.repository, by).await?;
         let (path, uri) = (asked.path, asked.physical_address);
         let condition = write_condition(&path, asked.if_absent, asked.if_etag.as_deref(), None)?;
+        let claimed = DataRef {
+            namespace: &record.storage_namespace,
+            ..DataRef::at(&uri, asked.size, &asked.checksum)
+        };
+        self.refuse_erased_address(&path, claimed)?;
         let source = ImportSource::Object { uri: uri.clone(), destination: path.clone() };
         ImportStore::check(&*self.namespaces, &record.storage_namespace, &source)?;
         self.catalog.announce_link(&record, &uri).await?;
@@ -27,6 +33,7 @@ impl Service {
             }
             Err(error) => return Err(error),
         };
+        self.refuse_erased_address(&path, DataRef { checksum: &found.etag, ..claimed })?;
         if found.size != asked.size {
             let reason = format!("'{uri}' has {} bytes, the link says {}", found.size, asked.size);
             return Err(mismatch(path.as_str(), &reason));
@@ -43,6 +50,6 @@ impl Service {
         entry.check(path.as_str())?;
         let operation = StagedOperation::Put { path, entry, condition };
         self.catalog.stage_in(&record, &asked.branch, std::slice::from_ref(&operation), by).await?;
-        Ok(staged(operation, &record.storage_namespace).expect("a put stages an object"))
+        Ok(self.staged(operation, &record.storage_namespace).expect("a put stages an object"))
     }
 }

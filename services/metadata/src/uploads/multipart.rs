@@ -17,12 +17,13 @@ use braid_wire::{
 };
 use bytes::Bytes;
 
+use crate::convert;
 use crate::service::Service;
 use crate::service::intent::{Intent, Place};
 use crate::storage::deletion::{abort_abandoned, abort_upload};
 use crate::storage::namespaces::{Location, upload_address_type, whole_address};
 use crate::storage::store_error::store_error;
-use crate::uploads::{check_count, check_new_path, staged, write_condition};
+use crate::uploads::{check_count, check_new_path, write_condition};
 
 /// An upload and the location of its parts.
 struct Found {
@@ -221,7 +222,7 @@ impl Service {
         };
         let operations = [operation.clone()];
         self.catalog.stage_in(&found.repository, &found.place.branch, &operations, by).await?;
-        Ok(staged(operation, &found.repository.storage_namespace).expect("what was put is an object"))
+        Ok(self.staged(operation, &found.repository.storage_namespace).expect("what was put is an object"))
     }
 
     /// Assembles the parts and returns their link. It expires with the upload, whose record keeps the data from GC until then.
@@ -273,6 +274,7 @@ impl Service {
         asked: &CompleteMultipartUpload,
         condition: &Condition,
     ) -> Result<CompletedUpload, Error> {
+        self.refuse_erased_upload(&found.repository, &found.place.path, &entry(&found.record, &not_yet()))?;
         let expires = self.expiry(&found.record);
         if expires < self.clock.now() {
             return Err(found.over(&format!("expired at {expires}")));
@@ -291,7 +293,12 @@ impl Service {
     async fn completed_without_note(&self, found: &Found, upload: &UploadAddress) -> Result<Object, Error> {
         let there = self.current(upload).await?.filter(|entry| entry.address == found.record.address);
         let entry = there.ok_or_else(|| found.over("was completed"))?;
-        Ok(Object::resolved(upload.path.clone(), entry, &found.repository.storage_namespace))
+        Ok(convert::entry(
+            upload.path.clone(),
+            entry,
+            &found.repository.storage_namespace,
+            &self.namespaces.erased(),
+        ))
     }
 
     /// Returns the entry at an upload's path.

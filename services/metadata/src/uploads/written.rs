@@ -9,6 +9,7 @@ use braid_wire::{Link, LinkUpload, Object, UploadTarget};
 use bytes::Bytes;
 
 use super::{Checked, is_inline};
+use crate::convert;
 use crate::permissions::Permissions;
 use crate::service::Service;
 use crate::service::intent::Intent;
@@ -66,7 +67,8 @@ impl Service {
         let StagedOperation::Link { path, entry, .. } = operation else {
             unreachable!("an upload is linked")
         };
-        Ok(Object::without_generation(path, entry, &record.storage_namespace))
+        let object = braid_catalog::Object { path, entry, namespace: Arc::clone(&record.storage_namespace) };
+        Ok(convert::object_without_generation(object, &self.namespaces.erased()))
     }
 
     /// Checks the link of written data, and returns its repository and the operation that stages it with the time `mtime`.

@@ -6,7 +6,7 @@ use askama::Template;
 use braid_metadata::Service;
 use braid_policy::Action;
 use braid_preview::{Kind, one_line};
-use braid_types::{Code, ObjectPath, PathPrefix, Result};
+use braid_types::{Code, ObjectPath, PathPrefix, Result, erasure};
 use braid_wire::{GetCommit, GetUsage, ListItemView, ListObjects, Object};
 use futures::{StreamExt, stream};
 use tokio::time::{Instant, timeout_at};
@@ -145,15 +145,17 @@ fn row(place: &Place<'_>, folder: &str, path: String, object: Option<&Object>) -
     let can_open = object.is_none() || place.may_on(Action::ReadObject, &path);
     let kind = object.map(|object| (Kind::of(&path, &object.entry.content_type), object.entry.size));
     let table = object.and_then(catalog::summary);
+    let is_erased = object.is_some_and(|object| object.entry.address.starts_with(erasure::SCHEME));
+    let size = object.map(catalog::size_of).unwrap_or_default();
     Row {
         name: one_line(&path[folder.len()..]),
         value: encoded(&path),
         slot: slot(&path),
         icon: if table.is_some() { "table" } else { kind.map_or("folder", |(kind, _)| preview::icon(kind)) },
         link: can_open.then(|| place.path_link(&path)),
-        picture: (can_open && matches!(kind, Some((Kind::Picture(_), ..=THUMBNAIL_BYTES))))
+        picture: (can_open && !is_erased && matches!(kind, Some((Kind::Picture(_), ..=THUMBNAIL_BYTES))))
             .then(|| place.link("picture", &path)),
-        size: object.map(catalog::size_of).unwrap_or_default(),
+        size: if is_erased { format!("erased · {size}") } else { size },
         objects: String::new(),
         last: None,
         path,

@@ -15,6 +15,7 @@ use http::header::{CACHE_CONTROL, CONTENT_LENGTH, CONTENT_TYPE, ETAG, IF_NONE_MA
 use super::catalog;
 use super::preview::{self, PICTURE_BYTES, Preview};
 use super::snippets::Source;
+use crate::admin::erasures;
 use crate::fields::invalid;
 use crate::format::{self, When, counted, slot};
 use crate::link::{Link, encoded};
@@ -45,10 +46,12 @@ struct Page<'a> {
     attributes: Vec<(&'a String, &'a String)>,
     /// Whether it is a table or a view of the catalog, whose own data is only a metadata file.
     is_table: bool,
+    is_erased: bool,
     is_uncommitted: bool,
     download: Link,
     may_delete: bool,
     may_move: bool,
+    erase: Option<Link>,
     details: Option<Link>,
 }
 
@@ -74,6 +77,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     };
     let (plain, details) = (visit.here_without(&["view", "details", "after"]), visit.details());
     let may_delete = place.is_open() && !path.ends_with('/') && place.may_on(Action::DeleteObject, path);
+    let is_erased = data.tombstone().is_some();
     let page = Page {
         folder: parent(path),
         value: encoded(path),
@@ -88,6 +92,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
             None
         },
         other_view: match kind {
+            _ if is_erased => None,
             _ if as_source => Some(("Preview", plain)),
             _ if table.is_some() => Some(("Metadata file", plain.with("view", "source"))),
             Kind::Markdown | Kind::Csv | Kind::JsonLines | Kind::Picture("image/svg+xml")
@@ -101,15 +106,17 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
             .as_ref()
             .map_or_else(|| source.snippets(), |table| source.table_snippets(&table.name)),
         attributes: catalog::attributes(&data.object).collect(),
-        options: OptionsForm::of(visit, shown_as).filter(|_| table.is_none() && entry.size > 0),
+        options: OptionsForm::of(visit, shown_as).filter(|_| table.is_none() && entry.size > 0 && !is_erased),
         is_table: table.is_some(),
         download: Link::rest(&format!("repositories/{repository}/refs/{}/objects", encoded(reference)))
             .with("path", path),
+        erase: erasures::form_link(place, path).filter(|_| table.is_none() && entry.size > 0),
         may_move: may_delete && place.may_within(Action::WriteObject, ""),
         place,
         path,
         entry,
         preview,
+        is_erased,
         is_uncommitted,
         may_delete,
         details,
@@ -132,6 +139,7 @@ async fn is_committed(place: &Place<'_>, shown: &Object) -> Result<bool> {
 pub(crate) async fn picture(visit: &Visit) -> Answer {
     let path = visit.query.get("path").to_owned();
     let data = preview::open(visit, &visit.query.parsed("ref")?, &path).await?;
+    data.refuse_erased()?;
     let (entry, Kind::Picture(content_type)) = (&data.object.entry, preview::kind(&data)) else {
         return Err(invalid("the object is not a picture"));
     };

@@ -184,6 +184,9 @@ pub(super) async fn of_table(place: &Place<'_>, summary: TableSummary, is_uncomm
 /// Returns the preview of an object that is read as `kind`. A failure is a message.
 pub(super) async fn of(place: &Place<'_>, data: &ObjectData, kind: Kind, is_uncommitted: bool) -> Preview {
     let failed = |error: Error| Preview::message(&sentence(&error));
+    if let Err(erased) = data.refuse_erased() {
+        return failed(erased);
+    }
     let plain = || within(SECONDS, "the preview", make(place, data, kind));
     if !kind.has_rows() || data.object.entry.size == 0 {
         return plain().await.unwrap_or_else(failed);

@@ -222,6 +222,7 @@ impl Shown {
             self.note = Some(if old == new { "The data is the same." } else { "The object is empty." });
             return Ok(());
         }
+        data.into_iter().flatten().try_for_each(ObjectData::refuse_erased)?;
         let kind = preview::read_as(visit, newest).await?;
         if let Kind::Picture(_) = kind {
             if largest > PICTURE_BYTES {

@@ -11,7 +11,7 @@ use crate::lake::{create_lake, lake, path, reference, write};
 
 const FETCHED: &str = "braid_data_cache_blocks_total{from=\"store\"}";
 
-async fn caching_worker(ground: &ClusterFixture, name: &str, more: &[&str]) -> Server {
+pub(super) async fn caching_worker(ground: &ClusterFixture, name: &str, more: &[&str]) -> Server {
     let folder = ground.folder.path().join(name);
     let cache = ["--cache-dir", folder.to_str().unwrap(), "--cache-disk", "1GiB"];
     ground
@@ -19,7 +19,7 @@ async fn caching_worker(ground: &ClusterFixture, name: &str, more: &[&str]) -> S
         .await
 }
 
-async fn until_heard(node: &Server, workers: u64) {
+pub(super) async fn until_heard(node: &Server, workers: u64) {
     while node.counter("braid_data_cache_workers").await != workers {
         tokio::time::sleep(Duration::from_millis(20)).await;
     }

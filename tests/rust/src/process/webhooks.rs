@@ -15,7 +15,9 @@ use super::server::Server;
 use crate::lake::{create_lake, write};
 
 /// Starts an endpoint that responds to the first requests with these statuses, and to all others with 200.
-async fn endpoint(statuses: &'static [u16]) -> (String, mpsc::UnboundedReceiver<(HeaderMap, String)>) {
+pub(super) async fn endpoint(
+    statuses: &'static [u16],
+) -> (String, mpsc::UnboundedReceiver<(HeaderMap, String)>) {
     let ((sender, requests), statuses) =
         (mpsc::unbounded_channel(), Arc::new(std::sync::Mutex::new(statuses.iter())));
     let receive = move |headers, body| async move {

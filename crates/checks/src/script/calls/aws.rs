@@ -1,5 +1,6 @@
 //! The server's side of `aws.s3_client`. The first argument of each call is the list that the client was created with.
 
+use braid_types::erasure::Tombstone;
 use braid_types::{Time, inline};
 use bytes::Bytes;
 use serde_json::{Value, json};
@@ -55,7 +56,7 @@ async fn call_bucket(
         ));
     }
     let key = arguments.text(1)?;
-    refuse_inline_targets(&key, &body)?;
+    check_symlink_targets(&key, &body)?;
     match name {
         "get_object" => {
             let body = bucket.get(&key).await?.map(|response| response.body);
@@ -82,13 +83,21 @@ async fn call_bucket(
 }
 
 /// Scripts for lakeFS take every physical address for one in a bucket.
-fn refuse_inline_targets(key: &str, body: &[u8]) -> Result<(), String> {
-    let is_inline =
-        |line: &[u8]| line.starts_with(inline::PREFIX.as_bytes()) || line == inline::WITHHELD.as_bytes();
-    if key.rsplit('/').next() == Some("symlink.txt") && body.split(|byte| *byte == b'\n').any(is_inline) {
-        return Err("it would name an inline object, which is in no bucket: \
-            use lakefs/catalogexport/symlink_exporter, which copies those"
-            .to_owned());
+fn check_symlink_targets(key: &str, body: &[u8]) -> Result<(), String> {
+    if key.rsplit('/').next() != Some("symlink.txt") {
+        return Ok(());
+    }
+    for line in body.split(|byte| *byte == b'\n').map(String::from_utf8_lossy) {
+        if let Some(Tombstone { time, erasure }) = Tombstone::of_address(&line) {
+            return Err(format!(
+                "it would name an object whose data was erased on {time} (receipt {erasure})"
+            ));
+        }
+        if line.starts_with(inline::PREFIX) || line == inline::WITHHELD {
+            return Err("it would name an inline object, which is in no bucket: \
+                use lakefs/catalogexport/symlink_exporter, which copies those"
+                .to_owned());
+        }
     }
     Ok(())
 }

@@ -6,7 +6,7 @@
 mod delta;
 mod tree;
 
-use braid_types::inline;
+use braid_types::{erasure, inline};
 use mlua::{IntoLua, Result, Variadic};
 
 pub(super) use self::delta::formats;
@@ -18,9 +18,15 @@ use crate::script::runtime::compile;
 const CHECK_LISTING: &str = "exports.check_listing";
 
 pub(super) fn internal(module: &Module<'_>) -> Result<()> {
-    let is_inline =
-        |_: &_, address: String| Ok(address.starts_with(inline::PREFIX) || address == inline::WITHHELD);
-    load(module, "=internal", include_str!("exports/internal.lua"), module.lua.create_function(is_inline)?)
+    let is_in_no_bucket = |_: &_, address: String| {
+        Ok([inline::PREFIX, inline::WITHHELD, erasure::SCHEME].iter().any(|start| address.starts_with(start)))
+    };
+    load(
+        module,
+        "=internal",
+        include_str!("exports/internal.lua"),
+        module.lua.create_function(is_in_no_bucket)?,
+    )
 }
 
 pub(super) fn hive(module: &Module<'_>) -> Result<()> {

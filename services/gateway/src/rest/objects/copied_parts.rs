@@ -64,7 +64,10 @@ pub(crate) async fn copy(
         .call(Service::read_object, StatObject { repository, reference, path: path_of_source })
         .await?;
     let range = range.map(|range| within(&range, source.object.entry.size)).transpose()?;
-    let etag = upload.copy_part(number, &source, range).await.map_err(|error| error.about(path.as_str()))?;
+    let etag = upload
+        .copy_part(&service.service, number, &source, range)
+        .await
+        .map_err(|error| error.about(path.as_str()))?;
     Ok((StatusCode::NO_CONTENT, [(ETAG, format!("\"{etag}\""))]))
 }
 

@@ -66,6 +66,7 @@ pub(crate) async fn read(
             StatObject { repository: at.repository, reference: at.reference, path: at.path },
         )
         .await?;
+    data.refuse_erased()?;
     let answer = Answer::to(&data.object, &parts.headers);
     if answer.status == StatusCode::RANGE_NOT_SATISFIABLE {
         let refusal = ApiError::new(answer.status, "the requested range is outside the object");

@@ -84,8 +84,11 @@ impl ObjectStats {
         }
     }
 
-    /// Replaces the address with a presigned URL.
+    /// Replaces the address with a presigned URL. An erased object has none, and keeps the address that says so.
     pub(crate) fn presigned(self, url: String, expires: Time) -> Self {
+        if url.is_empty() {
+            return self;
+        }
         Self { physical_address: url, physical_address_expiry: Some(expires.seconds), ..self }
     }
 }

@@ -43,7 +43,7 @@ pub struct CheckTotals {
 }
 
 impl Metadata {
-    /// Checks a repository in a store that is not in use, and calls `report` with each fault. Writes nothing.
+    /// Checks a repository in a store that is not in use, and calls `report` with each fault. Writes nothing to the bucket.
     #[boxed]
     pub async fn check_restored(
         &self,
@@ -66,6 +66,7 @@ impl Metadata {
             report(described(fault, namespace, can_rebuild_packs));
         }
         if scope.data {
+            self.service.adopt_erasures(namespace).await?;
             let history = self.service.storage_history(&repository.name).await?;
             let namespaces = Arc::clone(&self.service.namespaces);
             let check = DataCheck::new(namespaces, history, namespace.into(), fsck.entries().await?);

@@ -7,7 +7,8 @@ use std::sync::Arc;
 use braid_catalog::{ChangeKind, CheckResult, HookMode, ListRequest, Listing, Object, Phase, script_data_id};
 use braid_checks::{ACTION_BYTES, ACTIONS_DIRECTORY, Action, Hook, Outcome, Source, refuse_repeated_names};
 use braid_policy::{Action as Right, Resource};
-use braid_types::{Code, CommitId, Error, ObjectPath, PathPrefix, RefExpression, Result};
+use braid_types::erasure::DataRef;
+use braid_types::{Code, CommitId, Error, ObjectPath, PathPrefix, Reason, RefExpression, Result};
 use bytes::Bytes;
 use futures::future::{join_all, try_join_all};
 use tokio::sync::OnceCell;
@@ -160,9 +161,9 @@ impl Run<'_> {
         });
         let load = |object: Object| async move {
             let path = object.path.to_string();
-            // Data that cannot be read now may be a check, so it is no fault of the file.
+            // Data that cannot be read now may be a check, so it is no fault of the file. Erased data never comes back.
             let content = match self.content(&object).await {
-                Err(error) if error.code() == Code::LimitExceeded => {
+                Err(error) if error.code() == Code::LimitExceeded || is_erased(&error) => {
                     return Ok(fault(&path, error.to_string()));
                 }
                 Err(error) if matches!(self.change.phase, Phase::After(_)) && !error.is_retryable() => {
@@ -183,6 +184,11 @@ impl Run<'_> {
             let message = format!("'{path}' has {} bytes; the limit is {ACTION_BYTES}", entry.size);
             return Err(Error::new(Code::LimitExceeded, path.as_str(), message));
         }
+        // Hooks after a change run outside of any request.
+        if matches!(self.change.phase, Phase::After(_)) {
+            self.service.follow_erasures().await?;
+        }
+        self.service.namespaces.erased().check(DataRef::of(namespace, entry), path.as_str())?;
         let key = [namespace.to_string(), entry.address.clone(), entry.checksum.clone()];
         if let Some(content) = files.get(&key) {
             return Ok(content);
@@ -192,8 +198,8 @@ impl Run<'_> {
         Ok(content)
     }
 
-    /// Reads a hook's script from where its action is, and returns the hook with its files. A script that is missing there may
-    /// come with the change, whose ref is `own`.
+    /// Reads a hook's script from where its action is, and returns the hook with its files. A script that is missing or erased
+    /// there may come with the change, whose ref is `own`.
     async fn with_script(
         &self,
         action: &ScriptFile,
@@ -204,7 +210,9 @@ impl Run<'_> {
         let Some(source) = hook.source() else { return Ok((Ok(hook), files)) };
         let Source::Path(path) = source.clone() else { return Ok((Ok(hook), files)) };
         let mut script = Box::pin(self.script(action, &action.at, &path)).await;
-        if action.at != own && script.as_ref().is_err_and(|error| error.code() == Code::ObjectNotFound) {
+        if action.at != own
+            && script.as_ref().is_err_and(|error| error.code() == Code::ObjectNotFound || is_erased(error))
+        {
             script = Box::pin(self.script(action, own, &path)).await;
         }
         let hook = match script {
@@ -284,6 +292,10 @@ fn add_version(selected: &mut Vec<Vec<Selected>>, new: Selected) {
         Some(versions) => versions.push(new),
         None => selected.push(vec![new]),
     }
+}
+
+fn is_erased(error: &Error) -> bool {
+    error.reason() == Some(Reason::Erased)
 }
 
 fn named(commit: Option<CommitId>) -> String {

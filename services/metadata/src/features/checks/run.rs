@@ -182,7 +182,8 @@ impl<'a> Run<'a> {
     pub(super) async fn read(&self, object: &Object, range: Range<u64>) -> Result<Bytes> {
         let (stores, namespace) = (Arc::clone(&self.service.stores), Arc::clone(&object.namespace));
         let history = self.service.storage_history(&self.change.repository.name).await?;
-        let data = ObjectData::new(stores, namespace, history, convert::object(object.clone()), Bytes::new());
+        let shown = convert::object(object.clone(), &self.service.namespaces.erased());
+        let data = ObjectData::new(stores, namespace, history, shown, Bytes::new());
         data.bytes(range).await.map_err(|error| error.about(object.path.as_str()))
     }
 }

@@ -4,13 +4,17 @@ use std::sync::Arc;
 
 use braid_catalog::{Catalog, RepositoryRecord, WatchRequest};
 use braid_types::{ObjectPath, Result};
-use braid_wire::{Event, Object};
+use braid_wire::Event;
 use futures::stream::{self, BoxStream};
 use futures::{StreamExt, TryStreamExt};
+
+use crate::convert;
+use crate::storage::namespaces::Namespaces;
 
 /// Watches a repository.
 pub(crate) async fn events(
     catalog: &Catalog,
+    namespaces: Arc<Namespaces>,
     repository: RepositoryRecord,
     request: WatchRequest,
 ) -> Result<BoxStream<'static, Result<Event>>> {
@@ -21,7 +25,7 @@ pub(crate) async fn events(
         .try_flatten();
     let resolve = move |event: braid_types::Event| {
         let path = ObjectPath::existing(&event.path).ok();
-        event.map(|entry| Some(Object::resolved(path.clone()?, entry, &namespace)))
+        event.map(|entry| Some(convert::entry(path.clone()?, entry, &namespace, &namespaces.erased())))
     };
     Ok(events.map_ok(resolve).boxed())
 }

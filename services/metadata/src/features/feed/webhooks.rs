@@ -8,12 +8,15 @@ use std::sync::Arc;
 
 use braid_auth::ServerBindings;
 use braid_catalog::WebhookHandle;
+use braid_types::erasure::{DataRef, ErasedData};
 use braid_types::{Code, DeadLetter, Error, Result};
 use braid_wire::ReadDeadLetters;
 use futures::{Stream, TryFutureExt};
+use serde_json::Value;
 
 use self::delivery::Delivery;
 use crate::service::Service;
+use crate::storage::namespaces::Namespaces;
 
 pub(crate) use sender::{WebhookSender, unanswered};
 
@@ -28,6 +31,7 @@ impl Service {
             handle,
             Arc::clone(self.webhooks()),
             Arc::clone(&self.keys),
+            Arc::clone(&self.namespaces),
             Arc::clone(&self.random),
         )
         .run(self.catalog.clone(), self.shutdown.draining.clone());
@@ -61,6 +65,7 @@ fn is_deleted(error: &Error) -> bool {
 /// Returns the dead letters of a webhook, each after the requested action was applied to it.
 pub(crate) fn dead_letters(
     sender: Arc<WebhookSender>,
+    namespaces: Arc<Namespaces>,
     bindings: ServerBindings,
     handle: WebhookHandle,
     &ReadDeadLetters { redeliver, discard, .. }: &ReadDeadLetters,
@@ -68,6 +73,7 @@ pub(crate) fn dead_letters(
     async_stream::try_stream! {
         let mut last = 0;
         while let Some((number, mut letter)) = handle.dead_letter_after(last).await? {
+            hide_erased(&mut letter.body, &handle.repository.storage_namespace, &namespaces.erased());
             if redeliver {
                 letter.error = sender.send(&bindings, &handle, &letter.id, &letter.body).await.err().map(|failure| failure.reason);
             }
@@ -76,6 +82,22 @@ pub(crate) fn dead_letters(
             }
             last = number;
             yield letter;
+        }
+    }
+}
+
+/// Replaces the addresses in a stored CloudEvent whose data has been erased since.
+fn hide_erased(body: &mut String, namespace: &str, erased: &ErasedData) {
+    let Ok(mut event) = serde_json::from_str::<Value>(body) else { return };
+    let find = |object: &Value| {
+        let address = object["physical_address"].as_str()?;
+        let data = DataRef::at(address, object["size"].as_u64()?, object["checksum"].as_str()?);
+        erased.find(DataRef { namespace, ..data })
+    };
+    for side in ["old", "new"] {
+        if let Some(tombstone) = find(&event["data"][side]) {
+            event["data"][side]["physical_address"] = tombstone.address().into();
+            *body = event.to_string();
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The check that the data of entries exists in the object store, and is what they have recorded.
+//! The check that the data of entries exists in the object store, and is what they have recorded. Erased data is skipped.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -7,6 +7,7 @@ use braid_boxed::boxed;
 use braid_cache::{DataError, StoredData};
 use braid_catalog::{EntryBatch, EntryScan};
 use braid_objects::ObjectError;
+use braid_types::erasure::DataRef;
 use braid_types::integrity::{Recorded, StorageHistory, is_etag_of};
 use braid_types::{Entry, Result, inline};
 use futures::{StreamExt, TryStreamExt, stream};
@@ -79,14 +80,19 @@ impl DataCheck {
         if self.seen.len() > REMEMBERED {
             self.seen.clear();
         }
+        let erased = self.namespaces.erased();
         self.pending.entries.retain(|(_, entry)| {
             !entry.address.starts_with(inline::PREFIX)
+                && erased.find(DataRef::of(&self.namespace, entry)).is_none()
                 && self.seen.insert((entry.address.clone(), entry.size, entry.checksum.clone()))
         });
     }
 
     async fn check(&self, path: String, entry: Entry) -> Result<CheckedObject> {
-        let fault = self.problem_of(&entry).await?.map(|problem| DataFault {
+        let problem = self.problem_of(&entry).await?;
+        // An erasure may have overtaken the check.
+        let is_erased = self.namespaces.erased().find(DataRef::of(&self.namespace, &entry)).is_some();
+        let fault = problem.filter(|_| !is_erased).map(|problem| DataFault {
             address: Recorded::of(&entry, &self.namespace).address,
             what: format!("the data of '{path}' {problem} (at '{}')", self.pending.reference),
         });

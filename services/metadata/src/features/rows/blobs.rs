@@ -8,6 +8,7 @@ use braid_boxed::boxed;
 use braid_objects::Stores;
 use braid_preview::{Blob, DataFile, Delete, Format, RowSet};
 use braid_types::Result;
+use braid_types::erasure::DataRef;
 use braid_types::integrity::StorageHistory;
 use bytes::Bytes;
 use futures::future::try_join_all;
@@ -16,6 +17,7 @@ use super::side::{Deletion, Input, RowFile, Side};
 use crate::convert;
 use crate::data::ObjectData;
 use crate::features::tables::TableFiles;
+use crate::storage::namespaces::Namespaces;
 
 /// The memory that describing one file takes.
 pub(super) const FILE_MEMORY: u64 = 1 << 10;
@@ -30,6 +32,7 @@ const KEPT: usize = 3 * AT_ONCE;
 #[derive(Clone)]
 pub(super) struct Reader {
     pub(super) stores: Arc<dyn Stores>,
+    pub(super) namespaces: Arc<Namespaces>,
     pub(super) tables: Arc<TableFiles>,
     pub(super) namespace: Arc<str>,
     pub(super) history: StorageHistory,
@@ -51,8 +54,8 @@ impl Reader {
             return self.tables.fetch_range(&self.namespace, (&input.name, input.size), range).await;
         };
         let (stores, namespace) = (Arc::clone(&self.stores), Arc::clone(&self.namespace));
-        let data =
-            ObjectData::new(stores, namespace, self.history, convert::object(object.clone()), Bytes::new());
+        let object = convert::object(object.clone(), &self.namespaces.erased());
+        let data = ObjectData::new(stores, namespace, self.history, object, Bytes::new());
         data.bytes(range).await.map_err(|error| error.about(&input.name))
     }
 
@@ -125,6 +128,15 @@ impl Blobs {
         input.obstacle.map_or(Ok(()), Err)?;
         self.inputs.push(input.clone());
         Ok(Blob { id: self.inputs.len() - 1, name: input.name.clone(), size: input.size })
+    }
+
+    /// Fails if one of the files was erased.
+    pub(super) fn refuse_erased(&self) -> Result<()> {
+        let erased = self.reader.namespaces.erased();
+        self.inputs.iter().try_for_each(|Input { name, object, .. }| match object {
+            Some(object) => erased.check(DataRef::of(&object.namespace, &object.entry), name),
+            None => self.reader.tables.refuse_erased_file(&self.reader.namespace, name),
+        })
     }
 
     /// Returns the most memory that reads take at a time.

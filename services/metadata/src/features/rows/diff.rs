@@ -163,6 +163,7 @@ impl RowComparison {
         let mut blobs = Blobs::new(source.reader.clone());
         let [before, after] =
             plan.sides.each_ref().map(|side| blobs.add_side(side, plan.columns_of.as_ref()));
+        blobs.refuse_erased()?;
         let key = if job.key.is_empty() { plan.own_key() } else { job.key.clone() };
         let job = DiffJob {
             before,

@@ -99,6 +99,8 @@ impl Service {
     }
 
     async fn decode_page(&self, path: &str, job: Job, blobs: Blobs, limits: Limits) -> Result<Table> {
+        // The page may have been cached before an erasure.
+        blobs.refuse_erased()?;
         let (key, status) = (digest(&job, &blobs), Mutex::new(Status::default()));
         if let Some(known) = self.decoders().known_pages.get(&key) {
             return Ok(known);

@@ -66,6 +66,7 @@ impl Service {
             [path.as_str(), ""].map(|prefix| Sight::new(&caller.principal.rights, repository, refs, prefix));
         let reader = Reader {
             stores: Arc::clone(&self.stores),
+            namespaces: Arc::clone(&self.namespaces),
             tables: Arc::clone(self.tables()),
             namespace: lookup.namespace(),
             history: self.storage_history(repository).await?,
@@ -275,7 +276,7 @@ impl Tree for ListedTree<'_> {
         Ok(found.take(limit).map(|(path, object)| (path.clone(), object.entry.clone())).collect())
     }
 
-    async fn read(&self, _: &str, entry: &Entry) -> Result<Bytes> {
-        self.reader.tables.read_object(&self.reader.namespace, self.reader.history, entry).await
+    async fn read(&self, path: &str, entry: &Entry) -> Result<Bytes> {
+        self.reader.tables.read_at_path(&self.reader.namespace, self.reader.history, path, entry).await
     }
 }

@@ -87,6 +87,18 @@ def test_a_cleaned_and_vacuumed_table(lake: ScriptedLake, store: Store, tmp_path
     assert store.delta_table(uri).version() == 2
 
 
+def test_erased_files_of_old_versions_do_not_stop_an_export(lake: ScriptedLake, store: Store, tmp_path: Path) -> None:
+    for number, day in enumerate("aab"):
+        append(tmp_path, [number], day)
+    DeltaTable(tmp_path).delete("day = 'a'")
+    upload(lake, tmp_path)
+    lake.run("erase LAKE --prefix tables/t/day=a/ --reason leak --yes")
+    lake.output(example("delta_lake_S3_export"), **arguments(lake))
+    uri = f"{lake.export_uri()}sales"
+    assert rows(store, uri) == [(2, "b")]
+    assert any("erased://" in lake.with_paths(data) for data in store.objects(uri).values())
+
+
 @pytest.mark.parametrize("has_checkpoint", [False, True])
 def test_deleted_rows_stay_deleted(lake: ScriptedLake, store: Store, tmp_path: Path, has_checkpoint: bool) -> None:
     append(tmp_path, [0, 1, 2], "a", configuration={"delta.enableDeletionVectors": "true"})

@@ -130,6 +130,12 @@ def test_the_example_keeps_manifests_up_to_date(both: list[ScriptedLake], store:
         assert manifests == {"y=1/symlink.txt": "<t/y=1/a>\n<t/y=1/b>", "y=3/symlink.txt": "<t/y=3/a>"}
 
 
+def test_the_example_cannot_name_an_erased_object(lake: ScriptedLake) -> None:
+    create(lake, ["a"])
+    lake.run("erase LAKE t/a --reason leak --yes")
+    assert "was erased on" in lake.failure(example("s3_hive_manifest_exporter"), sources=["t/"], **EXAMPLE)
+
+
 def test_the_example_cannot_name_an_inline_object(lake: ScriptedLake) -> None:
     lake.run("repo options LAKE --inline-limit")
     create(lake, ["a"])

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::fmt::Display;
 
 use braid_tables::delta::{Locations, Log, NamedFiles};
+use braid_types::erasure;
 use futures::executor::block_on;
 use mlua::{Error, Function, Lua, LuaString, Result, Table};
 use serde_json::{Value, json};
@@ -78,6 +79,12 @@ fn locate(tree: &ScriptTree, versions: &BTreeMap<u64, Table>, export: &Table) ->
         (export.get::<Function>("address_of")?, export.get::<Function>("transform")?);
     let mut uris = BTreeMap::new();
     for (name, entry) in block_on(named.find(tree, &tree.directory)).map_err(refused)? {
+        // Old versions may name an erased file until the next vacuum. Only their readers fail, and they see why.
+        if entry.address.starts_with(erasure::SCHEME) {
+            let uri = Locations::uri_of(&format!("{}/{name}", entry.address));
+            uris.insert(name, uri);
+            continue;
+        }
         let address: String = address_of.call((format!("{}{name}", tree.directory), entry.address))?;
         uris.insert(name, transform.call(Locations::uri_of(&address))?);
     }

@@ -1,5 +1,5 @@
 -- What the exporters share. The names up to `get_storage_uri_prefix` are lakeFS's, with its spelling.
-local internal, is_inline = ...
+local internal, is_in_no_bucket = ...
 local hex = require("encoding/hex")
 local json = require("encoding/json")
 local lakefs = require("lakefs")
@@ -95,8 +95,9 @@ function internal.destination(base, event, write)
   function destination.put(name, data) write(location.bucket, location.key .. name, data) end
 
   -- An inline object is in no bucket, so it is copied. It keeps its suffix, by which readers know its compression.
+  -- The read of an erased object fails, and names its receipt.
   function destination.address_of(object, address)
-    if not is_inline(address) then return address end
+    if not is_in_no_bucket(address) then return address end
     local suffix = string.match(object, "%.[%w.]*$") or ""
     local name = "_inline/" .. hex.encode(sha256.digest(object)) .. suffix
     local status, body = lakefs.get_object(event.repository_id, event.commit_id, object)

@@ -17,8 +17,10 @@ use tokio_util::sync::CancellationToken;
 
 use super::retries::{DEFAULT_ATTEMPTS, pause};
 use super::sender::WebhookSender;
+use crate::convert::hide_erased;
 use crate::features::feed::events::events;
 use crate::permissions::{VisibleEvents, authorize};
+use crate::storage::namespaces::Namespaces;
 
 /// Minimum interval between saves of the progress. During a pause it is saved at least every `RENEWAL`.
 const SAVE_INTERVAL: Duration = Duration::from_secs(1);
@@ -28,6 +30,7 @@ pub(super) struct Delivery {
     handle: WebhookHandle,
     sender: Arc<WebhookSender>,
     keys: Arc<Keys>,
+    namespaces: Arc<Namespaces>,
     random: Arc<dyn Random>,
     from: WatchFrom,
     /// The bindings of hosts, and when they were read.
@@ -48,9 +51,10 @@ impl Delivery {
         handle: WebhookHandle,
         sender: Arc<WebhookSender>,
         keys: Arc<Keys>,
+        namespaces: Arc<Namespaces>,
         random: Arc<dyn Random>,
     ) -> Self {
-        Self { handle, sender, keys, random, from: WatchFrom::Latest, bindings: None }
+        Self { handle, sender, keys, namespaces, random, from: WatchFrom::Latest, bindings: None }
     }
 
     /// Takes the lease, and delivers until `stop`.
@@ -77,7 +81,8 @@ impl Delivery {
             from: self.from.clone(),
             ..WatchRequest::default()
         };
-        let mut events = events(catalog, self.handle.repository.clone(), request).await?;
+        let mut events =
+            events(catalog, Arc::clone(&self.namespaces), self.handle.repository.clone(), request).await?;
         let (mut saved, mut error) = (Instant::now(), None);
         while let Some(event) = events.try_next().await? {
             // Save before sending: a webhook that was deleted during the wait must not get the event.
@@ -145,6 +150,9 @@ impl Delivery {
             let Some(event) = event.filter(|event| event.kind != EventKind::FeedCheckpoint) else {
                 return Ok(None);
             };
+            // The data may have been erased since the last attempt.
+            let namespace = &self.handle.repository.storage_namespace;
+            let event = event.map(|object| Some(hide_erased(object, namespace, &self.namespaces.erased())));
             let (id, body) = (event_id(&event), cloud_event(&repository, &event).to_string());
             let bindings = self.bindings().await?;
             let Err(failure) = self.sender.send(&bindings, &self.handle, &id, &body).await else {

@@ -73,9 +73,9 @@ impl Tree for LogTree<'_> {
         Ok(found)
     }
 
-    async fn read(&self, _: &str, entry: &Entry) -> Result<Bytes> {
+    async fn read(&self, path: &str, entry: &Entry) -> Result<Bytes> {
         let reader = &self.source.reader;
-        reader.tables.read_object(&reader.namespace, reader.history, entry).await
+        reader.tables.read_at_path(&reader.namespace, reader.history, path, entry).await
     }
 }
 
