@@ -3,6 +3,7 @@
 mod checkpoint;
 mod comparison;
 mod contents;
+mod current_files;
 mod definition;
 mod divergence;
 mod draft;
@@ -29,6 +30,7 @@ mod tests;
 
 pub use self::checkpoint::{read_checkpoint, write_checkpoint};
 pub use self::contents::{VersionSummary, table_name};
+pub use self::current_files::FileUse;
 pub use self::export::{Locations, NamedFiles};
 pub use self::file_action::FileAction;
 pub use self::log::{Log, Tree};

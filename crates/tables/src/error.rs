@@ -2,7 +2,7 @@
 
 use std::fmt::Display;
 
-use braid_types::{Code, Error};
+use braid_types::{Code, Error, Reason};
 
 /// The subject of an error about the memory budget.
 const MEMORY: &str = "memory budget";
@@ -39,7 +39,7 @@ pub fn is_out_of_memory(error: &Error) -> bool {
 
 /// Puts a subject before an error's message.
 pub(crate) fn about(subject: impl Display, error: &Error) -> Error {
-    if error.code() == Code::Busy || is_out_of_memory(error) {
+    if error.code() == Code::Busy || error.reason() == Some(Reason::Erased) || is_out_of_memory(error) {
         return error.clone();
     }
     Error::new(error.code(), error.subject(), format!("{subject} {error}"))

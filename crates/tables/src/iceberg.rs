@@ -29,7 +29,7 @@ mod tests;
 pub use contents::{Difference, Size, compare, count_rows, measure};
 pub use create::{NewTable, NewView};
 pub use file_changes::Files;
-pub use manifest::data_files;
+pub use manifest::{data_files, sized_data_files};
 pub use manifest_list::{manifests, sized_manifests};
 pub use merge::{Merged, MergedVersion, differ, merge};
 pub use metadata::{Commit, Metadata};

@@ -9,4 +9,5 @@ pub(crate) mod list_objects;
 mod open;
 pub(crate) mod staged_diff;
 pub(crate) mod stat;
+pub(crate) mod table_directories;
 pub(crate) mod warm;

@@ -70,6 +70,18 @@ pub fn data_files(file: &[u8]) -> Result<Vec<String>> {
     Manifest::read(file)?.files().map(|file| Ok(file?.path.to_owned())).collect()
 }
 
+/// As [`data_files`], with the size in bytes of each whole file.
+pub fn sized_data_files(file: &[u8]) -> Result<Vec<(String, u64)>> {
+    let manifest = Manifest::read(file)?;
+    let mut files = Vec::new();
+    for file in manifest.files() {
+        let file = file?;
+        let bytes = manifest.field(&file, BYTES).long().unwrap_or(file.bytes);
+        files.push((file.path.to_owned(), u64::try_from(bytes).unwrap_or(0)));
+    }
+    Ok(files)
+}
+
 impl Manifest {
     pub(crate) fn read(file: &[u8]) -> Result<Self> {
         Container::read(file).map(Self)

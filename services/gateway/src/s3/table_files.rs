@@ -78,8 +78,8 @@ fn failed(error: impl Into<DataError>, key: &str) -> S3Error {
 }
 
 /// Converts the error of a read. A file that its table needs is lost, which is not the same as no such key.
-async fn unread(file: &TableObject, error: ObjectError, key: &str) -> S3Error {
-    if matches!(error, ObjectError::NotFound { .. })
+async fn unread(file: &TableObject, error: DataError, key: &str) -> S3Error {
+    if matches!(error, DataError::Store(ObjectError::NotFound { .. }))
         && let Err(error) = file.check_absent().await
     {
         return s3_error(&error);
@@ -248,6 +248,7 @@ impl TableS3 {
     ) -> S3Result<S3Response<CreateMultipartUploadOutput>> {
         let file =
             self.open(&request, (&request.input.bucket, &request.input.key), FileAccess::Write).await?;
+        file.refuse_erased().map_err(|error| s3_error(&error))?;
         let upload_id = Some(file.start_upload().await.map_err(|error| failed(error, &request.input.key))?);
         let (bucket, key) = (Some(request.input.bucket), Some(request.input.key));
         Ok(S3Response::new(CreateMultipartUploadOutput { bucket, key, upload_id, ..Default::default() }))
@@ -256,6 +257,7 @@ impl TableS3 {
     async fn put_part(&self, request: S3Request<UploadPartInput>) -> S3Result<S3Response<UploadPartOutput>> {
         let file =
             self.open(&request, (&request.input.bucket, &request.input.key), FileAccess::Write).await?;
+        file.refuse_erased().map_err(|error| s3_error(&error))?;
         let S3Request { input, headers, trailing_headers, .. } = request;
         let (source, outcome) =
             source(Incoming::new(input.body, input.content_length, headers, trailing_headers))?;

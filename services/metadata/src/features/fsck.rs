@@ -9,7 +9,7 @@ use braid_boxed::boxed;
 use braid_catalog::{CommitTables, Fsck, FsckEvent, FsckRequest, Object};
 use braid_tables::delta::{Log, table_name};
 use braid_types::integrity::StorageHistory;
-use braid_types::{Code, FsckProgress, Result};
+use braid_types::{Code, FsckProgress, Reason, Result};
 use braid_wire::{self as wire, FaultSubject};
 
 use self::data::DataCheck;
@@ -86,6 +86,7 @@ impl FsckWithTables {
             Err(error) if error.is_retryable() => return Err(error),
             // Its size is no damage, and no version is missing if its log was read that far.
             Err(error) if error.code() == Code::LimitExceeded => Vec::new(),
+            Err(error) if error.reason() == Some(Reason::Erased) => Vec::new(),
             Err(error) => vec![format!("cannot be read: {error}")],
         };
         for fault in faults {

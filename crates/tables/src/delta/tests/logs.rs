@@ -1,7 +1,7 @@
 //! Checkpoints, cleaned logs and damaged ones.
 
 use super::*;
-use crate::delta::FileAction;
+use crate::delta::{FileAction, FileUse};
 
 #[test]
 fn a_source_that_continues_the_log_is_taken_with_its_upkeep() {
@@ -138,4 +138,27 @@ fn a_checkpoint_has_no_statistics_of_removed_files_and_is_left_to_writers_that_w
     assert!(
         !merged(json!({"delta.checkpoint.writeStatsAsStruct": "true"})).log_names().contains("checkpoint")
     );
+}
+
+#[test]
+fn a_file_with_hidden_rows_is_needed_with_its_deletion_vector() {
+    let mut hidden = file("add", "a1", true);
+    hidden["add"]["deletionVector"] = json!({"storageType": "u", "pathOrInlineDv": "0".repeat(20)});
+    let table = Commit::table().append("a1 a%202").checkpoint().rewrite("a0", "s3a://lake/main/t/a3", true);
+    let table = table.commit(&[file("remove", "a1", true), hidden]);
+    let mut needed = BTreeSet::new();
+    now(table.log().unwrap().for_each_file(&mut |path, usage| {
+        needed.extend((usage == FileUse::Needed).then(|| path.to_owned()));
+    }))
+    .unwrap();
+    let vector = "t/deletion_vector_00000000-0000-0000-0000-000000000000.bin";
+    assert_eq!(Vec::from_iter(needed), ["t/a 2.parquet", "t/a1.parquet", "t/a3.parquet", vector]);
+}
+
+#[test]
+fn the_files_of_a_table_with_an_unknown_feature_are_not_guessed() {
+    let protocol = json!({"protocol": {"minReaderVersion": 3, "readerFeatures": ["future"]}});
+    let table = Commit::table().commit(&[protocol]);
+    let error = now(table.log().unwrap().for_each_file(&mut |_, _| {})).unwrap_err();
+    assert!(error.message().contains("'future'"), "{error}");
 }

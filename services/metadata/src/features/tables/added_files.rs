@@ -9,7 +9,8 @@ use braid_boxed::boxed;
 use braid_policy::{Action, Resource};
 use braid_tables::Stamp;
 use braid_tables::iceberg::{self, Copies, TableMetadata, canonical_uri};
-use braid_types::{Code, Error, IdentityHasher, ObjectPath, RefExpression, Result};
+use braid_types::erasure::DataRef;
+use braid_types::{Code, Error, IdentityHasher, ObjectPath, Reason, RefExpression, Result};
 use braid_wire::StatObject;
 use futures::future::try_join_all;
 
@@ -48,7 +49,11 @@ fn refused(uri: &str, reason: &str) -> Error {
 
 /// A failed condition on an original must not look like a conflict, which clients retry.
 fn unusable(uri: &str, error: Error) -> Error {
-    if error.is_retryable() { error } else { refused(uri, error.message()) }
+    if error.is_retryable() || error.reason() == Some(Reason::Erased) {
+        error
+    } else {
+        refused(uri, error.message())
+    }
 }
 
 fn name_of_copy(path: &str, checksum: &str) -> String {
@@ -153,6 +158,7 @@ impl<'a> AddedFiles<'a> {
             .object_data(StatObject { repository, reference, path })
             .await
             .map_err(|error| unusable(uri, error))?;
+        data.refuse_erased()?;
         let name = name_of_copy(data.object.path.as_str(), &data.object.entry.checksum);
         Ok(Original { uri: uri.to_owned(), data, name })
     }
@@ -185,6 +191,9 @@ impl<'a> AddedFiles<'a> {
         let (reach, Original { uri, data, name }) = (self.reach, original);
         let copy = reach.folder.new_data_file(reach.namespace(), name, &reach.files.stamp());
         let target = BucketLocation::at(&*service.stores, &copy)?;
+        let source = DataRef::of(reach.namespace(), &data.object.entry);
+        let copied = DataRef { namespace: reach.namespace(), ..DataRef::at(&copy, source.size, "") };
+        service.catalog.note_copies(&[source], copied).await?;
         data.copy(&target, None).await.map_err(|error| unusable(uri, error.about(uri)))?;
         Ok((uri.clone(), (copy, data.object.entry.size)))
     }

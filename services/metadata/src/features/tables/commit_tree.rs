@@ -25,7 +25,7 @@ impl Tree for CommitTree<'_> {
         self.commit.entries_between(from, until, limit).await
     }
 
-    async fn read(&self, _: &str, entry: &Entry) -> Result<Bytes> {
-        self.files.read_object(self.commit.namespace(), self.history, entry).await
+    async fn read(&self, path: &str, entry: &Entry) -> Result<Bytes> {
+        self.files.read_at_path(self.commit.namespace(), self.history, path, entry).await
     }
 }

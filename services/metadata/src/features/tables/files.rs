@@ -10,6 +10,7 @@ use braid_memory_cache::{Cache, CacheBuilder};
 use braid_objects::PutOptions;
 use braid_tables::iceberg::{Metadata, Size, canonical_uri};
 use braid_tables::{FILE_BYTES, Kind, Stamp};
+use braid_types::erasure::DataRef;
 use braid_types::integrity::{Recorded, StorageHistory};
 use braid_types::{AddressType, Clock, Code, Entry, Error, Random, Result, inline};
 use bytes::Bytes;
@@ -33,7 +34,7 @@ pub(crate) struct TableFiles {
     /// By URI. Files never change.
     pub(super) cached: Cache<String, Bytes>,
     pub(super) names: NameCaches,
-    /// The sizes of versions of tables, by the URIs of their metadata files.
+    /// The sizes of versions of tables, by the URIs of their metadata files, and those of their erased files.
     pub(super) sizes: Cache<String, Size>,
 }
 
@@ -91,6 +92,7 @@ impl TableFiles {
 
     /// Reads a file that has no entry from the store.
     pub(crate) async fn fetch(&self, namespace: &str, address: &str) -> Result<Bytes> {
+        self.refuse_erased_file(namespace, &whole_address(namespace, &canonical_uri(address)))?;
         let Location { store, key } = self.locate(namespace, address)?;
         let file =
             StoredData::read_file(store, &key, FILE_BYTES).await.map_err(|error| error.about(address))?;
@@ -104,10 +106,12 @@ impl TableFiles {
         (uri, size): (&str, u64),
         range: Range<u64>,
     ) -> Result<Bytes> {
+        self.refuse_erased_file(namespace, uri)?;
         let Location { store, key } = self.locate(namespace, uri)?;
         let part = (range != (0..size)).then(|| range.into());
         let (found, body) =
             StoredData::stream_file(store, &key, part).await.map_err(|error| error.about(uri))?;
+        self.refuse_erased_import(namespace, uri, &found)?;
         if found.size != size {
             let message = format!("'{uri}' has {} bytes, but its table records {size}", found.size);
             return Err(Error::new(Code::Corrupt, uri, message));
@@ -118,7 +122,7 @@ impl TableFiles {
     /// Reads a file that has no entry from memory or the store.
     pub(super) async fn read(&self, namespace: &str, uri: &str) -> Result<Bytes> {
         if let Some(file) = self.cached.get(uri) {
-            return Ok(file);
+            return self.refuse_erased_file(namespace, uri).map(|()| file);
         }
         let file = self.fetch(namespace, uri).await?;
         self.cached.insert(uri.to_owned(), file.clone());
@@ -136,12 +140,14 @@ impl TableFiles {
     }
 
     /// Reads the data of any entry.
-    pub(crate) async fn read_object(
+    pub(crate) async fn read_at_path(
         &self,
         namespace: &str,
         history: StorageHistory,
+        path: &str,
         entry: &Entry,
     ) -> Result<Bytes> {
+        self.namespaces.erased().check(DataRef::of(namespace, entry), path)?;
         if let Some(data) = inline::data(&entry.address) {
             return Ok(data.into());
         }

@@ -19,7 +19,7 @@ const RANDOM_BYTES: usize = 12;
 const SIGNATURE_BYTES: usize = 10;
 
 /// The folder of a table, by its key in the storage namespace, without a slash at the end.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub(crate) struct TableFolder(String);
 
 /// The table that a folder is made for.

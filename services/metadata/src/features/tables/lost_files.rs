@@ -1,4 +1,4 @@
-//! Finds the files that an Iceberg table names and the store lacks. Caches are bypassed.
+//! Finds the files that an Iceberg table names and the store lacks. Caches are bypassed, and an erased file is not lost.
 
 use std::collections::HashSet;
 
@@ -108,7 +108,11 @@ impl Walk<'_> {
     }
 
     async fn look_up(&mut self, mut uris: Vec<String>) -> Result<()> {
-        uris.retain(|uri| (self.is_within)(uri) && self.search.data.insert(uri));
+        uris.retain(|uri| {
+            (self.is_within)(uri)
+                && self.files.tombstone(self.namespace, uri).is_none()
+                && self.search.data.insert(uri)
+        });
         self.search.checked += uris.len() as u64;
         for uris in uris.chunks(LOOKUPS_AT_ONCE) {
             let lookups: Vec<_> = uris.iter().map(|uri| exists(self.files, self.namespace, uri)).collect();

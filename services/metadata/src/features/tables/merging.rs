@@ -78,12 +78,13 @@ impl delta::Tree for SideTree<'_> {
         self.merging.merge.list(self.side, self.commits_ago, [from, until], limit).await
     }
 
-    async fn read(&self, _: &str, entry: &Entry) -> Result<Bytes> {
+    async fn read(&self, path: &str, entry: &Entry) -> Result<Bytes> {
         let Merging { files, merge, namespace, history, .. } = self.merging;
         if let Some(file) = merge.unwritten.get(&entry.address) {
             return Ok(file);
         }
-        files.read_object(namespace, *history.get_or_try_init(|| merge.storage_history()).await?, entry).await
+        let history = *history.get_or_try_init(|| merge.storage_history()).await?;
+        files.read_at_path(namespace, history, path, entry).await
     }
 }
 

@@ -229,6 +229,7 @@ impl TableFiles {
     }
 
     async fn read_without_caching(&self, namespace: &str, uri: &str, size: u64) -> Result<Bytes> {
+        self.refuse_erased_file(namespace, uri)?;
         if let Some(file) = self.cached.get(uri) {
             return Ok(file);
         }

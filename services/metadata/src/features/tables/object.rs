@@ -50,7 +50,7 @@ impl TableObject {
             return Ok(());
         }
         // Writers ask for each file before they create it.
-        if !self.exists().await? {
+        if reach.files.tombstone(reach.namespace(), uri).is_none() && !self.exists().await? {
             return Err(Error::new(Code::ObjectNotFound, uri, format!("there is no file '{uri}'")));
         }
         if reach.beyond(beyond, Search::Full).await?.is_empty() {
@@ -81,10 +81,16 @@ impl TableObject {
                 format!("the name '{uri}' is reserved for the files that Braid writes: choose another");
             return Err(Error::new(Code::PermissionDenied, uri, message));
         }
+        self.refuse_erased()?;
         let is_taken = reach.catalog.is_table_file_claimed(&reach.repository.id, key).await?
             || reach.is_needed(uri).await?;
         // The write itself cannot replace a file that exists.
         if is_taken && !self.exists().await? { Err(self.lost()) } else { Ok(()) }
+    }
+
+    /// Refuses a file that was erased. Its name is never free again.
+    pub fn refuse_erased(&self) -> Result<()> {
+        self.reach.files.refuse_erased_file(self.reach.namespace(), &self.uri)
     }
 
     fn lost(&self) -> Error {
@@ -100,9 +106,26 @@ impl TableObject {
     }
 
     /// Returns its size, time and entity tag.
+    ///
+    /// The response to HEAD has no room for a message. So an erased file has the size that its table records, and a reader
+    /// goes on to the request that tells it why it fails.
     #[boxed]
-    pub async fn head(&self) -> Result<ObjectMeta, ObjectError> {
-        self.opened_for(FileAccess::Read)?.head(&self.key).await
+    pub async fn head(&self) -> Result<ObjectMeta, DataError> {
+        let Self { key, uri, reach, .. } = self;
+        let store = self.opened_for(FileAccess::Read)?;
+        let Some(tombstone) = reach.files.tombstone(reach.namespace(), uri) else {
+            return Ok(store.head(key).await?);
+        };
+        let erased = || DataError::Refused(tombstone.error(uri));
+        let size =
+            reach.files.erased_size(reach.namespace(), reach.loaded.as_ref().ok_or_else(erased)?, uri).await;
+        Ok(ObjectMeta {
+            key: key.clone(),
+            size: size.map_err(DataError::Refused)?.ok_or_else(erased)?,
+            etag: tombstone.erasure.to_string(),
+            last_modified: tombstone.time.seconds,
+            content_type: None,
+        })
     }
 
     /// Streams it, or a range of it.
@@ -110,8 +133,15 @@ impl TableObject {
     pub async fn read(
         &self,
         range: Option<ByteRange>,
-    ) -> Result<(ObjectMeta, ByteStream<ObjectError>), ObjectError> {
-        StoredData::stream_file(Arc::clone(self.opened_for(FileAccess::Read)?), &self.key, range).await
+    ) -> Result<(ObjectMeta, ByteStream<ObjectError>), DataError> {
+        let store = Arc::clone(self.opened_for(FileAccess::Read)?);
+        self.refuse_erased().map_err(DataError::Refused)?;
+        let (found, body) = StoredData::stream_file(store, &self.key, range).await?;
+        self.reach
+            .files
+            .refuse_erased_import(self.reach.namespace(), &self.uri, &found)
+            .map_err(DataError::Refused)?;
+        Ok((found, body))
     }
 
     /// Lists the files in reach that have it as their prefix. Keys and `after` are what follows the prefix.
@@ -213,6 +243,7 @@ impl TableObject {
     /// Creates it from parts, unless it exists. Returns its entity tag.
     #[boxed]
     pub async fn complete_upload(&self, upload: &str, parts: &[(u16, String)]) -> Result<String, DataError> {
+        self.refuse_erased().map_err(DataError::Refused)?;
         if self.exists().await.map_err(DataError::Refused)? {
             return Err(ObjectError::AlreadyExists { key: self.key.clone() }.into());
         }

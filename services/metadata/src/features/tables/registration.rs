@@ -44,6 +44,7 @@ impl Service {
         let stored = store.list_all(&key).await.map_err(|error| error.about(&prefix))?;
         let stored: HashSet<_> = stored.into_iter().map(|file| whole_address(namespace, &file.key)).collect();
         let check = |file: &str| match canonical_uri(file) {
+            file if self.tables().tombstone(namespace, &file).is_some() => Ok(()),
             file if file.starts_with(&prefix) && !stored.contains(&*file) => {
                 Err(unregistered(&uri, &format!("it is garbage, and its file '{file}' has been deleted")))
             }

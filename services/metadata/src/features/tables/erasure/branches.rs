@@ -1,0 +1,125 @@
+//! The branches whose tables an erasure must keep readable, and the errors that name them.
+
+use braid_boxed::boxed;
+use braid_catalog::{DataVersion, Names, Object, ObjectLookup, PageRequest, RepositoryRecord};
+use braid_tables::delta::Tree;
+use braid_types::erasure::DataRef;
+use braid_types::{BranchName, Code, Entry, Error, ObjectPath, RefExpression, Result};
+use bytes::Bytes;
+
+use crate::service::Service;
+
+/// Number of objects that are listed at once.
+pub(super) const PAGE: usize = 1000;
+
+/// All branches of a repository.
+#[derive(Clone, Copy)]
+pub(super) struct Branches<'a> {
+    pub(super) service: &'a Service,
+    pub(super) repository: &'a RepositoryRecord,
+}
+
+/// One state of a branch, with its uncommitted changes.
+pub(super) struct Branch<'a> {
+    branches: Branches<'a>,
+    pub(super) name: BranchName,
+    pub(super) lookup: ObjectLookup,
+}
+
+pub(super) fn refused(file: &str, reason: &str) -> Error {
+    Error::new(Code::PreconditionFailed, file, format!("'{file}' cannot be erased: {reason}"))
+}
+
+#[boxed]
+impl<'a> Branches<'a> {
+    pub(super) fn namespace(&self) -> &'a str {
+        &self.repository.storage_namespace
+    }
+
+    pub(super) fn data_of<'v>(&'v self, version: &'v DataVersion) -> DataRef<'v> {
+        DataRef {
+            namespace: self.namespace(),
+            ..DataRef::at(&version.address, version.size, &version.checksum)
+        }
+    }
+
+    /// Erasing such data again harms no table, even if a revert has made it current.
+    pub(super) fn is_erased(&self, version: &DataVersion) -> bool {
+        self.service.namespaces.erased().find(self.data_of(version)).is_some()
+    }
+
+    /// Includes hidden branches.
+    pub(super) async fn names(&self) -> Result<Vec<BranchName>> {
+        let mut names = Vec::new();
+        let mut request = PageRequest::default();
+        loop {
+            let all = Names { hidden: true, ..Names::default() };
+            let page = self.service.catalog.list_branches(&self.repository.name, all, &request).await?;
+            names.extend(page.items.into_iter().map(|branch| branch.name));
+            if page.next_token.is_empty() {
+                return Ok(names);
+            }
+            request.token = page.next_token;
+        }
+    }
+
+    /// Returns `None` for a branch that was deleted meanwhile.
+    pub(super) async fn open(&self, name: &BranchName) -> Result<Option<Branch<'a>>> {
+        let reference = RefExpression::parse(name.as_str())?;
+        match self.service.catalog.object_lookup(&self.repository.name, &reference, &[]).await {
+            Err(error) if matches!(error.code(), Code::BranchNotFound | Code::RefNotFound) => Ok(None),
+            lookup => Ok(Some(Branch { branches: *self, name: name.clone(), lookup: lookup? })),
+        }
+    }
+
+    pub(super) fn describe(&self, table: &str, branch: &BranchName) -> String {
+        format!("table '{table}' on branch '{branch}' of '{}'", self.repository.name)
+    }
+
+    pub(super) fn way_out(&self, table: &str) -> String {
+        format!(
+            "Delete the rows with the table's engine on each branch, and rewrite the data files if it uses deletion vectors or \
+             delete files. Then run: braid erase {} --table '{table}'",
+            self.repository.name
+        )
+    }
+
+    /// Returns the error for a current snapshot that cannot be read, and so may need any file.
+    pub(super) fn unreadable(&self, table: &str, branch: &BranchName, error: Error) -> Error {
+        if error.is_retryable() {
+            return error;
+        }
+        let message = format!(
+            "the {} may need the files to erase, but cannot be read: {error}. Repair the table, or remove it from that branch",
+            self.describe(table, branch)
+        );
+        Error::new(Code::PreconditionFailed, table, message)
+    }
+}
+
+impl Branch<'_> {
+    #[boxed]
+    pub(super) async fn object(&self, path: &str) -> Result<Option<Object>> {
+        match self.lookup.stat(&ObjectPath::existing(path)?).await {
+            Err(error) if error.code() == Code::ObjectNotFound => Ok(None),
+            object => object.map(Some),
+        }
+    }
+}
+
+#[boxed]
+impl Tree for Branch<'_> {
+    async fn entry(&self, path: &str) -> Result<Option<Entry>> {
+        Ok(self.object(path).await?.map(|object| object.entry))
+    }
+
+    async fn list(&self, from: &str, until: &str, limit: usize) -> Result<Vec<(String, Entry)>> {
+        self.lookup.entries_between(from, until, limit).await
+    }
+
+    async fn read(&self, path: &str, entry: &Entry) -> Result<Bytes> {
+        let Branches { service, repository } = self.branches;
+        let history = service.storage_history(&repository.name).await?;
+        service.tables().read_at_path(&repository.storage_namespace, history, path, entry).await
+    }
+}

@@ -1,0 +1,269 @@
+"""Erasing rows from all history leaves the current snapshot of each branch readable."""
+
+import io
+import json
+
+import pyarrow.parquet
+import pytest
+from botocore.exceptions import ClientError
+from deltalake import DeltaTable, WriterProperties, write_deltalake
+from engines import PATH, TABLE, append, catalog, create, data_files, delta_options, load, place, read, rows, s3, vended
+from harness import BUCKET, Failure
+from lakes import start
+from pyiceberg.catalog.noop import NoopCatalog
+from pyiceberg.io import load_file_io
+from pyiceberg.manifest import DataFile, DataFileContent, FileFormat
+from pyiceberg.table import CommitTableResponse, Table
+from pyiceberg.table.update import update_table_metadata
+from pyiceberg.typedef import Record
+
+PLANTED = b"planted!"
+SECRET = int.from_bytes(PLANTED, "little")
+# Statistics keep the smallest and the largest value of a file.
+LARGE = 2**62
+UNCOMPRESSED = {"write.parquet.compression-codec": "uncompressed"}
+ERASED = "was erased on .* \\(receipt"
+# At times, pyarrow drops the message of an error.
+GONE = "HTTP status 410. during GetObject"
+
+
+@pytest.fixture
+def own(cluster):
+    """A server whose bucket can be searched."""
+    cluster.s3()
+    return start(cluster)
+
+
+def bucket_login(lake):
+    variables = lake.cluster.variables
+    return [variables[name] for name in ("BRAID_S3_ENDPOINT", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY")]
+
+
+def planted(lake):
+    """Returns the keys in the bucket that have the planted bytes."""
+    bucket = s3(*bucket_login(lake))
+    pages = bucket.get_paginator("list_objects_v2").paginate(Bucket=BUCKET)
+    keys = [file["Key"] for page in pages for file in page["Contents"]]
+    return [key for key in keys if PLANTED in bucket.get_object(Bucket=BUCKET, Key=key)["Body"].read()]
+
+
+def erase(lake, *selection):
+    """Returns the addresses in the receipt."""
+    file = lake.cluster.folder / "receipt.json"
+    file.unlink(missing_ok=True)
+    lake.run("erase", lake.name, *selection, "--reason", "A request", "--yes", "--receipt", str(file))
+    return {found["address"] for found in json.loads(file.read_text())["receipt"]["plan"]["objects"]}
+
+
+def refused(lake, reason, *selection):
+    with pytest.raises(Failure, match=f"(?s)ended with 1: .*{reason}"):
+        erase(lake, *selection)
+
+
+def parquet(*numbers):
+    pyarrow.parquet.write_table(rows(*numbers), file := io.BytesIO(), compression="none")
+    return file.getvalue()
+
+
+def put(lake, key, body):
+    s3(lake.url, lake.key.id, lake.key.secret).put_object(Bucket=lake.name, Key=key, Body=body)
+
+
+def fsck(lake):
+    lake.run("fsck", lake.name, "--history", "--data")
+
+
+def delta(lake, ref="main", **options):
+    return DeltaTable(f"s3://{lake.name}/{ref}/events", storage_options=delta_options(lake), **options)
+
+
+def append_delta(lake, branch, *numbers, **options):
+    uri = f"s3://{lake.name}/{branch}/events"
+    write_deltalake(uri, rows(*numbers), mode="append", storage_options=delta_options(lake), **options)
+    lake.commit(branch)
+
+
+def read_delta(lake, ref="main", **options):
+    return sorted(delta(lake, ref, **options).to_pyarrow_table()["n"].to_pylist())
+
+
+def test_rows_of_an_iceberg_table_are_erased(own):
+    table = create(own, 1, SECRET, LARGE, properties=UNCOMPRESSED)
+    (file,) = data_files(table)
+    snapshot = table.current_snapshot().snapshot_id
+    own.tag("before")
+    refused(own, "metadata of the Iceberg catalog.*--table 'db.t'", PATH)
+    refused(own, "no table 'db.other'", "--table", "db.other")
+    table.delete(f"n = {SECRET}")
+    own.commit("main")
+    assert len(planted(own)) == 1
+    assert erase(own, "--table", TABLE) == {file}
+    assert (planted(own), read(own)) == ([], [1, LARGE])
+
+    with pytest.raises(OSError, match=GONE):
+        read(own.create_user("limited", "reader", "--path", PATH), "before")
+    with pytest.raises(OSError, match=GONE):
+        load(own).scan(snapshot_id=snapshot).to_arrow()
+    with pytest.raises(Failure, match=ERASED):
+        own.run("diff", own.address(f"before/{PATH}"), "main", "--rows")
+    keys = vended(load(own))
+    for request in (keys.get_object, keys.put_object, keys.create_multipart_upload):
+        with pytest.raises(ClientError, match=ERASED):
+            request(**place(file))
+    own.collect()
+    fsck(own)
+    (backup,) = own.json("backup")
+    own.run("backup", "verify", backup["location"])
+    own.branch("job")
+    append(own, "job", 2)
+    append(own, "main", 3)
+    own.merge("job")
+    assert read(own) == [1, 2, 3, LARGE]
+    assert erase(own, "--table", TABLE) == {file}
+
+
+def test_an_added_file_is_refused_until_no_branch_or_copy_of_the_table_needs_it(own):
+    table = create(own, 1)
+    put(own, "main/a.parquet", parquet(2, SECRET, LARGE))
+    table.add_files(["s3://lake/main/a.parquet"])
+    refused(own, "copy of a selected object, and the table 'db.t' on branch 'main'", "a.parquet")
+    own.commit("main")
+    own.rest("POST", "branches", {"name": "dev", "source": "main", "hidden": True})
+    catalog(own, "dev").rename_table(TABLE, "db.renamed")
+    table.delete("n > 1")
+    refused(own, "table 'db.renamed' on branch 'dev'", "a.parquet")
+    renamed = load(own, "dev", "db.renamed")
+    renamed.manage_snapshots().create_branch(renamed.current_snapshot().snapshot_id, "audit").commit()
+    renamed.delete("n > 1")
+    refused(own, "Iceberg branch 'audit'", "a.parquet")
+    refused(own, "db.t", "--table", TABLE)
+    renamed.manage_snapshots().remove_branch("audit").commit()
+    own.run("erase", "hold", "add", own.name, "_tables/db/renamed", "--reason", "A lawsuit")
+    refused(own, "legal hold", "--table", TABLE)
+    own.run("erase", "hold", "release", own.name, "_tables/db/renamed")
+
+    assert len(planted(own)) == len(erase(own, "a.parquet")) == 2
+    assert (planted(own), read(own), read(own, "dev", "db.renamed")) == ([], [1], [1])
+    with pytest.raises(OSError, match=GONE):
+        table.add_files(["s3://lake/main/a.parquet"])
+
+
+def test_a_dropped_table_gives_up_its_real_keys_and_nothing_else_that_it_names(lake):
+    other = create(lake, 1, name="db.other")
+    table = create(lake, 2)
+    table.overwrite(rows(3))
+    table.maintenance.expire_snapshots().by_ids([snapshot.snapshot_id for snapshot in table.snapshots()[:-1]]).commit()
+    lake.commit("main")
+    lake.collect()
+    folder = f"{table.location()}/data"
+    expected = {f"{folder}/a b", f"{folder}/c%20d"}
+    for file in expected:
+        vended(table).put_object(**place(file), Body=b"rows")
+    expected |= data_files(table)
+    named = [f"{folder}/a%20b".replace("s3:", "s3a:"), f"{folder}/c%20d", *data_files(other), table.metadata_location]
+    fields = {"content": DataFileContent.DATA, "file_format": FileFormat.PARQUET, "partition": Record()}
+    with table.transaction() as transaction, transaction.update_snapshot().fast_append() as update:
+        for uri in named:
+            file = DataFile.from_args(file_path=uri, record_count=1, file_size_in_bytes=4, **fields)
+            file.spec_id = 0
+            update.append_data_file(file)
+    lake.commit("main")
+    catalog(lake).drop_table(TABLE)
+    for _ in range(2):
+        assert erase(lake, "--table", TABLE) == expected
+    assert read(lake, name="db.other") == [1]
+    fsck(lake)
+
+
+class OtherCatalog(NoopCatalog):
+    def commit_table(self, table, requirements, updates):
+        metadata = update_table_metadata(table.metadata, updates)
+        return CommitTableResponse(metadata=metadata, metadata_location=table.metadata_location)
+
+
+def test_the_files_of_a_registered_table_are_no_longer_served_but_left_to_their_owner(own):
+    location = f"s3://{BUCKET}/old"
+    bucket = s3(*bucket_login(own))
+    login = dict(zip(("s3.endpoint", "s3.access-key-id", "s3.secret-access-key"), bucket_login(own), strict=True))
+    # Without this, pyarrow asks AWS for the region of the bucket.
+    login |= {"s3.region": "us-east-1"}
+    empty = create(own, name="db.empty", properties=UNCOMPRESSED).metadata.model_copy(update={"location": location})
+    old = Table(("old",), empty, f"{location}/v1.json", load_file_io(login), OtherCatalog("other", **login))
+    old.append(rows(1, SECRET, LARGE))
+    bucket.put_object(**place(old.metadata_location), Body=old.metadata.model_dump_json())
+    (file,) = data_files(old)
+    table = catalog(own).register_table(TABLE, old.metadata_location)
+    before = own.commit("main")
+    own.run("import", f"{location}/data/", own.address("main/raw/"), "-m", "Import")
+    refused(own, "table 'db.t' on branch 'main'", "--prefix", "raw/")
+    table.delete(f"n = {SECRET}")
+    with pytest.raises(Failure, match="ended with 3"):
+        erase(own, "--table", TABLE)
+    assert planted(own) == [place(file)["Key"]]
+    with pytest.raises(ClientError, match=ERASED):
+        vended(load(own, before)).get_object(**place(file))
+    bucket.delete_object(**place(file))
+    own.run("fsck", own.name, "--history")
+
+    own.node.stop()
+    bucket.delete_object(**place(table.current_snapshot().manifest_list))
+    own.cluster.node("--data", str(own.cluster.folder / "data"), like=own.node)
+    refused(own, "table 'db.t' on branch 'main' .* cannot be read", "--table", TABLE)
+
+
+def test_rows_of_a_delta_table_are_erased(own):
+    plain = {"writer_properties": WriterProperties(compression="UNCOMPRESSED")}
+    append_delta(own, "main", 1, SECRET, LARGE, configuration={"delta.enableChangeDataFeed": "true"}, **plain)
+    (file,) = (uri.removeprefix("s3://lake/main/") for uri in delta(own).file_uris())
+    own.tag("before")
+    own.branch("dev")
+    refused(own, "in the log of the table 'events/'", f"events/_delta_log/{0:020}.json")
+    delta(own).delete(f"n = {SECRET}", **plain)
+    refused(own, f"{file}.*table 'events/' on branch 'dev'.*braid erase lake --table 'events/'", file)
+    own.commit("main")
+    own.merge("main", "dev")
+    put(own, "dev/events/unfinished.parquet", parquet(4))
+    refused(own, "write in progress", "--table", "events")
+    own.run("rm", own.address("dev/events/unfinished.parquet"))
+    assert len(planted(own)) == 2
+    erase(own, "--table", "events")
+    assert (planted(own), read_delta(own)) == ([], [1, LARGE])
+
+    for ref in ("main", "before"):
+        with pytest.raises(OSError, match=ERASED):
+            read_delta(own, ref, version=0)
+    own.collect()
+    fsck(own)
+    append_delta(own, "dev", 2)
+    append_delta(own, "main", 3)
+    own.merge("dev")
+    assert read_delta(own) == [1, 2, 3, LARGE]
+
+
+def test_a_delta_log_is_erased_once_it_is_cleaned_and_an_unreadable_one_refuses(lake):
+    append_delta(lake, "main", 1)
+    lake.tag("before")
+    append_delta(lake, "main", 2)
+    first = f"events/_delta_log/{0:020}.json"
+    lake.branch("broken")
+    lake.run("rm", lake.address(f"broken/{first}"))
+    refused(lake, "table 'events/' on branch 'broken' .* cannot be read", "--table", "events/")
+    delta(lake).create_checkpoint()
+    lake.run("rm", lake.address(f"main/{first}"))
+    lake.commit("main")
+    # This puts the log into the server's cache.
+    fsck(lake)
+    erase(lake, first)
+    with pytest.raises(Failure, match=ERASED):
+        lake.run("diff", lake.address("before/events/"), "main", "--rows")
+    fsck(lake)
+    assert read_delta(lake) == [1, 2]
+
+
+def test_a_file_of_a_format_that_is_not_read_is_refused_while_a_branch_has_it(lake):
+    put(lake, "main/t/_versions/1.manifest", b"manifest")
+    put(lake, "main/t/data/a.lance", parquet(1))
+    lake.commit("main")
+    refused(lake, "Lance table 't/' on branch 'main'", "t/data/a.lance")
+    lake.run("rm", lake.address("main/t/data/a.lance"))
+    assert len(erase(lake, "t/data/a.lance")) == 1
