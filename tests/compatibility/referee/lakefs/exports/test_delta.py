@@ -96,7 +96,7 @@ def test_erased_files_of_old_versions_do_not_stop_an_export(lake: ScriptedLake, 
     lake.output(example("delta_lake_S3_export"), **arguments(lake))
     uri = f"{lake.export_uri()}sales"
     assert rows(store, uri) == [(2, "b")]
-    assert any("erased://" in lake.with_paths(data) for data in store.objects(uri).values())
+    assert any(b"erased://" in data for data in store.objects(uri).values())
 
 
 @pytest.mark.parametrize("has_checkpoint", [False, True])
