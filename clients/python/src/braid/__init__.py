@@ -2,6 +2,17 @@
 
 from braid._branch import Branch
 from braid._client import Client
+from braid._erasure_records import (
+    Erasure,
+    ErasureFinding,
+    ErasureObject,
+    ErasurePlan,
+    ErasureRef,
+    ErasureRemnant,
+    ErasureRules,
+    ErasureVerification,
+    LegalHold,
+)
 from braid._folders import Progress
 from braid._imports import Import
 from braid._indexed import IndexedDataset
@@ -20,8 +31,10 @@ from braid.errors import (
     BusyError,
     ConflictError,
     CorruptError,
+    ErasedError,
     ExpiredError,
     InvalidArgumentError,
+    LegalHoldError,
     MergeConflictError,
     MissingRefError,
     NotFoundError,
@@ -52,12 +65,23 @@ __all__ = [
     "CorruptError",
     "Dataset",
     "Directory",
+    "ErasedError",
+    "Erasure",
+    "ErasureFinding",
+    "ErasureObject",
+    "ErasurePlan",
+    "ErasureRef",
+    "ErasureRemnant",
+    "ErasureRules",
+    "ErasureVerification",
     "Event",
     "ExpiredError",
     "Import",
     "IndexedDataset",
     "InvalidArgumentError",
     "Job",
+    "LegalHold",
+    "LegalHoldError",
     "MergeConflictError",
     "MergePreview",
     "MissingRefError",

@@ -5,6 +5,7 @@ from itertools import chain, islice
 
 from braid._branch import Branch
 from braid._connection import Connection, Place
+from braid._erasures import ErasureMethods
 from braid._pulls import PullRequest, Selection, filter_of, pull_request_of
 from braid._records import BranchDetails, Event, ReflogEntry, details_of, event_of, reflog_entry_of
 from braid._ref import Ref, RefLike, listed, name_of
@@ -12,7 +13,7 @@ from braid._secrets import AllowedHost, Secret, secret_of
 from braid.v1 import feed_pb2, pull_pb2, ref_pb2, repository_pb2, secret_pb2, undo_pb2
 
 
-class Repository:
+class Repository(ErasureMethods):
     """A repository by its name. `branch` and `ref` make no call, so they do not tell whether the ref exists."""
 
     def __init__(self, connection: Connection, name: str) -> None:

@@ -102,6 +102,20 @@ class Rpc:
             if not (has_advanced and isinstance(error, ExpiredError)):
                 retries.wait_after(error)
 
+    def whole_stream(self, request: Any, response: type[R]) -> list[R]:
+        """Returns the batches of the first attempt that does not break. A change gets one request id for all."""
+        is_write = hasattr(request, "request_id")
+        if is_write:
+            request.request_id = uuid.uuid4().hex
+        retries = Retries(self._attempts)
+        while True:
+            endpoint = self._endpoint()
+            try:
+                return [response.FromString(message) for message in self._stream_once(endpoint, request, ())]
+            except grpc.RpcError as failure:
+                error = self._failed(failure, endpoint, is_write)
+            retries.wait_after(error)
+
     def close(self) -> None:
         for key in [key for key in list(self._channels) if key[0] == os.getpid()]:
             with _fork.gate:

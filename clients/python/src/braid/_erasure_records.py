@@ -1,0 +1,189 @@
+"""What the calls about erasures return. Times are in UTC."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from datetime import datetime
+
+from braid._records import time_of
+from braid.v1 import erasure_pb2
+
+
+@dataclass(frozen=True)
+class ErasureObject:
+    """A version of an object whose data an erasure covers. Without `refs`, it is only in history."""
+
+    repository: str
+    path: str
+    address: str
+    size: int
+    checksum: str
+    # `selected`, `shared` or `copy`.
+    relation: str
+    # `upload`, which Braid deletes, or `inline` or `imported`, which it only refuses to serve.
+    storage: str
+    # The first 20 branches and tags that have it.
+    refs: tuple[str, ...]
+    erased_by: str | None
+
+
+@dataclass(frozen=True)
+class ErasureRef:
+    """A `branch` or a `tag`, with the number of its objects that an erasure covers."""
+
+    repository: str
+    name: str
+    kind: str
+    objects: int
+
+
+@dataclass(frozen=True)
+class ErasureRemnant:
+    """Something that an erasure does not remove."""
+
+    kind: str
+    subject: str
+    what: str
+    has_content: bool
+
+
+@dataclass(frozen=True)
+class ErasurePlan:
+    """All that an erasure affects. `files` counts distinct pieces of data, and `bytes` is their size."""
+
+    digest: str
+    files: int
+    bytes: int
+    repositories: tuple[str, ...]
+    needs_approval: bool
+    content_remains: bool
+    objects: tuple[ErasureObject, ...] = field(repr=False)
+    refs: tuple[ErasureRef, ...] = field(repr=False)
+    remnants: tuple[ErasureRemnant, ...] = field(repr=False)
+    _request: erasure_pb2.PlanErasureRequest | None = field(repr=False, compare=False)
+
+
+@dataclass(frozen=True)
+class Erasure:
+    """An erasure as it was read. `state` is `awaiting_approval`, `running`, `finished`, `failed` or `cancelled`."""
+
+    id: str
+    state: str
+    reason: str
+    requested_by: str
+    requested_at: datetime
+    approved_by: str | None
+    erased_at: datetime | None
+    files: int
+    files_done: int
+    # What its receipt says; `None` unless it has finished.
+    content_remains: bool | None
+    error: str | None
+
+
+@dataclass(frozen=True)
+class ErasureFinding:
+    """A fault that contradicts a receipt, or a note on what could not be checked."""
+
+    is_fault: bool
+    subject: str
+    what: str
+
+
+@dataclass(frozen=True)
+class ErasureVerification:
+    """The result of checking a receipt. It is true if the receipt is valid and no content remains."""
+
+    content_remains: bool
+    findings: tuple[ErasureFinding, ...]
+    remnants: tuple[ErasureRemnant, ...] = field(repr=False)
+
+    @property
+    def is_valid(self) -> bool:
+        return not any(finding.is_fault for finding in self.findings)
+
+    def __bool__(self) -> bool:
+        return self.is_valid and not self.content_remains
+
+
+@dataclass(frozen=True)
+class LegalHold:
+    """Forbids the erasure of a path. One that ends with `/` covers a directory, and an empty one the repository."""
+
+    path: str
+    reason: str
+    user: str
+    created_at: datetime
+
+
+@dataclass(frozen=True)
+class ErasureRules:
+    """What a repository demands of erasures. `waiver_requested_by` has asked to end approvals."""
+
+    needs_approval: bool
+    waiver_requested_by: str | None
+    holds: tuple[LegalHold, ...]
+
+
+def plan_of(
+    reports: Sequence[erasure_pb2.ErasureReport], request: erasure_pb2.PlanErasureRequest | None
+) -> ErasurePlan:
+    summary = reports[-1].summary
+    refs = (report.reference for report in reports if report.HasField("reference"))
+    return ErasurePlan(
+        digest=summary.plan_digest,
+        files=summary.files,
+        bytes=summary.bytes,
+        repositories=tuple(summary.repositories),
+        needs_approval=summary.needs_approval,
+        content_remains=summary.content_remains,
+        objects=tuple(_object_of(report.object) for report in reports if report.HasField("object")),
+        refs=tuple(ErasureRef(ref.repository, ref.name, ref.kind, ref.objects) for ref in refs),
+        remnants=_remnants_of(reports),
+        _request=request,
+    )
+
+
+def erasure_of(erasure: erasure_pb2.Erasure) -> Erasure:
+    return Erasure(
+        id=erasure.id,
+        state=erasure.state,
+        reason=erasure.reason,
+        requested_by=erasure.requested_by,
+        requested_at=time_of(erasure.requested_at),
+        approved_by=erasure.approved_by or None,
+        erased_at=time_of(erasure.erased_at) if erasure.HasField("erased_at") else None,
+        files=erasure.files,
+        files_done=erasure.files_done,
+        content_remains=erasure.content_remains if erasure.state == "finished" else None,
+        error=erasure.error or None,
+    )
+
+
+def verification_of(reports: Sequence[erasure_pb2.ErasureReport]) -> ErasureVerification:
+    found = (report.finding for report in reports if report.HasField("finding"))
+    findings = tuple(ErasureFinding(finding.is_fault, finding.subject, finding.what) for finding in found)
+    return ErasureVerification(reports[-1].summary.content_remains, findings, _remnants_of(reports))
+
+
+def rules_of(rules: erasure_pb2.ErasureRules) -> ErasureRules:
+    holds = tuple(LegalHold(hold.path, hold.reason, hold.user, time_of(hold.created_at)) for hold in rules.holds)
+    return ErasureRules(rules.needs_approval, rules.waiver_requested_by or None, holds)
+
+
+def _object_of(found: erasure_pb2.ErasureObject) -> ErasureObject:
+    return ErasureObject(
+        repository=found.repository,
+        path=found.path,
+        address=found.address,
+        size=found.size,
+        checksum=found.checksum,
+        relation=found.relation,
+        storage=found.storage,
+        refs=tuple(found.refs),
+        erased_by=found.erased_by or None,
+    )
+
+
+def _remnants_of(reports: Sequence[erasure_pb2.ErasureReport]) -> tuple[ErasureRemnant, ...]:
+    found = (report.remnant for report in reports if report.HasField("remnant"))
+    return tuple(ErasureRemnant(remnant.kind, remnant.subject, remnant.what, remnant.has_content) for remnant in found)

@@ -1,0 +1,190 @@
+"""Erasing the data of objects from all history."""
+
+import json
+import time
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from typing import Any
+
+from google.protobuf.message import Message
+
+from braid._connection import Connection
+from braid._erasure_records import (
+    Erasure,
+    ErasureFinding,
+    ErasurePlan,
+    ErasureRules,
+    ErasureVerification,
+    erasure_of,
+    plan_of,
+    rules_of,
+    verification_of,
+)
+from braid._ref import listed
+from braid.errors import BraidError, InvalidArgumentError, PreconditionFailedError, UnavailableError
+from braid.v1 import erasure_pb2
+
+_FIRST_PAUSE_SECONDS = 0.02
+_LAST_PAUSE_SECONDS = 1.0
+_LONGEST_OUTAGE_SECONDS = 600
+
+
+class ErasureMethods:
+    """The methods of `Repository` about erasures and legal holds."""
+
+    name: str
+    _connection: Connection
+
+    def plan_erasure(
+        self,
+        paths: Sequence[str] = (),
+        *,
+        prefixes: Sequence[str] = (),
+        checksums: Sequence[str] = (),
+        tables: Sequence[str] = (),
+    ) -> ErasurePlan:
+        """Finds all that an erasure would affect, and erases nothing. A path that ends with `/` is a prefix."""
+        named = listed(paths)
+        selection = erasure_pb2.ErasureSelection(
+            paths=[path for path in named if not path.endswith("/")],
+            prefixes=[*(path for path in named if path.endswith("/")), *listed(prefixes)],
+            checksums=[checksum.strip('"') for checksum in listed(checksums)],
+            tables=listed(tables),
+        )
+        request = erasure_pb2.PlanErasureRequest(repository=self.name, selection=selection)
+        return plan_of(self._reports(request, erasure_pb2.PlanErasureResponse), request)
+
+    def start_erasure(self, plan: ErasurePlan, *, reason: str) -> Erasure:
+        """Starts the erasure of a plan, or asks for its approval. It cannot be undone.
+
+        Raises `PreconditionFailedError` with the reason `plan_changed` if it would now affect other objects.
+        """
+        planned = plan._request if isinstance(plan, ErasurePlan) else None
+        if planned is None or planned.repository != self.name:
+            raise InvalidArgumentError(f"the plan must come from `plan_erasure` of repository '{self.name}'")
+        request = erasure_pb2.StartErasureRequest(
+            repository=self.name, selection=planned.selection, plan_digest=plan.digest, reason=reason
+        )
+        return erasure_of(self._reports(request, erasure_pb2.StartErasureResponse)[-1].erasure)
+
+    def approve_erasure(self, erasure: Erasure | str) -> Erasure:
+        """Approves and starts an erasure that another user has requested. `read_erasure` returns its plan."""
+        request = erasure_pb2.ApproveErasureRequest(repository=self.name, id=_id_of(erasure))
+        return erasure_of(self._reports(request, erasure_pb2.ApproveErasureResponse)[-1].erasure)
+
+    def wait_for_erasure(self, erasure: Erasure | str, *, timeout: float | None = None) -> Erasure:
+        """Returns an erasure once it has finished. It also waits for an approval, and for a server that restarts.
+
+        Raises `PreconditionFailedError` if it has failed or was cancelled, and `TimeoutError` after `timeout` seconds.
+        Neither a timeout nor an interrupt stops the job.
+        """
+        began = answered = time.monotonic()
+        pause = _FIRST_PAUSE_SECONDS
+        while True:
+            try:
+                current = self.erasure(erasure)
+            except UnavailableError:
+                if time.monotonic() - answered > _LONGEST_OUTAGE_SECONDS:
+                    raise
+            else:
+                if current.state not in ("awaiting_approval", "running"):
+                    return _finished(current)
+                answered = time.monotonic()
+            if timeout is not None and time.monotonic() - began >= timeout:
+                raise TimeoutError(f"erasure {_id_of(erasure)} has not finished in {timeout} seconds; its job goes on")
+            time.sleep(pause)
+            pause = min(2 * pause, _LAST_PAUSE_SECONDS)
+
+    def erasure(self, erasure: Erasure | str) -> Erasure:
+        """Reads the present state of an erasure, which is given as an `Erasure` or by its id."""
+        request = erasure_pb2.GetErasureRequest(repository=self.name, id=_id_of(erasure))
+        return erasure_of(self._connection.rpc.call(request, erasure_pb2.Erasure))
+
+    def erasures(self) -> Iterator[Erasure]:
+        """Yields the erasures that were started in this repository, newest first."""
+        request = erasure_pb2.ListErasuresRequest(repository=self.name)
+        pages = self._connection.rpc.pages(request, erasure_pb2.ListErasuresResponse)
+        return (erasure_of(erasure) for page in pages for erasure in page.erasures)
+
+    def read_erasure(self, erasure: Erasure | str) -> ErasurePlan:
+        """Returns the plan of an erasure, or what its receipt lists once it has finished."""
+        request = erasure_pb2.ReadErasureRequest(repository=self.name, id=_id_of(erasure))
+        return plan_of(self._reports(request, erasure_pb2.ReadErasureResponse), None)
+
+    def erasure_receipt(self, erasure: Erasure | str) -> str:
+        """Returns the signed JSON receipt of a finished erasure."""
+        request = erasure_pb2.GetErasureReceiptRequest(repository=self.name, id=_id_of(erasure))
+        batches = self._connection.rpc.whole_stream(request, erasure_pb2.GetErasureReceiptResponse)
+        return "".join(part.text for batch in batches for part in batch.parts)
+
+    def verify_erasure(
+        self, erasure: Erasure | str, *, receipt: str | bytes | None = None, public_key: str | None = None
+    ) -> ErasureVerification:
+        """Checks the stored receipt against the bucket.
+
+        `receipt` is the content of your copy, which must equal the stored one apart from its formatting.
+        `public_key` must have signed it; the default is the installation's key.
+        """
+        if public_key == "":
+            raise InvalidArgumentError("public_key must not be empty")
+        differs = receipt is not None and _canonical(receipt) != _canonical(self.erasure_receipt(erasure))
+        request = erasure_pb2.VerifyErasureRequest(repository=self.name, id=_id_of(erasure), public_key=public_key)
+        verification = verification_of(self._reports(request, erasure_pb2.VerifyErasureResponse))
+        if not differs:
+            return verification
+        fault = ErasureFinding(is_fault=True, subject="receipt", what="the copy differs from the stored receipt")
+        return replace(verification, findings=(fault, *verification.findings))
+
+    def erasure_rules(self) -> ErasureRules:
+        """Returns the legal holds, and whether erasures need an approval."""
+        request = erasure_pb2.GetErasureRulesRequest(repository=self.name)
+        return rules_of(self._connection.rpc.call(request, erasure_pb2.ErasureRules))
+
+    def set_erasure_approval(self, needs_approval: bool) -> ErasureRules:
+        """Demands a second user's approval for each erasure. To end that takes this call from two users."""
+        request = erasure_pb2.SetErasureApprovalRequest(repository=self.name, needs_approval=needs_approval)
+        return self._change_rules(request)
+
+    def add_legal_hold(self, path: str, *, reason: str) -> ErasureRules:
+        """Forbids the erasure of a path, of a directory with a `/` at its end, or with `""` of anything."""
+        return self._change_rules(erasure_pb2.AddLegalHoldRequest(repository=self.name, path=path, reason=reason))
+
+    def release_legal_hold(self, path: str) -> ErasureRules:
+        return self._change_rules(erasure_pb2.ReleaseLegalHoldRequest(repository=self.name, path=path))
+
+    def _change_rules(self, request: Message) -> ErasureRules:
+        return rules_of(self._connection.rpc.change_once(request, erasure_pb2.ErasureRules))
+
+    def _reports(self, request: Message, response: type[Any]) -> list[erasure_pb2.ErasureReport]:
+        batches = self._connection.rpc.whole_stream(request, response)
+        reports = [report for batch in batches for report in batch.reports]
+        if not reports or not (reports[-1].HasField("summary") or reports[-1].HasField("erasure")):
+            raise BraidError("the response ended before its result", may_have_happened=hasattr(request, "request_id"))
+        return reports
+
+
+def _id_of(erasure: Erasure | str) -> str:
+    return erasure.id if isinstance(erasure, Erasure) else erasure
+
+
+def _finished(erasure: Erasure) -> Erasure:
+    if erasure.state == "finished":
+        return erasure
+    outcome = "was cancelled" if erasure.state == "cancelled" else f"has failed: {erasure.error}"
+    raise PreconditionFailedError(f"erasure {erasure.id} {outcome}; it has erased nothing", subject=erasure.id)
+
+
+def _canonical(receipt: str | bytes) -> str:
+    text = receipt.removeprefix("\ufeff") if isinstance(receipt, str) else receipt
+    try:
+        return json.dumps(json.loads(text, object_pairs_hook=_without_repeats), sort_keys=True)
+    except ValueError as error:
+        raise InvalidArgumentError(f"this is not the content of a receipt: {error}", subject="receipt") from None
+
+
+def _without_repeats(pairs: list[tuple[str, object]]) -> dict[str, object]:
+    """A person would read the first value of a repeated key, but only the last would be compared."""
+    unique = dict(pairs)
+    if len(unique) < len(pairs):
+        raise ValueError("a key is repeated")
+    return unique
