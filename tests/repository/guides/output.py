@@ -8,6 +8,7 @@ VARYING = {
     "uuid": r"\b[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}\b",
     "generation": r"(?<=generation:) +\d+",
     "repository": r"(?<=\bid:) +[0-9a-f]{32}\b",
+    "erasure": r"(?:(?<=erasure )|(?<=receipt ))[0-9a-f]{32}\b",
     "namespace": r"(?<=\w-)[0-9a-f]{8}\b",
     "id": r"\b[0-9a-v]{20}\b",
     "key": r"\bAKIA[0-9A-Z]{16}\b",
