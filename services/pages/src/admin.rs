@@ -6,6 +6,7 @@ pub(crate) mod collection;
 pub(crate) mod deletion;
 mod dropped_rules;
 mod effective;
+pub(crate) mod erasures;
 pub(crate) mod feed;
 pub(crate) mod grants;
 pub(crate) mod groups;

@@ -5,8 +5,8 @@ use futures::future::BoxFuture;
 use http::Method;
 
 use crate::admin::{
-    access, audit, collection, deletion, feed, grants, groups, jobs, policies, secrets, settings, users,
-    workers,
+    access, audit, collection, deletion, erasures, feed, grants, groups, jobs, policies, secrets, settings,
+    users, workers,
 };
 use crate::browse::{archive, as_of, blame, folder, object, picker, repositories, rows, search};
 use crate::change::{import, reflog, refs, rollback, selection, uncommitted, upload};
@@ -120,6 +120,13 @@ pub(crate) static ALL: &[Route] = routes! {
     Repository POST "delete-repository" in "settings" => deletion::delete;
     Repository GET "access" in "access" => grants::list;
     Repository POST "access" in "access" => grants::change;
+    Repository GET "erasures" in "erasures" => erasures::list;
+    Repository POST "erasure-rules" in "erasures" => erasures::rules::change;
+    Repository GET "erase" in "erasures" => erasures::start::form;
+    Repository POST "erase" in "erasures" => erasures::start::step;
+    Repository GET "erasure" in "erasures" => erasures::detail::show;
+    Repository POST "erasure" in "erasures" => erasures::detail::act;
+    Repository GET "receipt" in "erasures" => erasures::detail::receipt;
     Repository GET "audit" in "audit" => audit::show;
     Top GET "users" in "users" => users::list;
     Top POST "users" in "users" => users::create;

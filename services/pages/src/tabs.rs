@@ -82,6 +82,7 @@ impl Tabs {
             vec![
                 tab("Settings", "settings", settings.into_iter().any(may)),
                 tab("Access", "access", may(Action::ListGrants)),
+                tab("Erasures", "erasures", may(Action::EraseData) || may(Action::ManageErasureRules)),
                 tab("Audit log", "audit", may(Action::ReadAudit)),
             ],
         ])

@@ -55,6 +55,7 @@ pub(crate) async fn cancel(visit: &Visit) -> Answer {
 fn consequence(id: &str) -> &'static str {
     match id.split(':').next() {
         Some("hooks" | "upkeep") => "Its current run ends, but the work stays due and begins again.",
+        Some("erase") => super::erasures::CANCELLATION,
         Some("gc") => "The run pauses. The next one goes on from there.",
         Some("delete") => {
             "Deleted data does not come back. The repository stays marked and unusable until it is deleted again."
