@@ -43,10 +43,11 @@ class Lake:
 
     def assert_unchanged(self, folder: str) -> None:
         """Also once the index is lost."""
-        for _ in range(2):
+        for loses_index in (False, True):
+            if loses_index:
+                shutil.rmtree(self.folder / "cache")
             with pytest.raises(Failure, match="nothing to commit"):
                 self.commit(folder)
-            shutil.rmtree(self.folder / "cache")
 
 
 def test_cat_get_and_cp(cluster: Cluster) -> None:
