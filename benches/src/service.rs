@@ -6,6 +6,8 @@
 
 mod backend;
 mod cluster;
+mod environment;
+mod erase;
 mod express;
 mod feed;
 mod fleet;
@@ -63,6 +65,7 @@ pub(crate) fn measure(figures: &mut Figures, suite: &str) -> anyhow::Result<()> 
         "feed" => block_on(feed::measure(figures)),
         "search" => block_on(search::measure(figures)),
         "backup" => block_on(cluster::backups::measure(figures)),
+        "erase" => block_on(erase::measure(figures)),
         "inline" => block_on(inline::measure(figures)),
         _ => anyhow::bail!("there is no suite '{suite}'"),
     }

@@ -21,7 +21,7 @@ enum Suite {
 }
 
 /// The suites that run a whole server.
-const SERVERS: [&str; 15] = [
+const SERVERS: [&str; 16] = [
     "service",
     "merging",
     "references",
@@ -36,6 +36,7 @@ const SERVERS: [&str; 15] = [
     "backup",
     "inline",
     "rights",
+    "erase",
     "billion",
 ];
 

@@ -57,7 +57,7 @@ async fn upload(fleet: &Fleet, pool: &Pool) -> anyhow::Result<Vec<ObjectPath>> {
 }
 
 /// Returns the path and query of a presigned S3 request for each object.
-async fn presign(
+pub(super) async fn presign(
     server: &Process,
     admin: &Client,
     pool: &Pool,

@@ -1,16 +1,20 @@
 //! Queries on a long history, before and after packing. The store is a local S3 without latency.
 //!
 //! The commits cycle through a few trees, so that the ranges of 100,000 commits fit in memory. Each changes
-//! 10 paths in two ranges.
+//! 10 paths in two ranges. `UNPACKED=0` skips the queries before packing, and `COMMITS` sets the length of the history.
+
+mod plans;
 
 use std::time::Instant;
 
 use anyhow::{Context, ensure};
-use braid_client::{Blame, Client, Log, Pack};
+use braid_client::{Blame, Client, ErasureSelection, Log, Pack};
 use braid_types::{BranchName, ObjectPath, PathPrefix, RefExpression};
 use futures::{StreamExt, TryStreamExt, stream};
 
+use super::erase::plan;
 use super::express::{Installation, Lake, STANDARD};
+use super::environment::variable;
 use crate::data;
 use crate::figures::Figures;
 use crate::timing::middle;
@@ -19,12 +23,16 @@ const COMMITS: usize = 100_000;
 const TREES: usize = 100;
 /// Less than the number of trees, so that no commit lands on a head with the same tree.
 const UNDER_WAY: usize = 32;
+/// The number of new nodes that answer each query on packs.
+const NODES: usize = 9;
 
 pub(super) async fn measure(figures: &mut Figures) -> anyhow::Result<()> {
     let installation = Installation::over(&STANDARD).await?;
     let (lake, client) = (Lake::make(&installation).await?, installation.new_node()?);
     make_history(&lake, &client).await?;
-    ask(figures, &installation, &lake, "unpacked", 1).await?;
+    if variable("UNPACKED")? != Some(0) {
+        ask(figures, &installation, &lake, "unpacked", 1).await?;
+    }
 
     let begun = Instant::now();
     let mut reports: Vec<_> =
@@ -40,7 +48,8 @@ pub(super) async fn measure(figures: &mut Figures) -> anyhow::Result<()> {
         packed.changes as f64,
         "B",
     )?;
-    ask(figures, &installation, &lake, "packed", 9).await
+    ask(figures, &installation, &lake, "packed", NODES).await?;
+    plans::measure(figures, &installation, &lake).await
 }
 
 async fn make_history(lake: &Lake, client: &Client) -> anyhow::Result<()> {
@@ -49,8 +58,9 @@ async fn make_history(lake: &Lake, client: &Client) -> anyhow::Result<()> {
     for first in (0..TREES).map(|number| number * (lake.entries / TREES)) {
         trees.push(lake.rewritten(3, (first..first + 5).collect()).await?);
     }
+    let count = variable("COMMITS")?.unwrap_or(COMMITS);
     let commits =
-        stream::iter(0..COMMITS).map(|number| lake.commit(client, main.clone(), trees[number % TREES]));
+        stream::iter(0..count).map(|number| lake.commit(client, main.clone(), trees[number % TREES]));
     commits.buffered(UNDER_WAY).try_collect().await
 }
 
@@ -87,6 +97,8 @@ enum Question {
     MergeBase,
     Log,
     Blame,
+    /// The plan of an erasure.
+    Plan,
 }
 
 impl Question {
@@ -111,6 +123,13 @@ impl Question {
                     prefixes,
                 };
                 ensure!(client.log(log).try_collect::<Vec<_>>().await?.len() == 1, "the log is wrong");
+            }
+            Self::Plan => {
+                let mut selection = ErasureSelection::default();
+                selection.paths.push(ObjectPath::new(path)?);
+                let files = plan(client, &repository, selection).await?.files;
+                // The path can have another version on each of the two branches of `Lake::make`.
+                ensure!((1..=3).contains(&files), "the plan has {files} files");
             }
             Self::Blame => {
                 let prefix = PathPrefix::new(path.trim_end_matches(|c| c != '/'))?;

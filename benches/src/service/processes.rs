@@ -9,7 +9,8 @@ use std::time::Duration;
 use anyhow::Context;
 use braid_client::Credentials;
 
-use super::limits::{Limits, variable};
+use super::environment::variable;
+use super::limits::Limits;
 use crate::child::Child;
 use crate::machine::ThreadTimes;
 

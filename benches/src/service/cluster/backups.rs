@@ -12,7 +12,7 @@ use bytes::Bytes;
 
 use super::stores::Cluster;
 use crate::figures::Figures;
-use crate::service::limits::variable;
+use crate::service::environment::variable;
 use crate::service::processes::Process;
 
 const DEFAULT_ROWS: usize = 1_000_000;

@@ -1,6 +1,8 @@
 //! An installation with short-lived nodes.
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+use std::time::Duration;
 
 use braid_auth::{Keys, MasterKey, Principal};
 use braid_cache::{CacheOptions, FileCache, FileCacheOptions, RangeCache, RangeMemory, Workers};
@@ -12,11 +14,12 @@ use braid_objects::{MAX_PAGE, Stores};
 use braid_tree::RangeStore;
 use braid_types::{Clock, Random, SystemClock, SystemRandom};
 use braid_worker::WorkerServer;
-use futures::{StreamExt, TryStreamExt, future, stream};
+use futures::{FutureExt, StreamExt, TryStreamExt, future, stream};
 use tempfile::TempDir;
 use tokio::net::TcpListener;
 
 use super::storage::{Storage, stores};
+use crate::store::TreeReads;
 
 const USER: &str = "benchmark";
 
@@ -98,6 +101,32 @@ impl Installation {
     /// Returns a client of a node with empty caches but open connections.
     pub(in crate::service) fn new_node(&self) -> anyhow::Result<Client> {
         local_client(self.parts.clone(), self.node, &self.caller)
+    }
+
+    /// Returns a client of a new node that adds to `bytes` what it reads from the files of trees.
+    pub(in crate::service) fn counting_node(&self, bytes: Arc<AtomicU64>) -> anyhow::Result<Client> {
+        let stores = Arc::new(TreeReads { inner: Arc::clone(&self.parts.stores), bytes });
+        local_client(Parts { stores, ..self.parts.clone() }, self.node, &self.caller)
+    }
+
+    /// Moves the change feed into the bucket, as a server does within minutes. The other nodes here run no background tasks.
+    pub(in crate::service) async fn seal_feed(&self) -> anyhow::Result<()> {
+        let event_interval = Duration::from_millis(500);
+        let mut settings = braid_metadata::Settings { event_interval, ..braid_metadata::Settings::default() };
+        settings.catalog.segment_age = Duration::ZERO;
+        let node = Metadata::new(self.parts.clone(), settings)?;
+        let (stop, stopped) = tokio::sync::oneshot::channel::<()>();
+        let tasks = tokio::spawn(node.run_background_tasks(stopped.map(drop)));
+        let mut sealed = 0;
+        for _ in 0..60 {
+            tokio::time::sleep(10 * event_interval).await;
+            let before = std::mem::replace(&mut sealed, self.stored_bytes("_braid/events/").await?);
+            if sealed > 0 && sealed == before {
+                drop(stop);
+                return Ok(tasks.await?);
+            }
+        }
+        anyhow::bail!("the change feed was not sealed in 5 minutes")
     }
 
     /// Returns a client of a node used for setup.
