@@ -10,14 +10,14 @@ class Layout:
     has_tikv: bool
     # The nodes serve only gRPC, beside a gateway, two workers and a coordinator.
     has_workers: bool
-    has_spread_keys: bool
+    has_spread_keys: bool = False
     # A dozen objects make a tree of several levels.
-    has_pages: bool
+    has_pages: bool = False
     # The value of --durability, or None without S3 Express.
-    durability: str | None
-    has_wrong_clocks: bool
+    durability: str | None = None
+    has_wrong_clocks: bool = False
     # A real store in place of the local S3. Its clock cannot be moved, so no days pass.
-    store: str | None
+    store: str | None = None
 
     @staticmethod
     def of(seed):

@@ -3,10 +3,12 @@
 import hashlib
 import json
 import re
+from collections.abc import Iterator
 from contextlib import closing, contextmanager
 from dataclasses import dataclass, field
 
 from harness import Failure
+from harness.client import Refused
 from harness.clock import MINUTE
 from harness.connection import Connection, HttpError
 
@@ -112,6 +114,19 @@ def damage_may_show(world, *addresses):
         world.totals["refusals of damaged data"] += 1
 
 
+@contextmanager
+def must_be_erased(what: str, receipt: str) -> Iterator[None]:
+    """The block must fail with an error that names this receipt."""
+    try:
+        yield
+    except (Refused, HttpError) as error:
+        is_erased = error.reason == "erased" if isinstance(error, Refused) else error.status == 410
+        is_named = re.search(rf"was erased on \S+ \(receipt {receipt}\)", str(error))
+        expect(is_erased and is_named, f"{what} does not fail as erased by {receipt}: {error}")
+    else:
+        raise Failure(f"{what} succeeded, although its data is erased")
+
+
 @dataclass(frozen=True, eq=False)
 class File(Entry):
     data: bytes = field(repr=False)
@@ -126,6 +141,11 @@ class File(Entry):
 
     def check_by(self, reader, world, node, repository, ref, path, part=None):
         headers = {"range": f"bytes={part.start}-{part.stop - 1}"} if part else None
+        if receipt := world.erased.receipt_of(repository, self):
+            with must_be_erased(f"{reader.__name__} of {repository}/{ref}/{path}", receipt):
+                reader(world, node, repository, ref, path, headers)
+            world.totals["refusals of erased data"] += 1
+            return
         with damage_may_show(world, self.address):
             found = reader(world, node, repository, ref, path, headers)
             what = f"{reader.__name__} of {repository}/{ref}/{path} ({headers or 'whole'}, at {self.address:.200})"
@@ -156,6 +176,7 @@ def write_file(world, repository, branch, path, writers=WRITERS):
     return record_file(world, repository, branch, path, data)
 
 
-def choose_file(world, tree, fits=lambda file: True):
-    path = world.choose(sorted(path for path, entry in tree.items() if isinstance(entry, File) and fits(entry)))
+def choose_file(world, tree, fits=lambda file: True, or_erased=False):
+    files = {path: entry for path, entry in tree.items() if isinstance(entry, File) and fits(entry)}
+    path = world.choose(sorted(path for path, file in files.items() if or_erased or not world.erased.may_cover(file)))
     return path, tree[path]

@@ -16,6 +16,7 @@ from harness.pd_clock import PdClock
 from harness.stores import start_store
 
 from . import trees
+from .erased import Erased
 from .installation import Installation, poll
 from .layout import Layout
 from .state import Branch, Repository, State
@@ -32,14 +33,15 @@ class NotNow(Exception):
 
 
 class World:
-    def __init__(self, cluster, seed, registry):
+    def __init__(self, cluster, seed, registry, layout=None):
         self.cluster, self.seed, self.registry = cluster, seed, registry
-        self.layout = Layout.of(seed)
+        self.layout = layout or Layout.of(seed)
         # Checks draw from a generator of their own, because what they read can depend on timing.
         self.random, self.sampling = random.Random(f"steps {seed}"), random.Random(f"checks {seed}")
         self.state, self.history, self.totals = State(), [], Counter()
         # These describe the bucket, so a restore does not change them.
         self.backups, self.damaged = [], {}
+        self.erased = Erased()
         # The names of the repositories that may have changed since the last `settle`.
         self._unsettled = set()
         self._numbers, self._touched = itertools.count(), []

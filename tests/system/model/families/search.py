@@ -29,4 +29,8 @@ def searches_and_listings_match(world, node, repository):
 @query
 def newest_objects(node, repository):
     request = {"query": "size>0", "order": "SEARCH_ORDER_NEWEST"}
-    return {ref: node.call("Search", repository, reference=ref, **request) for ref in repository.branches}
+    answers = {ref: node.call("Search", repository, reference=ref, **request) for ref in repository.branches}
+    # A later erasure changes the addresses that a restored backup shows.
+    for hit in (hit for answer in answers.values() for hit in answer.hits):
+        hit.object.ClearField("physical_address")
+    return answers

@@ -30,7 +30,7 @@ def put(world):
 @step(2)
 def read_range(world):
     repository, branch = world.branch()
-    path, file = choose_file(world, branch.tree)
+    path, file = choose_file(world, branch.tree, or_erased=True)
     part = slice(*sorted(world.random.sample(range(file.size + 1), 2)))
     for reader in VERIFYING_READERS:
         file.check_by(reader, world, world.node(), repository, branch.name, path, part)
@@ -39,7 +39,7 @@ def read_range(world):
 @step(8)
 def delete(world):
     repository, branch = world.branch()
-    path, _ = choose_file(world, branch.tree)
+    path, _ = choose_file(world, branch.tree, or_erased=True)
     match world.choose(["gRPC", "REST", "S3"]):
         case "gRPC":
             world.node().call("DeleteObject", repository, branch=branch.name, path=path)
@@ -72,7 +72,7 @@ def set_new_label(world, repository, branch, path):
 @step(4)
 def set_attributes(world):
     repository, branch = world.branch()
-    set_new_label(world, repository, branch, choose_file(world, branch.tree)[0])
+    set_new_label(world, repository, branch, choose_file(world, branch.tree, or_erased=True)[0])
 
 
 @step(4)
