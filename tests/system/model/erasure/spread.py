@@ -5,7 +5,7 @@ from harness import BUCKET
 from ..families.merges import apply_changes
 from ..families.refs import add_branch, commit_branch, remove_branch
 from ..families.writes import append_to, set_new_label
-from ..objects import WRITERS, File, read_by_grpc, record_file, write_by_grpc, write_by_s3
+from ..objects import WRITERS, File, read_by_grpc, record_file, write_by_grpc, write_by_s3, write_file
 from ..state import Repository, with_directory_moved
 from ..world import PATHS, World
 
@@ -93,7 +93,7 @@ class Planted:
         return self._record(self.home, self.path, data)
 
     def _upload_twice(self) -> None:
-        """The second upload has an address of its own, but is no change to history."""
+        """The second upload has an address of its own, but its commit shows only the change of another path."""
         world = self.world
         data = self._new_content("uploaded twice")
         writer = world.choose(WRITERS)
@@ -102,6 +102,7 @@ class Planted:
             writer(world, world.node(), self.home, "main", self.path, data)
             files.append(self._record(self.home, self.path, data))
             self._main.tree[self.path] = files[0]
+            write_file(world, self.home, self._main, self._free_paths[0])
             commit_branch(world, self.home, self._main)
 
     def _tag_and_copy(self) -> None:
