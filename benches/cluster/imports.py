@@ -23,6 +23,7 @@ from harness.cgroup import Cgroup, peak_mebibytes
 from import_source import MANIFEST, PREFIX, Source, SourceProxy
 
 OPTIONS = {"listing": [], "inventory": ["--inventory", MANIFEST]}
+CAP_MIB = os.environ.get("CAP_MIB")
 
 
 @dataclass(frozen=True)
@@ -32,8 +33,8 @@ class Result:
 
 
 def limit_memory(server: Server, groups: ExitStack) -> None:
-    if cap := os.environ.get("CAP_MIB"):
-        group = Cgroup(int(cap) * MIB)
+    if CAP_MIB:
+        group = Cgroup(int(CAP_MIB) * MIB)
         groups.callback(group.folder.rmdir)
         (group.folder / "cgroup.procs").write_text(str(server.pid))
 
@@ -45,8 +46,8 @@ def measure(name: str, braid: str, source: Source, part: str, workers: int) -> R
         proxy = SourceProxy(cluster.s3_address, source)
         with proxy:
             cluster.variables |= {"BRAID_S3_ENDPOINT": proxy.url, "TOKIO_WORKER_THREADS": "1"}
-            if cap := os.environ.get("CAP_MIB"):
-                cluster.variables["BRAID_MEMORY_BUDGET"] = f"{cap}MiB"
+            if CAP_MIB:
+                cluster.variables["BRAID_MEMORY_BUDGET"] = f"{CAP_MIB}MiB"
             key = cluster.create_key()
             servers = [*cluster.workers(workers), cluster.node()]
             node = servers[-1]

@@ -14,10 +14,10 @@ use braid_types::erasure::Tombstone;
 use braid_types::{ObjectPath, PathPrefix, RepositoryName};
 use futures::TryStreamExt;
 
+use super::environment::variable;
 use super::fleet::Fleet;
 use super::gateway::presign;
 use super::http::Callers;
-use super::environment::variable;
 use super::pool::Pool;
 use super::processes::Process;
 use super::{CLIENTS, OBJECTS, commit};

@@ -12,9 +12,9 @@ use braid_client::{Blame, Client, ErasureSelection, Log, Pack};
 use braid_types::{BranchName, ObjectPath, PathPrefix, RefExpression};
 use futures::{StreamExt, TryStreamExt, stream};
 
+use super::environment::variable;
 use super::erase::plan;
 use super::express::{Installation, Lake, STANDARD};
-use super::environment::variable;
 use crate::data;
 use crate::figures::Figures;
 use crate::timing::middle;

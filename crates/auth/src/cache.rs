@@ -113,6 +113,11 @@ impl Cache {
         read.is_some_and(|read| is_fresh(read, now)).then_some(number)
     }
 
+    /// Returns the highest revision seen, however long ago.
+    pub(crate) fn highest_revision(&self) -> u64 {
+        self.revision.lock().0
+    }
+
     /// Notes a revision that was the latest at `read` or after it.
     pub(crate) fn note_revision(&self, number: u64, read: Time) {
         let mut known = self.revision.lock();

@@ -6,12 +6,13 @@ use std::fmt;
 use std::str::FromStr;
 
 use braid_boxed::boxed;
-use braid_kv::{KeyRange, ScanOptions, Transaction};
+use braid_kv::{KeyRange, Mode, ScanOptions, Transaction};
 use braid_types::{Code, Error};
 use bytes::Bytes;
 use ring::signature::{ED25519, Ed25519KeyPair, KeyPair, UnparsedPublicKey};
 use zeroize::Zeroizing;
 
+use crate::change::{Change, carry_out};
 use crate::key_ring::KeyRing;
 use crate::{AuthError, Keys, record};
 
@@ -77,6 +78,17 @@ impl Keys {
         Signer::from_seed(Zeroizing::new(seed.to_vec())).expect("any 32 bytes are a seed")
     }
 
+    /// Returns the key for a purpose, and stores a new one if there is none. It needs data format 5.
+    pub async fn signer_for(&self, purpose: &str) -> Result<Signer, AuthError> {
+        carry_out(&self.kv, "signing key", &EnsureSigner { keys: self, purpose }).await
+    }
+
+    /// Returns the public key for a purpose, if it has one.
+    pub async fn public_key(&self, purpose: &str) -> Result<Option<PublicKey>, AuthError> {
+        let txn = self.kv.begin(Mode::Optimistic).await?;
+        Ok(self.stored_signer(&*txn, purpose).await?.map(|signer| signer.public_key()))
+    }
+
     /// Makes `signer` the key for a purpose when `txn` commits. Call it only for a store with data format 5, because earlier
     /// releases would not reseal the key.
     pub async fn store_signer(
@@ -107,6 +119,25 @@ impl Keys {
             record: owner(purpose),
             reason: "the master key does not open it".to_owned(),
         })
+    }
+}
+
+struct EnsureSigner<'a> {
+    keys: &'a Keys,
+    purpose: &'a str,
+}
+
+#[boxed]
+impl Change for EnsureSigner<'_> {
+    type Answer = Signer;
+
+    async fn attempt(&self, txn: &mut dyn Transaction, _: bool) -> Result<Signer, AuthError> {
+        if let Some(signer) = self.keys.stored_signer(txn, self.purpose).await? {
+            return Ok(signer);
+        }
+        let signer = self.keys.new_signer();
+        self.keys.store_signer(txn, self.purpose, &signer).await?;
+        Ok(signer)
     }
 }
 
@@ -147,7 +178,7 @@ fn owner(purpose: &str) -> String {
 mod tests {
     use std::sync::Arc;
 
-    use braid_kv::{Kv, Memory, MemorySettings, Mode, Outcome};
+    use braid_kv::{Kv, Memory, MemorySettings, Outcome};
     use braid_types::{SeededRandom, SystemClock};
 
     use super::*;

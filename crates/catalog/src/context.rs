@@ -274,6 +274,8 @@ pub struct Context {
     pub(crate) arrivals: Cache<ObjectKey, (CommitId, Time)>,
     pub(crate) tails: Tails,
     pub(crate) indexes: AsyncCache<RangeId, Arc<Index>, Error>,
+    /// The filter files of erasures, by storage namespace and name. They share the budget of search indexes.
+    pub(crate) filters: Cache<(Arc<str>, String), Bytes>,
     /// The partitions that this process has registered.
     pub(crate) partitions: Cache<(RepositoryId, Partition), ()>,
     /// The time before which the clean-up leaves request records alone.
@@ -315,6 +317,7 @@ pub struct Context {
 impl Context {
     pub(crate) fn new(parts: Components, settings: Settings) -> Self {
         let idle = Duration::from_secs(600);
+        let index_bytes = budget().cache_bytes(CacheKind::SearchIndexes);
         let pool = match settings.compute_threads {
             0 => Pool::inline(),
             threads => Pool::new(threads),
@@ -327,7 +330,8 @@ impl Context {
             packs: PackCache::default(),
             arrivals: Cache::new(budget().scale_cache(50_000)),
             tails: Tails::default(),
-            indexes: CacheBuilder::new(budget().cache_bytes(CacheKind::SearchIndexes))
+            filters: CacheBuilder::new(index_bytes / 8).weigher(|_, file: &Bytes| file.len() + 256).build(),
+            indexes: CacheBuilder::new(index_bytes / 8 * 7)
                 .weigher(|_, index: &Arc<Index>| index.bytes())
                 .build_async(),
             partitions: Cache::new(10_000),

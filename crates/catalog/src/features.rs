@@ -2,6 +2,7 @@
 
 pub(crate) mod backups;
 pub(crate) mod checks;
+pub(crate) mod erasure;
 pub(crate) mod exchange;
 pub(crate) mod feed;
 pub(crate) mod gc;

@@ -23,7 +23,7 @@ mod view;
 
 pub use braid_files::FileStore;
 pub use braid_gc::Address as UploadAddress;
-pub use braid_packs::{Fingerprint, Sizes as PackSizes};
+pub use braid_packs::{DataVersion, Fingerprint, Sizes as PackSizes};
 pub use braid_search::Query;
 pub use braid_tree::{DifferenceKind, FileId, Side as MergeSide, Strategy, Usage};
 pub use braid_types::{DiffMode, FsckProgress, PrefixChanges, RefKind, RefsProgress, ResetScope};
@@ -32,6 +32,10 @@ pub use context::{Components, Context, Settings};
 pub use features::backups::store_usage::StoreUsage;
 pub use features::checks::runs::RunFilter;
 pub use features::checks::trees::{CommitDiff, CommitFiles};
+pub use features::erasure::{
+    AffectedRepository, ErasedPaths, ErasureOutcome, ErasureRules, ErasureRun, HoldingRef, LegalHold,
+    SharedData, Sharing, WantedData,
+};
 pub use features::exchange::dump::{Dump, DumpEvent, Dumped};
 pub use features::exchange::import::record::{ImportChanges, ImportRecord, ImportState};
 pub use features::exchange::import::{
@@ -65,6 +69,7 @@ pub use model::creator::{Creator, UserId};
 pub use model::expected::{ChangeDigest, Expected};
 pub use model::file_rules::{FileChange, FileGuard, FileOperation};
 pub use model::import_source::ImportSource;
+pub use model::progress::with_ticks;
 pub use model::protection::{DirectChange, Protection};
 pub use model::refs_dump::RefsManifest;
 pub use model::request_context::RequestContext;
@@ -93,6 +98,7 @@ pub use operation::read::du::{DirectoryUsages, PrefixUsage};
 pub use operation::read::files::{DirectoryCursor, FileCounts, PathEntry};
 pub use operation::read::list_objects::{ListRequest, Listing, ListingView, ObjectCursor, StoredListings};
 pub use operation::read::stat::ObjectLookup;
+pub use operation::read::table_directories::DirectoryFormat;
 pub use operation::refs::branches::BranchInfo;
 pub use operation::refs::reflog::ReflogFilter;
 pub use operation::refs::repositories::CreateRepository;
@@ -117,6 +123,7 @@ pub use record::check::{
     Approval, CheckResult, CheckRun, Comment, CommitStatus, HookAuthor, HookLimits, HookUser, RequiredChecks,
     ScriptAuthor, new_run_id,
 };
+pub use record::erasure::{ErasureRecord, ErasureState};
 pub use record::job_caller::JobCaller;
 pub use record::reflog::{ReflogAction, ReflogEntry};
 pub use record::setting::RetentionRules;

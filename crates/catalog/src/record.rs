@@ -6,6 +6,7 @@
 //! | tag | record | file |
 //! |---|---|---|
 //! | `B` | backup | [`backup`] |
+//! | `D`, `X` | erased data, and the copies that Braid has made; erasures | [`erasure`] |
 //! | `O` | what tells a restored installation from its original | [`ownership`] |
 //! | `R` | the reflog: where branches and tags have been | [`reflog`] |
 //! | `E` | repositories that background tasks are to visit | [`visit`] |
@@ -47,6 +48,7 @@ pub(crate) mod branch_owner;
 pub(crate) mod check;
 pub(crate) mod commit;
 pub(crate) mod commit_job;
+pub(crate) mod erasure;
 pub(crate) mod feed;
 pub(crate) mod gc;
 pub(crate) mod gc_run;

@@ -12,11 +12,13 @@ use crate::collected::Remaining;
 use crate::commit_row::CommitRow;
 use crate::expansion::Expansion;
 use crate::path_row::PathRow;
+use crate::relocation_row::RelocationRow;
 use crate::route::Route;
 use crate::run::{Output, Row};
 use crate::touched::{Touched, path_after};
 use crate::{
-    Graph, Leg, Link, Manifest, Packs, PathChange, Position, PrefixChange, PrefixRow, Sizes, Trees, Witness,
+    DataVersion, Graph, Leg, Link, Manifest, Packs, PathChange, Position, PrefixChange, PrefixRow, Sizes,
+    Trees, Witness,
 };
 
 /// A file among the path packs that is no Parquet. A query over all of them then fails with its name, instead of missing changes.
@@ -35,6 +37,7 @@ pub struct Builder {
     added: HashMap<CommitId, Position>,
     commits: Vec<CommitRow>,
     changes: Vec<PathRow>,
+    relocations: Vec<RelocationRow>,
     buffered: usize,
     /// The packed rows in their order, and then the new ones.
     prefixes: Vec<PrefixRow>,
@@ -53,6 +56,7 @@ impl Builder {
             added: HashMap::new(),
             commits: Vec::new(),
             changes: Vec::new(),
+            relocations: Vec::new(),
             buffered: 0,
             prefixes: packs.prefixes().to_vec(),
             are_prefixes_changed: false,
@@ -85,6 +89,27 @@ impl Builder {
         let row = PathRow::new(position, change);
         self.buffered += row.weight();
         self.changes.push(row);
+        self.write_if_full().await
+    }
+
+    /// Declares that the relocations of all commits from this position on are added, now or earlier.
+    pub fn record_relocations_from(&mut self, position: Position) {
+        self.manifest.relocations_from =
+            Some(position.min(self.manifest.relocations_from.unwrap_or(position)));
+    }
+
+    /// Adds a change by which the commit at `position` has the same content at another address.
+    #[boxed]
+    pub async fn add_relocation(&mut self, position: Position, change: PathChange) -> Result<()> {
+        for entry in [change.old, change.new].into_iter().flatten() {
+            let row = RelocationRow { position, version: DataVersion::new(&change.path, entry) };
+            self.buffered += row.weight();
+            self.relocations.push(row);
+        }
+        self.write_if_full().await
+    }
+
+    async fn write_if_full(&mut self) -> Result<()> {
         if self.buffered >= self.output.sizes.buffer {
             self.write_changes().await?;
         }
@@ -216,6 +241,8 @@ impl Builder {
 
     async fn write_changes(&mut self) -> Result<()> {
         self.buffered = 0;
+        self.relocations.sort_unstable_by(|one, other| one.key().cmp(&other.key()));
+        self.output.append(&mut self.manifest.relocations, take(&mut self.relocations)).await?;
         self.changes.sort_unstable_by(|one, other| one.key().cmp(&other.key()));
         self.output.append(&mut self.manifest.paths, take(&mut self.changes)).await
     }

@@ -6,10 +6,13 @@
 //!
 //! *Prefix packs* have one row for a large directory that a commit added or removed. Queries expand it from the tree of a commit
 //! that GC still keeps, its *witness*, which they read through the port [`Trees`].
+//!
+//! *Relocation packs* have the addresses at which a commit stored the same content again. Only erasures read them.
 
 mod builder;
 mod collected;
 mod commit_row;
+mod data_versions;
 mod expansion;
 mod first_parents;
 mod graph;
@@ -19,6 +22,7 @@ mod packs;
 mod path_row;
 mod prefix_row;
 mod queries;
+mod relocation_row;
 mod route;
 mod run;
 mod successors;
@@ -28,6 +32,7 @@ mod touched;
 mod versions;
 
 pub use builder::Builder;
+pub use data_versions::DataVersion;
 pub use expansion::{TreeReader, Trees};
 pub use graph::{Graph, Position, Rank};
 pub use link::{Link, LinkKind, STRATEGY_KEY};

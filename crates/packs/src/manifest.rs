@@ -34,6 +34,11 @@ pub struct Manifest {
     /// The file that tells other readers of path packs that there are prefix rows.
     #[prost(string, optional, tag = "6")]
     pub(crate) notice: Option<String>,
+    #[prost(message, repeated, tag = "7")]
+    pub(crate) relocations: Vec<Run>,
+    /// The position from which on all relocations have rows; `None` if they are not recorded.
+    #[prost(uint32, optional, tag = "8")]
+    pub relocations_from: Option<u32>,
 }
 
 /// Files whose rows are sorted from the first file to the last.
@@ -120,7 +125,10 @@ impl Manifest {
     }
 
     pub(crate) fn files(&self) -> impl Iterator<Item = &PackFile> {
-        files(&self.graph).chain(files(&self.paths)).chain(files(&self.prefixes))
+        files(&self.graph)
+            .chain(files(&self.paths))
+            .chain(files(&self.prefixes))
+            .chain(files(&self.relocations))
     }
 
     fn used_names(&self) -> HashSet<String> {

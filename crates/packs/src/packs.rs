@@ -187,7 +187,7 @@ impl PackCache {
     }
 
     /// Returns the row groups of these files, in order.
-    async fn groups(&self, store: &dyn FileStore, files: Vec<&PackFile>) -> Result<Vec<GroupRef>> {
+    pub(crate) async fn groups(&self, store: &dyn FileStore, files: Vec<&PackFile>) -> Result<Vec<GroupRef>> {
         let reads: Vec<_> =
             files.into_iter().map(|file| self.footers.try_get_with(&file.name, file.footer(store))).collect();
         let footers: Vec<_> = stream::iter(reads).buffered(READS).try_collect().await?;

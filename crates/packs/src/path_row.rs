@@ -5,8 +5,9 @@ use braid_types::{Entry, Result};
 use parquet::data_type::{BoolType, ByteArray, ByteArrayType, Int64Type};
 use parquet::errors::ParquetError;
 
-use crate::Position;
+use crate::data_versions::text;
 use crate::run::Row;
+use crate::{DataVersion, Position};
 
 /// Number of leading columns from which a [`Touch`] is built.
 pub(crate) const TOUCH_COLUMNS: usize = 4;
@@ -113,6 +114,18 @@ impl PathRow {
                 *side = Side::default();
             }
         }
+    }
+
+    /// Returns the data that appeared and the data that vanished. A version whose entry was cleared has only its path.
+    pub(crate) fn data_versions(&self) -> impl Iterator<Item = DataVersion> {
+        let new = self.touch.version.map(|_| &self.new);
+        let old = self.old.size.map(|_| &self.old);
+        new.into_iter().chain(old).map(|side| DataVersion {
+            path: text(&self.touch.path),
+            address: side.address.as_ref().map(text).unwrap_or_default(),
+            size: side.size.unwrap_or_default().cast_unsigned(),
+            checksum: side.checksum.as_ref().map(text).unwrap_or_default(),
+        })
     }
 
     /// As [`PathChange::copies_added`].

@@ -46,10 +46,14 @@ mod tests {
 
     #[test]
     fn a_shown_address_gives_the_same_error_to_clients() {
-        let tombstone = Tombstone { time: Time::from_seconds(60), erasure: ErasureId::from_bytes([0xab; 16]) };
+        let tombstone =
+            Tombstone { time: Time::from_seconds(60), erasure: ErasureId::from_bytes([0xab; 16]) };
         let error = Tombstone::of_address(&tombstone.address()).unwrap().error("a");
         let receipt = "ab".repeat(16);
-        assert_eq!(error.message(), format!("the data of 'a' was erased on 1970-01-01T00:01:00Z (receipt {receipt})"));
+        assert_eq!(
+            error.message(),
+            format!("the data of 'a' was erased on 1970-01-01T00:01:00Z (receipt {receipt})")
+        );
         assert_eq!(Tombstone::of_address("s3://lake/a"), None);
     }
 }

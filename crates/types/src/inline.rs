@@ -18,3 +18,8 @@ pub fn address(data: &[u8]) -> String {
 pub fn data(address: &str) -> Option<Vec<u8>> {
     STANDARD.decode(address.strip_prefix(PREFIX)?).ok()
 }
+
+/// Returns the name of the copies that are made of inline data for presigned URLs: its SHA-256.
+pub fn copy_name(data: &[u8]) -> String {
+    hex::encode(ring::digest::digest(&ring::digest::SHA256, data))
+}

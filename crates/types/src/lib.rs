@@ -55,7 +55,8 @@ pub use file_path::{FilePath, RenameMode};
 pub use gc::{Garbage, GcOptions, GcPlan, GcShare, GcState, GcStatus};
 pub use hash::IdentityHasher;
 pub use id::{
-    CommitId, ErasureId, ImportId, Incarnation, LayerId, MetarangeId, RangeId, RepositoryId, RequestId, StagingToken,
+    CommitId, ErasureId, ImportId, Incarnation, LayerId, MetarangeId, RangeId, RepositoryId, RequestId,
+    StagingToken,
 };
 pub use name::{BranchName, RepositoryName, TagName};
 pub use path::{ObjectPath, PathPrefix};

@@ -89,3 +89,12 @@ pub const WATCHED_REFS: usize = 1000;
 pub const WEBHOOKS: usize = 100;
 /// Maximum number of dead letters of a webhook; at the limit, the webhook waits for its endpoint.
 pub const DEAD_LETTERS: usize = 10_000;
+
+/// Maximum number of distinct pieces of data in one erasure.
+pub const ERASED_FILES: usize = 100_000;
+
+/// Maximum number of versions of objects in one erasure.
+pub const ERASED_OBJECTS: usize = 200_000;
+
+/// Maximum length of the reason for an erasure or a legal hold, in bytes.
+pub const ERASURE_REASON_BYTES: usize = 4096;

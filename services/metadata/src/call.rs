@@ -539,6 +539,9 @@ impl Service {
                 if flushes_audit {
                     self.flush_audit().await?;
                 }
+                if self.may_lack_tombstones() {
+                    self.follow_erasures().await?;
+                }
                 let attempt = attempts.attempt(may_repeat);
                 if call.is_cpu_bound { may_block(attempt).await } else { attempt.await }
             };

@@ -5,6 +5,7 @@ pub(crate) mod backups;
 pub(crate) mod checks;
 mod cluster;
 mod data_cache;
+pub(crate) mod erasure;
 pub(crate) mod exchange;
 pub(crate) mod feed;
 mod fsck;

@@ -17,6 +17,7 @@ pub(crate) mod outcome;
 pub(crate) mod periodic;
 pub(crate) mod requests;
 pub(crate) mod storage_histories;
+pub(crate) mod tombstones;
 pub(crate) mod upload_caches;
 
 use std::borrow::Borrow;
@@ -38,6 +39,7 @@ use self::cluster::Cluster;
 use self::features::{Checkers, FeatureStates};
 use self::intent::Intents;
 use self::storage_histories::StorageHistories;
+use self::tombstones::LoadedTombstones;
 use self::upload_caches::{EtagProbes, Markers};
 use crate::settings::Settings;
 use crate::storage::address::Addresses;
@@ -80,6 +82,7 @@ pub struct State {
     pub(crate) intents: Intents,
     pub(crate) etag_probes: EtagProbes,
     pub(crate) storage_histories: StorageHistories,
+    pub(crate) tombstones: LoadedTombstones,
     pub(crate) inline_copies: InlineCopies,
     pub(crate) markers: Markers,
     pub(crate) addresses: Addresses,

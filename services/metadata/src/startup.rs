@@ -23,6 +23,7 @@ use tokio::sync::OnceCell;
 use crate::features::audit::segments::SealedHour;
 use crate::features::backups::runner::backup_place;
 use crate::features::checks::{Checks, RestApi};
+use crate::features::erasure::Erasures;
 use crate::features::exchange::imports::runner::Imports;
 use crate::features::feed::webhooks::WebhookSender;
 use crate::features::rows::Decoders;
@@ -33,6 +34,7 @@ use crate::service::cluster::Cluster;
 use crate::service::features::FeatureStates;
 use crate::service::intent::Intents;
 use crate::service::storage_histories::StorageHistories;
+use crate::service::tombstones::LoadedTombstones;
 use crate::service::upload_caches::{EtagProbes, Markers};
 use crate::service::{Metadata, Service, Shutdown, State};
 use crate::settings::Settings;
@@ -126,6 +128,7 @@ impl Metadata {
                 .with(Arc::new(decoders))
                 .with(Arc::new(Imports::new(namespaces.clone())))
                 .with(Arc::<SealedHour>::default())
+                .with(Arc::new(Erasures::new(service.clone())))
                 .with(tables)
                 .with(webhooks);
             Service::new(State {
@@ -143,6 +146,7 @@ impl Metadata {
                 namespaces,
                 etag_probes: EtagProbes::default(),
                 storage_histories: StorageHistories::default(),
+                tombstones: LoadedTombstones::default(),
                 intents,
                 inline_copies: InlineCopies::new(Arc::clone(&clock)),
                 markers: Markers::default(),

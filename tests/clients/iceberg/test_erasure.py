@@ -267,3 +267,18 @@ def test_a_file_of_a_format_that_is_not_read_is_refused_while_a_branch_has_it(la
     refused(lake, "Lance table 't/' on branch 'main'", "t/data/a.lance")
     lake.run("rm", lake.address("main/t/data/a.lance"))
     assert len(erase(lake, "t/data/a.lance")) == 1
+
+
+def test_a_plan_names_the_branch_that_keeps_deleted_rows(lake):
+    table = create(lake, 1, SECRET)
+    append_delta(lake, "main", 1, SECRET)
+    lake.rest("POST", "branches", {"name": "stale", "source": "main"})
+    table.append(rows(SECRET))
+    append_delta(lake, "main", SECRET)
+    table.delete(f"n = {SECRET}")
+    delta(lake).delete(f"n = {SECRET}")
+    lake.commit("main")
+    lake.rest("POST", "branches", {"name": "current", "source": "main"})
+    for name in (TABLE, "events/"):
+        plan = json.loads(lake.run("erase", lake.name, "--table", name, "--dry-run", "-o", "json"))["plan"]
+        assert [found["subject"] for found in plan["remnants"] if found["kind"] == "table_branch"] == ["stale"]

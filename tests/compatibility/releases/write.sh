@@ -256,6 +256,29 @@ write_past() {
   ask audit -o json --repo past
 }
 
+# A finished erasure, one that awaits approval, a legal hold, a relocation and a copy into another repository.
+write_erasures() {
+  braid repo create erasures
+  braid repo create copies
+  put_at erasures/main/leaked 'a secret'
+  for round in 1 2 3; do
+    put_at erasures/main/again 'the same'
+    put_at erasures/main/round "$round"
+    braid commit braid://erasures/main -m "Round $round"
+  done
+  http PUT /copies/main/copy --aws-sigv4 aws:amz:us-east-1:s3 -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' \
+    -H 'x-amz-copy-source: erasures/main/again' >/dev/null
+  erasure=$("$BRAID" erase erasures leaked --reason Leaked --yes -o json | field id)
+  braid erase hold add erasures held/ --reason 'Case 1'
+  braid erase approval erasures on
+  braid erase erasures again --reason Asked --yes || [ $? = 3 ]
+  ask stat -o json braid://erasures/main/leaked
+  ask erase list -o json erasures
+  ask erase hold list -o json erasures
+  ask erase receipt erasures "$erasure"
+  ask erase verify erasures "$erasure"
+}
+
 write_all() {
   echo "$BRAID_ACCESS_KEY_ID $BRAID_SECRET_ACCESS_KEY" >key
   if has_command kv upgrade; then
@@ -265,6 +288,7 @@ write_all() {
   write_lake
   if has_command repo upgrade; then write_deltas; fi
   if has_command reflog; then write_reflog; fi
+  if has_command erase; then write_erasures; fi
   if has_command backup; then
     write_checks_and_hooks
     write_permissions

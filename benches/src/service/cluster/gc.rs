@@ -17,9 +17,9 @@ use futures::TryStreamExt;
 
 use super::stores::Cluster;
 use crate::figures::Figures;
+use crate::service::environment::variable;
 use crate::service::express::{Lake, stores};
 use crate::service::http::get_text;
-use crate::service::environment::variable;
 use crate::service::processes::Process;
 
 const NAMESPACE: &str = "s3://lake/gc";

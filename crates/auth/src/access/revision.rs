@@ -6,6 +6,7 @@ use braid_boxed::boxed;
 use braid_kv::{Mode, Transaction};
 use parking_lot::Mutex;
 
+use crate::cache::TIME_TO_LIVE;
 use crate::change::{Change, carry_out};
 use crate::identities::index_users;
 use crate::record::{self, StoredRevision};
@@ -32,7 +33,37 @@ pub(crate) trait Edit: Sync {
     async fn write(&self, keys: &Keys, txn: &mut dyn Transaction) -> Result<Self::Outcome, AuthError>;
 }
 
+/// Changes only the revision.
+struct Raise;
+
+#[boxed]
+impl Edit for Raise {
+    type Outcome = ();
+
+    const KEEPS_ADMINISTRATOR: bool = false;
+
+    async fn write(&self, _: &Keys, _: &mut dyn Transaction) -> Result<(), AuthError> {
+        Ok(())
+    }
+}
+
 impl Keys {
+    /// Returns the highest revision that this process has seen. Authentication keeps it current.
+    pub fn known_revision(&self) -> u64 {
+        self.cache.highest_revision()
+    }
+
+    /// Raises the revision, for a limit on access that is stored elsewhere and cached under it.
+    #[boxed]
+    pub async fn raise_revision(&self) -> Result<(), AuthError> {
+        self.revise("revision", &Raise).await
+    }
+
+    /// Returns the time after which no process authenticates a request under an earlier revision.
+    pub fn revision_delay(&self) -> Duration {
+        if self.kv.is_remote() { TIME_TO_LIVE * 11 / 10 } else { Duration::ZERO }
+    }
+
     /// Applies an edit once. It holds in this process at once. `record` names it in errors.
     pub(crate) async fn revise<E: Edit>(&self, record: &str, edit: &E) -> Result<E::Outcome, AuthError> {
         loop {

@@ -31,6 +31,8 @@ pub enum FileUsage {
     Unreferenced,
     /// Like `Unreferenced`, but they go because of their age. An example is an abandoned upload.
     Expired,
+    /// An erasure has published their tombstones. No backup keeps them, because a restore honours the erasure.
+    Erased,
     /// Refs, staged changes or other rows may have named them in this period, so a backup of that time needs them.
     Referenced {
         /// No backup that began earlier names them.

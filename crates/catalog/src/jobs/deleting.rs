@@ -2,11 +2,13 @@
 
 use std::time::Duration;
 
+use braid_kv::ScanOptions;
 use braid_types::{Code, Error, RepositoryName, Result, Time};
 use bytes::Bytes;
 
 use super::lease::{JobRow, taken_over};
 use crate::context::{Context, Settings};
+use crate::record::erasure::ErasedKey;
 use crate::record::gc_run::{self, GcRun};
 use crate::record::lease::Holder;
 use crate::record::{RepositoryRecord, Row};
@@ -71,6 +73,19 @@ impl Context {
             _ => Ok(()),
         }
     }
+}
+
+/// Keeps a repository while an erasure runs that has its plan there.
+pub(crate) async fn refuse_running_erasure(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<()> {
+    let running = ErasedKey::Running.range(repository.id.as_bytes());
+    if reads.scan(&running, ScanOptions::first(1)).await?.is_empty() {
+        return Ok(());
+    }
+    let name = repository.name.as_str();
+    let message = format!(
+        "an erasure is running in repository '{name}': wait until `braid erase list {name}` shows its end"
+    );
+    Err(Error::new(Code::PreconditionFailed, name, message))
 }
 
 fn being_deleted(name: &RepositoryName) -> Error {

@@ -11,7 +11,7 @@ use std::collections::HashMap;
 
 use braid_boxed::boxed;
 use braid_kv::KeyRange;
-use braid_types::{BranchName, Code, Error, RepositoryId, RepositoryName, Result, Time};
+use braid_types::{BranchName, Code, ErasureId, Error, RepositoryId, RepositoryName, Result, Time};
 use bytes::Bytes;
 
 pub use self::id::JobId;
@@ -20,7 +20,7 @@ use crate::features::exchange::import::record as import;
 use crate::features::feed::webhooks::record as webhook;
 use crate::model::creator::Creator;
 use crate::record::gc::{GcKey, GcRecord};
-use crate::record::{RepositoryRecord, Row, backup, check, commit_job, gc_run, lease};
+use crate::record::{RepositoryRecord, Row, backup, check, commit_job, erasure, gc_run, lease};
 use crate::transaction::load::{load_any_repository, load_repositories, load_row};
 use crate::view::{Reads, scan_all};
 
@@ -173,6 +173,7 @@ async fn locate(reads: &dyn Reads, id: &JobId) -> Result<(Bytes, Option<Reposito
     let key = match (id, &repository) {
         (JobId::Gc(_), Some(repository)) => gc_run::key(repository),
         (JobId::Delete(_), Some(repository)) => gc_run::deletion_key(repository),
+        (JobId::Erase(_, id), Some(repository)) => erasure::key(repository, id),
         (JobId::Import(_, id), Some(repository)) => import::key(repository, id),
         (JobId::Fold(_, branch), Some(repository)) => commit_job::key(repository, branch),
         (JobId::Hooks(_), Some(repository)) => check::checked_key(repository),
@@ -189,6 +190,7 @@ async fn locate(reads: &dyn Reads, id: &JobId) -> Result<(Bytes, Option<Reposito
 fn range(kind: &str, repository: Option<&RepositoryId>) -> KeyRange {
     match kind {
         "gc" | "delete" => repository.map_or_else(gc_run::range, |id| KeyRange::prefix(&gc_run::key(id))),
+        "erase" => erasure::range(repository),
         "import" => import::range(repository),
         "fold" => commit_job::range(repository),
         "hooks" => {
@@ -220,6 +222,7 @@ fn id_of(kind: &str, key: &[u8], names: &HashMap<&[u8], &RepositoryName>) -> Opt
     match kind {
         "gc" => (!gc_run::is_deletion_key(key)).then_some(JobId::Gc(repository)),
         "delete" => gc_run::is_deletion_key(key).then_some(JobId::Delete(repository)),
+        "erase" => Some(JobId::Erase(repository, ErasureId::from_slice(rest)?)),
         "import" => Some(JobId::Import(repository, import::parse_key(key).ok()?.1)),
         "fold" => Some(JobId::Fold(repository, str::from_utf8(rest).ok()?.parse().ok()?)),
         "webhook" => Some(JobId::Webhook(repository, str::from_utf8(rest).ok()?.parse().ok()?)),

@@ -24,6 +24,8 @@ pub enum JobAction<'a> {
     CollectGarbage,
     /// It deletes all data of the repository.
     DeleteData,
+    /// It erases data that the repository has.
+    Erase,
 }
 
 /// Knows what callers may do now.

@@ -34,6 +34,10 @@ pub enum Folder {
     FlatCopies,
     /// Segments of the audit log, which has a location of its own.
     Audit,
+    /// The plans, records and receipts of erasures.
+    Erasures,
+    /// The filters by which erasures find data.
+    Filters,
 }
 
 impl Folder {
@@ -48,6 +52,8 @@ impl Folder {
             Self::Dumps => "_braid/dumps/",
             Self::Tables => "_braid/tables/",
             Self::FlatCopies => FileId::LAKEFS_FOLDER,
+            Self::Erasures => "_braid/erasures/",
+            Self::Filters => "_braid/filters/",
             Self::Audit => "segments/",
             Self::GcExports => "_lakefs/retention/gc/",
         }

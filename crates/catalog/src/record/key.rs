@@ -7,6 +7,7 @@ use bytes::{BufMut, Bytes, BytesMut};
 #[repr(u8)]
 pub(crate) enum Table {
     Backup = b'B',
+    Erased = b'D',
     Visit = b'E',
     CheckedRepository = b'H',
     ImportProgress = b'I',
@@ -16,6 +17,7 @@ pub(crate) enum Table {
     Ownership = b'O',
     Reflog = b'R',
     BranchOwner = b'T',
+    Erasure = b'X',
     Branch = b'b',
     Commit = b'c',
     PendingCopy = b'd',

@@ -25,6 +25,8 @@ pub(crate) enum Setting {
     Metadata = b'm',
     /// Retention rules for commits.
     Retention = b'r',
+    /// Legal holds, and whether erasures need an approval.
+    ErasureRules = b'x',
 }
 
 /// Retention periods for commits that no branch needs.

@@ -196,14 +196,3 @@ fn mistaken_arguments_are_refused_by_their_cause() {
         assert!(error.to_string().contains(cause), "{line}: {error}");
     }
 }
-
-#[tokio::test]
-async fn a_pattern_or_a_leading_slash_that_matches_nothing_is_explained() {
-    let lake = Lake::start().await;
-    for (path, cause) in [("/a", "leading '/'"), ("*.pem", "patterns are not expanded")] {
-        lake.on(PLAN, Reply::error(Error::new(Code::ObjectNotFound, path, "nothing matches")));
-        assert!(ran(&lake, &["erase", "lake", path, "--dry-run"]).await.stderr.contains(cause));
-        let held = ran(&lake, &["erase", "hold", "add", "lake", path, "--reason", "case"]).await;
-        assert!(held.exit == Exit::Usage && held.stderr.contains(cause), "{held:?}");
-    }
-}

@@ -26,7 +26,8 @@ pub struct DataRef<'a> {
 
 /// A hash that identifies data, and is stored in place of its address.
 ///
-/// * An upload or a file of an Iceberg table is written once, so its full address identifies it.
+/// * An upload or a file of an Iceberg table is written once, so its full address identifies it. The files of a table that was
+///   registered from elsewhere are those without a checksum.
 /// * Inline data is identified by its size and checksum within one repository. So its id can be computed without its bytes.
 /// * Any other file may be replaced by its owner, so its size and checksum count too.
 ///
@@ -56,9 +57,7 @@ impl<'a> DataRef<'a> {
             true => hasher,
             false => hasher.int64(self.size.cast_signed()).string(self.checksum),
         };
-        let mut id: [u8; 16] = *hasher.finish().first_chunk().expect("a hash has 32 bytes");
-        id[..4].copy_from_slice(&self.hint().to_be_bytes());
-        DataId(id)
+        DataId::new(self.hint(), hasher)
     }
 
     /// Returns whether the address holds the data itself.
@@ -73,10 +72,11 @@ impl<'a> DataRef<'a> {
 
     fn is_written_once(&self) -> bool {
         let address = self.address.as_bytes();
-        let is_upload = address.len().checked_sub(2 * PART_BYTES + 1).is_some_and(|start| {
-            address[..start].ends_with(b"data/") && address[start + PART_BYTES] == b'/'
-        });
-        !self.is_inline() && (is_upload || self.address.contains(TABLES_FOLDER))
+        let is_upload = address
+            .len()
+            .checked_sub(2 * PART_BYTES + 1)
+            .is_some_and(|start| address[..start].ends_with(b"data/") && address[start + PART_BYTES] == b'/');
+        !self.is_inline() && (is_upload || self.checksum.is_empty() || self.address.contains(TABLES_FOLDER))
     }
 
     /// Returns the first bytes of the id: an FNV-1a hash of the end of the file's name, or of the checksum of inline data.
@@ -89,6 +89,18 @@ impl<'a> DataRef<'a> {
 }
 
 impl DataId {
+    fn new(hint: u32, hasher: IdentityHasher) -> Self {
+        let mut id: [u8; 16] = *hasher.finish().first_chunk().expect("a hash has 32 bytes");
+        id[..4].copy_from_slice(&hint.to_be_bytes());
+        Self(id)
+    }
+
+    /// Returns the id by which this data is erased only for the repository in one storage namespace.
+    #[must_use]
+    pub fn within(self, namespace: &str) -> Self {
+        Self::new(self.hint(), IdentityHasher::new().bytes(&self.0).string(namespace.trim_end_matches('/')))
+    }
+
     pub(super) fn hint(self) -> u32 {
         u32::from_be_bytes(*self.0.first_chunk().expect("an id has 16 bytes"))
     }
@@ -105,7 +117,8 @@ impl FromStr for DataId {
 
     fn from_str(text: &str) -> Result<Self, Error> {
         let mut id = [0; 16];
-        let invalid = |_| Error::new(Code::InvalidArgument, text, format!("'{text}' is not the id of any data"));
+        let invalid =
+            |_| Error::new(Code::InvalidArgument, text, format!("'{text}' is not the id of any data"));
         hex::decode_to_slice(text, &mut id).map(|()| Self(id)).map_err(invalid)
     }
 }

@@ -35,7 +35,8 @@ impl SignedReceipt {
     /// # Errors
     /// [`Code::InvalidArgument`] if it is not a receipt.
     pub fn parse(file: &str) -> Result<Self> {
-        let invalid = |why: String| Error::new(Code::InvalidArgument, "receipt", format!("it is not a receipt: {why}"));
+        let invalid =
+            |why: String| Error::new(Code::InvalidArgument, "receipt", format!("it is not a receipt: {why}"));
         let mut file: Value = serde_json::from_str(file).map_err(|error| invalid(error.to_string()))?;
         file.sort_all_objects();
         let text = |object: &Value, key: &str| {
@@ -52,9 +53,11 @@ impl SignedReceipt {
 
     /// Returns whether the key that the file names has signed its content. Whose key that is must be checked apart.
     pub fn is_intact(&self) -> bool {
-        hex::decode(&self.public_key).ok().zip(hex::decode(&self.signature).ok()).is_some_and(|(key, signature)| {
-            UnparsedPublicKey::new(&ED25519, key).verify(self.content.as_bytes(), &signature).is_ok()
-        })
+        hex::decode(&self.public_key).ok().zip(hex::decode(&self.signature).ok()).is_some_and(
+            |(key, signature)| {
+                UnparsedPublicKey::new(&ED25519, key).verify(self.content.as_bytes(), &signature).is_ok()
+            },
+        )
     }
 
     /// Returns the SHA-256 of its content, in hexadecimal.

@@ -53,7 +53,11 @@ impl ErasedData {
             return None;
         }
         let (word, bit) = position(data.hint(), self.hints.len());
-        if self.hints[word] & bit == 0 { None } else { self.get(data.id()) }
+        if self.hints[word] & bit == 0 {
+            return None;
+        }
+        let id = data.id();
+        self.get(id).or_else(|| self.get(id.within(data.namespace)))
     }
 
     /// Returns the tombstone of an id.
@@ -80,8 +84,12 @@ mod tests {
     #[test]
     fn exactly_the_erased_data_is_found_with_its_first_tombstone() {
         let addresses: Vec<_> = (0..3000).map(|number| format!("s3://lake/{number}/a.csv")).collect();
-        let data: Vec<_> = addresses.iter().zip(0..).map(|(address, n)| DataRef::at(address, n % 50, "c")).collect();
-        let at = |seconds| Tombstone { time: Time::from_seconds(seconds), erasure: ErasureId::from_bytes([1; 16]) };
+        let data: Vec<_> =
+            addresses.iter().zip(0..).map(|(address, n)| DataRef::at(address, n % 50, "c")).collect();
+        let at = |seconds| Tombstone {
+            time: Time::from_seconds(seconds),
+            erasure: ErasureId::from_bytes([1; 16]),
+        };
         let ids = |count: usize| data[..count].iter().map(DataRef::id).collect();
         let set = ErasedData::new(vec![(at(2), ids(2000)), (at(1), ids(1000))]);
         for (number, data) in data.iter().enumerate() {

@@ -57,7 +57,9 @@ impl Restore {
             "the repository needs a free name (see --as) and its old storage namespace, which `braid repo delete` without --data frees",
         )?;
         self.check_rows(backup, source).await?;
+        installation.service().honour_erasures(&original.storage_namespace).await?;
         catalog.restore_from_backup(backup.catalog(), &original, name.clone()).await?;
+        installation.service().adopt_erasures(&original.storage_namespace).await?;
         Ok(name.clone())
     }
 }

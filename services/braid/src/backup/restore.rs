@@ -129,6 +129,9 @@ impl Restore {
             target.drop_secrets(source).await?;
         }
         let metadata = target.adopt(source).await?;
+        for warning in metadata.service().adopt_all_erasures().await? {
+            eprintln!("warning: {warning}");
+        }
         self.check_rows(&metadata, source).await?;
         let folder = source.location.strip_suffix(&format!("/{}", source.name())).unwrap_or(&source.location);
         metadata.catalog().record_stored_backups(&[folder.to_owned()]).await?;

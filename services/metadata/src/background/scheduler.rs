@@ -43,7 +43,7 @@ enum Kind {
     Shared,
 }
 
-const TASKS: [Task; 8] = [
+const TASKS: [Task; 9] = [
     Task {
         interval: |settings| settings.clean_up_interval,
         kind: Kind::Shared,
@@ -60,7 +60,10 @@ const TASKS: [Task; 8] = [
     Task {
         interval: |settings| settings.clean_up_interval,
         kind: Kind::Upkeep,
-        steps: &[("audit", |service| service.seal_audit_log().boxed())],
+        steps: &[
+            ("erasures", |service| service.adopt_erasures_on_standby().map_ok(|()| None).boxed()),
+            ("audit", |service| service.seal_audit_log().boxed()),
+        ],
     },
     Task {
         interval: |settings| settings.garbage_interval,
@@ -89,6 +92,11 @@ const TASKS: [Task; 8] = [
         interval: |settings| settings.import_interval,
         kind: Kind::Resuming,
         steps: &[("commit_jobs", |service| done(service.catalog.resume_commit_job()))],
+    },
+    Task {
+        interval: |settings| settings.import_interval,
+        kind: Kind::Resuming,
+        steps: &[("erasures", |service| done(service.resume_erasures()))],
     },
     Task {
         interval: |settings| settings.webhook_interval,
@@ -142,6 +150,7 @@ pub(crate) async fn run(service: Arc<Service>, stop: CancellationToken) {
     let work = async {
         tokio::join!(
             follow_data_format(&service),
+            service.load_erasures(),
             service.report_backups(),
             service.report_unrestricted_users(),
             service.report_unbound(),

@@ -61,6 +61,7 @@ impl Service {
         let handle = move |_| async move {
             let mut warnings = self.catalog.take_over().await?;
             warnings.extend(self.take_over_audit_log().await);
+            warnings.extend(self.adopt_all_erasures().await?);
             for warning in &warnings {
                 tracing::warn!(%warning, "the take-over has left out a location");
             }

@@ -7,7 +7,7 @@ use braid_types::{BranchName, Code, Error};
 use braid_wire as wire;
 
 use crate::call::{Reply, call};
-use crate::permissions::{Permissions, authorize, is_creator, missing};
+use crate::permissions::{Permissions, authorize, is_creator, missing, to_erase};
 use crate::service::Service;
 use crate::service::caller::Caller;
 
@@ -113,6 +113,7 @@ fn needed<'a>(id: &'a JobId, branch: Option<&'a BranchName>, access: Access) -> 
     let (resource, to_see, to_cancel): (_, _, &[Action]) = match id {
         JobId::Gc(_) => (whole, GetGarbageCollectionRules, &[DeleteData]),
         JobId::Delete(_) => (whole, DeleteRepository, &[DeleteRepository, DeleteData]),
+        JobId::Erase(repository, _) => return to_erase(repository),
         JobId::Import(..) => {
             let branch = branch
                 .map_or(Resource::SomeRef(repository), |branch| Resource::Ref(repository, branch.as_str()));

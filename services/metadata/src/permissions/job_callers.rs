@@ -73,6 +73,7 @@ fn request_of(repository: RepositoryName, action: JobAction<'_>) -> Box<dyn Perm
             Box::new(request)
         }
         JobAction::CollectGarbage => Box::new(wire::StartGc { repository, options: GcOptions::default() }),
+        JobAction::Erase => Box::new(wire::PlanErasure::new(repository, wire::ErasureSelection::default())),
         JobAction::DeleteData => Box::new(wire::DeleteRepositoryData { repository }),
     }
 }

@@ -9,7 +9,7 @@
 )]
 
 use braid_catalog::Permit;
-use braid_objects::{ObjectError, ObjectStore};
+use braid_objects::{Leftover, ObjectError, ObjectStore};
 use braid_types::{Code, Error};
 
 /// Deletes one batch of files in a folder of backups.
@@ -21,6 +21,15 @@ pub(crate) async fn delete_backup_files(
     let failed = |code, error: &ObjectError| Error::new(code, error.key(), error.to_string());
     let refused = store.delete_many(keys).await.map_err(|error| failed(Code::Unavailable, &error))?;
     refused.first().map_or(Ok(()), |error| Err(failed(Code::PreconditionFailed, error)))
+}
+
+/// Deletes erased files with all their versions and parts, and returns what is left of them.
+pub(crate) async fn erase_files(
+    _: &Permit<'_>,
+    store: &dyn ObjectStore,
+    keys: &[String],
+) -> Result<Vec<Leftover>, ObjectError> {
+    store.erase(keys).await
 }
 
 /// Aborts a multipart upload that its client has abandoned.

@@ -4,8 +4,7 @@ use std::sync::Arc;
 
 use braid_catalog::{Catalog, FileUsage, Folder, RepositoryRecord, Storage};
 use braid_objects::{MAX_PRESIGN_TTL, PutOptions};
-use braid_types::{Clock, Result};
-use sha2::{Digest, Sha256};
+use braid_types::{Clock, Result, inline};
 
 use crate::storage::namespaces::{Location, Namespace, Namespaces};
 use crate::storage::store_error::store_error;
@@ -26,7 +25,7 @@ impl InlineCopies {
 
     /// Writes today's copy of some data.
     pub(crate) async fn write(&self, namespace: &Namespace, data: Vec<u8>) -> Result<Location> {
-        let key = format!("{}{}/{}", Folder::Inline.key(), self.today(), hex::encode(Sha256::digest(&data)));
+        let key = format!("{}{}/{}", Folder::Inline.key(), self.today(), inline::copy_name(&data));
         namespace
             .store
             .put(&key, data.into(), PutOptions::default())

@@ -8,8 +8,10 @@ use braid_catalog::{BackupRecord, FileStore, Folder, OwnerStore, RefsManifest, S
 use braid_memory_cache::Cache;
 use braid_objects::{Durability, ObjectError, ObjectStore, PutOptions, StorageUri, Stores};
 use braid_tree::{FileId, RangeStore};
+use braid_types::erasure::ErasedData;
 use braid_types::{AddressType, Code, Entry, Error, Random, Result, Time};
 use futures::{StreamExt, TryStreamExt, stream};
+use parking_lot::RwLock;
 
 use crate::storage::audit_files::refuse_audit_log;
 use crate::storage::behaviour::{KnownBuckets, Prober, check_conditions};
@@ -39,6 +41,7 @@ pub(crate) struct Namespaces {
     pub(super) installation: String,
     marker: String,
     pub(crate) buckets: KnownBuckets,
+    erased: RwLock<Arc<ErasedData>>,
     open: Cache<String, Arc<Namespace>, Error>,
 }
 
@@ -88,9 +91,19 @@ impl Namespaces {
             workers,
             marker,
             buckets: KnownBuckets::default(),
+            erased: RwLock::default(),
             installation: installation.to_owned(),
             open: Cache::new(OPEN_NAMESPACES),
         }
+    }
+
+    /// Returns the erased data of all namespaces. Within a request, it has every erasure that may have deleted anything.
+    pub(crate) fn erased(&self) -> Arc<ErasedData> {
+        Arc::clone(&self.erased.read())
+    }
+
+    pub(crate) fn set_erased(&self, erased: Arc<ErasedData>) {
+        *self.erased.write() = erased;
     }
 
     /// Returns the namespace, which is opened once and shared.

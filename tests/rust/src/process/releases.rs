@@ -249,6 +249,23 @@ async fn a_backup_of_format_3_keeps_its_namespaces_without_its_master_key() {
     commits_collects_and_restores_a_dump(&upgraded);
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn what_earlier_releases_stored_can_be_erased_after_the_upgrade() {
+    for name in ["format-1", "format-4"] {
+        let unpacked = unpack(name);
+        let erase = "erase lake many/7.txt --reason Asked --yes";
+        let before = Upgraded::open(unpacked.path()).await;
+        before.run(erase).refused(1, &["braid kv upgrade"]);
+        before.server.terminate().await;
+        binary::run(&["kv", "upgrade", "--data", unpacked.path().join("data").to_str().unwrap()], &[]).ok();
+        let upgraded = Upgraded::open(unpacked.path()).await;
+        assert!(upgraded.run(erase).ok().contains("moved/7.txt"));
+        upgraded.run("cat braid://lake/main/moved/7.txt").refused(1, &["was erased"]);
+        assert_eq!(upgraded.run("cat braid://lake/v1/many/8.txt").ok(), "file 8\n");
+        upgraded.run("fsck lake --history --data").ok();
+    }
+}
+
 /// Uses the reflog that `write.sh` stores from format 5 on.
 fn keeps_and_restores_former_heads(upgraded: &Upgraded) {
     upgraded.run("gc run undo --quarantine 0 --full --yes").ok();

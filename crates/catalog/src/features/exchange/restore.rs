@@ -227,6 +227,11 @@ impl Context {
 }
 
 impl Restore {
+    /// Returns the storage namespace of the repository.
+    pub fn storage_namespace(&self) -> &str {
+        &self.hidden.repository.storage_namespace
+    }
+
     /// Advances the restore and returns the next event; `None` after the last one.
     ///
     /// # Errors

@@ -10,6 +10,7 @@ use braid_types::{Code, Result};
 use tokio::time::{Instant, sleep};
 
 use crate::context::Context;
+use crate::jobs::deleting::refuse_running_erasure;
 use crate::jobs::lease::{JobRow, Lease};
 use crate::model::request_context::RequestContext;
 use crate::record::gc_run::{self, DeletionState, GcRun, Phase};
@@ -60,6 +61,7 @@ impl<'a> Mark<'a> {
         let key = gc_run::deletion_key(&repository.id);
         let (mut txn, current) = begin(context, repository).await?;
         context.refuse_running_deletion(&txn, repository).await?;
+        refuse_running_erasure(&txn, repository).await?;
         let earlier = load_row::<GcRun>(&txn, &key).await?;
         let mut run = GcRun {
             repository: repository.name.to_string(),

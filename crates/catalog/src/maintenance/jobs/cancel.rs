@@ -35,6 +35,9 @@ impl Context {
                     "it pauses after its current step, and `braid gc run {repository}` goes on from there"
                 ))
             }
+            JobId::Erase(repository, erasure) => {
+                self.cancel_erasure(repository, *erasure, &format!("{CANCELLED_BY}{}", by.principal)).await
+            }
             JobId::Import(repository, import) => {
                 require_work(&self.job(id).await?)?;
                 self.cancel_import(repository, *import).await?;
@@ -104,7 +107,7 @@ impl Context {
                     BEGINS_AGAIN.to_owned(),
                 )
             }
-            JobId::Gc(_) | JobId::Import(..) | JobId::Fold(..) => {
+            JobId::Gc(_) | JobId::Erase(..) | JobId::Import(..) | JobId::Fold(..) => {
                 unreachable!("these kinds have requests of their own")
             }
         })

@@ -12,6 +12,7 @@ use crate::features::feed::webhooks::record::WebhookRecord;
 use crate::jobs::lease::JobRow;
 use crate::record::check::{CheckKey, CheckedRepository};
 use crate::record::commit_job::JobRecord;
+use crate::record::erasure::{ErasureRecord, ErasureState};
 use crate::record::gc::GcRecord;
 use crate::record::gc_run::{DeletionState, GcRun, Phase};
 use crate::record::lease::LeaseRecord;
@@ -39,6 +40,7 @@ impl Context {
                 Some(collection(id, open_state(is_free, error.is_some()), run, error))
             }
             JobId::Delete(_) => Some(deletion(id, self.read_job(key, row)?)),
+            JobId::Erase(..) => Some(erasure(id, self.read_job(key, row)?)),
             JobId::Import(..) => Some(import(id, self.read_job(key, row)?)),
             JobId::Fold(..) => Some(fold(id, self.read_job(key, row)?)?),
             JobId::Hooks(_) => hooks(reads, id, &repository_of(key), self.read_job(key, row)?).await?,
@@ -120,6 +122,29 @@ fn collection(id: JobId, state: JobState, run: GcRun, error: Option<String>) -> 
         counted(run.deleted_objects, "object")
     );
     with_run(Job { error, ..new(id, state, progress) }, run)
+}
+
+fn erasure(id: JobId, (record, is_free): (ErasureRecord, bool)) -> Job {
+    let state = match record.state() {
+        ErasureState::AwaitingApproval => JobState::Waiting,
+        ErasureState::Running => open_state(is_free, record.error.is_some()),
+        ErasureState::Finished => JobState::Finished,
+        ErasureState::Failed => JobState::Failed,
+        ErasureState::Cancelled => JobState::Cancelled,
+    };
+    let progress = match record.state() {
+        ErasureState::AwaitingApproval => "it needs an approval".to_owned(),
+        _ => format!("{} of {}", record.files_done, counted(record.files, "file")),
+    };
+    Job {
+        can_cancel: record.can_be_cancelled(),
+        user: Some(record.requester.user),
+        user_id: record.requester.user_id,
+        started: Some(Time::from_seconds(record.requested_at)),
+        runs: Some(record.runs),
+        error: record.error,
+        ..new(id, state, progress)
+    }
 }
 
 fn deletion(id: JobId, (run, is_free): (GcRun, bool)) -> Job {

@@ -3,10 +3,10 @@
 use std::fmt;
 use std::str::FromStr;
 
-use braid_types::{BranchName, Code, ConsumerName, Error, ImportId, RepositoryName, Result};
+use braid_types::{BranchName, Code, ConsumerName, ErasureId, Error, ImportId, RepositoryName, Result};
 
-pub(super) const KINDS: [&str; 8] =
-    ["gc", "delete", "import", "fold", "hooks", "webhook", "backup", "upkeep"];
+pub(super) const KINDS: [&str; 9] =
+    ["gc", "delete", "erase", "import", "fold", "hooks", "webhook", "backup", "upkeep"];
 
 /// The id of a job. It leads to the job's row without a scan.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -15,6 +15,8 @@ pub enum JobId {
     Gc(RepositoryName),
     /// `delete:REPO`: the deletion of all of a repository's data.
     Delete(RepositoryName),
+    /// `erase:REPO:ID`.
+    Erase(RepositoryName, ErasureId),
     /// `import:REPO:ID`.
     Import(RepositoryName, ImportId),
     /// `fold:REPO:BRANCH`: the fold of the branch's latest long commit.
@@ -35,6 +37,7 @@ impl JobId {
         match self {
             Self::Gc(_) => "gc",
             Self::Delete(_) => "delete",
+            Self::Erase(..) => "erase",
             Self::Import(..) => "import",
             Self::Fold(..) => "fold",
             Self::Hooks(_) => "hooks",
@@ -47,7 +50,7 @@ impl JobId {
     /// Returns its repository; `None` for a job of the installation.
     pub fn repository(&self) -> Option<&RepositoryName> {
         match self {
-            Self::Gc(name) | Self::Delete(name) | Self::Hooks(name) => Some(name),
+            Self::Gc(name) | Self::Delete(name) | Self::Erase(name, _) | Self::Hooks(name) => Some(name),
             Self::Import(name, _) | Self::Fold(name, _) | Self::Webhook(name, _) => Some(name),
             Self::Backup(_) => None,
             Self::Upkeep(_, name) => name.as_ref(),
@@ -62,6 +65,7 @@ impl fmt::Display for JobId {
             Self::Gc(repository) | Self::Delete(repository) | Self::Hooks(repository) => {
                 write!(f, "{repository}")
             }
+            Self::Erase(repository, id) => write!(f, "{repository}:{id}"),
             Self::Import(repository, id) => write!(f, "{repository}:{id}"),
             Self::Fold(repository, branch) => write!(f, "{repository}:{branch}"),
             Self::Webhook(repository, name) => write!(f, "{repository}:{name}"),
@@ -78,6 +82,7 @@ impl FromStr for JobId {
         Ok(match text.splitn(3, ':').collect::<Vec<_>>()[..] {
             ["gc", repository] => Self::Gc(repository.parse()?),
             ["delete", repository] => Self::Delete(repository.parse()?),
+            ["erase", repository, id] => Self::Erase(repository.parse()?, id.parse()?),
             ["import", repository, id] => Self::Import(repository.parse()?, id.parse()?),
             ["fold", repository, branch] => Self::Fold(repository.parse()?, branch.parse()?),
             ["hooks", repository] => Self::Hooks(repository.parse()?),
@@ -87,7 +92,7 @@ impl FromStr for JobId {
             ["upkeep", task, repository] => Self::Upkeep(task.to_owned(), Some(repository.parse()?)),
             _ => {
                 let message = format!(
-                    "'{text}' is not the id of a job: use gc:REPO, delete:REPO, import:REPO:ID, fold:REPO:BRANCH, hooks:REPO, \
+                    "'{text}' is not the id of a job: use gc:REPO, delete:REPO, erase:REPO:ID, import:REPO:ID, fold:REPO:BRANCH, hooks:REPO, \
                      webhook:REPO:NAME, backup:NAME, upkeep:TASK or upkeep:TASK:REPO"
                 );
                 return Err(Error::new(Code::InvalidArgument, text, message));

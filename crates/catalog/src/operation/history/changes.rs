@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use braid_packs::{Graph, PathChange, PathSpan, Position, Rank};
-use braid_tree::{Diff, Difference, RangeStore, Record, TreeId, lookup};
+use braid_tree::{Diff, Difference, Pool, RangeStore, Record, TreeId, lookup};
 use braid_types::{Commit, CommitId, Result};
 use bytes::Bytes;
 use futures::TryStreamExt;
@@ -36,13 +36,24 @@ impl Context {
         id: CommitId,
         span: PathSpan,
     ) -> Result<CommitChanges> {
+        self.differences_of(repository, id, span, Diff::new).await
+    }
+
+    /// Like [`changes_of`](Self::changes_of), with any kind of diff.
+    pub(super) async fn differences_of(
+        &self,
+        repository: &RepositoryRecord,
+        id: CommitId,
+        span: PathSpan,
+        new_diff: NewDiff,
+    ) -> Result<CommitChanges> {
         let snapshot = self.snapshot().await?;
         let commit = self.load_commit(&snapshot, repository, &id).await?;
         let (tree, parents) =
             self.compared_trees(&snapshot, repository, &id, &commit).await?.unwrap_or_default();
         let (ranges, mut parents) = (self.ranges(repository).await?, parents.into_iter());
         let old = parents.next().flatten();
-        let diff = Diff::new(Arc::clone(&ranges), self.pool(), old, tree);
+        let diff = new_diff(Arc::clone(&ranges), self.pool(), old, tree);
         let diff = diff.between(span.start, span.end);
         Ok(CommitChanges {
             commit,
@@ -58,6 +69,9 @@ impl CommitChanges {
         self.trees.change(found).await.map(Some)
     }
 }
+
+/// A constructor of [`Diff`], which decides whether it has relocations.
+pub(super) type NewDiff = fn(Arc<dyn RangeStore>, &Pool, TreeId, TreeId) -> Diff;
 
 impl ComparedTrees {
     pub(super) async fn change(&self, found: Difference) -> Result<PathChange> {

@@ -4,6 +4,7 @@
 //! step leaves valid packs. Of two builders, the first to swap wins, and the other continues from its result.
 //! The lease only avoids duplicate work.
 
+mod completion;
 mod rows;
 mod witnesses;
 
@@ -21,7 +22,7 @@ use braid_types::{CommitId, PackProgress, RepositoryId, RepositoryName, Result, 
 use futures::{Stream, StreamExt, TryStreamExt, stream};
 use parking_lot::Mutex;
 
-use self::rows::{CommitRow, CommitRows};
+use self::rows::{CommitRow, CommitRows, RowKinds};
 use self::witnesses::Witnesses;
 use super::changes::unpacked_commits;
 use crate::context::Context;
@@ -112,8 +113,10 @@ impl Context {
         self.retire_files(repository, Folder::Packs, unused).await
     }
 
-    async fn is_due(&self, repository: &RepositoryRecord) -> Result<bool> {
-        let (snapshot, id, enough) = (self.snapshot().await?, &repository.id, self.settings.pack_after);
+    /// Returns whether refs have changed often `enough` since all commits were packed.
+    async fn is_due(&self, repository: &RepositoryRecord, enough: usize) -> Result<bool> {
+        let snapshot = self.snapshot().await?;
+        let id = &repository.id;
         let packs = load_packs(&snapshot, repository).await?;
         let (in_feed, others) = match packs.complete_at {
             Some(stamp) => {
@@ -139,7 +142,7 @@ impl Job for PackJob {
     }
 
     async fn prepare(&self, context: &Context) -> Result<bool> {
-        if context.is_due(&self.0.repository).await? {
+        if context.is_due(&self.0.repository, context.settings.pack_after).await? {
             return Ok(true);
         }
         context.visited(Task::Packs, &self.0, None).await?;
@@ -207,7 +210,11 @@ impl Packer {
         let ref_changes = load_feed_head(&snapshot, &repository.id).await?.ref_changes;
         // A wrong value, which an earlier release has let through, must not stop GC.
         let wants_prefixes = allows_prefix_rows(&load_metadata(&snapshot, repository).await?).unwrap_or(true);
-        let adds_prefixes = wants_prefixes && context.has_format_5.load(Ordering::Relaxed);
+        let has_format_5 = context.has_format_5.load(Ordering::Relaxed);
+        let kinds = RowKinds {
+            prefixes: wants_prefixes && has_format_5,
+            relocations: has_format_5 || manifest.relocations_from.is_some(),
+        };
         drop(snapshot);
         let mut rest = &unpacked[..];
         self.report(packs.manifest(), rest);
@@ -215,7 +222,7 @@ impl Packer {
             let batch;
             (batch, rest) = rest.split_at(rest.len().min(context.settings.pack_batch));
             let record = PacksRecord {
-                manifest: self.build(&packs, batch, take(&mut lacking), adds_prefixes).await?,
+                manifest: self.build(&packs, batch, take(&mut lacking), kinds).await?,
                 complete_at: rest.is_empty().then_some(stamp),
                 ref_changes,
             };
@@ -269,12 +276,15 @@ impl Packer {
         packs: &Packs,
         batch: &[Rank],
         links: HashMap<Position, Link>,
-        adds_prefixes: bool,
+        kinds: RowKinds,
     ) -> Result<Manifest> {
         let mut builder = Builder::new(packs, self.context.settings.pack_sizes, self.context.random());
         builder.add_links(&links).await?;
+        if kinds.relocations {
+            builder.record_relocations_from(packs.graph().positions().end);
+        }
         let ids: Vec<CommitId> = batch.iter().map(|(_, _, Reverse(id))| *id).collect();
-        let mut commits = stream::iter(ids).map(|id| self.begin(id, adds_prefixes)).buffered(READ_AHEAD);
+        let mut commits = stream::iter(ids).map(|id| self.begin(id, kinds)).buffered(READ_AHEAD);
         while let Some((mut next, mut rows)) = commits.try_next().await? {
             let position = builder.add_commit(rows.directories.id, &rows.directories.commit)?;
             while let Some(row) = next {
@@ -283,6 +293,7 @@ impl Packer {
                         self.progress.lock().changes += 1;
                         builder.add_change(position, change).await?;
                     }
+                    CommitRow::Relocation(change) => builder.add_relocation(position, change).await?,
                     CommitRow::Prefix(change) => {
                         self.progress.lock().changes += change.paths;
                         builder.add_prefix(change);
@@ -296,8 +307,8 @@ impl Packer {
     }
 
     /// Reads the first row of a commit, which accounts for most of a small commit's latency.
-    async fn begin(&self, id: CommitId, adds_prefixes: bool) -> Result<(Option<CommitRow>, CommitRows<'_>)> {
-        let mut rows = CommitRows::open(&self.context, &self.repository, id, adds_prefixes).await?;
+    async fn begin(&self, id: CommitId, kinds: RowKinds) -> Result<(Option<CommitRow>, CommitRows<'_>)> {
+        let mut rows = CommitRows::open(&self.context, &self.repository, id, kinds).await?;
         Ok((rows.next().await?, rows))
     }
 

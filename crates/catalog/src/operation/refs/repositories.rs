@@ -12,6 +12,7 @@ use bytes::Bytes;
 
 use crate::context::{Context, FORMAT_VERSION};
 use crate::guards::reuse::note_deletion;
+use crate::jobs::deleting::refuse_running_erasure;
 use crate::model::protection::{DirectChange, Protection};
 use crate::model::request_context::RequestContext;
 use crate::record::gc::{Deadline, GcKey};
@@ -280,6 +281,7 @@ impl Context {
             if waited.is_some_and(|(suspended, _)| suspended != id) {
                 return Err(no_repository(name));
             }
+            refuse_running_erasure(&txn, &repository).await?;
             if only_emptied {
                 require_emptied(&txn, &repository).await?;
             }

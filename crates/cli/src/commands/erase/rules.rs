@@ -6,7 +6,7 @@ use braid_client::{
 use braid_types::{Code, Error, ObjectPath, PathPrefix, RefExpression, RepositoryName};
 use clap::{Args, Subcommand};
 
-use super::selection::{likely_mistake, path, repository};
+use super::selection::{path, repository};
 use crate::address::RepositoryAddress;
 use crate::arguments::not_blank;
 use crate::exit::Exit;
@@ -72,9 +72,16 @@ impl Hold {
         match self {
             Self::Add { held: Held { repository, path }, reason } => {
                 let path = path.unwrap_or_default();
-                check_held_path(&repository, &path, session).await?;
-                let rules =
-                    session.client.add_legal_hold(AddLegalHold::new(repository, &path, reason)).await?;
+                let rules = session
+                    .client
+                    .add_legal_hold(AddLegalHold::new(repository.clone(), &path, reason))
+                    .await?;
+                // The path may be mistyped, or only in history.
+                if !path.is_empty()
+                    && is_on_default_branch(&session.client, &repository, &path).await == Ok(false)
+                {
+                    session.console.warn(&format!("the default branch has no object at '{path}' now"));
+                }
                 for hold in rules.holds.into_iter().filter(|hold| hold.path == path) {
                     session.console.report(&HoldLine::from(hold)).await?;
                 }
@@ -112,45 +119,23 @@ impl Approval {
     }
 }
 
-/// A mistyped hold protects nothing. But its path may be only in history, so one that looks right gets only a warning.
-async fn check_held_path(
-    repository: &RepositoryName,
-    path: &str,
-    session: &mut Session<'_>,
-) -> Result<(), Failure> {
-    if path.is_empty() {
-        return Ok(());
-    }
-    match (is_on_default_branch(&session.client, repository, path).await, likely_mistake(path)) {
-        (Ok(true), _) | (Err(_), None) => {}
-        (_, Some(mistake)) => {
-            return Err(Failure::Usage(format!("'{path}' was not found, and is not held: {mistake}")));
-        }
-        (Ok(false), None) => {
-            let advice =
-                if path.ends_with('/') { "" } else { "; to hold a directory, end its path with a slash" };
-            session.console.warn(&format!("the default branch has no object at '{path}' now{advice}"));
-        }
-    }
-    Ok(())
-}
-
 async fn is_on_default_branch(
     client: &Client,
     repository: &RepositoryName,
     path: &str,
 ) -> Result<bool, Error> {
     let reference = RefExpression::parse(client.get_repository(repository).await?.default_branch.as_str())?;
-    if !path.ends_with('/') {
-        return match client.stat_object(repository, &reference, &ObjectPath::existing(path)?).await {
-            Err(error) if error.code() == Code::ObjectNotFound => Ok(false),
-            found => found.map(|_| true),
-        };
+    let directory = format!("{}/", path.trim_end_matches('/'));
+    if path != directory {
+        match client.stat_object(repository, &reference, &ObjectPath::existing(path)?).await {
+            Err(error) if error.code() == Code::ObjectNotFound => {}
+            found => return found.map(|_| true),
+        }
     }
     let request = ListObjects {
         repository: repository.clone(),
         reference,
-        prefix: PathPrefix::new(path)?,
+        prefix: PathPrefix::new(directory)?,
         delimiter: None,
         after: None,
         page_size: Some(1),

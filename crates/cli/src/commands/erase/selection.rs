@@ -1,7 +1,7 @@
 //! The arguments that say what to erase.
 
 use braid_client::ErasureSelection;
-use braid_types::{Code, Error, ObjectPath, PathPrefix, RepositoryName};
+use braid_types::{ObjectPath, PathPrefix, RepositoryName};
 use clap::{Args, Subcommand};
 
 use super::Action;
@@ -80,22 +80,5 @@ fn refusal_of_address(text: &str) -> String {
             format!("{rule}: {repository} {}", Plain(&ShellWord(path.as_str()).to_string()))
         }
         _ => rule.to_owned(),
-    }
-}
-
-/// Returns the likely mistake in a path that matches nothing. Objects can have such paths, so this alone refuses none.
-pub(super) fn likely_mistake(path: &str) -> Option<&'static str> {
-    if path.starts_with('/') || path.starts_with("./") {
-        return Some("paths are written without a leading '/' or './'");
-    }
-    path.contains(['*', '?'])
-        .then_some("patterns are not expanded, so name each path, or a directory with a slash at the end")
-}
-
-/// Adds the likely mistake to the error for an item that matches nothing.
-pub(super) fn explained(error: Error) -> Error {
-    match likely_mistake(error.subject()).filter(|_| error.code() == Code::ObjectNotFound) {
-        Some(mistake) => Error::new(error.code(), error.subject(), format!("{}; {mistake}", error.message())),
-        None => error,
     }
 }

@@ -5,7 +5,7 @@ use braid_types::{Code, Error, Reason, RepositoryName};
 use clap::Args;
 
 use super::follow::Follow;
-use super::selection::{Selection, explained};
+use super::selection::Selection;
 use super::{NamedErasure, reports};
 use crate::arguments::not_blank;
 use crate::confirm::confirm;
@@ -65,7 +65,7 @@ impl Start {
         let (repository, selection) = self.selection.resolve()?;
         self.follow.check().await?;
         let planning = session.client.plan_erasure(PlanErasure::new(repository.clone(), selection.clone()));
-        let plan = reports::plan(planning, session.console).await.map_err(explained)?;
+        let plan = reports::plan(planning, session.console).await?;
         if let Some(expected) = self.plan.filter(|expected| *expected != plan.digest) {
             let message = format!(
                 "the plan's digest is not '{expected}', so nothing was erased: review it again with --dry-run"

@@ -100,13 +100,15 @@ impl Service {
             let name = request.repository.clone();
             let restore = self.catalog.restore(restore_request(request)?, &by).await?;
             self.warn_of_earlier_grants(caller, &name).await;
-            let state = (restore, self.catalog.clone(), caller.warnings.clone());
-            Ok(items_of(state, async |(mut restore, catalog, warnings)| {
+            self.honour_erasures(restore.storage_namespace()).await?;
+            let state = (restore, self.erasures().service()?, caller.warnings.clone());
+            Ok(items_of(state, async |(mut restore, service, warnings)| {
                 let event = restore.next().await?;
                 if let Some(RestoreEvent::Done(done)) = &event {
-                    warnings.collect(catalog.note_restored_hook_files(&done.repository)).await;
+                    service.adopt_erasures(&done.repository.storage_namespace).await?;
+                    warnings.collect(service.catalog.note_restored_hook_files(&done.repository)).await;
                 }
-                Ok(event.map(|event| (restore_event(event), (restore, catalog, warnings))))
+                Ok(event.map(|event| (restore_event(event), (restore, service, warnings))))
             }))
         };
         self.write_with_progress(caller, call, request, open)

@@ -6,6 +6,8 @@ mod directories;
 mod history;
 mod places;
 
+use std::collections::BTreeSet;
+
 use braid_boxed::boxed;
 use braid_catalog::{DataVersion, DirectoryFormat, RepositoryRecord};
 use braid_tables::delta::table_name;
@@ -24,6 +26,14 @@ pub(crate) enum ErasableTable {
     Delta(String),
     /// The path of its entry.
     Iceberg(String),
+}
+
+/// What an erasure can take of a table.
+pub(crate) struct HistoricFiles {
+    /// The files that no branch needs.
+    pub(crate) files: Vec<DataVersion>,
+    /// For each file that stays although the default branch does not need it, one branch that does.
+    pub(crate) other_branches: BTreeSet<BranchName>,
 }
 
 fn not_a_table(name: &str) -> Error {
@@ -87,7 +97,7 @@ impl Service {
         repository: &RepositoryRecord,
         table: &ErasableTable,
         versions: Vec<DataVersion>,
-    ) -> Result<Vec<DataVersion>> {
+    ) -> Result<HistoricFiles> {
         let branches = Branches { service: self, repository };
         match table {
             ErasableTable::Delta(directory) => {

@@ -22,7 +22,7 @@ pub(super) async fn find_omitted(
 ) -> Result<Option<String>> {
     let first = found.iter().filter_map(|fragment| mapping.address(&fragment.first)).min();
     let last = found.iter().filter_map(|fragment| mapping.address(&fragment.last)).max();
-    let shared = first.as_deref().zip(last.as_deref()).map(|(first, last)| common_prefix(first, last));
+    let shared = first.as_deref().zip(last.as_deref()).map(|(first, last)| shared_beginning(first, last));
     if shared == Some(mapping.uri.as_str()) {
         return Ok(None);
     }
@@ -43,7 +43,7 @@ pub(super) async fn find_omitted(
     }
 }
 
-fn common_prefix<'a>(left: &'a str, right: &str) -> &'a str {
+fn shared_beginning<'a>(left: &'a str, right: &str) -> &'a str {
     let equal = left.chars().zip(right.chars()).take_while(|(left, right)| left == right);
     &left[..equal.map(|(character, _)| character.len_utf8()).sum()]
 }

@@ -14,17 +14,24 @@ use bytes::Bytes;
 
 use crate::context::Context;
 use crate::guards::gc::load_expiry;
-use crate::operation::history::changes::{CommitChanges, ComparedTrees};
+use crate::operation::history::changes::{CommitChanges, ComparedTrees, NewDiff};
 use crate::record::RepositoryRecord;
 use crate::transaction::load::reload_repository;
 
 /// Length of the run at which a directory is counted.
 const RUN_PATHS: u64 = 1_000;
 
-#[expect(clippy::large_enum_variant, reason = "nearly all rows are of the large kind")]
 pub(super) enum CommitRow {
     Path(PathChange),
     Prefix(PrefixChange),
+    Relocation(PathChange),
+}
+
+/// Which kinds of rows are written beside path rows.
+#[derive(Clone, Copy)]
+pub(super) struct RowKinds {
+    pub(super) prefixes: bool,
+    pub(super) relocations: bool,
 }
 
 /// The rows of a commit, by path.
@@ -53,15 +60,16 @@ impl<'a> CommitRows<'a> {
         context: &'a Context,
         repository: &'a RepositoryRecord,
         id: CommitId,
-        allows_prefixes: bool,
+        kinds: RowKinds,
     ) -> Result<Self> {
+        let new_diff: NewDiff = if kinds.relocations { Diff::with_relocations } else { Diff::new };
         let CommitChanges { commit, diff, trees } =
-            context.changes_of(repository, id, PathSpan::default()).await?;
+            context.differences_of(repository, id, PathSpan::default(), new_diff).await?;
         Ok(Self {
             directories: Directories { id, commit, context, repository, trees },
             diff: Some(diff),
             ahead: VecDeque::new(),
-            run_paths: allows_prefixes.then_some(context.settings.pack_prefix_paths.min(RUN_PATHS) as usize),
+            run_paths: kinds.prefixes.then_some(context.settings.pack_prefix_paths.min(RUN_PATHS) as usize),
             previous: None,
         })
     }
@@ -78,7 +86,8 @@ impl<'a> CommitRows<'a> {
                 return Ok(Some(CommitRow::Prefix(change)));
             }
         }
-        Ok(Some(CommitRow::Path(self.directories.trees.change(first).await?)))
+        let row = if first.is_relocation() { CommitRow::Relocation } else { CommitRow::Path };
+        Ok(Some(row(self.directories.trees.change(first).await?)))
     }
 
     async fn read_ahead(&mut self) -> Result<()> {

@@ -48,7 +48,7 @@ impl<'a> Branches<'a> {
         self.service.namespaces.erased().find(self.data_of(version)).is_some()
     }
 
-    /// Includes hidden branches.
+    /// Includes hidden branches. The default branch is the first.
     pub(super) async fn names(&self) -> Result<Vec<BranchName>> {
         let mut names = Vec::new();
         let mut request = PageRequest::default();
@@ -57,6 +57,7 @@ impl<'a> Branches<'a> {
             let page = self.service.catalog.list_branches(&self.repository.name, all, &request).await?;
             names.extend(page.items.into_iter().map(|branch| branch.name));
             if page.next_token.is_empty() {
+                names.sort_by_key(|name| *name != self.repository.default_branch);
                 return Ok(names);
             }
             request.token = page.next_token;

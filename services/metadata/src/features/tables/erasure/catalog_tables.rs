@@ -18,7 +18,7 @@ use crate::features::tables::named_files::{MANIFESTS, READ_AT_ONCE};
 
 /// A version of a table, and one of the branches that have it now.
 pub(super) struct Current {
-    branch: BranchName,
+    pub(super) branch: BranchName,
     pub(super) object: Object,
 }
 

@@ -9,7 +9,7 @@ use braid_types::erasure::{DataId, DataRef};
 use braid_types::{BranchName, Error, ObjectPath, RefExpression, Result};
 
 use super::branches::{Branch, Branches, PAGE, refused};
-use super::not_a_table;
+use super::{HistoricFiles, not_a_table};
 
 const CHANGE_DATA: &str = "_change_data/";
 
@@ -130,20 +130,22 @@ impl Branches<'_> {
         &self,
         directory: &str,
         versions: Vec<DataVersion>,
-    ) -> Result<Vec<DataVersion>> {
+    ) -> Result<HistoricFiles> {
         let mut files = data_files(directory, versions)?;
+        let mut other_branches = BTreeSet::new();
         let mut doubts = BTreeMap::new();
         for name in self.names().await? {
             if let Some(branch) = self.open(&name).await? {
                 let needed = self.needed_among(&branch, directory, &files, &mut doubts).await?;
                 if !needed.is_empty() {
                     files.retain(|file| !needed.contains(&self.data_of(file).id()));
+                    other_branches.extend((name != self.repository.default_branch).then(|| name.clone()));
                 }
             }
         }
         match files.iter().find_map(|file| Some((file, doubts.get(&self.data_of(file).id())?))) {
             Some((file, branch)) => Err(self.doubtful(&file.path, directory, branch)),
-            None => Ok(files),
+            None => Ok(HistoricFiles { files, other_branches }),
         }
     }
 

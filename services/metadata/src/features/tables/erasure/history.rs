@@ -13,8 +13,8 @@ use futures::future::try_join_all;
 
 use super::branches::Branches;
 use super::catalog_tables::name_of;
-use super::not_a_table;
 use super::places::{Places, folder_of};
+use super::{HistoricFiles, not_a_table};
 use crate::features::tables::erased_files::spellings;
 use crate::features::tables::named_files::{READ_AT_ONCE, Scope};
 use crate::storage::namespaces::{Location, whole_address};
@@ -113,7 +113,7 @@ impl Branches<'_> {
         &self,
         path: &str,
         versions: &[DataVersion],
-    ) -> Result<Vec<DataVersion>> {
+    ) -> Result<HistoricFiles> {
         let namespace = self.namespace();
         let named = self.files_ever_named(path, versions).await?;
         let mut unneeded: BTreeSet<&str> = named
@@ -123,9 +123,14 @@ impl Branches<'_> {
             .collect();
         let tables = self.tables_reaching(&unneeded).await?;
         let mut followed = HashSet::new();
+        let mut other_branches = BTreeSet::new();
         for table in &tables {
+            let count = unneeded.len();
             self.for_each_needed(table, &mut followed, &mut |address, _| _ = unneeded.remove(address))
                 .await?;
+            if unneeded.len() < count && table.branch != self.repository.default_branch {
+                other_branches.insert(table.branch.clone());
+            }
         }
         let historic: Vec<_> = named.iter().filter(|(uri, _)| unneeded.contains(uri.as_str())).collect();
         let mut files = Vec::new();
@@ -149,7 +154,7 @@ impl Branches<'_> {
             files.push(file_at(other, &files[at].address, files[at].size));
         }
         files.retain(|file| unneeded.contains(file.address.as_str()));
-        Ok(files)
+        Ok(HistoricFiles { files, other_branches })
     }
 
     async fn files_ever_named(

@@ -1,0 +1,22 @@
+//! Erasures: finding all entries that share some data, and the rows of the job that erases it.
+//!
+//! Trees never change. An erasure publishes a *tombstone* for each piece of data, which readers obey, and then deletes the files.
+//! The service writes its plan and its receipt, and does the deleting.
+
+mod copies;
+mod filters;
+mod finder;
+mod holders;
+mod job;
+mod rules;
+mod search;
+mod sharing;
+mod sources;
+mod tombstones;
+mod wanted;
+
+pub use self::holders::HoldingRef;
+pub use self::job::{ErasureOutcome, ErasureRun};
+pub use self::rules::{ErasedPaths, ErasureRules, LegalHold};
+pub use self::sharing::{AffectedRepository, SharedData, Sharing};
+pub use self::wanted::WantedData;

@@ -1,0 +1,184 @@
+//! What a repository demands of erasures: legal holds, and an approval.
+
+use std::collections::BTreeMap;
+
+use braid_boxed::boxed;
+use braid_kv::Mode;
+use braid_types::{Code, Error, Reason, RepositoryName, Result};
+use bytes::Bytes;
+use prost::Message;
+
+use super::wanted::directories;
+use crate::context::Context;
+use crate::record::setting::{self, Setting};
+use crate::record::{RepositoryRecord, Row};
+use crate::transaction::attempt::retry;
+use crate::transaction::load::{load_repository, load_row, load_writable, no_repository};
+use crate::view::Reads;
+
+/// Maximum size of the rules of one repository.
+const RULES_BYTES: usize = 512 << 10;
+
+/// The rules of one repository.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub struct ErasureRules {
+    /// Whether a second user must approve each erasure.
+    #[prost(bool, tag = "1")]
+    pub needs_approval: bool,
+    /// Who has asked to end that.
+    #[prost(string, optional, tag = "2")]
+    pub waiver_requested_by: Option<String>,
+    /// By path. The empty one covers the repository.
+    #[prost(btree_map = "string, message", tag = "3")]
+    pub holds: BTreeMap<String, LegalHold>,
+}
+
+/// Forbids the erasure of all data that a path, or any below it, has or has had.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub struct LegalHold {
+    /// Why it is held.
+    #[prost(string, tag = "1")]
+    pub reason: String,
+    /// Who set the hold.
+    #[prost(string, tag = "2")]
+    pub user: String,
+    /// When it was set, in Unix seconds.
+    #[prost(int64, tag = "3")]
+    pub created: i64,
+}
+
+/// The paths of one repository whose data an erasure covers.
+#[derive(Debug)]
+pub struct ErasedPaths<'a> {
+    /// The repository.
+    pub repository: RepositoryRecord,
+    /// The paths. There are none if it only stores the data.
+    pub paths: Vec<&'a str>,
+}
+
+impl Row for ErasureRules {
+    const WHAT: &str = "rules for erasures";
+}
+
+impl ErasureRules {
+    /// Demands approvals, or asks to end that. One user alone could otherwise turn them off, erase, and turn them on.
+    pub fn set_approval(&mut self, needs_approval: bool, user: &str) {
+        let is_seconded = self.waiver_requested_by.take().is_some_and(|first| first != user);
+        if needs_approval || is_seconded {
+            self.needs_approval = needs_approval;
+        } else if self.needs_approval {
+            self.waiver_requested_by = Some(user.to_owned());
+        }
+    }
+
+    /// A hold covers a directory even if its path lacks the slash.
+    fn hold_on(&self, path: &str) -> Option<(&String, &LegalHold)> {
+        let around = directories(path).flat_map(|directory| [directory, directory.trim_end_matches('/')]);
+        around.chain([path]).find_map(|held| self.holds.get_key_value(held))
+    }
+
+    fn check(&self, erased: &ErasedPaths<'_>) -> Result<()> {
+        let held = erased.paths.iter().chain(&[""]).find_map(|path| Some((*path, self.hold_on(path)?)));
+        let Some((path, (held, LegalHold { reason, user, .. }))) = held else { return Ok(()) };
+        let name = &erased.repository.name;
+        let covered = if held.is_empty() { "everything".to_owned() } else { format!("'{path}'") };
+        let message = format!(
+            "{covered} in repository '{name}' is under a legal hold by {user} ({reason}): see `braid erase hold list {name}`"
+        );
+        Err(Error::new(Code::PreconditionFailed, path, message).with_reason(Reason::LegalHold))
+    }
+}
+
+pub(super) fn rules_key(repository: &RepositoryRecord) -> Bytes {
+    setting::key(&repository.id, Setting::ErasureRules)
+}
+
+#[boxed]
+impl Context {
+    /// Returns the rules of a repository.
+    pub async fn erasure_rules(&self, name: &RepositoryName) -> Result<ErasureRules> {
+        let snapshot = self.snapshot().await?;
+        let key = rules_key(&load_repository(&snapshot, name).await?);
+        Ok(load_row(&snapshot, &key).await?.unwrap_or_default())
+    }
+
+    /// Changes the rules of a repository, even a read-only one, and returns them.
+    pub async fn change_erasure_rules(
+        &self,
+        name: &RepositoryName,
+        change: &(dyn for<'r> Fn(&'r mut ErasureRules) -> Result<()> + Sync),
+    ) -> Result<ErasureRules> {
+        retry(self, || async {
+            let mut txn = self.begin_write(Mode::Optimistic).await?;
+            let key = rules_key(&load_repository(&txn, name).await?);
+            let mut rules: ErasureRules = load_row(&txn, &key).await?.unwrap_or_default();
+            let holds = rules.holds.len();
+            change(&mut rules)?;
+            if rules.holds.len() > holds && rules.encoded_len() > RULES_BYTES {
+                let message = format!(
+                    "the legal holds of repository '{name}' would take more than {RULES_BYTES} bytes: hold whole directories"
+                );
+                return Err(Error::new(Code::LimitExceeded, name.as_str(), message));
+            }
+            txn.put(key, rules.to_row());
+            Ok(txn.finish(name.as_str()).await?.map(|()| rules))
+        })
+        .await
+    }
+
+    /// Refuses an erasure that a legal hold or a read-only repository forbids. Returns whether it needs an approval.
+    pub async fn check_erasure(&self, erased: &[ErasedPaths<'_>]) -> Result<bool> {
+        self.check_erasure_in(&self.snapshot().await?, erased).await
+    }
+
+    pub(super) async fn check_erasure_in(
+        &self,
+        reads: &dyn Reads,
+        erased: &[ErasedPaths<'_>],
+    ) -> Result<bool> {
+        let mut needs_approval = false;
+        for erased in erased {
+            let name = &erased.repository.name;
+            if load_writable(self, reads, name).await?.id != erased.repository.id {
+                return Err(no_repository(name));
+            }
+            let rules: ErasureRules =
+                load_row(reads, &rules_key(&erased.repository)).await?.unwrap_or_default();
+            rules.check(erased)?;
+            needs_approval |= rules.needs_approval;
+        }
+        Ok(needs_approval)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_hold_covers_its_path_and_all_below_it() {
+        let holds = ["a/b", "c/"].map(|path| (path.to_owned(), LegalHold::default()));
+        let rules = ErasureRules { holds: holds.into(), ..ErasureRules::default() };
+        assert!(["a/b", "a/b/c", "c/d/e"].iter().all(|path| rules.hold_on(path).is_some()));
+        assert!(["", "a", "a/bc", "c", "cd/e"].iter().all(|path| rules.hold_on(path).is_none()));
+    }
+
+    #[test]
+    fn it_takes_two_users_to_end_approvals() {
+        let mut rules = ErasureRules::default();
+        let steps = [
+            (false, "bo"),
+            (true, "ada"),
+            (false, "ada"),
+            (false, "ada"),
+            (true, "bo"),
+            (false, "bo"),
+            (false, "ada"),
+        ];
+        let states = steps.map(|(wanted, user)| {
+            rules.set_approval(wanted, user);
+            rules.needs_approval
+        });
+        assert_eq!(states, [false, true, true, true, true, true, false]);
+    }
+}

@@ -1,0 +1,86 @@
+//! The ids of all erased data. They are only ever added.
+
+use braid_boxed::boxed;
+use braid_types::erasure::{DataId, ErasedData, Tombstone};
+use braid_types::{ErasureId, IdentityHasher, Result, Time};
+use bytes::Bytes;
+use prost::Message;
+
+use crate::context::Context;
+use crate::record::Row;
+use crate::record::erasure::{ErasedKey, fields};
+use crate::transaction::attempt::{finish, repeatable, retry};
+use crate::transaction::load::load_row;
+use crate::view::scan_all;
+
+/// Number of ids in one row.
+const ROW_IDS: usize = 1024;
+/// Number of ids in one transaction.
+const TRANSACTION_IDS: usize = 128 * ROW_IDS;
+
+#[derive(Clone, PartialEq, Message)]
+struct Tombstones {
+    /// In Unix seconds.
+    #[prost(int64, tag = "1")]
+    time: i64,
+    /// 16 bytes each.
+    #[prost(bytes = "bytes", tag = "2")]
+    ids: Bytes,
+}
+
+impl Row for Tombstones {
+    const WHAT: &str = "list of erased data";
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct Version {
+    #[prost(uint64, tag = "1")]
+    number: u64,
+}
+
+impl Row for Version {
+    const WHAT: &str = "version of the erased data";
+}
+
+#[boxed]
+impl Context {
+    /// Stores that some data is erased. It is idempotent.
+    pub async fn add_tombstones(&self, tombstone: Tombstone, ids: &[DataId]) -> Result<()> {
+        let version_key = ErasedKey::Version.key(&[], &[]);
+        for ids in ids.chunks(TRANSACTION_IDS) {
+            retry(self, || async {
+                let mut txn = self.begin().await?;
+                let version: Version = load_row(&txn, &version_key).await?.unwrap_or_default();
+                txn.put(version_key.clone(), Version { number: version.number + 1 }.to_row());
+                for ids in ids.chunks(ROW_IDS) {
+                    let ids = ids.iter().flat_map(|id| id.0).collect();
+                    let row = Tombstones { time: tombstone.time.seconds, ids }.to_row();
+                    let hash = IdentityHasher::new().bytes(&row).finish();
+                    txn.put(ErasedKey::Tombstones.key(tombstone.erasure.as_bytes(), &hash[..16]), row);
+                }
+                repeatable(finish(txn, Tombstones::WHAT).await)
+            })
+            .await?;
+        }
+        Ok(())
+    }
+
+    /// Returns a number that grows with the tombstones. It is 0 while there are none.
+    pub async fn tombstones_version(&self) -> Result<u64> {
+        let version = load_row::<Version>(&self.snapshot().await?, &ErasedKey::Version.key(&[], &[])).await?;
+        Ok(version.unwrap_or_default().number)
+    }
+
+    /// Loads all tombstones.
+    pub async fn erased_data(&self) -> Result<ErasedData> {
+        let decode = |key: &Bytes, row: &Bytes| {
+            let Tombstones { time, ids } = Tombstones::from_row(row)?;
+            let tombstone =
+                Tombstone { time: Time::from_seconds(time), erasure: ErasureId::from_bytes(fields(key)?.0) };
+            Ok((tombstone, ids.as_chunks().0.iter().copied().map(DataId).collect()))
+        };
+        Ok(ErasedData::new(
+            scan_all(&self.snapshot().await?, ErasedKey::Tombstones.range(&[]), decode).await?,
+        ))
+    }
+}

@@ -1,0 +1,103 @@
+//! The states of an erasure, and the rules that guard its beginning.
+
+use std::time::Duration;
+
+use braid_types::{Code, ErasureId, Error, Reason, Result};
+
+use super::{home, upgraded};
+use crate::tests::lake::{Lake, repo};
+use crate::{
+    Catalog, ErasedPaths, ErasureOutcome, ErasureRecord, ErasureRules, ErasureState, JobId, LegalHold,
+};
+
+const ID: ErasureId = ErasureId::from_bytes([1; 16]);
+
+async fn erased(lake: &Lake) -> [ErasedPaths<'static>; 1] {
+    [ErasedPaths { repository: home(lake).await, paths: vec!["a/b"] }]
+}
+
+async fn request(lake: &Lake) -> Result<ErasureRecord> {
+    lake.catalog
+        .request_erasure(&home(lake).await, ID, &ErasureRecord::default(), &erased(lake).await, &lake.by())
+        .await
+}
+
+async fn approve(lake: &Lake, user: &str) -> Result<ErasureRecord> {
+    lake.catalog.approve_erasure(&home(lake).await, ID, &erased(lake).await, user).await
+}
+
+async fn set_rules(catalog: &Catalog, needs_approval: bool, held: Option<&'static str>) {
+    let change = |rules: &mut ErasureRules| {
+        rules.needs_approval = needs_approval;
+        rules.holds = held.map(|path| (path.to_owned(), LegalHold::default())).into_iter().collect();
+        Ok(())
+    };
+    catalog.change_erasure_rules(&repo(), &change).await.unwrap();
+}
+
+async fn cancel(lake: &Lake) -> Result<String> {
+    lake.catalog.cancel_job(&JobId::Erase(repo(), ID), &lake.by()).await
+}
+
+#[tokio::test]
+async fn a_hold_that_is_set_during_the_request_stops_it() {
+    let lake = upgraded(Lake::new().await);
+    let other = lake.restarted().catalog;
+    lake.world.interrupt(move || async move { set_rules(&other, false, Some("a/")).await });
+    assert_eq!(request(&lake).await.unwrap_err().reason(), Some(Reason::LegalHold));
+    assert!(lake.catalog.running_erasures().await.unwrap().is_empty());
+}
+
+#[tokio::test]
+async fn an_approval_needs_another_user_and_obeys_later_holds() {
+    let lake = upgraded(Lake::new().await);
+    set_rules(&lake.catalog, true, None).await;
+    assert_eq!(request(&lake).await.unwrap().state(), ErasureState::AwaitingApproval);
+    assert!(lake.catalog.take_erasure(home(&lake).await.id, ID).await.unwrap().is_none());
+    assert_eq!(approve(&lake, "tester").await.unwrap_err().code(), Code::PermissionDenied);
+    set_rules(&lake.catalog, true, Some("")).await;
+    assert_eq!(approve(&lake, "bo").await.unwrap_err().reason(), Some(Reason::LegalHold));
+    set_rules(&lake.catalog, true, Some("a/c")).await;
+    let begun = approve(&lake, "bo").await.unwrap();
+    assert_eq!(begun.state(), ErasureState::Running);
+    assert_eq!([approve(&lake, "bo").await, request(&lake).await], [Ok(begun.clone()), Ok(begun)]);
+}
+
+#[tokio::test]
+async fn a_cancelled_erasure_cannot_be_approved() {
+    let lake = upgraded(Lake::new().await);
+    set_rules(&lake.catalog, true, None).await;
+    request(&lake).await.unwrap();
+    assert_eq!(cancel(&lake).await.unwrap(), "nothing was erased");
+    assert_eq!(approve(&lake, "bo").await.unwrap_err().code(), Code::PreconditionFailed);
+}
+
+#[tokio::test]
+async fn an_erasure_keeps_its_repository_and_is_tried_until_it_finishes() {
+    let lake = upgraded(Lake::new().await);
+    let id = home(&lake).await.id;
+    let take = async || {
+        lake.world.clock.advance(Duration::from_secs(31));
+        lake.catalog.take_erasure(id, ID).await.unwrap().unwrap()
+    };
+    let finished =
+        || Box::pin(async { Ok(ErasureOutcome { content_remains: true, receipt_hash: "h".to_owned() }) });
+    request(&lake).await.unwrap();
+    assert_eq!(cancel(&lake).await.unwrap_err().code(), Code::PreconditionFailed);
+    assert_eq!(
+        lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap_err().code(),
+        Code::PreconditionFailed
+    );
+    let paused = take().await;
+    paused.save(3, 2).await.unwrap();
+    for _ in 0..12 {
+        let failing = Box::pin(async { Err(Error::new(Code::Internal, "", "it failed")) });
+        take().await.complete(failing).await.unwrap_err();
+    }
+    let last = take().await;
+    assert_eq!(last.record.uploads_gone, 2);
+    assert_eq!([paused.complete(finished()).await, last.complete(finished()).await], [Ok(false), Ok(true)]);
+    let record = lake.catalog.erasure(&home(&lake).await, ID).await.unwrap();
+    assert_eq!((record.state(), record.content_remains, record.error), (ErasureState::Finished, true, None));
+    lake.catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
+}

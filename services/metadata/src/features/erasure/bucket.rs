@@ -1,0 +1,150 @@
+//! The files of a plan in their buckets.
+
+use std::collections::{BTreeSet, HashSet};
+use std::sync::Arc;
+
+use braid_boxed::boxed;
+use braid_catalog::{FileUsage, Folder};
+use braid_objects::{Leftover, ObjectError, ObjectStore};
+use braid_types::Result;
+
+use super::documents::Plan;
+use super::remnants::Remnant;
+use crate::service::Service;
+use crate::storage::deletion::erase_files;
+use crate::storage::namespaces::{parse, split_address};
+use crate::storage::store_error::store_error;
+
+/// Number of files in one call of a store. The local store rewrites its index for each call.
+const BATCH_FILES: usize = 250;
+const LOCAL_BATCH_FILES: usize = 5_000;
+
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct StoredFile {
+    /// The storage namespace that it belongs to; empty if it is not Braid's.
+    pub(super) namespace: String,
+    pub(super) address: String,
+}
+
+/// Files of one namespace in one bucket.
+pub(super) struct Batch<'a> {
+    service: &'a Service,
+    namespace: &'a str,
+    bucket: &'a str,
+    pub(super) keys: Vec<String>,
+}
+
+impl Plan {
+    /// Returns the files that the erasure deletes, in order.
+    pub(super) fn uploads(&self) -> Vec<StoredFile> {
+        let files = self.objects.iter().filter_map(|object| {
+            let namespace = self.namespace_of(object.owner.as_ref()?).to_owned();
+            Some(StoredFile { namespace, address: object.address.clone() })
+        });
+        files.collect::<BTreeSet<_>>().into_iter().collect()
+    }
+}
+
+/// Divides sorted files.
+pub(super) fn batches<'a>(service: &'a Service, files: &'a [StoredFile]) -> Result<Vec<Batch<'a>>> {
+    let mut batches: Vec<Batch<'a>> = Vec::new();
+    let mut most = 0;
+    for StoredFile { namespace, address } in files {
+        let (bucket, key) = split_address(address)?;
+        match batches.last_mut() {
+            Some(last) if last.namespace == namespace && last.bucket == bucket && last.keys.len() < most => {
+                last.keys.push(key.to_owned());
+            }
+            _ => {
+                most = if parse(bucket)?.is_local() { LOCAL_BATCH_FILES } else { BATCH_FILES };
+                batches.push(Batch { service, namespace, bucket, keys: vec![key.to_owned()] });
+            }
+        }
+    }
+    Ok(batches)
+}
+
+impl Batch<'_> {
+    /// Deletes the files, and returns what is left of them.
+    pub(super) async fn erase(&self) -> Result<Vec<Remnant>> {
+        let permit = self.service.catalog.deletion_guard(self.namespace).permit(FileUsage::Erased).await?;
+        self.described(erase_files(&permit, &*self.store()?, &self.keys).await)
+    }
+
+    /// Returns what is left of the files.
+    pub(super) async fn look(&self) -> Result<Vec<Remnant>> {
+        self.described(self.store()?.leftovers(&self.keys).await)
+    }
+
+    fn store(&self) -> Result<Arc<dyn ObjectStore>> {
+        self.service.namespaces.bucket(self.bucket)
+    }
+
+    fn address_of(&self, key: &str) -> String {
+        format!("{}/{key}", self.bucket.trim_end_matches('/'))
+    }
+
+    fn described(&self, leftovers: Result<Vec<Leftover>, ObjectError>) -> Result<Vec<Remnant>> {
+        let leftovers = leftovers.map_err(|error| store_error(&error, self.bucket))?;
+        Ok(leftovers
+            .iter()
+            .map(|leftover| Remnant::leftover(&self.address_of(&leftover.key), leftover))
+            .collect())
+    }
+}
+
+#[boxed]
+impl Service {
+    /// Returns the copies that were made of a plan's erased inline objects for presigned URLs, in order.
+    pub(super) async fn inline_copies_of(&self, plan: &Plan) -> Result<Vec<StoredFile>> {
+        let erased = self.namespaces.erased();
+        let mut files = Vec::new();
+        for (repository, namespace) in &plan.namespaces {
+            let objects = plan
+                .objects
+                .iter()
+                .filter(|object| object.repository == *repository && object.inline_copy.is_some());
+            let objects = objects.filter(|object| erased.get(plan.id_of(object)).is_some());
+            let names: HashSet<&str> = objects.filter_map(|object| object.inline_copy.as_deref()).collect();
+            if names.is_empty() {
+                continue;
+            }
+            let keys = self.namespaces.open(namespace)?.store.keys_with_versions(Folder::Inline.key()).await;
+            for key in keys.map_err(|error| store_error(&error, namespace))? {
+                if key.rsplit_once('/').is_some_and(|(_, name)| names.contains(name)) {
+                    files.push(StoredFile {
+                        namespace: namespace.clone(),
+                        address: format!("{namespace}/{key}"),
+                    });
+                }
+            }
+        }
+        files.sort_unstable();
+        Ok(files)
+    }
+
+    /// Drops the remnants whose files are certainly gone, for example an imported original that its owner has deleted.
+    pub(super) async fn drop_vanished(&self, remnants: &mut Vec<Remnant>) {
+        let foreign = remnants.iter().filter(|remnant| remnant.is_foreign_file());
+        let mut files: Vec<_> = foreign
+            .map(|remnant| StoredFile { namespace: String::new(), address: remnant.subject.clone() })
+            .collect();
+        files.sort_unstable();
+        files.dedup();
+        let mut gone = HashSet::new();
+        for batch in batches(self, &files).unwrap_or_default() {
+            let Ok(left) = batch.look().await else { continue };
+            gone.extend(batch.keys.iter().map(|key| batch.address_of(key)));
+            for remnant in left {
+                gone.remove(&remnant.subject);
+            }
+        }
+        remnants.retain(|remnant| !(remnant.is_foreign_file() && gone.contains(&remnant.subject)));
+    }
+
+    /// Makes the workers remove all erased data, and returns those that have not.
+    pub(super) async fn purge_workers(&self) -> Vec<Remnant> {
+        let Some(cluster) = &self.cluster else { return Vec::new() };
+        cluster.data_workers().purge_erased().await.iter().map(|name| Remnant::worker(name)).collect()
+    }
+}

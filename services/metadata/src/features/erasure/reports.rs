@@ -1,0 +1,163 @@
+//! Plans and erasures as the API shows them.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use braid_auth::Principal;
+use braid_catalog::{ErasureRecord, ErasureState, RepositoryRecord, with_ticks};
+use braid_types::{ErasureId, RepositoryName, Result, Time};
+use braid_wire::{self as wire, ErasureReport};
+use futures::future::BoxFuture;
+use futures::stream::BoxStream;
+use futures::{StreamExt, TryStreamExt, stream};
+
+use super::documents::{Plan, PlannedObject, PlannedRef, Relation, Storage};
+use super::planning::Planner;
+use super::remnants::Remnant;
+use crate::service::Service;
+use crate::service::blocking::may_block;
+use crate::service::caller::Caller;
+
+/// The items that follow the progress of a request.
+pub(super) type Reports = Box<dyn Iterator<Item = ErasureReport> + Send>;
+
+/// What the long work of one request has.
+pub(super) struct Work {
+    pub(super) service: Arc<Service>,
+    pub(super) principal: Principal,
+    pub(super) home: RepositoryRecord,
+    pub(super) progress: Arc<AtomicU64>,
+}
+
+impl Work {
+    pub(super) fn planner(&self) -> Planner<'_> {
+        Planner { service: &self.service, home: &self.home, progress: &self.progress }
+    }
+}
+
+impl Service {
+    /// Streams the progress of some work, and then its result. The work stops when the stream is dropped.
+    pub(super) async fn reporting<R: Send + 'static>(
+        &self,
+        caller: &Caller,
+        repository: RepositoryName,
+        request: R,
+        handle: for<'w> fn(&'w Work, R) -> BoxFuture<'w, Result<Reports>>,
+    ) -> Result<BoxStream<'static, Result<ErasureReport>>> {
+        self.begin_reflog().await;
+        let progress = Arc::<AtomicU64>::default();
+        let work = Work {
+            service: self.erasures().service()?,
+            principal: caller.principal.clone(),
+            home: self.catalog.repository(&repository).await?,
+            progress: Arc::clone(&progress),
+        };
+        let working = async move {
+            let _turn = work.service.erasures().turn_of(&work.principal.user).await;
+            may_block(handle(&work, request)).await
+        };
+        Ok(with_progress(Box::pin(working), progress))
+    }
+}
+
+fn with_progress(
+    work: BoxFuture<'static, Result<Reports>>,
+    read: Arc<AtomicU64>,
+) -> BoxStream<'static, Result<ErasureReport>> {
+    let reports = with_ticks(work).map_ok(move |result| {
+        let progress = format!("{} entries read", read.load(Ordering::Relaxed));
+        stream::iter(result.unwrap_or_else(|| only(|report| report.progress = Some(progress)))).map(Ok)
+    });
+    reports.try_flatten().boxed()
+}
+
+pub(super) fn report(fill: impl FnOnce(&mut ErasureReport)) -> ErasureReport {
+    let mut report = ErasureReport::default();
+    fill(&mut report);
+    report
+}
+
+pub(super) fn only(fill: impl FnOnce(&mut ErasureReport)) -> Reports {
+    Box::new(std::iter::once(report(fill)))
+}
+
+pub(super) fn of_plan(plan: Plan, needs_approval: bool) -> Reports {
+    let summary = of_summary(&plan, needs_approval);
+    let objects = plan.objects.into_iter().map(of_object);
+    let refs = plan.refs.into_iter().map(of_ref);
+    Box::new(objects.chain(refs).chain(plan.remnants.into_iter().map(of_remnant)).chain([summary]))
+}
+
+pub(super) fn of_summary(plan: &Plan, needs_approval: bool) -> ErasureReport {
+    let files = plan.files();
+    let mut summary = wire::ErasureSummary::default();
+    summary.plan_digest.clone_from(&plan.digest);
+    summary.objects = plan.objects.len() as u64;
+    summary.files = files.len() as u64;
+    summary.bytes = files.iter().fold(0, |sum, file| file.size.saturating_add(sum));
+    summary.repositories = plan.namespaces.keys().cloned().collect();
+    summary.needs_approval = needs_approval;
+    summary.content_remains = plan.content_remains();
+    report(|report| report.summary = Some(summary))
+}
+
+fn of_object(object: PlannedObject) -> ErasureReport {
+    let mut shown = wire::ErasureObject::default();
+    shown.repository = object.repository;
+    shown.path = object.path;
+    shown.address = object.address;
+    shown.size = object.size;
+    shown.checksum = object.checksum;
+    shown.relation = String::from(match object.relation {
+        Relation::Selected => "selected",
+        Relation::Shared => "shared",
+        Relation::Copy => "copy",
+    });
+    shown.storage = String::from(match object.storage {
+        Storage::Upload => "upload",
+        Storage::Inline => "inline",
+        Storage::Imported => "imported",
+    });
+    shown.refs = object.refs;
+    shown.erased_by = object.erased_by.and_then(|id| id.parse().ok());
+    report(|report| report.object = Some(shown))
+}
+
+fn of_ref(planned: PlannedRef) -> ErasureReport {
+    let mut shown = wire::ErasureRef::default();
+    shown.repository = planned.repository;
+    shown.name = planned.name;
+    shown.kind = planned.kind;
+    shown.objects = planned.objects;
+    report(|report| report.reference = Some(shown))
+}
+
+pub(super) fn of_remnant(remnant: Remnant) -> ErasureReport {
+    let mut shown = wire::ErasureRemnant::default();
+    shown.kind = remnant.kind;
+    shown.subject = remnant.subject;
+    shown.what = remnant.what;
+    shown.has_content = remnant.has_content;
+    report(|report| report.remnant = Some(shown))
+}
+
+pub(super) fn erasure(repository: &RepositoryName, id: ErasureId, record: ErasureRecord) -> wire::Erasure {
+    let mut shown = wire::Erasure::new(id, repository.clone());
+    shown.state = String::from(match record.state() {
+        ErasureState::AwaitingApproval => "awaiting_approval",
+        ErasureState::Running => "running",
+        ErasureState::Finished => "finished",
+        ErasureState::Failed => "failed",
+        ErasureState::Cancelled => "cancelled",
+    });
+    shown.reason = record.reason;
+    shown.requested_by = record.requester.user;
+    shown.requested_at = Some(Time::from_seconds(record.requested_at));
+    shown.approved_by = record.approved_by;
+    shown.erased_at = record.erased_at.map(Time::from_seconds);
+    shown.files = record.files;
+    shown.files_done = record.files_done;
+    shown.content_remains = record.content_remains;
+    shown.error = record.error;
+    shown
+}

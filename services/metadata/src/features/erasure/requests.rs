@@ -1,0 +1,278 @@
+//! The requests that plan, start, approve and show erasures.
+
+use braid_auth::{Freshness, Principal};
+use braid_boxed::boxed;
+use braid_catalog::{ErasureRecord, ErasureState, RepositoryRecord, RequestContext};
+use braid_types::{Code, ErasureId, Error, Result, limits};
+use braid_wire as wire;
+use futures::stream;
+
+use super::documents::{Documents, PLAN, Plan, hash_of, to_json};
+use super::planning::{authorize_in, digest, plan_changed};
+use super::reports::{self, Reports, Work, of_plan, only};
+use super::rules::check_reason;
+use crate::call::stream::Batches;
+use crate::call::{Reply, call};
+use crate::permissions::user_hasher;
+use crate::service::Service;
+use crate::service::caller::Caller;
+
+/// Size of the parts in which a receipt is sent.
+const PART_BYTES: usize = 256 << 10;
+
+type ReportStream<'a> = Reply<'a, Batches<wire::ErasureReport>>;
+
+impl Service {
+    /// Streams all that an erasure would affect.
+    pub fn plan_erasure<'a>(&'a self, caller: &'a Caller, request: wire::PlanErasure) -> ReportStream<'a> {
+        let call = call!(PLAN_ERASURE, request.repository);
+        let open = move |request: wire::PlanErasure| {
+            self.reporting(caller, request.repository, request.selection, Work::plan)
+        };
+        self.stream(caller, call, request, open)
+    }
+
+    /// Starts an erasure if its plan is unchanged, or stores it for an approval.
+    pub fn start_erasure<'a>(&'a self, caller: &'a Caller, request: wire::StartErasure) -> ReportStream<'a> {
+        let reason = &request.reason[..request.reason.floor_char_boundary(limits::ERASURE_REASON_BYTES)];
+        let call = call!(START_ERASURE, request.repository).about(format!("reason: {reason}"));
+        let open = move |request: wire::StartErasure, by| {
+            self.reporting(caller, request.repository.clone(), (request, by), Work::start)
+        };
+        self.write_with_progress(caller, call, request, open)
+    }
+
+    /// Starts an erasure that another user has requested.
+    pub fn approve_erasure<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::ApproveErasure,
+    ) -> ReportStream<'a> {
+        let call = call!(APPROVE_ERASURE, request.repository).about(format!("erasure {}", request.id));
+        let open = move |request: wire::ApproveErasure, _| {
+            self.reporting(caller, request.repository, request.id, Work::approve)
+        };
+        self.write_with_progress(caller, call, request, open)
+    }
+
+    /// Streams the plan of an erasure, as its receipt has it if it has finished.
+    pub fn read_erasure<'a>(&'a self, caller: &'a Caller, request: wire::ReadErasure) -> ReportStream<'a> {
+        let call = call!(READ_ERASURE, request.repository);
+        let open = move |request: wire::ReadErasure| {
+            self.reporting(caller, request.repository, request.id, Work::read)
+        };
+        self.stream(caller, call, request, open)
+    }
+
+    /// Checks the receipt of an erasure against the bucket.
+    pub fn verify_erasure<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::VerifyErasure,
+    ) -> ReportStream<'a> {
+        let call = call!(VERIFY_ERASURE, request.repository);
+        let open = move |request: wire::VerifyErasure| {
+            self.reporting(caller, request.repository.clone(), request, Work::verify)
+        };
+        self.stream(caller, call, request, open)
+    }
+
+    /// Returns the state of an erasure.
+    pub fn get_erasure<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::GetErasure,
+    ) -> Reply<'a, wire::Erasure> {
+        let call = call!(GET_ERASURE, request.repository);
+        let handle = move |wire::GetErasure { repository, id, .. }| async move {
+            let home = self.catalog.repository(&repository).await?;
+            Ok(reports::erasure(&repository, id, self.catalog.erasure(&home, id).await?))
+        };
+        self.read(caller, call, request, handle)
+    }
+
+    /// Lists a page of a repository's erasures, the newest first. Its token is the id of its last one.
+    pub fn list_erasures<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::ListErasures,
+    ) -> Reply<'a, wire::Page<wire::Erasure>> {
+        let call = call!(LIST_ERASURES, request.repository).scan();
+        let handle = move |request: wire::ListErasures| async move {
+            let mut all = self.catalog.erasures(&self.catalog.repository(&request.repository).await?).await?;
+            if let Some(token) = request.page_token {
+                let invalid = || {
+                    Error::new(
+                        Code::InvalidPageToken,
+                        &token,
+                        "the page token belongs to another list or is damaged",
+                    )
+                };
+                all.drain(..=all.iter().position(|(id, _)| id.to_hex() == token).ok_or_else(invalid)?);
+            }
+            // Reasons are long, so a page of the usual size might not fit into a message.
+            let size = wire::page_items(request.page_size).clamp(1, 500);
+            let next_page_token = (all.len() > size).then(|| all[size - 1].0.to_hex());
+            let items = all
+                .into_iter()
+                .take(size)
+                .map(|(id, record)| reports::erasure(&request.repository, id, record));
+            Ok(wire::Page { items: items.collect(), next_page_token })
+        };
+        self.read(caller, call, request, handle)
+    }
+
+    /// Streams the signed receipt of a finished erasure.
+    pub fn get_erasure_receipt<'a>(
+        &'a self,
+        caller: &'a Caller,
+        request: wire::GetErasureReceipt,
+    ) -> Reply<'a, Batches<wire::ReceiptPart>> {
+        let call = call!(GET_ERASURE_RECEIPT, request.repository).cpu_bound();
+        let open = move |wire::GetErasureReceipt { repository, id, .. }| async move {
+            let home = self.catalog.repository(&repository).await?;
+            let erasure = self.finished_erasure(&home, id).await?;
+            let documents = Documents { service: self, namespace: &home.storage_namespace, id };
+            let file = documents.receipt_file(&erasure).await?;
+            documents.parse_receipt(&file)?.plan.authorize(&caller.principal, &home)?;
+            Ok(stream::iter(parts(&String::from_utf8_lossy(&file))))
+        };
+        self.stream(caller, call, request, open)
+    }
+
+    pub(super) async fn finished_erasure(
+        &self,
+        home: &RepositoryRecord,
+        id: ErasureId,
+    ) -> Result<ErasureRecord> {
+        let record = self.catalog.erasure(home, id).await?;
+        if record.state() == ErasureState::Finished {
+            return Ok(record);
+        }
+        let message = format!(
+            "erasure '{id}' has not finished, so it has no receipt: see `braid erase show {} {id}`",
+            home.name
+        );
+        Err(Error::new(Code::PreconditionFailed, id.to_hex(), message))
+    }
+}
+
+fn parts(mut text: &str) -> Vec<Result<wire::ReceiptPart>> {
+    let mut parts = Vec::new();
+    while !text.is_empty() {
+        let (first, rest) = text.split_at(text.floor_char_boundary(PART_BYTES));
+        let mut part = wire::ReceiptPart::default();
+        first.clone_into(&mut part.text);
+        parts.push(Ok(part));
+        text = rest;
+    }
+    parts
+}
+
+impl Plan {
+    /// Refuses a caller who may not see the paths of the other repositories. A restore may have renamed `home`.
+    pub(super) fn authorize(&self, principal: &Principal, home: &RepositoryRecord) -> Result<()> {
+        let mut others =
+            self.namespaces.iter().filter(|(_, namespace)| ***namespace != *home.storage_namespace);
+        others.try_for_each(|(name, _)| authorize_in(principal, &name.parse()?))
+    }
+}
+
+impl Work {
+    pub(super) fn documents(&self, id: ErasureId) -> Documents<'_> {
+        Documents { service: &self.service, namespace: &self.home.storage_namespace, id }
+    }
+
+    fn started(&self, id: ErasureId, record: ErasureRecord) -> Reports {
+        if record.state() == ErasureState::Running {
+            self.service.spawn_erasure(self.home.id, id);
+        }
+        only(|report| report.erasure = Some(reports::erasure(&self.home.name, id, record)))
+    }
+}
+
+#[boxed]
+impl Work {
+    async fn plan(&self, selection: wire::ErasureSelection) -> Result<Reports> {
+        let planner = self.planner();
+        let plan = planner.plan(&self.principal, selection.try_into()?).await?;
+        let needs_approval = self.service.catalog.check_erasure(&planner.erased_paths(&plan).await?).await?;
+        Ok(of_plan(plan, needs_approval))
+    }
+
+    async fn start(&self, asked: (wire::StartErasure, RequestContext)) -> Result<Reports> {
+        let (request, by) = asked;
+        check_reason(&request.reason)?;
+        let hasher = user_hasher(&self.principal).bytes(self.home.id.as_bytes());
+        let hash = hasher.strings(&[by.request.as_str(), &request.plan_digest]).finish();
+        let id = ErasureId::from_bytes(*hash.first_chunk().expect("a hash has 32 bytes"));
+        match self.service.catalog.erasure(&self.home, id).await {
+            Err(error) if error.code() == Code::SettingNotFound => {}
+            found => return Ok(self.started(id, found?)),
+        }
+        let planner = self.planner();
+        let plan = planner.plan(&self.principal, request.selection.try_into()?).await?;
+        if plan.digest != request.plan_digest {
+            return Err(plan_changed("the selected objects, or those that share their data, have changed"));
+        }
+        let erased = planner.erased_paths(&plan).await?;
+        self.service.catalog.check_erasure(&erased).await?;
+        self.check_before_start(&plan).await?;
+        let plan_hash = self.store_plan(id, &plan).await?;
+        let draft = ErasureRecord {
+            reason: request.reason,
+            plan_hash,
+            files: plan.files().len() as u64,
+            ..ErasureRecord::default()
+        };
+        let catalog = self.service.catalog.starting_jobs_with(self.principal.job_credentials().into());
+        Ok(self.started(id, catalog.request_erasure(&self.home, id, &draft, &erased, &by).await?))
+    }
+
+    /// Returns the hash of the file. An earlier attempt of the request may have written it, with other refs.
+    async fn store_plan(&self, id: ErasureId, plan: &Plan) -> Result<String> {
+        let documents = self.documents(id);
+        let file = to_json(plan);
+        let stored = documents.write_once(PLAN, file.clone()).await?;
+        if stored != file && digest(&documents.parse(PLAN, &stored)?) != plan.digest {
+            return Err(documents.damaged(PLAN, "it is another plan"));
+        }
+        Ok(hash_of(&stored))
+    }
+
+    async fn approve(&self, id: ErasureId) -> Result<Reports> {
+        let catalog = &self.service.catalog;
+        let record = catalog.erasure(&self.home, id).await?;
+        if !record.check_approver(id, &self.principal.user)? {
+            return Ok(self.started(id, record));
+        }
+        let plan = self.documents(id).plan(&record).await?;
+        let planner = self.planner();
+        planner.confirm(&self.principal, &plan).await?;
+        self.check_before_start(&plan).await?;
+        let erased = planner.erased_paths(&plan).await?;
+        Ok(self.started(id, catalog.approve_erasure(&self.home, id, &erased, &self.principal.user).await?))
+    }
+
+    /// Planning may take long, so the caller's permissions are read again. And this installation must be able to finish.
+    async fn check_before_start(&self, plan: &Plan) -> Result<()> {
+        let principal = self.service.keys.refresh(&self.principal, Freshness::Latest).await?;
+        for (name, namespace) in &plan.namespaces {
+            authorize_in(&principal, &name.parse()?)?;
+            self.service.catalog.check_owner(namespace).await?;
+        }
+        Ok(())
+    }
+
+    async fn read(&self, id: ErasureId) -> Result<Reports> {
+        let record = self.service.catalog.erasure(&self.home, id).await?;
+        let documents = self.documents(id);
+        let plan = match record.state() {
+            ErasureState::Finished => documents.parse_receipt(&documents.receipt_file(&record).await?)?.plan,
+            _ if record.plan_hash.is_empty() => documents.parse(PLAN, &documents.read(PLAN).await?)?,
+            _ => documents.plan(&record).await?,
+        };
+        plan.authorize(&self.principal, &self.home)?;
+        Ok(of_plan(plan, record.state() == ErasureState::AwaitingApproval))
+    }
+}

@@ -1,0 +1,205 @@
+//! The job of an erasure. Each step is idempotent, so a run that follows a crash takes all of them again.
+
+use std::collections::BTreeSet;
+use std::sync::atomic::AtomicU64;
+
+use braid_audit::Priority;
+use braid_auth::Principal;
+use braid_boxed::boxed;
+use braid_catalog::{ErasureOutcome, ErasureRun, RepositoryRecord};
+use braid_policy::Rights;
+use braid_shares::Tenant;
+use braid_types::erasure::{SignedReceipt, Tombstone};
+use braid_types::{ErasureId, RepositoryId, Result, Time};
+use bytes::Bytes;
+
+use super::SIGNING_PURPOSE;
+use super::bucket::batches;
+use super::documents::{
+    Documents, FORMAT, Plan, RECEIPT, RECORD, Receipt, Record, RecordedRequest, hash_of, to_json,
+};
+use super::planning::Planner;
+use super::remnants::Remnant;
+use crate::call::audit::{ended, record};
+use crate::permissions::to_erase;
+use crate::service::Service;
+use crate::service::blocking::may_block;
+
+impl Service {
+    /// Follows the tombstones, and starts a run of each erasure that has none.
+    #[boxed]
+    pub(crate) async fn resume_erasures(&self) -> Result<()> {
+        self.follow_erasures().await?;
+        let running = self.catalog.running_erasures().await?;
+        if !running.is_empty() && !self.catalog.is_standby().await? {
+            running.into_iter().for_each(|(repository, id)| self.spawn_erasure(repository, id));
+        }
+        Ok(())
+    }
+
+    /// Runs an erasure in the background until the service stops, after which any node resumes it.
+    pub(super) fn spawn_erasure(&self, repository: RepositoryId, id: ErasureId) {
+        let Ok(service) = self.erasures().service() else { return };
+        if !self.erasures().spawned.lock().insert(id) {
+            return;
+        }
+        tokio::spawn(async move {
+            let run = service.shutdown.draining.run_until_cancelled(service.run_erasure(repository, id));
+            if let Some(Err(error)) = may_block(run).await {
+                tracing::warn!(erasure = %id, %error, "an erasure was interrupted; its next run goes on");
+            }
+            service.erasures().spawned.lock().remove(&id);
+        });
+    }
+
+    #[boxed]
+    async fn run_erasure(&self, repository: RepositoryId, id: ErasureId) -> Result<()> {
+        let _place = self.erasures().jobs.take(Tenant::new(&repository.to_hex(), None), 1).await;
+        let Some(run) = self.catalog.take_erasure(repository, id).await? else { return Ok(()) };
+        let work = async {
+            let home = self.catalog.repository(&run.record.repository.parse()?).await?;
+            Eraser { service: self, run: &run, home }.erase().await
+        };
+        if run.complete(Box::pin(work)).await? {
+            tracing::info!(repository = run.record.repository, erasure = %id, "an erasure has finished");
+        }
+        Ok(())
+    }
+}
+
+struct Eraser<'a> {
+    service: &'a Service,
+    run: &'a ErasureRun,
+    home: RepositoryRecord,
+}
+
+#[boxed]
+impl Eraser<'_> {
+    async fn erase(&self) -> Result<ErasureOutcome> {
+        let service = self.service;
+        let mut plan = self.documents(&self.home.storage_namespace).plan(&self.run.record).await?;
+        self.write_records(&plan).await?;
+        self.publish(&plan).await?;
+        let mut remnants = self.delete(&plan).await?;
+        remnants.extend(service.purge_workers().await);
+        let planner = Planner { service, home: &self.home, progress: &AtomicU64::new(0) };
+        remnants.extend(planner.late_remnants(&plan).await?);
+        remnants.append(&mut plan.remnants);
+        service.drop_vanished(&mut remnants).await;
+        self.write_receipt(Plan { remnants, ..plan }).await
+    }
+
+    /// The records come first, so that no restore takes a deleted file for a lost one.
+    async fn write_records(&self, plan: &Plan) -> Result<()> {
+        for (name, namespace) in &plan.namespaces {
+            self.service.catalog.check_owner(namespace).await?;
+            let file = to_json(&self.record(plan, name));
+            let documents = self.documents(namespace);
+            if documents.write_once(RECORD, file.clone()).await? != file {
+                return Err(documents.damaged(RECORD, "it is not the record of this erasure"));
+            }
+        }
+        Ok(())
+    }
+
+    /// Afterwards no node serves, signs, copies or links the data.
+    async fn publish(&self, plan: &Plan) -> Result<()> {
+        let mut ids = BTreeSet::new();
+        for object in &plan.objects {
+            ids.extend(self.service.ids_of(object.version().data(plan.namespace_of(&object.repository))));
+        }
+        self.service.publish_tombstones(vec![(self.tombstone(), ids.into_iter().collect())]).await?;
+        for name in plan.namespaces.keys() {
+            let requester = Principal::in_process(&self.run.record.requester.user, Rights::new([]));
+            let mut entry = record(&requester, "erasure.erase", &to_erase(&name.parse()?)[..1]);
+            entry.detail = format!("erasure {} of repository '{}'", self.run.id, self.home.name);
+            self.service.audit.add(ended(entry, None), Priority::High);
+        }
+        self.service.audit.flush().await?;
+        tokio::time::sleep(self.service.keys.revision_delay()).await;
+        Ok(())
+    }
+
+    async fn delete(&self, plan: &Plan) -> Result<Vec<Remnant>> {
+        let uploads = plan.uploads();
+        let mut gone = self.run.record.uploads_gone;
+        let mut done = gone;
+        let mut left = Vec::new();
+        for batch in batches(self.service, &uploads[gone as usize..])? {
+            left.extend(batch.erase().await?);
+            done += batch.keys.len() as u64;
+            if left.is_empty() {
+                gone = done;
+            }
+            self.run.save(done, gone).await?;
+        }
+        let copies = self.service.inline_copies_of(plan).await?;
+        for batch in batches(self.service, &copies)? {
+            left.extend(batch.erase().await?);
+        }
+        Ok(left)
+    }
+
+    /// An erasure has one receipt, so that of an earlier run stays.
+    async fn write_receipt(&self, plan: Plan) -> Result<ErasureOutcome> {
+        let erasure = &self.run.record;
+        let receipt = Receipt {
+            format: FORMAT,
+            id: self.run.id.to_hex(),
+            repository: erasure.repository.clone(),
+            reason: erasure.reason.clone(),
+            requested_by: erasure.requester.user.clone(),
+            requested_at: Time::from_seconds(erasure.requested_at).to_string(),
+            approved_by: erasure.approved_by.clone(),
+            erased_at: self.tombstone().time.to_string(),
+            finished_at: self.service.clock.now().whole_seconds().to_string(),
+            content_remains: plan.content_remains(),
+            plan,
+        };
+        let signer = self.service.keys.signer_for(SIGNING_PURPOSE).await?;
+        let receipt = serde_json::to_value(receipt).expect("its keys are text");
+        let key = signer.public_key().to_string();
+        let file = SignedReceipt::sign(receipt, &key, |content| signer.sign(content));
+        let documents = self.documents(&self.home.storage_namespace);
+        let file = Bytes::from(file);
+        let stored = documents.write_once(RECEIPT, file.clone()).await?;
+        let is_own =
+            |found: SignedReceipt| found.is_intact() && found.id == self.run.id && found.public_key == key;
+        if stored != file && !SignedReceipt::parse(&String::from_utf8_lossy(&stored)).is_ok_and(is_own) {
+            return Err(documents.damaged(RECEIPT, "this installation has not signed it"));
+        }
+        Ok(ErasureOutcome {
+            content_remains: documents.parse_receipt(&stored)?.content_remains,
+            receipt_hash: hash_of(&stored),
+        })
+    }
+}
+
+impl Eraser<'_> {
+    fn documents<'a>(&'a self, namespace: &'a str) -> Documents<'a> {
+        Documents { service: self.service, namespace, id: self.run.id }
+    }
+
+    fn tombstone(&self) -> Tombstone {
+        Tombstone {
+            time: Time::from_seconds(self.run.record.erased_at.unwrap_or_default()),
+            erasure: self.run.id,
+        }
+    }
+
+    fn record(&self, plan: &Plan, repository: &str) -> Record {
+        let erasure = &self.run.record;
+        Record {
+            format: FORMAT,
+            erased_at: self.tombstone().time.seconds,
+            request: (repository == erasure.repository).then(|| RecordedRequest {
+                reason: erasure.reason.clone(),
+                requested_by: erasure.requester.user.clone(),
+                requested_at: erasure.requested_at,
+                approved_by: erasure.approved_by.clone(),
+                files: erasure.files,
+            }),
+            data: plan.recorded_data(repository),
+        }
+    }
+}

@@ -1,0 +1,168 @@
+//! What a user asks to erase, and the versions that it stands for.
+
+use std::collections::BTreeSet;
+
+use braid_boxed::boxed;
+use braid_catalog::{DataVersion, WantedData};
+use braid_types::{BranchName, Code, Error, Result, limits};
+use braid_wire as wire;
+use serde::{Deserialize, Serialize};
+
+use super::planning::Planner;
+use crate::features::tables::ErasableTable;
+
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(super) struct Selection {
+    paths: BTreeSet<String>,
+    prefixes: Vec<String>,
+    checksums: BTreeSet<String>,
+    tables: BTreeSet<String>,
+}
+
+#[derive(Default)]
+pub(super) struct Selected {
+    pub(super) versions: Vec<DataVersion>,
+    /// The paths with versions whose addresses GC has forgotten.
+    pub(super) collected: BTreeSet<String>,
+    /// Tables, each with a branch that needs other files of it than the default branch.
+    pub(super) other_branches: Vec<(String, BranchName)>,
+    /// The first table that has nothing to erase.
+    empty_table: Option<String>,
+}
+
+fn invalid(message: &str) -> Error {
+    Error::new(Code::InvalidArgument, "selection", message)
+}
+
+/// Returns why a path that matches nothing was probably mistyped.
+pub(super) fn likely_mistake(path: &str) -> Option<&'static str> {
+    if path.starts_with('/') || path.starts_with("./") || path.contains("://") {
+        return Some("paths are written without a repository, a ref, or a leading '/' or './'");
+    }
+    path.contains(['*', '?'])
+        .then_some("patterns are not expanded, so name each path, or a directory with a slash at the end")
+}
+
+fn whole_repository() -> Error {
+    invalid(
+        "that would erase the whole repository: name the paths, or delete it with `braid repo delete --data`",
+    )
+}
+
+impl TryFrom<wire::ErasureSelection> for Selection {
+    type Error = Error;
+
+    fn try_from(asked: wire::ErasureSelection) -> Result<Self> {
+        if asked == wire::ErasureSelection::default() {
+            return Err(invalid("nothing is selected: give a path, a prefix, a checksum or a table"));
+        }
+        if asked.prefixes.iter().any(|prefix| prefix.as_str().is_empty()) {
+            return Err(whole_repository());
+        }
+        if asked.prefixes.len() + asked.tables.len() > limits::PAGE_ITEMS {
+            return Err(invalid(&format!(
+                "an erasure takes at most {} prefixes and tables",
+                limits::PAGE_ITEMS
+            )));
+        }
+        let checksums: BTreeSet<_> =
+            asked.checksums.iter().map(|text| text.trim_matches('"').to_owned()).collect();
+        if checksums.contains("") {
+            return Err(invalid("a checksum must not be empty"));
+        }
+        Ok(Self {
+            paths: asked.paths.into_iter().map(String::from).collect(),
+            prefixes: asked.prefixes.iter().map(ToString::to_string).collect(),
+            checksums,
+            tables: asked.tables.into_iter().collect(),
+        })
+    }
+}
+
+impl Selection {
+    /// Returns the first item that matches no data, and why.
+    fn unmatched<'a>(&'a self, selected: &'a Selected) -> Option<(&'a str, &'static str)> {
+        let paths: BTreeSet<&str> = selected.versions.iter().map(|version| version.path.as_str()).collect();
+        let checksums: BTreeSet<&String> =
+            selected.versions.iter().map(|version| &version.checksum).collect();
+        if let Some(path) = self.paths.iter().find(|path| !paths.contains(path.as_str())) {
+            let why = match selected.collected.contains(path) {
+                true => {
+                    "garbage collection has already removed all its versions; a versioned bucket keeps them until its lifecycle rules expire them"
+                }
+                false => {
+                    "no object with data has had that path; select a directory as a prefix, with its '/'"
+                }
+            };
+            return Some((path, why));
+        }
+        let has_any =
+            |prefix: &'a str| paths.range(prefix..).next().is_some_and(|path| path.starts_with(prefix));
+        if let Some(prefix) = self.prefixes.iter().find(|prefix| !has_any(prefix.as_str())) {
+            return Some((prefix, "no object with data has had a path that begins with it"));
+        }
+        if let Some(checksum) = self.checksums.iter().find(|checksum| !checksums.contains(checksum)) {
+            return Some((checksum, "no object with data has had that checksum, as `braid stat` shows it"));
+        }
+        let why =
+            "a branch needs each file of the table; delete the rows with your engine on every branch first";
+        selected.empty_table.as_deref().map(|table| (table, why))
+    }
+}
+
+#[boxed]
+impl Planner<'_> {
+    /// Like [`select`](Self::select), but refuses an item that matches nothing, and prefixes that match everything.
+    pub(super) async fn select_strictly(&self, selection: &Selection) -> Result<Selected> {
+        if !selection.prefixes.is_empty()
+            && self.service.catalog.is_all_under(self.home, &selection.prefixes).await?
+        {
+            return Err(whole_repository());
+        }
+        let selected = self.select(selection).await?;
+        let Some((item, why)) = selection.unmatched(&selected) else { return Ok(selected) };
+        let why = likely_mistake(item).unwrap_or(why);
+        let message = format!("'{item}' matches nothing to erase in repository '{}': {why}", self.home.name);
+        Err(Error::new(Code::ObjectNotFound, item, message))
+    }
+
+    pub(super) async fn select(&self, selection: &Selection) -> Result<Selected> {
+        let Selection { paths, prefixes, checksums, tables } = selection.clone();
+        let mut selected = Selected::default();
+        let wanted = WantedData { paths, prefixes, checksums, ..WantedData::default() };
+        selected.versions = self.versions(&wanted, &mut selected.collected).await?;
+        for name in tables {
+            let table = self.service.erasable_table(self.home, &name).await?;
+            let wanted = match &table {
+                ErasableTable::Delta(directory) => {
+                    WantedData { prefixes: vec![directory.clone()], ..WantedData::default() }
+                }
+                ErasableTable::Iceberg(path) => {
+                    WantedData { paths: [path.clone()].into(), ..WantedData::default() }
+                }
+            };
+            let versions = self.versions(&wanted, &mut selected.collected).await?;
+            let historic = self.service.historic_table_files(self.home, &table, versions).await?;
+            selected
+                .other_branches
+                .extend(historic.other_branches.into_iter().map(|branch| (name.clone(), branch)));
+            if historic.files.is_empty() {
+                selected.empty_table.get_or_insert(name);
+            }
+            selected.versions.extend(historic.files);
+        }
+        Ok(selected)
+    }
+
+    async fn versions(
+        &self,
+        wanted: &WantedData,
+        collected: &mut BTreeSet<String>,
+    ) -> Result<Vec<DataVersion>> {
+        let mut versions = self.service.catalog.data_versions(self.home, wanted, self.progress).await?;
+        collected.extend(
+            versions.extract_if(.., |version| version.address.is_empty()).map(|version| version.path),
+        );
+        Ok(versions)
+    }
+}
