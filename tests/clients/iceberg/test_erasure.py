@@ -52,6 +52,11 @@ def erase(lake, *selection):
     file = lake.cluster.folder / "receipt.json"
     file.unlink(missing_ok=True)
     lake.run("erase", lake.name, *selection, "--reason", "A request", "--yes", "--receipt", str(file))
+    return erased_addresses(lake)
+
+
+def erased_addresses(lake):
+    file = lake.cluster.folder / "receipt.json"
     return {found["address"] for found in json.loads(file.read_text())["receipt"]["plan"]["objects"]}
 
 
@@ -95,6 +100,7 @@ def test_rows_of_an_iceberg_table_are_erased(own):
     refused(own, "metadata of the Iceberg catalog.*--table 'db.t'", PATH)
     refused(own, "no table 'db.other'", "--table", "db.other")
     table.delete(f"n = {SECRET}")
+    refused(own, "in the last commit of branch 'main'.*Commit", "--table", TABLE)
     own.commit("main")
     assert len(planted(own)) == 1
     assert erase(own, "--table", TABLE) == {file}
@@ -138,6 +144,8 @@ def test_an_added_file_is_refused_until_no_branch_or_copy_of_the_table_needs_it(
     refused(own, "Iceberg branch 'audit'", "a.parquet")
     refused(own, "db.t", "--table", TABLE)
     renamed.manage_snapshots().remove_branch("audit").commit()
+    own.commit("main")
+    own.commit("dev")
     own.run("erase", "hold", "add", own.name, "_tables/db/renamed", "--reason", "A lawsuit")
     refused(own, "legal hold", "--table", TABLE)
     own.run("erase", "hold", "release", own.name, "_tables/db/renamed")
@@ -169,8 +177,12 @@ def test_a_dropped_table_gives_up_its_real_keys_and_nothing_else_that_it_names(l
             update.append_data_file(file)
     lake.commit("main")
     catalog(lake).drop_table(TABLE)
+    lake.commit("main")
     for _ in range(2):
-        assert erase(lake, "--table", TABLE) == expected
+        # The receipt has a remnant for the versions that GC has collected.
+        with pytest.raises(Failure, match="ended with 3"):
+            erase(lake, "--table", TABLE)
+        assert erased_addresses(lake) == expected
     assert read(lake, name="db.other") == [1]
     fsck(lake)
 
@@ -197,6 +209,7 @@ def test_the_files_of_a_registered_table_are_no_longer_served_but_left_to_their_
     own.run("import", f"{location}/data/", own.address("main/raw/"), "-m", "Import")
     refused(own, "table 'db.t' on branch 'main'", "--prefix", "raw/")
     table.delete(f"n = {SECRET}")
+    own.commit("main")
     with pytest.raises(Failure, match="ended with 3"):
         erase(own, "--table", TABLE)
     assert planted(own) == [place(file)["Key"]]
@@ -266,6 +279,8 @@ def test_a_file_of_a_format_that_is_not_read_is_refused_while_a_branch_has_it(la
     lake.commit("main")
     refused(lake, "Lance table 't/' on branch 'main'", "t/data/a.lance")
     lake.run("rm", lake.address("main/t/data/a.lance"))
+    refused(lake, "Lance table 't/' in the last commit of branch 'main'", "t/data/a.lance")
+    lake.commit("main")
     assert len(erase(lake, "t/data/a.lance")) == 1
 
 
@@ -277,6 +292,7 @@ def test_a_plan_names_the_branch_that_keeps_deleted_rows(lake):
     append_delta(lake, "main", SECRET)
     table.delete(f"n = {SECRET}")
     delta(lake).delete(f"n = {SECRET}")
+    refused(lake, "table 'events/' in the last commit of branch 'main'", "--table", "events/")
     lake.commit("main")
     lake.rest("POST", "branches", {"name": "current", "source": "main"})
     for name in (TABLE, "events/"):

@@ -164,3 +164,11 @@ def test_the_record_of_a_dump_binds_no_other_repository(lake):
     lake.fails("cat braid://pond/main/imported/file", 1, "was erased")
     assert lake.run("cat @/imported/file") == "theirs"
     lake.assert_intact()
+
+
+def test_a_receipt_is_verified_in_a_repository_that_was_restored_under_another_name(lake):
+    namespace = lake.json("repo show lake")["storage_namespace"]
+    lake.run(f"{ERASE} --receipt receipt.json")
+    for line in ("dump lake", "repo delete lake --yes", f"restore sea --storage-namespace {namespace}"):
+        lake.run(line)
+    assert "is valid" in lake.run("erase verify receipt.json --repo sea")

@@ -30,6 +30,9 @@ pub(super) struct Verify {
     source: PathBuf,
     /// The id of the erasure whose stored receipt is checked
     id: Option<ErasureId>,
+    /// The repository of a saved receipt, if it was restored under another name
+    #[arg(long = "repo", value_name = "REPOSITORY", conflicts_with = "id")]
+    restored_as: Option<RepositoryAddress>,
     /// The key that must have signed the receipt [default: that of the installation]
     #[arg(long, value_name = "KEY", value_parser = digits)]
     public_key: Option<String>,
@@ -73,7 +76,8 @@ impl Verify {
                 "it is signed with another key than --public-key",
             ));
         }
-        let mut request = VerifyErasure::new(receipt.repository.clone(), receipt.id);
+        let repository = self.restored_as.as_ref().map_or(&receipt.repository, |address| &address.0);
+        let mut request = VerifyErasure::new(repository.clone(), receipt.id);
         request.receipt_digest = Some(receipt.digest());
         self.check(request, session).await
     }

@@ -47,6 +47,10 @@ impl Planner<'_> {
         let mut plan = describe(selection, &selected.versions, &sharing, &self.service.namespaces.erased());
         plan.remnants = self.expected_remnants(&plan, &selected, &sharing).await?;
         plan.remnants.extend(has_tables.then(Remnant::table_statistics));
+        if plan.objects.iter().any(|object| object.erased_by.is_some()) {
+            // The user may have deleted what the earlier receipt lists.
+            self.service.drop_vanished(&mut plan.remnants).await;
+        }
         Ok(plan)
     }
 

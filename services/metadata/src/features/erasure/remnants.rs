@@ -8,7 +8,7 @@ use braid_objects::{Leftover, split_address};
 use braid_types::{Result, inline};
 use serde::{Deserialize, Serialize};
 
-use super::documents::{Plan, Storage};
+use super::documents::{Plan, Relation, Storage};
 use super::planning::Planner;
 use super::selection::Selected;
 use crate::storage::store_error::store_error;
@@ -88,9 +88,9 @@ impl Planner<'_> {
         remnants.extend(self.of_other_data(sharing));
         let keeps_versions = self.add_replicas(plan, &mut remnants).await?;
         for path in &selected.collected {
-            let what = "GC has collected versions of this path, and forgotten their addresses. They are not erased from paths to which they \
-                        were moved or copied, nor from the noncurrent versions of a bucket.";
-            remnants.push(Remnant { has_content: keeps_versions, ..Remnant::note("collected", path, what) });
+            let what = "GC has collected versions of this path, and forgotten their addresses. They remain at any path to which they \
+                        were moved or copied, and in the noncurrent versions of a versioned bucket.";
+            remnants.push(Remnant::content("collected", path, what));
         }
         for (table, branch) in &selected.other_branches {
             let what = format!(
@@ -99,15 +99,23 @@ impl Planner<'_> {
             );
             remnants.push(Remnant::note("table_branch", branch.as_str(), &what));
         }
-        let what = "Uploads that were never staged are not found, nor uncommitted ones that are older than the change feed. \
-                    `braid gc run` deletes them.";
-        remnants.push(Remnant::note("unreferenced_uploads", "", what));
+        let what = format!(
+            "Uploads that were never staged are not found, nor uncommitted ones that are older than the change feed. \
+             `braid gc run` deletes them{}.",
+            if keeps_versions {
+                ", but a versioned bucket keeps them until you expire its noncurrent versions"
+            } else {
+                ""
+            }
+        );
+        remnants.push(Remnant::note("unreferenced_uploads", "", &what));
         if self.service.cluster.is_some() {
             let what = "A worker that is not in the cluster removes its cached data when it joins again. Wipe the disk of one that never does.";
             remnants.push(Remnant::note("worker_disks", "", what));
         }
         let metadata = "Paths, sizes, checksums and attributes stay in trees, packs, the change feed, the audit log, backups and this receipt.";
-        let clients = "Downloads, working copies, the caches of mounts, and whatever clients or hooks have written elsewhere are out of reach.";
+        let clients = "Downloads, working copies, the caches of mounts, and whatever clients or hooks have written elsewhere are out of reach. \
+                       A separate upload of the same bytes is noticed only in this repository, and only if it has the same checksum.";
         remnants
             .extend([Remnant::note("metadata", "", metadata), Remnant::note("client_caches", "", clients)]);
         Ok(remnants)
@@ -210,10 +218,14 @@ impl Planner<'_> {
 fn of_objects(plan: &Plan) -> Vec<Remnant> {
     let inline = "Its bytes are part of its entry, so they stay in trees and their caches, packs, the change feed, the key-value store, backups and exports.";
     let imported = "This file is no upload of a repository. Delete it yourself, with its versions.";
+    let orphaned = "This is a copy in the storage of a repository that was deleted. Delete it yourself, with its versions.";
     let remnants = plan.files().into_iter().filter_map(|object| match object.storage {
         Storage::Upload => None,
         Storage::Inline => {
             Some(Remnant::content("inline", &format!("{}/{}", object.repository, object.path), inline))
+        }
+        Storage::Imported if object.relation == Relation::Copy => {
+            Some(Remnant::content("imported", &object.address, orphaned))
         }
         Storage::Imported => Some(Remnant::content("imported", &object.address, imported)),
     });

@@ -11,6 +11,10 @@ use serde::{Deserialize, Serialize};
 use super::planning::Planner;
 use crate::features::tables::ErasableTable;
 
+const COLLECTED: &str = "GC has collected all its versions, and forgotten their addresses. Erase moved or copied objects by their own \
+                         paths or their checksum. What GC has deleted can stay in the noncurrent versions of a bucket, and in the free \
+                         space of a local store";
+
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(super) struct Selection {
     paths: BTreeSet<String>,
@@ -87,9 +91,7 @@ impl Selection {
             selected.versions.iter().map(|version| &version.checksum).collect();
         if let Some(path) = self.paths.iter().find(|path| !paths.contains(path.as_str())) {
             let why = match selected.collected.contains(path) {
-                true => {
-                    "garbage collection has already removed all its versions; a versioned bucket keeps them until its lifecycle rules expire them"
-                }
+                true => COLLECTED,
                 false => {
                     "no object with data has had that path; select a directory as a prefix, with its '/'"
                 }
@@ -99,10 +101,17 @@ impl Selection {
         let has_any =
             |prefix: &'a str| paths.range(prefix..).next().is_some_and(|path| path.starts_with(prefix));
         if let Some(prefix) = self.prefixes.iter().find(|prefix| !has_any(prefix.as_str())) {
-            return Some((prefix, "no object with data has had a path that begins with it"));
+            let why = match selected.collected.iter().any(|path| path.starts_with(prefix)) {
+                true => COLLECTED,
+                false => "no object with data has had a path that begins with it",
+            };
+            return Some((prefix, why));
         }
         if let Some(checksum) = self.checksums.iter().find(|checksum| !checksums.contains(checksum)) {
-            return Some((checksum, "no object with data has had that checksum, as `braid stat` shows it"));
+            return Some((
+                checksum,
+                "no object that GC has kept has that checksum, as `braid stat` shows it",
+            ));
         }
         let why =
             "a branch needs each file of the table; delete the rows with your engine on every branch first";

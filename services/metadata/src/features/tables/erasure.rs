@@ -69,7 +69,7 @@ impl Service {
     ) -> Result<ErasableTable> {
         let table = table_named(name)?;
         let ErasableTable::Iceberg(path) = &table else { return Ok(table) };
-        let branches = Branches { service: self, repository };
+        let branches = Branches::new(self, repository);
         let Some(branch) = branches.open(&repository.default_branch).await? else { return Ok(table) };
         // The name of a directory can have a dot too.
         let directory = format!("{name}/");
@@ -98,7 +98,7 @@ impl Service {
         table: &ErasableTable,
         versions: Vec<DataVersion>,
     ) -> Result<HistoricFiles> {
-        let branches = Branches { service: self, repository };
+        let branches = Branches::new(self, repository);
         match table {
             ErasableTable::Delta(directory) => {
                 may_block(branches.historic_delta_files(directory, versions)).await
@@ -115,9 +115,13 @@ impl Service {
         planned: &[DataVersion],
         on_branches: &[(BranchName, Vec<usize>)],
     ) -> Result<bool> {
-        let branches = Branches { service: self, repository };
+        let branches = Branches::new(self, repository);
         let in_catalog = may_block(branches.refuse_needed_by_catalog(planned)).await?;
         let in_directories = may_block(branches.refuse_needed_in_directories(planned, on_branches)).await?;
+        // A reset, a merge or a new branch makes the last commit current again.
+        let heads = Branches { only_committed: true, ..branches };
+        may_block(heads.refuse_needed_by_catalog(planned)).await?;
+        may_block(heads.refuse_needed_in_all_directories(planned)).await?;
         Ok(in_catalog || in_directories)
     }
 }

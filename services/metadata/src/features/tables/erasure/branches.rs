@@ -1,5 +1,7 @@
 //! The branches whose tables an erasure must keep readable, and the errors that name them.
 
+use std::collections::HashSet;
+
 use braid_boxed::boxed;
 use braid_catalog::{DataVersion, Names, Object, ObjectLookup, PageRequest, RepositoryRecord};
 use braid_tables::delta::Tree;
@@ -17,9 +19,11 @@ pub(super) const PAGE: usize = 1000;
 pub(super) struct Branches<'a> {
     pub(super) service: &'a Service,
     pub(super) repository: &'a RepositoryRecord,
+    /// Whether the branches are read without their uncommitted changes.
+    pub(super) only_committed: bool,
 }
 
-/// One state of a branch, with its uncommitted changes.
+/// One state of a branch.
 pub(super) struct Branch<'a> {
     branches: Branches<'a>,
     pub(super) name: BranchName,
@@ -32,6 +36,10 @@ pub(super) fn refused(file: &str, reason: &str) -> Error {
 
 #[boxed]
 impl<'a> Branches<'a> {
+    pub(super) fn new(service: &'a Service, repository: &'a RepositoryRecord) -> Self {
+        Self { service, repository, only_committed: false }
+    }
+
     pub(super) fn namespace(&self) -> &'a str {
         &self.repository.storage_namespace
     }
@@ -48,14 +56,17 @@ impl<'a> Branches<'a> {
         self.service.namespaces.erased().find(self.data_of(version)).is_some()
     }
 
-    /// Includes hidden branches. The default branch is the first.
+    /// Includes hidden branches. The default branch is the first. If only commits are read, one branch stands for all with its head.
     pub(super) async fn names(&self) -> Result<Vec<BranchName>> {
         let mut names = Vec::new();
+        let mut heads = HashSet::new();
         let mut request = PageRequest::default();
         loop {
             let all = Names { hidden: true, ..Names::default() };
             let page = self.service.catalog.list_branches(&self.repository.name, all, &request).await?;
-            names.extend(page.items.into_iter().map(|branch| branch.name));
+            let distinct =
+                page.items.into_iter().filter(|branch| !self.only_committed || heads.insert(branch.head));
+            names.extend(distinct.map(|branch| branch.name));
             if page.next_token.is_empty() {
                 names.sort_by_key(|name| *name != self.repository.default_branch);
                 return Ok(names);
@@ -66,7 +77,8 @@ impl<'a> Branches<'a> {
 
     /// Returns `None` for a branch that was deleted meanwhile.
     pub(super) async fn open(&self, name: &BranchName) -> Result<Option<Branch<'a>>> {
-        let reference = RefExpression::parse(name.as_str())?;
+        let suffix = if self.only_committed { "@" } else { "" };
+        let reference = RefExpression::parse(&format!("{name}{suffix}"))?;
         match self.service.catalog.object_lookup(&self.repository.name, &reference, &[]).await {
             Err(error) if matches!(error.code(), Code::BranchNotFound | Code::RefNotFound) => Ok(None),
             lookup => Ok(Some(Branch { branches: *self, name: name.clone(), lookup: lookup? })),
@@ -74,10 +86,14 @@ impl<'a> Branches<'a> {
     }
 
     pub(super) fn describe(&self, table: &str, branch: &BranchName) -> String {
-        format!("table '{table}' on branch '{branch}' of '{}'", self.repository.name)
+        let place = if self.only_committed { "in the last commit of" } else { "on" };
+        format!("table '{table}' {place} branch '{branch}' of '{}'", self.repository.name)
     }
 
     pub(super) fn way_out(&self, table: &str) -> String {
+        if self.only_committed {
+            return "Commit the changes of that branch first".to_owned();
+        }
         format!(
             "Delete the rows with the table's engine on each branch, and rewrite the data files if it uses deletion vectors or \
              delete files. Then run: braid erase {} --table '{table}'",
@@ -119,7 +135,7 @@ impl Tree for Branch<'_> {
     }
 
     async fn read(&self, path: &str, entry: &Entry) -> Result<Bytes> {
-        let Branches { service, repository } = self.branches;
+        let Branches { service, repository, .. } = self.branches;
         let history = service.storage_history(&repository.name).await?;
         service.tables().read_at_path(&repository.storage_namespace, history, path, entry).await
     }

@@ -79,6 +79,27 @@ impl Branches<'_> {
         Ok(is_in_table)
     }
 
+    /// Does the same without being told which branches have the versions.
+    pub(super) async fn refuse_needed_in_all_directories(&self, planned: &[DataVersion]) -> Result<()> {
+        let readable = || planned.iter().filter(|version| !self.is_erased(version));
+        let ids: HashSet<_> = readable().map(|version| self.data_of(version).id()).collect();
+        let mut paths: Vec<_> = readable().map(|version| version.path.as_str()).collect();
+        paths.sort_unstable();
+        for name in self.names().await? {
+            let Some(branch) = self.open(&name).await? else { continue };
+            for (directory, format) in branch.lookup.tables_around(&paths).await? {
+                let mut present =
+                    self.present(&branch, under(&paths, &directory).iter().copied().collect()).await?;
+                present.retain(|(_, id)| ids.contains(id));
+                if !present.is_empty() {
+                    let paths: Vec<_> = present.iter().map(|(path, _)| path.as_str()).collect();
+                    self.refuse_needed_in(&branch, &directory, format, &paths).await?;
+                }
+            }
+        }
+        Ok(())
+    }
+
     async fn refuse_needed_in(
         &self,
         branch: &Branch<'_>,
@@ -90,7 +111,7 @@ impl Branches<'_> {
         if let DirectoryFormat::Other(format) = format {
             let reason = format!(
                 "it is in the {format} {table}, and Braid cannot tell which files that needs. Delete the rows with the table's \
-                 engine, and let it clean up old files on each branch. Then erase those files by their paths"
+                 engine, let it clean up old files on each branch, and commit. Then erase those files by their paths"
             );
             return paths.first().map_or(Ok(()), |path| Err(refused(path, &reason)));
         }
@@ -166,7 +187,8 @@ impl Branches<'_> {
         files: &[DataVersion],
         doubts: &mut BTreeMap<DataId, BranchName>,
     ) -> Result<HashSet<DataId>> {
-        let present = self.present(branch, files).await?;
+        let paths = files.iter().map(|file| file.path.as_str()).collect();
+        let present = self.present(branch, paths).await?;
         let mut needed = HashSet::new();
         if present.is_empty() {
             return Ok(needed);
@@ -198,9 +220,9 @@ impl Branches<'_> {
         Ok(needed)
     }
 
-    /// Returns the data that a branch has at the paths of these files, in order.
-    async fn present(&self, branch: &Branch<'_>, files: &[DataVersion]) -> Result<Vec<(String, DataId)>> {
-        let mut left: BTreeSet<&str> = files.iter().map(|file| file.path.as_str()).collect();
+    /// Returns the data that a branch has at these paths, in order.
+    async fn present(&self, branch: &Branch<'_>, paths: BTreeSet<&str>) -> Result<Vec<(String, DataId)>> {
+        let mut left = paths;
         let mut present = Vec::new();
         while let Some((first, last)) = left.first().zip(left.last()) {
             let page = branch.lookup.entries_between(first, &format!("{last}\0"), PAGE).await?;
