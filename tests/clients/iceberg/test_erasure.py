@@ -256,14 +256,17 @@ def test_rows_of_a_delta_table_are_erased(own):
 def test_a_delta_log_is_erased_once_it_is_cleaned_and_an_unreadable_one_refuses(lake):
     append_delta(lake, "main", 1)
     lake.tag("before")
-    append_delta(lake, "main", 2)
+    append_delta(lake, "main", 2, 3)
     first = f"events/_delta_log/{0:020}.json"
     lake.branch("broken")
+    delta(lake).delete("n = 3")
     lake.run("rm", lake.address(f"broken/{first}"))
     refused(lake, "table 'events/' on branch 'broken' .* cannot be read", "--table", "events/")
     delta(lake).create_checkpoint()
     lake.run("rm", lake.address(f"main/{first}"))
     lake.commit("main")
+    refused(lake, "log of the table 'events/' in the last commit of branch 'broken'", first)
+    lake.run("branch", "delete", lake.address("broken"), "--yes")
     # This puts the log into the server's cache.
     fsck(lake)
     erase(lake, first)

@@ -51,6 +51,9 @@ def check_receipt(world: World, planted: Planted, erasure: Erasure) -> None:
     """It lists exactly the planted objects, and the content that stays."""
     expected = {(one.name, path, "" if file.is_inline else file.address) for one, path, file in planted.objects}
     listed = {(name, path, address) for name, path, address in erasure.objects() if path}
+    unfinished = {one for one in listed if one[:2] in planted.unfinished}
+    expect_equal("the unfinished uploads in the receipt", [one[:2] for one in unfinished], planted.unfinished)
+    listed -= unfinished
     expect_equal("the objects in the receipt", dict.fromkeys(listed, True), dict.fromkeys(expected, True))
     remnants = erasure.remnants_with_content()
     expect_equal("whether the receipt says that content remains", erasure.receipt["content_remains"], bool(remnants))

@@ -25,6 +25,8 @@ class Planted:
         self.contents: dict[str, bytes] = {}
         # Each object that has or had the data, with its repository and path.
         self.objects: list[tuple[Repository, str, File]] = []
+        # The repositories and paths of unfinished uploads with the data. Clients do not learn their addresses.
+        self.unfinished: list[tuple[str, str]] = []
         # The addresses of content that stays, by the kind of remnant that the receipt must list.
         self.remnants: dict[str, str] = {}
         self._main = home.branches["main"]
@@ -139,7 +141,9 @@ class Planted:
 
     def _leave_part(self) -> None:
         s3 = self.world.node().s3
-        uri = f"{self.other}/main/unfinished-{self.name}"
+        path = f"unfinished-{self.name}"
+        self.unfinished.append((self.other.name, path))
+        uri = f"{self.other}/main/{path}"
         upload = s3.send("POST", uri, uploads="").elements("UploadId")[0]
         s3.send("PUT", uri, headers=self._copy_source(), uploadId=upload, partNumber="1")
 

@@ -107,7 +107,7 @@ impl Work {
                 });
             match record {
                 Err(error) if error.code() == Code::Corrupt => {
-                    findings.add(true, error.subject(), error.message())
+                    findings.add(true, error.subject(), error.message());
                 }
                 checked => checked?,
             }
