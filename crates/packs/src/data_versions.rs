@@ -83,26 +83,25 @@ impl Packs {
         Ok((versions, number + 1 < groups.len()))
     }
 
-    /// Returns the data of the first paths in `span` that a prefix row stands for.
+    /// Gives `visit` the data of the paths in `span` that a prefix row stands for, until it returns `false`.
     #[boxed]
-    pub async fn data_in_directory(
+    pub async fn visit_directory(
         &self,
         trees: &dyn Trees,
         row: &PrefixRow,
         span: &PathSpan,
-        most: usize,
-    ) -> Result<Vec<DataVersion>> {
-        let mut versions = Vec::new();
+        visit: &mut (dyn FnMut(DataVersion) -> bool + Send),
+    ) -> Result<()> {
         let span = span.intersection(&row.span());
         if !span.reaches(&span.start) {
-            return Ok(versions);
+            return Ok(());
         }
         let mut expansion = Expansion::open(self, trees, row, &span).await?;
-        while versions.len() < most
-            && let Some(change) = expansion.next().await?
-        {
-            versions.extend(change.new.or(change.old).map(|entry| DataVersion::new(&change.path, entry)));
+        while let Some(change) = expansion.next().await? {
+            if change.new.or(change.old).is_some_and(|entry| !visit(DataVersion::new(&change.path, entry))) {
+                break;
+            }
         }
-        Ok(versions)
+        Ok(())
     }
 }

@@ -181,6 +181,28 @@ async fn only_the_first_plan_reads_a_large_directory_and_none_walks_the_commits(
 }
 
 #[tokio::test]
+async fn copies_are_found_at_the_edges_of_sections_and_scans() {
+    const COPIES: [usize; 6] = [0, 1023, 1024, 8191, 8192, 9215];
+    let lake = upgraded(Lake::new().await.restarted_with(|settings| {
+        settings.pack_prefix_paths = 100;
+        settings.tree_format = None;
+    }));
+    // With such long paths, a scan ends after 8 sections.
+    let name = |number| format!("large/{number:0980}");
+    let content = |number| if COPIES.contains(&number) { "copied".to_owned() } else { format!("c{number}") };
+    let puts: Vec<_> = (0..9 * 1024).map(|number| put(&name(number), &content(number))).collect();
+    for puts in puts.chunks(1000) {
+        lake.stage("main", puts).await.unwrap();
+    }
+    lake.commit("main").await;
+    forget_events(&lake).await;
+    assert_eq!(paths(&plan(&lake, &name(0)).await.1), COPIES.map(name));
+    let wanted = WantedData { prefixes: vec!["large/".to_owned()], ..WantedData::default() };
+    let versions = lake.catalog.data_versions(&home(&lake).await, &wanted, &AtomicU64::new(0)).await;
+    assert_eq!(versions.unwrap().len(), puts.len());
+}
+
+#[tokio::test]
 async fn prefixes_cover_a_repository_if_no_data_is_outside_of_them() {
     let lake = Lake::new().await;
     let covers = async |prefixes: &[&str]| {

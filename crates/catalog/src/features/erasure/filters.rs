@@ -8,20 +8,19 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use braid_boxed::boxed;
-use braid_packs::PathSpan;
 use braid_types::Result;
 use bytes::Bytes;
 use prost::Message;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
-use super::sources::{Source, SourceReader};
+use super::sources::{Source, SourceReader, span_from};
 use super::wanted::hashes_of;
 use crate::guards::deletion::FileUsage;
 use crate::ports::storage::Folder;
 use crate::record::RepositoryState;
 use crate::record::value::corrupt;
 
-/// A file ends with the section that reaches this size, so an interrupted search loses little work.
+/// A file ends with the scan that reaches this size, so an interrupted search loses little work.
 const FILE_BYTES: usize = 4 << 20;
 
 #[derive(Clone, PartialEq, Message)]
@@ -111,14 +110,18 @@ impl Filters<'_> {
         let namespace = &self.reader.repository.storage_namespace;
         let mut file = FilterFile { sections: Vec::new(), next: Some(cursor) };
         let mut bytes = 0;
-        while let Some(cursor) = file.next.take_if(|_| bytes < FILE_BYTES) {
-            let section = self.reader.section(source, &PathSpan { start: cursor.clone(), end: None }).await?;
-            let hashes = hashes_of(&section.versions, namespace, !source.is_sorted_by_path());
-            let filter = Filter { cursor, hashes: hashes.into_iter().flat_map(u32::to_be_bytes).collect() };
-            bytes += filter.encoded_len();
-            file.sections.push(filter);
-            file.next = section.next;
-            tokio::task::yield_now().await;
+        while let Some(start) = file.next.clone().filter(|_| bytes < FILE_BYTES) {
+            let mut sections = self.reader.scan(source, &span_from(start)).await?.into_iter();
+            while let Some(section) = sections.next()
+                && let Some(cursor) = std::mem::replace(&mut file.next, section.next)
+            {
+                let hashes = hashes_of(&section.versions, namespace, !source.is_sorted_by_path());
+                let filter =
+                    Filter { cursor, hashes: hashes.into_iter().flat_map(u32::to_be_bytes).collect() };
+                bytes += filter.encoded_len();
+                file.sections.push(filter);
+                tokio::task::yield_now().await;
+            }
         }
         Ok(file)
     }

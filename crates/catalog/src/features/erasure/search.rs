@@ -17,7 +17,7 @@ use futures::TryStreamExt;
 use futures::future::try_join_all;
 
 use super::filters::Filters;
-use super::sources::{Source, SourceReader, cursor_at};
+use super::sources::{Section, Source, SourceReader, cursor_at, span_from};
 use super::wanted::WantedData;
 use crate::features::feed::read::earliest;
 use crate::guards::packed::load_packs;
@@ -31,6 +31,8 @@ use crate::view::{View, scan_rows};
 const SOURCE_EVENTS: u64 = 32_768;
 /// Number of sources whose filters are read concurrently.
 const SOURCES_AT_ONCE: usize = 8;
+/// Number of sections that are read concurrently.
+const SECTIONS_AT_ONCE: usize = 8;
 /// Upkeep may replace a file that a long search has yet to read. The next attempt has the filters of all others.
 const ATTEMPTS: u32 = 4;
 
@@ -157,18 +159,17 @@ impl Search<'_> {
             .packs
             .open_for(context.files(repository, Folder::Packs)?, manifest.clone(), &spans)
             .await?;
-        for (name, number) in packs.groups_with_paths(&spans).await? {
-            self.read_section(&Source::Pack(&packs, &name), cursor_at(number as u64), None).await?;
+        let groups = Vec::from_iter(packs.groups_with_paths(&spans).await?);
+        for of_file in groups.chunk_by(|one, next| one.0 == next.0) {
+            let cursors = of_file.iter().map(|(_, number)| cursor_at(*number as u64)).collect();
+            self.search_sections(&Source::Pack(&packs, &of_file[0].0), cursors).await?;
         }
         let added = packs.prefixes().iter().filter(|row| row.change.is_added);
         let mut sources: Vec<_> = added.map(|row| Source::Directory(&packs, row)).collect();
         sources.extend(layers.into_iter().map(|(tree, prefix)| Source::Layer(tree, prefix)));
         for source in &sources {
             for span in &spans {
-                let mut next = Some(span.start.clone());
-                while let Some(cursor) = next {
-                    next = self.read_section(source, cursor, span.end.clone()).await?;
-                }
+                self.search_span(source, span).await?;
             }
         }
         sources.extend(packs.files_with_data().into_iter().map(|name| Source::Pack(&packs, name)));
@@ -207,9 +208,7 @@ impl Search<'_> {
                 );
             }
             for (source, cursors) in group.iter().zip(try_join_all(reads).await?) {
-                for cursor in cursors {
-                    self.read_section(source, cursor, None).await?;
-                }
+                self.search_sections(source, cursors).await?;
             }
         }
         if let Err(error) = filters.keep_only(sources).await {
@@ -218,14 +217,30 @@ impl Search<'_> {
         Ok(())
     }
 
+    async fn search_sections(&mut self, source: &Source<'_>, cursors: Vec<Bytes>) -> Result<()> {
+        let spans: Vec<_> = cursors.into_iter().map(span_from).collect();
+        for group in spans.chunks(SECTIONS_AT_ONCE) {
+            let reads: Vec<_> = group.iter().map(|span| self.reader.section(source, span)).collect();
+            for section in try_join_all(reads).await? {
+                self.offer_section(section).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Searches some paths of a directory or a layer.
+    async fn search_span(&mut self, source: &Source<'_>, span: &PathSpan) -> Result<()> {
+        let mut next = Some(span.start.clone());
+        while let Some(start) = next.take() {
+            for section in self.reader.scan(source, &PathSpan { start, end: span.end.clone() }).await? {
+                next = self.offer_section(section).await?;
+            }
+        }
+        Ok(())
+    }
+
     /// Returns the cursor of the next section.
-    async fn read_section(
-        &mut self,
-        source: &Source<'_>,
-        start: Bytes,
-        end: Option<Bytes>,
-    ) -> Result<Option<Bytes>> {
-        let section = self.reader.section(source, &PathSpan { start, end }).await?;
+    async fn offer_section(&mut self, section: Section) -> Result<Option<Bytes>> {
         section.versions.into_iter().try_for_each(|version| self.offer(version))?;
         // The caller reports progress and renews leases in this task.
         tokio::task::yield_now().await;

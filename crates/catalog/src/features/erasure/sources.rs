@@ -1,5 +1,6 @@
 //! The immutable places that name data. Each is read in *sections*, and a *cursor* says where one begins.
 
+use std::mem::take;
 use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -9,6 +10,7 @@ use braid_packs::{DataVersion, Packs, PathSpan, PrefixRow};
 use braid_tree::{Cursor, RangeStore, Record, TreeCursor, Wanted, key_after, prefix_end};
 use braid_types::{AddressType, IdentityHasher, MetarangeId, Result, inline};
 use bytes::Bytes;
+use futures::future::try_join_all;
 
 use crate::context::Context;
 use crate::operation::history::witness_trees::WitnessTrees;
@@ -16,6 +18,10 @@ use crate::record::RepositoryRecord;
 
 /// Number of paths in a section of a tree.
 const SECTION_PATHS: usize = 1024;
+/// A scan of a tree ends with the section that reaches this size. It uses one cursor, which reads further ahead the longer it runs.
+const SCANNED_BYTES: usize = 8 << 20;
+/// Number of row groups that a scan reads concurrently.
+const SCANNED_GROUPS: u64 = 4;
 /// Number of events in a section of the feed.
 const SECTION_EVENTS: u64 = 4096;
 
@@ -31,9 +37,41 @@ pub(super) enum Source<'a> {
     Events(u32, Range<u64>),
 }
 
+#[derive(Default)]
 pub(super) struct Section {
     pub(super) versions: Vec<DataVersion>,
     pub(super) next: Option<Bytes>,
+}
+
+/// Cuts the paths of a tree into sections.
+struct TreeSections {
+    complete: Vec<Section>,
+    open: Section,
+    bytes_left: usize,
+}
+
+impl TreeSections {
+    /// Returns whether it wants more.
+    fn push(&mut self, version: DataVersion) -> bool {
+        let bytes =
+            size_of::<DataVersion>() + version.path.len() + version.address.len() + version.checksum.len();
+        self.bytes_left = self.bytes_left.saturating_sub(bytes);
+        let is_last = self.open.versions.len() + 1 == SECTION_PATHS;
+        self.open.next = is_last.then(|| key_after(version.path.as_bytes()));
+        self.open.versions.push(version);
+        if is_last {
+            self.complete.push(take(&mut self.open));
+        }
+        !is_last || self.bytes_left > 0
+    }
+
+    /// Returns at least one section.
+    fn finish(mut self) -> Vec<Section> {
+        if self.complete.is_empty() || !self.open.versions.is_empty() {
+            self.complete.push(self.open);
+        }
+        self.complete
+    }
 }
 
 /// Reads the sources of one repository.
@@ -69,6 +107,10 @@ pub(super) fn cursor_at(number: u64) -> Bytes {
     Bytes::copy_from_slice(&number.to_be_bytes())
 }
 
+pub(super) fn span_from(cursor: Bytes) -> PathSpan {
+    PathSpan { start: cursor, end: None }
+}
+
 /// The empty cursor is that of the first section.
 fn number_in(cursor: &[u8]) -> u64 {
     cursor.first_chunk().map_or(0, |bytes| u64::from_be_bytes(*bytes))
@@ -76,25 +118,52 @@ fn number_in(cursor: &[u8]) -> u64 {
 
 impl SourceReader<'_> {
     /// Reads the section at the start of `span`. One of a tree ends with that span.
-    #[boxed]
     pub(super) async fn section(&self, source: &Source<'_>, span: &PathSpan) -> Result<Section> {
-        let Section { versions, next } = match source {
+        Ok(self.read(source, span, 0).await?.remove(0))
+    }
+
+    /// Reads the [section](Self::section) at the start of `span` and some that follow it, in fewer round trips than one by one.
+    #[boxed]
+    pub(super) async fn scan(&self, source: &Source<'_>, span: &PathSpan) -> Result<Vec<Section>> {
+        if !matches!(source, Source::Pack(..)) {
+            return self.read(source, span, SCANNED_BYTES).await;
+        }
+        let first = number_in(&span.start);
+        let spans: Vec<_> = (first..first + SCANNED_GROUPS).map(cursor_at).map(span_from).collect();
+        let mut sections = try_join_all(spans.iter().map(|span| self.section(source, span))).await?;
+        sections.truncate(sections.partition_point(|section| section.next.is_some()) + 1);
+        Ok(sections)
+    }
+
+    /// Reads one section, and of a tree further ones until they have `tree_bytes`.
+    #[boxed]
+    async fn read(&self, source: &Source<'_>, span: &PathSpan, tree_bytes: usize) -> Result<Vec<Section>> {
+        let mut of_tree =
+            TreeSections { complete: Vec::new(), open: Section::default(), bytes_left: tree_bytes };
+        let mut sections = match source {
             Source::Pack(packs, name) => {
                 let number = number_in(&span.start);
                 let (versions, has_more) = packs.data_in_group(name, number as usize).await?;
-                Section { versions, next: has_more.then(|| cursor_at(number + 1)) }
+                vec![Section { versions, next: has_more.then(|| cursor_at(number + 1)) }]
             }
             Source::Directory(packs, row) => {
                 let trees = WitnessTrees(Arc::clone(&self.ranges));
-                of_paths(packs.data_in_directory(&trees, row, span, SECTION_PATHS).await?)
+                packs.visit_directory(&trees, row, span, &mut |version| of_tree.push(version)).await?;
+                of_tree.finish()
             }
-            Source::Layer(tree, prefix) => of_paths(self.read_layer(*tree, prefix, span).await?),
+            Source::Layer(tree, prefix) => {
+                self.read_layer(*tree, prefix, span, &mut of_tree).await?;
+                of_tree.finish()
+            }
             Source::Events(_, offsets) => {
-                self.read_events(number_in(&span.start).max(offsets.start)..offsets.end).await?
+                vec![self.read_events(number_in(&span.start).max(offsets.start)..offsets.end).await?]
             }
         };
-        self.progress.fetch_add(versions.len() as u64, Ordering::Relaxed);
-        Ok(Section { versions: versions.into_iter().map(|version| self.resolved(version)).collect(), next })
+        for Section { versions, .. } in &mut sections {
+            self.progress.fetch_add(versions.len() as u64, Ordering::Relaxed);
+            *versions = take(versions).into_iter().map(|version| self.resolved(version)).collect();
+        }
+        Ok(sections)
     }
 
     /// Returns the data of a record, with its full address.
@@ -118,26 +187,27 @@ impl SourceReader<'_> {
         tree: MetarangeId,
         prefix: &Bytes,
         span: &PathSpan,
-    ) -> Result<Vec<DataVersion>> {
+        sections: &mut TreeSections,
+    ) -> Result<()> {
         let end = span.end.clone().into_iter().chain(prefix_end(prefix)).min();
         let span = PathSpan { start: prefix.max(&span.start).clone(), end };
-        let mut versions = Vec::new();
         if !span.contains(&span.start) {
-            return Ok(versions);
+            return Ok(());
         }
         let mut cursor = TreeCursor::new(Arc::clone(&self.ranges), Some(tree));
         cursor.expect(Wanted { end: span.end.clone(), ..Wanted::default() });
         cursor.seek(&span.start).await?;
-        while versions.len() < SECTION_PATHS
-            && let Some(Record { key, value }) = cursor.next().await?
+        while let Some(Record { key, value }) = cursor.next().await?
             && span.contains(&key)
         {
             if let Some(value) = value.unless_tombstone() {
                 let record = Record { key, value };
-                versions.push(DataVersion::new(&record.key, record.entry()?));
+                if !sections.push(DataVersion::new(&record.key, record.entry()?)) {
+                    break;
+                }
             }
         }
-        Ok(versions)
+        Ok(())
     }
 
     /// The section has the same events whether they are sealed or not.
@@ -156,9 +226,4 @@ impl SourceReader<'_> {
         }
         Ok(Section { versions, next: (end < offsets.end).then(|| cursor_at(end)) })
     }
-}
-
-fn of_paths(versions: Vec<DataVersion>) -> Section {
-    let next = versions.get(SECTION_PATHS - 1).map(|last| key_after(last.path.as_bytes()));
-    Section { versions, next }
 }
