@@ -113,7 +113,9 @@ fn commits_collects_and_restores_a_dump(upgraded: &Upgraded) {
     run(&format!("get braid://lake/main@/ {}", copy.display())).ok();
     assert_eq!(upgraded.read("copy/moved/7.txt"), "file 7\n");
 
-    let namespace = run("repo list -o json").json()[0]["storage_namespace"].as_str().unwrap().to_owned();
+    let repositories = run("repo list -o json").json();
+    let lake = repositories.iter().find(|repository| repository["name"] == "lake").unwrap();
+    let namespace = lake["storage_namespace"].as_str().unwrap();
     run("repo delete lake --yes").ok();
     run(&format!("restore lake --storage-namespace {namespace}")).ok();
     run("fsck braid://lake --history").ok();
