@@ -198,8 +198,11 @@ async fn copies_are_found_at_the_edges_of_sections_and_scans() {
     forget_events(&lake).await;
     assert_eq!(paths(&plan(&lake, &name(0)).await.1), COPIES.map(name));
     let wanted = WantedData { prefixes: vec!["large/".to_owned()], ..WantedData::default() };
+    lake.world.counters.metaranges.store(0, Ordering::Relaxed);
     let versions = lake.catalog.data_versions(&home(&lake).await, &wanted, &AtomicU64::new(0)).await;
     assert_eq!(versions.unwrap().len(), puts.len());
+    let metaranges = lake.world.counters.metaranges.load(Ordering::Relaxed);
+    assert!((2..9).contains(&metaranges), "{metaranges} metaranges for two scans of nine sections");
 }
 
 #[tokio::test]

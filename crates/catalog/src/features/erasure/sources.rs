@@ -18,10 +18,6 @@ use crate::record::RepositoryRecord;
 
 /// Number of paths in a section of a tree.
 const SECTION_PATHS: usize = 1024;
-/// A scan of a tree ends with the section that reaches this size. It uses one cursor, which reads further ahead the longer it runs.
-const SCANNED_BYTES: usize = 8 << 20;
-/// Number of row groups that a scan reads concurrently.
-const SCANNED_GROUPS: u64 = 4;
 /// Number of events in a section of the feed.
 const SECTION_EVENTS: u64 = 4096;
 
@@ -41,6 +37,20 @@ pub(super) enum Source<'a> {
 pub(super) struct Section {
     pub(super) versions: Vec<DataVersion>,
     pub(super) next: Option<Bytes>,
+}
+
+/// How much of a source is read at once.
+#[derive(Clone, Copy)]
+struct Extent {
+    /// Reading a tree ends with the section that reaches this size. It uses one cursor, which reads further ahead the longer it runs.
+    tree_bytes: usize,
+    /// Number of a pack's row groups, which are read concurrently.
+    row_groups: u64,
+}
+
+impl Extent {
+    const SECTION: Self = Self { tree_bytes: 0, row_groups: 1 };
+    const SCAN: Self = Self { tree_bytes: 8 << 20, row_groups: 4 };
 }
 
 /// Cuts the paths of a tree into sections.
@@ -116,35 +126,40 @@ fn number_in(cursor: &[u8]) -> u64 {
     cursor.first_chunk().map_or(0, |bytes| u64::from_be_bytes(*bytes))
 }
 
+/// Reads those of the row groups that the pack has.
+async fn read_groups(packs: &Packs, name: &str, numbers: Range<u64>) -> Result<Vec<Section>> {
+    let groups =
+        try_join_all(numbers.clone().map(|number| packs.data_in_group(name, number as usize))).await?;
+    let mut sections = Vec::new();
+    for (number, (versions, has_more)) in numbers.zip(groups) {
+        sections.push(Section { versions, next: has_more.then(|| cursor_at(number + 1)) });
+        if !has_more {
+            break;
+        }
+    }
+    Ok(sections)
+}
+
 impl SourceReader<'_> {
     /// Reads the section at the start of `span`. One of a tree ends with that span.
     pub(super) async fn section(&self, source: &Source<'_>, span: &PathSpan) -> Result<Section> {
-        Ok(self.read(source, span, 0).await?.remove(0))
+        Ok(self.read(source, span, Extent::SECTION).await?.remove(0))
     }
 
     /// Reads the [section](Self::section) at the start of `span` and some that follow it, in fewer round trips than one by one.
-    #[boxed]
     pub(super) async fn scan(&self, source: &Source<'_>, span: &PathSpan) -> Result<Vec<Section>> {
-        if !matches!(source, Source::Pack(..)) {
-            return self.read(source, span, SCANNED_BYTES).await;
-        }
-        let first = number_in(&span.start);
-        let spans: Vec<_> = (first..first + SCANNED_GROUPS).map(cursor_at).map(span_from).collect();
-        let mut sections = try_join_all(spans.iter().map(|span| self.section(source, span))).await?;
-        sections.truncate(sections.partition_point(|section| section.next.is_some()) + 1);
-        Ok(sections)
+        self.read(source, span, Extent::SCAN).await
     }
 
-    /// Reads one section, and of a tree further ones until they have `tree_bytes`.
+    /// Returns at least one section.
     #[boxed]
-    async fn read(&self, source: &Source<'_>, span: &PathSpan, tree_bytes: usize) -> Result<Vec<Section>> {
+    async fn read(&self, source: &Source<'_>, span: &PathSpan, extent: Extent) -> Result<Vec<Section>> {
         let mut of_tree =
-            TreeSections { complete: Vec::new(), open: Section::default(), bytes_left: tree_bytes };
+            TreeSections { complete: Vec::new(), open: Section::default(), bytes_left: extent.tree_bytes };
         let mut sections = match source {
             Source::Pack(packs, name) => {
-                let number = number_in(&span.start);
-                let (versions, has_more) = packs.data_in_group(name, number as usize).await?;
-                vec![Section { versions, next: has_more.then(|| cursor_at(number + 1)) }]
+                let first = number_in(&span.start);
+                read_groups(packs, name, first..first + extent.row_groups).await?
             }
             Source::Directory(packs, row) => {
                 let trees = WitnessTrees(Arc::clone(&self.ranges));
