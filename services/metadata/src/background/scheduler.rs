@@ -171,7 +171,7 @@ pub(crate) async fn run(service: Arc<Service>, stop: CancellationToken) {
 }
 
 async fn follow_data_format(service: &Service) {
-    service.begin_reflog().await;
+    service.follow_format_5().await;
     if let Err(error) = service.follow_data_format().await {
         tracing::warn!(%error, "cannot check the data format of the store; the next run tries again");
     }

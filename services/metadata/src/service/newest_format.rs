@@ -28,8 +28,11 @@ impl Service {
 
     /// Begins the reflog and the rest of data format 5, unless an earlier release can still use the store. A failure is logged, and the
     /// next call tries again.
+    ///
+    /// The background tasks call this, and so do the few requests whose result depends on the format. Other requests do not, because
+    /// until the store is upgraded each call reads it.
     #[boxed]
-    pub(crate) async fn begin_reflog(&self) {
+    pub(crate) async fn follow_format_5(&self) {
         let begin = async {
             if self.reflog_begun.initialized()
                 || self.keys.data_format().await?.is_some_and(|format| format < REFLOG_FORMAT)

@@ -44,7 +44,7 @@ impl Service {
         request: R,
         handle: for<'w> fn(&'w Work, R) -> BoxFuture<'w, Result<Reports>>,
     ) -> Result<BoxStream<'static, Result<ErasureReport>>> {
-        self.begin_reflog().await;
+        self.follow_format_5().await;
         let progress = Arc::<AtomicU64>::default();
         let work = Work {
             service: self.erasures().service()?,
