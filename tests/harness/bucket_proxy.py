@@ -21,6 +21,8 @@ class BucketProxy(http.server.ThreadingHTTPServer):
         super().__init__((LOOPBACK, 0), Forwarder)
         self.s3_address, self.holds = s3_address, holds
         self.url = f"http://{LOOPBACK}:{self.server_port}"
+        # These replace the headers of responses, by the path of the request. Names are in lower case.
+        self.response_headers: dict[str, dict[str, str]] = {}
         self.is_holding = threading.Event()
         self.is_released = threading.Event()
 
@@ -66,9 +68,12 @@ class Forwarder(http.server.BaseHTTPRequestHandler):
     def _relay(self, response: http.client.HTTPResponse) -> None:
         body = response.read()
         self.send_response_only(response.status)
+        replaced = self.server.response_headers.get(self.path.partition("?")[0], {})
         for name, value in response.headers.items():
-            if name.lower() != "transfer-encoding":
+            if name.lower() not in {"transfer-encoding", *replaced}:
                 self.send_header(name, value)
+        for name, value in replaced.items():
+            self.send_header(name, value)
         if "content-length" not in response.headers:
             self.send_header("content-length", str(len(body)))
         self.end_headers()

@@ -6,7 +6,7 @@ mod backups;
 pub(crate) mod behaviour;
 pub(crate) mod deletion;
 pub(crate) mod folder_files;
-mod importable;
+pub(crate) mod importable;
 pub(crate) mod inline_copies;
 pub(crate) mod inventories;
 pub(crate) mod namespaces;

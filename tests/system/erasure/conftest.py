@@ -5,6 +5,8 @@ from contextlib import ExitStack
 
 import pytest
 from harness import Cluster
+from harness.bucket_proxy import BucketProxy
+from lake import Lake
 from system.model.layout import Layout
 from system.model.registry import Registry
 from system.model.world import World
@@ -27,3 +29,10 @@ def start(cluster: Cluster) -> Iterator[Callable[..., World]]:
 
     with ExitStack() as stack:
         yield start
+
+
+@pytest.fixture
+def lake(cluster: Cluster):
+    cluster.s3()
+    with BucketProxy(cluster.s3_address, lambda *_: False) as proxy:
+        yield Lake(cluster, proxy)

@@ -5,6 +5,7 @@
 
 mod adoption;
 mod bucket;
+mod checksums;
 mod documents;
 mod planning;
 mod remnants;

@@ -100,7 +100,7 @@ impl Namespaces {
 
 /// Converts an error about a source that the caller named. A missing or forbidden source is not a server
 /// error.
-pub(super) fn source_error(error: &ObjectError, uri: &str) -> Error {
+pub(crate) fn source_error(error: &ObjectError, uri: &str) -> Error {
     let (code, message) = match error {
         ObjectError::NotFound { .. } => (Code::DataNotFound, format!("there is no object '{uri}'")),
         ObjectError::Denied { reason, .. } => {

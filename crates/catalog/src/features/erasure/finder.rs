@@ -67,8 +67,9 @@ impl<'a> Finder<'a> {
         self.storing.extend(owner.clone());
         if address != inline::PREFIX {
             if Address::parse(address).is_none() && !address.contains(Folder::Tables.key()) {
-                self.foreign_files
-                    .insert((address.clone(), version.size), looks_like_etag(&version.checksum));
+                let file = (address.clone(), version.size);
+                *self.foreign_files.entry(file.clone()).or_insert(true) &= looks_like_etag(&version.checksum);
+                self.sharing.imported_checksums.entry(file).or_default().insert(version.checksum.clone());
             }
             self.wanted.addresses.insert(address.clone());
         }
@@ -124,8 +125,12 @@ impl<'a> Finder<'a> {
         let mut objects: BTreeSet<DataVersion> = known.iter().cloned().collect();
         let mut visit = |version: DataVersion| {
             let id = version.data(namespace).id();
+            let file = (version.address.clone(), version.size);
+            if let Some(checksums) = self.sharing.imported_checksums.get_mut(&file) {
+                checksums.insert(version.checksum.clone());
+            }
             // A link may claim any checksum, so only two different ETags show that a file was replaced.
-            let has_etag = self.foreign_files.get(&(version.address.clone(), version.size));
+            let has_etag = self.foreign_files.get(&file);
             if has_etag.is_some_and(|has_etag| !has_etag || !looks_like_etag(&version.checksum)) {
                 self.sharing.data.entry(id).or_default();
             }

@@ -29,6 +29,8 @@ pub struct Sharing {
     pub duplicates: BTreeSet<DataVersion>,
     /// Other data from which selected data was copied, with its storage namespace.
     pub originals: BTreeMap<DataId, (String, DataVersion)>,
+    /// All checksums that entries have for the address and size of a selected imported file. Some may be those of a file that it replaced.
+    pub imported_checksums: HashMap<(String, u64), BTreeSet<String>>,
 }
 
 /// One piece of data.

@@ -41,8 +41,13 @@ pub(super) fn authorize_in(principal: &Principal, repository: &RepositoryName) -
 impl Planner<'_> {
     /// Makes a plan. The rules of its repositories are [checked apart](Self::erased_paths).
     pub(super) async fn plan(&self, principal: &Principal, selection: Selection) -> Result<Plan> {
-        let selected = self.select_strictly(&selection).await?;
-        let sharing = self.sharing(&selected.versions).await?;
+        let mut selected = self.select_strictly(&selection).await?;
+        let mut sharing = self.sharing(&selected.versions).await?;
+        let others = self.with_other_checksums(&selected.versions, &sharing).await?;
+        if !others.is_empty() {
+            selected.versions.extend(others);
+            sharing = self.sharing(&selected.versions).await?;
+        }
         let has_tables = self.check_sharing(principal, &sharing).await?;
         let mut plan = describe(selection, &selected.versions, &sharing, &self.service.namespaces.erased());
         plan.remnants = self.expected_remnants(&plan, &selected, &sharing).await?;

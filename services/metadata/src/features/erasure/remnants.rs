@@ -219,11 +219,13 @@ fn of_objects(plan: &Plan) -> Vec<Remnant> {
     let inline = "Its bytes are part of its entry, so they stay in trees and their caches, packs, the change feed, the key-value store, backups and exports.";
     let imported = "This file is no upload of a repository. Delete it yourself, with its versions.";
     let orphaned = "This is a copy in the storage of a repository that was deleted. Delete it yourself, with its versions.";
+    let mut listed = HashSet::new();
     let remnants = plan.files().into_iter().filter_map(|object| match object.storage {
         Storage::Upload => None,
         Storage::Inline => {
             Some(Remnant::content("inline", &format!("{}/{}", object.repository, object.path), inline))
         }
+        Storage::Imported if !listed.insert(&object.address) => None,
         Storage::Imported if object.relation == Relation::Copy => {
             Some(Remnant::content("imported", &object.address, orphaned))
         }
