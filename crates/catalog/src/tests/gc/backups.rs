@@ -10,6 +10,7 @@ use futures::TryStreamExt;
 use super::bucket::{Bucket, DAY};
 use crate::guards::packed::load_packs;
 use crate::record::gc::GcKey;
+use crate::tests::backend::Backend;
 use crate::tests::lake::{expr, repo};
 use crate::{BackupRecord, Folder};
 
@@ -242,6 +243,11 @@ async fn resumable() -> (std::sync::Arc<Bucket>, BackupRecord) {
 async fn a_silent_backup_is_resumed_on_its_whole_state_until_its_tenth_run() {
     let (bucket, mut backup) = resumable().await;
     let catalog = &bucket.lake.catalog;
+    if Backend::chosen() == Backend::Embedded {
+        // It has no old versions, so the backup must fail and not go on with a newer state.
+        assert_eq!(catalog.resumed_snapshot(&backup).await.err().unwrap().code(), Code::SnapshotExpired);
+        return;
+    }
     let rows = async |backup: &BackupRecord| {
         let state = catalog.resumed_snapshot(backup).await.ok()?;
         Some(state.scan(&KeyRange::all(), ScanOptions::first(10_000)).await.unwrap())

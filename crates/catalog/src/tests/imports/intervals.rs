@@ -73,6 +73,14 @@ impl Lake {
         self.restarted()
     }
 
+    /// Resumes an import as the scheduler does. A commit of the dead node may still be in flight, and win against the first attempt to
+    /// take the lease.
+    pub(super) async fn resume(&self, id: ImportId, store: Arc<dyn ImportStore>) {
+        if !self.catalog.run_import(&repo(), id, &store).await.unwrap() {
+            self.catalog.run_import(&repo(), id, &store).await.unwrap();
+        }
+    }
+
     /// Returns the tree that an import has if it is built in one piece.
     pub(super) async fn tree_in_one_piece(
         &self,
@@ -210,7 +218,7 @@ async fn node_and_workers_may_die_at_every_step() {
         if steps % 2 == 0 {
             next = next.with_workers(bucket.clone(), 3).0;
         }
-        next.run(id, &bucket).await.unwrap();
+        next.resume(id, bucket.clone()).await;
         assert_eq!(tree_of(&next.import_state(id).await), expected, "after {steps} steps");
         assert_eq!(next.content("main").await.len(), 12);
         if !has_died {

@@ -162,7 +162,7 @@ async fn a_run_may_die_at_every_step_of_sorting_and_merging() {
         let _ = lake.run_from(id, &inventory).await;
         let has_died = lake.world.fuse.is_burnt();
         let next = lake.successor();
-        next.run_from(id, &inventory).await.unwrap();
+        next.resume(id, inventory.clone()).await;
         assert_eq!(tree_of(&next.import_state(id).await), expected, "after {steps} steps");
         if !has_died {
             assert!(steps > 30);
