@@ -173,5 +173,5 @@ pub(crate) fn find<'a>(method: &Method, path: &'a str) -> (&'static Route, Optio
 }
 
 async fn unknown(_: &Visit) -> Answer {
-    Err(Error::new(Code::DataNotFound, "", "there is no page at this address"))
+    Err(Error::new(Code::ObjectNotFound, "", "there is no page at this address"))
 }

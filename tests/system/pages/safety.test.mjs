@@ -89,6 +89,12 @@ test('paths that browsers would rewrite are opened and deleted exactly', async (
   assert.equal(everything.status(), 400);
 });
 
+test('a mistyped address is not found', async (t) => {
+  const admin = await Session.open(t, server, server.admin);
+  assert.equal((await admin.page.goto('/ui/mistyped')).status(), 404);
+  await admin.sees('There is no page at this address');
+});
+
 test('a form on another port of the same host changes nothing', async (t) => {
   server.run('repo create forms');
   const forms = [
