@@ -69,7 +69,7 @@ macro_rules! with_requests { ($with:ident) => { $with! {
 
     // ObjectService
     STAT_OBJECT: Read, Short, stat_object(StatObject) -> Object, custom(client);
-    STAT_OBJECTS: Read, Short, stat_objects(StatObjects) -> Vec<ObjectSummary>, custom(client, handler);
+    STAT_OBJECTS: Read, Short, stat_objects(StatObjects) -> Vec<ObjectSummaryDetails>, custom(client, handler);
     CREATE_UPLOAD: Read, Short, create_upload(CreateUpload) -> Upload, custom(client);
     CREATE_UPLOADS: Read, Short, create_uploads(CreateUploads) -> Vec<Upload>, custom(client, handler);
     LINK_UPLOAD: Write, Short, link_upload(LinkUpload) -> Object, custom(client);

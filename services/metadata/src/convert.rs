@@ -17,7 +17,7 @@ use braid_types::{Commit, CommitId, Error, PathPrefix, Time};
 use braid_wire as wire;
 
 pub(crate) use self::objects::{
-    Conversion, entry, hide_erased, object, object_for, object_without_generation,
+    Conversion, entry, hide_erased, object, object_for, object_summary, object_without_generation,
 };
 use crate::storage::namespaces::whole_address;
 
@@ -96,12 +96,6 @@ pub(crate) fn choices(choices: Vec<wire::ConflictChoice>) -> Choices {
         (choice.pattern, side)
     };
     Choices::new(choices.into_iter().map(choice).collect())
-}
-
-pub(crate) fn object_summary(object: Option<braid_catalog::Object>) -> wire::ObjectSummary {
-    let Some(object) = object else { return wire::ObjectSummary::default() };
-    let generation = object.entry.generation();
-    wire::ObjectSummary { generation, size: object.entry.size, checksum: object.entry.checksum }
 }
 
 /// Builds the query of a diff.

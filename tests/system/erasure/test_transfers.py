@@ -61,6 +61,19 @@ def test_cat_get_and_cp(cluster: Cluster) -> None:
     assert lake.files("got") == lake.files("copied") == ["a", "c"]
 
 
+def test_put_changed_neither_skips_nor_uploads_an_erased_file(cluster: Cluster) -> None:
+    lake = Lake(cluster)
+    (lake.folder / "new/c").write_text("changed")
+    lake.fails(f"put new/b {MAIN}/d/b --changed", 1)
+    for line in (f"put new {MAIN}/d/ --changed --dry-run", f"put new {MAIN}/d/ --changed"):
+        lake.fails(line, 3)
+    assert lake.run(f"cat {MAIN}/d/c") == "changed"
+    lake.fails(f"cat {MAIN}/d/b", 1)
+
+    lake.run(f"put old {MAIN}/d/ --changed")
+    assert lake.run(f"cat {MAIN}/d/b") == "first"
+
+
 def test_a_pull_and_a_clone_leave_it_out_and_a_commit_leaves_it_alone(cluster: Cluster) -> None:
     lake = Lake(cluster)
     for folder, command in {"old": "pull", "fresh": f"clone {MAIN}/d/"}.items():

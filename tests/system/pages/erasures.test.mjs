@@ -77,6 +77,13 @@ test('data is erased only by a confirmed and approved plan, and leaves a receipt
   await second.inspect('erasure');
   assert.equal(await server.read('lake/v1', PATH), null);
 
+  // An archive is refused before it begins, whether the object is selected by its name or by its folder.
+  for (const item of ['exports/ann.txt', 'exports/']) {
+    const archive = await admin.context.request.post('/ui/r/lake/archive?ref=main', { form: { item } });
+    assert.equal(archive.status(), 410);
+    assert.match(await archive.text(), /was erased on/);
+  }
+
   const file = join(server.folder, 'receipt.json');
   writeFileSync(file, await second.download(() => second.control('link', 'Download receipt').click()));
   // The signature is valid, and the independent upload remains.

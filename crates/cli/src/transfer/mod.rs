@@ -28,7 +28,7 @@ pub(crate) use names::{
     LINK_FILE, LocalName, file_name, folders_above, is_disposable, is_of_git, is_passed_over, is_temporary,
     temporary_name,
 };
-pub(crate) use present::Skip;
+pub(crate) use present::{Skip, unchanged};
 pub(crate) use report::{Outcome, Tally};
 pub(crate) use send::{Sending, send_all, send_files};
 pub(crate) use send_one::{Attributes, MODIFIED_KEY, send_one};

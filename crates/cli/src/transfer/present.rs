@@ -1,7 +1,8 @@
 //! Skipping uploads of files whose objects already exist.
 
-use braid_client::ObjectSummary;
-use braid_types::RefExpression;
+use braid_client::ObjectSummaryDetails;
+use braid_types::erasure::Tombstone;
+use braid_types::{Error, ObjectPath, Reason, RefExpression};
 use futures::{StreamExt, stream};
 
 use crate::failure::Failure;
@@ -34,21 +35,21 @@ pub(crate) async fn leave_out_present(
     }
     let reference = RefExpression::parse(sending.branch.as_str())?;
     let paths = files.iter().map(|planned| planned.path.clone()).collect();
-    let found = sending.client.stat_objects(sending.repository, &reference, paths).await?;
+    let found = sending.client.stat_objects_with_details(sending.repository, &reference, paths).await?;
     let checked = files.into_iter().zip(found).map(|(planned, found)| async {
-        let reason = match found {
-            Some(found) => reason(sending, &planned.file, &found).await,
+        let outcome = match found {
+            Some(found) => without_upload(sending, &planned, &found).await,
             None => None,
         };
-        (planned, reason)
+        (planned, outcome)
     });
     let mut checked = stream::iter(checked).buffer_unordered(sending.parallel);
     let mut missing = Vec::new();
-    while let Some((planned, reason)) = checked.next().await {
-        match reason {
-            Some(reason) => {
+    while let Some((planned, outcome)) = checked.next().await {
+        match outcome {
+            Some(outcome) => {
                 sending.meter.leave_out(planned.file.size);
-                outcomes.push(Outcome::present(planned.path.as_str(), reason));
+                outcomes.push(outcome);
             }
             None => missing.push(planned),
         }
@@ -56,18 +57,40 @@ pub(crate) async fn leave_out_present(
     Ok(missing)
 }
 
-/// Returns the reason to skip `file` when `found` is at its path, or `None` if it must be uploaded.
-async fn reason(sending: &Sending<'_>, file: &LocalFile, found: &ObjectSummary) -> Option<&'static str> {
+/// Returns the outcome of a file that is not uploaded because `found` is at its path, or `None` if it must be uploaded.
+async fn without_upload(
+    sending: &Sending<'_>,
+    Planned { path, file }: &Planned,
+    found: &ObjectSummaryDetails,
+) -> Option<Outcome> {
     match sending.skip {
         Skip::Nothing => None,
-        Skip::Present => Some(PRESENT),
+        Skip::Present => Some(Outcome::present(path.as_str(), PRESENT)),
         Skip::Unchanged => {
             let _permit = sending.permits.acquire().await.expect("the semaphore is never closed");
-            let is_unchanged = is_unchanged(file, found.size, &found.checksum).await;
+            let is_unchanged = is_unchanged(file, found.summary.size, &found.summary.checksum).await;
             sending.meter.compared(file.size);
-            is_unchanged.then_some("unchanged")
+            is_unchanged.then(|| {
+                unchanged(path, found.tombstone()).unwrap_or_else(|erased| Outcome::Failed {
+                    path: path.to_string(),
+                    reason: erased.to_string(),
+                })
+            })
         }
     }
+}
+
+/// Returns the outcome of a file that has the size and checksum of its object.
+///
+/// # Errors
+/// The object was erased. To skip the file would claim that it is stored, and to upload it would let a routine job undo the erasure.
+pub(crate) fn unchanged(path: &ObjectPath, tombstone: Option<Tombstone>) -> Result<Outcome, Error> {
+    let Some(tombstone) = tombstone else { return Ok(Outcome::present(path.as_str(), "unchanged")) };
+    let erased = tombstone.error(path.as_str());
+    let message = format!(
+        "{erased}, and the file has the same data: delete it, or upload it without --changed to store it again"
+    );
+    Err(Error::new(erased.code(), path.as_str(), message).with_reason(Reason::Erased))
 }
 
 /// Returns whether `file` has the data of an object with this size and checksum; `false` if it cannot be

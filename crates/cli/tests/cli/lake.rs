@@ -248,7 +248,7 @@ impl Kept {
                 let found = request.paths.into_iter().map(|path| {
                     let object = self.objects.get(&path).cloned().unwrap_or_default();
                     let proto::Object { generation, size, checksum, .. } = object;
-                    proto::ObjectSummary { generation, size, checksum }
+                    proto::ObjectSummary { generation, size, checksum, ..Default::default() }
                 });
                 Ok(Reply::ok(&proto::StatObjectsResponse {
                     objects: found.collect(),

@@ -25,6 +25,14 @@ pub(crate) fn object_without_generation(object: Object, erased: &ErasedData) -> 
     hide_erased(wire::Object::without_generation(path, entry, &namespace), &namespace, erased)
 }
 
+/// Summarizes an object. That of a missing one has generation 0.
+pub(crate) fn object_summary(found: Option<Object>, erased: &ErasedData) -> wire::ObjectSummaryDetails {
+    match found {
+        Some(found) => object(found, erased).into(),
+        None => wire::ObjectSummaryDetails::new(wire::ObjectSummary::default()),
+    }
+}
+
 /// Returns the conversion of an object that a caller has looked up.
 pub(crate) fn object_for(caller: &Caller) -> Conversion {
     if caller.ignores_generations { object_without_generation } else { object }

@@ -25,7 +25,7 @@ pub(crate) enum StatBatch {
 
 /// The response to each form.
 pub(crate) enum StatResults {
-    Summaries(Vec<wire::ObjectSummary>),
+    Summaries(Vec<wire::ObjectSummaryDetails>),
     Lookups(Vec<Result<Found, Error>>),
 }
 

@@ -47,13 +47,14 @@ impl Service {
         &'a self,
         caller: &'a Caller,
         request: wire::StatObjects,
-    ) -> Reply<'a, Vec<wire::ObjectSummary>> {
+    ) -> Reply<'a, Vec<wire::ObjectSummaryDetails>> {
         let call = call!(STAT_OBJECTS, request.repository).scan();
         let handle = move |request: wire::StatObjects| async move {
             check_count("paths", request.paths.len(), limits::PAGE_ITEMS)?;
             let found =
                 self.catalog.stat_many(&request.repository, &request.reference, &request.paths).await?;
-            Ok(found.into_iter().map(convert::object_summary).collect::<Vec<_>>())
+            let erased = self.namespaces.erased();
+            Ok(found.into_iter().map(|found| convert::object_summary(found, &erased)).collect::<Vec<_>>())
         };
         self.read(caller, call, request, handle)
     }

@@ -1,7 +1,6 @@
 //! Objects and folders as one ZIP file, which is written while it is sent. It holds the data that was listed at its start, or
 //! it breaks off.
 
-use std::collections::BTreeSet;
 use std::io::{self, Write};
 use std::sync::Arc;
 
@@ -78,8 +77,11 @@ async fn send(visit: &Visit, selection: Vec<String>) -> Answer {
         return Err(Error::new(Code::PreconditionFailed, "", message));
     }
     objects.retain(|object| object.path != folder);
+    // Before the response begins, the browser can still show why it fails.
+    if let Some(erased) = objects.iter().find_map(|object| Some(object.tombstone?.error(&object.path))) {
+        return Err(erased);
+    }
     let archive = Archive { service: visit.service.clone(), repository, references, folder };
-    archive.refuse_erased(&objects, &selection).await?;
     Ok((
         [(CONTENT_TYPE, "application/zip".to_owned()), (CONTENT_DISPOSITION, disposition)],
         Body::from_stream(archive.write(objects)),
@@ -108,15 +110,15 @@ async fn list(visit: &Visit, reference: &RefExpression, selection: &[String]) ->
         let asked = StatObjects { repository, reference, paths: paths.clone() };
         let summaries = visit.call(Service::stat_objects, asked).await?;
         for (path, found) in paths.into_iter().zip(summaries) {
-            if found.generation == 0 {
+            if found.summary.generation == 0 {
                 let message = format!("there is no object '{path}' any more");
                 return Err(Error::new(Code::ObjectNotFound, path.as_str(), message));
             }
             objects.push(Listed {
                 path: path.into(),
-                size: found.size,
-                checksum: found.checksum,
-                tombstone: None,
+                tombstone: found.tombstone(),
+                size: found.summary.size,
+                checksum: found.summary.checksum,
             });
         }
     }
@@ -126,20 +128,6 @@ async fn list(visit: &Visit, reference: &RefExpression, selection: &[String]) ->
 }
 
 impl Archive {
-    /// Fails before the response begins, while the browser can still show why. Objects that were selected by name are looked up.
-    async fn refuse_erased(&self, objects: &[Listed], selection: &[String]) -> Result<()> {
-        let named: BTreeSet<_> = selection.iter().collect();
-        for object in objects {
-            if let Some(tombstone) = object.tombstone {
-                return Err(tombstone.error(&object.path));
-            }
-            if named.contains(&object.path) {
-                self.open(object).await?.refuse_erased()?;
-            }
-        }
-        Ok(())
-    }
-
     /// Opens the data that was listed. If the branch has other data by now, its earlier head may still have it.
     async fn open(&self, listed: &Listed) -> Result<ObjectData> {
         for reference in &self.references {

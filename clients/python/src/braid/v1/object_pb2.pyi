@@ -83,14 +83,16 @@ class LookupResult(_message.Message):
     def __init__(self, object: _Optional[_Union[Object, _Mapping]] = ..., download: _Optional[_Union[Download, _Mapping]] = ..., failure: _Optional[_Union[_errors_pb2.ErrorDetail, _Mapping]] = ...) -> None: ...
 
 class ObjectSummary(_message.Message):
-    __slots__ = ("generation", "size", "checksum")
+    __slots__ = ("generation", "size", "checksum", "erased_address")
     GENERATION_FIELD_NUMBER: _ClassVar[int]
     SIZE_FIELD_NUMBER: _ClassVar[int]
     CHECKSUM_FIELD_NUMBER: _ClassVar[int]
+    ERASED_ADDRESS_FIELD_NUMBER: _ClassVar[int]
     generation: int
     size: int
     checksum: str
-    def __init__(self, generation: _Optional[int] = ..., size: _Optional[int] = ..., checksum: _Optional[str] = ...) -> None: ...
+    erased_address: str
+    def __init__(self, generation: _Optional[int] = ..., size: _Optional[int] = ..., checksum: _Optional[str] = ..., erased_address: _Optional[str] = ...) -> None: ...
 
 class ListObjectsRequest(_message.Message):
     __slots__ = ("repository", "reference", "prefix", "delimiter", "after", "page_size", "page_token")

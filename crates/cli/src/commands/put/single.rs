@@ -5,6 +5,7 @@ use std::io::Seek;
 use std::path::Path;
 
 use braid_client::{Body, Client, Object};
+use braid_types::erasure::Tombstone;
 use braid_types::{Code, Error, ObjectPath, RefExpression};
 use tokio::io::AsyncWriteExt;
 
@@ -14,7 +15,7 @@ use crate::console::Console;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
-use crate::transfer::{LocalFile, Meter, Outcome, TransferError, open, send_one};
+use crate::transfer::{LocalFile, Meter, Outcome, TransferError, open, send_one, unchanged};
 
 impl Put {
     pub(super) async fn send_stdin(self, session: &mut Session<'_>) -> Result<Exit, Failure> {
@@ -43,8 +44,8 @@ impl Put {
     ) -> Result<Exit, Failure> {
         self.refuse_for_one_object()?;
         self.check_branch(&session.client).await?;
-        if !self.is_needed(&session.client, &path, body).await? {
-            session.console.report(&Outcome::present(path.as_str(), "unchanged")).await?;
+        if let Some(skipped) = self.skip(&session.client, &path, body).await? {
+            session.console.report(&skipped).await?;
             return Ok(Exit::Done);
         }
         if self.dry_run {
@@ -58,18 +59,23 @@ impl Put {
         report(sent.map_err(|error| error.into_failure(action))?, session.console).await
     }
 
-    /// Returns whether a single object must be uploaded. Checks before any data is sent.
+    /// Returns the outcome of a single object that need not be uploaded. Checks before any data is sent.
     ///
     /// # Errors
-    /// `precondition_failed` if an object exists and must not.
-    async fn is_needed(&self, client: &Client, path: &ObjectPath, body: &Body) -> Result<bool, Failure> {
+    /// `precondition_failed` if an object exists and must not, and `data_not_found` if an unchanged one was erased.
+    async fn skip(
+        &self,
+        client: &Client,
+        path: &ObjectPath,
+        body: &Body,
+    ) -> Result<Option<Outcome>, Failure> {
         if !self.changed && !self.if_absent {
-            return Ok(true);
+            return Ok(None);
         }
         let reference = RefExpression::parse(self.target.reference.as_str())?;
         let entry = match client.stat_object(&self.target.repository, &reference, path).await {
             Ok(object) => object.entry,
-            Err(error) if error.code() == Code::ObjectNotFound => return Ok(true),
+            Err(error) if error.code() == Code::ObjectNotFound => return Ok(None),
             Err(error) => return Err(error.into()),
         };
         if self.if_absent {
@@ -78,7 +84,7 @@ impl Put {
         }
         let is_same = entry.size == body.size()
             && body.has_checksum(&entry.checksum).await.map_err(Failure::local("read the data to upload"))?;
-        Ok(!is_same)
+        Ok(is_same.then(|| unchanged(path, Tombstone::of_address(&entry.address))).transpose()?)
     }
 
     fn refuse_for_one_object(&self) -> Result<(), Failure> {
