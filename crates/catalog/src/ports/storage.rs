@@ -5,6 +5,7 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use braid_files::FileStore;
 use braid_tree::{FileId, RangeStore, TreeError};
+use braid_types::erasure::ErasedData;
 use braid_types::{Code, Error, Random, Result, Time};
 
 use crate::model::refs_dump::RefsManifest;
@@ -120,6 +121,11 @@ pub trait Storage: Send + Sync + 'static {
     fn aliases(&self, prefix: &str) -> Vec<String> {
         let _ = prefix;
         Vec::new()
+    }
+
+    /// Returns all data that this process knows to be erased.
+    fn erased_data(&self) -> Arc<ErasedData> {
+        Arc::default()
     }
 
     /// Returns the other namespaces that would keep files in the same folders as this one.

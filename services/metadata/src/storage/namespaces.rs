@@ -292,6 +292,10 @@ impl Storage for Namespaces {
         self.stores.storage_map().aliases(prefix)
     }
 
+    fn erased_data(&self) -> Arc<ErasedData> {
+        self.erased()
+    }
+
     /// The places of a namespace in directory buckets end with its bucket and prefix.
     fn overlapping(&self, namespace: &str) -> Result<Vec<String>> {
         let places =

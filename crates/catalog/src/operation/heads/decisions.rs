@@ -13,6 +13,7 @@ use bytes::Bytes;
 use super::changed_ranges::ChangedRanges;
 use super::merge::{Rules, Sides};
 use super::moves::{Move, MoveSearch, Moves};
+use super::relocations::ErasedRecords;
 use super::tables::{MergeSite, Searches, TableDecisions, UnitSearch};
 use super::taken_back::{Carrier, TakenBack};
 use crate::graph::Fork;
@@ -117,8 +118,15 @@ impl Merger<'_> {
         if brings_changes && (site.context.parts.tables.is_some() || sides.destination != sides.base) {
             let changed = Arc::new(ChangedRanges::new(&**ranges, trees, site.memory).await?);
             decisions.read_bytes = changed.read_bytes();
-            let moves =
-                MoveSearch::new(ranges, &site.context.merge_pool, trees, &changed, &self.bases.memory);
+            let erased = ErasedRecords::of(site.context, site.repository);
+            let moves = MoveSearch::new(
+                ranges,
+                &site.context.merge_pool,
+                trees,
+                &changed,
+                &self.bases.memory,
+                erased,
+            );
             let mut searches =
                 Searches { moves, units: UnitSearch::new(&changed), fetches: Fetches::default() };
             decisions.tables =

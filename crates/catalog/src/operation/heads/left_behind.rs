@@ -11,6 +11,7 @@ use braid_types::{CommitId, RepositoryName, Result};
 use super::changed_ranges::ChangedRanges;
 use super::merge::Sides;
 use super::moves::{LeftBehind, MoveSearch};
+use super::relocations::ErasedRecords;
 use crate::context::Context;
 use crate::model::commit_text::CommitText;
 
@@ -39,10 +40,12 @@ impl Context {
         for (tree, id) in trees.iter_mut().zip([base.parse()?, *destination, source.parse()?]) {
             *tree = self.created_commit(repository, id).await?.metarange;
         }
-        let ranges = self.ranges(&self.repository(repository).await?).await?;
+        let repository = self.repository(repository).await?;
+        let ranges = self.ranges(&repository).await?;
         let memory = Arc::new(self.merge_memory());
         let changed = Arc::new(ChangedRanges::new(&*ranges, trees, &memory).await?);
-        let mut search = MoveSearch::new(&ranges, &self.merge_pool, trees, &changed, &memory);
+        let erased = ErasedRecords::of(self, &repository);
+        let mut search = MoveSearch::new(&ranges, &self.merge_pool, trees, &changed, &memory, erased);
         search.scan().await?;
         let mut files = search.finish().await?.left_behind;
         files

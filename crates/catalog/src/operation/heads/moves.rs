@@ -18,6 +18,7 @@ use bytes::Bytes;
 
 use self::targets::Origin;
 use super::changed_ranges::{ChangedRanges, Span, directories_of, end_of, joined, meets};
+use super::relocations::ErasedRecords;
 use crate::context::merge_memory::MergeMemory;
 
 /// Number of paths that are looked for together, and of removed files that are. Both bound memory.
@@ -64,6 +65,7 @@ pub(crate) struct MoveSearch {
     trees: [TreeId; 3],
     changed: Arc<ChangedRanges>,
     memory: Arc<MergeMemory>,
+    erased: ErasedRecords,
     mover: Side,
     /// Where the mover has changes.
     spans: Vec<Span>,
@@ -93,6 +95,7 @@ impl MoveSearch {
         trees: [TreeId; 3],
         changed: &Arc<ChangedRanges>,
         memory: &Arc<MergeMemory>,
+        erased: ErasedRecords,
     ) -> Self {
         Self {
             ranges: Arc::clone(ranges),
@@ -100,6 +103,7 @@ impl MoveSearch {
             trees,
             changed: Arc::clone(changed),
             memory: Arc::clone(memory),
+            erased,
             mover: Side::Dest,
             spans: joined(changed.of(Side::Dest).concat()),
             files: Vec::new(),
@@ -111,8 +115,17 @@ impl MoveSearch {
         }
     }
 
-    /// Takes the next change of the other side. They come in order.
+    /// Returns the changes of the other side. They have relocations if one of those may have replaced erased data.
+    pub(super) fn changes(&self) -> Diff {
+        let diff = if self.erased.is_empty() { Diff::new } else { Diff::with_relocations };
+        diff(Arc::clone(&self.ranges), &self.pool, self.trees[0], self.tree(other(self.mover)))
+    }
+
+    /// Takes the next of those [changes](Self::changes). They come in order.
     pub(super) async fn add(&mut self, change: &Difference) -> Result<()> {
+        if !self.erased.is_noticed(change)? {
+            return Ok(());
+        }
         match &change.left {
             None => self.note_addition(&change.key),
             Some(old) if meets(&self.spans, &change.key, &change.key) => {
@@ -156,8 +169,7 @@ impl MoveSearch {
         let side = other(self.mover);
         for (first, last) in joined(self.changed.of(side).concat()) {
             if meets(&self.spans, &first, &last) {
-                let diff = Diff::new(Arc::clone(&self.ranges), &self.pool, self.trees[0], self.tree(side));
-                let mut diff = diff.between(first, Some(key_after(&last)));
+                let mut diff = self.changes().between(first, Some(key_after(&last)));
                 while let Some(change) = diff.next().await? {
                     self.add(&change).await?;
                 }

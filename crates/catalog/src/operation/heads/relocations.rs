@@ -3,24 +3,60 @@
 //! No diff shows them, but they are never dropped, since the old address may be dead. A relocation from or to
 //! storage outside the repository is a change to commit. One within the repository's own storage is not, so that
 //! uploading the same files again leaves nothing to commit. It stays in the branch's base, which then differs from
-//! the head's tree in addresses only, and goes into the next commit or merge.
+//! the head's tree in addresses only, and goes into the next commit or merge. A relocation between erased and readable data is a
+//! change too, because readers notice it.
 
 use std::sync::Arc;
 
 use braid_gc::Address;
-use braid_tree::{Change, Diff, Difference, Record, TreeError, TreeId, open_tree};
+use braid_tree::{Change, Diff, Difference, EntryView, Record, TreeError, TreeId, open_tree};
+use braid_types::erasure::{DataRef, ErasedData};
 use braid_types::{BranchName, Result, inline};
 use futures::{StreamExt, stream};
 
 use super::changed_ranges::ChangedRanges;
 use super::merge::Sides;
 use super::plan::Plan;
+use crate::context::Context;
 use crate::guards::gc::Admission;
 use crate::operation::layers::fold::FoldedLayers;
 use crate::record::{self, BranchRecord, RepositoryRecord};
 use crate::transaction::attempt::finish;
 use crate::transaction::branch_state::take_folded;
 use crate::transaction::load::load_branch;
+
+/// Tells which records of one repository have erased data.
+pub(super) struct ErasedRecords {
+    erased: Arc<ErasedData>,
+    namespace: Arc<str>,
+}
+
+impl ErasedRecords {
+    pub(super) fn of(context: &Context, repository: &RepositoryRecord) -> Self {
+        Self {
+            erased: context.parts.storage.erased_data(),
+            namespace: Arc::clone(&repository.storage_namespace),
+        }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.erased.is_empty()
+    }
+
+    /// Returns whether readers notice a difference: it is one of content, or only one of its sides is erased.
+    pub(super) fn is_noticed(&self, found: &Difference) -> Result<bool> {
+        match (&found.left, &found.right) {
+            (Some(old), Some(new)) if found.is_relocation() => Ok(self.contains(old)? != self.contains(new)?),
+            _ => Ok(true),
+        }
+    }
+
+    fn contains(&self, record: &Record) -> Result<bool> {
+        let EntryView { address_type, address, size, checksum, .. } = record.entry_view()?;
+        let data = DataRef { namespace: &self.namespace, address_type, address, size, checksum };
+        Ok(self.erased.find(data).is_some())
+    }
+}
 
 impl Plan<'_> {
     /// Returns whether the folded layers of a branch have anything to commit.
@@ -47,9 +83,10 @@ impl Plan<'_> {
         if old != new && open_tree(&*ranges, old).await?.count() != open_tree(&*ranges, new).await?.count() {
             return Ok(true);
         }
+        let erased = ErasedRecords::of(self.context, repository);
         let mut diff = Diff::with_relocations(ranges, self.context.pool(), old, new);
         while let Some(found) = diff.next().await? {
-            if !found.is_relocation() || !is_within(repository, &found)? {
+            if erased.is_noticed(&found)? || !is_within(repository, &found)? {
                 return Ok(true);
             }
         }

@@ -43,10 +43,13 @@ impl Planner<'_> {
     pub(super) async fn plan(&self, principal: &Principal, selection: Selection) -> Result<Plan> {
         let mut selected = self.select_strictly(&selection).await?;
         let mut sharing = self.sharing(&selected.versions).await?;
-        let others = self.with_other_checksums(&selected.versions, &sharing).await?;
-        if !others.is_empty() {
-            selected.versions.extend(others);
+        let mut others = self.with_other_checksums(&selected.versions, &sharing).await?;
+        others.extend(self.repeated_uploads(&sharing));
+        while !others.is_empty() {
+            selected.versions.extend(others.iter().cloned());
             sharing = self.sharing(&selected.versions).await?;
+            others = self.with_other_checksums(&others, &sharing).await?;
+            others.extend(self.repeated_uploads(&sharing));
         }
         let has_tables = self.check_sharing(principal, &sharing).await?;
         let mut plan = describe(selection, &selected.versions, &sharing, &self.service.namespaces.erased());
@@ -109,6 +112,24 @@ impl Planner<'_> {
 }
 
 impl Planner<'_> {
+    /// Returns the duplicates that are at the path of an affected object with their content. Diffs and merges take the two for one version,
+    /// so a merge could replace the readable one with the erased one, and not show that.
+    fn repeated_uploads(&self, sharing: &Sharing) -> Vec<DataVersion> {
+        fn content(version: &DataVersion) -> (&str, u64, &str) {
+            (&version.path, version.size, &version.checksum)
+        }
+        if sharing.duplicates.is_empty() {
+            return Vec::new();
+        }
+        let affected: HashSet<_> = sharing.repositories[0].objects.iter().map(content).collect();
+        let erased = self.service.namespaces.erased();
+        let is_readable = |version: &DataVersion| {
+            !version.address.is_empty() && erased.find(version.data(&self.home.storage_namespace)).is_none()
+        };
+        let repeated = sharing.duplicates.iter().filter(|version| affected.contains(&content(version)));
+        repeated.filter(|version| is_readable(version)).cloned().collect()
+    }
+
     /// Returns the paths of a plan by repository, by which the catalog checks the rules.
     pub(super) async fn erased_paths<'p>(&self, plan: &'p Plan) -> Result<Vec<ErasedPaths<'p>>> {
         let mut all = Vec::new();

@@ -164,9 +164,12 @@ impl Found {
         let mut clashes =
             NameClashes::new(merge.ranges, merge.pool, merge.trees[MergedTree::Destination as usize]);
         for (from, until) in intervals {
-            let mut diff = merge.diff(MergedTree::Source).between(from.clone(), until.clone());
+            let mut diff = searches.moves.changes().between(from.clone(), until.clone());
             while let Some(difference) = diff.next().await? {
                 searches.moves.add(&difference).await?;
+                if difference.is_relocation() {
+                    continue;
+                }
                 searches.units.add_change(merge, &difference.key)?;
                 if difference.left.is_none() || self.source_may_win && difference.right.is_some() {
                     clashes.add(difference.key.clone()).await?;
