@@ -27,13 +27,16 @@ def write(lake, kind, data):
         lake.proxy.response_headers[FILE.removeprefix("s3:/")] = {"x-amz-server-side-encryption": "aws:kms"}
 
 
-def link(lake, path, checksum):
+def rest(lake, method, target, body=b""):
     key = lake.keys["admin"]
     login = base64.b64encode(f"{key.id}:{key.secret}".encode()).decode()
-    body = json.dumps({"physical_address": FILE, "checksum": checksum, "size_bytes": len(SECRET)})
-    target = f"/api/v1/repositories/lake/branches/main/objects?path={path}"
     connection = Connection(lake.node.url.removeprefix("http://"))
-    connection.send("PUT", target, body.encode(), {"Authorization": f"Basic {login}"})
+    return connection.send(method, f"/api/v1/repositories/lake/{target}", body, {"Authorization": f"Basic {login}"})
+
+
+def link(lake, path, checksum):
+    body = json.dumps({"physical_address": FILE, "checksum": checksum, "size_bytes": len(SECRET)})
+    rest(lake, "PUT", f"branches/main/objects?path={path}", body.encode())
 
 
 def erase(lake, path):
@@ -77,6 +80,21 @@ def test_a_replacement_of_the_same_size_is_not_erased(lake, kind):
         lake.run(f"import {FOLDER} @/{folder}/")
     assert erase(lake, "old/a") == {"old/a"}
     assert lake.run("cat @/new/a") == "revoked"
+
+
+@pytest.mark.parametrize("earlier", [b"revoked", b"of another size"])
+def test_an_earlier_file_gets_no_url_while_the_erased_one_is_at_its_address(lake, earlier):
+    for folder, data in (("old", earlier), ("new", SECRET)):
+        write(lake, "whole", data)
+        lake.run(f"import {FOLDER} @/{folder}/")
+    assert erase(lake, "new/a") == {"new/a"}
+    with pytest.raises(HttpError, match="was erased"):
+        rest(lake, "GET", "refs/main/objects?path=old/a&presign=true")
+    listed = json.loads(rest(lake, "GET", "refs/main/objects/ls?prefix=old/&presign=true").body)["results"]
+    assert [each["physical_address"].partition(":")[0] for each in listed] == ["erased"]
+
+    write(lake, "whole", earlier)
+    assert lake.run("cat @/old/a") == earlier.decode()
 
 
 def test_holds_and_approvals_cover_every_checksum_of_a_file(lake):

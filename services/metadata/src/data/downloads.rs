@@ -5,11 +5,12 @@ use std::time::Duration;
 
 use braid_audit::{AuditLog, Priority};
 use braid_auth::Principal;
+use braid_boxed::boxed;
 use braid_cache::Grant;
 use braid_catalog::{ListRequest, Listing};
-use braid_objects::PresignGetOptions;
+use braid_objects::{ObjectError, PresignGetOptions};
 use braid_policy::{Action, PathFilter, Resource};
-use braid_types::erasure::{DataRef, Tombstone};
+use braid_types::erasure::{DataRef, ErasedData, Tombstone};
 use braid_types::{Error, ObjectPath, Time, inline};
 use braid_types::{RefExpression, RepositoryName};
 use braid_wire::{DataOrigin, Download, GetDownloadUrl, StreamDownloads, proto};
@@ -23,6 +24,7 @@ use crate::permissions::{Sight, authorize};
 use crate::service::Service;
 use crate::service::caller::Caller;
 use crate::service::storage_histories::recorded_in;
+use crate::service::tombstones::address_marker;
 use crate::storage::inline_copies::InlineCopies;
 use crate::storage::namespaces::Namespaces;
 use crate::storage::store_error::store_error;
@@ -188,12 +190,38 @@ impl Downloads {
             })?;
         }
         let erased = self.namespaces.erased();
-        let url = match erased.find(DataRef::of(&object.namespace, &object.entry)) {
+        let data = DataRef::of(&object.namespace, &object.entry);
+        let mut tombstone = erased.find(data);
+        if tombstone.is_none() && address_marker(data).is_some_and(|marker| erased.find(marker).is_some()) {
+            tombstone = self.tombstone_of_stored_file(&object, &erased).await?;
+        }
+        let url = match tombstone {
             Some(_) => None,
             None => self.url(&object).await?,
         };
         let (url, expires_at) = url.unwrap_or_default();
-        Ok(Download { object: convert::object(object, &erased), url, expires_at })
+        let mut object = convert::object(object, &erased);
+        if let Some(tombstone) = tombstone {
+            object.entry.address = tombstone.address();
+        }
+        Ok(Download { object, url, expires_at })
+    }
+
+    /// Asks the bucket whether an erased original is at the object's address. A URL would return it, whatever checksum the entry has.
+    #[boxed]
+    async fn tombstone_of_stored_file(
+        &self,
+        object: &braid_catalog::Object,
+        erased: &ErasedData,
+    ) -> Result<Option<Tombstone>, Error> {
+        let namespace = self.namespaces.open(&object.namespace)?;
+        let location = self.namespaces.locate(&namespace, &object.entry)?;
+        let file = match location.store.head(&location.key).await {
+            Err(ObjectError::NotFound { .. }) => return Ok(None),
+            file => file.map_err(|error| store_error(&error, object.path.as_str()))?,
+        };
+        let data = DataRef::of(&object.namespace, &object.entry);
+        Ok(erased.find(DataRef { size: file.size, checksum: &file.etag, ..data }))
     }
 
     /// Returns a URL and when it expires; `None` if the caller takes the data from its address.

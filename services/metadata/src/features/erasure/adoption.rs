@@ -12,16 +12,22 @@ use braid_types::{ErasureId, Result, Time};
 
 use super::documents::{Documents, RECEIPT, RECORD, Record, RecordedData, RecordedRequest};
 use crate::service::Service;
+use crate::service::tombstones::address_marker;
 use crate::storage::namespaces::upload_address_type;
 
 const INTERRUPTED: &str = "it had not finished in the installation that began it: its data is not served, but may still be stored, so erase it again";
 
+/// Returns the ids of some data and of its address.
+fn ids_with_marker(data: DataRef<'_>) -> BTreeSet<DataId> {
+    address_marker(data).into_iter().chain([data]).map(|data| data.id()).collect()
+}
+
 impl Service {
-    /// Returns the ids of some data under all names of its bucket.
+    /// Returns the ids of some data and of its address, under all names of its bucket.
     pub(super) fn ids_of(&self, data: DataRef<'_>) -> Vec<DataId> {
         let aliases = self.namespaces.storage_map().aliases(&data.full_address());
-        let others = aliases.iter().map(|alias| DataRef::at(alias, data.size, data.checksum).id());
-        others.chain([data.id()]).collect()
+        let others = aliases.iter().map(|alias| DataRef::at(alias, data.size, data.checksum));
+        others.chain([data]).flat_map(ids_with_marker).collect()
     }
 
     fn recorded_ids(&self, namespace: &str, record: &Record) -> Result<Vec<DataId>> {
@@ -33,7 +39,7 @@ impl Service {
             let full = data.full_address();
             match data.is_inline() || places.iter().any(|place| full.starts_with(place)) {
                 true => ids.extend(self.ids_of(data)),
-                false => ids.push(data.id().within(namespace)),
+                false => ids.extend(ids_with_marker(data).into_iter().map(|id| id.within(namespace))),
             }
         }
         Ok(ids)
