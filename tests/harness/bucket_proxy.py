@@ -23,6 +23,8 @@ class BucketProxy(http.server.ThreadingHTTPServer):
         self.url = f"http://{LOOPBACK}:{self.server_port}"
         # These replace the headers of responses, by the path of the request. Names are in lower case.
         self.response_headers: dict[str, dict[str, str]] = {}
+        # Requests for these paths get 403, as under a bucket policy that denies them.
+        self.denied_paths: set[str] = set()
         self.is_holding = threading.Event()
         self.is_released = threading.Event()
 
@@ -53,6 +55,11 @@ class Forwarder(http.server.BaseHTTPRequestHandler):
 
     def forward(self) -> None:
         body = self.rfile.read(int(self.headers.get("content-length", 0)))
+        if self.path.partition("?")[0] in self.server.denied_paths:
+            self.send_response_only(http.HTTPStatus.FORBIDDEN)
+            self.send_header("content-length", "0")
+            self.end_headers()
+            return
         if self.server.holds(self.command, self.path.encode() + body):
             self.server.is_holding.set()
             self.server.is_released.wait()

@@ -17,7 +17,8 @@ use braid_types::{Commit, CommitId, Error, PathPrefix, Time};
 use braid_wire as wire;
 
 pub(crate) use self::objects::{
-    Conversion, entry, hide_erased, object, object_for, object_summary, object_without_generation,
+    Conversion, entry, hide_erased, object, object_for, object_summary, object_with_tombstone,
+    object_without_generation,
 };
 use crate::storage::namespaces::whole_address;
 

@@ -68,6 +68,8 @@ def test_a_link_and_an_import_of_one_file_are_erased_together(lake, kind, checks
     write(lake, kind, SECRET)
     lake.run(f"import {FOLDER} @/imported/")
     link(lake, "linked", checksum)
+    plan = lake.json(f"erase lake {selected} --dry-run")["plan"]
+    assert (plan["files"], plan["bytes"]) == (1, len(SECRET))
     assert erase(lake, selected) == {"linked", "imported/a"}
     for path in ("linked", "imported/a"):
         lake.fails(f"cat @/{path}", 1, "was erased")
@@ -95,6 +97,19 @@ def test_an_earlier_file_gets_no_url_while_the_erased_one_is_at_its_address(lake
 
     write(lake, "whole", earlier)
     assert lake.run("cat @/old/a") == earlier.decode()
+
+
+def test_an_address_that_cannot_be_checked_gets_no_url_and_does_not_fail_a_listing(lake):
+    for folder, data in (("old", b"revoked"), ("new", SECRET)):
+        write(lake, "whole", data)
+        lake.run(f"import {FOLDER} @/{folder}/")
+    lake.put("old/b", "public")
+    erase(lake, "new/a")
+    lake.proxy.denied_paths.add(FILE.removeprefix("s3:/"))
+    with pytest.raises(HttpError, match="old/a"):
+        rest(lake, "GET", "refs/main/objects?path=old/a&presign=true")
+    listed = json.loads(rest(lake, "GET", "refs/main/objects/ls?prefix=old/&presign=true").body)["results"]
+    assert [each["physical_address"].partition(":")[0] for each in listed] == ["s3", "http"]
 
 
 def test_holds_and_approvals_cover_every_checksum_of_a_file(lake):

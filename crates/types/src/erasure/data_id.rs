@@ -60,6 +60,12 @@ impl<'a> DataRef<'a> {
         DataId::new(self.hint(), hasher)
     }
 
+    /// Returns the data that stands for the address, whichever file it holds; `None` for inline data. It is erased together with each
+    /// file at that address. For an upload, it has the id of the upload itself.
+    pub fn address_marker(&self) -> Option<Self> {
+        (!self.is_inline()).then_some(Self { size: 0, checksum: "erased address", ..*self })
+    }
+
     /// Returns whether the address holds the data itself.
     pub fn is_inline(&self) -> bool {
         self.address.starts_with(inline::PREFIX)

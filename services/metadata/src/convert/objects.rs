@@ -1,7 +1,7 @@
 //! Entries as callers see them. Each conversion needs the erased data, because the address of an inline object is its content.
 
 use braid_catalog::Object;
-use braid_types::erasure::{DataRef, ErasedData};
+use braid_types::erasure::{DataRef, ErasedData, Tombstone};
 use braid_types::{Entry, ObjectPath};
 use braid_wire as wire;
 
@@ -25,6 +25,11 @@ pub(crate) fn object_without_generation(object: Object, erased: &ErasedData) -> 
     hide_erased(wire::Object::without_generation(path, entry, &namespace), &namespace, erased)
 }
 
+/// As [`object`], for a caller that has looked for the tombstone itself.
+pub(crate) fn object_with_tombstone(object: Object, tombstone: Option<Tombstone>) -> wire::Object {
+    hide(wire::Object::resolved(object.path, object.entry, &object.namespace), tombstone)
+}
+
 /// Summarizes an object. That of a missing one has generation 0.
 pub(crate) fn object_summary(found: Option<Object>, erased: &ErasedData) -> wire::ObjectSummaryDetails {
     match found {
@@ -39,8 +44,13 @@ pub(crate) fn object_for(caller: &Caller) -> Conversion {
 }
 
 /// Replaces the address of erased data with that of its tombstone.
-pub(crate) fn hide_erased(mut object: wire::Object, namespace: &str, erased: &ErasedData) -> wire::Object {
-    if let Some(tombstone) = erased.find(DataRef::of(namespace, &object.entry)) {
+pub(crate) fn hide_erased(object: wire::Object, namespace: &str, erased: &ErasedData) -> wire::Object {
+    let tombstone = erased.find(DataRef::of(namespace, &object.entry));
+    hide(object, tombstone)
+}
+
+fn hide(mut object: wire::Object, tombstone: Option<Tombstone>) -> wire::Object {
+    if let Some(tombstone) = tombstone {
         object.entry.address = tombstone.address();
     }
     object

@@ -24,7 +24,6 @@ use crate::permissions::{Sight, authorize};
 use crate::service::Service;
 use crate::service::caller::Caller;
 use crate::service::storage_histories::recorded_in;
-use crate::service::tombstones::address_marker;
 use crate::storage::inline_copies::InlineCopies;
 use crate::storage::namespaces::Namespaces;
 use crate::storage::store_error::store_error;
@@ -166,45 +165,51 @@ impl Downloads {
 
     /// Returns the URL of an object that was asked for by its path. Fails if its data was erased.
     pub(crate) async fn download(&self, object: braid_catalog::Object) -> Result<Download, Error> {
-        let download = self.listed(object).await?;
-        match Tombstone::of_address(&download.object.entry.address) {
-            Some(tombstone) => Err(tombstone.error(download.object.path.as_str())),
-            None => Ok(download),
+        self.authorize_reader(&object)?;
+        match self.tombstone(&object).await? {
+            Some(tombstone) => Err(tombstone.error(object.path.as_str())),
+            None => self.with_url(object).await,
         }
     }
 
-    /// Returns the URL of an object in a listing. An erased one gets an empty URL that has expired, so a client that does not know
-    /// its kind of address asks for a new one, and gets the error.
+    /// Returns the URL of an object in a listing. One that is erased, or may be, gets an empty URL that has expired. So a client that
+    /// does not know its kind of address asks for a new one, and gets the error.
     pub(crate) async fn listed(&self, object: braid_catalog::Object) -> Result<Download, Error> {
-        if let Some((principal, repository, reference)) = &self.reader {
-            let needed = [Action::ReadObject.on(Resource::Object(
-                repository.as_str(),
-                reference.base(),
-                object.path.as_str(),
-            ))];
-            authorize(principal, &needed).inspect_err(|error| {
-                self.audit.add(
-                    ended(record(principal, "object.get_download_url", &needed), Some(error)),
-                    Priority::Low,
-                );
-            })?;
-        }
+        self.authorize_reader(&object)?;
+        let tombstone = match self.tombstone(&object).await {
+            Ok(None) => return self.with_url(object).await,
+            Err(error) if error.is_retryable() => return Err(error),
+            Ok(tombstone) => tombstone,
+            Err(_) => None,
+        };
+        let object = convert::object_with_tombstone(object, tombstone);
+        Ok(Download { object, url: String::new(), expires_at: Time::default() })
+    }
+
+    fn authorize_reader(&self, object: &braid_catalog::Object) -> Result<(), Error> {
+        let Some((principal, repository, reference)) = &self.reader else { return Ok(()) };
+        let needed = [Action::ReadObject.on(Resource::Object(
+            repository.as_str(),
+            reference.base(),
+            object.path.as_str(),
+        ))];
+        authorize(principal, &needed).inspect_err(|error| {
+            self.audit.add(
+                ended(record(principal, "object.get_download_url", &needed), Some(error)),
+                Priority::Low,
+            );
+        })
+    }
+
+    /// Returns the tombstone of the data that the object's URL would return.
+    async fn tombstone(&self, object: &braid_catalog::Object) -> Result<Option<Tombstone>, Error> {
         let erased = self.namespaces.erased();
         let data = DataRef::of(&object.namespace, &object.entry);
-        let mut tombstone = erased.find(data);
-        if tombstone.is_none() && address_marker(data).is_some_and(|marker| erased.find(marker).is_some()) {
-            tombstone = self.tombstone_of_stored_file(&object, &erased).await?;
+        let tombstone = erased.find(data);
+        if tombstone.is_none() && data.address_marker().is_some_and(|marker| erased.find(marker).is_some()) {
+            return self.tombstone_of_stored_file(object, &erased).await;
         }
-        let url = match tombstone {
-            Some(_) => None,
-            None => self.url(&object).await?,
-        };
-        let (url, expires_at) = url.unwrap_or_default();
-        let mut object = convert::object(object, &erased);
-        if let Some(tombstone) = tombstone {
-            object.entry.address = tombstone.address();
-        }
-        Ok(Download { object, url, expires_at })
+        Ok(tombstone)
     }
 
     /// Asks the bucket whether an erased original is at the object's address. A URL would return it, whatever checksum the entry has.
@@ -222,6 +227,12 @@ impl Downloads {
         };
         let data = DataRef::of(&object.namespace, &object.entry);
         Ok(erased.find(DataRef { size: file.size, checksum: &file.etag, ..data }))
+    }
+
+    /// Returns the download of an object that has no tombstone.
+    async fn with_url(&self, object: braid_catalog::Object) -> Result<Download, Error> {
+        let (url, expires_at) = self.url(&object).await?.unwrap_or_default();
+        Ok(Download { object: convert::object_with_tombstone(object, None), url, expires_at })
     }
 
     /// Returns a URL and when it expires; `None` if the caller takes the data from its address.

@@ -8,16 +8,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use braid_boxed::boxed;
 use braid_types::Result;
-use braid_types::erasure::{DataId, DataRef, Tombstone};
+use braid_types::erasure::{DataId, Tombstone};
 use tokio::sync::Mutex;
 
 use crate::service::Service;
-
-/// Returns the data that stands for an address, whichever file it holds; `None` for inline data. It is erased together with each file at
-/// that address. For an upload, it has the id of the upload itself.
-pub(crate) fn address_marker(data: DataRef<'_>) -> Option<DataRef<'_>> {
-    (!data.is_inline()).then_some(DataRef { size: 0, checksum: "erased address", ..data })
-}
 
 #[derive(Default)]
 pub(crate) struct LoadedTombstones {

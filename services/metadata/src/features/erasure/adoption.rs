@@ -12,14 +12,13 @@ use braid_types::{ErasureId, Result, Time};
 
 use super::documents::{Documents, RECEIPT, RECORD, Record, RecordedData, RecordedRequest};
 use crate::service::Service;
-use crate::service::tombstones::address_marker;
 use crate::storage::namespaces::upload_address_type;
 
 const INTERRUPTED: &str = "it had not finished in the installation that began it: its data is not served, but may still be stored, so erase it again";
 
 /// Returns the ids of some data and of its address.
 fn ids_with_marker(data: DataRef<'_>) -> BTreeSet<DataId> {
-    address_marker(data).into_iter().chain([data]).map(|data| data.id()).collect()
+    data.address_marker().into_iter().chain([data]).map(|data| data.id()).collect()
 }
 
 impl Service {
