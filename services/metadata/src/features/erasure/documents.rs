@@ -141,10 +141,15 @@ impl Plan {
         object.version().data(self.namespace_of(&object.repository)).id()
     }
 
-    /// Returns one object for each piece of data.
+    /// Returns one object for each piece of data. An imported file counts once, however many checksums its entries have.
     pub(super) fn files(&self) -> Vec<&PlannedObject> {
-        let mut seen = HashSet::new();
-        self.objects.iter().filter(|object| seen.insert(self.id_of(object))).collect()
+        let mut ids = HashSet::new();
+        let mut imported = HashSet::new();
+        let is_first = |object: &&PlannedObject| match object.storage {
+            Storage::Imported => imported.insert((object.address.clone(), object.size)),
+            Storage::Upload | Storage::Inline => ids.insert(self.id_of(object)),
+        };
+        self.objects.iter().filter(is_first).collect()
     }
 
     /// Returns the data that a repository has or stores, as its record lists it.

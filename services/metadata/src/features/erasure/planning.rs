@@ -42,15 +42,7 @@ impl Planner<'_> {
     /// Makes a plan. The rules of its repositories are [checked apart](Self::erased_paths).
     pub(super) async fn plan(&self, principal: &Principal, selection: Selection) -> Result<Plan> {
         let mut selected = self.select_strictly(&selection).await?;
-        let mut sharing = self.sharing(&selected.versions).await?;
-        let mut others = self.with_other_checksums(&selected.versions, &sharing).await?;
-        others.extend(self.repeated_uploads(&sharing));
-        while !others.is_empty() {
-            selected.versions.extend(others.iter().cloned());
-            sharing = self.sharing(&selected.versions).await?;
-            others = self.with_other_checksums(&others, &sharing).await?;
-            others.extend(self.repeated_uploads(&sharing));
-        }
+        let sharing = self.complete(&mut selected.versions).await?;
         let has_tables = self.check_sharing(principal, &sharing).await?;
         let mut plan = describe(selection, &selected.versions, &sharing, &self.service.namespaces.erased());
         plan.remnants = self.expected_remnants(&plan, &selected, &sharing).await?;
@@ -60,6 +52,22 @@ impl Planner<'_> {
             self.service.drop_vanished(&mut plan.remnants).await;
         }
         Ok(plan)
+    }
+
+    /// Adds the versions that must be erased together with the selected ones. Returns what shares the data of all of them.
+    async fn complete(&self, selected: &mut Vec<DataVersion>) -> Result<Sharing> {
+        let mut with_all_checksums = 0;
+        loop {
+            let searched = selected.len();
+            let sharing = self.sharing(selected).await?;
+            let others = self.with_other_checksums(&selected[with_all_checksums..], &sharing).await?;
+            selected.extend(others);
+            with_all_checksums = selected.len();
+            selected.extend(self.repeated_uploads(&sharing));
+            if selected.len() == searched {
+                return Ok(sharing);
+            }
+        }
     }
 
     /// Refuses an earlier plan whose data has come to other paths, or is needed by a table again.
