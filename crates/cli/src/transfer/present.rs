@@ -39,14 +39,14 @@ pub(crate) async fn leave_out_present(
     let checked = files.into_iter().zip(found).map(|(planned, found)| async {
         let outcome = match found {
             Some(found) => without_upload(sending, &planned, &found).await,
-            None => None,
+            None => Ok(None),
         };
         (planned, outcome)
     });
     let mut checked = stream::iter(checked).buffer_unordered(sending.parallel);
     let mut missing = Vec::new();
     while let Some((planned, outcome)) = checked.next().await {
-        match outcome {
+        match outcome? {
             Some(outcome) => {
                 sending.meter.leave_out(planned.file.size);
                 outcomes.push(outcome);
@@ -62,20 +62,19 @@ async fn without_upload(
     sending: &Sending<'_>,
     Planned { path, file }: &Planned,
     found: &ObjectSummaryDetails,
-) -> Option<Outcome> {
+) -> Result<Option<Outcome>, Failure> {
     match sending.skip {
-        Skip::Nothing => None,
-        Skip::Present => Some(Outcome::present(path.as_str(), PRESENT)),
+        Skip::Nothing => Ok(None),
+        Skip::Present => Ok(Some(Outcome::present(path.as_str(), PRESENT))),
         Skip::Unchanged => {
             let _permit = sending.permits.acquire().await.expect("the semaphore is never closed");
             let is_unchanged = is_unchanged(file, found.summary.size, &found.summary.checksum).await;
             sending.meter.compared(file.size);
-            is_unchanged.then(|| {
-                unchanged(path, found.tombstone()).unwrap_or_else(|erased| Outcome::Failed {
-                    path: path.to_string(),
-                    reason: erased.to_string(),
-                })
-            })
+            if !is_unchanged {
+                return Ok(None);
+            }
+            let outcome = unchanged(path, found.tombstone());
+            outcome.or_else(|erased| Outcome::of(path.as_str(), Err(erased.into()))).map(Some)
         }
     }
 }

@@ -149,8 +149,9 @@ impl fmt::Display for SummaryView {
         let all = self.added + self.removed + self.changed;
         write!(
             f,
-            "{} differ: {} added, {} removed, {} changed{} (+{}, -{})",
+            "{} {}: {} added, {} removed, {} changed{} (+{}, -{})",
             Count(all, "path"),
+            if all == 1 { "differs" } else { "differ" },
             self.added,
             self.removed,
             self.changed,

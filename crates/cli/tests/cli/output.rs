@@ -188,6 +188,17 @@ async fn commits_are_made_and_shown() {
 }
 
 #[tokio::test]
+async fn the_summary_of_one_difference_is_in_the_singular() {
+    let lake = Lake::start().await;
+    let kind = proto::DiffKind::Added.into();
+    let entry = proto::DiffEntry { path: "a".into(), kind, right: object("a", 5), ..Default::default() };
+    let item = proto::DiffItem { item: Some(proto::diff_item::Item::Entry(entry)) };
+    lake.on("CommitService/Diff", Reply::ok(&proto::DiffResponse { items: vec![item] }));
+    let summed = ran(&lake, &["diff", "braid://lake/main", "x", "--summary"]).await;
+    assert_eq!(summed.stdout, "1 path differs: 1 added, 0 removed, 0 changed (+5 B, -0 B)\n");
+}
+
+#[tokio::test]
 async fn differences_are_shown_or_summed_up() {
     let lake = Lake::start().await;
     lake.on("CommitService/Diff", changes());
