@@ -104,12 +104,31 @@ def test_an_address_that_cannot_be_checked_gets_no_url_and_does_not_fail_a_listi
         write(lake, "whole", data)
         lake.run(f"import {FOLDER} @/{folder}/")
     lake.put("old/b", "public")
+    lake.run("commit @ -m Imports")
     erase(lake, "new/a")
     lake.proxy.denied_paths.add(FILE.removeprefix("s3:/"))
-    with pytest.raises(HttpError, match="old/a"):
+    with pytest.raises(HttpError, match="may not read 'old/a'"):
         rest(lake, "GET", "refs/main/objects?path=old/a&presign=true")
+    lake.fails("clone @/old/ copy", 3, "may not read 'old/a'")
+    assert (lake.cluster.folder / "copy/b").read_text() == "public"
     listed = json.loads(rest(lake, "GET", "refs/main/objects/ls?prefix=old/&presign=true").body)["results"]
     assert [each["physical_address"].partition(":")[0] for each in listed] == ["s3", "http"]
+
+
+def test_the_receipt_says_that_an_etag_could_not_be_read(lake):
+    write(lake, "multipart", SECRET)
+    link(lake, "linked", MD5)
+    lake.proxy.denied_paths.add(FILE.removeprefix("s3:/"))
+    lake.fails("erase lake linked --reason Leaked --yes --receipt denied.json", 3, "")
+    remnants = json.loads((lake.cluster.folder / "denied.json").read_text())["receipt"]["plan"]["remnants"]
+    [unchecked] = [remnant for remnant in remnants if remnant["kind"] == "unchecked"]
+    assert unchecked["has_content"]
+    assert FILE in unchecked["what"]
+
+    lake.proxy.denied_paths.clear()
+    erase(lake, "linked")
+    lake.run(f"import {FOLDER} braid://pond/main/")
+    lake.fails("cat braid://pond/main/a", 1, "was erased")
 
 
 def test_holds_and_approvals_cover_every_checksum_of_a_file(lake):

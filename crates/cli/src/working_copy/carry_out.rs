@@ -31,7 +31,7 @@ pub(crate) enum Done {
     Refused(String),
 }
 
-/// A path of the folder with its download, or with the error that says it is erased.
+/// A path of the folder with its download, or with the reason why it has none.
 type Wanted = (String, Result<Download, Error>);
 
 /// Applies plans to a folder.
@@ -103,7 +103,7 @@ impl<'a> PlanExecutor<'a> {
             let (path, download) = wanted?;
             let fetched = match download {
                 Ok(download) => Box::pin(self.fetch(&path, download, &meter)).await,
-                Err(erased) => Err(erased.into()),
+                Err(error) => Err(error.into()),
             };
             Ok::<_, Failure>((path, fetched))
         });
@@ -174,10 +174,7 @@ impl<'a> PlanExecutor<'a> {
         if is_few(plan.fetch.len(), self.known.len()) {
             let asked = stream::iter(plan.fetch.keys()).map(move |path| async move {
                 let object = ObjectPath::existing(format!("{prefix}{path}"))?;
-                match self.client.get_download_url(repository, &self.commit, &object).await {
-                    Err(error) if error.reason() != Some(Reason::Erased) => Err(Failure::from(error)),
-                    download => Ok((path.clone(), download)),
-                }
+                Ok((path.clone(), self.client.get_download_url(repository, &self.commit, &object).await))
             });
             return asked.buffered(self.parallel).boxed();
         }

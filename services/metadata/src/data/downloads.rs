@@ -24,6 +24,7 @@ use crate::permissions::{Sight, authorize};
 use crate::service::Service;
 use crate::service::caller::Caller;
 use crate::service::storage_histories::recorded_in;
+use crate::storage::importable::source_error;
 use crate::storage::inline_copies::InlineCopies;
 use crate::storage::namespaces::Namespaces;
 use crate::storage::store_error::store_error;
@@ -223,7 +224,7 @@ impl Downloads {
         let location = self.namespaces.locate(&namespace, &object.entry)?;
         let file = match location.store.head(&location.key).await {
             Err(ObjectError::NotFound { .. }) => return Ok(None),
-            file => file.map_err(|error| store_error(&error, object.path.as_str()))?,
+            file => file.map_err(|error| source_error(&error, object.path.as_str()))?,
         };
         let data = DataRef::of(&object.namespace, &object.entry);
         Ok(erased.find(DataRef { size: file.size, checksum: &file.etag, ..data }))

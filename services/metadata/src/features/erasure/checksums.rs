@@ -9,16 +9,30 @@ use std::sync::atomic::Ordering;
 use braid_boxed::boxed;
 use braid_catalog::{DataVersion, Sharing};
 use braid_objects::ByteRange;
-use braid_types::Result;
 use braid_types::integrity::{is_etag_of, looks_like_etag, looks_like_md5};
+use braid_types::{Code, Error, Result};
 use futures::{StreamExt, stream};
 
 use super::planning::Planner;
+use super::remnants::Remnant;
 use crate::storage::importable::source_error;
 use crate::storage::namespaces::split_address;
 
 /// Number of files that are looked up concurrently.
 const CONCURRENT_FILES: usize = 32;
+
+/// The imported files whose ETags are unknown.
+#[derive(Default)]
+pub(super) struct UncheckedFiles {
+    addresses: BTreeSet<String>,
+    first_error: Option<Error>,
+}
+
+impl UncheckedFiles {
+    pub(super) fn remnant(&self) -> Option<Remnant> {
+        Some(Remnant::unknown_etags(self.addresses.len(), self.first_error.as_ref()?))
+    }
+}
 
 /// Returns `false` if an ETag shows that the file with this checksum was replaced.
 fn may_be_same_file(checksum: &str, etag: &str, is_etag_opaque: bool) -> bool {
@@ -28,11 +42,13 @@ fn may_be_same_file(checksum: &str, etag: &str, is_etag_opaque: bool) -> bool {
 
 #[boxed]
 impl Planner<'_> {
-    /// Returns the selected imported files with those of their checksums that `sharing` lacks.
+    /// Returns the selected imported files with those of their checksums that `sharing` lacks. Notes the files that the bucket
+    /// refuses to describe in `unchecked`.
     pub(super) async fn with_other_checksums(
         &self,
         selected: &[DataVersion],
         sharing: &Sharing,
+        unchecked: &mut UncheckedFiles,
     ) -> Result<Vec<DataVersion>> {
         let mut lookups = Vec::new();
         for version in selected {
@@ -44,8 +60,13 @@ impl Planner<'_> {
         let mut others = BTreeSet::new();
         while let Some((version, checksums)) = lookups.next().await {
             let checksums = match checksums {
-                // A file that is gone or forbidden cannot be imported either.
-                Err(error) if !error.is_retryable() => continue,
+                // A file that is gone cannot be imported again.
+                Err(error) if error.code() == Code::DataNotFound => continue,
+                Err(error) if !error.is_retryable() => {
+                    unchecked.addresses.insert(version.address.clone());
+                    unchecked.first_error.get_or_insert(error);
+                    continue;
+                }
                 checksums => checksums?,
             };
             others.extend(checksums.into_iter().map(|checksum| DataVersion { checksum, ..version.clone() }));

@@ -9,6 +9,7 @@ use braid_catalog::{AffectedRepository, DataVersion, ErasedPaths, RepositoryReco
 use braid_types::erasure::ErasedData;
 use braid_types::{BranchName, Code, Error, IdentityHasher, Reason, RefKind, RepositoryName, Result, inline};
 
+use super::checksums::UncheckedFiles;
 use super::documents::{Plan, PlannedObject, PlannedRef, Relation, Storage};
 use super::remnants::Remnant;
 use super::selection::Selection;
@@ -42,10 +43,12 @@ impl Planner<'_> {
     /// Makes a plan. The rules of its repositories are [checked apart](Self::erased_paths).
     pub(super) async fn plan(&self, principal: &Principal, selection: Selection) -> Result<Plan> {
         let mut selected = self.select_strictly(&selection).await?;
-        let sharing = self.complete(&mut selected.versions).await?;
+        let mut unchecked = UncheckedFiles::default();
+        let sharing = self.complete(&mut selected.versions, &mut unchecked).await?;
         let has_tables = self.check_sharing(principal, &sharing).await?;
         let mut plan = describe(selection, &selected.versions, &sharing, &self.service.namespaces.erased());
         plan.remnants = self.expected_remnants(&plan, &selected, &sharing).await?;
+        plan.remnants.extend(unchecked.remnant());
         plan.remnants.extend(has_tables.then(Remnant::table_statistics));
         if plan.objects.iter().any(|object| object.erased_by.is_some()) {
             // The user may have deleted what the earlier receipt lists.
@@ -55,12 +58,17 @@ impl Planner<'_> {
     }
 
     /// Adds the versions that must be erased together with the selected ones. Returns what shares the data of all of them.
-    async fn complete(&self, selected: &mut Vec<DataVersion>) -> Result<Sharing> {
+    async fn complete(
+        &self,
+        selected: &mut Vec<DataVersion>,
+        unchecked: &mut UncheckedFiles,
+    ) -> Result<Sharing> {
         let mut with_all_checksums = 0;
         loop {
             let searched = selected.len();
             let sharing = self.sharing(selected).await?;
-            let others = self.with_other_checksums(&selected[with_all_checksums..], &sharing).await?;
+            let others =
+                self.with_other_checksums(&selected[with_all_checksums..], &sharing, unchecked).await?;
             selected.extend(others);
             with_all_checksums = selected.len();
             selected.extend(self.repeated_uploads(&sharing));
@@ -120,8 +128,8 @@ impl Planner<'_> {
 }
 
 impl Planner<'_> {
-    /// Returns the duplicates that are at the path of an affected object with their content. Diffs and merges take the two for one version,
-    /// so a merge could replace the readable one with the erased one, and not show that.
+    /// Returns the duplicates that are at the path of an affected object with their content. Diffs take the two for one version,
+    /// so whoever erases one of them means both.
     fn repeated_uploads(&self, sharing: &Sharing) -> Vec<DataVersion> {
         fn content(version: &DataVersion) -> (&str, u64, &str) {
             (&version.path, version.size, &version.checksum)

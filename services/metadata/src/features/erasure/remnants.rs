@@ -5,7 +5,7 @@ use std::collections::{BTreeSet, HashSet};
 use braid_boxed::boxed;
 use braid_catalog::{DataVersion, Sharing};
 use braid_objects::{Leftover, split_address};
-use braid_types::{Result, inline};
+use braid_types::{Error, Result, inline};
 use serde::{Deserialize, Serialize};
 
 use super::documents::{Plan, Relation, Storage};
@@ -45,6 +45,14 @@ impl Remnant {
             "",
             &format!("Files in the storage of another installation were not checked: {files}."),
         )
+    }
+
+    pub(super) fn unknown_etags(files: usize, first_error: &Error) -> Self {
+        let what = format!(
+            "Imported files whose ETags could not be read: {files}. An import or a link under another checksum can still serve them. \
+             Delete them, or let Braid read them and erase again. The first error was: {first_error}"
+        );
+        Self::content("unchecked", "", &what)
     }
 
     pub(super) fn worker(name: &str) -> Self {
