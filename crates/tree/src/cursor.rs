@@ -137,7 +137,7 @@ impl TreeCursor {
 
     /// Returns the record with this key. Nearby keys that are looked up in ascending order are read as in a
     /// scan.
-    pub(crate) async fn find(&mut self, key: &Bytes) -> Result<Option<Record>, TreeError> {
+    pub async fn find(&mut self, key: &Bytes) -> Result<Option<Record>, TreeError> {
         self.open_leaf_of(key).await?;
         if self.metarange().covering(key).is_none() {
             return Ok(None);

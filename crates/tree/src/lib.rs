@@ -77,7 +77,7 @@ pub use labelled::{LabelledReader, LabelledRecord, LabelledWriter, Labels, ident
 pub use list::{ListPage, ListQuery, Listed, ListedItems, list_page};
 pub use lookup::lookup;
 pub use merge::{Choices, Conflict, LISTED_CONFLICTS, Merge, MergeResult, Side, Strategy, merge};
-pub use merge_address::at_address_of;
+pub use merge_address::{address_changes, at_address_of};
 pub use merge_lookup::MergeLookup;
 pub use merge_markers::is_resolved_marker;
 pub use metarange::Metarange;

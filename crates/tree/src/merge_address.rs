@@ -3,10 +3,15 @@
 //! An address is merged apart from the attributes: one side may have replaced a dead address while the other
 //! changed an attribute.
 
-use braid_types::{Entry, inline};
+use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use crate::Value;
+use braid_boxed::boxed;
+use braid_types::{Entry, inline};
+use bytes::Bytes;
+
 use crate::merge_entries::with_checksums_of;
+use crate::{Change, RangeStore, TreeCursor, TreeError, TreeId, Value};
 
 /// Returns `winner`, with the address of the side that changed it if both sides have its data.
 pub(crate) fn with_merged_address(winner: Value, base: Option<&Value>, dest: Value, source: Value) -> Value {
@@ -32,6 +37,25 @@ pub(crate) fn with_merged_address(winner: Value, base: Option<&Value>, dest: Val
 /// Returns `taken` at the address of `merged`, if the two have the same data.
 pub fn at_address_of(taken: &Value, merged: Value) -> Value {
     with_merged_address(taken.clone(), Some(taken), merged, taken.clone())
+}
+
+/// Returns the changes that give some paths of a tree the addresses of the `preferred` values, where it has their data.
+#[boxed]
+pub async fn address_changes(
+    store: &Arc<dyn RangeStore>,
+    tree: TreeId,
+    preferred: &BTreeMap<Bytes, Value>,
+) -> Result<Vec<Change>, TreeError> {
+    let mut cursor = TreeCursor::new(Arc::clone(store), tree);
+    let mut changes = Vec::new();
+    for (key, preferred) in preferred {
+        let Some(found) = cursor.find(key).await? else { continue };
+        let value = at_address_of(&found.value, preferred.clone());
+        if value != found.value {
+            changes.push(Change { key: key.clone(), value: Some(value) });
+        }
+    }
+    Ok(changes)
 }
 
 /// Of two new addresses, one in the repository's storage beats one outside, which others may delete. Outside, the

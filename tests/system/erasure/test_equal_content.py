@@ -4,6 +4,12 @@ import pytest
 from lake import ERASE
 
 DEV = "braid://lake/dev"
+in_both_directions = pytest.mark.parametrize(("source", "destination"), [("dev", "main"), ("main", "dev")])
+
+
+def upload_again(lake, path="keys/a"):
+    lake.put(path, "secret")
+    lake.run("commit @ -m Again")
 
 
 def test_another_upload_at_a_path_that_shares_the_data_is_in_the_plan(lake):
@@ -22,24 +28,114 @@ def test_an_upload_over_erased_data_is_a_change_to_commit_and_to_roll_back_to(la
     lake.run(ERASE)
     lake.put("kept", "public")
     lake.fails("commit @ -m Again", 1, "no changes to commit")
-    lake.put("keys/a", "secret")
-    lake.run("commit @ -m Again")
+    upload_again(lake)
     assert lake.run("cat braid://lake/main~0/keys/a") == "secret"
     lake.fails("cat braid://lake/main~1/keys/a", 1, "was erased")
     lake.run(f"branch rollback {DEV} main")
     assert lake.run(f"cat {DEV}/keys/a") == "secret"
 
 
-@pytest.mark.parametrize(("source", "destination"), [("dev", "main"), ("main", "dev")])
+@in_both_directions
 def test_an_upload_over_erased_data_conflicts_with_a_move_of_it(lake, source, destination):
     lake.run(f"branch create {DEV}")
     lake.run(ERASE)
     lake.put("kept", "public")
-    lake.put("keys/a", "secret")
-    lake.run("commit @ -m Again")
+    upload_again(lake)
     for line in (f"mv {DEV}/keys/a {DEV}/b", f"mv {DEV}/kept {DEV}/c", f"commit {DEV} -m Moves"):
         lake.run(line)
     merge = f"merge braid://lake/{source} {destination}"
     lake.fails(merge, 1, "moved 'keys/a' to 'b'")
-    lake.run(f"{merge} --take theirs:b")
+    lake.run(f"{merge} --strategy {'source' if source == 'main' else 'dest'}-wins")
     assert lake.run(f"cat braid://lake/{destination}/c") == "public"
+    assert lake.run(f"cat braid://lake/{destination}/keys/a") == "secret"
+
+
+@in_both_directions
+@pytest.mark.parametrize("change", [f"rm {DEV}/keys/a", f"cp {DEV}/kept {DEV}/keys/a"])
+def test_an_upload_over_erased_data_conflicts_with_a_deletion_or_other_content(lake, source, destination, change):
+    lake.run(f"branch create {DEV}")
+    lake.run(ERASE)
+    upload_again(lake)
+    lake.run(change)
+    lake.run(f"commit {DEV} -m Change")
+    merge = f"merge braid://lake/{source} {destination}"
+    lake.fails(merge, 1, "stored 'keys/a' again after it was erased")
+    lake.run(f"{merge} --take {'theirs' if source == 'main' else 'ours'}:keys/a")
+    assert lake.run(f"cat braid://lake/{destination}/keys/a") == "secret"
+
+
+@in_both_directions
+@pytest.mark.parametrize("attributes", [[], ["team=ml"]])
+def test_a_merge_keeps_the_readable_one_of_two_equal_additions(lake, source, destination, attributes):
+    lake.run(f"branch create {DEV}")
+    lake.run(ERASE)
+    lake.run(f"mv {DEV}/keys/a {DEV}/b")
+    for attribute in attributes:
+        lake.run(f"attr set {DEV}/b {attribute}")
+    lake.run(f"commit {DEV} -m Move")
+    upload_again(lake, "b")
+    lake.run(f"merge braid://lake/{source} {destination}")
+    assert lake.run(f"cat braid://lake/{destination}/b") == "secret"
+    assert len(lake.json(f"stat braid://lake/{destination}/b")["metadata"]) == len(attributes)
+
+
+def test_a_merge_into_an_unchanged_branch_keeps_its_upload_if_an_equal_import_is_erased(lake):
+    (lake.cluster.folder / "file").write_text("secret")
+    for line in (
+        "put file braid://pond/main/a",
+        "commit braid://pond/main -m Upload",
+        "branch create braid://pond/dev",
+        f"import --object {lake.address('keys/a')} braid://pond/dev/a -m Import",
+        ERASE,
+        "merge braid://pond/dev main",
+    ):
+        lake.run(line)
+    lake.fails("cat braid://pond/dev/a", 1, "was erased")
+    assert lake.run("cat braid://pond/main/a") == "secret"
+
+
+def test_a_move_of_readable_data_does_not_conflict_with_a_return_to_the_erased_data(lake):
+    lake.run("tag create braid://lake/old main")
+    lake.run(ERASE)
+    upload_again(lake)
+    for line in (
+        f"branch create {DEV}",
+        f"rm {DEV}/keys/a",
+        f"commit {DEV} -m Deletion",
+        f"branch rollback {DEV} old",
+        "mv @/keys/a @/b",
+        "commit @ -m Move",
+        f"merge {DEV} main",
+    ):
+        lake.run(line)
+    assert lake.run("cat @/b") == "secret"
+
+
+@in_both_directions
+def test_of_two_merge_bases_the_readable_data_counts(lake, source, destination):
+    for line in ("branch create braid://lake/erased", "mv braid://lake/erased/keys/a braid://lake/erased/b"):
+        lake.run(line)
+    lake.run("commit braid://lake/erased -m Move")
+    lake.run(ERASE)
+    upload_again(lake, "b")
+    for line in (
+        f"branch create {DEV} erased",
+        "merge @ dev",
+        "merge braid://lake/erased main",
+        f"rm {DEV}/b",
+        f"commit {DEV} -m Deletion",
+        f"merge braid://lake/{source} {destination}",
+    ):
+        lake.run(line)
+    lake.fails(f"cat braid://lake/{destination}/b", 1, "not found|no object")
+
+
+def test_a_rollback_with_other_changes_keeps_or_restores_readable_data(lake):
+    lake.run(f"branch create {DEV}")
+    lake.run(ERASE)
+    lake.put("other", "text")
+    upload_again(lake)
+    lake.run(f"branch rollback {DEV} main")
+    assert lake.run(f"cat {DEV}/keys/a") == "secret"
+    lake.run("branch rollback @ main~1")
+    assert lake.run("cat @/keys/a") == "secret"

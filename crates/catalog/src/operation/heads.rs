@@ -11,6 +11,7 @@ mod conflict_pages;
 pub(crate) mod conflicts;
 mod decisions;
 mod diff_pair;
+mod erased_data;
 pub(crate) mod hard_reset;
 pub(crate) mod head_update;
 pub(crate) mod hidden_directories;

@@ -1,4 +1,4 @@
-//! What is decided about a merge before its trees are compared path by path: its base, its tables, and the paths that moves,
+//! What is decided about a merge before its trees are compared path by path: its base, its tables, and the paths that moves, erasures,
 //! cherry-picks and squashes dispute. Merges, reverts, cherry-picks, the lists of their conflicts and the merges of bases all begin here.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,9 +11,9 @@ use braid_types::{Code, CommitId, Error, Result};
 use bytes::Bytes;
 
 use super::changed_ranges::ChangedRanges;
+use super::erased_data::{ErasedRecords, Reuploads};
 use super::merge::{Rules, Sides};
 use super::moves::{Move, MoveSearch, Moves};
-use super::relocations::ErasedRecords;
 use super::tables::{MergeSite, Searches, TableDecisions, UnitSearch};
 use super::taken_back::{Carrier, TakenBack};
 use crate::graph::Fork;
@@ -42,6 +42,7 @@ pub(crate) struct Merger<'a> {
 pub(crate) struct Decisions {
     pub(crate) tables: TableDecisions,
     pub(crate) moves: Moves,
+    pub(super) reuploads: Reuploads,
     /// The paths that one side changed back after a cherry-pick or a squash, with that commit.
     taken_back: BTreeMap<Bytes, Carrier>,
     /// Keeps the ranges that the searches have read in memory for the merge.
@@ -115,10 +116,12 @@ impl Merger<'_> {
         let mut decisions = Decisions::default();
         let mut units = None;
         let brings_changes = sides.source != sides.base && sides.source != sides.destination;
-        if brings_changes && (site.context.parts.tables.is_some() || sides.destination != sides.base) {
+        let erased = ErasedRecords::of(site.context, site.repository);
+        let has_searches = site.context.parts.tables.is_some() || !erased.is_empty();
+        if brings_changes && (has_searches || sides.destination != sides.base) {
             let changed = Arc::new(ChangedRanges::new(&**ranges, trees, site.memory).await?);
             decisions.read_bytes = changed.read_bytes();
-            let erased = ErasedRecords::of(site.context, site.repository);
+            decisions.reuploads = Reuploads::find(site, trees, &changed, erased.clone()).await?;
             let moves = MoveSearch::new(
                 ranges,
                 &site.context.merge_pool,
@@ -131,6 +134,11 @@ impl Merger<'_> {
                 Searches { moves, units: UnitSearch::new(&changed), fetches: Fetches::default() };
             decisions.tables =
                 TableDecisions::new(site, sides, rules, &base.disputed, &changed, &mut searches).await?;
+            // A table keeps the files that it needs, and VACUUM deletes the others.
+            decisions
+                .reuploads
+                .disputed
+                .retain(|path| !decisions.tables.covers(&String::from_utf8_lossy(path)));
             decisions.moves = searches.moves.finish().await?;
             decisions.fetches = searches.fetches;
             units = Some(searches.units);
@@ -193,7 +201,7 @@ impl BaseRules for Merger<'_> {
         let changes = decisions.tables.outcomes.changes();
         let mut disputed: Vec<_> = decisions.disputed().cloned().collect();
         disputed.extend(decisions.tables.into_refused_paths().into_iter().map(|conflict| conflict.key));
-        Ok(Settlement { choices, changes, disputed })
+        Ok(Settlement { choices, addresses: decisions.reuploads.readable, changes, disputed })
     }
 }
 
@@ -208,7 +216,7 @@ fn unknown_changes(commit: CommitId) -> Error {
 
 impl Decisions {
     fn disputed(&self) -> impl Iterator<Item = &Bytes> {
-        self.moves.disputed.keys().chain(self.taken_back.keys())
+        self.moves.disputed.keys().chain(self.taken_back.keys()).chain(&self.reuploads.disputed)
     }
 
     /// Adds to a conflict why some of its paths are disputed. The bases disagree about those of `in_base`.
@@ -241,6 +249,9 @@ impl Decisions {
                 Carrier::Squash(commit) => ("squash", commit),
             };
             return Some(format!("one side changed '{path}' back after the {kind} {}", commit.short()));
+        }
+        if self.reuploads.disputed.contains(path.as_bytes()) {
+            return Some(format!("one side stored '{path}' again after it was erased"));
         }
         in_base.contains(path.as_bytes()).then(|| format!("the merge bases disagree about '{path}'"))
     }

@@ -9,9 +9,9 @@ use braid_boxed::boxed;
 use braid_types::{CommitId, RepositoryName, Result};
 
 use super::changed_ranges::ChangedRanges;
+use super::erased_data::ErasedRecords;
 use super::merge::Sides;
 use super::moves::{LeftBehind, MoveSearch};
-use super::relocations::ErasedRecords;
 use crate::context::Context;
 use crate::model::commit_text::CommitText;
 

@@ -1,10 +1,13 @@
 //! Merging a commit into a branch.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_packs::{Link, LinkKind};
-use braid_tree::{Conflicts, MergeResult, Side, Strategy, TreeId};
+use braid_tree::{
+    Change, Conflicts, MergeResult, RangeStore, Side, Strategy, TreeFormat, TreeId, address_changes,
+};
 use braid_types::{
     BranchName, Code, CommitId, Error, IdentityHasher, RefExpression, RepositoryName, Result, upload_branch,
 };
@@ -222,6 +225,20 @@ impl Plan<'_> {
         self.merge_over((&merger, &MergeBase::default()), step, branch, sides, rules, text).await
     }
 
+    async fn with_changes(
+        &self,
+        ranges: &Arc<dyn RangeStore>,
+        format: &TreeFormat,
+        tree: TreeId,
+        changes: Vec<Change>,
+    ) -> Result<TreeId> {
+        if changes.is_empty() {
+            return Ok(tree);
+        }
+        let changes = stream::iter(changes).map(Ok).boxed();
+        Ok(Box::pin(braid_tree::fold(ranges, &self.context.merge_pool, format, tree, changes)).await?.tree)
+    }
+
     /// Merges trees, or fails with the conflicting paths. The tables that get changes of both sides are noted in `text`.
     async fn merge_over(
         &self,
@@ -285,13 +302,9 @@ impl Plan<'_> {
                     let paths = tables.taken_from(side);
                     tree = self.take_paths(step.repository, tree, from, &paths, Addresses::Merged).await?;
                 }
-                let changes = tables.outcomes.changes();
-                if !changes.is_empty() {
-                    let changes = stream::iter(changes).map(Ok).boxed();
-                    tree = Box::pin(braid_tree::fold(&ranges, &context.merge_pool, &format, tree, changes))
-                        .await?
-                        .tree;
-                }
+                tree = self.with_changes(&ranges, &format, tree, tables.outcomes.changes()).await?;
+                let readable = address_changes(&ranges, tree, &decisions.reuploads.readable).await?;
+                tree = self.with_changes(&ranges, &format, tree, readable).await?;
                 tables.outcomes.note(text);
                 note_left_behind(sides, &decisions.moves.left_behind, text);
                 note_hidden_directories(&ranges, [sides.destination, tree], &tables.clashes, text).await?;

@@ -18,7 +18,7 @@ use bytes::Bytes;
 
 use self::targets::Origin;
 use super::changed_ranges::{ChangedRanges, Span, directories_of, end_of, joined, meets};
-use super::relocations::ErasedRecords;
+use super::erased_data::ErasedRecords;
 use crate::context::merge_memory::MergeMemory;
 
 /// Number of paths that are looked for together, and of removed files that are. Both bound memory.
@@ -123,7 +123,7 @@ impl MoveSearch {
 
     /// Takes the next of those [changes](Self::changes). They come in order.
     pub(super) async fn add(&mut self, change: &Difference) -> Result<()> {
-        if !self.erased.is_noticed(change)? {
+        if change.is_relocation() && !self.erased.is_restored(change.left.as_ref(), change.right.as_ref()) {
             return Ok(());
         }
         match &change.left {

@@ -9,54 +9,20 @@
 use std::sync::Arc;
 
 use braid_gc::Address;
-use braid_tree::{Change, Diff, Difference, EntryView, Record, TreeError, TreeId, open_tree};
-use braid_types::erasure::{DataRef, ErasedData};
+use braid_tree::{Change, Diff, Difference, Record, TreeError, TreeId, open_tree};
 use braid_types::{BranchName, Result, inline};
 use futures::{StreamExt, stream};
 
 use super::changed_ranges::ChangedRanges;
+use super::erased_data::ErasedRecords;
 use super::merge::Sides;
 use super::plan::Plan;
-use crate::context::Context;
 use crate::guards::gc::Admission;
 use crate::operation::layers::fold::FoldedLayers;
 use crate::record::{self, BranchRecord, RepositoryRecord};
 use crate::transaction::attempt::finish;
 use crate::transaction::branch_state::take_folded;
 use crate::transaction::load::load_branch;
-
-/// Tells which records of one repository have erased data.
-pub(super) struct ErasedRecords {
-    erased: Arc<ErasedData>,
-    namespace: Arc<str>,
-}
-
-impl ErasedRecords {
-    pub(super) fn of(context: &Context, repository: &RepositoryRecord) -> Self {
-        Self {
-            erased: context.parts.storage.erased_data(),
-            namespace: Arc::clone(&repository.storage_namespace),
-        }
-    }
-
-    pub(super) fn is_empty(&self) -> bool {
-        self.erased.is_empty()
-    }
-
-    /// Returns whether readers notice a difference: it is one of content, or only one of its sides is erased.
-    pub(super) fn is_noticed(&self, found: &Difference) -> Result<bool> {
-        match (&found.left, &found.right) {
-            (Some(old), Some(new)) if found.is_relocation() => Ok(self.contains(old)? != self.contains(new)?),
-            _ => Ok(true),
-        }
-    }
-
-    fn contains(&self, record: &Record) -> Result<bool> {
-        let EntryView { address_type, address, size, checksum, .. } = record.entry_view()?;
-        let data = DataRef { namespace: &self.namespace, address_type, address, size, checksum };
-        Ok(self.erased.find(data).is_some())
-    }
-}
 
 impl Plan<'_> {
     /// Returns whether the folded layers of a branch have anything to commit.
@@ -86,7 +52,7 @@ impl Plan<'_> {
         let erased = ErasedRecords::of(self.context, repository);
         let mut diff = Diff::with_relocations(ranges, self.context.pool(), old, new);
         while let Some(found) = diff.next().await? {
-            if erased.is_noticed(&found)? || !is_within(repository, &found)? {
+            if erased.is_noticed(&found) || !is_within(repository, &found)? {
                 return Ok(true);
             }
         }
@@ -128,7 +94,7 @@ impl Plan<'_> {
     }
 
     /// Changes the sides of a revert so that it leaves the commit's relocations in place, unless the commit has
-    /// nothing else to revert.
+    /// nothing else to revert. One that has replaced readable data with erased data is reverted.
     pub(crate) async fn without_relocations(
         &self,
         repository: &RepositoryRecord,
@@ -149,8 +115,12 @@ impl Plan<'_> {
         let rest = stream::try_unfold(relocations, async |mut diff| {
             Ok(diff.next().await?.map(|found| (found, diff)))
         });
-        let put = |found: Result<Difference, TreeError>| {
-            found.map(|found| Change { key: found.key, value: found.right.map(|record| record.value) })
+        let erased = ErasedRecords::of(self.context, repository);
+        let put = move |found: Result<Difference, TreeError>| {
+            found.map(|Difference { key, left, right, .. }| {
+                let kept = if erased.is_restored(right.as_ref(), left.as_ref()) { left } else { right };
+                Change { key, value: kept.map(|record| record.value) }
+            })
         };
         let (format, puts) =
             (self.context.tree_format(repository)?, stream::iter([Ok(first)]).chain(rest).map(put));

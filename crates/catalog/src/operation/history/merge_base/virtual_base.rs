@@ -8,7 +8,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use braid_boxed::boxed;
-use braid_tree::{Change, Diff, Merge, MergeResult, RangeStore, Record, Side, TreeId, Value, lookup};
+use braid_tree::{
+    Change, Diff, Merge, MergeResult, RangeStore, Record, Side, TreeId, Value, address_changes, lookup,
+};
 use braid_types::{Code, CommitId, Error, Result};
 use bytes::Bytes;
 use futures::{StreamExt, stream};
@@ -55,6 +57,8 @@ pub(crate) struct MergeBase {
 pub(crate) struct Settlement {
     /// The conflicts that are resolved.
     pub(crate) choices: Choices,
+    /// The values whose addresses the merged tree gets where it has their data.
+    pub(crate) addresses: BTreeMap<Bytes, Value>,
     /// What is put on top of the merged tree.
     pub(crate) changes: Vec<Change>,
     /// The paths that conflict although their records do not.
@@ -239,7 +243,7 @@ impl BaseBuilder<'_> {
         let (commit, tree) = source;
         // Neither tree has an entry at these paths.
         base.disputed.extend(combined.disputed.iter().cloned());
-        let Settlement { choices, changes, disputed } = match rules.zip(combined.commit) {
+        let Settlement { choices, addresses, changes, disputed } = match rules.zip(combined.commit) {
             Some((rules, first)) => rules.settle(&base, [combined.tree, tree], [first, commit]).await?,
             None => Settlement::default(),
         };
@@ -268,7 +272,9 @@ impl BaseBuilder<'_> {
             MergeResult::Merged(folded) => combined.tree = folded.tree,
             MergeResult::Conflicts(_) => unreachable!("a side was chosen for every conflict"),
         }
-        let mut all: BTreeMap<_, _> = changes.into_iter().map(|change| (change.key, change.value)).collect();
+        let relocations = address_changes(&self.scratch.reader(), combined.tree, &addresses).await?;
+        let changes = relocations.into_iter().chain(changes);
+        let mut all: BTreeMap<_, _> = changes.map(|change| (change.key, change.value)).collect();
         all.extend(self.disputes(conflicts.iter()));
         combined.disputed.extend(conflicts);
         Ok(all)
