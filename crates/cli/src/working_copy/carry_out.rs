@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use braid_client::{Client, Download, StreamDownloads, resumed};
-use braid_types::{CommitId, Error, ObjectPath, Random, Reason, RefExpression};
+use braid_types::{Code, CommitId, Error, ObjectPath, Random, Reason, RefExpression};
 use futures::stream::{self, BoxStream, StreamExt, TryStreamExt};
 use walkdir::WalkDir;
 
@@ -174,7 +174,10 @@ impl<'a> PlanExecutor<'a> {
         if is_few(plan.fetch.len(), self.known.len()) {
             let asked = stream::iter(plan.fetch.keys()).map(move |path| async move {
                 let object = ObjectPath::existing(format!("{prefix}{path}"))?;
-                Ok((path.clone(), self.client.get_download_url(repository, &self.commit, &object).await))
+                match self.client.get_download_url(repository, &self.commit, &object).await {
+                    Err(error) if !is_about_the_data(&error, &object) => Err(Failure::from(error)),
+                    download => Ok((path.clone(), download)),
+                }
             });
             return asked.buffered(self.parallel).boxed();
         }
@@ -230,4 +233,10 @@ fn time(seconds: i64) -> SystemTime {
     let distance = Duration::from_secs(seconds.unsigned_abs());
     let time = if seconds < 0 { UNIX_EPOCH.checked_sub(distance) } else { UNIX_EPOCH.checked_add(distance) };
     time.unwrap_or(UNIX_EPOCH)
+}
+
+/// Returns whether an error concerns only this object: its data is erased, or the bucket denies it to the server.
+fn is_about_the_data(error: &Error, object: &ObjectPath) -> bool {
+    let is_denied = error.code() == Code::PermissionDenied && error.subject() == object.as_str();
+    is_denied || error.reason() == Some(Reason::Erased)
 }
