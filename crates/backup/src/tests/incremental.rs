@@ -59,7 +59,8 @@ async fn as_many_parts_are_written_at_once_as_there_are_lanes() {
         world.put((0..5000).map(|number| number * 10)).await;
         let plan = world.plan(Some(&base).filter(|_| has_base)).await;
         let mut writer = world.open(&plan).await;
-        advance(&mut writer, 20).await;
+        // Each step starts a lane. Later on, a lane may end while all others hang, so that none can be split to replace it.
+        advance(&mut writer, plan.lanes as u32).await;
         world.faults.fail_on(SHARED, Operation::Put, plan.lanes + 1, Failure::Silence);
         let patience = Duration::from_secs(1);
         tokio::time::timeout(patience, advance(&mut writer, u32::MAX)).await.unwrap_err();
