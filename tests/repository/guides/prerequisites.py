@@ -6,7 +6,15 @@ import subprocess
 
 from harness import program
 from harness.with_servers import start_dev_s3, start_lakefs
+from page import CHECKOUT
 from terminal import Terminal
+
+
+def provide_deltalake(terminal: Terminal) -> None:
+    # The group `exports` of tests/pyproject.toml has deltalake and pyarrow.
+    script = 'set -e; . tests/harness/suite.sh; use_python exports; echo "$venv"'
+    venv = subprocess.check_output(["bash", "-c", script], cwd=CHECKOUT, text=True).strip()
+    terminal.variables["PATH"] = f"{venv}/bin:{terminal.variables['PATH']}"
 
 
 def provide_go(terminal: Terminal) -> None:
@@ -30,4 +38,4 @@ def provide_spark(terminal: Terminal) -> None:
     }
 
 
-PROVIDERS = {"go": provide_go, "lakefs": provide_lakefs, "spark": provide_spark}
+PROVIDERS = {"deltalake": provide_deltalake, "go": provide_go, "lakefs": provide_lakefs, "spark": provide_spark}
