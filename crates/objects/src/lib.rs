@@ -32,7 +32,7 @@ pub use port::{
     Behaviour, MAX_DELETIONS, MAX_KEY_BYTES, MAX_PAGE, MAX_PRESIGN_TTL, ObjectMeta, ObjectStore, Page,
     PresignGetOptions, PresignPutOptions, Presigned, PutOptions, PutResult, check_key,
 };
-pub use range::ByteRange;
+pub use range::{ByteRange, Served};
 pub use s3::{
     InvalidCaBundle, NoCredentials, S3Buckets, S3Config, S3Credentials, S3Encryption, S3Timeouts,
     check_ca_bundle, decode_name, encode_name, send_presigned,

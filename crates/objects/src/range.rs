@@ -13,6 +13,17 @@ pub enum ByteRange {
     Last(u64),
 }
 
+/// What a server sends for the `Range` header of a read.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Served {
+    /// These bytes, of which there is at least one, with status 206.
+    Part(Range<u64>),
+    /// The whole object, with status 200.
+    Whole,
+    /// Status 416.
+    Unsatisfiable,
+}
+
 impl ByteRange {
     /// Parses the value of a `Range` header, such as `bytes=0-9`. Returns `None` if it is malformed or has
     /// several ranges.
@@ -43,6 +54,17 @@ impl ByteRange {
         (from < to).then_some(from..to)
     }
 
+    /// Decides the response to a read of an object of `size` bytes. The end of an empty object can be read (RFC 9110,
+    /// 14.1.1), but no `Content-Range` can describe it.
+    #[must_use]
+    pub fn served(self, size: u64) -> Served {
+        match (self.within(size), self) {
+            (Some(part), _) => Served::Part(part),
+            (None, Self::Last(1..)) => Served::Whole,
+            (None, _) => Served::Unsatisfiable,
+        }
+    }
+
     /// Returns the value of the `Range` header, or `None` if the range is empty for every object.
     #[must_use]
     pub fn header(self) -> Option<String> {
@@ -63,7 +85,7 @@ impl From<Range<u64>> for ByteRange {
 
 #[cfg(test)]
 mod tests {
-    use super::ByteRange;
+    use super::{ByteRange, Served};
 
     #[test]
     fn ranges_are_clipped_to_the_object() {
@@ -81,6 +103,15 @@ mod tests {
             assert_eq!(range.within(10), None, "{range:?}");
         }
         assert_eq!(ByteRange::Last(1).within(0), None);
+    }
+
+    #[test]
+    fn of_an_empty_object_only_the_tail_is_served() {
+        assert_eq!(ByteRange::Last(8).served(0), Served::Whole);
+        assert_eq!(ByteRange::Last(8).served(3), Served::Part(0..3));
+        for range in [ByteRange::Span(0, 1), ByteRange::From(0), ByteRange::Last(0)] {
+            assert_eq!(range.served(0), Served::Unsatisfiable, "{range:?}");
+        }
     }
 
     #[test]

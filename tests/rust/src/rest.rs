@@ -149,6 +149,21 @@ async fn nothing_is_told_without_a_key() {
 }
 
 #[tokio::test]
+async fn the_tail_of_an_empty_object_is_empty() {
+    let folder = tempfile::tempdir().unwrap();
+    let served = serve(folder.path()).await;
+    let upload = served.request(Method::POST, "/repositories/lake/branches/main/objects?path=a").body("");
+    assert_eq!(json(upload).await.0, StatusCode::CREATED);
+    for method in [Method::GET, Method::HEAD] {
+        let read = served.request(method, "/repositories/lake/refs/main/objects?path=a");
+        let answer = read.header("range", "bytes=-8").send().await.unwrap();
+        assert_eq!((answer.status(), answer.headers().get("content-range")), (StatusCode::OK, None));
+        assert_eq!(answer.text().await.unwrap(), "");
+    }
+    served.server.stop().await.unwrap();
+}
+
+#[tokio::test]
 async fn data_goes_through_the_gateway_without_a_length_and_comes_back_in_parts() {
     let folder = tempfile::tempdir().unwrap();
     let served = serve(folder.path()).await;

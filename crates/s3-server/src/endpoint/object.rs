@@ -1,7 +1,5 @@
 //! Reading objects.
 
-use braid_objects::ByteRange;
-use braid_objects::local::StoredObject;
 use s3s::dto::{
     GetObjectInput, GetObjectOutput, GetObjectTaggingInput, GetObjectTaggingOutput, HeadObjectInput,
     HeadObjectOutput, StreamingBlob,
@@ -11,7 +9,7 @@ use s3s::{S3Request, S3Response, S3Result};
 use super::LocalS3;
 use super::attributes::{kept_headers, metadata};
 use super::error::s3_error;
-use crate::protocol::{ReadConditions, asked_range, content_range, etag, overridden, timestamp};
+use crate::protocol::{ReadConditions, content_range, etag, overridden, served_range, timestamp};
 
 impl LocalS3 {
     pub(super) async fn get(
@@ -22,20 +20,20 @@ impl LocalS3 {
         let content = self.store.content(&input.bucket, &input.key).map_err(s3_error)?;
         let conditions = ReadConditions::from(&input);
         conditions.check(&content.object().etag, content.object().modified)?;
-        let asked = asked_range(input.range, input.part_number, content.object().size)?;
         let object = content.object().clone();
-        let range = range_of(&object, &input.key, asked)?.unwrap_or(0..object.size);
+        let part = served_range(input.range, input.part_number, &input.key, object.size)?;
+        let range = part.clone().unwrap_or(0..object.size);
         let length = range.end - range.start;
         let headers = kept_headers(
             &object.attributes,
             request.uri.query(),
             input.checksum_mode.as_ref(),
-            asked.is_none(),
+            part.is_none(),
         );
         let output = GetObjectOutput {
             accept_ranges: Some("bytes".to_owned()),
             content_length: Some(signed(length)),
-            content_range: asked.map(|_| content_range(&range, object.size)),
+            content_range: part.map(|part| content_range(&part, object.size)),
             content_type: object.attributes.content_type.clone(),
             e_tag: Some(etag(&object.etag)),
             last_modified: Some(timestamp(object.modified)),
@@ -54,14 +52,13 @@ impl LocalS3 {
         let object = self.store.object(&input.bucket, &input.key).map_err(s3_error)?;
         let conditions = ReadConditions::from(&input);
         conditions.check(&object.etag, object.modified)?;
-        let asked = asked_range(input.range, input.part_number, object.size)?;
-        let range = range_of(&object, &input.key, asked)?;
+        let range = served_range(input.range, input.part_number, &input.key, object.size)?;
         let length = range.as_ref().map_or(object.size, |range| range.end - range.start);
         let headers = kept_headers(
             &object.attributes,
             request.uri.query(),
             input.checksum_mode.as_ref(),
-            asked.is_none(),
+            range.is_none(),
         );
         let output = HeadObjectOutput {
             accept_ranges: Some("bytes".to_owned()),
@@ -86,16 +83,6 @@ impl LocalS3 {
         self.store.object(&request.input.bucket, &request.input.key).map_err(s3_error)?;
         Ok(S3Response::new(GetObjectTaggingOutput { tag_set: Vec::new(), version_id: None }))
     }
-}
-
-fn range_of(
-    object: &StoredObject,
-    key: &str,
-    range: Option<ByteRange>,
-) -> S3Result<Option<std::ops::Range<u64>>> {
-    let Some(range) = range else { return Ok(None) };
-    let within = range.within(object.size);
-    within.map(Some).ok_or_else(|| crate::protocol::range_outside(key, object.size))
 }
 
 /// Converts a length to the protocol library's type.

@@ -42,7 +42,7 @@ pub use parts::{
     asked_parts, copied_output, copied_part_output, listed_part, listed_upload, part_marker, part_output,
     parts_output, put_output, uploads_output,
 };
-pub use ranges::{asked_range, content_range, copied_range, no_such_part, range_outside};
+pub use ranges::{asked_range, content_range, copied_range, no_such_part, served_range};
 pub use reads::{forbid_scripts, overridden};
 pub use refusal::refused;
 

@@ -1,6 +1,6 @@
 //! Byte ranges in requests and responses.
 
-use braid_objects::ByteRange;
+use braid_objects::{ByteRange, Served};
 use http::header::CONTENT_RANGE;
 use http::{HeaderMap, StatusCode};
 use s3s::dto::Range as Asked;
@@ -23,6 +23,23 @@ pub fn asked_range(range: Option<Asked>, part: Option<i32>, size: u64) -> S3Resu
     }
 }
 
+/// Returns the bytes that a read gets of the object at `key`, or `None` for a response without `Content-Range`.
+///
+/// # Errors
+/// Those of [`asked_range`], and `InvalidRange` for a range outside of the object.
+pub fn served_range(
+    range: Option<Asked>,
+    part: Option<i32>,
+    key: &str,
+    size: u64,
+) -> S3Result<Option<std::ops::Range<u64>>> {
+    match asked_range(range, part, size)?.map_or(Served::Whole, |range| range.served(size)) {
+        Served::Part(part) => Ok(Some(part)),
+        Served::Whole => Ok(None),
+        Served::Unsatisfiable => Err(range_outside(key, size)),
+    }
+}
+
 /// Returns the error for a read of a part beyond the `last` of an object.
 #[must_use]
 pub fn no_such_part(number: u16, last: usize) -> S3Error {
@@ -34,8 +51,7 @@ pub fn no_such_part(number: u16, last: usize) -> S3Error {
 
 /// Returns the error for a range that has no byte of an object of `size` bytes. The response names that size, by which AWS's CRT
 /// client recognizes an empty object.
-#[must_use]
-pub fn range_outside(key: &str, size: u64) -> S3Error {
+fn range_outside(key: &str, size: u64) -> S3Error {
     let mut error = refuse!(InvalidRange, "the requested range is outside object \"{key}\"");
     let range = format!("bytes */{size}").try_into().expect("the text is ASCII");
     let xml = http::HeaderValue::from_static("application/xml");

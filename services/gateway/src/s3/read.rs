@@ -2,8 +2,7 @@
 
 use braid_metadata::{ObjectData, Service};
 use braid_s3_server::protocol::{
-    ReadConditions, asked_range, content_range, etag, no_such_part, overridden, part_number, range_outside,
-    timestamp,
+    ReadConditions, content_range, etag, no_such_part, overridden, part_number, served_range, timestamp,
 };
 use braid_types::{RefExpression, RepositoryName};
 use braid_wire::StatObject;
@@ -160,7 +159,7 @@ impl Found {
                 select_part(&kept, part_number(number)?)?
             }
             _ => {
-                let range = self.range(range, part)?;
+                let range = served_range(range, part, &self.key, self.data.object.entry.size)?;
                 let is_all = range.as_ref().is_none_or(|range| *range == (0..self.data.object.entry.size));
                 Selected {
                     range,
@@ -173,12 +172,6 @@ impl Found {
             selected.checksum = Checksum::default();
         }
         Ok(selected)
-    }
-
-    fn range(&self, range: Option<Range>, part: Option<i32>) -> S3Result<Option<std::ops::Range<u64>>> {
-        let size = self.data.object.entry.size;
-        let Some(range) = asked_range(range, part, size)? else { return Ok(None) };
-        range.within(size).map(Some).ok_or_else(|| range_outside(&self.key, size))
     }
 
     fn content_type(&self) -> String {

@@ -4,11 +4,11 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use braid_metadata::{DataError, FileAccess, OpenTableFile, Service, TableGrant, TableObject};
-use braid_objects::{MAX_PAGE, ObjectError, Source};
+use braid_objects::{ByteRange, MAX_PAGE, ObjectError, Source};
 use braid_s3_server::protocol::{
     Encryption, Front, ListEntry, ListingPage, Names, ReadConditions, WriteCondition, asked_parts,
     asked_range, content_range, etag, from_token, overridden, page_limit, part_number, part_output,
-    put_output, timestamp, write_condition,
+    put_output, served_range, timestamp, write_condition,
 };
 use s3s::access::{S3Access, S3AccessContext};
 use s3s::auth::{S3Auth, SecretKey};
@@ -140,12 +140,22 @@ impl TableS3 {
         }
         let file = self.open(&request, (&input.bucket, &input.key), FileAccess::Read).await?;
         let asked = asked_range(input.range, input.part_number, u64::MAX)?;
-        let (found, body) = match file.read(asked).await {
+        let served = |size| served_range(input.range, input.part_number, &input.key, size);
+        let read = match file.read(asked).await {
+            // The store refuses each range that has no byte, and the response depends on the size.
+            Err(DataError::Store(ObjectError::InvalidRange { .. })) => {
+                let found = file.head().await.map_err(|error| failed(error, &input.key))?;
+                let range = served(found.size)?.map(ByteRange::from);
+                file.read(range).await
+            }
+            read => read,
+        };
+        let (found, body) = match read {
             Ok(read) => read,
             Err(error) => return Err(unread(&file, error, &input.key).await),
         };
         ReadConditions::from(input).check(&found.etag, found.last_modified)?;
-        let range = asked.and_then(|range| range.within(found.size));
+        let range = served(found.size)?;
         Ok(S3Response::new(GetObjectOutput {
             accept_ranges: Some("bytes".to_owned()),
             content_length: Some(
@@ -170,9 +180,7 @@ impl TableS3 {
             Err(error) => return Err(unread(&file, error, &input.key).await),
         };
         ReadConditions::from(input).check(&found.etag, found.last_modified)?;
-        let range = asked_range(input.range, input.part_number, found.size)?;
-        let range =
-            range.map(|range| range.within(found.size).ok_or_else(|| refuse!(InvalidRange))).transpose()?;
+        let range = served_range(input.range, input.part_number, &input.key, found.size)?;
         let output = HeadObjectOutput {
             accept_ranges: Some("bytes".to_owned()),
             content_length: Some(

@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use braid_cache::{DataObject, InvalidGrant};
-use braid_objects::ByteRange;
+use braid_objects::{ByteRange, Served};
 use braid_types::Error;
 use braid_wire::{CACHED_DOWNLOAD, CACHED_OPEN};
 use http::header::{IF_RANGE, RANGE};
@@ -77,11 +77,13 @@ impl<'a> DataRequest<'a> {
         let header = |name| self.headers.get(name).map(|value| value.to_str().unwrap_or_default());
         let is_same = header(IF_RANGE).is_none_or(|tag| tag == entity_tag(object));
         // HTTP lets a server ignore a header that is malformed or has several ranges.
-        let Some(range) = header(RANGE).filter(|_| is_same).and_then(ByteRange::from_header) else {
-            return Ok(Wanted { span: 0..object.size, is_partial: false, may_hang_up: false });
-        };
-        let span = range.within(object.size).ok_or(Refusal::Range(object.size))?;
-        Ok(Wanted { span, is_partial: true, may_hang_up: matches!(range, ByteRange::From(_)) })
+        let range = header(RANGE).filter(|_| is_same).and_then(ByteRange::from_header);
+        let may_hang_up = matches!(range, Some(ByteRange::From(_)));
+        match range.map_or(Served::Whole, |range| range.served(object.size)) {
+            Served::Whole => Ok(Wanted { span: 0..object.size, is_partial: false, may_hang_up }),
+            Served::Part(span) => Ok(Wanted { span, is_partial: true, may_hang_up }),
+            Served::Unsatisfiable => Err(Refusal::Range(object.size)),
+        }
     }
 
     /// The last value counts: Hadoop appends an `offset` for each seek.

@@ -35,6 +35,16 @@ async fn a_download_has_the_ranges_of_http() {
 }
 
 #[tokio::test]
+async fn the_tail_of_an_empty_object_is_empty() {
+    let lake = Lake::new();
+    let (worker, object) = (lake.worker().await, lake.put("a", &content(0)).await);
+    let url = lake.download_url(&worker, &object);
+    let tail = ask("GET", &url, "range: bytes=-8\r\n").await;
+    assert_eq!((tail.status, tail.body.len(), tail.headers.contains_key("content-range")), (200, 0, false));
+    assert_eq!(ask("GET", &url, "range: bytes=0-\r\n").await.status, 416);
+}
+
+#[tokio::test]
 async fn head_describes_the_object_and_reads_nothing() {
     let lake = Lake::new();
     let (worker, object) = (lake.worker().await, lake.put("a", &content(SIZE)).await);

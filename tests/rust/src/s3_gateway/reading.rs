@@ -72,6 +72,18 @@ async fn ranges_are_served() {
 }
 
 #[tokio::test]
+async fn the_tail_of_an_empty_object_is_empty() {
+    let lake = Lake::start().await;
+    lake.put("main/empty", "").await;
+    let get = lake.s3.get_object().bucket("lake").key("main/empty").range("bytes=-8").send().await.unwrap();
+    assert_eq!((get.content_length(), get.content_range()), (Some(0), None));
+    assert!(get.body.collect().await.unwrap().to_vec().is_empty());
+    let head = lake.s3.head_object().bucket("lake").key("main/empty").range("bytes=-8").send().await.unwrap();
+    assert_eq!(head.content_length(), Some(0));
+    lake.server.stop().await.unwrap();
+}
+
+#[tokio::test]
 async fn conditions_are_kept() {
     let lake = Lake::start().await;
     lake.put("main/a", "hello").await;

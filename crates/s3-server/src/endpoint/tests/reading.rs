@@ -63,6 +63,17 @@ async fn ranges_are_answered_in_part() {
 }
 
 #[tokio::test]
+async fn the_tail_of_an_empty_object_is_empty() {
+    let (_server, sdk) = served().await;
+    sdk.put_object().bucket(BUCKET).key("empty").send().await.unwrap();
+    let get = sdk.get_object().bucket(BUCKET).key("empty").range("bytes=-8").send().await.unwrap();
+    assert_eq!((get.content_length(), get.content_range()), (Some(0), None));
+    assert!(get.body.collect().await.unwrap().into_bytes().is_empty());
+    let head = sdk.head_object().bucket(BUCKET).key("empty").range("bytes=-8").send().await.unwrap();
+    assert_eq!(head.content_length(), Some(0));
+}
+
+#[tokio::test]
 async fn reads_can_be_conditional() {
     let (_server, sdk) = served().await;
     let get = || sdk.get_object().bucket(BUCKET).key("key");

@@ -4,6 +4,7 @@ use axum::body::Body;
 use axum::extract::{Extension, Request};
 use axum::response::{IntoResponse, Response};
 use braid_metadata::{ObjectData, Service};
+use braid_objects::Served;
 use braid_s3_server::protocol::{forbid_scripts, http_date, printable};
 use braid_types::ObjectPath;
 use braid_wire::{GetDownloadUrl, Object, StatObject};
@@ -120,13 +121,15 @@ impl<'a> Answer<'a> {
         if is_known(object, headers) {
             return Self { object, status: StatusCode::NOT_MODIFIED, part: None };
         }
-        let (status, part) = match asked(headers) {
-            Asked::All => (StatusCode::OK, Some(0..size)),
-            Asked::Part(range) => match range.within(size) {
-                Some(part) => (StatusCode::PARTIAL_CONTENT, Some(part)),
-                None => (StatusCode::RANGE_NOT_SATISFIABLE, None),
-            },
-            Asked::Unanswerable => (StatusCode::RANGE_NOT_SATISFIABLE, None),
+        let served = match asked(headers) {
+            Asked::All => Served::Whole,
+            Asked::Part(range) => range.served(size),
+            Asked::Unanswerable => Served::Unsatisfiable,
+        };
+        let (status, part) = match served {
+            Served::Whole => (StatusCode::OK, Some(0..size)),
+            Served::Part(part) => (StatusCode::PARTIAL_CONTENT, Some(part)),
+            Served::Unsatisfiable => (StatusCode::RANGE_NOT_SATISFIABLE, None),
         };
         Self { object, status, part }
     }

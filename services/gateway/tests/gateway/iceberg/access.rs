@@ -83,6 +83,29 @@ async fn keys_read_and_add_files_in_the_folder_and_nothing_else() {
 }
 
 #[tokio::test]
+async fn an_empty_file_of_a_table_has_a_tail_and_a_first_part() {
+    let lake = Lake::new().await;
+    let (s3, folder, _server) = lake.s3(&lake.load("main").await).await;
+    let empty = format!("{folder}/data/empty");
+    assert_eq!(
+        [
+            status!(s3.put_object(), &empty),
+            status!(s3.get_object().range("bytes=-8"), &empty),
+            status!(s3.head_object().range("bytes=-8"), &empty),
+            status!(s3.get_object().part_number(1), &empty)
+        ],
+        [200; 4]
+    );
+    let get = s3.get_object().bucket("braid.local").key(&empty).range("bytes=0-");
+    let refusal = Box::pin(get.send()).await.unwrap_err();
+    let response = refusal.raw_response().unwrap();
+    assert_eq!(
+        (response.status().as_u16(), response.headers().get("content-range")),
+        (416, Some("bytes */0"))
+    );
+}
+
+#[tokio::test]
 #[expect(clippy::disallowed_methods, reason = "the test deletes from its own store")]
 async fn a_lost_file_of_a_table_is_not_a_missing_key() {
     let lake = Lake::new().await;
