@@ -164,9 +164,13 @@ impl<'a> Comparison<'a> {
     }
 
     fn matching(&self) -> Matching {
+        Matching::new(self.memory(), self.example_limit(), self.can_match(), !self.job.key.is_empty())
+    }
+
+    /// Returns whether a row can be found on both sides. If not, all rows are removed or added.
+    fn can_match(&self) -> bool {
         let has_shared_columns = self.columns.is_empty() || self.columns.iter().any(Pairing::is_shared);
-        let can_match = has_shared_columns && self.sides.iter().all(|side| side.count > 0);
-        Matching::new(self.memory(), self.example_limit(), can_match, !self.job.key.is_empty())
+        has_shared_columns && self.sides.iter().all(|side| side.count > 0)
     }
 
     /// Returns the memory for rows that wait for their match, and later for changed cells.
@@ -186,13 +190,17 @@ impl<'a> Comparison<'a> {
         if !self.columns.iter().all(Pairing::is_shared) {
             notes.push("Rows are compared in the columns that both sides have.".to_owned());
         }
+        let mut not_compared = self.sentences(|side| side.survey.gaps.to_vec());
+        if self.can_match() {
+            not_compared.extend(columns::uncompared(&self.columns, &self.sides));
+        }
         RowDiff {
             columns: self.columns.iter().map(|column| column.outline(&self.sides)).collect(),
             reordered: columns::are_reordered(&self.columns, &self.sides),
             rows_before: self.sides[BEFORE].count,
             rows_after: self.sides[AFTER].count,
             other_differences: storage::differences(&self.sides),
-            not_compared: self.sentences(|side| side.survey.gaps.to_vec()),
+            not_compared,
             notes,
             ..RowDiff::default()
         }

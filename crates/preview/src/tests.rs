@@ -3,6 +3,7 @@
 mod model;
 mod parquet_files;
 mod parts;
+mod renames;
 mod spelling;
 mod tables;
 mod text_files;

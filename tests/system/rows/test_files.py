@@ -72,7 +72,8 @@ def test_columns_are_added_removed_retyped_and_reordered(review):
     review.replace("t.parquet", parquet(before), parquet({"price": [1.5, 2.5], "id": [1, 2], "new": [True, None]}))
     diff = review.diff("t.parquet", key="id")
     price, key, new, old = diff.columns
-    assert counts(diff) == (0, 0, 1) and diff.reordered
+    assert (diff.added, diff.removed, diff.changed) == (0, 0, 1) and diff.reordered
+    assert "'old' (removed) were not compared with those of 'new' (added)" in str(diff.not_compared)
     assert (price.before.nulls, price.after.nulls, price.before.max, price.after.max) == (1, 0, "1.5", "2.5")
     assert key.is_key and key.before.kind != key.after.kind
     assert (new.before, new.after.name, old.before.name, old.after) == (None, "new", "old", None)
@@ -112,7 +113,7 @@ def test_a_request_that_cannot_be_followed_is_refused(review, path, options, cau
 def test_a_new_column_shows_its_values_although_no_row_differs(review):
     review.replace("t.csv", "id,old\n1,a\n2,b\n", "id,new\n2,y\n1,x\n")
     diff = review.diff("t.csv")
-    assert counts(diff) == (0, 0, 0) and diff.differs
+    assert (diff.added, diff.removed, diff.changed) == (0, 0, 0) and diff.differs and diff.not_compared
     assert diff.examples[0] == braid.RowChange({"id": "1", "old": "a"}, {"id": "1", "new": "x"}, ())
     assert not review.diff("t.csv", examples=0).examples
     _, output = review.run("t.csv", "--rows")

@@ -97,6 +97,23 @@ pub(super) fn are_reordered(columns: &[Pairing], sides: &[Rows; 2]) -> bool {
     !sides.iter().any(has_no_header) && !origins.is_sorted()
 }
 
+/// Names the removed and the added columns if there are both. They may be the same under new names, and then the rows that match
+/// in the other columns hide their edits.
+pub(super) fn uncompared(columns: &[Pairing], sides: &[Rows; 2]) -> Option<String> {
+    let [removed, added] = [BEFORE, AFTER].map(|side| {
+        let alone = columns.iter().filter(|column| !column.is_shared());
+        let names: Vec<_> = alone
+            .filter_map(|column| column.field(sides, side))
+            .map(|field| format!("'{}'", field.name))
+            .collect();
+        (!names.is_empty()).then(|| cell(&names.join(", ")))
+    });
+    let (removed, added) = removed.zip(added)?;
+    Some(format!(
+        "The cells of {removed} (removed) were not compared with those of {added} (added). If a column was renamed, they may have changed too."
+    ))
+}
+
 /// Returns whether only its rows tell its columns, in no particular order.
 fn has_no_header(side: &Rows) -> bool {
     let mut files = side.set.files.iter().chain(&side.set.columns_of);

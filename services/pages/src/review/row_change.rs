@@ -54,13 +54,13 @@ impl RowChange {
         let (mut diff, mut is_key_guessed) = (compare(visit, asked.clone()).await?, false);
         if !query.has("keyed")
             && diff.bytes_read <= GUESS_BYTES
-            && diff.not_compared.is_empty()
+            && covers_all_rows(&diff)
             && let Some(column) = key::guess(&diff)
         {
             asked.key = vec![column.to_owned()];
             if let Ok(keyed) = compare(visit, asked).await
                 && keyed.changed > 0
-                && keyed.not_compared.is_empty()
+                && keyed.not_compared == diff.not_compared
             {
                 (diff, is_key_guessed) = (keyed, true);
             }
@@ -177,6 +177,13 @@ impl RowChange {
 
 fn is_shared(column: &&ColumnDiff) -> bool {
     column.before.is_some() && column.after.is_some()
+}
+
+/// Returns whether the counts include each row that was read.
+fn covers_all_rows(diff: &RowDiff) -> bool {
+    let matched = diff.changed + diff.unchanged;
+    let sides = [(&diff.before, diff.removed), (&diff.after, diff.added)];
+    sides.into_iter().all(|(side, alone)| side.as_ref().is_none_or(|side| side.rows == matched + alone))
 }
 
 async fn compare(visit: &Visit, asked: DiffRows) -> Result<RowDiff> {
