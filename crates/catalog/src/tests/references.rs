@@ -1,4 +1,4 @@
-use braid_types::{Code, RefExpression, RepositoryName, TagName};
+use braid_types::{Code, CommitId, RefExpression, RepositoryName, TagName};
 
 use super::lake::*;
 use crate::{record, *};
@@ -232,15 +232,32 @@ async fn ref_expressions_name_what_they_say() {
 #[tokio::test]
 async fn a_prefix_of_several_commits_is_ambiguous() {
     let lake = Lake::new().await;
-    let mut ids = Vec::new();
-    for number in 0..20 {
-        lake.put("main", "a", &number.to_string()).await;
-        ids.push(lake.commit("main").await.to_hex());
-    }
-    let shared = ids.iter().find(|id| ids.iter().filter(|other| other[..1] == id[..1]).count() > 1).unwrap();
+    let (id, commit) = lake.catalog.commit_at(&repo(), &expr("main")).await.unwrap();
+    let (repository, hex) = (lake.catalog.repository(&repo()).await.unwrap().id, id.to_hex());
+    let twin: CommitId = format!("{}{}", &hex[..4], "0".repeat(60)).parse().unwrap();
+    let mut txn = lake.world.kv.begin(braid_kv::Mode::Optimistic).await.unwrap();
+    txn.put(record::commit::key(&repository, &twin), record::commit::encode(&commit));
+    assert!(matches!(txn.commit().await, braid_kv::Outcome::Committed(_)));
     let error =
-        lake.catalog.resolve_ref(&repo(), &RefExpression::parse(&shared[..1]).unwrap()).await.unwrap_err();
+        lake.catalog.resolve_ref(&repo(), &RefExpression::parse(&hex[..4]).unwrap()).await.unwrap_err();
     assert_eq!(error.code(), Code::AmbiguousRef);
+}
+
+#[tokio::test]
+async fn fewer_than_four_digits_name_no_commit() {
+    let lake = Lake::new().await;
+    let head = lake.branch_head("main").await;
+    let hex = head.to_hex();
+    let resolve = async |text: &str| lake.catalog.resolve_ref(&repo(), &expr(text)).await;
+    assert_eq!(resolve(&hex[..4]).await.unwrap().commit, head);
+    for text in [&hex[..1], &hex[..3], &format!("{}^0", &hex[..2])] {
+        let error = resolve(text).await.unwrap_err();
+        assert_eq!(error.code(), Code::RefNotFound, "{text}");
+        assert!(error.message().contains("at least 4 digits"), "{error}");
+    }
+    assert!(!resolve("dev").await.unwrap_err().message().contains("digits"));
+    lake.branch(&hex[..2], "main").await;
+    assert_eq!(resolve(&hex[..2]).await.unwrap().commit, head);
 }
 
 #[tokio::test]

@@ -3,6 +3,7 @@
 mod as_of;
 
 use braid_kv::ScanOptions;
+use braid_types::limits::COMMIT_PREFIX_CHARS;
 use braid_types::{
     BranchName, Code, CommitId, Error, Modifier, RefExpression, RefKind, Result, TagName, View as RefView,
 };
@@ -144,12 +145,15 @@ async fn tag(reads: &dyn Reads, repository: &RepositoryRecord, name: &str) -> Re
     bytes.map(|bytes| record::tag::decode(&bytes)).transpose()
 }
 
+/// Returns the commit that a shortened id names. A name of very few digits, such as that of a deleted branch, would nearly
+/// always find some commit.
 async fn by_prefix(
     reads: &dyn Reads,
     repository: &RepositoryRecord,
     prefix: &str,
 ) -> Result<Option<CommitId>> {
-    let Some(range) = record::commit::prefix_range(&repository.id, prefix) else {
+    let range = record::commit::prefix_range(&repository.id, prefix);
+    let Some(range) = range.filter(|_| prefix.len() >= COMMIT_PREFIX_CHARS) else {
         return Ok(None);
     };
     let found = reads.scan(&range, ScanOptions::first(2).keys_only()).await?;
@@ -179,7 +183,15 @@ async fn whole_tag(
             is_prepared: false,
         });
     }
-    Err(no_ref(repository, expression))
+    let (missing, base) = (no_ref(repository, expression), expression.base());
+    if base.len() < COMMIT_PREFIX_CHARS && record::commit::prefix_range(&repository.id, base).is_some() {
+        let message = format!(
+            "{}; to name a commit, give at least {COMMIT_PREFIX_CHARS} digits of its id",
+            missing.message()
+        );
+        return Err(Error::new(missing.code(), expression.text(), message));
+    }
+    Err(missing)
 }
 
 fn no_ref(repository: &RepositoryRecord, expression: &RefExpression) -> Error {
