@@ -50,6 +50,10 @@ pub trait Host: Send + Sync {
     /// Calls lakeFS's REST API with the hook's permissions.
     async fn call_api(&self, request: Request) -> Result<Response, String>;
 
+    /// Like [`call_api`](Self::call_api), for a read below `prefix` that tells a hook what to export. The user who triggers the
+    /// hook need not be allowed to make it, and is then not told what the hook makes of it.
+    async fn look_up(&self, request: Request, prefix: &str) -> Result<Response, String>;
+
     /// Returns whether the hook's permissions hide nothing from a listing of this prefix.
     async fn lists_all(&self, repository: &str, reference: &str, prefix: &str) -> Result<bool, String>;
 

@@ -17,6 +17,7 @@ mod demo_on_nodes;
 mod documentation;
 mod erased_data;
 mod examples;
+mod exports;
 mod express;
 mod feed;
 mod gc;

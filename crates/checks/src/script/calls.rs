@@ -15,6 +15,9 @@ use crate::http::{self, Redirects};
 use crate::runner::Job;
 use crate::web::segment;
 
+/// The directory of the files that describe tables.
+const DESCRIPTORS: &str = "_lakefs_tables/";
+
 pub(super) type Body = BoxStream<'static, Result<Bytes, String>>;
 
 pub(super) fn no_body() -> Body {
@@ -60,7 +63,15 @@ pub(super) async fn call(
                 let refusal = json!({"message": "a trial changes nothing"});
                 return Ok((vec![Returned::Value(403.into()), Returned::Value(refusal)], no_body()));
             }
-            let response = host.call_api(request).await?;
+            let response = match read_descriptors(name, arguments) {
+                Some(prefix) => host.look_up(request, &prefix).await?,
+                None => host.call_api(request).await?,
+            };
+            return Ok((vec![Returned::Value(response.status.into()), returned], response.body));
+        }
+        ("exports", "diff_table") => {
+            let (request, returned) = api_request(event, "diff_refs", arguments)?;
+            let response = host.look_up(request, &arguments.text(4)?).await?;
             return Ok((vec![Returned::Value(response.status.into()), returned], response.body));
         }
         ("net/http", _) => return request(job, dialect, arguments, body).await,
@@ -72,6 +83,16 @@ pub(super) async fn call(
         _ => return Err("there is no such function".to_owned()),
     };
     Ok((vec![Returned::Value(value)], no_body()))
+}
+
+/// Returns the path or the prefix that a function of the module `lakefs` reads, if only descriptors of tables are there.
+fn read_descriptors(name: &str, arguments: Arguments<'_>) -> Option<String> {
+    let index = match name {
+        "get_object" | "stat_object" => 2,
+        "list_objects" => 3,
+        _ => return None,
+    };
+    arguments.optional(index).filter(|path| path.starts_with(DESCRIPTORS))
 }
 
 /// Refuses a directory of which a listing could lack files. The arguments are the repository, the ref and the directory.

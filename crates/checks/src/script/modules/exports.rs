@@ -7,7 +7,7 @@ mod delta;
 mod tree;
 
 use braid_types::{erasure, inline};
-use mlua::{IntoLua, Result, Variadic};
+use mlua::{Function, IntoLuaMulti, Result, Variadic};
 
 pub(super) use self::delta::formats;
 use super::Module;
@@ -16,6 +16,8 @@ use crate::script::runtime::compile;
 
 /// The server's function that fails if permissions could hide a part of a directory.
 const CHECK_LISTING: &str = "exports.check_listing";
+/// The server's `diff_refs` for finding the tables that have changed.
+const DIFF_TABLE: &str = "exports.diff_table";
 
 pub(super) fn internal(module: &Module<'_>) -> Result<()> {
     let is_in_no_bucket = |_: &_, address: String| {
@@ -30,10 +32,7 @@ pub(super) fn internal(module: &Module<'_>) -> Result<()> {
 }
 
 pub(super) fn hive(module: &Module<'_>) -> Result<()> {
-    let check_listing = module.lua.create_function(|lua, place: Variadic<String>| {
-        call_server(lua, CHECK_LISTING, place.into_iter().map(Into::into).collect(), &[])
-    })?;
-    load(module, "=hive", include_str!("exports/hive.lua"), check_listing)
+    load(module, "=hive", include_str!("exports/hive.lua"), of_server(module, CHECK_LISTING)?)
 }
 
 pub(super) fn table_extractor(module: &Module<'_>) -> Result<()> {
@@ -46,10 +45,18 @@ pub(super) fn symlink_exporter(module: &Module<'_>) -> Result<()> {
 
 pub(super) fn delta_exporter(module: &Module<'_>) -> Result<()> {
     let write_log = module.lua.create_function(|lua, export| delta::write_log(lua, &export))?;
-    load(module, "=delta_exporter", include_str!("exports/delta_exporter.lua"), write_log)
+    let diff_table = of_server(module, DIFF_TABLE)?;
+    load(module, "=delta_exporter", include_str!("exports/delta_exporter.lua"), (write_log, diff_table))
+}
+
+/// Returns a function of the server whose arguments are all text.
+fn of_server(module: &Module<'_>, name: &'static str) -> Result<Function> {
+    module.lua.create_function(move |lua, arguments: Variadic<String>| {
+        call_server(lua, name, arguments.into_iter().map(Into::into).collect(), &[])
+    })
 }
 
 /// `native` is the part of the module that is written in Rust.
-fn load(module: &Module<'_>, name: &str, source: &str, native: impl IntoLua) -> Result<()> {
+fn load(module: &Module<'_>, name: &str, source: &str, native: impl IntoLuaMulti) -> Result<()> {
     compile(module.lua, name, source.as_bytes())?.call((&module.table, native))
 }

@@ -79,6 +79,8 @@ pub(super) struct HookHost<'a> {
     files: Option<&'a [ScriptFile]>,
     /// Who a hook is in its own repository. It is looked up at the first call.
     hook: OnceCell<ScriptCaller>,
+    /// Who it is where only its authors limit it.
+    authors: OnceCell<ScriptCaller>,
     /// It is looked up at the first use of a secret or a host.
     clearance: OnceCell<Clearance>,
     has_read_hidden_data: AtomicBool,
@@ -92,6 +94,7 @@ impl<'a> HookHost<'a> {
             name,
             files,
             hook: OnceCell::new(),
+            authors: OnceCell::new(),
             clearance: OnceCell::new(),
             has_read_hidden_data: AtomicBool::new(false),
             other_refs: Mutex::default(),
@@ -148,16 +151,65 @@ impl<'a> HookHost<'a> {
         if route.is_some() { Ok(hook) } else { run.elsewhere(hook).await }
     }
 
-    /// Returns how much of a prefix the script may list.
-    async fn listed_part(&self, repository: &str, reference: &str, prefix: &str) -> Result<Coverage, Error> {
+    /// Returns who makes a read below `prefix` that tells a hook what to export. That is as much the work of its authors as its
+    /// script is, so their permissions suffice in its own repository, at refs of which it may list something.
+    async fn caller_of_look_up(&self, url: &str, prefix: &str) -> Result<ScriptCaller, Error> {
+        let (run, caller) = (self.run, Box::pin(self.caller("GET", url)).await?);
+        let Some(files) = self.files else { return Ok(caller) };
+        let mut sees_all = true;
+        for name in refs_in(url) {
+            let (repository, reference) = name.split_once('/').unwrap_or_default();
+            if repository != run.change.repository.name.as_str()
+                || Box::pin(self.coverage(Action::ListObjects, repository, reference, "")).await?
+                    == Coverage::None
+            {
+                return Ok(caller);
+            }
+            for action in [Action::ListObjects, Action::ReadObject] {
+                sees_all &=
+                    Box::pin(self.coverage(action, repository, reference, prefix)).await? == Coverage::All;
+            }
+        }
+        if sees_all {
+            return Ok(caller);
+        }
+        self.has_read_hidden_data.store(true, Ordering::Relaxed);
+        self.authors.get_or_try_init(|| Box::pin(run.authors_caller(files))).await.cloned()
+    }
+
+    /// Returns on how much of a prefix the script may do an action.
+    async fn coverage(
+        &self,
+        action: Action,
+        repository: &str,
+        reference: &str,
+        prefix: &str,
+    ) -> Result<Coverage, Error> {
         let (repository, reference) = (RepositoryName::new(repository)?, RefExpression::parse(reference)?);
         let mut principal =
             self.caller("GET", &format!("/api/v1/repositories/{repository}/")).await?.principal;
         principal.rights = principal.rights.for_request();
-        let needed =
-            [Action::ListObjects.on(Resource::Within(repository.as_str(), reference.base(), prefix))];
+        let needed = [action.on(Resource::Within(repository.as_str(), reference.base(), prefix))];
         self.run.service.look_up_refs(&principal, &needed).await?;
         Ok(principal.rights.coverage(&needed[0]))
+    }
+
+    async fn call_as(&self, caller: ScriptCaller, request: Request) -> Result<Response, String> {
+        let (ScriptCaller { principal, limits }, Request { method, url, headers, body }) = (caller, request);
+        let api = self
+            .run
+            .service
+            .checks()
+            .api
+            .get()
+            .and_then(Weak::upgrade)
+            .ok_or("this server has no REST API for scripts")?;
+        let request = http::Request::builder().method(method.as_str()).uri(url);
+        let request = headers.into_iter().fold(request, |request, (name, value)| request.header(name, value));
+        let request = request.body(body).map_err(|error| error.to_string())?;
+        let chain = Chain { depth: self.run.chain.depth + 1, limits };
+        let answer = CHAIN.scope(chain, api.call(principal, request)).await;
+        Ok(response(answer.status(), answer.headers())(answer.into_body()))
     }
 
     /// Returns whether the user who makes the change may be told what a required check makes of the response to a call.
@@ -205,27 +257,21 @@ impl Host for HookHost<'_> {
         Ok(response(answer.status(), answer.headers())(answer.bytes_stream().map_err(unanswered).boxed()))
     }
 
-    async fn call_api(&self, Request { method, url, headers, body }: Request) -> Result<Response, String> {
-        let ScriptCaller { principal, limits } =
-            Box::pin(self.caller(&method, &url)).await.map_err(|error| error.to_string())?;
-        let api = self
-            .run
-            .service
-            .checks()
-            .api
-            .get()
-            .and_then(Weak::upgrade)
-            .ok_or("this server has no REST API for scripts")?;
-        let request = http::Request::builder().method(method.as_str()).uri(url);
-        let request = headers.into_iter().fold(request, |request, (name, value)| request.header(name, value));
-        let request = request.body(body).map_err(|error| error.to_string())?;
-        let chain = Chain { depth: self.run.chain.depth + 1, limits };
-        let answer = CHAIN.scope(chain, api.call(principal, request)).await;
-        Ok(response(answer.status(), answer.headers())(answer.into_body()))
+    async fn call_api(&self, request: Request) -> Result<Response, String> {
+        let caller =
+            Box::pin(self.caller(&request.method, &request.url)).await.map_err(|error| error.to_string())?;
+        self.call_as(caller, request).await
+    }
+
+    async fn look_up(&self, request: Request, prefix: &str) -> Result<Response, String> {
+        let caller = Box::pin(self.caller_of_look_up(&request.url, prefix))
+            .await
+            .map_err(|error| error.to_string())?;
+        self.call_as(caller, request).await
     }
 
     async fn lists_all(&self, repository: &str, reference: &str, prefix: &str) -> Result<bool, String> {
-        Box::pin(self.listed_part(repository, reference, prefix))
+        Box::pin(self.coverage(Action::ListObjects, repository, reference, prefix))
             .await
             .map(|coverage| coverage == Coverage::All)
             .map_err(|error| error.to_string())

@@ -3,6 +3,7 @@
 //! | script | in its own repository | in any other |
 //! |---|---|---|
 //! | a hook | what its trigger and the authors of its files all have | what they and the repository's group all have |
+//! | a hook that looks up what to export | what the authors of its files all have | as for any other call |
 //! | a required check | a reader's, and what the repository's group has | what that group has |
 //!
 //! The trigger of a hook may be another hook, with all the limits of that one.
@@ -116,7 +117,19 @@ impl Run<'_> {
 
     /// Returns who a hook with these files is in its own repository.
     pub(super) async fn hook_caller(&self, files: &[ScriptFile]) -> Result<ScriptCaller> {
-        let (mut principal, mut limits) = (self.principal.clone(), self.chain.limits.clone());
+        self.within_authors(self.principal.clone(), files).await
+    }
+
+    /// Returns who such a hook is where only its authors limit it.
+    pub(super) async fn authors_caller(&self, files: &[ScriptFile]) -> Result<ScriptCaller> {
+        let mut principal = self.principal.clone();
+        principal.rights = Rights::full().from_address(principal.rights.address());
+        self.within_authors(principal, files).await
+    }
+
+    /// Narrows a caller to what the authors of a hook's files may do. A hook has at least one file.
+    async fn within_authors(&self, mut principal: Principal, files: &[ScriptFile]) -> Result<ScriptCaller> {
+        let mut limits = self.chain.limits.clone();
         for file in files {
             let Authors { users, limit, .. } = self.authors_of(file).await?;
             for author in users {

@@ -1,5 +1,5 @@
 -- Exports Delta tables as logs that name the physical addresses of their files.
-local exporter, write_log = ...
+local exporter, write_log, diff_table = ...
 local extractor = require("lakefs/catalogexport/table_extractor")
 local internal = require("lakefs/catalogexport/internal")
 local lakefs = require("lakefs")
@@ -39,7 +39,7 @@ function exporter.changed_table_defs(names, folder, repository, left, right)
     seen[name] = true
     if source then
       local prefix = internal.directory(tostring(source))
-      local diff = internal.body_of("compare '" .. prefix .. "'", lakefs.diff_refs(repository, left, right, "", prefix, "", 1))
+      local diff = internal.body_of("compare '" .. prefix .. "'", diff_table(repository, left, right, "", prefix, "", "1"))
       if diff.results[1] then changed[#changed + 1] = name end
     end
   end
