@@ -105,9 +105,9 @@ impl AuditLog {
     }
 
     /// Spreads this process's batches over shards from now on, and makes searches by earlier releases fail, since they
-    /// would miss records. Call it only for a store with data format 4.
+    /// would miss records. Call it only for a store that allows `Capability::SharedWork`.
     #[boxed]
-    pub async fn use_newest_format(&self) -> Result<(), Error> {
+    pub async fn begin_shards(&self) -> Result<(), Error> {
         let mut txn = self.kv.begin(Mode::Optimistic).await?;
         for key in keys::markers() {
             if txn.get(&key).await?.is_none() {

@@ -39,7 +39,7 @@ impl AuditLog {
     }
 
     /// Seals the batches from before `time` into files under the URI `location`. Returns `false` if another process is sealing.
-    /// Call [`use_newest_format`](Self::use_newest_format) first, and [`begin_chain`](Self::begin_chain) if the store has data format 5.
+    /// Call [`begin_shards`](Self::begin_shards) first, and [`begin_chain`](Self::begin_chain) if the store allows `Capability::AuditChain`.
     pub async fn seal(
         &self,
         keys: &Keys,

@@ -7,11 +7,11 @@ use std::collections::BTreeSet;
 
 use braid_boxed::boxed;
 use braid_kv::{KeyRange, ScanOptions, Transaction};
-use braid_types::{Code, Error};
+use braid_types::{Capability, Code, Error};
 use bytes::Bytes;
 
 use crate::access::{Edit, MOST_LINKS, NAME_BYTES, load, save_user};
-use crate::installation::require_format_4;
+use crate::installation::enable;
 use crate::loader::{Known, find_users};
 use crate::record::{self, Link, StoredBinding, StoredBindings, StoredFirstIssuer, StoredGroup, StoredNames};
 use crate::users::MOST_LISTED;
@@ -176,7 +176,7 @@ impl Edit for Bind<'_> {
             let message = format!("group '{}' has {MOST_LINKS} bindings, which is the limit", self.group);
             return Err(Error::new(Code::LimitExceeded, self.group, message).into());
         }
-        require_format_4(txn).await?;
+        enable(txn, Capability::Identities).await?;
         bindings.push(StoredBinding { issuer: issuer.clone(), claim: claim.clone(), is_by_name: false });
         save_bindings(txn, &group, bindings);
         let key = record::claim(issuer, claim);
@@ -206,7 +206,7 @@ impl Edit for Unbind<'_> {
             );
             return Err(Error::new(Code::SettingNotFound, name, message).into());
         }
-        require_format_4(txn).await?;
+        enable(txn, Capability::Identities).await?;
         bindings.retain(|known| !known.admits(issuer, claim));
         StoredNames::remove(txn, record::claim(issuer, claim), self.group).await?;
         let removed = remove_unbound_members(txn, &group, &bindings).await?;

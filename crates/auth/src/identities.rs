@@ -7,12 +7,12 @@ use std::collections::BTreeMap;
 
 use braid_boxed::boxed;
 use braid_kv::{ScanOptions, Transaction};
-use braid_types::{Code, Error};
+use braid_types::{Capability, Code, Error};
 use bytes::Bytes;
 
 use crate::access::{Edit, save_user};
 use crate::external::set_claimed_groups;
-use crate::installation::require_format_4;
+use crate::installation::enable;
 use crate::loader::{Users, find_users, load_user};
 use crate::record::{self, Link, StoredNames, StoredUser};
 use crate::tokens::end_all_tokens;
@@ -184,7 +184,7 @@ async fn release(keys: &Keys, txn: &mut dyn Transaction, name: &str) -> Result<S
         );
         return Err(Error::new(Code::PreconditionFailed, name, message).into());
     }
-    require_format_4(txn).await?;
+    enable(txn, Capability::Identities).await?;
     end_all_tokens(keys, txn, name, &user).await?;
     unindex(txn, name, &user).await?;
     Ok(user)

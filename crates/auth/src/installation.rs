@@ -9,11 +9,12 @@ mod restore;
 
 use braid_boxed::boxed;
 use braid_kv::{Kv, KvError, Mode, Outcome, Snapshot, Transaction};
-use braid_types::{Code, Error};
+use braid_types::{Capability, Code, DataFormat, Error};
 use bytes::{BufMut, Bytes, BytesMut};
 
 pub use self::layout::{check_layout, create_spread};
 pub use self::restore::{Restore, StoreContents, needs_other_key};
+use crate::AuthError;
 use crate::record::{self, StoredRevision};
 
 /// The home of a store begins with this while it is being restored.
@@ -21,21 +22,11 @@ const UNFINISHED_RESTORE: &str = "an unfinished restore of backup ";
 const KEY: &[u8] = b"v";
 const RECORD_FORMAT: u8 = 1;
 
-/// The data format of a store with restrictions.
-const RESTRICTED_FORMAT: u32 = 3;
-
-/// The data format of a store with backups, bindings, revocations or suspensions, which release 0.3 would ignore.
-const FORMAT_4: u32 = 4;
-
-/// The newest data format that this version reads, and that of a new store. Opening an older store does not raise it, so
-/// that nodes can be upgraded one at a time.
-const DATA_FORMAT: u32 = 5;
-
 /// The installation record of a store.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Installation {
     /// The overall data format.
-    data_format: u32,
+    data_format: DataFormat,
     /// Human-readable identity of the store that the records were written to.
     home: String,
 }
@@ -45,7 +36,8 @@ struct Installation {
 pub enum InstallationError {
     /// A newer version wrote it.
     #[error(
-        "the records in {home} have format {found}; this version of Braid knows up to format {DATA_FORMAT}"
+        "the records in {home} have format {found}; this version of Braid knows up to format {}",
+        DataFormat::NEWEST
     )]
     Newer {
         /// The store.
@@ -115,7 +107,7 @@ pub async fn claim(kv: &dyn Kv, home: &str) -> Result<(), InstallationError> {
             checked => return checked,
         }
         let mut txn = kv.begin(Mode::Optimistic).await?;
-        let record = Installation { data_format: DATA_FORMAT, home: home.to_owned() };
+        let record = Installation { data_format: DataFormat::NEWEST, home: home.to_owned() };
         txn.insert(Bytes::from_static(KEY), record.encode());
         match txn.commit().await {
             // Read the record again, regardless of which process wrote it. That also resolves an unknown
@@ -144,67 +136,64 @@ async fn written(txn: Box<dyn Transaction>) -> Result<(), Error> {
     }
 }
 
+#[boxed]
 impl crate::Keys {
     /// Returns the data format of the store. Versions that know only older ones do not open it.
-    #[boxed]
-    pub async fn data_format(&self) -> Result<Option<u32>, Error> {
-        let record = self.kv.snapshot().await?.get(KEY).await?;
-        Ok(record.and_then(|value| Installation::decode(&value, "").ok()).map(|record| record.data_format))
-    }
-
-    /// Returns whether the store has the newest data format.
-    #[boxed]
-    pub async fn has_newest_format(&self) -> Result<bool, Error> {
-        Ok(self.data_format().await? == Some(DATA_FORMAT))
+    ///
+    /// # Errors
+    /// A record that cannot be read is an error, and stands for no format.
+    pub async fn data_format(&self) -> Result<DataFormat, Error> {
+        let record = Installation::of_row(self.kv.snapshot().await?.get(KEY).await?)?;
+        // A store without a record is new, and `claim` gives it this format.
+        Ok(record.map_or(DataFormat::NEWEST, |record| record.data_format))
     }
 
     /// Raises the data format to the newest, which keeps all older versions from serving.
-    #[boxed]
-    pub async fn require_this_version(&self) -> Result<(), Error> {
-        self.require_format(DATA_FORMAT).await
+    pub async fn upgrade_data_format(&self) -> Result<(), Error> {
+        self.raise_format(DataFormat::NEWEST).await
     }
 
-    /// Keeps the versions before data format 4 from serving, before something is stored that they would ignore.
-    #[boxed]
-    pub async fn require_format_4(&self) -> Result<(), Error> {
-        self.require_format(FORMAT_4).await
+    /// Raises the data format as far as the capability needs, before something is stored that older versions would mishandle.
+    pub async fn enable(&self, capability: Capability) -> Result<(), Error> {
+        self.raise_format(capability.first_format()).await
     }
 
-    async fn require_format(&self, data_format: u32) -> Result<(), Error> {
+    async fn raise_format(&self, data_format: DataFormat) -> Result<(), Error> {
         let mut txn = self.kv.begin(Mode::Optimistic).await?;
         raise_format(&mut *txn, data_format).await?;
         written(txn).await
     }
 }
 
-/// Raises the data format with the first restriction. Older versions would ignore that, and so must not serve.
-pub(crate) async fn shut_out_older_versions(txn: &mut dyn Transaction) -> Result<(), KvError> {
-    raise_format(txn, RESTRICTED_FORMAT).await
+/// Raises the data format as far as the capability needs, together with the change that uses it.
+pub(crate) async fn enable(txn: &mut dyn Transaction, capability: Capability) -> Result<(), AuthError> {
+    raise_format(txn, capability.first_format()).await
 }
 
-/// Raises the data format to 4, with a change that earlier versions would ignore.
-pub(crate) async fn require_format_4(txn: &mut dyn Transaction) -> Result<(), KvError> {
-    raise_format(txn, FORMAT_4).await
-}
-
-async fn raise_format(txn: &mut dyn Transaction, data_format: u32) -> Result<(), KvError> {
-    let record = txn.get(KEY).await?.and_then(|value| Installation::decode(&value, "").ok());
+async fn raise_format(txn: &mut dyn Transaction, data_format: DataFormat) -> Result<(), AuthError> {
+    let record = Installation::of_row(txn.get(KEY).await?)?;
     if let Some(record) = record.filter(|record| record.data_format < data_format) {
         txn.put(Bytes::from_static(KEY), Installation { data_format, ..record }.encode());
         // A running process of an earlier release would only become unready, and still answer those who reach it.
-        match data_format {
-            FORMAT_4 => StoredRevision::use_format(txn, record::SUSPENSIONS_FORMAT).await?,
-            DATA_FORMAT => StoredRevision::use_format(txn, record::NEWEST_FORMAT).await?,
-            _ => {}
+        if let Some(format) = record::revision_format(data_format) {
+            StoredRevision::use_format(txn, format).await?;
         }
     }
     Ok(())
 }
 
 impl Installation {
+    fn of_row(value: Option<Bytes>) -> Result<Option<Self>, AuthError> {
+        let record = value.map(|value| Self::decode(&value, "the key-value store")).transpose();
+        record.map_err(|error| AuthError::Corrupt {
+            record: "installation".to_owned(),
+            reason: error.to_string(),
+        })
+    }
+
     fn compare(&self, home: &str) -> Result<(), InstallationError> {
-        if self.data_format > DATA_FORMAT {
-            return Err(InstallationError::Newer { home: home.to_owned(), found: self.data_format });
+        if self.data_format > DataFormat::NEWEST {
+            return Err(InstallationError::Newer { home: home.to_owned(), found: self.data_format.0 });
         }
         if self.home.starts_with(UNFINISHED_RESTORE) {
             return Err(InstallationError::Restoring { home: home.to_owned(), restore: self.home.clone() });
@@ -219,7 +208,7 @@ impl Installation {
     fn encode(&self) -> Bytes {
         let mut value = BytesMut::with_capacity(5 + self.home.len());
         value.put_u8(RECORD_FORMAT);
-        value.put_u32(self.data_format);
+        value.put_u32(self.data_format.0);
         value.put_slice(self.home.as_bytes());
         value.freeze()
     }
@@ -232,7 +221,7 @@ impl Installation {
         }
         let (data_format, recorded) = rest.split_first_chunk().ok_or_else(unreadable)?;
         let recorded = String::from_utf8(recorded.to_vec()).map_err(|_| unreadable())?;
-        Ok(Self { data_format: u32::from_be_bytes(*data_format), home: recorded })
+        Ok(Self { data_format: DataFormat(u32::from_be_bytes(*data_format)), home: recorded })
     }
 }
 
@@ -240,7 +229,10 @@ impl Installation {
 #[cfg(test)]
 pub(crate) async fn claim_in_format_1(kv: &dyn Kv, home: &str) -> Result<(), Error> {
     let mut txn = kv.begin(Mode::Optimistic).await?;
-    txn.insert(Bytes::from_static(KEY), Installation { data_format: 1, home: home.to_owned() }.encode());
+    txn.insert(
+        Bytes::from_static(KEY),
+        Installation { data_format: DataFormat::FIRST, home: home.to_owned() }.encode(),
+    );
     written(txn).await
 }
 

@@ -8,13 +8,13 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use braid_kv::{Kv, Transaction};
 use braid_policy::Rights;
-use braid_types::{Clock, Random, Time};
+use braid_types::{Capability, Clock, Random, Time};
 use bytes::Bytes;
 
 use crate::attempts::Attempts;
 use crate::cache::Cache;
 use crate::change::{Change, carry_out};
-use crate::installation::shut_out_older_versions;
+use crate::installation::enable;
 use crate::key_ring::KeyRing;
 use crate::last_use::Uses;
 use crate::loader::find_user;
@@ -172,7 +172,7 @@ impl Keys {
         stored.expires_seconds = expires.map(|time| time.seconds);
         stored.is_restricted = expires.is_some() || user.rights.is_some() || user.is_suspended;
         if stored.is_restricted {
-            shut_out_older_versions(txn).await?;
+            enable(txn, Capability::Restrictions).await?;
         }
         record::put_key(txn, &key.id, &stored);
         Ok(())

@@ -35,7 +35,7 @@ mod sign_in;
 mod tokens;
 
 use braid_kv::{KeyRange, Transaction};
-use braid_types::Time;
+use braid_types::{DataFormat, Time};
 use bytes::{BufMut, Bytes, BytesMut};
 use prost::Message;
 use sha2::{Digest, Sha256};
@@ -49,10 +49,19 @@ use crate::AuthError;
 
 const FORMAT: u8 = 1;
 const RESTRICTED_FORMAT: u8 = 2;
-/// The format of a suspended user, and of the revision in a store of data format 4.
-pub(crate) const SUSPENSIONS_FORMAT: u8 = 3;
-/// The format of the revision in a store of data format 5.
-pub(crate) const NEWEST_FORMAT: u8 = 4;
+/// The format of a suspended user.
+const SUSPENSIONS_FORMAT: u8 = 3;
+/// The highest format of a row that this version reads.
+const HIGHEST_FORMAT: u8 = revision_format(DataFormat::NEWEST).expect("the data format is at least 4");
+
+/// Returns the format of the revision's row in a store of this data format. From data format 4 on, it is one above the highest
+/// that the previous release reads. Before that, the row keeps its format.
+pub(crate) const fn revision_format(data_format: DataFormat) -> Option<u8> {
+    match data_format.0 {
+        ..4 => None,
+        number => Some((number - 1) as u8),
+    }
+}
 
 /// The value of a row that says all by its key.
 pub(crate) const NOTHING: &[u8] = &[FORMAT];
@@ -315,11 +324,11 @@ fn encode_as(format: u8, message: &impl Message) -> Bytes {
 pub(crate) fn decode<M: Message + Default>(record: &str, value: &[u8]) -> Result<M, AuthError> {
     let corrupt = |reason| AuthError::Corrupt { record: record.to_owned(), reason };
     match value.split_first() {
-        Some((&(FORMAT..=NEWEST_FORMAT), message)) => {
+        Some((&(FORMAT..=HIGHEST_FORMAT), message)) => {
             M::decode(message).map_err(|error| corrupt(error.to_string()))
         }
         Some((&found, _)) => {
-            Err(AuthError::Format { record: record.to_owned(), found, supported: NEWEST_FORMAT })
+            Err(AuthError::Format { record: record.to_owned(), found, supported: HIGHEST_FORMAT })
         }
         None => Err(corrupt("it is empty".to_owned())),
     }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use braid_boxed::boxed;
 use braid_kv::{KeyRange, ScanOptions, Transaction, scan_all};
-use braid_types::{Code, Error, RepositoryId, RepositoryName, Time};
+use braid_types::{Capability, Code, Error, RepositoryId, RepositoryName, Time};
 use bytes::Bytes;
 
 use crate::change::{Change, carry_out};
@@ -79,7 +79,7 @@ impl Keys {
             );
             return Err(Error::new(Code::InvalidArgument, "value", message).into());
         }
-        self.refuse_older_format().await?;
+        self.data_format().await?.require(Capability::Secrets)?;
         carry_out(&self.kv, "secret", &SetSecret { keys: self, owner, name, value, user }).await
     }
 
@@ -139,16 +139,6 @@ impl Keys {
     #[boxed]
     pub async fn forget_secret_owner(&self, owner: SecretOwner<'_>) -> Result<(), AuthError> {
         carry_out(&self.kv, "secrets", &Forget(owner)).await
-    }
-
-    /// Earlier releases would ignore a binding, and lose the secrets in a rotation of the master key.
-    pub(crate) async fn refuse_older_format(&self) -> Result<(), Error> {
-        if self.data_format().await?.is_none() || self.has_newest_format().await? {
-            return Ok(());
-        }
-        let message =
-            "secrets and bindings need data format 5: replace all servers, and then run `braid kv upgrade`";
-        Err(Error::new(Code::PreconditionFailed, "data format", message))
     }
 }
 
@@ -296,5 +286,18 @@ mod tests {
             set(&keys, owner(&lake, 1), "S0", "c").await.unwrap_err().code(),
             Code::PreconditionFailed
         );
+    }
+
+    #[tokio::test]
+    async fn a_later_data_format_allows_secrets_and_an_unreadable_one_allows_nothing() {
+        let fixture = Installation::new();
+        let lake = "lake".parse().unwrap();
+        let keys = fixture.open().await.unwrap();
+        fixture.put("v".into(), b"\x01\0\0\0\x06here"[..].into()).await;
+        set(&keys, owner(&lake, 1), "KEY", "a").await.unwrap();
+
+        fixture.put("v".into(), b"\x01\0"[..].into()).await;
+        assert_eq!(set(&keys, owner(&lake, 1), "KEY", "b").await.unwrap_err().code(), Code::Corrupt);
+        assert_eq!(keys.enable(Capability::Backups).await.unwrap_err().code(), Code::Corrupt);
     }
 }

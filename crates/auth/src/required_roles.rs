@@ -2,11 +2,11 @@
 
 use braid_boxed::boxed;
 use braid_kv::{ScanOptions, Transaction};
-use braid_types::{Code, Error};
+use braid_types::{Capability, Code, Error};
 use bytes::Bytes;
 
 use crate::access::{Edit, LOCK_WAIT, save_user};
-use crate::installation::require_format_4;
+use crate::installation::enable;
 use crate::loader::{Users, load_user};
 use crate::record::{self, StoredRights, StoredUser};
 use crate::{AuthError, Keys, MOST_LISTED};
@@ -101,7 +101,7 @@ impl Edit for RequireRoles<'_> {
         // A user that is being created is either found below, or finds the marker.
         txn.lock_for_update(record::ROLES_REQUIRED, LOCK_WAIT).await?;
         txn.put(Bytes::from_static(record::ROLES_REQUIRED), Bytes::from_static(record::NOTHING));
-        require_format_4(txn).await?;
+        enable(txn, Capability::RequiredRoles).await?;
         let admin = StoredRights::of_administrator();
         for name in self.keep {
             let rights = load_user(txn, name).await?.rights;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use braid_boxed::boxed;
 use braid_kv::{Kv, Mode, Transaction};
-use braid_types::{Code, Error, RepositoryId, RepositoryName};
+use braid_types::{Capability, Code, Error, RepositoryId, RepositoryName};
 use bytes::Bytes;
 
 use crate::change::{Change, carry_out};
@@ -186,7 +186,7 @@ impl Keys {
         name: &str,
         change: BindingChange<'_>,
     ) -> Result<ServerBindings, AuthError> {
-        self.refuse_older_format().await?;
+        self.data_format().await?.require(Capability::Secrets)?;
         carry_out(&self.kv, "bindings", &Rebind { kind, name, change }).await
     }
 }

@@ -78,7 +78,7 @@ impl Keys {
         Signer::from_seed(Zeroizing::new(seed.to_vec())).expect("any 32 bytes are a seed")
     }
 
-    /// Returns the key for a purpose, and stores a new one if there is none. It needs data format 5.
+    /// Returns the key for a purpose, and stores a new one if there is none. It needs a store that allows signed erasures or audit logs.
     pub async fn signer_for(&self, purpose: &str) -> Result<Signer, AuthError> {
         carry_out(&self.kv, "signing key", &EnsureSigner { keys: self, purpose }).await
     }

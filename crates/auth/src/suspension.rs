@@ -2,9 +2,10 @@
 
 use braid_boxed::boxed;
 use braid_kv::Transaction;
+use braid_types::Capability;
 
 use crate::access::{Edit, restrict_keys};
-use crate::installation::require_format_4;
+use crate::installation::enable;
 use crate::loader::load_user;
 use crate::tokens::end_all_tokens;
 use crate::{AuthError, Keys, record};
@@ -32,7 +33,7 @@ impl Edit for SetSuspended<'_> {
     async fn write(&self, keys: &Keys, txn: &mut dyn Transaction) -> Result<(), AuthError> {
         let mut user = load_user(txn, self.name).await?;
         if self.is_suspended {
-            require_format_4(txn).await?;
+            enable(txn, Capability::Revocations).await?;
             restrict_keys(txn, self.name).await?;
             end_all_tokens(keys, txn, self.name, &user).await?;
         }

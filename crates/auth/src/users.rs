@@ -6,13 +6,13 @@ mod tests;
 use braid_boxed::boxed;
 use braid_kv::{Mode, ScanOptions, Snapshot, Transaction};
 use braid_policy::Grant;
-use braid_types::{Code, Error, Time};
+use braid_types::{Capability, Code, Error, Time};
 use bytes::Bytes;
 
 use crate::access::{Edit, LOCK_WAIT, MOST_LINKS};
 use crate::change::{Change, carry_out};
 use crate::identities::unindex;
-use crate::installation::shut_out_older_versions;
+use crate::installation::enable;
 use crate::keys::{Keys, check_user};
 use crate::record::{self, StoredGrant, StoredKey, StoredRights, StoredUser};
 use crate::required_roles::are_roles_required;
@@ -269,7 +269,7 @@ impl Change for CreateUser<'_> {
             None => txn.insert(record::user(name), user.encode_value()),
         }
         if user.rights.is_some() {
-            shut_out_older_versions(txn).await?;
+            enable(txn, Capability::Restrictions).await?;
         }
         Ok(user)
     }

@@ -13,7 +13,7 @@ pub(crate) mod tails;
 
 use std::borrow::Cow;
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use braid_files::FileStore;
@@ -26,7 +26,7 @@ use braid_policy::PathFilter;
 use braid_search::Index;
 use braid_tree::{Pool, RangeStore, TreeFormat};
 use braid_types::{
-    Clock, Code, Commit, CommitId, Error, Random, RangeId, RepositoryId, RepositoryName, Result,
+    Clock, Code, Commit, CommitId, DataFormat, Error, Random, RangeId, RepositoryId, RepositoryName, Result,
     StagingToken, Time,
 };
 use bytes::Bytes;
@@ -287,10 +287,8 @@ pub struct Context {
     pub(crate) confirmed_time: Arc<Mutex<Option<Time>>>,
     pub(crate) role_lease: Arc<RoleLease>,
     pub(crate) namespace_leases: NamespaceLeases,
-    /// Whether the store is known to have data format 4, so that no earlier release uses it.
-    pub(crate) has_newest_format: Arc<AtomicBool>,
-    /// Whether the store is known to have data format 5, so that no release before 0.5 uses it.
-    pub(crate) has_format_5: Arc<AtomicBool>,
+    /// The highest data format that the store is known to have.
+    data_format: Arc<AtomicU32>,
     pub(crate) read_leases: ReadLeases,
     pub(crate) owners: Owners,
     pub(crate) opened_refs: Arc<OpenedRefs>,
@@ -361,8 +359,7 @@ impl Context {
             opened_refs: Arc::new(OpenedRefs::new()),
             clock: parts.kv.clock(),
             holder: Holder::random(&*parts.random),
-            has_newest_format: Arc::default(),
-            has_format_5: Arc::default(),
+            data_format: Arc::new(DataFormat::FIRST.0.into()),
             hints: Hints::new(settings.fold_layers),
             merge_pool: merge_memory::merge_pool(&pool, settings.merge_budget),
             pool,
@@ -392,6 +389,16 @@ impl Context {
     /// repository.
     pub fn known_repository(&self, name: &RepositoryName) -> Option<Arc<RepositoryRecord>> {
         self.hints.repository(name)
+    }
+
+    /// Returns the highest data format that the store is known to have. The store may have been upgraded since.
+    pub fn data_format(&self) -> DataFormat {
+        DataFormat(self.data_format.load(Ordering::Relaxed))
+    }
+
+    /// Notes that the store has at least this data format, which turns on what it allows.
+    pub fn note_data_format(&self, format: DataFormat) {
+        self.data_format.fetch_max(format.0, Ordering::Relaxed);
     }
 
     /// Returns the latest snapshot of the store.

@@ -1,9 +1,9 @@
 //! Jobs: work that outlives a request, and that one process at a time runs under a lease.
 
+mod beginnings;
 mod callers;
 pub(crate) mod deleting;
 pub(crate) mod lease;
-mod newest_format;
 pub(crate) mod retries;
 pub(crate) mod shared_tasks;
 pub(crate) mod tasks;

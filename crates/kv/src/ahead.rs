@@ -4,11 +4,11 @@
 //! guess only enlarges that request. The values come from the state that the reader sees anyway, so results
 //! do not change. A store in this process is read key by key.
 
-use crate::{KeyRange, KvError, Outcome, ScanOptions, Snapshot, Timestamp, Transaction};
+use crate::{KeyRange, KvError, KvRead, Outcome, ScanOptions, Snapshot, Timestamp, Transaction};
 use braid_boxed::boxed;
 use bytes::Bytes;
 use futures::future::{try_join, try_join_all};
-use std::{collections::HashMap, sync::Arc, time::Duration};
+use std::{collections::HashMap, ops::Deref, sync::Arc, time::Duration};
 
 type Rows = Vec<(Bytes, Bytes)>;
 
@@ -39,7 +39,7 @@ impl Prefetch {
             return Ok(inner);
         }
         let known = self.read(inner.get_many(&self.keys), |range, first| inner.scan(range, first)).await?;
-        Ok(Arc::new(SnapshotAhead { inner, known }))
+        Ok(Arc::new(Ahead { inner, known }))
     }
 
     /// Returns the transaction, with the rows read.
@@ -49,7 +49,7 @@ impl Prefetch {
             return Ok(inner);
         }
         let known = self.read(inner.get_many(&self.keys), |range, first| inner.scan(range, first)).await?;
-        Ok(Box::new(TransactionAhead { inner, known }))
+        Ok(Box::new(Ahead { inner, known }))
     }
 
     /// Like [`snapshot`](Self::snapshot). The rows also serve a transaction that has written nothing, if it reads the same state.
@@ -61,9 +61,9 @@ impl Prefetch {
     ) -> Result<(Arc<dyn Snapshot>, Box<dyn Transaction>), KvError> {
         let known = self.read(inner.get_many(&self.keys), |range, first| inner.scan(range, first)).await?;
         if txn.timestamp() == inner.timestamp() {
-            txn = Box::new(TransactionAhead { inner: txn, known: known.clone() });
+            txn = Box::new(Ahead { inner: txn, known: known.clone() });
         }
-        Ok((Arc::new(SnapshotAhead { inner, known }), txn))
+        Ok((Arc::new(Ahead { inner, known }), txn))
     }
 
     async fn read<'a, S: Future<Output = Result<Rows, KvError>>>(
@@ -154,51 +154,15 @@ fn fill(known: Vec<Option<Option<Bytes>>>, read: Vec<Option<Bytes>>) -> Vec<Opti
     known.into_iter().map(|value| value.unwrap_or_else(&mut next)).collect()
 }
 
-struct SnapshotAhead {
-    inner: Arc<dyn Snapshot>,
-    known: Known,
-}
-
-#[boxed]
-impl Snapshot for SnapshotAhead {
-    fn timestamp(&self) -> Timestamp {
-        self.inner.timestamp()
-    }
-
-    async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError> {
-        match self.known.get(key) {
-            Some(value) => Ok(value),
-            None => self.inner.get(key).await,
-        }
-    }
-
-    async fn get_many(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, KvError> {
-        match self.known.split(keys) {
-            (known, missing) if missing.is_empty() => Ok(fill(known, Vec::new())),
-            (known, missing) => Ok(fill(known, self.inner.get_many(&missing).await?)),
-        }
-    }
-
-    async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError> {
-        match self.known.scan(range, options) {
-            Some(rows) => Ok(rows),
-            None => self.inner.scan(range, options).await,
-        }
-    }
-
-    fn pin(&self) {
-        self.inner.pin();
-    }
-}
-
-struct TransactionAhead {
-    inner: Box<dyn Transaction>,
+/// A snapshot or a transaction with prefetched rows.
+struct Ahead<R> {
+    inner: R,
     /// Prefetched values, except those of keys written since.
     known: Known,
 }
 
 #[boxed]
-impl Transaction for TransactionAhead {
+impl<R: Deref<Target: KvRead> + Send + Sync> KvRead for Ahead<R> {
     fn timestamp(&self) -> Timestamp {
         self.inner.timestamp()
     }
@@ -223,7 +187,16 @@ impl Transaction for TransactionAhead {
             None => self.inner.scan(range, options).await,
         }
     }
+}
 
+impl Snapshot for Ahead<Arc<dyn Snapshot>> {
+    fn pin(&self) {
+        self.inner.pin();
+    }
+}
+
+#[boxed]
+impl Transaction for Ahead<Box<dyn Transaction>> {
     fn put(&mut self, key: Bytes, value: Bytes) {
         self.known.forget(&key);
         self.inner.put(key, value);
@@ -294,22 +267,28 @@ mod tests {
     }
 
     #[boxed]
-    impl Snapshot for Asked {
+    impl KvRead for Asked {
         fn timestamp(&self) -> Timestamp {
             self.inner.timestamp()
         }
+
         async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError> {
             self.keys.lock().push(Bytes::copy_from_slice(key));
             self.inner.get(key).await
         }
+
         async fn get_many(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, KvError> {
             self.keys.lock().extend_from_slice(keys);
             self.inner.get_many(keys).await
         }
+
         async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError> {
             self.keys.lock().push(range.start.clone());
             self.inner.scan(range, options).await
         }
+    }
+
+    impl Snapshot for Asked {
         fn pin(&self) {
             self.inner.pin();
         }

@@ -26,7 +26,9 @@ pub use key::KeyRange;
 #[cfg(any(test, feature = "testing"))]
 pub use memory::{Memory, MemorySettings};
 pub use pins::{Pin, Pins};
-pub use port::{Conflict, ConflictReason, Kv, Mode, Outcome, ScanOptions, Snapshot, Timestamp, Transaction};
+pub use port::{
+    Conflict, ConflictReason, Kv, KvRead, Mode, Outcome, ScanOptions, Snapshot, Timestamp, Transaction,
+};
 pub use scan::scan_all;
 pub use spread::{Layout, insert_layout, is_spread, open_spread, store_layout};
 pub use writes::Limits;

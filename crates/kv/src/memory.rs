@@ -4,8 +4,8 @@
 //! themselves.
 
 use crate::{
-    Conflict, ConflictReason, KeyRange, Kv, KvError, Limits, Mode, Outcome, ScanOptions, Snapshot, Timestamp,
-    Transaction,
+    Conflict, ConflictReason, KeyRange, Kv, KvError, KvRead, Limits, Mode, Outcome, ScanOptions, Snapshot,
+    Timestamp, Transaction,
     locks::{LockTable, Owner},
     pins::{Pin, Pins},
     transaction::{BufferedTransaction, Engine},
@@ -219,7 +219,7 @@ impl MemorySnapshot {
 }
 
 #[boxed]
-impl Snapshot for MemorySnapshot {
+impl KvRead for MemorySnapshot {
     fn timestamp(&self) -> Timestamp {
         self.timestamp
     }
@@ -250,7 +250,9 @@ impl Snapshot for MemorySnapshot {
             Ok(pairs.take(options.limit).collect())
         }
     }
+}
 
+impl Snapshot for MemorySnapshot {
     fn pin(&self) {
         self.store.pins.add(Pin { timestamp: self.timestamp, taken: self.taken, state: () });
     }

@@ -2,7 +2,7 @@
 //!
 //! Every backend follows these rules, and `conformance` checks them:
 //!
-//! 1. **Snapshot isolation, exactly.** A transaction reads one state, that of [`Transaction::timestamp`],
+//! 1. **Snapshot isolation, exactly.** A transaction reads one state, that of [`KvRead::timestamp`],
 //!    overlaid with its own writes. It commits only if no key that it writes or locks has been written or
 //!    locked by another since then. Keys that it only read are not checked, so write skew is possible: every
 //!    key that a decision relies on must be written or [locked](Transaction::lock).
@@ -89,7 +89,7 @@ pub trait Kv: Send + Sync + 'static {
     /// Returns the newest state, which includes every commit acknowledged before the call.
     async fn snapshot(&self) -> Result<Arc<dyn Snapshot>, KvError>;
 
-    /// Returns the state at an earlier [`Snapshot::timestamp`] while it is [pinned](Snapshot::pin) and not
+    /// Returns the state at an earlier [`KvRead::timestamp`] while it is [pinned](Snapshot::pin) and not
     /// older than [`max_snapshot_age`](Kv::max_snapshot_age); afterwards [`KvError::SnapshotExpired`].
     async fn snapshot_at(&self, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>, KvError>;
 
@@ -166,12 +166,10 @@ pub trait Kv: Send + Sync + 'static {
     async fn close(&self);
 }
 
-/// One state of the store; it never changes.
-///
-/// Reads return [`KvError::SnapshotExpired`] once the snapshot is older than [`Kv::max_snapshot_age`].
+/// The reads of a [`Snapshot`], and those of a [`Transaction`], which take its own writes into account.
 #[boxed]
-pub trait Snapshot: Send + Sync {
-    /// Returns the timestamp of this state.
+pub trait KvRead: Send + Sync {
+    /// Returns the timestamp of the state that is read. Only [`Transaction::lock_for_update`] advances it.
     fn timestamp(&self) -> Timestamp;
 
     /// As [`Kv::is_remote`].
@@ -187,7 +185,12 @@ pub trait Snapshot: Send + Sync {
 
     /// Returns the keys and values of a range, in order.
     async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError>;
+}
 
+/// One state of the store; it never changes.
+///
+/// Reads return [`KvError::SnapshotExpired`] once the snapshot is older than [`Kv::max_snapshot_age`].
+pub trait Snapshot: KvRead {
     /// Keeps this state reachable by [`Kv::snapshot_at`] until it is [`Kv::max_snapshot_age`] old. A store holds a
     /// bounded number of pins and drops the oldest first.
     fn pin(&self);
@@ -200,24 +203,7 @@ pub trait Snapshot: Send + Sync {
 /// one, but preconditions accumulate: a key once [inserted](Transaction::insert) must still be absent,
 /// whatever is written afterwards.
 #[boxed]
-pub trait Transaction: Send + Sync {
-    /// Returns the read timestamp. Only [`lock_for_update`](Transaction::lock_for_update) advances it.
-    fn timestamp(&self) -> Timestamp;
-
-    /// As [`Kv::is_remote`].
-    fn is_remote(&self) -> bool {
-        true
-    }
-
-    /// Returns the value of a key, taking this transaction's writes into account.
-    async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError>;
-
-    /// Returns the values of `keys`, in the same order.
-    async fn get_many(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, KvError>;
-
-    /// Returns the keys and values of a range in order, taking this transaction's writes into account.
-    async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError>;
-
+pub trait Transaction: KvRead {
     /// Writes a value.
     fn put(&mut self, key: Bytes, value: Bytes);
 
@@ -228,13 +214,13 @@ pub trait Transaction: Send + Sync {
     fn insert(&mut self, key: Bytes, value: Bytes);
 
     /// Declares a dependency on a key without writing it. The commit conflicts if the key was written or
-    /// locked since [`timestamp`](Transaction::timestamp). It also leaves a mark, so that a concurrent writer
+    /// locked since [`timestamp`](KvRead::timestamp). It also leaves a mark, so that a concurrent writer
     /// of the key that began earlier conflicts too. Two transactions that lock the same key conflict with
     /// each other. A key that is also written needs no lock.
     fn lock(&mut self, key: Bytes);
 
     /// Holds a key until the transaction ends and returns its newest committed value. Advances
-    /// [`timestamp`](Transaction::timestamp) to now, for all later reads. Earlier reads must be repeated;
+    /// [`timestamp`](KvRead::timestamp) to now, for all later reads. Earlier reads must be repeated;
     /// earlier writes are still checked as of when they were made.
     ///
     /// The lock ends with the transaction and is not guaranteed to leave a mark. To make writers from an

@@ -7,6 +7,7 @@ mod layout;
 #[cfg(test)]
 mod tests;
 
+use std::ops::Deref;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -17,7 +18,9 @@ use futures::future::try_join_all;
 
 pub use layout::Layout;
 
-use crate::{Conflict, KeyRange, Kv, KvError, Mode, Outcome, ScanOptions, Snapshot, Timestamp, Transaction};
+use crate::{
+    Conflict, KeyRange, Kv, KvError, KvRead, Mode, Outcome, ScanOptions, Snapshot, Timestamp, Transaction,
+};
 
 type Rows = Vec<(Bytes, Bytes)>;
 
@@ -167,7 +170,7 @@ impl Kv for Spread<Arc<dyn Kv>> {
 }
 
 #[boxed]
-impl Snapshot for Spread<Arc<dyn Snapshot>> {
+impl<R: Deref<Target: KvRead> + Send + Sync> KvRead for Spread<R> {
     fn timestamp(&self) -> Timestamp {
         self.inner.timestamp()
     }
@@ -187,7 +190,9 @@ impl Snapshot for Spread<Arc<dyn Snapshot>> {
     async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Rows, KvError> {
         self.merged(range, options, |part| async move { self.inner.scan(&part, options).await }).await
     }
+}
 
+impl Snapshot for Spread<Arc<dyn Snapshot>> {
     fn pin(&self) {
         self.inner.pin();
     }
@@ -195,26 +200,6 @@ impl Snapshot for Spread<Arc<dyn Snapshot>> {
 
 #[boxed]
 impl Transaction for Spread<Box<dyn Transaction>> {
-    fn timestamp(&self) -> Timestamp {
-        self.inner.timestamp()
-    }
-
-    fn is_remote(&self) -> bool {
-        self.inner.is_remote()
-    }
-
-    async fn get(&self, key: &[u8]) -> Result<Option<Bytes>, KvError> {
-        self.inner.get(&self.layout.to_read(&Bytes::copy_from_slice(key), self.timestamp())).await
-    }
-
-    async fn get_many(&self, keys: &[Bytes]) -> Result<Vec<Option<Bytes>>, KvError> {
-        self.inner.get_many(&self.to_read(keys, self.timestamp())).await
-    }
-
-    async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Rows, KvError> {
-        self.merged(range, options, |part| async move { self.inner.scan(&part, options).await }).await
-    }
-
     fn put(&mut self, key: Bytes, value: Bytes) {
         self.layout.copies(&key).for_each(|copy| self.inner.put(copy, value.clone()));
         self.inner.put(self.layout.first(&key), value);

@@ -1,7 +1,7 @@
 //! The part of a transaction that does not depend on the backend: its writes, its locks, and the state it reads.
 
 use crate::{
-    KeyRange, KvError, Limits, Mode, Outcome, ScanOptions, Snapshot, Timestamp, Transaction,
+    KeyRange, KvError, KvRead, Limits, Mode, Outcome, ScanOptions, Snapshot, Timestamp, Transaction,
     locks::Owner,
     writes::{Change, Writes},
 };
@@ -62,7 +62,7 @@ impl<E: Engine> BufferedTransaction<E> {
 }
 
 #[boxed]
-impl<E: Engine> Transaction for BufferedTransaction<E> {
+impl<E: Engine> KvRead for BufferedTransaction<E> {
     fn timestamp(&self) -> Timestamp {
         self.state.timestamp()
     }
@@ -93,7 +93,10 @@ impl<E: Engine> Transaction for BufferedTransaction<E> {
         let below = self.state.scan(range, wanted).await?;
         Ok(self.writes.merge(range, options, below))
     }
+}
 
+#[boxed]
+impl<E: Engine> Transaction for BufferedTransaction<E> {
     fn put(&mut self, key: Bytes, value: Bytes) {
         self.record(key, Change::Put(value), false);
     }

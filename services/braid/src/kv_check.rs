@@ -4,6 +4,7 @@ use braid_audit::Target;
 use braid_auth::MasterKey;
 use braid_auth::installation::{self, InstallationError};
 use braid_kv_tikv::TikvUri;
+use braid_types::DataFormat;
 use clap::{Args, Subcommand};
 
 use crate::bootstrap::{Bootstrap, OpenKv};
@@ -67,10 +68,10 @@ impl KvCommand {
 async fn upgrade(store: &Store) -> anyhow::Result<()> {
     with_store(store, ("kv.upgrade", |_: &()| Target::default()), async |bootstrap, kv| {
         let (keys, place) = (bootstrap.keys(kv).await?, bootstrap.kv_place());
-        if keys.has_newest_format().await? {
+        if keys.data_format().await? == DataFormat::NEWEST {
             println!("{place} already has the newest data format.");
         } else {
-            keys.require_this_version().await?;
+            keys.upgrade_data_format().await?;
             println!("{place} now has the newest data format. Earlier releases refuse it.");
         }
         Ok(())

@@ -8,11 +8,11 @@ pub(crate) mod admission;
 pub(crate) mod blocking;
 pub(crate) mod caller;
 pub(crate) mod cluster;
+mod data_format;
 pub(crate) mod deadline;
 pub(crate) mod features;
 pub(crate) mod file_requests;
 pub(crate) mod intent;
-mod newest_format;
 pub(crate) mod outcome;
 pub(crate) mod periodic;
 pub(crate) mod requests;
@@ -73,7 +73,7 @@ pub struct State {
     pub(crate) issuers: Issuers,
     /// Set once the store is known to be prepared for them.
     pub(crate) issuers_prepared: OnceCell<()>,
-    /// Set once this process uses what needs data format 4.
+    /// Set once background work is known to be shared by repository.
     pub(crate) shared_work_begun: OnceCell<()>,
     /// Set once the reflog is known to have begun.
     pub(crate) reflog_begun: OnceCell<()>,

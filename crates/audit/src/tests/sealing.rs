@@ -49,7 +49,7 @@ const RECORDS: usize = 600;
 /// Returns a log of three hours. The second node writes without shards, and has not written its records yet.
 async fn filled() -> (Arc<ManualClock>, [AuditLog; 2], Arc<Files>) {
     let (clock, logs) = nodes();
-    logs[0].use_newest_format().await.unwrap();
+    logs[0].begin_shards().await.unwrap();
     for number in 0..RECORDS {
         let ended = Record { pair: number as u64 + 1, ..record("confidential", &[&number.to_string()]) };
         for one in [Record { result: STARTED.to_owned(), ..ended.clone() }, ended] {

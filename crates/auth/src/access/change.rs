@@ -3,12 +3,12 @@
 use braid_boxed::boxed;
 use braid_kv::{KeyRange, ScanOptions, Transaction};
 use braid_policy::{Document, Grant};
-use braid_types::{Code, Error, Reason};
+use braid_types::{Capability, Code, Error, Reason};
 use bytes::Bytes;
 
 use super::{Edit, Subject, load};
 use crate::bindings::delete_bindings;
-use crate::installation::shut_out_older_versions;
+use crate::installation::enable;
 use crate::loader::{Named, find, live, load_user};
 use crate::record::{self, Link, StoredGrant, StoredGroup, StoredPolicy, StoredRights, StoredUser};
 use crate::users::keys_of;
@@ -255,7 +255,7 @@ pub(crate) async fn save_user(
     mut user: StoredUser,
 ) -> Result<(), AuthError> {
     if before.rights.is_none() {
-        shut_out_older_versions(txn).await?;
+        enable(txn, Capability::Restrictions).await?;
         restrict_keys(txn, name).await?;
     }
     for link in before.groups.iter().filter(|link| !user.groups.contains(link)) {

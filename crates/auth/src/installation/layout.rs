@@ -5,9 +5,10 @@
 
 use braid_boxed::boxed;
 use braid_kv::{Kv, KvError, Layout, Mode, Outcome, Snapshot, insert_layout, is_spread};
+use braid_types::DataFormat;
 use bytes::Bytes;
 
-use super::{DATA_FORMAT, Installation, InstallationError, KEY, check};
+use super::{Installation, InstallationError, KEY, check};
 
 /// Creates an installation with this layout, unless the store has an installation already.
 #[boxed]
@@ -18,7 +19,7 @@ pub async fn create_spread(kv: &dyn Kv, home: &str, layout: &Layout) -> Result<(
             return Ok(());
         }
         insert_layout(&mut *txn, layout).await?;
-        let record = Installation { data_format: DATA_FORMAT, home: home.to_owned() };
+        let record = Installation { data_format: DataFormat::NEWEST, home: home.to_owned() };
         txn.insert(Bytes::from_static(KEY), record.encode());
         // After any other outcome, the next read tells whether there is a record.
         if let Outcome::Refused(error) = txn.commit().await {

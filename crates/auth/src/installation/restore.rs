@@ -5,10 +5,10 @@
 
 use braid_boxed::boxed;
 use braid_kv::{KeyRange, Kv, Mode, ScanOptions, Snapshot, Transaction};
-use braid_types::{Code, Error, Random, Result};
+use braid_types::{Code, DataFormat, Error, Random, Result};
 use bytes::Bytes;
 
-use super::{DATA_FORMAT, Installation, KEY, UNFINISHED_RESTORE, written};
+use super::{Installation, KEY, UNFINISHED_RESTORE, written};
 use crate::{MasterKey, record};
 
 /// Number of rows that are deleted in one transaction.
@@ -56,7 +56,7 @@ impl StoreContents {
 }
 
 fn supported(value: &[u8]) -> Option<Installation> {
-    Installation::decode(value, "").ok().filter(|record| record.data_format <= DATA_FORMAT)
+    Installation::decode(value, "").ok().filter(|record| record.data_format <= DataFormat::NEWEST)
 }
 
 /// Returns whether these rows of a backup show that its secrets are sealed under another key than `master`.
@@ -74,7 +74,7 @@ impl Restore {
     /// Takes a store for a restore, whatever it holds.
     pub async fn begin(kv: &dyn Kv, backup: &str, random: &dyn Random) -> Result<Self> {
         let home = format!("{UNFINISHED_RESTORE}{backup} (run {})", hex::encode(random.bytes::<4>()));
-        let record = Installation { data_format: DATA_FORMAT, home }.encode();
+        let record = Installation { data_format: DataFormat::NEWEST, home }.encode();
         let mut txn = kv.begin(Mode::Optimistic).await?;
         txn.put(Bytes::from_static(KEY), record.clone());
         written(txn).await.map(|()| Self { record })
@@ -136,7 +136,7 @@ impl Restore {
         let mut txn = self.transaction(kv).await?;
         txn.put(
             Bytes::from_static(KEY),
-            Installation { data_format: DATA_FORMAT, home: home.to_owned() }.encode(),
+            Installation { data_format: DataFormat::NEWEST, home: home.to_owned() }.encode(),
         );
         written(txn).await
     }

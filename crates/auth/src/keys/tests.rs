@@ -1,6 +1,6 @@
 use std::time::Duration;
 
-use braid_kv::{KeyRange, KvError, Mode, Outcome, Snapshot, Timestamp};
+use braid_kv::{KeyRange, KvError, KvRead, Mode, Outcome, Snapshot, Timestamp};
 use braid_types::{Code, Error};
 use futures::future::join_all;
 use parking_lot::Mutex;
@@ -179,7 +179,7 @@ impl Kv for Forgetful {
 }
 
 #[braid_boxed::boxed]
-impl Transaction for ForgetfulTransaction {
+impl KvRead for ForgetfulTransaction {
     fn timestamp(&self) -> Timestamp {
         self.inner.timestamp()
     }
@@ -199,7 +199,10 @@ impl Transaction for ForgetfulTransaction {
     ) -> Result<Vec<(Bytes, Bytes)>, KvError> {
         self.inner.scan(range, options).await
     }
+}
 
+#[braid_boxed::boxed]
+impl Transaction for ForgetfulTransaction {
     fn put(&mut self, key: Bytes, value: Bytes) {
         self.inner.put(key, value);
     }

@@ -8,13 +8,13 @@ use std::collections::HashSet;
 
 use braid_boxed::boxed;
 use braid_kv::Transaction;
-use braid_types::{Code, Error};
+use braid_types::{Capability, Code, Error};
 use bytes::Bytes;
 
 use super::refused;
 use crate::access::Edit;
 use crate::cache::Account;
-use crate::installation::require_format_4;
+use crate::installation::enable;
 use crate::loader::load_user;
 use crate::record::{self, StoredRevocations, StoredToken, StoredUser};
 use crate::{AuthError, Keys, Principal};
@@ -163,7 +163,7 @@ impl Edit for RevokeToken<'_> {
             );
             return Err(Error::new(Code::KeyNotFound, name, message).into());
         };
-        require_format_4(txn).await?;
+        enable(txn, Capability::Revocations).await?;
         end_token(txn, (name, &user), id, token).await
     }
 }
@@ -178,7 +178,7 @@ impl Edit for RevokeAllTokens<'_> {
 
     async fn write(&self, keys: &Keys, txn: &mut dyn Transaction) -> Result<(), AuthError> {
         let user = load_user(txn, self.0).await?;
-        require_format_4(txn).await?;
+        enable(txn, Capability::Revocations).await?;
         end_all_tokens(keys, txn, self.0, &user).await
     }
 }

@@ -190,9 +190,9 @@ async fn raising_the_data_format_keeps_older_versions_from_authenticating_anyone
         assert_eq!(format_after_a_change().await, 1);
         match is_by_revocation {
             true => keys.revoke_all_tokens("ada").await.unwrap(),
-            false => keys.require_this_version().await.unwrap(),
+            false => keys.upgrade_data_format().await.unwrap(),
         }
-        assert_eq!(keys.data_format().await.unwrap(), Some(data_format));
+        assert_eq!(keys.data_format().await.unwrap().0, data_format);
         assert_eq!(fixture.get(record::REVISION).await[0], row_format);
         assert_eq!(format_after_a_change().await, row_format);
     }

@@ -4,14 +4,13 @@ use std::time::Duration;
 
 use braid_kv::ScanOptions;
 use braid_types::{Code, Error, RepositoryName, Result, Time};
-use bytes::Bytes;
 
 use super::lease::{JobRow, taken_over};
 use crate::context::{Context, Settings};
+use crate::record::RepositoryRecord;
 use crate::record::erasure::ErasedKey;
 use crate::record::gc_run::{self, GcRun};
 use crate::record::lease::Holder;
-use crate::record::{RepositoryRecord, Row};
 use crate::transaction::load::load_row;
 use crate::view::Reads;
 
@@ -23,14 +22,6 @@ impl JobRow for GcRun {
 
     fn lifetime(key: &[u8], settings: &Settings) -> Duration {
         if gc_run::is_deletion_key(key) { DELETION_LIFETIME } else { settings.lease_lifetime }
-    }
-
-    fn read(_: &[u8], row: &[u8]) -> Result<Self> {
-        Self::from_row(row)
-    }
-
-    fn write(&self) -> Bytes {
-        self.to_row()
     }
 
     fn fence(&self) -> u64 {

@@ -17,6 +17,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use crate::context::reservations::Resource;
 use crate::context::{Context, Settings};
+use crate::record::Row;
 use crate::record::lease::{Holder, LeaseRecord};
 use crate::transaction::attempt::{Attempt, finish, repeatable, retry};
 use crate::transaction::clock::is_before;
@@ -26,16 +27,12 @@ use crate::view::scan_all;
 const DELETING: &str = "deleting";
 
 /// The row of a job. Each kind keeps its lease in fields of its own.
-pub(crate) trait JobRow: Clone + Send + Sync + 'static {
+pub(crate) trait JobRow: JobBytes + Clone + Send + Sync + 'static {
     /// Whether its runs delete in a bucket.
     const DELETES: bool = false;
 
     /// Returns the time without a renewal after which another run may begin.
     fn lifetime(key: &[u8], settings: &Settings) -> Duration;
-
-    fn read(key: &[u8], row: &[u8]) -> Result<Self>;
-
-    fn write(&self) -> Bytes;
 
     /// Returns whether the job has not ended.
     fn is_open(&self) -> bool {
@@ -58,6 +55,23 @@ pub(crate) trait JobRow: Clone + Send + Sync + 'static {
     fn is_free(&self, key: &[u8], context: &Context) -> bool {
         self.is_open()
             && !is_before(self.leased_until(), context.now(), Self::lifetime(key, &context.settings))
+    }
+}
+
+/// How the row of a job is stored.
+pub(crate) trait JobBytes: Sized {
+    fn read(key: &[u8], row: &[u8]) -> Result<Self>;
+
+    fn write(&self) -> Bytes;
+}
+
+impl<R: Row> JobBytes for R {
+    fn read(_: &[u8], row: &[u8]) -> Result<Self> {
+        Self::from_row(row)
+    }
+
+    fn write(&self) -> Bytes {
+        self.to_row()
     }
 }
 

@@ -4,7 +4,7 @@
 //! only if there is work, and ends it with the job. It skips what another run is working on, so runs may overlap, also
 //! within one process, and a slow or failing job delays no other.
 //!
-//! Earlier releases know only one lease for a whole task. Until they are [shut out](Context::use_newest_format), a run
+//! Earlier releases know only one lease for a whole task. Until they are [shut out](Context::begin_shared_work), a run
 //! takes that lease instead, and does its jobs one after another.
 
 use braid_boxed::boxed;

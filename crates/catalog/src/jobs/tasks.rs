@@ -9,7 +9,7 @@ use braid_boxed::boxed;
 use braid_types::{Error, RepositoryId, Result, Time};
 use bytes::Bytes;
 
-use super::lease::{JobRow, Lease, taken_over};
+use super::lease::{JobBytes, JobRow, Lease, taken_over};
 use crate::context::{Context, Settings};
 use crate::record::lease::{self, Holder, LeaseRecord};
 use crate::transaction::attempt::finish;
@@ -52,17 +52,19 @@ impl Task {
     }
 }
 
-impl JobRow for LeaseRecord {
-    fn lifetime(key: &[u8], settings: &Settings) -> Duration {
-        if lease::task_of(key) == Task::Copies.name() { COPIES_LIFETIME } else { settings.lease_lifetime }
-    }
-
+impl JobBytes for LeaseRecord {
     fn read(_: &[u8], row: &[u8]) -> Result<Self> {
         Self::decode(row)
     }
 
     fn write(&self) -> Bytes {
         self.encode()
+    }
+}
+
+impl JobRow for LeaseRecord {
+    fn lifetime(key: &[u8], settings: &Settings) -> Duration {
+        if lease::task_of(key) == Task::Copies.name() { COPIES_LIFETIME } else { settings.lease_lifetime }
     }
 
     fn fence(&self) -> u64 {

@@ -4,7 +4,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use braid_kv::{KeyRange, ScanOptions};
-use braid_types::Code;
+use braid_types::{Code, DataFormat};
 
 use super::lake::*;
 use crate::Settings;
@@ -15,8 +15,8 @@ use crate::transaction::attempt::finish;
 
 async fn in_format_5() -> Lake {
     let lake = Lake::new().await;
-    lake.catalog.use_newest_format().await.unwrap();
-    lake.catalog.use_format_5();
+    lake.catalog.begin_shared_work().await.unwrap();
+    lake.catalog.note_data_format(DataFormat::NEWEST);
     lake
 }
 
@@ -103,7 +103,7 @@ async fn the_keys_of_earlier_releases_are_written_until_format_5_and_read_afterw
     commit_files(&lake, "b", 1).await;
     lake.clean_up().await;
     assert_eq!((rows(&lake, b"it").await, rows(&lake, b"if").await, rows(&lake, b"i").await), (1, 1, 2));
-    lake.catalog.use_format_5();
+    lake.catalog.note_data_format(DataFormat::NEWEST);
     for _ in 0..2 {
         wait_for_fences(&lake);
         assert_eq!(lake.clean_up().await.fences, 1);
@@ -132,7 +132,7 @@ async fn a_token_that_a_slow_clock_has_dated_is_found_within_an_hour() {
 async fn a_crash_at_any_step_leaves_no_row_behind_and_loses_no_event() {
     for step in crash_steps(5) {
         let lake = in_format_5().await.restarted_with(|settings| settings.small_token_rows = 8);
-        lake.catalog.use_format_5();
+        lake.catalog.note_data_format(DataFormat::NEWEST);
         lake.fill("main", "large/", 5).await;
         lake.commit("main").await;
         commit_files(&lake, "a", 1).await;

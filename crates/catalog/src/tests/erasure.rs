@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use braid_boxed::boxed;
 use braid_types::erasure::DataRef;
-use braid_types::{AddressType, Code, Entry, Error, Result, xid};
+use braid_types::{AddressType, Code, DataFormat, Entry, Error, Result, xid};
 
 use super::lake::{Lake, entry, path, put, repo};
 use crate::{
@@ -43,7 +43,7 @@ impl DataStore for Places {
 }
 
 fn upgraded(lake: Lake) -> Lake {
-    lake.catalog.use_format_5();
+    lake.catalog.note_data_format(DataFormat::NEWEST);
     lake
 }
 
@@ -90,7 +90,7 @@ async fn forget_events(lake: &Lake) {
 #[tokio::test]
 async fn nothing_is_planned_while_earlier_releases_can_use_the_store() {
     let lake = Lake::new().await;
-    lake.catalog.has_format_5.store(false, Ordering::Relaxed);
+    lake.catalog.note_data_format(DataFormat(4));
     let found =
         lake.catalog.data_versions(&home(&lake).await, &WantedData::default(), &AtomicU64::new(0)).await;
     assert_eq!(found.unwrap_err().code(), Code::PreconditionFailed);

@@ -70,7 +70,7 @@ async fn no_lease_outlasts_the_expiry_of_its_commit() {
     let (reader, collector) = (leasing(&bucket.lake), leasing(&bucket.lake));
     bucket.start(DAY).await;
     reader.try_content(&old).await.unwrap();
-    assert!(collector.catalog.run_gc(&repo(), &*bucket).await.unwrap());
+    assert!(collector.catalog.run_gc(&repo(), &*bucket, &|_, _| {}).await.unwrap());
     assert_eq!(reader.try_content(&old).await.unwrap_err().code(), Code::DataNotFound);
 }
 

@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use braid_types::{Code, TagName};
+use braid_types::{Code, DataFormat, TagName};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::backend::Backend;
@@ -17,10 +17,14 @@ const LEASE: Duration = Duration::from_secs(1);
 
 /// Returns another process, which holds leases and waits for them.
 pub(super) fn leasing(lake: &Lake) -> Lake {
+    leasing_in(lake, DataFormat::NEWEST)
+}
+
+fn leasing_in(lake: &Lake, format: DataFormat) -> Lake {
     let Lake { catalog, world } = lake.restarted();
     let settings = Settings { read_lease: LEASE, compute_threads: 0, ..(*catalog.settings).clone() };
     let catalog = Catalog::new(catalog.parts.clone(), settings);
-    catalog.has_newest_format.store(true, Ordering::Relaxed);
+    catalog.note_data_format(format);
     Lake { catalog, world }
 }
 
@@ -191,9 +195,8 @@ async fn leases_resume_after_an_abandoned_deletion() {
 
 #[tokio::test(start_paused = true)]
 async fn a_branch_needs_the_repository_row_only_beside_processes_that_do_not_wait() {
-    for (has_newest_format, expected) in [(false, Err(Code::RepositoryNotFound)), (true, Ok(()))] {
-        let (lake, _) = committed().await;
-        lake.catalog.has_newest_format.store(has_newest_format, Ordering::Relaxed);
+    for (format, expected) in [(3, Err(Code::RepositoryNotFound)), (4, Ok(()))] {
+        let lake = leasing_in(&committed().await.0, DataFormat(format));
         read(&lake, "main").await.unwrap();
         lake.restarted().catalog.delete_repository(&repo(), &lake.by()).await.unwrap();
         assert_eq!(read(&lake, "main").await, expected);

@@ -18,6 +18,7 @@ use super::world::World;
 use crate::operation::refs::branches::ExpiryCondition;
 use crate::record::reflog;
 use crate::transaction::attempt::finish;
+use crate::transaction::reflog::load_reflog_start;
 use crate::transaction::write::Write;
 use crate::view::scan_all;
 use crate::*;
@@ -307,7 +308,9 @@ async fn a_time_that_the_reflog_cannot_answer_is_an_error_that_says_why() {
     lake.forget_moves().await;
     assert_refused(lake.as_of("main", early).await, "braid kv upgrade");
     lake.catalog.begin_reflog().await.unwrap();
-    assert_eq!(lake.catalog.reflog_start(&repo()).await, Ok(Some(lake.catalog.now())));
+    let snapshot = lake.catalog.snapshot().await.unwrap();
+    let repository = lake.catalog.repository(&repo()).await.unwrap();
+    assert_eq!(load_reflog_start(&snapshot, &repository).await, Ok(Some(lake.catalog.now())));
     assert_refused(lake.as_of("main", early).await, "before the reflog");
     let upgraded = lake.moment();
     assert_eq!(lake.as_of("main", upgraded).await, Ok(head));

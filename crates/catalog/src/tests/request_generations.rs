@@ -23,7 +23,7 @@ async fn upgraded() -> Lake {
     braid_kv::store_layout(&*memory, &crate::spread_layout()).await.unwrap();
     world.kv = braid_kv::open_spread(memory).await.unwrap();
     let lake = Lake::over(world).await;
-    lake.catalog.use_newest_format().await.unwrap();
+    lake.catalog.begin_shared_work().await.unwrap();
     lake
 }
 
@@ -154,7 +154,7 @@ async fn on_a_cluster_a_step_waits_until_all_nodes_must_know_the_last() {
     let mut world = World::new().await;
     world.kv = super::backend::Backend::Tikv.open(world.clock.clone()).await;
     let lake = Lake::over(world).await;
-    lake.catalog.use_newest_format().await.unwrap();
+    lake.catalog.begin_shared_work().await.unwrap();
     for _ in 0..2 {
         let by = lake.by();
         lake.world.clock.advance(25 * HOUR);

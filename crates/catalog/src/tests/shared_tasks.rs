@@ -24,7 +24,7 @@ const HOUR: Duration = Duration::from_secs(3600);
 async fn two_repositories(commits: usize) -> (Lake, [RepositoryId; 2]) {
     let (lake, pond) = (Lake::new().await, RepositoryName::new("pond").unwrap());
     let (catalog, mut ids) = (&lake.catalog, Vec::new());
-    catalog.use_newest_format().await.unwrap();
+    catalog.begin_shared_work().await.unwrap();
     let create = CreateRepository {
         name: pond.clone(),
         storage_namespace: "mem://pond".into(),
@@ -145,7 +145,7 @@ async fn the_lease_of_an_earlier_release_is_respected_until_the_format_is_raised
     assert_eq!(lake.catalog.seal_feeds().await, Ok(false));
     let mut paused = old.begin().await.unwrap();
     lease.check(&mut *paused).await.unwrap();
-    lake.catalog.use_newest_format().await.unwrap();
+    lake.catalog.begin_shared_work().await.unwrap();
     assert!(!finish(paused, "old").await.unwrap().is_done());
     assert_eq!(lake.catalog.seal_feeds().await, Ok(true));
     lake.world.clock.advance(HOUR);

@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU64, Ordering};
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_kv::{KeyRange, Kv, KvError, Mode, Outcome, ScanOptions, Snapshot, Timestamp, Transaction};
+use braid_kv::{KeyRange, Kv, KvError, KvRead, Mode, Outcome, ScanOptions, Snapshot, Timestamp, Transaction};
 use braid_tree::TreeFormat;
 use braid_types::{Clock, ManualClock, SeededRandom, Time};
 use bytes::Bytes;
@@ -399,7 +399,7 @@ impl Kv for TestKv {
 }
 
 #[boxed]
-impl Snapshot for TestSnapshot {
+impl KvRead for TestSnapshot {
     fn timestamp(&self) -> Timestamp {
         self.inner.timestamp()
     }
@@ -418,14 +418,16 @@ impl Snapshot for TestSnapshot {
         self.world.scan()?;
         self.world.scanned(self.inner.scan(range, options).await)
     }
+}
 
+impl Snapshot for TestSnapshot {
     fn pin(&self) {
         self.inner.pin();
     }
 }
 
 #[boxed]
-impl Transaction for TestTransaction {
+impl KvRead for TestTransaction {
     fn timestamp(&self) -> Timestamp {
         self.inner.timestamp()
     }
@@ -450,7 +452,10 @@ impl Transaction for TestTransaction {
         self.world.scan()?;
         self.world.scanned(self.inner.scan(range, options).await)
     }
+}
 
+#[boxed]
+impl Transaction for TestTransaction {
     fn put(&mut self, key: Bytes, value: Bytes) {
         if key.starts_with(b"q") && !self.world.keeps_requests.load(Ordering::SeqCst) {
             return;

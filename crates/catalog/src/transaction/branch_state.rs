@@ -1,9 +1,7 @@
 //! Checks and updates of a branch's record and layers.
 
-use std::sync::atomic::Ordering;
-
 use braid_kv::{ScanOptions, Transaction};
-use braid_types::{BranchName, Code, Error, LayerId, Result, StagingToken};
+use braid_types::{BranchName, Capability, Code, Error, LayerId, Result, StagingToken};
 use bytes::Bytes;
 
 use crate::context::Context;
@@ -101,7 +99,7 @@ impl Context {
         what: PendingDeletion,
         record: &DroppedToken,
     ) {
-        let is_dated = self.has_format_5.load(Ordering::Relaxed);
+        let is_dated = self.data_format().allows(Capability::DeletionQueues);
         txn.put(if is_dated { what.dated_key(record.at) } else { what.key() }, record.encode());
     }
 }

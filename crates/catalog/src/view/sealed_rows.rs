@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_kv::{KeyRange, Kv, KvError, ScanOptions, Snapshot, Timestamp};
+use braid_kv::{KeyRange, Kv, KvError, KvRead, ScanOptions, Snapshot, Timestamp};
 use braid_types::StagingToken;
 use bytes::Bytes;
 use parking_lot::Mutex;
@@ -72,7 +72,7 @@ impl SealedRows {
 }
 
 #[boxed]
-impl Snapshot for SealedRows {
+impl KvRead for SealedRows {
     fn timestamp(&self) -> Timestamp {
         self.current().timestamp()
     }
@@ -101,7 +101,9 @@ impl Snapshot for SealedRows {
             read => read,
         }
     }
+}
 
+impl Snapshot for SealedRows {
     fn pin(&self) {
         self.current().pin();
     }

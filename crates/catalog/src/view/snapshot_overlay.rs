@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_kv::{KeyRange, KvError, ScanOptions, Snapshot, Timestamp};
+use braid_kv::{KeyRange, KvError, KvRead, ScanOptions, Snapshot, Timestamp};
 use bytes::Bytes;
 
 use crate::view::Reads;
@@ -40,7 +40,7 @@ impl SnapshotOverlay {
 struct Frozen(SnapshotOverlay);
 
 #[boxed]
-impl Snapshot for Frozen {
+impl KvRead for Frozen {
     fn timestamp(&self) -> Timestamp {
         self.0.snapshot.timestamp()
     }
@@ -60,7 +60,9 @@ impl Snapshot for Frozen {
     async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError> {
         self.0.scan(range, options).await
     }
+}
 
+impl Snapshot for Frozen {
     fn pin(&self) {}
 }
 

@@ -2,7 +2,7 @@
 
 use super::{age::Age, convert, hold::Hold, shared::Shared};
 use braid_boxed::boxed;
-use braid_kv::{KeyRange, KvError, ScanOptions, Snapshot, Timestamp};
+use braid_kv::{KeyRange, KvError, KvRead, ScanOptions, Snapshot, Timestamp};
 use bytes::Bytes;
 use std::sync::Arc;
 
@@ -35,7 +35,7 @@ impl TikvSnapshot {
 }
 
 #[boxed]
-impl Snapshot for TikvSnapshot {
+impl KvRead for TikvSnapshot {
     fn timestamp(&self) -> Timestamp {
         u64::from(self.inner.timestamp()).into()
     }
@@ -59,7 +59,9 @@ impl Snapshot for TikvSnapshot {
         let pairs = self.answer(read).await?;
         Ok(pairs.into_iter().map(|(key, value)| (keys.leave(&key), value)).collect())
     }
+}
 
+impl Snapshot for TikvSnapshot {
     fn pin(&self) {
         if let Lifetime::Limited(age) = self.lifetime {
             self.shared.ages.pin(self.inner.timestamp(), age);

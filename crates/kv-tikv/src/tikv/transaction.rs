@@ -2,7 +2,7 @@
 
 use super::{age::Age, convert, shared::Shared};
 use braid_boxed::boxed;
-use braid_kv::{KeyRange, KvError, Outcome, ScanOptions, Timestamp, Transaction};
+use braid_kv::{KeyRange, KvError, KvRead, Outcome, ScanOptions, Timestamp, Transaction};
 use bytes::Bytes;
 use std::{sync::Arc, time::Duration};
 use tokio::sync::OwnedSemaphorePermit;
@@ -46,7 +46,7 @@ impl TikvTransaction {
 }
 
 #[boxed]
-impl Transaction for TikvTransaction {
+impl KvRead for TikvTransaction {
     fn timestamp(&self) -> Timestamp {
         u64::from(self.inner.timestamp()).into()
     }
@@ -70,7 +70,10 @@ impl Transaction for TikvTransaction {
         let pairs = self.answer(read)?;
         Ok(pairs.into_iter().map(|(key, value)| (keys.leave(&key), value)).collect())
     }
+}
 
+#[boxed]
+impl Transaction for TikvTransaction {
     fn put(&mut self, key: Bytes, value: Bytes) {
         let key = self.enter(key);
         self.inner.put(key, value);

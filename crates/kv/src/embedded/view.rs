@@ -5,7 +5,7 @@ use super::{
     record,
     shared::Shared,
 };
-use crate::{KeyRange, KvError, ScanOptions, Snapshot, Timestamp};
+use crate::{KeyRange, KvError, KvRead, ScanOptions, Snapshot, Timestamp};
 use braid_boxed::boxed;
 use braid_types::Time;
 use bytes::{Bytes, BytesMut};
@@ -172,7 +172,7 @@ pub(super) struct EmbeddedSnapshot {
 }
 
 #[boxed]
-impl Snapshot for EmbeddedSnapshot {
+impl KvRead for EmbeddedSnapshot {
     fn timestamp(&self) -> Timestamp {
         self.view.timestamp
     }
@@ -195,7 +195,9 @@ impl Snapshot for EmbeddedSnapshot {
         self.shared.readable(self.view.timestamp, self.taken)?;
         self.view.scan(range, options)
     }
+}
 
+impl Snapshot for EmbeddedSnapshot {
     fn pin(&self) {
         self.shared.pin(&self.view, self.taken);
     }

@@ -119,7 +119,7 @@ impl Task {
             service.admission.yield_to_requests().await;
         }
         if self.kind == Kind::Shared {
-            follow_data_format(service).await;
+            service.follow_data_format().await;
         }
         for (task, step) in self.steps {
             let Some(result) = step(service).await.transpose() else { continue };
@@ -149,7 +149,7 @@ impl Task {
 pub(crate) async fn run(service: Arc<Service>, stop: CancellationToken) {
     let work = async {
         tokio::join!(
-            follow_data_format(&service),
+            service.follow_data_format(),
             service.load_erasures(),
             service.report_backups(),
             service.report_unrestricted_users(),
@@ -167,13 +167,6 @@ pub(crate) async fn run(service: Arc<Service>, stop: CancellationToken) {
         Ok(Ok(())) => {}
         Ok(Err(error)) => tracing::debug!(%error, "leaving leases to expire"),
         Err(_) => tracing::debug!("leaving leases to expire"),
-    }
-}
-
-async fn follow_data_format(service: &Service) {
-    service.follow_format_5().await;
-    if let Err(error) = service.follow_data_format().await {
-        tracing::warn!(%error, "cannot check the data format of the store; the next run tries again");
     }
 }
 

@@ -54,7 +54,7 @@ impl Service {
         let call = call!(PACK, request.repository);
         let open = move |request: wire::Pack| async move {
             // Right after an upgrade of the data format, this request may come before the next background task.
-            self.follow_format_5().await;
+            self.data_format().await?;
             Ok(self.catalog.pack(request.repository, request.rebuild))
         };
         self.stream(caller, call, request, open)

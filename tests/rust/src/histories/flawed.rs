@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_kv::{KeyRange, Kv, KvError, Mode, Outcome, ScanOptions, Snapshot, Timestamp, Transaction};
+use braid_kv::{KeyRange, Kv, KvError, KvRead, Mode, Outcome, ScanOptions, Snapshot, Timestamp, Transaction};
 use bytes::Bytes;
 
 /// The omitted guard.
@@ -120,7 +120,7 @@ impl Kv for FlawedKv {
 }
 
 #[boxed]
-impl Transaction for FlawedTransaction {
+impl KvRead for FlawedTransaction {
     fn timestamp(&self) -> Timestamp {
         self.inner.timestamp()
     }
@@ -136,7 +136,10 @@ impl Transaction for FlawedTransaction {
     async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError> {
         self.inner.scan(range, options).await
     }
+}
 
+#[boxed]
+impl Transaction for FlawedTransaction {
     fn put(&mut self, key: Bytes, value: Bytes) {
         if !self.leaves_out(&key) {
             self.note(&key);

@@ -2,15 +2,17 @@
 //!
 //! All other calls return the store's own future, so that they cost no allocation.
 
+use std::ops::Deref;
 use std::sync::Arc;
 use std::time::Duration;
 
-use braid_kv::{KeyRange, KvError, Outcome, ScanOptions, Snapshot, Timestamp, Transaction};
+use braid_kv::{KeyRange, KvError, KvRead, Outcome, ScanOptions, Snapshot, Timestamp, Transaction};
 use bytes::Bytes;
 use futures::future::BoxFuture;
 
 use super::RequestResults;
 use crate::record::generation::is_plain;
+use crate::view::Reads;
 
 type Reply<'a, T> = BoxFuture<'a, Result<T, KvError>>;
 
@@ -19,48 +21,41 @@ pub(super) struct Reader<R> {
     pub(super) results: Arc<RequestResults>,
 }
 
-/// The methods that both traits have.
-macro_rules! reads {
-    () => {
-        fn timestamp(&self) -> Timestamp {
-            self.inner.timestamp()
-        }
+impl<R: Reads + Deref<Target: KvRead>> KvRead for Reader<R> {
+    fn timestamp(&self) -> Timestamp {
+        self.inner.timestamp()
+    }
 
-        fn is_remote(&self) -> bool {
-            self.inner.is_remote()
-        }
+    fn is_remote(&self) -> bool {
+        self.inner.is_remote()
+    }
 
-        fn get<'a>(&'a self, key: &'a [u8]) -> Reply<'a, Option<Bytes>> {
-            if !is_plain(key) {
-                return self.inner.get(key);
-            }
-            Box::pin(async move { Ok(self.get_many(&[Bytes::copy_from_slice(key)]).await?.pop().flatten()) })
+    fn get<'a>(&'a self, key: &'a [u8]) -> Reply<'a, Option<Bytes>> {
+        if !is_plain(key) {
+            return self.inner.get(key);
         }
+        Box::pin(async move { Ok(self.get_many(&[Bytes::copy_from_slice(key)]).await?.pop().flatten()) })
+    }
 
-        fn get_many<'a>(&'a self, keys: &'a [Bytes]) -> Reply<'a, Vec<Option<Bytes>>> {
-            if !keys.iter().any(|key| is_plain(key)) {
-                return self.inner.get_many(keys);
-            }
-            Box::pin(self.results.get_many(&self.inner, self.timestamp(), keys))
+    fn get_many<'a>(&'a self, keys: &'a [Bytes]) -> Reply<'a, Vec<Option<Bytes>>> {
+        if !keys.iter().any(|key| is_plain(key)) {
+            return self.inner.get_many(keys);
         }
+        Box::pin(self.results.get_many(&self.inner, self.timestamp(), keys))
+    }
 
-        fn scan<'a>(&'a self, range: &'a KeyRange, options: ScanOptions) -> Reply<'a, Vec<(Bytes, Bytes)>> {
-            self.inner.scan(range, options)
-        }
-    };
+    fn scan<'a>(&'a self, range: &'a KeyRange, options: ScanOptions) -> Reply<'a, Vec<(Bytes, Bytes)>> {
+        self.inner.scan(range, options)
+    }
 }
 
 impl Snapshot for Reader<Arc<dyn Snapshot>> {
-    reads!();
-
     fn pin(&self) {
         self.inner.pin();
     }
 }
 
 impl Transaction for Reader<Box<dyn Transaction>> {
-    reads!();
-
     fn put(&mut self, key: Bytes, value: Bytes) {
         self.inner.put(key, value);
     }

@@ -9,7 +9,6 @@ use std::time::Duration;
 use braid_boxed::boxed;
 use braid_kv::{Snapshot, Transaction};
 use braid_types::{Code, Error, Result, Time};
-use bytes::Bytes;
 
 use super::SUBJECT;
 use crate::context::{Context, Settings};
@@ -33,14 +32,6 @@ const EXPIRY: &str = "old-backups";
 impl JobRow for BackupRecord {
     fn lifetime(_: &[u8], settings: &Settings) -> Duration {
         settings.lease_lifetime
-    }
-
-    fn read(_: &[u8], row: &[u8]) -> Result<Self> {
-        Self::from_row(row)
-    }
-
-    fn write(&self) -> Bytes {
-        self.to_row()
     }
 
     fn is_open(&self) -> bool {

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_kv::{Mode, Transaction};
-use braid_types::{Code, ErasureId, Error, RepositoryId, RepositoryName, Result, Time};
+use braid_types::{Capability, Code, ErasureId, Error, RepositoryId, RepositoryName, Result, Time};
 use bytes::Bytes;
 use futures::future::BoxFuture;
 
@@ -30,14 +30,6 @@ const LIFETIME: Duration = Duration::from_secs(20);
 impl JobRow for ErasureRecord {
     fn lifetime(_: &[u8], _: &Settings) -> Duration {
         LIFETIME
-    }
-
-    fn read(_: &[u8], row: &[u8]) -> Result<Self> {
-        Self::from_row(row)
-    }
-
-    fn write(&self) -> Bytes {
-        self.to_row()
     }
 
     fn is_open(&self) -> bool {
@@ -134,7 +126,7 @@ impl Context {
         erased: &[ErasedPaths<'_>],
         by: &RequestContext,
     ) -> Result<ErasureRecord> {
-        self.require_erasures()?;
+        self.data_format().require(Capability::Erasures)?;
         retry(self, || async {
             let mut txn = self.begin_write(Mode::Optimistic).await?;
             if let Some(found) = load_row(&txn, &erasure::key(&repository.id, &id)).await? {

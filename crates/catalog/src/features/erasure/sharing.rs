@@ -1,12 +1,12 @@
 //! Everything that shares the data of some versions, in all repositories.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::AtomicU64;
 
 use braid_boxed::boxed;
 use braid_packs::DataVersion;
 use braid_types::erasure::DataId;
-use braid_types::{Code, Error, RepositoryName, Result, inline, limits};
+use braid_types::{Capability, Code, Error, RepositoryName, Result, inline, limits};
 
 use super::finder::Finder;
 use super::holders::HoldingRef;
@@ -81,7 +81,7 @@ impl Context {
         wanted: &WantedData,
         progress: &AtomicU64,
     ) -> Result<Vec<DataVersion>> {
-        self.require_erasures()?;
+        self.data_format().require(Capability::Erasures)?;
         let reader =
             SourceReader { context: self, repository, ranges: self.ranges(repository).await?, progress };
         let mut found = BTreeSet::new();
@@ -128,16 +128,5 @@ impl Context {
             }
         }
         Ok(finder.finish())
-    }
-}
-
-impl Context {
-    /// Refuses while servers of an earlier release can use the store, because they would serve erased data.
-    pub(super) fn require_erasures(&self) -> Result<()> {
-        if self.has_format_5.load(Ordering::Relaxed) {
-            return Ok(());
-        }
-        let message = "erasures need data format 5: upgrade all servers, and then run `braid kv upgrade`";
-        Err(Error::new(Code::PreconditionFailed, "data format", message))
     }
 }

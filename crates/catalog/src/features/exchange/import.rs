@@ -43,11 +43,12 @@ mod store;
 mod task;
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
 use braid_boxed::boxed;
 use braid_kv::{Mode, ScanOptions};
-use braid_types::{BranchName, Code, Error, IdentityHasher, ImportId, RepositoryName, Result, limits};
+use braid_types::{
+    BranchName, Capability, Code, Error, IdentityHasher, ImportId, RepositoryName, Result, limits,
+};
 
 use self::record::{ImportRecord, ImportState};
 pub use self::store::{ImportStore, Importable, InventoryFile, InventoryManifest, InventoryStore};
@@ -97,7 +98,7 @@ impl Context {
             self.refuse_alias(uri).await?;
         }
         if let Some(manifest) = &import.inventory {
-            self.check_inventories_allowed(manifest)?;
+            self.data_format().require(Capability::InventoryImports)?;
             self.refuse_alias(manifest).await?;
         }
         let id = id_of(by);
@@ -120,15 +121,6 @@ impl Context {
         })
         .await?;
         Ok(id)
-    }
-
-    /// A server of an earlier release would take such an import over, and list the bucket.
-    fn check_inventories_allowed(&self, manifest: &str) -> Result<()> {
-        if self.has_format_5.load(Ordering::Relaxed) {
-            return Ok(());
-        }
-        let message = "an import from an inventory needs data format 5: upgrade all servers, and run `braid kv upgrade`";
-        Err(Error::new(Code::PreconditionFailed, manifest, message))
     }
 
     fn new_import(&self, id: ImportId, import: &ImportRequest, by: &RequestContext) -> ImportRecord {

@@ -27,13 +27,13 @@ use self::empty::refuse_content;
 use self::hidden::UnpublishedRepository;
 use self::source::Source;
 use super::supplement::Supplement;
-use crate::context::{Context, FORMAT_VERSION};
+use crate::context::Context;
 use crate::model::protection::Protection;
 use crate::model::refs_dump::RefsManifest;
 use crate::model::request_context::RequestContext;
 use crate::operation::refs::repositories::{check_namespace, refuse_taken};
 use crate::ports::storage::Folder;
-use crate::record::{RepositoryRecord, RepositoryState};
+use crate::record::RepositoryRecord;
 use crate::transaction::load::{load_repository, load_writable};
 use crate::transaction::write::Request;
 
@@ -194,35 +194,14 @@ impl Context {
             inline_limit: supplement.inline_limit,
             event_retention_days: supplement.event_retention_days,
         };
+        let record = match replaces {
+            Some(empty) => empty.clone(),
+            None => {
+                self.new_repository(id, request.repository.clone(), request.namespace(None), default_branch)
+            }
+        };
         let has_dump = self.shares_storage();
-        Ok(match replaces {
-            Some(empty) => RepositoryRecord {
-                id,
-                has_dump,
-                options,
-                protection,
-                checks: supplement.checks(),
-                ..empty.clone()
-            },
-            None => RepositoryRecord {
-                id,
-                name: request.repository.clone(),
-                storage_namespace: request.namespace(None),
-                default_branch,
-                created: self.now(),
-                state: RepositoryState::Active,
-                format_version: FORMAT_VERSION,
-                has_pages: false,
-                lease_suspension: None,
-                fence_lanes: self.parts.kv.lanes(),
-                gc_epoch: 0,
-                is_deleting_files: false,
-                has_dump,
-                options,
-                protection,
-                checks: supplement.checks(),
-            },
-        })
+        Ok(RepositoryRecord { id, has_dump, options, protection, checks: supplement.checks(), ..record })
     }
 }
 

@@ -30,14 +30,6 @@ impl JobRow for WebhookRecord {
         Duration::from_secs(60)
     }
 
-    fn read(_: &[u8], row: &[u8]) -> Result<Self> {
-        Self::from_row(row)
-    }
-
-    fn write(&self) -> Bytes {
-        self.to_row()
-    }
-
     fn fence(&self) -> u64 {
         self.holder
     }

@@ -25,18 +25,13 @@ use crate::record::{Row, packs};
 
 impl Context {
     /// Runs the collection that was started for a repository, unless another process is running it. Returns
-    /// whether it ended here. The outcome is in the [status](Self::gc_status).
+    /// whether it ended here. The outcome is in the [status](Self::gc_status). It calls `on_expiry` with each idle
+    /// branch that it has deleted, and the request that did it.
     ///
     /// # Errors
     /// Transient errors, after which a later run goes on.
     #[boxed]
-    pub async fn run_gc(&self, name: &RepositoryName, store: &dyn GcStore) -> Result<bool> {
-        self.run_gc_reporting(name, store, &|_, _| {}).await
-    }
-
-    /// Like [`run_gc`](Self::run_gc), and calls `on_expiry` with each idle branch that it has deleted, and the request that did it.
-    #[boxed]
-    pub async fn run_gc_reporting(
+    pub async fn run_gc(
         &self,
         name: &RepositoryName,
         store: &dyn GcStore,

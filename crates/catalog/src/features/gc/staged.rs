@@ -8,7 +8,7 @@ use std::collections::HashMap;
 
 use braid_boxed::boxed;
 use braid_gc::Progress;
-use braid_kv::{KeyRange, KvError, ScanOptions, Snapshot};
+use braid_kv::{KeyRange, KvError, KvRead, ScanOptions};
 use braid_tree::Record;
 use braid_types::{Code, Error, Result, StagingToken};
 
@@ -78,7 +78,7 @@ impl<'a> StagedScan<'a> {
         let Some(layer) = self.layers.pop() else { return Ok(false) };
         let page_rows = PAGE_ROWS.min(self.context.settings.gc_buffer_rows);
         let page =
-            match Snapshot::scan(&*self.roots.snapshot, &layer.unread, ScanOptions::first(page_rows)).await {
+            match KvRead::scan(&*self.roots.snapshot, &layer.unread, ScanOptions::first(page_rows)).await {
                 Err(KvError::SnapshotExpired { .. }) => return self.renew().await.map(|()| true),
                 page => page?,
             };

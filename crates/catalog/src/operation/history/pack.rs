@@ -12,13 +12,12 @@ use std::cmp::Reverse;
 use std::collections::{HashMap, HashSet};
 use std::mem::take;
 use std::pin::pin;
-use std::sync::atomic::Ordering;
 
 use braid_boxed::boxed;
 use braid_files::is_damage;
 use braid_kv::ScanOptions;
 use braid_packs::{Builder, Link, Manifest, Packs, Position, Rank};
-use braid_types::{CommitId, PackProgress, RepositoryId, RepositoryName, Result, Time};
+use braid_types::{Capability, CommitId, PackProgress, RepositoryId, RepositoryName, Result, Time};
 use futures::{Stream, StreamExt, TryStreamExt, stream};
 use parking_lot::Mutex;
 
@@ -210,10 +209,10 @@ impl Packer {
         let ref_changes = load_feed_head(&snapshot, &repository.id).await?.ref_changes;
         // A wrong value, which an earlier release has let through, must not stop GC.
         let wants_prefixes = allows_prefix_rows(&load_metadata(&snapshot, repository).await?).unwrap_or(true);
-        let has_format_5 = context.has_format_5.load(Ordering::Relaxed);
+        let format = context.data_format();
         let kinds = RowKinds {
-            prefixes: wants_prefixes && has_format_5,
-            relocations: has_format_5 || manifest.relocations_from.is_some(),
+            prefixes: wants_prefixes && format.allows(Capability::PrefixPacks),
+            relocations: format.allows(Capability::RelocationPacks) || manifest.relocations_from.is_some(),
         };
         drop(snapshot);
         let mut rest = &unpacked[..];

@@ -6,12 +6,13 @@
 //! A local store has no round trips to save. There, a ref whose rows are unchanged is [not decoded again](crate::context::opened_refs).
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 
 use braid_boxed::boxed;
 use braid_kv::{Prefetch, Snapshot};
 use braid_tree::TreeId;
-use braid_types::{BranchName, CommitId, RefExpression, RefKind, RepositoryName, Result, TagName};
+use braid_types::{
+    BranchName, Capability, CommitId, RefExpression, RefKind, RepositoryName, Result, TagName,
+};
 use tokio::time::Instant;
 
 use crate::context::Context;
@@ -151,7 +152,7 @@ impl Context {
     fn can_skip_repository(&self, known: &KnownRef, reference: &RefExpression) -> bool {
         known.leased.is_some()
             && full_commit_id(reference.base()).is_none()
-            && self.has_newest_format.load(Ordering::Relaxed)
+            && self.data_format().allows(Capability::LeasedBranchReads)
     }
 
     /// Resolves a ref in a snapshot. What it resolved to `last` predicts the rows, and saves some of them if it `is_leased`.

@@ -2,7 +2,7 @@
 
 use braid_boxed::boxed;
 use braid_kv::{KeyRange, ScanOptions};
-use braid_types::{Code, Error, RepositoryName, Result, Time};
+use braid_types::{Code, Error, RepositoryName, Result};
 use bytes::Bytes;
 use futures::future::try_join_all;
 
@@ -11,7 +11,7 @@ use crate::record::RepositoryRecord;
 use crate::record::reflog::{self, ReflogEntry, ReflogRecord, Shard};
 use crate::transaction::load::load_repository;
 use crate::transaction::page::{Page, PageRequest, PageStart, page_of};
-use crate::transaction::reflog::{load_newest_entry, load_reflog_start};
+use crate::transaction::reflog::load_newest_entry;
 use crate::transaction::resolve::resolve_name;
 use crate::view::Reads;
 
@@ -47,13 +47,6 @@ impl Context {
             refuse_unknown_name(&start.snapshot, &repository, name).await?;
         }
         page_of(&start, rows, page.limit(), |_, row| Ok(ReflogRecord::decode(row)?.entry))
-    }
-
-    /// Returns the time from which a repository's reflog has every move; `None` until the store has data format 5.
-    #[boxed]
-    pub async fn reflog_start(&self, repository: &RepositoryName) -> Result<Option<Time>> {
-        let snapshot = self.snapshot().await?;
-        load_reflog_start(&snapshot, &load_repository(&snapshot, repository).await?).await
     }
 }
 

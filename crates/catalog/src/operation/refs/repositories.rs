@@ -1,12 +1,13 @@
 //! Creating, reading, listing and deleting repositories.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_kv::{Mode, Prefetch, ScanOptions};
 use braid_types::{
-    BranchName, COMMIT_VERSION, Code, Commit, Error, Incarnation, RepositoryId, RepositoryName,
-    RepositoryOptions, Result, limits,
+    BranchName, COMMIT_VERSION, Code, Commit, Error, RepositoryId, RepositoryName, RepositoryOptions, Result,
+    limits,
 };
 use bytes::Bytes;
 
@@ -21,7 +22,7 @@ use crate::record::pending_deletion::{self, PendingDeletion};
 use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::reflog::ReflogAction;
 use crate::record::request::Answer;
-use crate::record::{self, BranchRecord, RepositoryRecord, RepositoryState, Row};
+use crate::record::{self, RepositoryRecord, RepositoryState, Row};
 use crate::transaction::attempt::{Attempt, repeatable, retry};
 use crate::transaction::load::{
     load_any_repository, load_branch, load_repositories, load_repository, load_row, load_writable,
@@ -97,18 +98,19 @@ impl Context {
         Ok(keys)
     }
 
-    fn insert_repository(
+    /// Returns the record of a new repository with the default settings.
+    pub(crate) fn new_repository(
         &self,
-        txn: &mut Write,
-        create: &CreateRepository,
-        committer: &str,
-        has_dump: bool,
+        id: RepositoryId,
+        name: RepositoryName,
+        storage_namespace: Arc<str>,
+        default_branch: BranchName,
     ) -> RepositoryRecord {
-        let repository = RepositoryRecord {
-            id: RepositoryId::random(self.random()),
-            name: create.name.clone(),
-            storage_namespace: create.storage_namespace.as_str().into(),
-            default_branch: create.default_branch.clone(),
+        RepositoryRecord {
+            id,
+            name,
+            storage_namespace,
+            default_branch,
             created: self.now(),
             state: RepositoryState::Active,
             format_version: FORMAT_VERSION,
@@ -117,10 +119,28 @@ impl Context {
             fence_lanes: self.parts.kv.lanes(),
             gc_epoch: 0,
             is_deleting_files: false,
-            has_dump: has_dump && self.shares_storage(),
+            has_dump: false,
             options: RepositoryOptions::default(),
             protection: Protection::default(),
             checks: record::CheckState { revision: 0, hooks: record::HookMode::Auto },
+        }
+    }
+
+    fn insert_repository(
+        &self,
+        txn: &mut Write,
+        create: &CreateRepository,
+        committer: &str,
+        has_dump: bool,
+    ) -> RepositoryRecord {
+        let repository = RepositoryRecord {
+            has_dump: has_dump && self.shares_storage(),
+            ..self.new_repository(
+                RepositoryId::random(self.random()),
+                create.name.clone(),
+                create.storage_namespace.as_str().into(),
+                create.default_branch.clone(),
+            )
         };
         let first = Commit {
             parents: Vec::new(),
@@ -132,19 +152,7 @@ impl Context {
             generation: 1,
             version: COMMIT_VERSION,
         };
-        let mut branch = BranchRecord {
-            incarnation: Incarnation::random(self.random()),
-            head: first.id(),
-            base: None,
-            sealed: Vec::new(),
-            last_layer: 0,
-            hot_paths: Vec::new(),
-            open: self.fresh_layer(),
-            hidden: false,
-            origin: None,
-            reset_at: None,
-            moved: None,
-        };
+        let mut branch = self.branch_at(first.id(), None);
         let id = &repository.id;
         // The change log has the creation of the repository instead.
         let what =

@@ -1,9 +1,8 @@
 //! Plans in random histories, against a listing of every commit and branch. The feed is emptied, so it hides no omission.
 
 use std::collections::BTreeSet;
-use std::sync::atomic::Ordering;
 
-use braid_types::{Random, SeededRandom};
+use braid_types::{DataFormat, Random, SeededRandom};
 use futures::TryStreamExt;
 
 use super::{NAMESPACE, forget_events, home, plan, upload, write};
@@ -93,7 +92,7 @@ async fn a_plan_has_exactly_the_versions_paths_and_refs_that_share_its_data() {
         let lake = Lake::over(world).await;
         lake.branch("side", "main").await;
         // The first packs are those of an earlier release, without relocations.
-        lake.catalog.has_format_5.store(seed % 4 < 2, Ordering::Relaxed);
+        lake.catalog.note_data_format(DataFormat(if seed % 4 < 2 { 5 } else { 4 }));
         let random = SeededRandom::new(seed);
         let mut committed = BTreeSet::new();
         let mut seen = BTreeSet::new();
@@ -104,7 +103,7 @@ async fn a_plan_has_exactly_the_versions_paths_and_refs_that_share_its_data() {
                 seen.extend(listing(&lake, branch).await);
             }
             if number >= 60 && number % 20 == 0 {
-                lake.catalog.use_format_5();
+                lake.catalog.note_data_format(DataFormat::NEWEST);
                 Box::pin(check(&lake, seed, &committed, &seen)).await;
             }
         }

@@ -103,7 +103,7 @@ impl Bucket {
     }
 
     pub(super) async fn run(&self) -> Result<GcStatus> {
-        Box::pin(self.lake.catalog.run_gc(&repo(), self)).await?;
+        Box::pin(self.lake.catalog.run_gc(&repo(), self, &|_, _| {})).await?;
         self.lake.catalog.gc_status(&repo()).await
     }
 

@@ -17,7 +17,7 @@ fn rule(pattern: &str, days: u32) -> BranchExpiry {
 async fn with_idle(names: &[&str]) -> Arc<Bucket> {
     let bucket = Bucket::new().await;
     let lake = &bucket.lake;
-    lake.catalog.use_newest_format().await.unwrap();
+    lake.catalog.begin_shared_work().await.unwrap();
     lake.catalog.set_branch_expiry(&repo(), &rule("*", 3), None, &lake.by()).await.unwrap();
     for name in names {
         lake.branch(name, "main").await;
@@ -85,7 +85,7 @@ async fn the_deleting_transaction_decides_again() {
             let other = lake.restarted();
             lake.world.interrupt_begin(move || async move { Box::pin(use_second(&other, change)).await });
         };
-        lake.catalog.run_gc_reporting(&repo(), &*bucket, &interrupt).await.unwrap();
+        lake.catalog.run_gc(&repo(), &*bucket, &interrupt).await.unwrap();
         assert_eq!(
             (exists(lake, "first").await, exists(lake, "second").await),
             (false, change != "none"),
@@ -124,7 +124,7 @@ async fn a_pull_request_that_loses_the_race_with_an_expiry_is_refused() {
         collector.start(DAY).await;
         // Later steps of a collection would also write the repository's row.
         let pause = |_: &crate::IdleBranch, _: &crate::RequestContext| collector.lake.world.fuse.set(0);
-        let _ = collector.lake.catalog.run_gc_reporting(&repo(), &*collector, &pause).await;
+        let _ = collector.lake.catalog.run_gc(&repo(), &*collector, &pause).await;
         collector.lake.world.fuse.off();
     });
     assert_eq!(open_pull(&bucket.lake, "idle", "main").await.unwrap_err().code(), Code::BranchNotFound);

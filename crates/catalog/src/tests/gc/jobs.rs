@@ -18,7 +18,7 @@ async fn a_collection_deletes_nothing_after_its_user_was_suspended() {
     let Lake { catalog, .. } = bucket.lake.suspended_after(1);
     let options = GcOptions { quarantine_seconds: Some(0), ..GcOptions::default() };
     catalog.start_gc(&repo(), &options, &bucket.lake.by()).await.unwrap();
-    Box::pin(catalog.run_gc(&repo(), &*bucket)).await.unwrap();
+    Box::pin(catalog.run_gc(&repo(), &*bucket, &|_, _| {})).await.unwrap();
     let status = catalog.gc_status(&repo()).await.unwrap();
     assert_eq!((status.state, status.note.as_deref()), (GcState::Failed, Some("the user is suspended")));
     assert_eq!((bucket.stored(), bucket.lake.world.ranges.ids().len()), before);
@@ -43,7 +43,7 @@ async fn a_jump_of_the_clock_does_not_end_a_deletion_that_this_process_is_waitin
     let deletion = async {
         world.clock.advance(DAY);
         assert!(!is_released().await);
-        assert!(!Box::pin(catalog.run_gc(&repo(), &*bucket)).await.unwrap());
+        assert!(!Box::pin(catalog.run_gc(&repo(), &*bucket, &|_, _| {})).await.unwrap());
         Ok(())
     };
     lease.delete(catalog, repository.id, deletion).await.unwrap();

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use braid_packs::Packs;
 use braid_tree::{FileId, RangeStore, TreeFormat};
-use braid_types::{Code, CommitId, GcState, Result};
+use braid_types::{Code, CommitId, DataFormat, GcState, Result};
 use futures::TryStreamExt;
 
 use super::bucket::{Bucket, DAY};
@@ -21,7 +21,7 @@ use crate::{Fingerprint, Folder};
 /// Returns a repository in which a directory of two paths is large.
 pub(super) async fn new_bucket() -> Arc<Bucket> {
     let lake = Lake::new().await.restarted_with(|settings| settings.pack_prefix_paths = 2);
-    lake.catalog.use_format_5();
+    lake.catalog.note_data_format(DataFormat::NEWEST);
     Bucket::over(lake).await
 }
 
@@ -78,7 +78,7 @@ async fn packing_a_move_reads_and_writes_as_much_for_a_directory_of_five_times_t
                 ..format
             });
         });
-        lake.catalog.use_format_5();
+        lake.catalog.note_data_format(DataFormat::NEWEST);
         lake.edit("main", &["readme=0"]).await;
         // Large entries make many ranges.
         let puts: Vec<_> =
@@ -306,7 +306,7 @@ async fn prefix_rows_wait_for_data_format_5_and_then_get_a_format_that_earlier_r
     let added = add_directory(&lake, 2).await;
     pack(&lake).await;
     assert_eq!((format().await, rows(&lake).await.len()), (1, 0));
-    lake.catalog.use_format_5();
+    lake.catalog.note_data_format(DataFormat::NEWEST);
     let later = lake.edit("main", &["a/b/0=1", "a/b/1=1"]).await;
     pack(&lake).await;
     assert_eq!((format().await, rows(&lake).await.len()), (2, 1));

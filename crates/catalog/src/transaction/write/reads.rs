@@ -1,7 +1,7 @@
 //! Reading through a write.
 
 use braid_boxed::boxed;
-use braid_kv::{KeyRange, KvError, ScanOptions, Snapshot, Timestamp};
+use braid_kv::{KeyRange, KvError, KvRead, ScanOptions, Snapshot, Timestamp};
 use bytes::Bytes;
 use futures::future::BoxFuture;
 
@@ -14,7 +14,7 @@ impl_reads!(Write);
 pub(crate) struct TransactionState(pub(crate) Write);
 
 #[boxed]
-impl Snapshot for TransactionState {
+impl KvRead for TransactionState {
     fn timestamp(&self) -> Timestamp {
         self.0.timestamp()
     }
@@ -34,6 +34,8 @@ impl Snapshot for TransactionState {
     async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError> {
         self.0.scan(range, options).await
     }
+}
 
+impl Snapshot for TransactionState {
     fn pin(&self) {}
 }

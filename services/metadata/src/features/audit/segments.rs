@@ -3,7 +3,7 @@
 use braid_audit::{Segment, sealed_before};
 use braid_boxed::boxed;
 use braid_catalog::{FileUsage, Folder};
-use braid_types::{Result, Time};
+use braid_types::{Capability, Result, Time};
 use parking_lot::Mutex;
 
 use crate::service::Service;
@@ -11,9 +11,6 @@ use crate::storage::audit_files::audit_location;
 
 /// Seconds for which a retired file stays, since a search may be about to read it, or a paused process to write it.
 const RETIRED_SECONDS: i64 = 3600;
-
-/// The data format from which no server seals or expires files without the chain.
-const SIGNED_FORMAT: u32 = 5;
 
 /// The last hour before which this process has seen the log sealed.
 #[derive(Default)]
@@ -49,12 +46,12 @@ impl Service {
     }
 
     async fn may_sign_audit_log(&self) -> Result<bool> {
-        Ok(self.keys.data_format().await?.is_some_and(|format| format >= SIGNED_FORMAT))
+        Ok(self.data_format().await?.allows(Capability::AuditChain))
     }
 
     /// Returns `false` if the work is not for this process now.
     async fn maintain_audit_files(&self, hour: Time) -> Result<bool> {
-        if !self.follow_data_format().await? || self.catalog.is_standby().await? {
+        if !self.begin_shared_work().await? || self.catalog.is_standby().await? {
             return Ok(false);
         }
         if self.audit.has_unsealed_before(hour).await? {
@@ -132,10 +129,11 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn only_a_primary_with_the_newest_format_seals() {
+    async fn only_a_primary_whose_data_format_allows_it_seals() {
         let (stores, Metadata { service }) = with_record().await;
+        stores.set_data_format(3).await;
         assert!(files_later(&stores, &service).await.is_empty());
-        claim(&*stores.kv, "here").await.unwrap();
+        service.keys.upgrade_data_format().await.unwrap();
         service.catalog.adopt_backup("restored", 0, 0).await.unwrap();
         assert!(files_later(&stores, &service).await.is_empty());
         service.catalog.take_over().await.unwrap();

@@ -6,7 +6,7 @@ use std::time::Duration;
 use braid_boxed::boxed;
 use braid_catalog::BackupRecord;
 use braid_objects::ObjectStore;
-use braid_types::{Code, Error, Result, Time};
+use braid_types::{Capability, Code, Error, Result, Time};
 
 use crate::service::Service;
 use crate::service::periodic::count;
@@ -15,8 +15,6 @@ use crate::storage::namespaces::canonical;
 
 /// A backup that is dated further ahead was made under a wrong clock.
 const CLOCK_TOLERANCE: Duration = Duration::from_secs(3600);
-/// The data format from which every server reads incremental backups.
-const INCREMENTAL_FORMAT: u32 = 5;
 
 /// Returns the URI of the folder for new backups; `None` for a server that keeps its data in its own folder.
 pub(crate) fn backup_place(settings: &Settings) -> Option<String> {
@@ -35,11 +33,11 @@ impl Service {
         };
         self.backup_store(&prefix)?;
         // Older versions would delete what the backup needs.
-        self.keys.require_format_4().await?;
+        self.keys.enable(Capability::Backups).await?;
         self.fail_abandoned_backups().await?;
         let key_check = self.keys.key_check().await?;
         let is_incremental = !self.settings.schedule.backup_full
-            && self.keys.data_format().await?.is_some_and(|format| format >= INCREMENTAL_FORMAT);
+            && self.data_format().await?.allows(Capability::IncrementalBackups);
         let Some((backup, snapshot)) = self.catalog.begin_backup(&prefix, interval).await? else {
             return Ok(None);
         };

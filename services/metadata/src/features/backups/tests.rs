@@ -3,9 +3,7 @@ use std::time::Duration;
 
 use braid_auth::installation::claim;
 use braid_catalog::BackupRecord;
-use braid_kv::{Mode, Outcome};
 use braid_objects::{Failure, Faulty, ObjectStore, Operation, SingleStore};
-use bytes::Bytes;
 
 use crate::Settings;
 use crate::installation::{Installation, metadata};
@@ -125,13 +123,9 @@ async fn an_unfinished_backup_without_a_record_is_deleted_after_a_week() {
 
 #[tokio::test(start_paused = true)]
 async fn a_backup_is_full_on_request_and_while_earlier_releases_may_run() {
-    for (data_format, backup_full, format) in [(5, false, 2), (5, true, 1), (4, false, 1)] {
+    for (data_format, backup_full, format) in [(5, false, 2), (6, false, 2), (5, true, 1), (4, false, 1)] {
         let (stores, _) = installation().await;
-        let mut txn = stores.kv.begin(Mode::Optimistic).await.unwrap();
-        let record = txn.get(b"v").await.unwrap().unwrap();
-        let lowered: Bytes = record.iter().map(|&byte| if byte == 5 { data_format } else { byte }).collect();
-        txn.put("v".into(), lowered);
-        assert!(matches!(txn.commit().await, Outcome::Committed(_)));
+        stores.set_data_format(data_format).await;
         let node = node(&stores, Schedule { backup_full, ..Schedule::default() }).await;
         let backup = back_up(&node).await;
         assert_eq!(manifest(&stores, &backup).await["format"], format);

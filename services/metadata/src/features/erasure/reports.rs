@@ -44,7 +44,8 @@ impl Service {
         request: R,
         handle: for<'w> fn(&'w Work, R) -> BoxFuture<'w, Result<Reports>>,
     ) -> Result<BoxStream<'static, Result<ErasureReport>>> {
-        self.follow_format_5().await;
+        // Right after an upgrade of the data format, this request may come before the next background task.
+        self.data_format().await?;
         let progress = Arc::<AtomicU64>::default();
         let work = Work {
             service: self.erasures().service()?,

@@ -26,7 +26,7 @@ impl Service {
             let ended = async {
                 let on_expiry =
                     |branch: &IdleBranch, by: &RequestContext| audit_expiry(&audit, &repository, branch, by);
-                let is_done_here = catalog.run_gc_reporting(&repository, &*store, &on_expiry).await?;
+                let is_done_here = catalog.run_gc(&repository, &*store, &on_expiry).await?;
                 if is_done_here {
                     copies.delete_expired(&catalog, &store, &catalog.repository(&repository).await?).await?;
                     // A failure that a retry cannot fix ends the run, and is only in its status.

@@ -26,7 +26,7 @@ use super::record::{self, ImportRecord, ImportState};
 use crate::context::{Context, Settings};
 use crate::guards::gc::refuse_deleted_places;
 use crate::guards::reuse::{note_end_of_use, note_uncommitted_trees};
-use crate::jobs::lease::{JobRow, Lease};
+use crate::jobs::lease::{JobBytes, JobRow, Lease};
 use crate::jobs::retries::check_run;
 use crate::operation::heads::queue::BranchQueues;
 use crate::ports::callers::JobAction;
@@ -39,17 +39,19 @@ use crate::transaction::load::{load_repositories, load_repository, load_writable
 /// Retention of ended imports.
 const REMEMBERED: Duration = Duration::from_secs(7 * 24 * 3600);
 
-impl JobRow for ImportRecord {
-    fn lifetime(_: &[u8], _: &Settings) -> Duration {
-        Duration::from_secs(30)
-    }
-
+impl JobBytes for ImportRecord {
     fn read(key: &[u8], row: &[u8]) -> Result<Self> {
         Self::decode(record::parse_key(key)?.1, row)
     }
 
     fn write(&self) -> Bytes {
         self.encode()
+    }
+}
+
+impl JobRow for ImportRecord {
+    fn lifetime(_: &[u8], _: &Settings) -> Duration {
+        Duration::from_secs(30)
     }
 
     fn is_open(&self) -> bool {

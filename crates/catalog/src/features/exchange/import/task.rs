@@ -16,7 +16,7 @@ use super::path_interval::PathInterval;
 use super::record::{self, ImportRecord};
 use super::{ImportStore, InventoryFile};
 use crate::context::Context;
-use crate::jobs::lease::JobRow;
+use crate::jobs::lease::{JobBytes, JobRow};
 use crate::operation::parts::job_part::JobPart;
 use crate::record::Row;
 use crate::transaction::load::load_repository;

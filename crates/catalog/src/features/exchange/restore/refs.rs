@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 
 use braid_tree::{FileId, LabelledReader, LabelledRecord};
-use braid_types::{BranchName, Commit, CommitId, Incarnation, MetarangeId, RepositoryId, Result};
+use braid_types::{BranchName, Commit, CommitId, MetarangeId, RepositoryId, Result};
 use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 
@@ -63,19 +63,8 @@ impl Restore {
         let targets: Vec<CommitId> = refs.iter().map(|(_, head)| *head).collect();
         let commits = commits_of(&self.hidden.snapshot().await?, id, &found, &targets).await?;
         let rows = refs.iter().zip(commits).map(|((name, head), commit)| {
-            let branch = BranchRecord {
-                incarnation: Incarnation::random(context.random()),
-                head: *head,
-                base: commit.metarange,
-                sealed: Vec::new(),
-                last_layer: 0,
-                hot_paths: Vec::new(),
-                open: context.fresh_layer(),
-                hidden: self.supplement.hidden_branches.binary_search(&name.to_string()).is_ok(),
-                origin: None,
-                reset_at: None,
-                moved: None,
-            };
+            let hidden = self.supplement.hidden_branches.binary_search(&name.to_string()).is_ok();
+            let branch = BranchRecord { hidden, ..context.branch_at(*head, commit.metarange) };
             (record::branch::key(id, name), branch.encode())
         });
         let rows: Vec<_> = rows.collect();

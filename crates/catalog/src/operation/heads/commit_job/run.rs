@@ -15,7 +15,7 @@ use crate::jobs::lease::{JobRow, Lease, taken_over};
 use crate::jobs::retries::{check_run, pause_after};
 use crate::record::commit_job::{self, JobRecord};
 use crate::record::lease::Holder;
-use crate::record::{BranchRecord, RepositoryRecord, Row};
+use crate::record::{BranchRecord, RepositoryRecord};
 use crate::transaction::attempt::{Attempts, lost_race};
 use crate::transaction::load::{load_branch, load_writable};
 use crate::view::Reads;
@@ -26,14 +26,6 @@ const HEARTBEAT: Duration = Duration::from_secs(1);
 impl JobRow for JobRecord {
     fn lifetime(_: &[u8], _: &Settings) -> Duration {
         Duration::from_secs(30)
-    }
-
-    fn read(_: &[u8], row: &[u8]) -> Result<Self> {
-        Self::from_row(row)
-    }
-
-    fn write(&self) -> Bytes {
-        self.to_row()
     }
 
     fn is_open(&self) -> bool {

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use braid_kv::{Mode, Prefetch};
 use braid_types::{
-    BranchName, Code, CommitId, Error, Incarnation, RefExpression, RefKind, RepositoryName, Result, TagName,
+    BranchName, Code, CommitId, Error, Incarnation, MetarangeId, RefExpression, RefKind, RepositoryName,
+    Result, TagName,
 };
 use futures::TryStreamExt;
 
@@ -188,7 +189,12 @@ impl Context {
         head: CommitId,
     ) -> Result<BranchRecord> {
         let base = self.live_tree(reads, repository, &head).await?;
-        Ok(BranchRecord {
+        Ok(self.branch_at(head, base))
+    }
+
+    /// Returns the record of a new branch without staged changes, whose head has the tree `base`.
+    pub(crate) fn branch_at(&self, head: CommitId, base: Option<MetarangeId>) -> BranchRecord {
+        BranchRecord {
             incarnation: Incarnation::random(self.random()),
             head,
             base,
@@ -200,7 +206,7 @@ impl Context {
             origin: None,
             reset_at: None,
             moved: None,
-        })
+        }
     }
 }
 

@@ -6,9 +6,7 @@
 //!
 //! A path is shared at most once in an open layer, which bounds the cost of one that is also written often.
 
-use std::sync::atomic::Ordering;
-
-use braid_types::Result;
+use braid_types::{Capability, Result};
 use bytes::Bytes;
 
 use super::staging::StagingBranch;
@@ -31,8 +29,7 @@ impl Context {
             return Ok(());
         }
         let has_room = |hot: &[HotPath]| hot.len() < HOT_PATHS && hot.iter().all(|hot| hot.path != path);
-        // Earlier releases refuse a branch that has a shared path.
-        if !has_room(&branch.record.hot_paths) || !self.has_newest_format.load(Ordering::Relaxed) {
+        if !has_room(&branch.record.hot_paths) || !self.data_format().allows(Capability::SharedPaths) {
             return Ok(());
         }
         let share = |hot: &mut Vec<HotPath>| {

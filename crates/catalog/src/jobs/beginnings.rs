@@ -1,6 +1,4 @@
-//! What begins once no earlier release can use the store.
-
-use std::sync::atomic::Ordering;
+//! The rows that are written once, when the store's data format comes to allow shared work or the reflog.
 
 use braid_boxed::boxed;
 use braid_kv::ScanOptions;
@@ -16,10 +14,9 @@ use crate::transaction::attempt::{finish, repeatable, retry};
 
 impl Context {
     /// Divides the leases of shared tasks by repository, and lets request results expire by generation. Call it only for a
-    /// store with data format 4 or later. It is idempotent, and cannot be undone.
+    /// store that allows `Capability::SharedWork`. It is idempotent, and cannot be undone.
     #[boxed]
-    pub async fn use_newest_format(&self) -> Result<()> {
-        self.has_newest_format.store(true, Ordering::Relaxed);
+    pub async fn begin_shared_work(&self) -> Result<()> {
         retry(self, || async {
             let (mut txn, divided) = (self.begin().await?, LeaseRecord::DIVIDED.encode());
             for task in Task::SHARED {
@@ -37,13 +34,7 @@ impl Context {
         .await
     }
 
-    /// Turns on layers of several moves, the queues of the clean-up, prefix packs and imports from inventories.
-    /// Call it only for a store with data format 5 or later.
-    pub fn use_format_5(&self) {
-        self.has_format_5.store(true, Ordering::Relaxed);
-    }
-
-    /// Notes that every move of a ref is in the reflog from now on. Call it only for a store with data format 5 or later. It is
+    /// Notes that every move of a ref is in the reflog from now on. Call it only for a store that allows `Capability::Reflog`. It is
     /// idempotent, and cannot be undone.
     #[boxed]
     pub async fn begin_reflog(&self) -> Result<()> {
