@@ -37,6 +37,8 @@ rm proto/braid/v1/audit.proto
 expect fails proto 'breaks clients of c70d8e5'
 rm proto/braid/v1/rows.proto
 expect fails proto 'breaks clients of 1cae583'
+rm proto/braid/v1/erasure.proto
+expect fails proto 'breaks clients of d054394'
 echo 'message Added {}' >>proto/braid/v1/server.proto
 expect passes proto 'lint: proto'
 echo 0123456789012345678901234567890123456789 >>tests/compatibility/releases.txt
