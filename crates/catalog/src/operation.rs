@@ -5,6 +5,7 @@ pub(crate) mod heads;
 mod held_files;
 pub(crate) mod history;
 pub(crate) mod layers;
+pub(crate) mod merge;
 pub(crate) mod parts;
 pub(crate) mod read;
 pub(crate) mod refs;

@@ -1,24 +1,15 @@
 //! Ref updates: commits, merges, resets and tags, all through one queue.
 
-mod changed_paths;
-mod changed_ranges;
 pub(crate) mod commit;
 pub(crate) mod commit_job;
 pub(crate) mod commit_paths;
 pub(crate) mod commit_set;
 pub(crate) mod commit_tree;
-mod conflict_pages;
-pub(crate) mod conflicts;
-mod decisions;
-mod diff_pair;
-mod erased_data;
+mod conflicts;
 pub(crate) mod hard_reset;
 pub(crate) mod head_update;
-pub(crate) mod hidden_directories;
-pub(crate) mod left_behind;
 mod limits;
 pub(crate) mod merge;
-pub(crate) mod moves;
 mod own_layers;
 pub(crate) mod pick;
 pub(crate) mod plan;
@@ -27,9 +18,6 @@ pub(crate) mod publish;
 pub(crate) mod queue;
 mod relocations;
 pub(crate) mod rollback;
-pub(crate) mod tables;
 pub(crate) mod tags;
-mod take_paths;
-mod taken_back;
 pub(crate) mod tree_files;
 pub(crate) mod unwritable;

@@ -13,12 +13,12 @@ use futures::try_join;
 use super::commit_paths::{refuse_unknown_paths, refuse_unwritable_paths};
 use super::head_update::HeadUpdate;
 use super::plan::{Plan, ReaderView, StepContext};
-use super::take_paths::Addresses;
 use crate::model::commit_text::CommitText;
 use crate::model::path_set::PathSet;
 use crate::model::protection::DirectChange;
 use crate::model::writers::note_writers;
 use crate::operation::layers::flatten::whole;
+use crate::operation::merge::take_paths::Addresses;
 use crate::ports::checker::ChangeKind;
 use crate::record::ref_change::{CommittedPaths, UnwritablePaths};
 use crate::record::stager::Stager;
@@ -98,12 +98,30 @@ impl CommitRequest {
             refuse_unwritable_paths(step, name, named)?;
             let ranges = plan.ranges(repository).await?;
             refuse_unknown_paths(name, named, &ranges, [asked, branch.base], &step.visible(name)).await?;
-            asked =
-                plan.take_paths(repository, branch.base, asked, &selection.paths, Addresses::Taken).await?;
+            asked = plan
+                .context
+                .take_paths(
+                    repository,
+                    &plan.ranges(repository).await?,
+                    branch.base,
+                    asked,
+                    &selection.paths,
+                    Addresses::Taken,
+                )
+                .await?;
         }
         selection.unwritable = plan.unwritable_paths(step, name, [branch.base, asked]).await?;
-        let tree =
-            plan.take_paths(repository, asked, branch.base, &selection.left(), Addresses::Taken).await?;
+        let tree = plan
+            .context
+            .take_paths(
+                repository,
+                &plan.ranges(repository).await?,
+                asked,
+                branch.base,
+                &selection.left(),
+                Addresses::Taken,
+            )
+            .await?;
         let is_whole = tree == folded.tree;
         if !self.allow_empty && !is_whole && !plan.differs(repository, branch.base, tree).await? {
             return Err(selection.nothing_to_commit(name, false));

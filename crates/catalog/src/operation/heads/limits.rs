@@ -1,13 +1,10 @@
 //! Holding a step to the state that its caller expects, and to the paths that it may change and see.
 
-use std::sync::Arc;
-
 use braid_policy::PathFilter;
-use braid_tree::{Conflicts, Diff, RangeStore, TreeId};
+use braid_tree::{Diff, TreeId};
 use braid_types::{BranchName, Code, Error, Reason, Result};
 
 use super::head_update::HeadUpdate;
-use super::merge::Sides;
 use super::plan::{Plan, StepContext};
 use crate::guards::refs::{RefGuard, is_safe_source};
 use crate::model::expected::{ChangeDigest, Expected, check_unmoved};
@@ -97,31 +94,6 @@ impl Plan<'_> {
         let diff = Diff::new(self.ranges(step.repository).await?, self.context.pool(), before, tree);
         Box::pin(changes.check_diff(diff)).await?
     }
-
-    /// Refuses a choice of sides for paths that the caller may not change. If the destination wins, its tree stays as it is, but
-    /// the source's change is dropped and counts as merged. That goes for all of the `kept` tables' directories too.
-    pub(crate) async fn check_choices(
-        &self,
-        step: StepContext<'_>,
-        name: &BranchName,
-        ranges: &Arc<dyn RangeStore>,
-        Sides { base, destination, source, .. }: Sides,
-        kept: Vec<&str>,
-    ) -> Result<()> {
-        let limits = || ChangeCheck::new(step.guard, &step.repository.name, name);
-        let Some(mut changes) = limits() else { return Ok(()) };
-        let pool = &self.context.merge_pool;
-        let mut conflicts = Conflicts::new(ranges.clone(), pool, base, destination, source);
-        while let Some(conflict) = Box::pin(conflicts.next()).await? {
-            changes.check(&conflict.key, conflict.source.is_none())?;
-        }
-        for directory in kept {
-            let Some(changes) = limits() else { break };
-            let dropped = Diff::new(ranges.clone(), pool, base, source).under(directory.as_bytes());
-            Box::pin(changes.check_diff(dropped)).await??;
-        }
-        Ok(())
-    }
 }
 
 impl StepContext<'_> {
@@ -129,13 +101,4 @@ impl StepContext<'_> {
     pub(crate) fn visible(&self, branch: &BranchName) -> PathFilter {
         self.guard.map_or(PathFilter::ALL, |guard| guard.limits(&self.repository.name, branch).visible)
     }
-}
-
-/// Returns the error for conflicts that cannot be named.
-pub(crate) fn hidden_conflict(branch: &BranchName) -> Error {
-    Error::new(
-        Code::MergeConflict,
-        "",
-        format!("paths conflict on branch '{branch}' that the user may not list"),
-    )
 }

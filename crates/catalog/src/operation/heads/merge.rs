@@ -1,27 +1,16 @@
 //! Merging a commit into a branch.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_packs::{Link, LinkKind};
-use braid_tree::{
-    Change, Conflicts, MergeResult, RangeStore, Side, Strategy, TreeFormat, TreeId, address_changes,
-};
+use braid_tree::{Strategy, TreeId};
 use braid_types::{
     BranchName, Code, CommitId, Error, IdentityHasher, RefExpression, RepositoryName, Result, upload_branch,
 };
-use futures::{StreamExt, stream};
 
-use super::conflicts::ConflictSummary;
-use super::decisions::Merger;
 use super::head_update::HeadUpdate;
-use super::hidden_directories::note_hidden_directories;
-use super::left_behind::note_left_behind;
-use super::limits::hidden_conflict;
-use super::pick::Direction;
 use super::plan::{Plan, ReaderView, StepContext};
-use super::take_paths::Addresses;
 use crate::context::Context;
 use crate::graph::Commits;
 use crate::guards::gc::refuse_expired;
@@ -30,6 +19,8 @@ use crate::model::commit_text::{CommitText, LINKS_KEY, STRATEGY_KEY};
 use crate::model::table::{asks_to_combine, check_table_options};
 use crate::model::writers::note_writers;
 use crate::operation::history::merge_base::{BaseBuilder, MergeBase, no_base};
+use crate::operation::merge::Merger;
+use crate::operation::merge::sides::{Landing, Rules, Sides};
 use crate::ports::checker::ChangeKind;
 use crate::record::RepositoryRecord;
 use crate::transaction::load::load_writable;
@@ -56,27 +47,6 @@ pub struct MergeRequest {
     pub squash: bool,
     /// Merge even if the source has nothing that the destination lacks.
     pub allow_empty: bool,
-}
-
-/// Three trees of a merge.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct Sides {
-    pub(crate) base: TreeId,
-    pub(crate) destination: TreeId,
-    pub(crate) source: TreeId,
-    /// Their commits, in that order.
-    pub(crate) commits: [Option<CommitId>; 3],
-    /// Set if the base and the source are a commit and its parent.
-    pub(crate) pick: Option<Direction>,
-}
-
-/// How a merge resolves conflicts.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct Rules<'a> {
-    pub(crate) strategy: Strategy,
-    pub(crate) choices: &'a Choices,
-    /// Whether changes that both sides made to a table are combined; `None` leaves that to the repository.
-    pub(crate) combines: Option<bool>,
 }
 
 impl Context {
@@ -158,8 +128,9 @@ impl HeadUpdate for MergeRequest {
             pick: None,
         };
         let mut text = self.commit_text();
-        let over = (&merger, &base);
-        let tree = plan.merge_over(over, step, &self.destination, sides, self.rules()?, &mut text).await?;
+        let landing = Landing { branch: &self.destination, guard: step.guard };
+        let tree = merger.merge(sides, &base, self.rules()?, landing, &mut text).await?;
+        plan.await_uploads_of(&merger).await;
         let mut parents = vec![(branch.head, head.generation)];
         if !self.squash {
             parents.push((source, merged.generation));
@@ -222,114 +193,16 @@ impl Plan<'_> {
         text: &mut CommitText,
     ) -> Result<TreeId> {
         let merger = self.merger(step.repository).await?;
-        self.merge_over((&merger, &MergeBase::default()), step, branch, sides, rules, text).await
+        let landing = Landing { branch, guard: step.guard };
+        let tree = merger.merge(sides, &MergeBase::default(), rules, landing, text).await?;
+        self.await_uploads_of(&merger).await;
+        Ok(tree)
     }
 
-    async fn with_changes(
-        &self,
-        ranges: &Arc<dyn RangeStore>,
-        format: &TreeFormat,
-        tree: TreeId,
-        changes: Vec<Change>,
-    ) -> Result<TreeId> {
-        if changes.is_empty() {
-            return Ok(tree);
-        }
-        let changes = stream::iter(changes).map(Ok).boxed();
-        Ok(Box::pin(braid_tree::fold(ranges, &self.context.merge_pool, format, tree, changes)).await?.tree)
-    }
-
-    /// Merges trees, or fails with the conflicting paths. The tables that get changes of both sides are noted in `text`.
-    async fn merge_over(
-        &self,
-        (merger, base): (&Merger<'_>, &MergeBase),
-        step: StepContext<'_>,
-        branch: &BranchName,
-        sides: Sides,
-        rules @ Rules { strategy, choices, .. }: Rules<'_>,
-        text: &mut CommitText,
-    ) -> Result<TreeId> {
-        let context = self.context;
-        let format = context.tree_format(step.repository)?;
-        let (decisions, sides) = merger.prepare(sides, base, rules).await?;
-        let tables = &decisions.tables;
-        let ranges = merger.bases.scratch.reader();
-        let visible = step.visible(branch);
-        tables.check(branch).map_err(|error| match error.subject() {
-            table
-                if table == "/"
-                    || if table.ends_with('/') {
-                        visible.shows_directory(table)
-                    } else {
-                        visible.contains(table)
-                    } =>
-            {
-                tables.outcomes.explain(&error, |named| named == table)
-            }
-            _ => hidden_conflict(branch),
-        })?;
-        let chooses = strategy != Strategy::Refuse || !choices.is_empty();
-        let choices = &tables.outcomes.choices(choices)?;
-        let merge = braid_tree::Merge {
-            base: sides.base,
-            dest: sides.destination,
-            source: sides.source,
-            strategy,
-            choices: choices.of_keys(),
-        };
-        let in_parts = match merger.bases.scratch.is_unused() {
-            true => context.merge_in_parts(&ranges, step.repository, &merge, choices).await?,
-            false => None,
-        };
-        let merged = match in_parts {
-            Some(merged) => merged,
-            None => braid_tree::merge(&ranges, &self.context.merge_pool, &format, &merge).await?,
-        };
-        match merged {
-            MergeResult::Merged(folded) => {
-                if chooses && step.guard.is_some() {
-                    Box::pin(self.check_choices(
-                        step,
-                        branch,
-                        &ranges,
-                        sides,
-                        tables.tables_from(Side::Dest),
-                    ))
-                    .await?;
-                }
-                let mut tree = folded.tree;
-                for (side, from) in [(Side::Dest, sides.destination), (Side::Source, sides.source)] {
-                    let paths = tables.taken_from(side);
-                    tree = self.take_paths(step.repository, tree, from, &paths, Addresses::Merged).await?;
-                }
-                tree = self.with_changes(&ranges, &format, tree, tables.outcomes.changes()).await?;
-                let readable = address_changes(&ranges, tree, &decisions.reuploads.readable).await?;
-                tree = self.with_changes(&ranges, &format, tree, readable).await?;
-                tables.outcomes.note(text);
-                note_left_behind(sides, &decisions.moves.left_behind, text);
-                note_hidden_directories(&ranges, [sides.destination, tree], &tables.clashes, text).await?;
-                // Its files count as its memory until they are uploaded.
-                if merger.bases.memory.is_large() {
-                    self.uploads.idle().await;
-                }
-                Ok(tree)
-            }
-            MergeResult::Conflicts(conflicts) => {
-                let all =
-                    Conflicts::new(ranges, &context.merge_pool, sides.base, sides.destination, sides.source);
-                let summary = ConflictSummary::new(conflicts, all, choices, &visible).await?;
-                let paths = &summary.paths;
-                if paths.is_empty() {
-                    return Err(hidden_conflict(branch));
-                }
-                let is_named = |table: &str| {
-                    paths.iter().any(|path| {
-                        path == table || table == "/" || table.ends_with('/') && path.starts_with(table)
-                    })
-                };
-                let error = decisions.explain(&summary.error(branch), paths, &base.disputed, &visible);
-                Err(tables.outcomes.explain(&error, is_named))
-            }
+    /// The files of a large merge count as its memory until they are uploaded.
+    async fn await_uploads_of(&self, merger: &Merger<'_>) {
+        if merger.bases.memory.is_large() {
+            self.uploads.idle().await;
         }
     }
 }

@@ -10,7 +10,7 @@ use braid_types::{
 };
 
 use super::head_update::HeadUpdate;
-use super::merge::{Rules, Sides, strategy_name};
+use super::merge::strategy_name;
 use super::plan::{Plan, ReaderView, StepContext};
 use crate::context::Context;
 use crate::graph::Commits;
@@ -19,6 +19,7 @@ use crate::model::choices::Choices;
 use crate::model::commit_text::{CommitText, ORIGIN_KEY};
 use crate::model::table::{asks_to_combine, check_table_options};
 use crate::model::writers::note_writers;
+use crate::operation::merge::sides::{Direction, Rules, Sides};
 use crate::ports::checker::ChangeKind;
 use crate::record::RepositoryRecord;
 use crate::transaction::resolve::resolve;
@@ -44,13 +45,6 @@ pub struct PickRequest {
     pub choices: Choices,
     /// Commit even if nothing changes.
     pub allow_empty: bool,
-}
-
-/// Whether a commit's change is reverted or applied.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Direction {
-    Revert,
-    CherryPick,
 }
 
 /// A revert or a cherry-pick.

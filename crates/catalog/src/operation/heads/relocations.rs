@@ -13,12 +13,12 @@ use braid_tree::{Change, Diff, Difference, Record, TreeError, TreeId, open_tree}
 use braid_types::{BranchName, Result, inline};
 use futures::{StreamExt, stream};
 
-use super::changed_ranges::ChangedRanges;
-use super::erased_data::ErasedRecords;
-use super::merge::Sides;
 use super::plan::Plan;
 use crate::guards::gc::Admission;
 use crate::operation::layers::fold::FoldedLayers;
+use crate::operation::merge::disputes::erased_data::ErasedRecords;
+use crate::operation::merge::scan::changed_ranges::ChangedRanges;
+use crate::operation::merge::sides::Sides;
 use crate::record::{self, BranchRecord, RepositoryRecord};
 use crate::transaction::attempt::finish;
 use crate::transaction::branch_state::take_folded;

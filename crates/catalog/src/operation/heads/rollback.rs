@@ -10,12 +10,13 @@ use braid_tree::{Strategy, TreeId};
 use braid_types::{BranchName, Code, CommitId, Error, IdentityHasher, RefExpression, RepositoryName, Result};
 
 use super::head_update::HeadUpdate;
-use super::merge::{Rules, Sides, strategy_name};
-use super::pick::Direction;
+use super::merge::strategy_name;
 use super::plan::{Plan, ReaderView, StepContext};
 use crate::graph::Commits;
 use crate::model::choices::Choices;
 use crate::model::commit_text::CommitText;
+use crate::operation::merge::sides::Direction;
+use crate::operation::merge::sides::{Rules, Sides};
 use crate::ports::checker::ChangeKind;
 use crate::record::BranchRecord;
 use crate::transaction::resolve::resolve;

@@ -13,7 +13,7 @@ use futures::try_join;
 
 use crate::model::table::DELTA_LOG;
 use crate::model::unit::{Log, UNIT_FORMATS, UnitFormat, UnitPatterns, directories_around};
-use crate::operation::heads::changed_ranges::{ChangedRanges, Span, end_of, joined, meets};
+use crate::operation::merge::scan::changed_ranges::{ChangedRanges, Span, end_of, joined, meets};
 use crate::ports::table_merge::{MergedTree, TableMerge};
 
 /// Number of candidates whose logs are sought together, which bounds memory.
@@ -22,10 +22,10 @@ const BATCH_CANDIDATES: usize = 4096;
 const SIDES: [MergedTree; 2] = [MergedTree::Destination, MergedTree::Source];
 
 /// A directory that is taken whole.
-pub(super) struct Unit {
-    pub(super) directory: String,
+pub(crate) struct Unit {
+    pub(crate) directory: String,
     /// `None` if only the repository names it.
-    pub(super) format: Option<&'static UnitFormat>,
+    pub(crate) format: Option<&'static UnitFormat>,
 }
 
 /// The search for units, which is given the source's changes where the destination has some too.
@@ -75,7 +75,7 @@ impl UnitSearch {
     }
 
     /// Takes a path that the source has changed.
-    pub(super) fn add_change(&mut self, merge: &TableMerge<'_>, path: &Bytes) -> Result<()> {
+    pub(crate) fn add_change(&mut self, merge: &TableMerge<'_>, path: &Bytes) -> Result<()> {
         let known = self.candidates.len();
         self.add(path);
         merge.site.keep(self.candidates.len() - known, self.last.as_ref().map_or(0, Bytes::len))
@@ -125,7 +125,7 @@ impl UnitSearch {
 #[boxed]
 impl UnitSearch {
     /// Reads the source's changes, for a caller that has no other use for them.
-    pub(super) async fn scan(&mut self, merge: &TableMerge<'_>) -> Result<()> {
+    pub(crate) async fn scan(&mut self, merge: &TableMerge<'_>) -> Result<()> {
         for (first, last) in std::mem::take(&mut self.contested) {
             let mut diff = merge.diff(MergedTree::Source).between(first, Some(key_after(&last)));
             while let Some(change) = diff.next().await? {
@@ -136,7 +136,7 @@ impl UnitSearch {
     }
 
     /// Returns the candidates that are units. One comes before those inside it.
-    pub(super) async fn finish(&self, merge: &TableMerge<'_>) -> Result<Vec<Unit>> {
+    pub(crate) async fn finish(&self, merge: &TableMerge<'_>) -> Result<Vec<Unit>> {
         if self.candidates.is_empty() {
             return Ok(Vec::new());
         }

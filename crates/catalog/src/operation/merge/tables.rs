@@ -3,38 +3,29 @@
 //! The [`TableStore`] merges each Delta table and each table of the Iceberg catalog that the source changed, so that the
 //! destination's table only moves forward. What it refuses is a conflict, which a choice of sides resolves for the whole table.
 //!
-//! Merged path by path, a table of another format would get a state that neither side had. So it is a [unit](crate::model::unit):
-//! changes on both sides conflict, and a choice of sides takes it whole, with any tables inside it.
-//!
 //! A directory's *disputed* paths decide which side that is: its conflicts or, if it has none, the files in which the two logs differ,
 //! or else all that differ. The choices and the strategy must name one side for all of them.
 
 mod discovery;
-mod disputes;
+pub(super) mod disputes;
 mod outcomes;
-mod site;
-mod unit_changes;
-mod unit_search;
 
 use std::collections::BTreeSet;
 
 use braid_boxed::boxed;
 use braid_packs::PathSpan;
-use braid_tree::{Conflict, Fetches, Side, Strategy};
+use braid_tree::{Conflict, Side, Strategy};
 use braid_types::{BranchName, Code, Entry, Error, Result};
 use bytes::Bytes;
 use futures::future::try_join_all;
 
 use self::discovery::{Found, changed_on_both_sides};
 use self::outcomes::Outcomes;
-pub(crate) use self::site::MergeSite;
-use self::unit_changes::Dispute;
-use self::unit_search::Unit;
-pub(super) use self::unit_search::UnitSearch;
-use super::changed_paths::span_of;
-use super::changed_ranges::{ChangedRanges, end_of};
-use super::merge::{Rules, Sides};
-use super::moves::MoveSearch;
+use super::disputes::changed_paths::span_of;
+use super::scan::Searches;
+use super::scan::changed_ranges::{ChangedRanges, end_of};
+use super::sides::{MergeSite, Rules, Sides};
+use super::units::{Dispute, Unit};
 use crate::model::path_set::PathSet;
 use crate::model::table::{Table, asks_to_combine, literal_pattern};
 use crate::ports::storage::Folder;
@@ -80,14 +71,6 @@ enum Cause {
     UnfitSource,
     /// It is a unit, with the name of its format unless only the repository names it.
     Unit(Option<&'static str>),
-}
-
-/// The searches that share one pass over the source's changes.
-pub(super) struct Searches {
-    pub(super) moves: MoveSearch,
-    pub(super) units: UnitSearch,
-    /// The ranges that they and the merge read.
-    pub(super) fetches: Fetches,
 }
 
 /// How merging a table went before any side was chosen.
@@ -136,7 +119,7 @@ impl TableDecisions {
             searches.moves.scan().await?;
             searches.units.scan(&merge).await?;
         }
-        let chooses = rules.strategy != Strategy::Refuse || !rules.choices.is_empty();
+        let chooses = rules.chooses();
         if (chooses || store.is_none() || !others.is_empty()) && changed.may_share_a_log() {
             let mut tables = changed_on_both_sides(&merge).await?;
             tables.retain(|table| !merged.contains(&table.directory));
@@ -150,35 +133,8 @@ impl TableDecisions {
         Ok(Self { delta: merged, ..decider.decisions })
     }
 
-    /// Decides about the units. The base of `sides` has all disputes, so that a disputed path counts as a change of both sides.
-    #[boxed]
-    pub(super) async fn decide_units(
-        &mut self,
-        site: MergeSite<'_>,
-        sides: Sides,
-        rules: Rules<'_>,
-        search: &UnitSearch,
-    ) -> Result<()> {
-        let parents = sides.commits.map(FirstParents::new);
-        let merge = site.merge(sides, rules, &parents);
-        let mut outer = None::<String>;
-        for unit in search.finish(&merge).await? {
-            let is_nested = outer.as_ref().is_some_and(|outer| unit.directory.starts_with(outer));
-            if is_nested || self.side_around(&unit.directory).is_some() {
-                continue;
-            }
-            if let Some(dispute) = Dispute::about(&merge, &unit, rules).await? {
-                if dispute.side.is_none() {
-                    site.memory.keep(1, dispute.paths.iter().map(Conflict::memory_bytes).sum())?;
-                }
-                self.decide_unit(&unit, dispute);
-            }
-            outer = Some(unit.directory);
-        }
-        Ok(())
-    }
-
-    fn decide_unit(&mut self, Unit { directory, format }: &Unit, dispute: Dispute) {
+    /// Takes a unit from the side of its dispute, or refuses it. That overrules all that was decided inside it.
+    pub(super) fn decide_unit(&mut self, Unit { directory, format }: &Unit, dispute: Dispute) {
         self.outcomes.forget(directory);
         self.taken.retain(|(table, _)| !table.starts_with(directory));
         self.refused.retain(|refusal| !refusal.table.starts_with(directory));
@@ -267,7 +223,7 @@ impl TableDecisions {
     }
 
     /// Returns the side that was chosen for a directory around this one.
-    fn side_around(&self, directory: &str) -> Option<Side> {
+    pub(super) fn side_around(&self, directory: &str) -> Option<Side> {
         let is_around =
             |table: &str| (table.is_empty() || table.ends_with('/')) && directory.starts_with(table);
         self.taken.iter().find(|(table, _)| is_around(table)).map(|(_, side)| *side)
@@ -459,14 +415,4 @@ fn outermost(mut tables: Vec<Table>) -> Vec<Table> {
     tables.sort_by(|left, right| left.directory.cmp(&right.directory));
     tables.dedup_by(|inner, outer| inner.directory.starts_with(&outer.directory));
     tables
-}
-
-impl Rules<'_> {
-    fn side_of(&self, path: &[u8]) -> Option<Side> {
-        self.choices.side(&String::from_utf8_lossy(path)).or(match self.strategy {
-            Strategy::Refuse => None,
-            Strategy::SourceWins => Some(Side::Source),
-            Strategy::DestWins => Some(Side::Dest),
-        })
-    }
 }

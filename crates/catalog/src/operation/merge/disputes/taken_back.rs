@@ -13,24 +13,25 @@ use braid_types::{CommitId, Result};
 use bytes::Bytes;
 
 use super::changed_paths::{Among, span_of};
-use super::tables::{MergeSite, TableDecisions};
 use crate::graph::{SharedPick, Squashes};
 use crate::operation::history::merge_base::MergeBase;
+use crate::operation::merge::sides::MergeSite;
+use crate::operation::merge::tables::TableDecisions;
 use crate::ports::table_merge::MergedRepository;
 
 /// The commit through which both sides have a change.
 #[derive(Debug, Clone, Copy)]
-pub(super) enum Carrier {
+pub(crate) enum Carrier {
     Pick(CommitId),
     Squash(CommitId),
 }
 
 /// What was taken back.
 #[derive(Debug, Default)]
-pub(super) struct TakenBack {
-    pub(super) paths: BTreeMap<Bytes, Carrier>,
+pub(crate) struct TakenBack {
+    pub(crate) paths: BTreeMap<Bytes, Carrier>,
     /// An expired commit without whose changes the search is incomplete.
-    pub(super) unknown: Option<CommitId>,
+    pub(crate) unknown: Option<CommitId>,
 }
 
 struct Finder<'a> {
@@ -44,7 +45,7 @@ struct Finder<'a> {
 impl TakenBack {
     /// `trees` are the base, the destination and the source.
     #[boxed]
-    pub(super) async fn find(
+    pub(crate) async fn find(
         site: MergeSite<'_>,
         base: &MergeBase,
         trees: [TreeId; 3],

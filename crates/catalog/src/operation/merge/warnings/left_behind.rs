@@ -1,6 +1,6 @@
 //! Files that a merge leaves in a directory which the other side moved.
 //!
-//! As for [hidden directories](super::hidden_directories), the commit names no path, because its readers may not be allowed to see it.
+//! As for [hidden directories](crate::operation::merge::warnings::hidden_directories), the commit names no path, because its readers may not be allowed to see it.
 //! It names the commits that were merged, from which the paths are found again.
 
 use std::sync::Arc;
@@ -8,18 +8,18 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use braid_types::{CommitId, RepositoryName, Result};
 
-use super::changed_ranges::ChangedRanges;
-use super::erased_data::ErasedRecords;
-use super::merge::Sides;
-use super::moves::{LeftBehind, MoveSearch};
 use crate::context::Context;
 use crate::model::commit_text::CommitText;
+use crate::operation::merge::disputes::erased_data::ErasedRecords;
+use crate::operation::merge::disputes::moves::{LeftBehind, MoveSearch};
+use crate::operation::merge::scan::changed_ranges::ChangedRanges;
+use crate::operation::merge::sides::Sides;
 
 /// The metadata key of a merge, a revert or a cherry-pick that leaves new files in a moved directory. Its value has the ids of the
 /// base and of the source.
 pub const LEFT_BEHIND_KEY: &str = ".braid.merge.left-behind";
 
-pub(super) fn note_left_behind(sides: Sides, files: &[LeftBehind], text: &mut CommitText) {
+pub(crate) fn note_left_behind(sides: Sides, files: &[LeftBehind], text: &mut CommitText) {
     text.metadata.remove(LEFT_BEHIND_KEY);
     if !files.is_empty() {
         let [base, _, source] = sides.commits.map(|id| id.map(|id| id.to_hex()).unwrap_or_default());

@@ -1,21 +1,56 @@
-//! The repository in which tables are merged.
+//! What is merged, by which rules, and in which repository.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_tree::RangeStore;
-use braid_types::{Commit, CommitId, Result};
+use braid_tree::{RangeStore, Side, Strategy, TreeId};
+use braid_types::{BranchName, Commit, CommitId, Result};
 
 use crate::context::Context;
 use crate::context::merge_memory::MergeMemory;
 use crate::guards::gc::load_expiry;
-use crate::operation::heads::merge::{Rules, Sides};
-use crate::operation::heads::pick::Direction;
+use crate::model::choices::Choices;
+use crate::model::restriction::ChangeGuard;
 use crate::ports::table_merge::{FirstParents, MergedRepository, TableMerge, UnwrittenFiles};
 use crate::record::RepositoryRecord;
 use crate::transaction::load::load_metadata;
 use crate::view::Reads;
+
+/// Three trees of a merge.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Sides {
+    pub(crate) base: TreeId,
+    pub(crate) destination: TreeId,
+    pub(crate) source: TreeId,
+    /// Their commits, in that order.
+    pub(crate) commits: [Option<CommitId>; 3],
+    /// Set if the base and the source are a commit and its parent.
+    pub(crate) pick: Option<Direction>,
+}
+
+/// How a merge resolves conflicts.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Rules<'a> {
+    pub(crate) strategy: Strategy,
+    pub(crate) choices: &'a Choices,
+    /// Whether changes that both sides made to a table are combined; `None` leaves that to the repository.
+    pub(crate) combines: Option<bool>,
+}
+
+/// Whether a commit's change is reverted or applied.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Direction {
+    Revert,
+    CherryPick,
+}
+
+/// The branch that a merge is for, and the limits of its caller there.
+#[derive(Clone, Copy)]
+pub(crate) struct Landing<'a> {
+    pub(crate) branch: &'a BranchName,
+    pub(crate) guard: Option<&'a dyn ChangeGuard>,
+}
 
 /// Where a merge takes place.
 #[derive(Clone, Copy)]
@@ -30,7 +65,22 @@ pub(crate) struct MergeSite<'a> {
     /// As [`TableMerge::shares_changes`].
     pub(crate) shares_changes: Option<bool>,
     pub(crate) unwritten: &'a UnwrittenFiles,
-    pub(crate) memory: &'a MergeMemory,
+    pub(crate) memory: &'a Arc<MergeMemory>,
+}
+
+impl Rules<'_> {
+    /// Returns whether they can resolve any conflict.
+    pub(super) fn chooses(&self) -> bool {
+        self.strategy != Strategy::Refuse || !self.choices.is_empty()
+    }
+
+    pub(super) fn side_of(&self, path: &[u8]) -> Option<Side> {
+        self.choices.side(&String::from_utf8_lossy(path)).or(match self.strategy {
+            Strategy::Refuse => None,
+            Strategy::SourceWins => Some(Side::Source),
+            Strategy::DestWins => Some(Side::Dest),
+        })
+    }
 }
 
 impl MergeSite<'_> {

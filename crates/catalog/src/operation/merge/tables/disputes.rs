@@ -10,9 +10,9 @@ use crate::model::table::Table;
 use crate::ports::table_merge::{MergedTree, TableMerge};
 
 /// Maximum number of paths that stand for a unit, or for a table in which no path conflicts and whose logs are equal.
-pub(super) const NAMED_PATHS: usize = 100;
+pub(crate) const NAMED_PATHS: usize = 100;
 
-pub(super) fn differ(left: Option<&Record>, right: Option<&Record>) -> bool {
+pub(crate) fn differ(left: Option<&Record>, right: Option<&Record>) -> bool {
     braid_tree::Difference::between(left.cloned(), right.cloned()).is_some()
 }
 
@@ -23,7 +23,7 @@ impl TableMerge<'_> {
 
     /// Returns whether one side added a version to a Delta log whose predecessor the other side replaced or
     /// deleted. That follows an earlier choice of sides, and is no conflict of paths.
-    pub(super) async fn breaks_sequence(&self, table: &Table) -> Result<bool> {
+    pub(crate) async fn breaks_sequence(&self, table: &Table) -> Result<bool> {
         let (mut added, mut replaced) = <([BTreeSet<u64>; 2], [BTreeSet<u64>; 2])>::default();
         for (side, tree) in [MergedTree::Destination, MergedTree::Source].into_iter().enumerate() {
             let mut diff = self.diff(tree).under(table.log.as_bytes());
@@ -38,7 +38,7 @@ impl TableMerge<'_> {
     }
 
     /// Returns the conflicts in a table's directory.
-    pub(super) async fn conflicts_in(&self, table: &Table) -> Result<Vec<Conflict>> {
+    pub(crate) async fn conflicts_in(&self, table: &Table) -> Result<Vec<Conflict>> {
         let (mut diff, mut found) =
             (self.diff(MergedTree::Source).under(table.directory.as_bytes()), Vec::new());
         while let Some(theirs) = diff.next().await? {
@@ -60,13 +60,13 @@ impl TableMerge<'_> {
     }
 
     /// Returns the files in which the two logs of a table differ or, if there are none, some other files of it that do.
-    pub(super) async fn table_differences(&self, table: &Table) -> Result<Vec<Conflict>> {
+    pub(crate) async fn table_differences(&self, table: &Table) -> Result<Vec<Conflict>> {
         let in_log = self.differences(&table.log, usize::MAX).await?;
         if in_log.is_empty() { self.differences(&table.directory, NAMED_PATHS).await } else { Ok(in_log) }
     }
 
     /// Returns up to `limit` paths with a prefix in which the destination and the source differ.
-    pub(super) async fn differences(&self, prefix: &str, limit: usize) -> Result<Vec<Conflict>> {
+    pub(crate) async fn differences(&self, prefix: &str, limit: usize) -> Result<Vec<Conflict>> {
         let [base, destination, source] = self.trees;
         let diff = Diff::new(Arc::clone(self.ranges), self.pool, destination, source);
         let (mut diff, mut found) = (diff.under(prefix.as_bytes()), Vec::new());

@@ -6,25 +6,25 @@ use braid_types::Result;
 use crate::context::merge_memory::MergeMemory;
 
 /// Two diffs, each at its next path.
-pub(super) struct DiffPair {
+pub(crate) struct DiffPair {
     diffs: [Diff; 2],
     paths: [Option<String>; 2],
 }
 
 impl DiffPair {
-    pub(super) async fn new(mut diffs: [Diff; 2]) -> Result<Self> {
+    pub(crate) async fn new(mut diffs: [Diff; 2]) -> Result<Self> {
         let paths = [next_from(&mut diffs[0], b"").await?, next_from(&mut diffs[1], b"").await?];
         Ok(Self { diffs, paths })
     }
 
     /// Returns the lower and the higher of the two paths, until one diff has ended.
-    pub(super) fn paths(&self) -> Option<[&str; 2]> {
+    pub(crate) fn paths(&self) -> Option<[&str; 2]> {
         let [Some(left), Some(right)] = &self.paths else { return None };
         Some([left.min(right), left.max(right)])
     }
 
     /// Moves the diff with the lower path to its next one that is not before `from`.
-    pub(super) async fn advance(&mut self, from: &[u8]) -> Result<()> {
+    pub(crate) async fn advance(&mut self, from: &[u8]) -> Result<()> {
         let behind = usize::from(self.paths[1] < self.paths[0]);
         self.paths[behind] = next_from(&mut self.diffs[behind], from).await?;
         Ok(())
@@ -32,7 +32,7 @@ impl DiffPair {
 }
 
 /// Returns the paths that both diffs have. The second is not read before the first path of the first.
-pub(super) async fn common_paths(mut diffs: [Diff; 2], memory: &MergeMemory) -> Result<Vec<String>> {
+pub(crate) async fn common_paths(mut diffs: [Diff; 2], memory: &MergeMemory) -> Result<Vec<String>> {
     let Some(first) = next_from(&mut diffs[0], b"").await? else { return Ok(Vec::new()) };
     diffs[1].seek(first.as_bytes());
     let paths = [Some(first), next_from(&mut diffs[1], b"").await?];
@@ -50,7 +50,7 @@ pub(super) async fn common_paths(mut diffs: [Diff; 2], memory: &MergeMemory) -> 
 }
 
 /// Returns the next path of a diff that is not before `from`.
-pub(super) async fn next_from(diff: &mut Diff, from: &[u8]) -> Result<Option<String>> {
+pub(crate) async fn next_from(diff: &mut Diff, from: &[u8]) -> Result<Option<String>> {
     let mut next = diff.next().await?;
     // A seek can drop what was read ahead, so it is made only if needed.
     if next.as_ref().is_some_and(|next| &next.key[..] < from) {

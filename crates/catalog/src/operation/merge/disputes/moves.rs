@@ -17,9 +17,11 @@ use braid_types::Result;
 use bytes::Bytes;
 
 use self::targets::Origin;
-use super::changed_ranges::{ChangedRanges, Span, directories_of, end_of, joined, meets};
 use super::erased_data::ErasedRecords;
 use crate::context::merge_memory::MergeMemory;
+use crate::operation::merge::scan::changed_ranges::{
+    ChangedRanges, Span, directories_of, end_of, joined, meets,
+};
 
 /// Number of paths that are looked for together, and of removed files that are. Both bound memory.
 const PROBED_PATHS: usize = 1 << 14;
@@ -89,7 +91,7 @@ fn other(side: Side) -> Side {
 
 impl MoveSearch {
     /// Begins a search that is to be given the source's changes, at least those where the destination has some too.
-    pub(super) fn new(
+    pub(crate) fn new(
         ranges: &Arc<dyn RangeStore>,
         pool: &Pool,
         trees: [TreeId; 3],
@@ -116,13 +118,13 @@ impl MoveSearch {
     }
 
     /// Returns the changes of the other side. They have relocations if one of those may have replaced erased data.
-    pub(super) fn changes(&self) -> Diff {
+    pub(crate) fn changes(&self) -> Diff {
         let diff = if self.erased.is_empty() { Diff::new } else { Diff::with_relocations };
         diff(Arc::clone(&self.ranges), &self.pool, self.trees[0], self.tree(other(self.mover)))
     }
 
     /// Takes the next of those [changes](Self::changes). They come in order.
-    pub(super) async fn add(&mut self, change: &Difference) -> Result<()> {
+    pub(crate) async fn add(&mut self, change: &Difference) -> Result<()> {
         if change.is_relocation() && !self.erased.is_restored(change.left.as_ref(), change.right.as_ref()) {
             return Ok(());
         }
@@ -165,7 +167,7 @@ impl MoveSearch {
 #[boxed]
 impl MoveSearch {
     /// Reads the other side's changes, for a caller that has no other use for them.
-    pub(super) async fn scan(&mut self) -> Result<()> {
+    pub(crate) async fn scan(&mut self) -> Result<()> {
         let side = other(self.mover);
         for (first, last) in joined(self.changed.of(side).concat()) {
             if meets(&self.spans, &first, &last) {
@@ -179,7 +181,7 @@ impl MoveSearch {
     }
 
     /// Ends the search for the destination's moves, and adds those of the source.
-    pub(super) async fn finish(&mut self) -> Result<Moves> {
+    pub(crate) async fn finish(&mut self) -> Result<Moves> {
         self.finish_side().await?;
         self.mover = Side::Source;
         self.spans = joined(self.changed.of(Side::Source).concat());

@@ -11,7 +11,7 @@ use braid_types::{Result, inline};
 use bytes::Bytes;
 
 use super::{LeftBehind, Move, MoveSearch, SOUGHT_DIRECTORIES, other};
-use crate::operation::heads::changed_ranges::{directories_of, end_of};
+use crate::operation::merge::scan::changed_ranges::{directories_of, end_of};
 
 /// Number of a directory's first files that are followed to find its new name.
 const SAMPLES: u64 = 16;

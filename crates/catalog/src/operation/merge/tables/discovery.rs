@@ -1,5 +1,5 @@
 //! Finding the tables that a merge changes, in as few ranges as possible. The same pass notes where a file may
-//! [hide a directory](crate::operation::heads::hidden_directories), and feeds the searches for moves and units.
+//! [hide a directory](crate::operation::merge::warnings::hidden_directories), and feeds the searches for moves and units.
 
 use std::collections::BTreeSet;
 
@@ -8,11 +8,11 @@ use braid_tree::{NameClashes, has_prefixes, key_after};
 use braid_types::Result;
 use bytes::Bytes;
 
-use super::Searches;
 use crate::model::table::{DELTA_LOG, Table, possible_logs};
 use crate::model::unit::directories_around;
-use crate::operation::heads::changed_ranges::{ChangedRanges, Span, end_of, joined, meets};
-use crate::operation::heads::diff_pair::DiffPair;
+use crate::operation::merge::scan::Searches;
+use crate::operation::merge::scan::changed_ranges::{ChangedRanges, Span, end_of, joined, meets};
+use crate::operation::merge::scan::diff_pair::DiffPair;
 use crate::ports::table_merge::{MergedTree, TableMerge};
 use crate::ports::table_store::TABLE_ENTRIES;
 

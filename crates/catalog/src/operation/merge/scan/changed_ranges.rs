@@ -11,8 +11,8 @@ pub(crate) type Span = (Bytes, Bytes);
 
 /// The ranges that only the base has, and those that only a side has.
 pub(crate) struct ChangedRanges {
-    pub(super) of_source: [Vec<Span>; 2],
-    pub(super) of_destination: [Vec<Span>; 2],
+    pub(crate) of_source: [Vec<Span>; 2],
+    pub(crate) of_destination: [Vec<Span>; 2],
     /// The descriptors of `of_source`.
     theirs: [Vec<RangeDescriptor>; 2],
     /// The descriptors of the ranges that only the destination has.
@@ -31,7 +31,7 @@ fn is_contested(range: &RangeDescriptor, changes: &[Vec<Span>; 2]) -> bool {
 }
 
 /// Sorts spans, and joins those that overlap.
-pub(super) fn joined(mut spans: Vec<Span>) -> Vec<Span> {
+pub(crate) fn joined(mut spans: Vec<Span>) -> Vec<Span> {
     spans.sort();
     spans.dedup_by(|next, last| {
         let overlaps = next.0 <= last.1;
@@ -44,17 +44,17 @@ pub(super) fn joined(mut spans: Vec<Span>) -> Vec<Span> {
 }
 
 /// Returns whether ordered spans have a key from `first` to `last`.
-pub(super) fn meets(spans: &[Span], first: &[u8], last: &[u8]) -> bool {
+pub(crate) fn meets(spans: &[Span], first: &[u8], last: &[u8]) -> bool {
     spans.get(spans.partition_point(|span| &span.1[..] < first)).is_some_and(|span| &span.0[..] <= last)
 }
 
-pub(super) fn end_of(directory: impl AsRef<[u8]>) -> Bytes {
+pub(crate) fn end_of(directory: impl AsRef<[u8]>) -> Bytes {
     prefix_end(directory.as_ref()).expect("it ends in a character")
 }
 
 impl ChangedRanges {
     /// The trees are the base, the destination and the source. Waits for the memory to merge them.
-    pub(super) async fn new(
+    pub(crate) async fn new(
         ranges: &dyn RangeStore,
         trees: [TreeId; 3],
         memory: &MergeMemory,
@@ -68,12 +68,12 @@ impl ChangedRanges {
         Ok(changed)
     }
 
-    pub(super) fn count(&self) -> usize {
+    pub(crate) fn count(&self) -> usize {
         self.of_source.iter().chain(&self.of_destination).map(Vec::len).sum()
     }
 
     /// Returns the size of the records that the merge may read, unless it follows moves.
-    pub(super) fn read_bytes(&self) -> u64 {
+    pub(crate) fn read_bytes(&self) -> u64 {
         let theirs = self.theirs.iter().flatten().zip(self.of_source.iter().flatten());
         let theirs = theirs
             .filter(|(range, span)| is_contested(range, &self.of_destination) || self.is_replaced(span));
@@ -82,17 +82,17 @@ impl ChangedRanges {
     }
 
     /// Returns the approximate size of the records that the diffs of both sides read.
-    pub(super) fn all_bytes(&self) -> u64 {
+    pub(crate) fn all_bytes(&self) -> u64 {
         record_bytes(&self.ours).saturating_mul(2).saturating_add(self.source_bytes())
     }
 
     /// Returns the size of the records in the ranges of `of_source`, in bytes.
-    pub(super) fn source_bytes(&self) -> u64 {
+    pub(crate) fn source_bytes(&self) -> u64 {
         record_bytes(self.theirs.iter().flatten())
     }
 
     /// Returns the ranges that only the base has, and those that only this side has.
-    pub(super) fn of(&self, side: Side) -> &[Vec<Span>; 2] {
+    pub(crate) fn of(&self, side: Side) -> &[Vec<Span>; 2] {
         match side {
             Side::Source => &self.of_source,
             Side::Dest => &self.of_destination,
@@ -100,13 +100,13 @@ impl ChangedRanges {
     }
 
     /// Returns whether both the base and the source have changed ranges in a span. Elsewhere the source only adds or removes paths.
-    pub(super) fn is_replaced(&self, (first, last): &Span) -> bool {
+    pub(crate) fn is_replaced(&self, (first, last): &Span) -> bool {
         self.of_source.iter().all(|spans| meets(spans, first, last))
     }
 
     /// Fetches the ranges that the passes of a merge read whole: those in which the source's changes are searched, and those
     /// where both sides have changes.
-    pub(super) fn fetch_ahead(&self, store: &dyn RangeStore, is_searched: impl Fn(&Span) -> bool) -> Fetches {
+    pub(crate) fn fetch_ahead(&self, store: &dyn RangeStore, is_searched: impl Fn(&Span) -> bool) -> Fetches {
         let mut wanted = Vec::new();
         for (range, span) in self.theirs.iter().flatten().zip(self.of_source.iter().flatten()) {
             if is_contested(range, &self.of_destination) {
@@ -127,6 +127,6 @@ impl ChangedRanges {
 }
 
 /// Returns the directories around a path, the outermost first.
-pub(super) fn directories_of(path: &Bytes) -> impl DoubleEndedIterator<Item = Bytes> {
+pub(crate) fn directories_of(path: &Bytes) -> impl DoubleEndedIterator<Item = Bytes> {
     (0..path.len()).filter(|slash| path[*slash] == b'/').map(|slash| path.slice(..=slash))
 }

@@ -20,7 +20,7 @@ pub const HIDES_DIRECTORIES_KEY: &str = ".braid.merge.hides-directories";
 const SEARCHED_CHANGES: usize = 1_000_000;
 
 /// Marks the commit that leads from one tree to the other, if it hides a directory of one of these names.
-pub(super) async fn note_hidden_directories(
+pub(crate) async fn note_hidden_directories(
     ranges: &Arc<dyn RangeStore>,
     trees: [TreeId; 2],
     names: &[Bytes],

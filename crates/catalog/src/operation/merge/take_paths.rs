@@ -13,7 +13,7 @@ use bytes::Bytes;
 use futures::stream::BoxStream;
 use futures::{StreamExt, TryStreamExt};
 
-use super::plan::Plan;
+use crate::context::Context;
 use crate::model::path_set::PathSet;
 use crate::record::RepositoryRecord;
 
@@ -31,11 +31,12 @@ pub(crate) enum Addresses {
     Merged,
 }
 
-impl Plan<'_> {
+impl Context {
     /// Returns the tree that has the records of `from` at `paths`, and those of `onto` elsewhere.
     pub(crate) async fn take_paths(
         &self,
         repository: &RepositoryRecord,
+        ranges: &Arc<dyn RangeStore>,
         onto: TreeId,
         from: TreeId,
         paths: &PathSet,
@@ -44,16 +45,15 @@ impl Plan<'_> {
         if onto == from || paths.intervals().is_empty() {
             return Ok(onto);
         }
-        let ranges = self.ranges(repository).await?;
         let [old, new] =
-            unshared_ranges(&*ranges, onto, from).await?.map(|unshared| within(&unshared, paths));
-        let format = self.context.tree_format(repository)?;
+            unshared_ranges(&**ranges, onto, from).await?.map(|unshared| within(&unshared, paths));
+        let format = self.tree_format(repository)?;
         if addresses == Addresses::Taken && old.len() + new.len() > MOST_READ * paths.intervals().len() {
             let parts: Vec<_> = paths.intervals().iter().map(|bounds| (bounds.clone(), from)).collect();
-            return Ok(splice(&ranges, self.context.pool(), &format, onto, &parts).await?.tree);
+            return Ok(splice(ranges, self.pool(), &format, onto, &parts).await?.tree);
         }
-        let changes = changes(records(&ranges, onto, old), records(&ranges, from, new), addresses);
-        Ok(Box::pin(braid_tree::fold(&ranges, self.context.pool(), &format, onto, changes)).await?.tree)
+        let changes = changes(records(ranges, onto, old), records(ranges, from, new), addresses);
+        Ok(Box::pin(braid_tree::fold(ranges, self.pool(), &format, onto, changes)).await?.tree)
     }
 }
 

@@ -12,37 +12,37 @@ use braid_types::Result;
 use braid_types::erasure::{DataRef, ErasedData};
 use bytes::Bytes;
 
-use super::changed_ranges::{ChangedRanges, Span, joined, meets};
-use super::tables::MergeSite;
 use crate::context::Context;
+use crate::operation::merge::scan::changed_ranges::{ChangedRanges, Span, joined, meets};
+use crate::operation::merge::sides::MergeSite;
 use crate::record::RepositoryRecord;
 
 /// Tells which records of one repository have erased data.
 #[derive(Debug, Clone, Default)]
-pub(super) struct ErasedRecords {
+pub(crate) struct ErasedRecords {
     erased: Arc<ErasedData>,
     namespace: Arc<str>,
 }
 
 impl ErasedRecords {
-    pub(super) fn of(context: &Context, repository: &RepositoryRecord) -> Self {
+    pub(crate) fn of(context: &Context, repository: &RepositoryRecord) -> Self {
         Self {
             erased: context.parts.storage.erased_data(),
             namespace: Arc::clone(&repository.storage_namespace),
         }
     }
 
-    pub(super) fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.erased.is_empty()
     }
 
     /// Returns whether readers notice a difference: it is one of content, or only one of its sides is erased.
-    pub(super) fn is_noticed(&self, found: &Difference) -> bool {
+    pub(crate) fn is_noticed(&self, found: &Difference) -> bool {
         !found.is_relocation() || self.contains(found.left.as_ref()) != self.contains(found.right.as_ref())
     }
 
     /// Returns whether `new` has readable data that equals the erased data of `old`.
-    pub(super) fn is_restored(&self, old: Option<&Record>, new: Option<&Record>) -> bool {
+    pub(crate) fn is_restored(&self, old: Option<&Record>, new: Option<&Record>) -> bool {
         self.contains(old) && !self.contains(new) && have_equal_data(old, new)
     }
 
@@ -65,18 +65,18 @@ fn have_equal_data(one: Option<&Record>, other: Option<&Record>) -> bool {
 
 /// The paths of a merge at which erased data meets readable data with equal content.
 #[derive(Debug, Default)]
-pub(super) struct Reuploads {
+pub(crate) struct Reuploads {
     erased: ErasedRecords,
     /// Here one side has stored erased data again, and the other has deleted or replaced it.
-    pub(super) disputed: BTreeSet<Bytes>,
+    pub(crate) disputed: BTreeSet<Bytes>,
     /// Here one side has erased data, and the other this readable value, whose address the merge keeps.
-    pub(super) readable: BTreeMap<Bytes, Value>,
+    pub(crate) readable: BTreeMap<Bytes, Value>,
 }
 
 #[boxed]
 impl Reuploads {
     /// `trees` are the base, the destination and the source. Nothing is read if nothing is erased.
-    pub(super) async fn find(
+    pub(crate) async fn find(
         site: MergeSite<'_>,
         trees: [TreeId; 3],
         changed: &ChangedRanges,

@@ -6,18 +6,18 @@ use braid_boxed::boxed;
 use braid_tree::{Conflict, Diff, Difference, Side};
 use braid_types::Result;
 
-use super::disputes::{NAMED_PATHS, differ};
-use super::unit_search::Unit;
-use crate::operation::heads::merge::Rules;
+use super::search::Unit;
+use crate::operation::merge::sides::Rules;
+use crate::operation::merge::tables::disputes::{NAMED_PATHS, differ};
 use crate::ports::table_merge::{MergedTree, TableMerge};
 
 /// The paths by which a choice of sides names a unit.
 #[derive(Default)]
-pub(super) struct Dispute {
+pub(crate) struct Dispute {
     /// The first of them.
-    pub(super) paths: Vec<Conflict>,
+    pub(crate) paths: Vec<Conflict>,
     /// The side that the choices and the strategy name for all of them.
-    pub(super) side: Option<Side>,
+    pub(crate) side: Option<Side>,
 }
 
 /// The changes of both sides to the files of a unit.
@@ -47,7 +47,7 @@ impl Dispute {
 
     /// Returns `None` if a merge by path gives the unit as one side has it, and loses no change of the other.
     #[boxed]
-    pub(super) async fn about(merge: &TableMerge<'_>, unit: &Unit, rules: Rules<'_>) -> Result<Option<Self>> {
+    pub(crate) async fn about(merge: &TableMerge<'_>, unit: &Unit, rules: Rules<'_>) -> Result<Option<Self>> {
         let mut diffs = [MergedTree::Destination, MergedTree::Source]
             .map(|side| merge.diff(side).under(unit.directory.as_bytes()));
         let mut ours = next_file(&mut diffs[0]).await?;

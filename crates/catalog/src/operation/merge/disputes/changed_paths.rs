@@ -13,15 +13,15 @@ use braid_types::{Code, CommitId, Result};
 use bytes::Bytes;
 use futures::TryStreamExt;
 
-use super::diff_pair::{common_paths, next_from};
-use super::tables::MergeSite;
 use crate::context::merge_memory::MergeMemory;
 use crate::guards::gc::is_collected;
 use crate::operation::history::witness_trees::WitnessTrees;
+use crate::operation::merge::scan::diff_pair::{common_paths, next_from};
+use crate::operation::merge::sides::MergeSite;
 
 /// The paths that are asked about.
 #[derive(Clone, Copy)]
-pub(super) enum Among<'a> {
+pub(crate) enum Among<'a> {
     /// Those in which two trees differ.
     Differences([TreeId; 2]),
     /// Those in ascending spans that do not overlap.
@@ -29,7 +29,7 @@ pub(super) enum Among<'a> {
 }
 
 /// Those of the paths asked about that a commit changed. `None` if that is unknown.
-pub(super) type ChangedPaths = Option<Vec<String>>;
+pub(crate) type ChangedPaths = Option<Vec<String>>;
 
 /// A commit with one parent.
 #[derive(Clone, Copy)]
@@ -39,7 +39,7 @@ struct Edit {
 }
 
 /// Returns the span of one path.
-pub(super) fn span_of(path: &[u8]) -> PathSpan {
+pub(crate) fn span_of(path: &[u8]) -> PathSpan {
     PathSpan { start: Bytes::copy_from_slice(path), end: Some(key_after(path)) }
 }
 
@@ -73,7 +73,7 @@ impl MergeSite<'_> {
 #[boxed]
 impl MergeSite<'_> {
     /// Returns the paths of each change. A change is given by commits that all made it, of which any one can tell.
-    pub(super) async fn changed_paths(
+    pub(crate) async fn changed_paths(
         &self,
         changes: &[Vec<CommitId>],
         among: Among<'_>,
