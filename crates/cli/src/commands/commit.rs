@@ -39,8 +39,8 @@ use crate::view::{ChangeView, CommitLine};
 Each path after `--` stands for a file or a directory; changes elsewhere stay uncommitted. On a branch, paths start at the top of the
 repository. In a working copy they start at FOLDER, or at the current folder.
 
-A commit of a branch takes what anyone has staged there. With --expect-changes it fails unless that is what you have seen: --dry-run
-prints the digest with the changes, and `braid diff BRANCH --digest` prints it alone.
+A commit of a branch takes what anyone has staged there, except changes that you may not make. With --expect-changes it fails unless that
+is what you have seen: --dry-run prints the digest with the changes, and `braid diff BRANCH --digest` prints it alone.
 
 A long commit of a branch shows its progress. Ctrl-C cancels it, and the changes stay uncommitted.
 
