@@ -1,6 +1,6 @@
 # People and CI run the same targets. They build in one cache (tools/cargo), and take suites and benchmarks from tests/suites.ini.
 
-.PHONY: help demo cluster release test test-quick lint docs verify verify-all fix clean fuzz soak bench FORCE
+.PHONY: help demo cluster release test test-long lint docs clippy rustdoc verify verify-all fix clean fuzz soak bench FORCE
 
 # Property tests draw the same cases in each run. Another seed gives others.
 export PROPTEST_RNG_SEED ?= 1
@@ -13,7 +13,7 @@ OTHER_WORKSPACES = fuzz tests/compatibility/tikv-interop
 
 help:
 	@awk -F ':.* ## ' '/^[a-z-]+:.* ## / { printf "make %-28s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
-	@tools/suites help | grep -vE '^make (lint|docs|verify) '
+	@tools/suites help | grep -vE '^make (lint|docs|clippy|rustdoc|test|test-long) '
 
 demo: ## the main workflow, end to end, on this checkout's files
 	@braid=$$(tools/binary braid) && "$$braid" demo
@@ -21,11 +21,11 @@ demo: ## the main workflow, end to end, on this checkout's files
 release: ## builds target/release/braid, the binary that ships
 	@tools/binary --release braid
 
-test: ## the Rust tests; CRATE=metadata takes one crate, FILTER=merge the tests with that in their name
-	tools/test $(if $(CRATE),--crate $(CRATE)) $(if $(FILTER),-- $(FILTER))
+test: ## the first tier of the Rust tests; CRATE=metadata takes one crate, FILTER=merge the tests of both tiers with that in their name
+	@tools/test $(if $(CRATE),--crate $(CRATE)) $(if $(FILTER),-- $(FILTER))
 
-test-quick: ## the tests of each crate, without those that cross crates
-	tools/test --lib --test cli --test gateway --test metadata --test data_cache
+test-long: ## the second tier of the Rust tests; it takes CRATE too
+	@tools/test --long $(if $(CRATE),--crate $(CRATE)) $(if $(FILTER),-- $(FILTER))
 
 lint: ## proto/ against the releases, licences, scripts and workflows; REQUIRE_TOOLS=1 fails where a tool is missing
 	@tests/repository/lint/run.sh
@@ -33,12 +33,16 @@ lint: ## proto/ against the releases, licences, scripts and workflows; REQUIRE_T
 docs: ## builds the manual into target/site, and checks its links
 	tests/repository/docs/site.sh
 
-verify: ## what a change must pass: formatting, clippy, the Rust tests and rustdoc
+clippy: ## the formatting of the Rust code, the lock files, and clippy
 	cargo fmt --all --check
 	set -e; for folder in $(OTHER_WORKSPACES); do cargo update --quiet --workspace --locked --manifest-path $$folder/Cargo.toml; done
-	@tools/timed clippy tools/cargo clippy --locked --workspace --all-targets -- -D warnings
-	@tools/timed rustdoc tools/check-docs
-	@tools/timed test $(MAKE) test CRATE= FILTER=
+	tools/cargo clippy --locked --workspace --all-targets -- -D warnings
+
+rustdoc: ## the documentation of the Rust code, for its warnings
+	tools/check-docs
+
+verify: ## what a change of the Rust code must pass: clippy, rustdoc and both tiers of the tests
+	@set -e; for step in clippy rustdoc test test-long; do tools/timed $$step $(MAKE) --no-print-directory $$step CRATE= FILTER=; done
 
 verify-all: ## the full run, which resumes after an interruption; CACHED=1 skips what has passed with the same inputs
 	@tools/suites all $(if $(filter-out 0,$(CACHED)),--cached) $(if $(MINUTES),--minutes $(MINUTES)) $(JOB:%=--job %)

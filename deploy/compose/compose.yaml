@@ -3,7 +3,7 @@
 name: braid
 
 x-braid: &braid
-  image: ${IMAGE:-localhost/braid:0.5.0}
+  image: ${IMAGE:-localhost/braid:0.6.0}
   network_mode: host
   restart: on-failure
   read_only: true

@@ -12,8 +12,9 @@ import shutil
 import signal
 import subprocess
 import sys
+import tempfile
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import IO
@@ -30,6 +31,10 @@ LOCK = CACHE / "lock"
 # Each has a folder for each suite, with an empty file for each fingerprint with which the suite has passed.
 PASSED = CACHE / "passed"
 PASSED_IN_FULL_RUN = CACHE / "passed-in-full-run"
+# This has the same form, for the suites that did not fit into the gate's time. CI keeps it with the passes.
+LEFT_OUT = PASSED / "_left-out"
+# This has a folder for each test program and tier. Each key with which it has passed has a file of its tests' times.
+PASSED_PROGRAMS = PASSED / "_programs"
 
 
 def checkout_files() -> list[str]:
@@ -145,17 +150,35 @@ def synchronized() -> Iterator[None]:
             _next_time()
 
 
-def cargo(arguments: Sequence[str]) -> int:
+def cargo(arguments: Sequence[str], output: IO[bytes] | None = None) -> int:
     """Runs Cargo in the copy, which must be `synchronized`, and returns its exit code."""
     environment = {**os.environ, "CARGO_TARGET_DIR": str(TARGET), "PWD": str(SOURCE)}
     try:
-        child = subprocess.Popen(["cargo", *arguments], cwd=SOURCE, env=environment)
+        return wait_for(["cargo", *arguments], SOURCE, environment, output)
     except FileNotFoundError:
         sys.exit("cargo is missing: install Rust 1.95 or newer")
-    # The lock must outlast Cargo. A terminal sends Ctrl-C to both processes.
-    signal.signal(signal.SIGINT, lambda *_: None)
-    signal.signal(signal.SIGTERM, lambda *_: child.terminate())
+
+
+def cargo_output(arguments: Sequence[str]) -> str:
+    """Like `cargo`, but returns what it prints. If it fails, this process ends too."""
+    with tempfile.TemporaryFile() as output:
+        if code := cargo(arguments, output):
+            sys.exit(code)
+        output.seek(0)
+        return output.read().decode()
+
+
+def wait_for(
+    command: Sequence[str], folder: Path, variables: Mapping[str, str], output: IO[bytes] | None = None
+) -> int:
+    """Runs a command that uses the cache, and returns its exit code, which is above 128 after a signal."""
+    child = subprocess.Popen(command, cwd=folder, env=variables, stdout=output)
+    # The lock must outlast the command. A terminal sends Ctrl-C to both processes.
+    on_interrupt = signal.signal(signal.SIGINT, lambda *_: None)
+    on_terminate = signal.signal(signal.SIGTERM, lambda *_: child.terminate())
     code = child.wait()
+    signal.signal(signal.SIGINT, on_interrupt)
+    signal.signal(signal.SIGTERM, on_terminate)
     return code if code >= 0 else 128 - code
 
 

@@ -21,42 +21,44 @@ TOOLS = [
     "javac --version",
     "sst_dump --version",
 ]
-# These make suites do less or more.
+# A variable counts for a suite whose script or files mention it.
+# These count for all, because crates and other programs read them.
 VARIABLES = [
     "SEEDS",
     "FIRST_SEED",
-    "MIB",
-    "LARGE_MIB",
-    "FILES",
     "CRATE",
     "FILTER",
+    "PROPTEST_CASES",
     "PROPTEST_RNG_SEED",
     "PYTEST_ADDOPTS",
     "REQUIRE_TOOLS",
     "BRAID_TEST_KV",
-    "PD",
-    "KV_OPTIONS",
     "NODE_OPTIONS",
-    "LAKEFS",
-    "LAKECTL",
-    "LAKEFS_SDKS",
-    "SPARK",
 ]
+# These say how a run was started, and not what it tests.
+IGNORED_VARIABLES = {"CACHED", "JOB", "MINUTES", "MAKEFLAGS", "MAKELEVEL", "MFLAGS", "OLDPWD", "PATH", "PWD", "SHLVL"}
+VARIABLE_NAME = re.compile(rb"[A-Z][A-Z0-9_]+")
 TEST_CODE = re.compile(r"/tests(/|\.rs$)")
 
 
 def fingerprint(suite: Suite) -> str:
-    """Returns a hash of the suite's script, files and Python packages, the crates that it exercises, and the tools."""
+    """Returns a hash of the suite's script, files, variables, Python packages and crates, and of the tools."""
     crates, folders = _crates(suite.crates.split())
     digest = hashlib.sha256(repr((suite.script(), _python(suite.python.split()), crates, _machine())).encode())
     for path in suite.files.split():
         if not (CHECKOUT / path).exists():
             raise SystemExit(f"tests/suites.ini names '{path}' for {suite.name}, which does not exist")
     files = tuple("" if path == "." else f"{path}/" for path in suite.files.split())
+    mentioned = set(VARIABLE_NAME.findall(suite.script().encode()))
     for name in checkout_files():
-        if f"{name}/".startswith(files) or (name.startswith(folders) and not TEST_CODE.search(name)):
-            digest.update(os.fsencode(name) + hashlib.sha256((CHECKOUT / name).read_bytes()).digest())
+        is_named = f"{name}/".startswith(files)
+        if is_named or (name.startswith(folders) and not TEST_CODE.search(name)):
+            content = (CHECKOUT / name).read_bytes()
+            digest.update(os.fsencode(name) + hashlib.sha256(content).digest())
             digest.update(bytes([os.access(CHECKOUT / name, os.X_OK)]))
+            mentioned.update(VARIABLE_NAME.findall(content) if is_named else [])
+    variables = {name.decode() for name in mentioned} - IGNORED_VARIABLES
+    digest.update(repr(sorted(item for item in os.environ.items() if item[0] in variables)).encode())
     return digest.hexdigest()
 
 

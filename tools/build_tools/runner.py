@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import os
 import shutil
 import signal
@@ -13,21 +14,23 @@ from contextlib import suppress
 from pathlib import Path
 
 from . import binaries
-from .cache import CHECKOUT, PASSED, PASSED_IN_FULL_RUN, synchronized
+from .cache import CHECKOUT, LEFT_OUT, PASSED, PASSED_IN_FULL_RUN, synchronized
 from .inputs import fingerprint
 from .suite import Suite
 
 
 class _Running:
-    def __init__(self, suite: Suite, inputs: str) -> None:
+    def __init__(self, suite: Suite, inputs: str, cached: bool) -> None:
         self.suite, self.inputs, self.began = suite, inputs, time.monotonic()
         # The output of a suite that runs beside another is shown in one piece.
         self.output = None if suite.alone else tempfile.TemporaryFile()  # noqa: SIM115
         # A pass is recorded for this checkout, so the binaries must be its own.
         foreign = set(map(binaries.variable, binaries.DEBUG_FILES))
+        variables = {name: value for name, value in os.environ.items() if name not in foreign}
         self.process = subprocess.Popen(
             [sys.executable, CHECKOUT / "tools/suites", "run", suite.name],
-            env={name: value for name, value in os.environ.items() if name not in foreign},
+            # In a full run, `tools/test` skips nothing either.
+            env={**variables, "CACHED": str(int(cached))},
             stdin=subprocess.DEVNULL,
             stdout=self.output,
             stderr=self.output,
@@ -52,7 +55,10 @@ class _Running:
 class Run:
     """A cached run skips what has ever passed with the same inputs. A full run skips only what has passed in a full
     run that was interrupted or failed. No suite starts that is expected to end more than `seconds` from now,
-    and one that still runs `grace_seconds` after that is stopped. Neither limit applies to those marked `always`."""
+    and one that still runs `grace_seconds` after that is stopped. Neither limit applies to those that are `required`.
+
+    A limited run costs what has changed. So it does not take up what an earlier one left out, until that suite's inputs
+    change again."""
 
     def __init__(self, cached: bool, seconds: float, grace_seconds: float) -> None:
         self.cached, self.deadline = cached, time.monotonic() + seconds
@@ -80,7 +86,8 @@ class Run:
                 self._report(running.suite, "interrupted")
             print("\nSummary", *self.results, sep="\n")
         if self.left_out:
-            print("To run what was left out: make", *self.left_out)
+            print("Left out:", *self.left_out)
+            print("`make verify-all CACHED=1` runs all of these, and `make NAME` one.")
         elif not self.cached and not self.failed:
             for suite in suites:
                 shutil.rmtree(PASSED_IN_FULL_RUN / suite.name, ignore_errors=True)
@@ -92,13 +99,16 @@ class Run:
             self._report(suite, "skipped: it has passed with the same inputs")
         elif not self.cached and (PASSED_IN_FULL_RUN / suite.name / inputs).exists():
             self._report(suite, "skipped: it has passed earlier in this full run")
-        elif blocker := next((failed for failed in self.failed if failed.always), None):
+        elif blocker := next((failed for failed in self.failed if failed.required), None):
             self._leave_out(suite, f"{blocker.name} has failed")
-        elif not suite.always and time.monotonic() + suite.seconds > self.deadline:
+        elif self.cached and self.deadline < math.inf and (LEFT_OUT / suite.name / inputs).exists():
+            self._leave_out(suite, "it did not fit earlier, and its inputs have not changed since")
+        elif not suite.required and time.monotonic() + suite.seconds > self.deadline:
+            _record(LEFT_OUT / suite.name / inputs, True)
             self._leave_out(suite, f"it may take {suite.seconds} s, which is more than the time left")
         else:
             print(f"Running {suite.name}", flush=True)
-            self.running.append(_Running(suite, inputs))
+            self.running.append(_Running(suite, inputs, self.cached))
 
     def _wait(self, until: int) -> None:
         while len(self.running) > until:
@@ -110,9 +120,10 @@ class Run:
                 self._stop_late_suites()
 
     def _stop_late_suites(self) -> None:
-        for late in [running for running in self.running if not running.suite.always]:
+        for late in [running for running in self.running if not running.suite.required]:
             late.stop()
             self.running.remove(late)
+            _record(LEFT_OUT / late.suite.name / late.inputs, True)
             self._leave_out(
                 late.suite, f"it was stopped at the time limit, after {time.monotonic() - late.began:.0f} s"
             )
@@ -120,6 +131,7 @@ class Run:
     def _finish(self, ended: _Running) -> None:
         suite, passed = ended.suite, ended.process.returncode == 0
         ended.show_output()
+        _record(LEFT_OUT / suite.name / ended.inputs, False)
         if not passed:
             self.failed.append(suite)
         # Files that were edited meanwhile may or may not have been tested.
@@ -137,8 +149,8 @@ class Run:
         print(self.results[-1], flush=True)
 
 
-def _record(file: Path, passed: bool) -> None:
-    if passed:
+def _record(file: Path, holds: bool) -> None:
+    if holds:
         file.parent.mkdir(parents=True, exist_ok=True)
         file.touch()
     else:
@@ -146,6 +158,6 @@ def _record(file: Path, passed: bool) -> None:
 
 
 def _last_pass(suite: Suite) -> float:
-    if suite.always:
+    if suite.required:
         return -1
     return max((record.stat().st_mtime for record in (PASSED / suite.name).glob("*")), default=0)

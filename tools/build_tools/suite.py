@@ -27,6 +27,7 @@ class Suite:
     seconds: int = 0
     alone: bool = False
     always: bool = False
+    required: bool = False
     crates: str = ""
     files: str = ""
 
@@ -64,6 +65,7 @@ def load() -> dict[str, Suite]:
         if bool(fields.get("pytest")) == bool(fields.get("run")):
             raise SystemExit(f"tests/suites.ini must give {name} either 'pytest' or 'run'")
         seconds = int(fields.pop("seconds", 0))
-        alone, always = (parser.BOOLEAN_STATES[fields.pop(flag, "no")] for flag in ("alone", "always"))
-        suites[name] = Suite(name, seconds=seconds, alone=alone, always=always, **fields)
+        flags = ("alone", "always", "required")
+        alone, always, required = (parser.BOOLEAN_STATES[fields.pop(flag, "no")] for flag in flags)
+        suites[name] = Suite(name, seconds=seconds, alone=alone, always=always, required=required or always, **fields)
     return suites

@@ -9,6 +9,7 @@ class CratesTest(ProjectTest):
     def setUp(self):
         super().setUp()
         self.write("Cargo.toml", '[workspace]\nmembers = ["tests/rust", "crates/*", "patches/*"]\nresolver = "3"\n')
+        self.write("tests/rust/inputs/inputs.ini", "")
         self.add_crate("tests/rust", "braid-tests", "main.rs", "")
         self.add_crate("crates/tool", "braid-tool", "main.rs", "#[test] fn test_of_tool() {}")
         self.add_crate("patches/clock", "clock", "lib.rs", "#[test] fn test_of_clock() {}")
@@ -23,5 +24,5 @@ class CratesTest(ProjectTest):
             self.assertIn(f"test_of_{crate}", "".join(self.tool("test", "--crate", crate)))
 
     def test_a_wrong_or_missing_name_is_refused(self):
-        for name in ["other"], ["t.*"], []:
-            self.assertIn("ARCHITECTURE.md lists them", self.tool("test", "--crate", *name, fails=True)[1])
+        for name in ["other"], ["t.*"], [""]:
+            self.assertIn("crates.md lists them", self.tool("test", "--crate", *name, fails=True)[1])

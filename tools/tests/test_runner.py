@@ -38,9 +38,41 @@ class RunnerTest(ProjectTest):
 
     def test_what_does_not_fit_is_named_and_goes_first_next_time(self):
         output = self.assert_runs("base code", "--cached", "--minutes", "9")
-        self.assertIn("To run what was left out: make data", output)
+        self.assertIn("Left out: data", output)
         self.set_word("two")
         self.assert_runs("base data code", "--cached")
+
+    def test_a_limited_run_takes_up_what_was_left_out_only_after_its_inputs_have_changed(self):
+        self.assert_runs("base code", "--cached", "--minutes", "9")
+        self.write("README.md", "changed")
+        self.assertIn("Left out: data", self.assert_runs("base", "--cached", "--minutes", "55"))
+        self.write("data/file", "2")
+        self.assert_runs("base data", "--cached", "--minutes", "55")
+
+    def test_a_required_suite_is_skipped_like_others_but_never_left_out(self):
+        self.write("tests/suites.ini", (self.checkout / "tests/suites.ini").read_text() + "required = yes\n")
+        self.assert_runs("base data code", "--cached", "--minutes", "9")
+        self.assert_runs("base", "--cached", "--minutes", "9")
+
+    def test_a_suite_that_was_left_out_and_then_failed_runs_until_it_passes(self):
+        self.assert_runs("base code", "--cached", "--minutes", "9")
+        self.behave("data", "false")
+        self.assert_runs("base data", "--cached", fails=True)
+        self.assert_runs("base data", "--cached", "--minutes", "55", fails=True)
+
+    def test_a_variable_that_a_suite_mentions_is_an_input(self):
+        self.write("data/file", 'steps = os.environ.get("STEPS", 150)')
+        self.variables = {"STEPS": "1"}
+        self.assert_runs("base code data", "--cached")
+        self.variables = {"UNRELATED": "1"}
+        self.assert_runs("base data", "--cached")
+        self.variables = {}
+        self.assert_runs("base", "--cached")
+
+    def test_the_full_run_turns_off_the_skipping_of_test_programs(self):
+        self.behave("base", 'echo "cached=$CACHED" >>../log')
+        self.assert_runs("base cached=0 code data")
+        self.assert_runs("base cached=1", "--cached")
 
     def test_a_failure_is_not_hidden_by_an_earlier_pass(self):
         self.assert_runs("base code data", "--cached")
@@ -90,6 +122,6 @@ class RunnerTest(ProjectTest):
         # The negative grace leaves time to start each suite, but none to finish it.
         output, _ = self.tool("suites", "all", "--cached", "--minutes=5", "--grace-minutes=-5")
         self.assertRegex(output, r"base +passed.*\ncode +LEFT OUT: it was stopped")
-        self.assertIn("To run what was left out: make code data", output)
+        self.assertIn("Left out: code data", output)
         self.behave("code", "true")
         self.assert_runs("base code data", "--cached")

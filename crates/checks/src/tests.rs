@@ -44,31 +44,6 @@ fn an_action_is_read_as_editors_save_it() {
 }
 
 #[test]
-fn a_wrong_action_is_refused_by_its_cause() {
-    let aliases: String = (1..30).map(|n| format!("a{n}: &a{n} [*a{0}, *a{0}, *a{0}]\n", n - 1)).collect();
-    for (content, cause) in [
-        (String::new(), "'name' is missing"),
-        (ACTION.replace("  pre-merge", "\tpre-merge"), "not valid YAML"),
-        (ACTION.replace("pre-merge", "pre_merge"), "'pre_merge' is no event"),
-        (ACTION.replace("pre-merge", "pre-create-tag"), "cannot have 'branches'"),
-        (ACTION.replace("[main]", "['[a']"), "not a valid pattern"),
-        (ACTION.replace("webhook", "python"), "the type 'python'"),
-        (ACTION.replace("url", "uri"), "hook 1: 'url' is missing"),
-        (format!("{ACTION}      timeout: soon\n"), "not a time with a unit"),
-        (format!("{ACTION}    if: always()\n"), "'if: always()'"),
-        (format!("{ACTION}name: twice\n"), "not valid YAML: the key 'name' comes a second time in line"),
-        (format!("{ACTION}---\n{ACTION}"), "several YAML documents"),
-        (format!("{ACTION}a0: &a0 x\n{aliases}"), "not valid YAML"),
-        (format!("{ACTION}1: a\n'1': b\n"), "the key '1' comes a second time in line"),
-        (format!("{ACTION}deep: {}", "[".repeat(100_000)), "not valid YAML"),
-    ] {
-        let error = Action::parse(content.as_bytes()).unwrap_err();
-        assert!(error.contains(cause), "{error}");
-    }
-    assert!(Action::parse(b"name: caf\xe9").unwrap_err().contains("UTF-8"));
-}
-
-#[test]
 fn patterns_of_branches_mean_what_they_do_in_go() {
     for (pattern, yes, no) in [
         ("release-*", "release-", "release"),
@@ -314,5 +289,35 @@ proptest! {
             prop_assert_eq!(schema.breaks(&schema), None);
         }
         prop_assert!(Action::parse(&damaged(ACTION.into())).map_or_else(|error| !error.is_empty(), |action| !action.name.is_empty()));
+    }
+}
+
+mod long {
+    use super::*;
+
+    #[test]
+    fn a_wrong_action_is_refused_by_its_cause() {
+        let aliases: String =
+            (1..30).map(|n| format!("a{n}: &a{n} [*a{0}, *a{0}, *a{0}]\n", n - 1)).collect();
+        for (content, cause) in [
+            (String::new(), "'name' is missing"),
+            (ACTION.replace("  pre-merge", "\tpre-merge"), "not valid YAML"),
+            (ACTION.replace("pre-merge", "pre_merge"), "'pre_merge' is no event"),
+            (ACTION.replace("pre-merge", "pre-create-tag"), "cannot have 'branches'"),
+            (ACTION.replace("[main]", "['[a']"), "not a valid pattern"),
+            (ACTION.replace("webhook", "python"), "the type 'python'"),
+            (ACTION.replace("url", "uri"), "hook 1: 'url' is missing"),
+            (format!("{ACTION}      timeout: soon\n"), "not a time with a unit"),
+            (format!("{ACTION}    if: always()\n"), "'if: always()'"),
+            (format!("{ACTION}name: twice\n"), "not valid YAML: the key 'name' comes a second time in line"),
+            (format!("{ACTION}---\n{ACTION}"), "several YAML documents"),
+            (format!("{ACTION}a0: &a0 x\n{aliases}"), "not valid YAML"),
+            (format!("{ACTION}1: a\n'1': b\n"), "the key '1' comes a second time in line"),
+            (format!("{ACTION}deep: {}", "[".repeat(100_000)), "not valid YAML"),
+        ] {
+            let error = Action::parse(content.as_bytes()).unwrap_err();
+            assert!(error.contains(cause), "{error}");
+        }
+        assert!(Action::parse(b"name: caf\xe9").unwrap_err().contains("UTF-8"));
     }
 }

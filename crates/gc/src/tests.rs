@@ -15,7 +15,7 @@ use crate::{Address, Manifest};
 
 #[tokio::test]
 async fn exactly_what_nothing_refers_to_is_condemned_although_workers_die() {
-    for seed in 0..std::env::var("SEEDS").map_or(8, |seeds| seeds.parse().unwrap()) {
+    for seed in 0..braid_test_inputs::number::<u64>("SEEDS", 8) {
         let random: &dyn Random = &SeededRandom::new(seed);
         let below = |end: usize| usize::from(u16::from_be_bytes(random.bytes())) % end;
         let mut lake = Lake::new([2, 7, 12, 5_000][seed as usize % 4], PageFormat::TINY);

@@ -8,9 +8,7 @@ mod any_block;
 mod any_file;
 mod any_table;
 mod repair;
-mod replay;
 
 pub use any_block::any_stored_block;
 pub use any_file::{any_file, any_footer, any_tail};
 pub use any_table::any_flipped_bit;
-pub use replay::replay;

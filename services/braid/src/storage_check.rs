@@ -247,23 +247,6 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn ignored_conditions_versions_and_object_lock_are_named() {
-        for (quirk, expected) in [
-            (Quirk::IgnoresConditions, &["missing  write only what is absent", "missing  sign URLs"][..]),
-            (Quirk::KeepsVersions, &["ok       delete objects: the bucket keeps versions"]),
-            (
-                Quirk::NeedsChecksums,
-                &["ok       sign URLs: the bucket needs checksums", "ok       delete objects: "],
-            ),
-        ] {
-            let server = serve(&[quirk]).await;
-            let lines = remarks(&S3Config { checksums: Some(true), ..server.config() }).await;
-            assert_eq!(lines.len(), expected.len(), "{lines:?}");
-            assert!(lines.iter().zip(expected).all(|(line, start)| line.starts_with(start)), "{lines:?}");
-        }
-    }
-
-    #[tokio::test]
     async fn an_obstacle_to_erasing_is_noted_and_fails_no_check() {
         let server = serve(&[]).await;
         let store = Faulty::new(open(&server.config()));
@@ -305,5 +288,26 @@ mod tests {
         assert!(missing[0].starts_with("missing  delete objects: "), "{missing:?}");
         let denied = line(&Finding { is_denied: true, ..findings[findings.len() - 1].clone() });
         assert!(denied.starts_with("missing  delete objects (needs s3:DeleteObject): "), "{denied}");
+    }
+
+    mod long {
+        use super::*;
+
+        #[tokio::test]
+        async fn ignored_conditions_versions_and_object_lock_are_named() {
+            for (quirk, expected) in [
+                (Quirk::IgnoresConditions, &["missing  write only what is absent", "missing  sign URLs"][..]),
+                (Quirk::KeepsVersions, &["ok       delete objects: the bucket keeps versions"]),
+                (
+                    Quirk::NeedsChecksums,
+                    &["ok       sign URLs: the bucket needs checksums", "ok       delete objects: "],
+                ),
+            ] {
+                let server = serve(&[quirk]).await;
+                let lines = remarks(&S3Config { checksums: Some(true), ..server.config() }).await;
+                assert_eq!(lines.len(), expected.len(), "{lines:?}");
+                assert!(lines.iter().zip(expected).all(|(line, start)| line.starts_with(start)), "{lines:?}");
+            }
+        }
     }
 }

@@ -266,11 +266,6 @@ mod tests {
         }
     }
 
-    #[test]
-    fn the_store_keeps_what_raft_asks_of_it() {
-        Suite::test_all(OnDisk).unwrap();
-    }
-
     /// The paused clock advances only while no disk work is under way.
     #[tokio::test(start_paused = true)]
     async fn entries_are_purged_only_once_a_saved_snapshot_has_them() {
@@ -299,5 +294,14 @@ mod tests {
         slow.build_snapshot().await.unwrap();
         let saved = machine.get_current_snapshot().await.unwrap().unwrap();
         assert_eq!(saved.meta.last_log_id, Some(log_id(1, 1, 9)));
+    }
+
+    mod long {
+        use super::*;
+
+        #[test]
+        fn the_store_keeps_what_raft_asks_of_it() {
+            Suite::test_all(OnDisk).unwrap();
+        }
     }
 }

@@ -35,81 +35,6 @@ async fn the_ring_goes_on_when_the_leader_is_killed() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn without_a_majority_the_last_ring_stays() {
-    let mut ground = Ground::start(3).await;
-    let worker = ground.worker("one:1");
-    let ring = ground.node().sees(&["one:1"]).await;
-    let last = ground.leader().await;
-    let others: Vec<usize> = (0..3).filter(|place| *place != last).collect();
-    ground.knows(last, ring.epoch).await;
-    for place in &others {
-        ground.kill(*place).await;
-    }
-    worker.kill();
-    sleep(crate::failure_detector::LOST_AFTER + Duration::from_secs(1)).await;
-    let mut node = ground.node();
-    assert_eq!(node.sees(&["one:1"]).await, ring);
-    assert!(!ground.leads(last), "workers that it hears may be lost to a new leader");
-    ground.restart(others[0]).await;
-    assert!(ground.has_group(others[0]).await, "or one that lost its disk might set up another group");
-    node.sees(&[]).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_worker_that_stops_leaves_at_once_and_one_that_is_killed_is_found_lost() {
-    let ground = Ground::start(1).await;
-    let mut node = ground.node();
-    let (one, two) = (ground.worker("one:1"), ground.worker("two:1"));
-    node.sees(&["one:1", "two:1"]).await;
-    let stopped = Instant::now();
-    one.leave().await;
-    node.sees(&["two:1"]).await;
-    assert!(stopped.elapsed() < crate::failure_detector::LOST_AFTER, "{:?}", stopped.elapsed());
-    two.kill();
-    node.sees(&[]).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_coordinator_that_lost_its_disk_comes_back_as_another_one() {
-    let mut ground = Ground::start(3).await;
-    let _worker = ground.worker("one:1");
-    ground.node().sees(&["one:1"]).await;
-    for place in [0, 2] {
-        let before = ground.ids(1).await;
-        ground.kill(place).await;
-        ground.wipe(place);
-        ground.restart(place).await;
-        let old = before[&ground.addresses[place]];
-        for witness in 0..3 {
-            let replaced = async {
-                while ground.ids(witness).await.get(&ground.addresses[place]).is_none_or(|id| *id == old) {
-                    sleep(Duration::from_millis(20)).await;
-                }
-            };
-            timeout(LONG, replaced).await.unwrap();
-            assert_eq!(ground.ids(witness).await.len(), 3, "it took the place of the old one");
-        }
-        let refused = ground.ask_vote(place, old).await.unwrap_err();
-        assert_eq!(refused.code(), tonic::Code::NotFound, "{refused}");
-    }
-    // The two that were wiped form a majority by themselves.
-    ground.kill(1).await;
-    let _worker = ground.worker("two:1");
-    ground.node().sees(&["one:1", "two:1"]).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_group_grows_by_coordinators_that_know_it() {
-    let mut ground = Ground::start(1).await;
-    let _worker = ground.worker("one:1");
-    ground.node().sees(&["one:1"]).await;
-    ground.grow(3).await;
-    ground.kill(0).await;
-    let _worker = ground.worker("two:1");
-    ground.node().sees(&["one:1", "two:1"]).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn workers_and_coordinators_of_another_installation_are_refused_by_name() {
     let ground = Ground::start(1).await;
     let stranger = ground.coordinators([8; 32]);
@@ -152,27 +77,6 @@ async fn a_drained_worker_leaves_the_ring_and_stays_out_when_it_is_started_again
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_leadership_goes_to_the_coordinator_that_is_named() {
-    let ground = Ground::start(3).await;
-    let coordinators = ground.coordinators(ground::KEY);
-    let _one = ground.worker("one:1");
-    let mut node = ground.node();
-    let before = node.sees(&["one:1"]).await;
-    for _ in 0..3 {
-        let next = (ground.leader().await + 1) % 3;
-        let address = ground.addresses[next].clone();
-        coordinators.change_group(GroupChange::Lead { address: address.clone() }).await.unwrap();
-        assert!(ground.leads(next));
-        let members = coordinators.coordinators().await.unwrap().coordinators;
-        let leaders = members.iter().filter(|member| member.role == CoordinatorRole::Leader);
-        assert_eq!(leaders.map(|member| &member.address).collect::<Vec<_>>(), [&address]);
-    }
-    // It accepts changes, and has evicted no worker.
-    let _two = ground.worker("two:1");
-    assert_eq!(node.sees(&["one:1", "two:1"]).await.epoch, before.epoch + 1);
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_coordinator_that_was_removed_stays_out_until_it_is_added() {
     let mut ground = Ground::start(3).await;
     let coordinators = ground.coordinators(ground::KEY);
@@ -210,4 +114,105 @@ async fn a_coordinator_of_another_group_is_not_added() {
     ground.leader().await;
     let refused = ground.coordinators(ground::KEY).change_group(change).await.unwrap_err().to_string();
     assert!(refused.contains("belongs to another group") && refused.contains("--peers"), "{refused}");
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn without_a_majority_the_last_ring_stays() {
+        let mut ground = Ground::start(3).await;
+        let worker = ground.worker("one:1");
+        let ring = ground.node().sees(&["one:1"]).await;
+        let last = ground.leader().await;
+        let others: Vec<usize> = (0..3).filter(|place| *place != last).collect();
+        ground.knows(last, ring.epoch).await;
+        for place in &others {
+            ground.kill(*place).await;
+        }
+        worker.kill();
+        sleep(crate::failure_detector::LOST_AFTER + Duration::from_secs(1)).await;
+        let mut node = ground.node();
+        assert_eq!(node.sees(&["one:1"]).await, ring);
+        assert!(!ground.leads(last), "workers that it hears may be lost to a new leader");
+        ground.restart(others[0]).await;
+        assert!(ground.has_group(others[0]).await, "or one that lost its disk might set up another group");
+        node.sees(&[]).await;
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_worker_that_stops_leaves_at_once_and_one_that_is_killed_is_found_lost() {
+        let ground = Ground::start(1).await;
+        let mut node = ground.node();
+        let (one, two) = (ground.worker("one:1"), ground.worker("two:1"));
+        node.sees(&["one:1", "two:1"]).await;
+        let stopped = Instant::now();
+        one.leave().await;
+        node.sees(&["two:1"]).await;
+        assert!(stopped.elapsed() < crate::failure_detector::LOST_AFTER, "{:?}", stopped.elapsed());
+        two.kill();
+        node.sees(&[]).await;
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_coordinator_that_lost_its_disk_comes_back_as_another_one() {
+        let mut ground = Ground::start(3).await;
+        let _worker = ground.worker("one:1");
+        ground.node().sees(&["one:1"]).await;
+        for place in [0, 2] {
+            let before = ground.ids(1).await;
+            ground.kill(place).await;
+            ground.wipe(place);
+            ground.restart(place).await;
+            let old = before[&ground.addresses[place]];
+            for witness in 0..3 {
+                let replaced = async {
+                    while ground.ids(witness).await.get(&ground.addresses[place]).is_none_or(|id| *id == old)
+                    {
+                        sleep(Duration::from_millis(20)).await;
+                    }
+                };
+                timeout(LONG, replaced).await.unwrap();
+                assert_eq!(ground.ids(witness).await.len(), 3, "it took the place of the old one");
+            }
+            let refused = ground.ask_vote(place, old).await.unwrap_err();
+            assert_eq!(refused.code(), tonic::Code::NotFound, "{refused}");
+        }
+        // The two that were wiped form a majority by themselves.
+        ground.kill(1).await;
+        let _worker = ground.worker("two:1");
+        ground.node().sees(&["one:1", "two:1"]).await;
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_group_grows_by_coordinators_that_know_it() {
+        let mut ground = Ground::start(1).await;
+        let _worker = ground.worker("one:1");
+        ground.node().sees(&["one:1"]).await;
+        ground.grow(3).await;
+        ground.kill(0).await;
+        let _worker = ground.worker("two:1");
+        ground.node().sees(&["one:1", "two:1"]).await;
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn the_leadership_goes_to_the_coordinator_that_is_named() {
+        let ground = Ground::start(3).await;
+        let coordinators = ground.coordinators(ground::KEY);
+        let _one = ground.worker("one:1");
+        let mut node = ground.node();
+        let before = node.sees(&["one:1"]).await;
+        for _ in 0..3 {
+            let next = (ground.leader().await + 1) % 3;
+            let address = ground.addresses[next].clone();
+            coordinators.change_group(GroupChange::Lead { address: address.clone() }).await.unwrap();
+            assert!(ground.leads(next));
+            let members = coordinators.coordinators().await.unwrap().coordinators;
+            let leaders = members.iter().filter(|member| member.role == CoordinatorRole::Leader);
+            assert_eq!(leaders.map(|member| &member.address).collect::<Vec<_>>(), [&address]);
+        }
+        // It accepts changes, and has evicted no worker.
+        let _two = ground.worker("two:1");
+        assert_eq!(node.sees(&["one:1", "two:1"]).await.epoch, before.epoch + 1);
+    }
 }

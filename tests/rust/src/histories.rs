@@ -188,14 +188,10 @@ fn print_tally(tally: &Tally) {
     by_kind.iter().for_each(|(kind, counts)| println!("  {kind}: {}", counts.join(", ")));
 }
 
-fn number_from_environment(name: &str, default: u64) -> u64 {
-    std::env::var(name).map_or(default, |number| number.parse().expect("it is a number"))
-}
-
 /// `SEEDS` sets the number of seeds and `FIRST_SEED` the first one. Set both to reproduce a failure.
 fn every_history_is_linearizable(mix: Mix, seeds: u64, kinds: &[&str]) {
-    let first = number_from_environment("FIRST_SEED", 0);
-    let end = first + number_from_environment("SEEDS", seeds);
+    let first = braid_test_inputs::number("FIRST_SEED", 0);
+    let end = first + braid_test_inputs::number("SEEDS", braid_test_inputs::short_or_full(2, seeds));
     let (next, failed) = (AtomicU64::new(first), Mutex::new(Vec::new()));
     let (tally, undecided) = (Mutex::new(Tally::new()), AtomicU64::new(0));
     let run = || {
@@ -266,18 +262,6 @@ fn every_history_of_files_and_directories_is_linearizable() {
     every_history_is_linearizable(Mix::Files, 8, &["list", "commit", "change of files"]);
 }
 
-#[test]
-fn a_seed_reproduces_its_history() {
-    for seed in 1000..1002 {
-        let trace = |operations: (Vec<Operation>, Vec<Operation>)| format!("{operations:?}");
-        assert_eq!(
-            trace(run_alone(seed, Mix::All, None)),
-            trace(run_alone(seed, Mix::All, None)),
-            "seed {seed}"
-        );
-    }
-}
-
 /// Returns whether some seed's history exposes the flaw.
 fn is_caught(flaw: Flaw, mix: Mix) -> bool {
     let gives_away = |seed| {
@@ -297,23 +281,8 @@ fn is_caught(flaw: Flaw, mix: Mix) -> bool {
 }
 
 #[test]
-fn writers_must_pass_the_fence() {
-    assert!(is_caught(Flaw::SharedFence, Mix::Sealed));
-}
-
-#[test]
 fn sealers_must_hold_the_fence() {
     assert!(is_caught(Flaw::ExclusiveFence, Mix::SealedByPath));
-}
-
-#[test]
-fn what_is_relied_on_must_be_locked() {
-    assert!(is_caught(Flaw::Locks, Mix::Exclusive));
-}
-
-#[test]
-fn answers_must_be_kept_for_retries() {
-    assert!(is_caught(Flaw::RequestRecords, Mix::Puts));
 }
 
 #[test]
@@ -326,12 +295,50 @@ fn imports_must_bring_all_that_they_bring() {
     assert!(is_caught(Flaw::StagedRows, Mix::Imports));
 }
 
-#[test]
-fn imports_must_not_be_done_again() {
-    assert!(is_caught(Flaw::ImportRecords, Mix::Imports));
-}
+mod long {
+    use super::*;
 
-#[test]
-fn pages_must_be_of_one_state() {
-    assert!(is_caught(Flaw::PageStates, Mix::Structural));
+    braid_test_inputs::full_runs!(
+        every_history_of_everything_is_linearizable,
+        every_history_of_structural_changes_is_linearizable,
+        every_history_of_moving_heads_is_linearizable,
+        every_history_of_files_and_directories_is_linearizable
+    );
+
+    #[test]
+    fn a_seed_reproduces_its_history() {
+        for seed in 1000..1002 {
+            let trace = |operations: (Vec<Operation>, Vec<Operation>)| format!("{operations:?}");
+            assert_eq!(
+                trace(run_alone(seed, Mix::All, None)),
+                trace(run_alone(seed, Mix::All, None)),
+                "seed {seed}"
+            );
+        }
+    }
+
+    #[test]
+    fn writers_must_pass_the_fence() {
+        assert!(is_caught(Flaw::SharedFence, Mix::Sealed));
+    }
+
+    #[test]
+    fn what_is_relied_on_must_be_locked() {
+        assert!(is_caught(Flaw::Locks, Mix::Exclusive));
+    }
+
+    #[test]
+    fn answers_must_be_kept_for_retries() {
+        assert!(is_caught(Flaw::RequestRecords, Mix::Puts));
+    }
+
+    #[test]
+    fn imports_must_not_be_done_again() {
+        assert!(is_caught(Flaw::ImportRecords, Mix::Imports));
+    }
+
+    #[test]
+    fn pages_must_be_of_one_state() {
+        assert!(is_caught(Flaw::PageStates, Mix::Structural));
+    }
 }

@@ -94,31 +94,35 @@ impl Node {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn clients_of_two_nodes_share_one_lake() {
-    let data = tempfile::tempdir().unwrap();
-    let installation = Installation::on(data.path()).await;
-    let key = installation.keys().await.create("ada").await.unwrap();
-    let (first, second) = (installation.start().await, installation.start().await);
-    let (one, two) = (first.client(&key), second.client(&key));
-    let mut traffic = Traffic::prepare(&one).await;
-    for (name, client, witness) in
-        [("a", &one, &two), ("b", &two, &one), ("c", &one, &two), ("d", &two, &one)]
-    {
-        traffic.write(name, client, witness);
+mod long {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn clients_of_two_nodes_share_one_lake() {
+        let data = tempfile::tempdir().unwrap();
+        let installation = Installation::on(data.path()).await;
+        let key = installation.keys().await.create("ada").await.unwrap();
+        let (first, second) = (installation.start().await, installation.start().await);
+        let (one, two) = (first.client(&key), second.client(&key));
+        let mut traffic = Traffic::prepare(&one).await;
+        for (name, client, witness) in
+            [("a", &one, &two), ("b", &two, &one), ("c", &one, &two), ("d", &two, &one)]
+        {
+            traffic.write(name, client, witness);
+        }
+        for client in [&one, &two] {
+            traffic.commit(client);
+            traffic.merge(client);
+            traffic.read(client);
+        }
+        traffic.more(100, 8, 8).await;
+        // A node leaves; the other must see all that it acknowledged. Its clients stop first, as they would
+        // behind a load balancer.
+        let told = traffic.finish(&two).await;
+        first.stop().await;
+        assert!(told.commits.len() >= 8 && told.merges.len() >= 8);
+        crate::traffic::check(&told, &two).await;
+        second.stop().await;
+        installation.store.stop().await.unwrap();
     }
-    for client in [&one, &two] {
-        traffic.commit(client);
-        traffic.merge(client);
-        traffic.read(client);
-    }
-    traffic.more(100, 8, 8).await;
-    // A node leaves; the other must see all that it acknowledged. Its clients stop first, as they would
-    // behind a load balancer.
-    let told = traffic.finish(&two).await;
-    first.stop().await;
-    assert!(told.commits.len() >= 8 && told.merges.len() >= 8);
-    crate::traffic::check(&told, &two).await;
-    second.stop().await;
-    installation.store.stop().await.unwrap();
 }

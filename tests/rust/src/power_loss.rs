@@ -60,14 +60,14 @@ async fn lose_power(seed: u64, forgets: Option<Synced>) -> Result<Acknowledged, 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_was_acknowledged_outlives_a_loss_of_power() {
     let (mut commits, mut merges) = (0, 0);
-    for seed in 0..SEEDS {
+    for seed in 0..braid_test_inputs::short_or_full(2, SEEDS) {
         let told =
             Box::pin(lose_power(seed, None)).await.unwrap_or_else(|wrong| panic!("seed {seed}: {wrong}"));
         commits += told.commits.len();
         merges += told.merges;
     }
     assert!(
-        commits > 300 && merges > 60,
+        !braid_test_inputs::is_full_run() || commits > 300 && merges > 60,
         "the machine lives long enough: {commits} commits, {merges} merges"
     );
 }
@@ -88,4 +88,8 @@ async fn every_sync_is_needed() {
         }
         assert!(lost, "nothing was lost without syncs of {synced:?}");
     }
+}
+
+mod long {
+    braid_test_inputs::full_runs!(what_was_acknowledged_outlives_a_loss_of_power);
 }

@@ -14,7 +14,6 @@ mod copies;
 mod data_cache;
 mod demo;
 mod demo_on_nodes;
-mod documentation;
 mod erased_data;
 mod examples;
 mod exports;

@@ -1,15 +1,11 @@
 //! Integration tests that span crates.
 #![allow(clippy::unwrap_used, reason = "Clippy does not take functions beside tests for tests")]
 
-mod architecture;
-mod checkout;
 mod cluster;
 mod histories;
 mod http;
 mod lake;
 mod large_uploads;
-mod manual;
-mod metrics;
 mod nodes;
 mod power_loss;
 mod process;

@@ -187,7 +187,7 @@ def test_only_a_safe_store_gets_a_repository(store):
 
 def test_the_port_keeps_its_promises(store):
     skipped = [test for prefix, tests in EXCEPTIONS.items() if store.name.startswith(prefix) for test in tests]
-    command = [CHECKOUT / "tools/test", "--crate", "objects", "--no-fail-fast", "--", "s3::tests::conformance::"]
+    command = [CHECKOUT / "tools/test", "--crate", "objects", "--", "s3::tests::conformance::"]
     command += [word for test in skipped for word in ("--skip", test)]
     variables = os.environ | S3_LOGIN | {"BRAID_TEST_S3": store.cluster.variables["BRAID_S3_ENDPOINT"]}
     ended = subprocess.run(command, env=variables, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)

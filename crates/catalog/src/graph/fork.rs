@@ -244,7 +244,7 @@ mod tests {
     #[tokio::test]
     async fn all_best_common_ancestors_are_found() {
         let mut with_several = 0;
-        for (seed, graph) in (0..).zip(random_graphs(10_000)) {
+        for (seed, graph) in (0..).zip(random_graphs(braid_test_inputs::short_or_full(1_000, 10_000))) {
             let (left, right) = graph.pick_two(seed);
             let search = Search { commits: &graph, packed: None, most_steps: u32::MAX };
             let fork = search.fork([vec![left], vec![right]]).await.unwrap().unwrap();
@@ -253,6 +253,13 @@ mod tests {
             assert_eq!(found.len(), fork.bases.len());
             with_several += usize::from(found.len() > 1);
         }
-        assert!(with_several > 100, "only {with_several} graphs had several bases");
+        assert!(
+            !braid_test_inputs::is_full_run() || with_several > 100,
+            "only {with_several} graphs had several bases"
+        );
+    }
+
+    mod long {
+        braid_test_inputs::full_runs!(all_best_common_ancestors_are_found);
     }
 }

@@ -104,7 +104,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_head_that_moves_on_answers_as_walks_from_each_of_its_places_do() {
-        for graph in random_graphs(300) {
+        for graph in random_graphs(braid_test_inputs::short_or_full(30, 300)) {
             let ids: Vec<_> = graph.ids().collect();
             let mut line = vec![graph.newest()];
             while let Some(&first) = graph.commit(&line[line.len() - 1]).await.unwrap().parents.first() {
@@ -129,5 +129,9 @@ mod tests {
                 }
             }
         }
+    }
+
+    mod long {
+        braid_test_inputs::full_runs!(a_head_that_moves_on_answers_as_walks_from_each_of_its_places_do);
     }
 }

@@ -80,7 +80,7 @@ mod tests {
     #[tokio::test]
     async fn agrees_with_brute_force_on_ten_thousand_random_graphs() {
         let mut several_bests = 0;
-        for (number, graph) in random_graphs(10_000).enumerate() {
+        for (number, graph) in random_graphs(braid_test_inputs::short_or_full(1_000, 10_000)).enumerate() {
             let (left, right) = graph.pick_two(number as u64);
             let bests = graph.best_common_ancestors(left, right);
             several_bests += usize::from(bests.len() > 1);
@@ -91,6 +91,13 @@ mod tests {
             }
             assert_eq!(found, merge_base(&graph, right, left).await.unwrap(), "graph {number}");
         }
-        assert!(several_bests > 100, "only {several_bests} graphs had a criss-cross");
+        assert!(
+            !braid_test_inputs::is_full_run() || several_bests > 100,
+            "only {several_bests} graphs had a criss-cross"
+        );
+    }
+
+    mod long {
+        braid_test_inputs::full_runs!(agrees_with_brute_force_on_ten_thousand_random_graphs);
     }
 }

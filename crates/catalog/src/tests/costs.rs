@@ -245,44 +245,48 @@ async fn pages(lake: &Lake, delimiter: &str) -> (Cost, Vec<String>) {
     (take(lake), page.items.into_iter().map(name).collect())
 }
 
-/// A page begins before a directory and ends after it.
-#[tokio::test]
-async fn a_page_over_what_was_deleted_costs_at_most_twice_as_much_as_one_without_it() {
-    const ERASED: usize = 20_000;
-    // Each is looked up before it is deleted, in a store that keeps nothing in memory.
-    const SINGLE: usize = 1_500;
-    let plain = Lake::new().await;
-    let erased = Lake::new().await;
-    let single = Lake::new().await;
-    for lake in [&plain, &erased, &single] {
-        lake.fill("main", "a/", 700).await;
-        lake.fill("main", "z/", 700).await;
-    }
-    erased.fill("main", "m/", ERASED).await;
-    single.fill("main", "m/", SINGLE).await;
-    for lake in [&plain, &erased, &single] {
-        lake.commit("main").await;
-        lake.put("main", "z/1", "2").await;
-    }
-    erased.erase("main", "m/").await;
-    let deletes: Vec<_> = (0..SINGLE).map(|at| delete(&format!("m/{at:02}"))).collect();
-    single.stage("main", &deletes).await.unwrap();
-    single.seal("main").await;
-    assert!(single.flatten("main").await);
-    for delimiter in ["", "/"] {
-        let (without, expected) = pages(&plain, delimiter).await;
-        for (name, lake) in [("rm -r", &erased), ("single deletes", &single)] {
-            let (cost, listed) = pages(lake, delimiter).await;
-            assert_eq!(listed, expected);
-            let of = |cost: &Cost| (cost.metaranges, cost.ranges, cost.scans + cost.rows);
-            let (found, most) = (of(&cost), of(&without));
-            println!("{name} {delimiter:?}: {found:?}, without it {most:?}");
-            // Only the largest of the trees has two levels of metarange files.
-            let levels = if name == "rm -r" { 2 } else { 1 };
-            assert!(
-                found.0 <= 2 * levels * most.0 && found.1 <= 2 * most.1 && found.2 <= 2 * most.2 + 8,
-                "{name}: {found:?}"
-            );
+mod long {
+    use super::*;
+
+    /// A page begins before a directory and ends after it.
+    #[tokio::test]
+    async fn a_page_over_what_was_deleted_costs_at_most_twice_as_much_as_one_without_it() {
+        const ERASED: usize = 20_000;
+        // Each is looked up before it is deleted, in a store that keeps nothing in memory.
+        const SINGLE: usize = 1_500;
+        let plain = Lake::new().await;
+        let erased = Lake::new().await;
+        let single = Lake::new().await;
+        for lake in [&plain, &erased, &single] {
+            lake.fill("main", "a/", 700).await;
+            lake.fill("main", "z/", 700).await;
+        }
+        erased.fill("main", "m/", ERASED).await;
+        single.fill("main", "m/", SINGLE).await;
+        for lake in [&plain, &erased, &single] {
+            lake.commit("main").await;
+            lake.put("main", "z/1", "2").await;
+        }
+        erased.erase("main", "m/").await;
+        let deletes: Vec<_> = (0..SINGLE).map(|at| delete(&format!("m/{at:02}"))).collect();
+        single.stage("main", &deletes).await.unwrap();
+        single.seal("main").await;
+        assert!(single.flatten("main").await);
+        for delimiter in ["", "/"] {
+            let (without, expected) = pages(&plain, delimiter).await;
+            for (name, lake) in [("rm -r", &erased), ("single deletes", &single)] {
+                let (cost, listed) = pages(lake, delimiter).await;
+                assert_eq!(listed, expected);
+                let of = |cost: &Cost| (cost.metaranges, cost.ranges, cost.scans + cost.rows);
+                let (found, most) = (of(&cost), of(&without));
+                println!("{name} {delimiter:?}: {found:?}, without it {most:?}");
+                // Only the largest of the trees has two levels of metarange files.
+                let levels = if name == "rm -r" { 2 } else { 1 };
+                assert!(
+                    found.0 <= 2 * levels * most.0 && found.1 <= 2 * most.1 && found.2 <= 2 * most.2 + 8,
+                    "{name}: {found:?}"
+                );
+            }
         }
     }
 }

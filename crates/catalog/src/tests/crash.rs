@@ -295,12 +295,6 @@ async fn with_directory(count: usize, is_optimistic: bool) -> Lake {
     lake
 }
 
-#[tokio::test]
-async fn a_structural_change_may_die_at_every_step() {
-    Box::pin(structural_change_dies(false, 10)).await;
-    Box::pin(structural_change_dies(true, 5)).await;
-}
-
 async fn structural_change_dies(is_optimistic: bool, least: u32) {
     for (change, count) in [
         (Change::Move, 3),
@@ -408,4 +402,14 @@ async fn a_store_that_loses_a_range_is_named_and_serves_nothing_wrong() {
     let error = lake.try_content("main").await.unwrap_err();
     assert_eq!(error.code(), Code::Corrupt);
     assert!(error.message().contains("missing"), "{error}");
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_structural_change_may_die_at_every_step() {
+        Box::pin(structural_change_dies(false, 10)).await;
+        Box::pin(structural_change_dies(true, 5)).await;
+    }
 }

@@ -144,43 +144,6 @@ async fn an_imported_file_has_no_owner_and_is_shared_unless_it_was_replaced() {
 }
 
 #[tokio::test]
-async fn only_the_first_plan_reads_a_large_directory_and_none_walks_the_commits() {
-    let lake = upgraded(Lake::new().await.restarted_with(|settings| {
-        settings.pack_prefix_paths = 100;
-        settings.tree_format = None;
-    }));
-    let puts: Vec<_> =
-        (0..6000).map(|number| put(&format!("large/{number:04}"), &format!("c{number}"))).collect();
-    for puts in puts.chunks(1000) {
-        lake.stage("main", puts).await.unwrap();
-    }
-    lake.put("main", "large/copy", "c7").await;
-    lake.commit("main").await;
-    for number in 0..30 {
-        lake.put("main", "small", &format!("s{number}")).await;
-        lake.commit("main").await;
-    }
-    forget_events(&lake).await;
-    let cost = async || {
-        lake.world.counters.metaranges.store(0, Ordering::Relaxed);
-        let (_, sharing, read) = plan(&upgraded(lake.restarted()), "large/0007").await;
-        assert_eq!(paths(&sharing), ["large/0007", "large/copy"]);
-        (read, lake.world.counters.metaranges.load(Ordering::Relaxed))
-    };
-    assert!(plan(&lake, "large/0007").await.2 > 6000);
-    let (read, trees) = cost().await;
-    assert!(read < 2100 && trees < 10, "{read} entries, {trees} metaranges");
-
-    let filters = lake.world.ranges.folder(Folder::Filters);
-    filters.files.lock().values_mut().for_each(|file| *file = file.slice(1..));
-    filters.files.lock().insert("unused-0.v1".to_owned(), "x".into());
-    assert!(cost().await.0 > 6000, "damaged filters are built again");
-    assert!(!filters.files.lock().contains_key("unused-0.v1"));
-    lake.world.ranges.folder(Folder::Packs).files.lock().clear();
-    cost().await;
-}
-
-#[tokio::test]
 async fn copies_are_found_at_the_edges_of_sections_and_scans() {
     const COPIES: [usize; 6] = [0, 1023, 1024, 8191, 8192, 9215];
     let lake = upgraded(Lake::new().await.restarted_with(|settings| {
@@ -220,4 +183,45 @@ async fn prefixes_cover_a_repository_if_no_data_is_outside_of_them() {
         [covers(&["a/"]).await, covers(&["b/"]).await, covers(&["b", "a/"]).await],
         [false, false, true]
     );
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test]
+    async fn only_the_first_plan_reads_a_large_directory_and_none_walks_the_commits() {
+        let lake = upgraded(Lake::new().await.restarted_with(|settings| {
+            settings.pack_prefix_paths = 100;
+            settings.tree_format = None;
+        }));
+        let puts: Vec<_> =
+            (0..6000).map(|number| put(&format!("large/{number:04}"), &format!("c{number}"))).collect();
+        for puts in puts.chunks(1000) {
+            lake.stage("main", puts).await.unwrap();
+        }
+        lake.put("main", "large/copy", "c7").await;
+        lake.commit("main").await;
+        for number in 0..30 {
+            lake.put("main", "small", &format!("s{number}")).await;
+            lake.commit("main").await;
+        }
+        forget_events(&lake).await;
+        let cost = async || {
+            lake.world.counters.metaranges.store(0, Ordering::Relaxed);
+            let (_, sharing, read) = plan(&upgraded(lake.restarted()), "large/0007").await;
+            assert_eq!(paths(&sharing), ["large/0007", "large/copy"]);
+            (read, lake.world.counters.metaranges.load(Ordering::Relaxed))
+        };
+        assert!(plan(&lake, "large/0007").await.2 > 6000);
+        let (read, trees) = cost().await;
+        assert!(read < 2100 && trees < 10, "{read} entries, {trees} metaranges");
+
+        let filters = lake.world.ranges.folder(Folder::Filters);
+        filters.files.lock().values_mut().for_each(|file| *file = file.slice(1..));
+        filters.files.lock().insert("unused-0.v1".to_owned(), "x".into());
+        assert!(cost().await.0 > 6000, "damaged filters are built again");
+        assert!(!filters.files.lock().contains_key("unused-0.v1"));
+        lake.world.ranges.folder(Folder::Packs).files.lock().clear();
+        cost().await;
+    }
 }

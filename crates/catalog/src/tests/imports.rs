@@ -377,45 +377,6 @@ async fn an_import_goes_to_another_node_when_nothing_is_heard_of_it_and_happens_
 }
 
 #[tokio::test]
-async fn a_run_may_die_at_every_step() {
-    for is_committed in [true, false] {
-        let mut died = 0;
-        for steps in 1.. {
-            let lake = Lake::with_layers().await;
-            lake.put("main", "a/old", "1").await;
-            lake.commit("main").await;
-            let before = lake.content("main").await;
-            let bucket = Arc::new(Bucket::filled(3, 5));
-            let sources = vec![directory("s3://bucket/in/", "a/"), object("s3://bucket/in/00/001", "one")];
-            let expected = imported(&before, &sources, &bucket);
-            let id = lake.start(&import_of(sources, is_committed), &bucket).await.unwrap();
-            lake.world.fuse.set(steps);
-            let _ = lake.run(id, &bucket).await;
-            let burnt = lake.world.fuse.is_burnt();
-            let next = lake.restarted();
-            let seen = next.content("main").await;
-            assert!(seen == before || seen == expected, "half an import after {steps} steps");
-            let is_over = matches!(next.import_state(id).await, ImportState::Finished { .. });
-            assert_eq!(seen == expected, is_over, "after {steps} steps");
-            let head = next.branch_head("main").await;
-            next.world.clock.advance(Duration::from_secs(31));
-            assert_eq!(next.run(id, &bucket).await.unwrap(), !is_over);
-            assert_eq!(next.content("main").await, expected);
-            assert!(matches!(next.import_state(id).await, ImportState::Finished { .. }));
-            assert!(
-                !is_over || next.branch_head("main").await == head,
-                "published twice after {steps} steps"
-            );
-            if !burnt {
-                break;
-            }
-            died += 1;
-        }
-        assert!(died > 8, "an import has more than {died} steps");
-    }
-}
-
-#[tokio::test]
 async fn an_import_does_not_land_after_its_user_was_suspended() {
     for is_committed in [true, false] {
         let lake = Lake::new().await.suspended_after(0);
@@ -445,5 +406,49 @@ async fn an_import_does_not_land_in_the_next_repository_of_its_name() {
         };
         assert_eq!(tokio::join!(lake.run(id, &bucket), replace).0, Ok(true));
         assert!(lake.content("main").await.is_empty());
+    }
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_run_may_die_at_every_step() {
+        for is_committed in [true, false] {
+            let mut died = 0;
+            for steps in 1.. {
+                let lake = Lake::with_layers().await;
+                lake.put("main", "a/old", "1").await;
+                lake.commit("main").await;
+                let before = lake.content("main").await;
+                let bucket = Arc::new(Bucket::filled(3, 5));
+                let sources =
+                    vec![directory("s3://bucket/in/", "a/"), object("s3://bucket/in/00/001", "one")];
+                let expected = imported(&before, &sources, &bucket);
+                let id = lake.start(&import_of(sources, is_committed), &bucket).await.unwrap();
+                lake.world.fuse.set(steps);
+                let _ = lake.run(id, &bucket).await;
+                let burnt = lake.world.fuse.is_burnt();
+                let next = lake.restarted();
+                let seen = next.content("main").await;
+                assert!(seen == before || seen == expected, "half an import after {steps} steps");
+                let is_over = matches!(next.import_state(id).await, ImportState::Finished { .. });
+                assert_eq!(seen == expected, is_over, "after {steps} steps");
+                let head = next.branch_head("main").await;
+                next.world.clock.advance(Duration::from_secs(31));
+                assert_eq!(next.run(id, &bucket).await.unwrap(), !is_over);
+                assert_eq!(next.content("main").await, expected);
+                assert!(matches!(next.import_state(id).await, ImportState::Finished { .. }));
+                assert!(
+                    !is_over || next.branch_head("main").await == head,
+                    "published twice after {steps} steps"
+                );
+                if !burnt {
+                    break;
+                }
+                died += 1;
+            }
+            assert!(died > 8, "an import has more than {died} steps");
+        }
     }
 }

@@ -46,21 +46,6 @@ pub(super) async fn widen(lake: &Lake, lanes: u16) {
     lake.catalog.branch_lanes(&at, lake.record_of("main").await.open).move_to(lanes - 2);
 }
 
-#[tokio::test(start_paused = true)]
-async fn writers_find_lanes_of_their_own_and_keep_them_across_seals() {
-    for count in [2, 4, 8, 16, 50] {
-        let nodes = nodes(count, Backend::Memory).await;
-        let [transactions, conflicts] = write(&nodes, 60, |at| put(at, "1")).await;
-        let lanes = usize::from(lanes(&nodes[0]).await);
-        println!("{count} nodes: {conflicts} conflicts in {transactions} transactions, {lanes} lanes");
-        assert!(conflicts * 20 < transactions && lanes <= (8 * count).max(32));
-        if count >= 8 {
-            nodes[0].seal("main").await;
-        }
-        assert_eq!(write(&nodes, 5, |at| put(at, "2")).await, [5 * count as u64, 0]);
-    }
-}
-
 #[tokio::test]
 async fn no_write_is_lost_while_the_fence_grows_between_commits() {
     let nodes = nodes(12, Backend::chosen()).await;
@@ -143,4 +128,23 @@ async fn nodes_that_create_branches_leave_each_others_lanes() {
     pools.iter().for_each(|pool| pool.move_to(0));
     join_all([nodes[0].branch("a", "main"), nodes[1].branch("b", "main")]).await;
     assert_ne!(pools[0].home(), pools[1].home());
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn writers_find_lanes_of_their_own_and_keep_them_across_seals() {
+        for count in [2, 4, 8, 16, 50] {
+            let nodes = nodes(count, Backend::Memory).await;
+            let [transactions, conflicts] = write(&nodes, 60, |at| put(at, "1")).await;
+            let lanes = usize::from(lanes(&nodes[0]).await);
+            println!("{count} nodes: {conflicts} conflicts in {transactions} transactions, {lanes} lanes");
+            assert!(conflicts * 20 < transactions && lanes <= (8 * count).max(32));
+            if count >= 8 {
+                nodes[0].seal("main").await;
+            }
+            assert_eq!(write(&nodes, 5, |at| put(at, "2")).await, [5 * count as u64, 0]);
+        }
+    }
 }

@@ -319,7 +319,7 @@ impl Model {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: Backend::cases(60), ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: braid_test_inputs::short_or_full(6, Backend::cases(60)), ..ProptestConfig::default() })]
 
     #[test]
     fn branches_agree_with_plain_maps(steps in steps()) {
@@ -338,4 +338,12 @@ proptest! {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         runtime.block_on(async { Box::pin(run(Lake::with_part_workers(5).await.0, steps)).await });
     }
+}
+
+mod long {
+    braid_test_inputs::full_runs!(
+        branches_agree_with_plain_maps,
+        branches_with_structural_layers_agree_with_plain_maps,
+        branches_whose_trees_are_made_in_parts_agree_with_plain_maps
+    );
 }

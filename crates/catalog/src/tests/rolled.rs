@@ -246,7 +246,7 @@ async fn sums_and_differences_of_large_moved_deleted_and_grafted_directories_agr
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: Backend::cases(24), ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: braid_test_inputs::short_or_full(3, Backend::cases(24)), ..ProptestConfig::default() })]
 
     #[test]
     fn sums_and_differences_agree_with_plain_maps(
@@ -306,4 +306,8 @@ async fn wrong_places_are_refused() {
     assert_eq!(missing.code(), Code::RepositoryNotFound);
     let missing = lake.catalog.usage_by_directory(&repo(), &expr("nothing"), &none, "/").await.err().unwrap();
     assert_eq!(missing.code(), Code::RefNotFound);
+}
+
+mod long {
+    braid_test_inputs::full_runs!(sums_and_differences_agree_with_plain_maps);
 }

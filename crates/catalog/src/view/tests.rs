@@ -312,7 +312,7 @@ fn pieces_are_few_and_cover_everything() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 150, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { cases: braid_test_inputs::short_or_full(15, 150), ..ProptestConfig::default() })]
 
     #[test]
     fn stacks_agree_with_plain_maps(
@@ -323,4 +323,8 @@ proptest! {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         runtime.block_on(check(base, steps, from));
     }
+}
+
+mod long {
+    braid_test_inputs::full_runs!(stacks_agree_with_plain_maps);
 }

@@ -55,35 +55,39 @@ async fn read_through(limit: u64) -> Result<usize, Error> {
     commits.into_iter().try_fold(0, |count, commit| commit.map(|_| count + 1))
 }
 
-#[tokio::test]
-async fn a_stream_goes_on_while_the_answer_to_a_ping_waits_behind_its_data() {
-    assert_eq!(read_through(u64::MAX).await.unwrap(), COMMITS);
-}
+mod long {
+    use super::*;
 
-#[tokio::test]
-async fn a_server_that_goes_silent_before_or_in_a_response_is_unavailable() {
-    for read in <[_; 2]>::from(tokio::join!(read_through(0), read_through(2000))) {
-        let error = read.unwrap_err();
-        assert_eq!(error.code(), Code::Unavailable, "{error}");
-        assert!(error.message().contains("the server has sent nothing for 4s"), "{error}");
+    #[tokio::test]
+    async fn a_stream_goes_on_while_the_answer_to_a_ping_waits_behind_its_data() {
+        assert_eq!(read_through(u64::MAX).await.unwrap(), COMMITS);
     }
-}
 
-#[tokio::test]
-async fn a_call_may_take_long_on_a_server_that_answers_pings() {
-    let fake = Fake::start().await;
-    fake.on(LOG, Reply::Silence);
-    let error = client(&fake, fake.address, LONG).log(log()).next().await.unwrap().unwrap_err();
-    assert_eq!(error.code(), Code::DeadlineExceeded, "{error}");
-}
+    #[tokio::test]
+    async fn a_server_that_goes_silent_before_or_in_a_response_is_unavailable() {
+        for read in <[_; 2]>::from(tokio::join!(read_through(0), read_through(2000))) {
+            let error = read.unwrap_err();
+            assert_eq!(error.code(), Code::Unavailable, "{error}");
+            assert!(error.message().contains("the server has sent nothing for 4s"), "{error}");
+        }
+    }
 
-#[tokio::test]
-async fn an_idle_connection_stays_open() {
-    let fake = Fake::start().await;
-    let client = client(&fake, slow_link(fake.address, u64::MAX).await, LONG);
-    for pause in [LONG, Duration::ZERO] {
-        fake.on(LOG, Reply::Messages(vec![batch(&[1])], None));
-        assert!(client.log(log()).all(async |commit| commit.is_ok()).await);
-        sleep(pause).await;
+    #[tokio::test]
+    async fn a_call_may_take_long_on_a_server_that_answers_pings() {
+        let fake = Fake::start().await;
+        fake.on(LOG, Reply::Silence);
+        let error = client(&fake, fake.address, LONG).log(log()).next().await.unwrap().unwrap_err();
+        assert_eq!(error.code(), Code::DeadlineExceeded, "{error}");
+    }
+
+    #[tokio::test]
+    async fn an_idle_connection_stays_open() {
+        let fake = Fake::start().await;
+        let client = client(&fake, slow_link(fake.address, u64::MAX).await, LONG);
+        for pause in [LONG, Duration::ZERO] {
+            fake.on(LOG, Reply::Messages(vec![batch(&[1])], None));
+            assert!(client.log(log()).all(async |commit| commit.is_ok()).await);
+            sleep(pause).await;
+        }
     }
 }

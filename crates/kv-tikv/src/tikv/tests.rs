@@ -105,25 +105,6 @@ async fn another_process_reads_a_held_state_only_until_the_safe_point_has_passed
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_sealer_gets_its_turn_under_64_busy_lanes_with_a_few_requests_a_lane() {
-    use braid_kv::conformance::busy::busy_lanes;
-    use braid_tikv::testing::{Call, Options};
-
-    let place = TestPlace::started(Options::default()).await;
-    let server = place.server().expect("it was started");
-    let settings = TikvSettings { limits: Limits::default(), ..settings() };
-    let open = async || Arc::new(place.open(settings, clock()).await) as Arc<dyn Kv>;
-    let busy = busy_lanes([open().await, open().await]).await;
-    server.take_counts();
-    let sealed = busy.held().await;
-    let asked = server.take_counts().of(Call::KvPessimisticLock);
-    // One request for all stripes. If any was locked, one more for each, plus retries where a writer came
-    // first.
-    assert!((1..=4 * 64 + 1).contains(&asked), "{asked} requests for 64 stripes");
-    busy.seal(sealed).await;
-}
-
 #[tokio::test]
 async fn a_quiet_fence_is_taken_with_one_request() {
     use braid_kv::{Fence, Mode, Outcome};
@@ -209,4 +190,27 @@ async fn the_clock_is_that_of_the_cluster_from_the_start() {
     assert!(of_snapshot().await.since(first) < Duration::from_secs(600));
     place.server().into_iter().for_each(|server| server.advance(Duration::from_secs(3600)));
     assert_eq!(of_snapshot().await, store.clock().now());
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_sealer_gets_its_turn_under_64_busy_lanes_with_a_few_requests_a_lane() {
+        use braid_kv::conformance::busy::busy_lanes;
+        use braid_tikv::testing::{Call, Options};
+
+        let place = TestPlace::started(Options::default()).await;
+        let server = place.server().expect("it was started");
+        let settings = TikvSettings { limits: Limits::default(), ..settings() };
+        let open = async || Arc::new(place.open(settings, clock()).await) as Arc<dyn Kv>;
+        let busy = busy_lanes([open().await, open().await]).await;
+        server.take_counts();
+        let sealed = busy.held().await;
+        let asked = server.take_counts().of(Call::KvPessimisticLock);
+        // One request for all stripes. If any was locked, one more for each, plus retries where a writer came
+        // first.
+        assert!((1..=4 * 64 + 1).contains(&asked), "{asked} requests for 64 stripes");
+        busy.seal(sealed).await;
+    }
 }

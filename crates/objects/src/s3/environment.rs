@@ -243,12 +243,16 @@ mod tests {
         assert_eq!(found(&home, &variables).await, "role in eu-west-1.");
     }
 
-    #[tokio::test]
-    async fn a_source_that_fails_for_now_does_not_keep_a_server_from_starting() {
-        let home = home(&[]);
-        let broken = any(async || http::StatusCode::INTERNAL_SERVER_ERROR);
-        let server = serve_router(Router::new().fallback_service(broken)).await;
-        let found = found(&home, &[("AWS_CONTAINER_CREDENTIALS_FULL_URI", &server.url)]).await;
-        assert!(found.starts_with("nothing for now"), "{found}");
+    mod long {
+        use super::*;
+
+        #[tokio::test]
+        async fn a_source_that_fails_for_now_does_not_keep_a_server_from_starting() {
+            let home = home(&[]);
+            let broken = any(async || http::StatusCode::INTERNAL_SERVER_ERROR);
+            let server = serve_router(Router::new().fallback_service(broken)).await;
+            let found = found(&home, &[("AWS_CONTAINER_CREDENTIALS_FULL_URI", &server.url)]).await;
+            assert!(found.starts_with("nothing for now"), "{found}");
+        }
     }
 }

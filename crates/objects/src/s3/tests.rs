@@ -278,25 +278,6 @@ async fn whatever_makes_an_object_says_how_it_is_encrypted() {
 }
 
 #[tokio::test]
-async fn content_travels_with_a_checksum_where_that_is_wanted() {
-    for (checksums, expected) in [(Some(true), true), (None, false)] {
-        let (server, said) = listened().await;
-        let store = bucket(&S3Config { checksums, ..server.config() });
-        write_all(&*store).await;
-        let chunks = (0..17).map(|_| Ok(Bytes::from(vec![1; 1 << 20])));
-        store.write("large", Source::new(futures::stream::iter(chunks), None), None).await.unwrap();
-        for request in said.lock().iter() {
-            let newer = request.contains("x-amz-checksum-") || request.contains("x-amz-trailer");
-            let is_part = request.contains("x-id=UploadPart");
-            let is_own_part = is_part && request.contains("/large?");
-            let has_crc = request.contains("x-id=PutObject") || is_part && !is_own_part;
-            assert_eq!(newer, expected && has_crc, "{request}");
-            assert_eq!(request.contains("content-md5"), expected && is_own_part, "{request}");
-        }
-    }
-}
-
-#[tokio::test]
 async fn a_url_asks_for_no_checksum_of_what_nobody_has_seen() {
     let config = S3Config { checksums: Some(true), ..S3Config::aws("eu-west-1", credentials()) };
     let presigner = Presigner::new(&config, clock());
@@ -373,4 +354,27 @@ async fn an_upload_is_given_up_until_no_part_is_left() {
     let served = serve_router(Router::new().fallback_service(answer)).await;
     served.over_s3(clock()).abort_upload("key", "u").await.unwrap();
     assert_eq!(*aborts.lock(), 2);
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test]
+    async fn content_travels_with_a_checksum_where_that_is_wanted() {
+        for (checksums, expected) in [(Some(true), true), (None, false)] {
+            let (server, said) = listened().await;
+            let store = bucket(&S3Config { checksums, ..server.config() });
+            write_all(&*store).await;
+            let chunks = (0..17).map(|_| Ok(Bytes::from(vec![1; 1 << 20])));
+            store.write("large", Source::new(futures::stream::iter(chunks), None), None).await.unwrap();
+            for request in said.lock().iter() {
+                let newer = request.contains("x-amz-checksum-") || request.contains("x-amz-trailer");
+                let is_part = request.contains("x-id=UploadPart");
+                let is_own_part = is_part && request.contains("/large?");
+                let has_crc = request.contains("x-id=PutObject") || is_part && !is_own_part;
+                assert_eq!(newer, expected && has_crc, "{request}");
+                assert_eq!(request.contains("content-md5"), expected && is_own_part, "{request}");
+            }
+        }
+    }
 }

@@ -171,41 +171,48 @@ fn a_key_whose_rows_do_not_fit_is_named() {
     assert_says(&diff.notes, "Choose a key");
 }
 
-#[test]
-fn large_files_have_examples_before_half_is_read() {
-    let padding = "x".repeat(1000);
-    for name in ["a.csv", "a.parquet"] {
-        let files = Files::new();
-        let sides = [(1..9000, "old"), (0..9000, "new")].map(|(ids, fifth)| {
-            let text = |id| if id == 5 { fifth } else { &padding };
-            let bytes = if name == "a.csv" {
-                ids.fold("id,s\n".to_owned(), |all, id| all + &format!("{id},{}\n", text(id))).into_bytes()
-            } else {
-                let plain = WriterProperties::builder()
-                    .set_dictionary_enabled(false)
-                    .set_data_page_size_limit(1 << 16);
-                let group = vec![flat(ids.clone()), flat(ids.map(text))];
-                parquet_with("required int64 id; required binary s (STRING);", [group], plain.build())
-            };
-            set([files.add(name, bytes)])
-        });
-        let whole = files.diff(&DiffJob { memory_bytes: 16 << 20, ..job(sides, &["id"]) }).unwrap();
-        assert_eq!((counts(&whole), whole.not_compared.len()), ([1, 0, 1, 8998], 0));
+mod long {
+    use super::*;
 
-        let (mut read, mut first) = (0, None);
-        for message in files.messages.lock().unwrap().iter() {
-            match message {
-                FromDecoder::Read { length, .. } => read += length,
-                FromDecoder::Partial(partial) if !partial.examples.is_empty() => {
-                    first.get_or_insert((read, partial.clone()));
+    #[test]
+    fn large_files_have_examples_before_half_is_read() {
+        let padding = "x".repeat(1000);
+        for name in ["a.csv", "a.parquet"] {
+            let files = Files::new();
+            let sides = [(1..9000, "old"), (0..9000, "new")].map(|(ids, fifth)| {
+                let text = |id| if id == 5 { fifth } else { &padding };
+                let bytes = if name == "a.csv" {
+                    ids.fold("id,s\n".to_owned(), |all, id| all + &format!("{id},{}\n", text(id)))
+                        .into_bytes()
+                } else {
+                    let plain = WriterProperties::builder()
+                        .set_dictionary_enabled(false)
+                        .set_data_page_size_limit(1 << 16);
+                    let group = vec![flat(ids.clone()), flat(ids.map(text))];
+                    parquet_with("required int64 id; required binary s (STRING);", [group], plain.build())
+                };
+                set([files.add(name, bytes)])
+            });
+            let whole = files.diff(&DiffJob { memory_bytes: 16 << 20, ..job(sides, &["id"]) }).unwrap();
+            assert_eq!((counts(&whole), whole.not_compared.len()), ([1, 0, 1, 8998], 0));
+
+            let (mut read, mut first) = (0, None);
+            for message in files.messages.lock().unwrap().iter() {
+                match message {
+                    FromDecoder::Read { length, .. } => read += length,
+                    FromDecoder::Partial(partial) if !partial.examples.is_empty() => {
+                        first.get_or_insert((read, partial.clone()));
+                    }
+                    FromDecoder::Partial(_) => {
+                        assert!(first.is_none(), "{name}: the examples were withdrawn");
+                    }
+                    _ => {}
                 }
-                FromDecoder::Partial(_) => assert!(first.is_none(), "{name}: the examples were withdrawn"),
-                _ => {}
             }
+            let (read_by_then, partial) = first.unwrap();
+            assert!(read_by_then < read / 2, "{name}: {read_by_then} of {read}");
+            assert_eq!((counts(&partial), partial.examples), ([0; 4], whole.examples));
+            assert_says(&partial.not_compared, "first rows of each side");
         }
-        let (read_by_then, partial) = first.unwrap();
-        assert!(read_by_then < read / 2, "{name}: {read_by_then} of {read}");
-        assert_eq!((counts(&partial), partial.examples), ([0; 4], whole.examples));
-        assert_says(&partial.not_compared, "first rows of each side");
     }
 }

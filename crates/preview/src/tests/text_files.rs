@@ -1,7 +1,5 @@
 //! CSV and JSON Lines.
 
-use std::path::Path;
-
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
@@ -159,11 +157,7 @@ fn columns_and_cells_are_limited() {
 
 #[test]
 fn the_saved_inputs_of_the_fuzzer_hold() {
-    let folder = Path::new(&std::env::var("CARGO_MANIFEST_DIR").unwrap()).join("../../fuzz/corpus/rows");
-    let inputs: Vec<_> =
-        folder.read_dir().unwrap().map(|file| std::fs::read(file.unwrap().path()).unwrap()).collect();
-    assert!(!inputs.is_empty());
-    inputs.iter().for_each(|input| any_rows(input));
+    braid_test_inputs::replay("rows", any_rows);
 }
 
 proptest! {

@@ -1,14 +1,9 @@
 //! The fuzzing corpus: inputs that together give the full coverage found, and inputs that once violated an
 //! invariant.
 
-use std::path::Path;
+use braid_test_inputs::replay;
 
 use crate::testing;
-
-fn replay(target: &str, check: fn(&[u8])) {
-    let package = std::env::var_os("CARGO_MANIFEST_DIR").expect("cargo says where the package is");
-    testing::replay(Path::new(&package), target, check);
-}
 
 #[test]
 fn any_file_is_read_or_refused() {

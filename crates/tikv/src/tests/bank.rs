@@ -318,15 +318,11 @@ fn run_alone(seed: u64) -> Trace {
     runtime.block_on(run(seed))
 }
 
-fn number_from_environment(name: &str, default: u64) -> u64 {
-    std::env::var(name).map_or(default, |number| number.parse().unwrap())
-}
-
 /// `SEEDS` sets the number of seeds and `FIRST_SEED` the first one. Set both to reproduce a failure.
 #[test]
 fn no_money_is_made_or_lost() {
-    let first = number_from_environment("FIRST_SEED", 0);
-    let end = first + number_from_environment("SEEDS", 16);
+    let first = braid_test_inputs::number("FIRST_SEED", 0);
+    let end = first + braid_test_inputs::number("SEEDS", braid_test_inputs::short_or_full(2, 16));
     let (next, failed) = (AtomicU64::new(first), Mutex::new(Vec::new()));
     let words = Mutex::new(BTreeMap::<&str, u64>::new());
     let unknowns = Mutex::new(Unknowns::default());
@@ -358,9 +354,15 @@ fn no_money_is_made_or_lost() {
     assert!(failed.is_empty(), "SEEDS=1 FIRST_SEED= reproduces each of these: {failed:?}");
 }
 
-#[test]
-fn a_seed_reproduces_its_run() {
-    for seed in 998..1001 {
-        assert_eq!(run_alone(seed), run_alone(seed), "seed {seed}");
+mod long {
+    use super::*;
+
+    braid_test_inputs::full_runs!(no_money_is_made_or_lost);
+
+    #[test]
+    fn a_seed_reproduces_its_run() {
+        for seed in 998..1001 {
+            assert_eq!(run_alone(seed), run_alone(seed), "seed {seed}");
+        }
     }
 }

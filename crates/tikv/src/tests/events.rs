@@ -205,17 +205,21 @@ async fn run_all(events: &[Event], batch_commands: bool) {
     }
 }
 
-#[tokio::test(start_paused = true)]
-async fn answers_are_true_whatever_happens_to_stores_and_regions() {
-    run_all(&Event::ALL[..9], false).await;
-}
+mod long {
+    use super::*;
 
-#[tokio::test(start_paused = true)]
-async fn answers_are_true_whatever_happens_to_pd_or_the_client() {
-    run_all(&Event::ALL[9..], false).await;
-}
+    #[tokio::test(start_paused = true)]
+    async fn answers_are_true_whatever_happens_to_stores_and_regions() {
+        run_all(&Event::ALL[..9], false).await;
+    }
 
-#[tokio::test(start_paused = true)]
-async fn answers_on_shared_streams_are_true_whatever_happens_to_stores_or_the_client() {
-    run_all(&[&Event::ALL[..4], &[Event::Split, Event::ClientDies]].concat(), true).await;
+    #[tokio::test(start_paused = true)]
+    async fn answers_are_true_whatever_happens_to_pd_or_the_client() {
+        run_all(&Event::ALL[9..], false).await;
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn answers_on_shared_streams_are_true_whatever_happens_to_stores_or_the_client() {
+        run_all(&[&Event::ALL[..4], &[Event::Split, Event::ClientDies]].concat(), true).await;
+    }
 }

@@ -84,18 +84,22 @@ fn is_committed(outcome: &Outcome) -> bool {
 }
 
 #[tokio::test(start_paused = true)]
-async fn one_look_up_that_fails_at_any_moment_delays_a_commit() {
-    for effect in [Effect::Fail("no".into()), Effect::Empty, Effect::LoseRequest, Effect::LoseReply] {
-        let moments = every_moment(effect, 1, is_committed).await;
-        assert!(moments > 30, "{moments}");
-    }
-}
-
-#[tokio::test(start_paused = true)]
 async fn look_ups_that_fail_from_any_moment_on_never_make_a_commit_that_is_none() {
     for effect in [Effect::Fail("no".into()), Effect::Empty] {
         // No request was lost, so the outcome is always known.
         let moments = every_moment(effect, u64::MAX, |outcome| !matches!(outcome, Outcome::Unknown(_))).await;
         assert!(moments > 30, "{moments}");
+    }
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn one_look_up_that_fails_at_any_moment_delays_a_commit() {
+        for effect in [Effect::Fail("no".into()), Effect::Empty, Effect::LoseRequest, Effect::LoseReply] {
+            let moments = every_moment(effect, 1, is_committed).await;
+            assert!(moments > 30, "{moments}");
+        }
     }
 }

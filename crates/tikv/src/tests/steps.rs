@@ -277,17 +277,21 @@ async fn whatever_is_lost_answers_are_true_in_one_phase() {
     assert!(counts.unknowns.unknown > 0, "{counts:?}");
 }
 
-#[tokio::test(start_paused = true)]
-async fn whatever_is_lost_answers_are_true_in_two_phases() {
-    let counts = run_all(cases(&Step::IN_TWO_PHASES, &effects(), false)).await;
-    assert!(counts.unknowns.unknown > 0, "{counts:?}");
-}
+mod long {
+    use super::*;
 
-#[tokio::test(start_paused = true)]
-async fn whatever_a_region_says_answers_are_true() {
-    let effects: Vec<Effect> = region_faults().into_iter().map(Effect::Region).collect();
-    for (steps, one_phase) in [(&Step::IN_ONE_PHASE[..], true), (&Step::IN_TWO_PHASES, false)] {
-        let counts = run_all(cases(steps, &effects, one_phase)).await;
+    #[tokio::test(start_paused = true)]
+    async fn whatever_is_lost_answers_are_true_in_two_phases() {
+        let counts = run_all(cases(&Step::IN_TWO_PHASES, &effects(), false)).await;
         assert!(counts.unknowns.unknown > 0, "{counts:?}");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn whatever_a_region_says_answers_are_true() {
+        let effects: Vec<Effect> = region_faults().into_iter().map(Effect::Region).collect();
+        for (steps, one_phase) in [(&Step::IN_ONE_PHASE[..], true), (&Step::IN_TWO_PHASES, false)] {
+            let counts = run_all(cases(steps, &effects, one_phase)).await;
+            assert!(counts.unknowns.unknown > 0, "{counts:?}");
+        }
     }
 }

@@ -71,14 +71,9 @@ fn file(kind: MetarangeKind, records: &BTreeMap<Vec<u8>, Vec<u8>>) -> (Metarange
 
 #[cfg(test)]
 mod tests {
-    use std::path::Path;
+    use braid_test_inputs::replay;
 
     use super::*;
-
-    fn replay(target: &str, check: fn(&[u8])) {
-        let package = std::env::var_os("CARGO_MANIFEST_DIR").expect("cargo says where the package is");
-        braid_sstable::testing::replay(Path::new(&package), target, check);
-    }
 
     #[test]
     fn any_value_is_read_or_refused() {

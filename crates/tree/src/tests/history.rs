@@ -99,7 +99,7 @@ fn differences(left: &Model, right: &Model) -> Vec<Difference> {
 }
 
 proptest! {
-    #![proptest_config(Config { cases: 2000, ..Config::default() })]
+    #![proptest_config(Config { cases: braid_test_inputs::short_or_full(200, 2000), ..Config::default() })]
 
     #[test]
     fn whatever_led_there_equal_records_have_equal_trees(
@@ -117,4 +117,8 @@ proptest! {
             }
         }
     }
+}
+
+mod long {
+    braid_test_inputs::full_runs!(whatever_led_there_equal_records_have_equal_trees);
 }

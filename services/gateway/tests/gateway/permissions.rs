@@ -1,7 +1,6 @@
 //! Every route of the REST API needs a caller, and exactly the permissions that the manual lists.
 
 use std::collections::BTreeMap;
-use std::path::Path;
 use std::time::Duration;
 
 use http::StatusCode;
@@ -81,52 +80,53 @@ async fn only_the_routes_before_the_login_take_nobody() {
     assert_eq!(open.join(" "), OPEN);
 }
 
-#[tokio::test(start_paused = true)]
-async fn every_route_is_refused_without_each_of_its_permissions() {
-    let mut table = BTreeMap::<String, Vec<String>>::new();
-    for (name, method, uri) in
-        operations().await.into_iter().filter(|(name, ..)| !OPEN.split(' ').any(|open| open == name))
-    {
-        let missing = async |allowed: &[String], denied: &[&str]| {
-            let (gateway, keys, key) = gateway().await;
-            let routes = gateway.routes();
-            create_repository(&routes, &key).await;
-            restrict(&keys, allowed, denied).await;
-            let body = body(&name).to_string();
-            let answer =
-                tokio::time::timeout(Duration::from_secs(600), send(&routes, &key, &method, &uri, &body));
-            // A watch that is allowed does not end.
-            let (status, text) = answer.await.ok()?;
-            if method == "HEAD" {
-                return (status == StatusCode::UNAUTHORIZED).then(|| "fs:ReadObject".to_owned());
+mod long {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn every_route_is_refused_without_each_of_its_permissions() {
+        let mut table = BTreeMap::<String, Vec<String>>::new();
+        for (name, method, uri) in
+            operations().await.into_iter().filter(|(name, ..)| !OPEN.split(' ').any(|open| open == name))
+        {
+            let missing = async |allowed: &[String], denied: &[&str]| {
+                let (gateway, keys, key) = gateway().await;
+                let routes = gateway.routes();
+                create_repository(&routes, &key).await;
+                restrict(&keys, allowed, denied).await;
+                let body = body(&name).to_string();
+                let answer =
+                    tokio::time::timeout(Duration::from_secs(600), send(&routes, &key, &method, &uri, &body));
+                // A watch that is allowed does not end.
+                let (status, text) = answer.await.ok()?;
+                if method == "HEAD" {
+                    return (status == StatusCode::UNAUTHORIZED).then(|| "fs:ReadObject".to_owned());
+                }
+                Some(text.split_once("lacks the permission ")?.1.split(' ').next()?.to_owned())
+            };
+            let mut needed = Vec::new();
+            while let Some(action) = Box::pin(missing(&needed, &[])).await {
+                assert!(!needed.contains(&action), "{name}: {action} was given");
+                needed.push(action);
             }
-            Some(text.split_once("lacks the permission ")?.1.split(' ').next()?.to_owned())
-        };
-        let mut needed = Vec::new();
-        while let Some(action) = Box::pin(missing(&needed, &[])).await {
-            assert!(!needed.contains(&action), "{name}: {action} was given");
-            needed.push(action);
+            for action in &needed {
+                assert_eq!(
+                    Box::pin(missing(&["*".to_owned()], &[action])).await.as_ref(),
+                    Some(action),
+                    "{name}"
+                );
+            }
+            needed.sort();
+            let needed =
+                if needed.is_empty() { "none".to_owned() } else { format!("`{}`", needed.join("`, `")) };
+            table.entry(needed).or_default().push(name);
         }
-        for action in &needed {
-            assert_eq!(
-                Box::pin(missing(&["*".to_owned()], &[action])).await.as_ref(),
-                Some(action),
-                "{name}"
-            );
-        }
-        needed.sort();
-        let needed = if needed.is_empty() { "none".to_owned() } else { format!("`{}`", needed.join("`, `")) };
-        table.entry(needed).or_default().push(name);
+        let rows: Vec<_> = table
+            .iter()
+            .map(|(needed, operations)| format!("| {needed} | {} |\n", operations.join(", ")))
+            .collect();
+        let page = braid_test_inputs::text("docs/reference/permissions.md");
+        let rows = rows.concat();
+        assert!(page.contains(&rows), "permissions.md lacks these rows:\n{rows}");
     }
-    let rows: Vec<_> = table
-        .iter()
-        .map(|(needed, operations)| format!("| {needed} | {} |\n", operations.join(", ")))
-        .collect();
-    let page =
-        Path::new(&std::env::var("CARGO_MANIFEST_DIR").unwrap()).join("../../docs/reference/permissions.md");
-    let rows = rows.concat();
-    assert!(
-        std::fs::read_to_string(page).unwrap().contains(&rows),
-        "permissions.md lacks these rows:\n{rows}"
-    );
 }

@@ -97,22 +97,27 @@ async fn every_operation_is_refused_without_permissions_and_with_a_wrong_secret(
     assert_eq!(Box::pin(statuses(&["*".to_owned()], &[], false)).await, refused);
 }
 
-#[tokio::test]
-async fn each_permission_is_needed_by_the_operations_that_the_manual_lists() {
-    let page = std::path::Path::new(&std::env::var("CARGO_MANIFEST_DIR").unwrap())
-        .join("../../docs/reference/permissions.md");
-    let mut rows = Vec::new();
-    for action in
-        braid_policy::Action::ALL.iter().map(|action| action.name()).filter(|name| name.starts_with("fs:"))
-    {
-        let statuses = Box::pin(statuses(&["*".to_owned()], &[action], true)).await;
-        let refused: Vec<_> =
-            statuses.into_iter().filter(|(_, status)| *status == Some(403)).map(|(name, _)| name).collect();
-        rows.extend((!refused.is_empty()).then(|| format!("| `{action}` | {} |\n", refused.join(", "))));
+mod long {
+    use super::*;
+
+    #[tokio::test]
+    async fn each_permission_is_needed_by_the_operations_that_the_manual_lists() {
+        let page = braid_test_inputs::text("docs/reference/permissions.md");
+        let mut rows = Vec::new();
+        for action in braid_policy::Action::ALL
+            .iter()
+            .map(|action| action.name())
+            .filter(|name| name.starts_with("fs:"))
+        {
+            let statuses = Box::pin(statuses(&["*".to_owned()], &[action], true)).await;
+            let refused: Vec<_> = statuses
+                .into_iter()
+                .filter(|(_, status)| *status == Some(403))
+                .map(|(name, _)| name)
+                .collect();
+            rows.extend((!refused.is_empty()).then(|| format!("| `{action}` | {} |\n", refused.join(", "))));
+        }
+        let rows = rows.concat();
+        assert!(page.contains(&rows), "permissions.md lacks these rows:\n{rows}");
     }
-    let rows = rows.concat();
-    assert!(
-        std::fs::read_to_string(page).unwrap().contains(&rows),
-        "permissions.md lacks these rows:\n{rows}"
-    );
 }

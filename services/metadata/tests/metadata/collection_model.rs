@@ -309,12 +309,13 @@ impl Model {
 
 #[tokio::test]
 async fn every_acknowledged_address_is_kept_with_its_bytes() {
-    let seeds = std::env::var("SEEDS").map_or(3, |seeds| seeds.parse().unwrap());
+    let seeds = braid_test_inputs::number("SEEDS", braid_test_inputs::short_or_full(1, 3));
+    let steps = braid_test_inputs::short_or_full(60, STEPS);
     let mut seen = BTreeMap::<_, u64>::new();
     for seed in 0..seeds {
         println!("seed {seed}");
         let mut model = Model::new(seed).await;
-        for _ in 0..STEPS {
+        for _ in 0..steps {
             Box::pin(model.step()).await;
         }
         model.check_commits().await;
@@ -323,6 +324,13 @@ async fn every_acknowledged_address_is_kept_with_its_bytes() {
         model.node.stop();
         model.seen.into_iter().for_each(|(what, count)| *seen.entry(what).or_default() += count);
     }
-    println!("{seeds} seeds of {STEPS} steps: {seen:?}");
-    assert!(seen.len() == 10 && seen.values().all(|count| *count > 0), "{seen:?}");
+    println!("{seeds} seeds of {steps} steps: {seen:?}");
+    assert!(
+        !braid_test_inputs::is_full_run() || seen.len() == 10 && seen.values().all(|count| *count > 0),
+        "{seen:?}"
+    );
+}
+
+mod long {
+    braid_test_inputs::full_runs!(every_acknowledged_address_is_kept_with_its_bytes);
 }

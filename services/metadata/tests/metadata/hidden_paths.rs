@@ -222,7 +222,7 @@ async fn revealing(
 }
 
 fn seeds() -> std::ops::Range<u64> {
-    0..std::env::var("SEEDS").map_or(3, |seeds| seeds.parse().unwrap())
+    0..braid_test_inputs::number("SEEDS", braid_test_inputs::short_or_full(1, 3))
 }
 
 fn all_but(actions: &[&str]) -> Principal {
@@ -264,10 +264,20 @@ async fn who_may_only_list_gets_no_inline_content() {
     nothing_is_revealed(&all_but(&["fs:ReadObject"]), &[&HIDDEN[..], &AMONG_OPEN].concat(), &[CONTENT]).await;
 }
 
-#[tokio::test(start_paused = true)]
-async fn the_search_finds_what_a_caller_with_the_right_sees() {
-    for (text, least) in [(NAME, 8), (CONTENT, 5)] {
-        let (found, _) = revealing(0, &all_but(&["fs:ListTags"]), &HIDDEN, &[text]).await;
-        assert!(found.len() >= least, "{text}: {found:?}");
+mod long {
+    use super::*;
+
+    braid_test_inputs::full_runs!(
+        a_role_on_a_prefix_reveals_nothing_outside_of_it,
+        a_denied_pattern_reveals_nothing,
+        who_may_only_list_gets_no_inline_content
+    );
+
+    #[tokio::test(start_paused = true)]
+    async fn the_search_finds_what_a_caller_with_the_right_sees() {
+        for (text, least) in [(NAME, 8), (CONTENT, 5)] {
+            let (found, _) = revealing(0, &all_but(&["fs:ListTags"]), &HIDDEN, &[text]).await;
+            assert!(found.len() >= least, "{text}: {found:?}");
+        }
     }
 }

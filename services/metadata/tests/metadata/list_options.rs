@@ -62,30 +62,6 @@ async fn generations_are_omitted_only_on_request() {
 }
 
 #[tokio::test]
-async fn paging_by_name_keeps_a_snapshot_only_for_the_rest_of_a_shortened_page() {
-    const HEAVY: u32 = 600;
-    let (node, client) = Node::with_lake().await;
-    for number in 0..HEAVY {
-        let name = number.to_string();
-        node.write(&client, &main_branch(), &name, "data").await;
-        let metadata = [("note".to_owned(), "x".repeat(60_000))].into();
-        client.set_object_metadata(&lake(), &main_branch(), &path(&name), metadata).await.unwrap();
-    }
-    let by_name = client.paging_by_name();
-    let full = by_name.list_objects(list(1, None)).await.unwrap();
-    node.write(&client, &main_branch(), "later", "data").await;
-    assert_eq!(code(by_name.list_objects(list(1, full.next_page_token)).await), Code::SnapshotExpired);
-
-    let shortened = by_name.list_objects(list(HEAVY, None)).await.unwrap();
-    assert!(shortened.items.len() < HEAVY as usize);
-    node.write(&client, &main_branch(), "latest", "data").await;
-    assert_eq!(by_name.list_objects(list(1, shortened.next_page_token)).await.unwrap().items.len(), 1);
-
-    let whole = client.list_objects_in_place(list(HEAVY, None)).await.unwrap();
-    assert_eq!((whole.items.count(), whole.next_after().unwrap().as_deref()), (HEAVY as usize, Some("99")));
-}
-
-#[tokio::test]
 async fn lists_in_place_have_the_items_of_encoded_ones() {
     let installation = Installation::new();
     let node = installation.start(Settings::default()).await;
@@ -148,4 +124,35 @@ async fn lists_in_place_have_the_items_of_encoded_ones() {
 
     let missing = ListObjects { reference: reference("none"), ..list(1, None) };
     assert_eq!(code(service.list_objects_in_place(&caller, missing).await), Code::RefNotFound);
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test]
+    async fn paging_by_name_keeps_a_snapshot_only_for_the_rest_of_a_shortened_page() {
+        const HEAVY: u32 = 600;
+        let (node, client) = Node::with_lake().await;
+        for number in 0..HEAVY {
+            let name = number.to_string();
+            node.write(&client, &main_branch(), &name, "data").await;
+            let metadata = [("note".to_owned(), "x".repeat(60_000))].into();
+            client.set_object_metadata(&lake(), &main_branch(), &path(&name), metadata).await.unwrap();
+        }
+        let by_name = client.paging_by_name();
+        let full = by_name.list_objects(list(1, None)).await.unwrap();
+        node.write(&client, &main_branch(), "later", "data").await;
+        assert_eq!(code(by_name.list_objects(list(1, full.next_page_token)).await), Code::SnapshotExpired);
+
+        let shortened = by_name.list_objects(list(HEAVY, None)).await.unwrap();
+        assert!(shortened.items.len() < HEAVY as usize);
+        node.write(&client, &main_branch(), "latest", "data").await;
+        assert_eq!(by_name.list_objects(list(1, shortened.next_page_token)).await.unwrap().items.len(), 1);
+
+        let whole = client.list_objects_in_place(list(HEAVY, None)).await.unwrap();
+        assert_eq!(
+            (whole.items.count(), whole.next_after().unwrap().as_deref()),
+            (HEAVY as usize, Some("99"))
+        );
+    }
 }

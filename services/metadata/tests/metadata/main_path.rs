@@ -138,31 +138,6 @@ async fn a_stale_page_token_is_named() {
 }
 
 #[tokio::test]
-async fn a_page_that_would_be_too_large_for_a_message_is_cut() {
-    let (node, client) = Node::with_lake().await;
-    let mut links = Vec::new();
-    for index in 0..600 {
-        let mut link = node.uploaded(&client, &main_branch(), &format!("{index:03}"), "x").await;
-        link.metadata = [("k".to_owned(), "v".repeat(65_000))].into();
-        links.push(link);
-    }
-    client.link_uploads(&lake(), &main_branch(), links).await.unwrap();
-    let mut request = ListObjects { page_size: None, delimiter: None, ..first_page() };
-    let mut seen = Vec::new();
-    loop {
-        let page = client.list_objects(request.clone()).await.unwrap();
-        assert!((1..600).contains(&page.items.len()));
-        seen.extend(page.items);
-        request.page_token = page.next_page_token;
-        if request.page_token.is_none() {
-            break;
-        }
-    }
-    assert_eq!(seen.len(), 600);
-    assert_eq!(paths(&client, "main").await.len(), 600, "a stream takes as many messages as it needs");
-}
-
-#[tokio::test]
 async fn downloads_come_in_order_from_one_snapshot_and_resume() {
     let (node, client) = Node::with_lake().await;
     let targets = (0..700).map(|index| target(&format!("p/{index:03}"))).collect();
@@ -285,4 +260,33 @@ async fn pages_show_one_state_also_of_where_data_is() {
         client.list_objects(ListObjects { page_token: first.next_page_token, ..list }).await.unwrap();
     let [ListItem::Object(object)] = &second.items[..] else { panic!("{second:?}") };
     assert_eq!((object.path.as_str(), &object.entry.address), ("b", &whole));
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_page_that_would_be_too_large_for_a_message_is_cut() {
+        let (node, client) = Node::with_lake().await;
+        let mut links = Vec::new();
+        for index in 0..600 {
+            let mut link = node.uploaded(&client, &main_branch(), &format!("{index:03}"), "x").await;
+            link.metadata = [("k".to_owned(), "v".repeat(65_000))].into();
+            links.push(link);
+        }
+        client.link_uploads(&lake(), &main_branch(), links).await.unwrap();
+        let mut request = ListObjects { page_size: None, delimiter: None, ..first_page() };
+        let mut seen = Vec::new();
+        loop {
+            let page = client.list_objects(request.clone()).await.unwrap();
+            assert!((1..600).contains(&page.items.len()));
+            seen.extend(page.items);
+            request.page_token = page.next_page_token;
+            if request.page_token.is_none() {
+                break;
+            }
+        }
+        assert_eq!(seen.len(), 600);
+        assert_eq!(paths(&client, "main").await.len(), 600, "a stream takes as many messages as it needs");
+    }
 }

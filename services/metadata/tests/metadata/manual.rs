@@ -1,7 +1,6 @@
 //! Checks of the manual's page on gRPC against the service.
 
 use std::collections::BTreeMap;
-use std::path::Path;
 use std::process::Command;
 
 use braid_types::Code;
@@ -12,8 +11,7 @@ use tonic::metadata::MetadataKey;
 use super::support::*;
 
 fn page() -> String {
-    let package = std::env::var("CARGO_MANIFEST_DIR").unwrap();
-    std::fs::read_to_string(Path::new(&package).join("../../docs/reference/grpc.md")).unwrap()
+    braid_test_inputs::text("docs/reference/grpc.md")
 }
 
 #[test]

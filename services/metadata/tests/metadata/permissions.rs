@@ -1,7 +1,6 @@
 //! Every method of the contract needs a caller, and exactly the permissions that the manual lists.
 
 use std::collections::BTreeMap;
-use std::path::Path;
 
 use braid_types::Code;
 use prost::encoding::{string, uint64};
@@ -51,45 +50,49 @@ async fn only_the_methods_that_sign_in_or_out_take_nobody() {
     assert_eq!(open, ["ExchangeToken", "StartDeviceLogin", "PollDeviceLogin", "SignOut"]);
 }
 
-#[tokio::test(start_paused = true)]
-async fn every_method_is_refused_without_each_of_its_permissions() {
-    let (contract, mut table) = (Contract::new(), BTreeMap::<String, Vec<String>>::new());
-    for method in &contract.methods {
-        let services = metadata(&Installation::new(), Settings::default()).await.in_process();
-        let missing = async |statements: &[_]| {
-            let (_, error) =
-                send(&services, method, Some(with_policy(statements)), &sample(&contract, method)).await;
-            error
-                .filter(|error| error.code() == Code::PermissionDenied)
-                .map(|error| error.subject().to_owned())
-        };
-        // Every user has these two, unless they are denied.
-        let mut needed = Vec::new();
-        for action in ["fs:ReadConfig", "braid:CreateToken"] {
-            needed
-                .extend(missing(&[statement("deny", &[action], "*")]).await.filter(|found| found == action));
+mod long {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn every_method_is_refused_without_each_of_its_permissions() {
+        let (contract, mut table) = (Contract::new(), BTreeMap::<String, Vec<String>>::new());
+        for method in &contract.methods {
+            let services = metadata(&Installation::new(), Settings::default()).await.in_process();
+            let missing = async |statements: &[_]| {
+                let (_, error) =
+                    send(&services, method, Some(with_policy(statements)), &sample(&contract, method)).await;
+                error
+                    .filter(|error| error.code() == Code::PermissionDenied)
+                    .map(|error| error.subject().to_owned())
+            };
+            // Every user has these two, unless they are denied.
+            let mut needed = Vec::new();
+            for action in ["fs:ReadConfig", "braid:CreateToken"] {
+                needed.extend(
+                    missing(&[statement("deny", &[action], "*")]).await.filter(|found| found == action),
+                );
+            }
+            let mut given = vec![statement("allow", &["fs:ReadConfig"], "*")];
+            while let Some(action) = missing(&given).await {
+                assert!(!needed.contains(&action), "{}: {action} was given", method.name);
+                given.push(statement("allow", &[&action], "*"));
+                needed.push(action);
+            }
+            for action in &needed {
+                let all_others = [statement("allow", &["*"], "*"), statement("deny", &[action], "*")];
+                assert_eq!(missing(&all_others).await.as_ref(), Some(action), "{}", method.name);
+            }
+            needed.sort();
+            let needed =
+                if needed.is_empty() { "none".to_owned() } else { format!("`{}`", needed.join("`, `")) };
+            table.entry(needed).or_default().push(method.name.clone());
         }
-        let mut given = vec![statement("allow", &["fs:ReadConfig"], "*")];
-        while let Some(action) = missing(&given).await {
-            assert!(!needed.contains(&action), "{}: {action} was given", method.name);
-            given.push(statement("allow", &[&action], "*"));
-            needed.push(action);
-        }
-        for action in &needed {
-            let all_others = [statement("allow", &["*"], "*"), statement("deny", &[action], "*")];
-            assert_eq!(missing(&all_others).await.as_ref(), Some(action), "{}", method.name);
-        }
-        needed.sort();
-        let needed = if needed.is_empty() { "none".to_owned() } else { format!("`{}`", needed.join("`, `")) };
-        table.entry(needed).or_default().push(method.name.clone());
+        let rows: Vec<_> = table
+            .iter()
+            .map(|(needed, methods)| format!("| {needed} | {} |\n", methods.join(", ")))
+            .collect();
+        let page = braid_test_inputs::text("docs/reference/permissions.md");
+        let rows = rows.concat();
+        assert!(page.contains(&rows), "permissions.md lacks these rows:\n{rows}");
     }
-    let rows: Vec<_> =
-        table.iter().map(|(needed, methods)| format!("| {needed} | {} |\n", methods.join(", "))).collect();
-    let page =
-        Path::new(&std::env::var("CARGO_MANIFEST_DIR").unwrap()).join("../../docs/reference/permissions.md");
-    let rows = rows.concat();
-    assert!(
-        std::fs::read_to_string(page).unwrap().contains(&rows),
-        "permissions.md lacks these rows:\n{rows}"
-    );
 }

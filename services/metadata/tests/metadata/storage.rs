@@ -140,36 +140,6 @@ async fn differences_are_rolled_up_in_streams_and_pages() {
     assert_eq!(code(foreign), Code::InvalidPageToken);
 }
 
-#[tokio::test]
-async fn pages_of_heavy_differences_are_smaller() {
-    let (node, client) = Node::with_lake().await;
-    let metadata: BTreeMap<String, String> = [("k".to_owned(), "v".repeat(60_000))].into();
-    for index in 0..600 {
-        let link = node.uploaded(&client, &main_branch(), &format!("{index:03}"), "x").await;
-        let link = braid_client::Link { metadata: metadata.clone(), ..link };
-        client.link_upload(&lake(), &main_branch(), link).await.unwrap();
-    }
-    let list = |page_token| ListDiff {
-        repository: lake(),
-        left: reference("main@"),
-        right: reference("main$"),
-        mode: DiffMode::TwoDot,
-        prefix: prefix(""),
-        delimiter: None,
-        after: None,
-        page_size: None,
-        page_token,
-    };
-    let first = client.list_diff(list(None)).await.unwrap();
-    assert!(first.items.len() < 600 && first.next_page_token.is_some());
-    let (mut count, mut token) = (first.items.len(), first.next_page_token);
-    while token.is_some() {
-        let next = client.list_diff(list(token)).await.unwrap();
-        (count, token) = (count + next.items.len(), next.next_page_token);
-    }
-    assert_eq!(count, 600);
-}
-
 fn everything(history: bool) -> Fsck {
     Fsck { repository: lake(), reference: None, history }
 }
@@ -289,4 +259,38 @@ async fn a_check_ends_when_its_client_goes_away() {
     // The check may have started several reads.
     let cancelled = async { while seen.recv().await.unwrap() != Seen::GaveUp {} };
     timeout(TIMEOUT, cancelled).await.unwrap();
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test]
+    async fn pages_of_heavy_differences_are_smaller() {
+        let (node, client) = Node::with_lake().await;
+        let metadata: BTreeMap<String, String> = [("k".to_owned(), "v".repeat(60_000))].into();
+        for index in 0..600 {
+            let link = node.uploaded(&client, &main_branch(), &format!("{index:03}"), "x").await;
+            let link = braid_client::Link { metadata: metadata.clone(), ..link };
+            client.link_upload(&lake(), &main_branch(), link).await.unwrap();
+        }
+        let list = |page_token| ListDiff {
+            repository: lake(),
+            left: reference("main@"),
+            right: reference("main$"),
+            mode: DiffMode::TwoDot,
+            prefix: prefix(""),
+            delimiter: None,
+            after: None,
+            page_size: None,
+            page_token,
+        };
+        let first = client.list_diff(list(None)).await.unwrap();
+        assert!(first.items.len() < 600 && first.next_page_token.is_some());
+        let (mut count, mut token) = (first.items.len(), first.next_page_token);
+        while token.is_some() {
+            let next = client.list_diff(list(token)).await.unwrap();
+            (count, token) = (count + next.items.len(), next.next_page_token);
+        }
+        assert_eq!(count, 600);
+    }
 }

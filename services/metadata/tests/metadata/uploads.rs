@@ -138,23 +138,6 @@ async fn long_paths_are_refused_at_the_door() {
 }
 
 #[tokio::test]
-async fn a_full_batch_of_links_is_one_transaction() {
-    let (node, client) = Node::with_lake().await;
-    let mut links = Vec::new();
-    for page in 0..10 {
-        let targets = (0..1_000).map(|index| target(&format!("{page}/{index:04}"))).collect();
-        for upload in client.create_uploads(&lake(), &main_branch(), targets).await.unwrap() {
-            let checksum = node.put(&upload, "x").await;
-            links.push(link(upload, &checksum, "x"));
-        }
-    }
-    assert_eq!(client.link_uploads(&lake(), &main_branch(), links).await.unwrap().len(), 10_000);
-    assert_eq!(paths(&client, "main").await.len(), 10_000);
-    commit(&client, &main_branch(), "all").await.unwrap();
-    assert_eq!(paths(&client, "main@").await.len(), 10_000);
-}
-
-#[tokio::test]
 async fn no_upload_is_given_out_for_a_place_that_is_not_there() {
     let (_node, client) = Node::with_lake().await;
     let no_branch = client.create_upload(&lake(), &branch("dev"), target("a")).await;
@@ -240,4 +223,25 @@ async fn data_is_shared_only_with_the_version_that_the_caller_has_seen() {
     );
     node.write(&remote, &main_branch(), "a", "newer").await;
     assert_eq!(code(copy(source.generation).await), Code::PreconditionFailed);
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_full_batch_of_links_is_one_transaction() {
+        let (node, client) = Node::with_lake().await;
+        let mut links = Vec::new();
+        for page in 0..10 {
+            let targets = (0..1_000).map(|index| target(&format!("{page}/{index:04}"))).collect();
+            for upload in client.create_uploads(&lake(), &main_branch(), targets).await.unwrap() {
+                let checksum = node.put(&upload, "x").await;
+                links.push(link(upload, &checksum, "x"));
+            }
+        }
+        assert_eq!(client.link_uploads(&lake(), &main_branch(), links).await.unwrap().len(), 10_000);
+        assert_eq!(paths(&client, "main").await.len(), 10_000);
+        commit(&client, &main_branch(), "all").await.unwrap();
+        assert_eq!(paths(&client, "main@").await.len(), 10_000);
+    }
 }

@@ -115,29 +115,6 @@ async fn a_fetch_in_flight_is_neither_kept_nor_served() {
 }
 
 #[tokio::test]
-async fn a_worker_that_was_away_uses_no_file_before_it_is_told() {
-    let lake = Lake::new();
-    let worker = lake.worker().await;
-    let object = imported(&lake, "a", 9).await;
-    let own = lake.put("b", &content(9)).await;
-    for object in [&object, &own] {
-        get(&lake.download_url(&worker, object)).await.assert_is(200, &content(9));
-    }
-    let folder = Arc::clone(&worker.folder);
-    drop(worker);
-    let worker = lake.worker_without_lease(folder, Some(64 * MIB), None).await;
-    let urls = [&object, &own].map(|object| lake.download_url(&worker, object));
-    let gets = lake.gets();
-    let (refused, passed_on) = tokio::join!(get(&urls[0]), get(&urls[1]));
-    assert_eq!((refused.status, passed_on.status, lake.gets()), (503, 200, gets + 1));
-
-    assert!(confirms(&worker.address, &erased(&object)).await);
-    assert_erased(&urls[0]).await;
-    get(&urls[1]).await.assert_is(200, &content(9));
-    assert_eq!((worker.files().len(), lake.gets()), (1, gets + 1));
-}
-
-#[tokio::test]
 async fn a_worker_does_not_confirm_while_a_file_cannot_be_deleted() {
     let lake = Lake::new();
     let worker = lake.worker().await;
@@ -165,4 +142,31 @@ async fn blocks_of_an_older_release_and_of_an_unused_cache_go_and_other_files_st
     assert_eq!(worker.files().len(), 2);
     DataCache::discard(worker.folder.path()).unwrap();
     assert_eq!(worker.files(), [other]);
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_worker_that_was_away_uses_no_file_before_it_is_told() {
+        let lake = Lake::new();
+        let worker = lake.worker().await;
+        let object = imported(&lake, "a", 9).await;
+        let own = lake.put("b", &content(9)).await;
+        for object in [&object, &own] {
+            get(&lake.download_url(&worker, object)).await.assert_is(200, &content(9));
+        }
+        let folder = Arc::clone(&worker.folder);
+        drop(worker);
+        let worker = lake.worker_without_lease(folder, Some(64 * MIB), None).await;
+        let urls = [&object, &own].map(|object| lake.download_url(&worker, object));
+        let gets = lake.gets();
+        let (refused, passed_on) = tokio::join!(get(&urls[0]), get(&urls[1]));
+        assert_eq!((refused.status, passed_on.status, lake.gets()), (503, 200, gets + 1));
+
+        assert!(confirms(&worker.address, &erased(&object)).await);
+        assert_erased(&urls[0]).await;
+        get(&urls[1]).await.assert_is(200, &content(9));
+        assert_eq!((worker.files().len(), lake.gets()), (1, gets + 1));
+    }
 }

@@ -99,21 +99,6 @@ async fn every_error_is_a_remote_exception() {
     }
 }
 
-#[tokio::test]
-async fn a_store_that_fails_is_asked_again_and_a_cut_answer_is_shorter_than_it_says() {
-    let (lake, data) = (Lake::new(), content(SIZE));
-    let worker = lake.worker().await;
-    let url = lake.open_url(&worker, &lake.put("a", &data).await);
-    lake.store.fail(Operation::Get, 2, Failure::Unavailable);
-    get(&format!("{url}&length=5")).await.assert_is(200, &data[..5]);
-
-    lake.store.fail(Operation::Get, usize::MAX, Failure::Unavailable);
-    assert_eq!(get(&format!("{url}&offset={MIB}")).await.exception(), (503, "IOException".to_owned()));
-    let cut = get(&url).await;
-    assert_eq!(cut.headers["content-length"], SIZE.to_string());
-    assert!(cut.body.len() <= MIB && data.starts_with(&cut.body));
-}
-
 #[test]
 fn the_url_of_a_port_is_a_scheme_a_host_and_a_port() {
     let of = |url| cache_host(url, None).map(|host| (host.host, host.port));
@@ -121,5 +106,24 @@ fn the_url_of_a_port_is_a_scheme_a_host_and_a_port() {
     assert_eq!(of("https://[::1]"), Some(("[::1]".to_owned(), 443)));
     for url in ["", "w1:8004", "ftp://w1", "http://w1/x", "http://w1?x", "http://u@w1", "http://w1:99999"] {
         assert_eq!(of(url), None, "{url}");
+    }
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_store_that_fails_is_asked_again_and_a_cut_answer_is_shorter_than_it_says() {
+        let (lake, data) = (Lake::new(), content(SIZE));
+        let worker = lake.worker().await;
+        let url = lake.open_url(&worker, &lake.put("a", &data).await);
+        lake.store.fail(Operation::Get, 2, Failure::Unavailable);
+        get(&format!("{url}&length=5")).await.assert_is(200, &data[..5]);
+
+        lake.store.fail(Operation::Get, usize::MAX, Failure::Unavailable);
+        assert_eq!(get(&format!("{url}&offset={MIB}")).await.exception(), (503, "IOException".to_owned()));
+        let cut = get(&url).await;
+        assert_eq!(cut.headers["content-length"], SIZE.to_string());
+        assert!(cut.body.len() <= MIB && data.starts_with(&cut.body));
     }
 }

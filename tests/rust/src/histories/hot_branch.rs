@@ -78,91 +78,97 @@ async fn seconds(count: usize, has_owners: bool) -> [[f64; 2]; 2] {
     seconds
 }
 
-#[tokio::test(start_paused = true)]
-async fn an_owner_evens_out_the_merges_of_several_nodes() {
-    for count in [2, 4] {
-        let ([[fastest, slowest], _], [without, _]) =
-            (seconds(count, true).await, seconds(count, false).await);
-        assert!(slowest < 2.2 * fastest && without[1] > 2.2 * without[0]);
-        assert!(slowest < 1.1 * without[1]);
-    }
-}
+mod long {
+    use super::*;
 
-#[tokio::test(start_paused = true)]
-async fn two_nodes_put_as_fast_as_one() {
-    let ([_, one], [_, two]) = (seconds(1, true).await, seconds(2, true).await);
-    assert!(0.9 * two[1] <= one[1]);
-}
-
-#[tokio::test(start_paused = true)]
-async fn nodes_that_create_branches_from_it_do_not_slow_each_other_down() {
-    let (_world, nodes) = prepared(6, true).await;
-    let create = async |number: usize, turn: &str| {
-        let kind = format!("{turn}-{number}");
-        let request = |name: &str| Ask::CreateBranch { name: format!("{kind}-{name}"), source: TRUNK.into() };
-        times(&nodes[number..=number], &kind, request).await.iter().sum::<Duration>().as_secs_f64()
-    };
-    let alone = create(0, "alone").await;
-    let together = join_all((0..6).map(|number| create(number, "together"))).await.iter().sum::<f64>() / 6.0;
-    println!("{alone} s alone, {together} s together");
-    assert!(together < 1.5 * alone);
-}
-
-#[tokio::test(start_paused = true)]
-async fn the_others_go_on_when_any_node_dies() {
-    for dying in 0..2 {
-        let (_world, nodes) = prepared(2, true).await;
-        let run = async |client: usize| {
-            let node = &nodes[client % 2];
-            for name in (0..ROUNDS).map(|round| name(client, round)) {
-                let id = format!("merge-{name}");
-                let answer = match node.dead.run_until_cancelled(ask(node, merge(&name), &id)).await {
-                    Some(answer) => answer,
-                    None => ask(&nodes[1 - dying], merge(&name), &id).await,
-                };
-                assert_eq!(answer, Answer::Done, "{name}");
-            }
-        };
-        let kill = async {
-            tokio::time::sleep(Duration::from_millis(200)).await;
-            nodes[dying].kill();
-        };
-        let begun = Instant::now();
-        tokio::join!(join_all((0..CLIENTS).map(run)), kill);
-        assert!(begun.elapsed() < Duration::from_secs(10), "{:?}", begun.elapsed());
-        for path in (0..CLIENTS).flat_map(|client| (0..ROUNDS).map(move |round| name(client, round))) {
-            let read = Ask::Get { branch: TRUNK.into(), of: Of::Working, path: path.clone() };
-            assert_eq!(ask(&nodes[1 - dying], read, "read").await, Answer::Value(Some(path)));
+    #[tokio::test(start_paused = true)]
+    async fn an_owner_evens_out_the_merges_of_several_nodes() {
+        for count in [2, 4] {
+            let ([[fastest, slowest], _], [without, _]) =
+                (seconds(count, true).await, seconds(count, false).await);
+            assert!(slowest < 2.2 * fastest && without[1] > 2.2 * without[0]);
+            assert!(slowest < 1.1 * without[1]);
         }
     }
-}
 
-/// A merge that is refused after its owner fell silent must be refused for certain, and never be made later.
-#[tokio::test(start_paused = true)]
-async fn a_merge_that_was_forwarded_to_a_dead_owner_is_refused_for_certain() {
-    for dying in 0..2 {
-        let (_world, nodes) = prepared(2, true).await;
-        let merging = |client: usize| {
-            let node = &nodes[client % 2];
-            node.dead.run_until_cancelled(async move {
+    #[tokio::test(start_paused = true)]
+    async fn two_nodes_put_as_fast_as_one() {
+        let ([_, one], [_, two]) = (seconds(1, true).await, seconds(2, true).await);
+        assert!(0.9 * two[1] <= one[1]);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn nodes_that_create_branches_from_it_do_not_slow_each_other_down() {
+        let (_world, nodes) = prepared(6, true).await;
+        let create = async |number: usize, turn: &str| {
+            let kind = format!("{turn}-{number}");
+            let request =
+                |name: &str| Ask::CreateBranch { name: format!("{kind}-{name}"), source: TRUNK.into() };
+            times(&nodes[number..=number], &kind, request).await.iter().sum::<Duration>().as_secs_f64()
+        };
+        let alone = create(0, "alone").await;
+        let together =
+            join_all((0..6).map(|number| create(number, "together"))).await.iter().sum::<f64>() / 6.0;
+        println!("{alone} s alone, {together} s together");
+        assert!(together < 1.5 * alone);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_others_go_on_when_any_node_dies() {
+        for dying in 0..2 {
+            let (_world, nodes) = prepared(2, true).await;
+            let run = async |client: usize| {
+                let node = &nodes[client % 2];
                 for name in (0..ROUNDS).map(|round| name(client, round)) {
-                    ask(node, merge(&name), &format!("merge-{name}")).await;
+                    let id = format!("merge-{name}");
+                    let answer = match node.dead.run_until_cancelled(ask(node, merge(&name), &id)).await {
+                        Some(answer) => answer,
+                        None => ask(&nodes[1 - dying], merge(&name), &id).await,
+                    };
+                    assert_eq!(answer, Answer::Done, "{name}");
                 }
-            })
-        };
-        let again = async {
-            tokio::time::sleep(Duration::from_millis(300)).await;
-            nodes[dying].kill();
-            let by = RequestContext {
-                principal: "ada".into(),
-                request: RequestId::new("again").unwrap(),
-                user_id: None,
             };
-            Box::pin(carry_out(&nodes[1 - dying].catalog, &merge(&name(1 - dying, 0)), &by))
-                .await
-                .unwrap_err()
-        };
-        let (_, answer) = tokio::join!(join_all((0..CLIENTS).map(merging)), again);
-        assert_eq!((answer.code(), answer.may_have_happened()), (Code::NothingToMerge, false));
+            let kill = async {
+                tokio::time::sleep(Duration::from_millis(200)).await;
+                nodes[dying].kill();
+            };
+            let begun = Instant::now();
+            tokio::join!(join_all((0..CLIENTS).map(run)), kill);
+            assert!(begun.elapsed() < Duration::from_secs(10), "{:?}", begun.elapsed());
+            for path in (0..CLIENTS).flat_map(|client| (0..ROUNDS).map(move |round| name(client, round))) {
+                let read = Ask::Get { branch: TRUNK.into(), of: Of::Working, path: path.clone() };
+                assert_eq!(ask(&nodes[1 - dying], read, "read").await, Answer::Value(Some(path)));
+            }
+        }
+    }
+
+    /// A merge that is refused after its owner fell silent must be refused for certain, and never be made later.
+    #[tokio::test(start_paused = true)]
+    async fn a_merge_that_was_forwarded_to_a_dead_owner_is_refused_for_certain() {
+        for dying in 0..2 {
+            let (_world, nodes) = prepared(2, true).await;
+            let merging = |client: usize| {
+                let node = &nodes[client % 2];
+                node.dead.run_until_cancelled(async move {
+                    for name in (0..ROUNDS).map(|round| name(client, round)) {
+                        ask(node, merge(&name), &format!("merge-{name}")).await;
+                    }
+                })
+            };
+            let again = async {
+                tokio::time::sleep(Duration::from_millis(300)).await;
+                nodes[dying].kill();
+                let by = RequestContext {
+                    principal: "ada".into(),
+                    request: RequestId::new("again").unwrap(),
+                    user_id: None,
+                };
+                Box::pin(carry_out(&nodes[1 - dying].catalog, &merge(&name(1 - dying, 0)), &by))
+                    .await
+                    .unwrap_err()
+            };
+            let (_, answer) = tokio::join!(join_all((0..CLIENTS).map(merging)), again);
+            assert_eq!((answer.code(), answer.may_have_happened()), (Code::NothingToMerge, false));
+        }
     }
 }

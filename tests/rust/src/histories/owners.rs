@@ -98,84 +98,6 @@ async fn calls_per_request(count: usize, has_owners: bool) -> [f64; 2] {
     calls
 }
 
-#[tokio::test(start_paused = true)]
-async fn four_nodes_merge_and_rename_with_about_the_calls_of_one() {
-    let one = calls_per_request(1, true).await;
-    let four = calls_per_request(4, true).await;
-    let competing = calls_per_request(4, false).await;
-    // The election counts too, and an owner reads the commits that it has not made.
-    for kind in 0..2 {
-        assert!(four[kind] <= one[kind] + 3.5 && 2.0 * four[kind] < competing[kind], "{kind}");
-    }
-}
-
-#[tokio::test(start_paused = true)]
-async fn nodes_without_an_address_forward_to_one_that_has_one() {
-    let (world, nodes) = prepared(4, true).await;
-    world.network.unpublished.lock().extend(nodes[..3].iter().map(|node| node.address.clone()));
-    times(&nodes, "merge", merge).await;
-    assert_eq!(*world.network.last_called.lock(), nodes[3].address);
-}
-
-#[tokio::test(start_paused = true)]
-async fn an_idle_branch_has_no_owner() {
-    let Pair { world: _world, origin, .. } = &Pair::new().await;
-    try_merge(&origin.catalog, &name(0, 10)).await.unwrap();
-    assert_eq!(ANSWERED.take(), 1);
-    sleep(Duration::from_secs(5)).await;
-    try_merge(&origin.catalog, &name(0, 11)).await.unwrap();
-    assert_eq!(ANSWERED.take(), 0);
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_request_whose_reply_is_lost_is_made_once_and_succeeds() {
-    let pair = Pair::new().await;
-    fill(&pair.owner, "a/").await;
-    pair.break_next_call(100, 0);
-    assert_eq!(ask(&pair.origin, rename("a/", "b/"), "rename").await, Answer::Done);
-    assert!(exists(&pair.origin, "b/0").await);
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_refused_rename_is_not_made_when_it_reaches_a_frozen_owner_later() {
-    let pair = Pair::new().await;
-    pair.break_next_call(1, 500);
-    assert_eq!(ask(&pair.origin, rename("a/", "b/"), "rename").await, Answer::Nothing);
-    fill(&pair.origin, "a/").await;
-    sleep(Duration::from_secs(1)).await;
-    assert!(!exists(&pair.origin, "b/0").await);
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_refused_merge_is_not_made_by_an_owner_that_was_already_committing_it() {
-    let pair = Pair::new().await;
-    let source = name(0, 10);
-    pair.break_next_call(10, 0);
-    pair.world.cluster().inject(Filter::on(Call::KvPrewrite), Effect::Delay(Duration::from_millis(45)));
-    let delete = async {
-        sleep(Duration::from_millis(5)).await;
-        pair.world.cluster().withdraw_all();
-        ask(&pair.origin, Ask::DeleteBranch { name: source.clone() }, "delete").await
-    };
-    let (merged, _) = tokio::join!(try_merge(&pair.origin.catalog, &source), delete);
-    assert!(!merged.unwrap_err().may_have_happened());
-    sleep(Duration::from_secs(5)).await;
-    assert!(!exists(&pair.origin, &source).await);
-}
-
-#[tokio::test(start_paused = true)]
-async fn only_the_first_request_waits_for_a_dead_owner() {
-    let Pair { world: _world, owner, origin } = &Pair::new().await;
-    fill(origin, "0/").await;
-    owner.kill();
-    for (round, most) in [(0, 2_500), (1, 100)] {
-        let begun = Instant::now();
-        let next = rename(&format!("{round}/"), &format!("{}/", round + 1));
-        assert_eq!(ask(origin, next, &format!("rename-{round}")).await, Answer::Done);
-        assert!(begun.elapsed() < Duration::from_millis(most), "{:?}", begun.elapsed());
-    }
-}
-
 /// A caller that may read no other branch, and may write only under `own/`.
 #[derive(Debug)]
 struct Limited;
@@ -220,43 +142,125 @@ impl FileGuard for Limited {
     }
 }
 
-#[tokio::test(start_paused = true)]
-async fn a_merge_with_limits_or_expectations_is_judged_at_its_origin_in_a_turn() {
-    let Pair { world: _world, origin, .. } = &Pair::new().await;
-    let expected = Expected { head: Some(CommitId::from_bytes([7; 32])), ..Expected::default() };
-    for (catalog, code) in [
-        (origin.catalog.guarded(Arc::new(Limited)), Code::PermissionDenied),
-        (origin.catalog.clone().expecting(vec![expected]), Code::PreconditionFailed),
-    ] {
-        assert_eq!(try_merge(&catalog, &name(0, 10)).await.unwrap_err().code(), code);
-        sleep(Duration::from_millis(100)).await;
-        assert_eq!(ANSWERED.take(), 2, "a turn begins and ends");
-    }
-    let begun = Instant::now();
-    try_merge(&origin.catalog, &name(0, 10)).await.unwrap();
-    assert!(begun.elapsed() < Duration::from_secs(1), "the owner's queue goes on");
-}
+mod long {
+    use super::*;
 
-#[tokio::test(start_paused = true)]
-async fn the_owner_holds_a_rename_of_files_to_its_callers_rights() {
-    let Pair { world: _world, origin, .. } = &Pair::new().await;
-    fill(origin, "own/a/").await;
-    let at = branch_at(TRUNK);
-    let repository = origin.catalog.repository(&at.repository).await.unwrap();
-    let try_rename = async |from: &str, to: &str| {
-        let operation = FileOperation::Rename {
-            source: FilePath::new(from).unwrap(),
-            destination: FilePath::new(to).unwrap(),
-            mode: RenameMode::NoReplace,
-            implied_parents: true,
+    #[tokio::test(start_paused = true)]
+    async fn four_nodes_merge_and_rename_with_about_the_calls_of_one() {
+        let one = calls_per_request(1, true).await;
+        let four = calls_per_request(4, true).await;
+        let competing = calls_per_request(4, false).await;
+        // The election counts too, and an owner reads the commits that it has not made.
+        for kind in 0..2 {
+            assert!(four[kind] <= one[kind] + 3.5 && 2.0 * four[kind] < competing[kind], "{kind}");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn nodes_without_an_address_forward_to_one_that_has_one() {
+        let (world, nodes) = prepared(4, true).await;
+        world.network.unpublished.lock().extend(nodes[..3].iter().map(|node| node.address.clone()));
+        times(&nodes, "merge", merge).await;
+        assert_eq!(*world.network.last_called.lock(), nodes[3].address);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_idle_branch_has_no_owner() {
+        let Pair { world: _world, origin, .. } = &Pair::new().await;
+        try_merge(&origin.catalog, &name(0, 10)).await.unwrap();
+        assert_eq!(ANSWERED.take(), 1);
+        sleep(Duration::from_secs(5)).await;
+        try_merge(&origin.catalog, &name(0, 11)).await.unwrap();
+        assert_eq!(ANSWERED.take(), 0);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_request_whose_reply_is_lost_is_made_once_and_succeeds() {
+        let pair = Pair::new().await;
+        fill(&pair.owner, "a/").await;
+        pair.break_next_call(100, 0);
+        assert_eq!(ask(&pair.origin, rename("a/", "b/"), "rename").await, Answer::Done);
+        assert!(exists(&pair.origin, "b/0").await);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_refused_rename_is_not_made_when_it_reaches_a_frozen_owner_later() {
+        let pair = Pair::new().await;
+        pair.break_next_call(1, 500);
+        assert_eq!(ask(&pair.origin, rename("a/", "b/"), "rename").await, Answer::Nothing);
+        fill(&pair.origin, "a/").await;
+        sleep(Duration::from_secs(1)).await;
+        assert!(!exists(&pair.origin, "b/0").await);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_refused_merge_is_not_made_by_an_owner_that_was_already_committing_it() {
+        let pair = Pair::new().await;
+        let source = name(0, 10);
+        pair.break_next_call(10, 0);
+        pair.world.cluster().inject(Filter::on(Call::KvPrewrite), Effect::Delay(Duration::from_millis(45)));
+        let delete = async {
+            sleep(Duration::from_millis(5)).await;
+            pair.world.cluster().withdraw_all();
+            ask(&pair.origin, Ask::DeleteBranch { name: source.clone() }, "delete").await
         };
-        let change = FileChange { operation, marker: entry(MARKER), guard: Some(Arc::new(Limited)) };
-        let by = by(&to.replace('/', "-"));
-        let renamed = origin.catalog.change_files(&repository, &at.branch, &change, None, &by).await;
-        renamed.map_err(|error| error.code())
-    };
-    assert_eq!(try_rename("own/a", "own/b").await, Ok(true));
-    assert_eq!(ANSWERED.take(), 1);
-    assert_eq!(try_rename("own/b", "other").await, Err(Code::PermissionDenied));
-    assert!(exists(origin, "own/b/0").await);
+        let (merged, _) = tokio::join!(try_merge(&pair.origin.catalog, &source), delete);
+        assert!(!merged.unwrap_err().may_have_happened());
+        sleep(Duration::from_secs(5)).await;
+        assert!(!exists(&pair.origin, &source).await);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_the_first_request_waits_for_a_dead_owner() {
+        let Pair { world: _world, owner, origin } = &Pair::new().await;
+        fill(origin, "0/").await;
+        owner.kill();
+        for (round, most) in [(0, 2_500), (1, 100)] {
+            let begun = Instant::now();
+            let next = rename(&format!("{round}/"), &format!("{}/", round + 1));
+            assert_eq!(ask(origin, next, &format!("rename-{round}")).await, Answer::Done);
+            assert!(begun.elapsed() < Duration::from_millis(most), "{:?}", begun.elapsed());
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_merge_with_limits_or_expectations_is_judged_at_its_origin_in_a_turn() {
+        let Pair { world: _world, origin, .. } = &Pair::new().await;
+        let expected = Expected { head: Some(CommitId::from_bytes([7; 32])), ..Expected::default() };
+        for (catalog, code) in [
+            (origin.catalog.guarded(Arc::new(Limited)), Code::PermissionDenied),
+            (origin.catalog.clone().expecting(vec![expected]), Code::PreconditionFailed),
+        ] {
+            assert_eq!(try_merge(&catalog, &name(0, 10)).await.unwrap_err().code(), code);
+            sleep(Duration::from_millis(100)).await;
+            assert_eq!(ANSWERED.take(), 2, "a turn begins and ends");
+        }
+        let begun = Instant::now();
+        try_merge(&origin.catalog, &name(0, 10)).await.unwrap();
+        assert!(begun.elapsed() < Duration::from_secs(1), "the owner's queue goes on");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_owner_holds_a_rename_of_files_to_its_callers_rights() {
+        let Pair { world: _world, origin, .. } = &Pair::new().await;
+        fill(origin, "own/a/").await;
+        let at = branch_at(TRUNK);
+        let repository = origin.catalog.repository(&at.repository).await.unwrap();
+        let try_rename = async |from: &str, to: &str| {
+            let operation = FileOperation::Rename {
+                source: FilePath::new(from).unwrap(),
+                destination: FilePath::new(to).unwrap(),
+                mode: RenameMode::NoReplace,
+                implied_parents: true,
+            };
+            let change = FileChange { operation, marker: entry(MARKER), guard: Some(Arc::new(Limited)) };
+            let by = by(&to.replace('/', "-"));
+            let renamed = origin.catalog.change_files(&repository, &at.branch, &change, None, &by).await;
+            renamed.map_err(|error| error.code())
+        };
+        assert_eq!(try_rename("own/a", "own/b").await, Ok(true));
+        assert_eq!(ANSWERED.take(), 1);
+        assert_eq!(try_rename("own/b", "other").await, Err(Code::PermissionDenied));
+        assert!(exists(origin, "own/b/0").await);
+    }
 }

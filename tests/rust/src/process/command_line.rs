@@ -140,39 +140,43 @@ async fn history_is_made_shown_and_taken_back() {
     assert_eq!(user.ok("tag list lake"), "");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn branches_diverge_and_merge() {
-    let user = User::new().await;
-    user.put("main/a", "1");
-    let base = user.commit("commit lake:main -m Base");
-    user.ok("branch create lake:side --from main");
-    user.put("side/a", "side");
-    user.put("side/b", "side");
-    user.ok("commit lake:side -m Side");
-    assert_eq!(user.ok("merge-base lake:main side").trim(), base);
-    assert_eq!(user.ok("diff lake:main side"), "~ a\n+ b\n");
+mod long {
+    use super::*;
 
-    user.ok("branch create lake:rival --from main");
-    user.put("rival/a", "rival");
-    user.ok("commit lake:rival -m Rival");
-    let merged = user.commit("merge lake:side main");
-    let head = user.json("show lake:main").remove(0);
-    assert_eq!((&head["id"], head["parents"].as_array().unwrap().len()), (&merged.clone().into(), 2));
-    let before = user.ok("log lake:main");
-    let conflict = user.run("merge lake:rival main");
-    conflict.refused(1, &["--strategy source-wins"]);
-    assert!(conflict.stdout.contains("conflict: a "), "{conflict:?}");
-    assert_eq!(user.ok("log lake:main"), before, "a merge in conflict changes nothing");
-    user.ok("merge lake:rival main --strategy source-wins");
-    assert_eq!((&*user.ok("cat lake:main/a"), &*user.ok("cat lake:main/b")), ("rival", "side"));
-    user.run("revert lake:main main").refused(1, &["--parent 1"]);
-    user.ok("revert lake:main main --parent 1");
-    assert_eq!(user.ok("cat lake:main/a"), "side");
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn branches_diverge_and_merge() {
+        let user = User::new().await;
+        user.put("main/a", "1");
+        let base = user.commit("commit lake:main -m Base");
+        user.ok("branch create lake:side --from main");
+        user.put("side/a", "side");
+        user.put("side/b", "side");
+        user.ok("commit lake:side -m Side");
+        assert_eq!(user.ok("merge-base lake:main side").trim(), base);
+        assert_eq!(user.ok("diff lake:main side"), "~ a\n+ b\n");
 
-    user.ok("branch delete lake:rival --yes");
-    assert_eq!(user.field("branch list lake", "name"), ["main", "side"]);
-    assert_eq!(user.field("repo list", "name"), ["lake"]);
-    assert_eq!(user.field("repo show lake", "default_branch"), ["main"]);
-    user.ok("repo delete lake --yes");
-    user.run("ls lake:main/").refused(1, &["lake"]);
+        user.ok("branch create lake:rival --from main");
+        user.put("rival/a", "rival");
+        user.ok("commit lake:rival -m Rival");
+        let merged = user.commit("merge lake:side main");
+        let head = user.json("show lake:main").remove(0);
+        assert_eq!((&head["id"], head["parents"].as_array().unwrap().len()), (&merged.clone().into(), 2));
+        let before = user.ok("log lake:main");
+        let conflict = user.run("merge lake:rival main");
+        conflict.refused(1, &["--strategy source-wins"]);
+        assert!(conflict.stdout.contains("conflict: a "), "{conflict:?}");
+        assert_eq!(user.ok("log lake:main"), before, "a merge in conflict changes nothing");
+        user.ok("merge lake:rival main --strategy source-wins");
+        assert_eq!((&*user.ok("cat lake:main/a"), &*user.ok("cat lake:main/b")), ("rival", "side"));
+        user.run("revert lake:main main").refused(1, &["--parent 1"]);
+        user.ok("revert lake:main main --parent 1");
+        assert_eq!(user.ok("cat lake:main/a"), "side");
+
+        user.ok("branch delete lake:rival --yes");
+        assert_eq!(user.field("branch list lake", "name"), ["main", "side"]);
+        assert_eq!(user.field("repo list", "name"), ["lake"]);
+        assert_eq!(user.field("repo show lake", "default_branch"), ["main"]);
+        user.ok("repo delete lake --yes");
+        user.run("ls lake:main/").refused(1, &["lake"]);
+    }
 }

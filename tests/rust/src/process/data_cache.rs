@@ -72,51 +72,6 @@ async fn warmed_data_comes_from_a_worker_and_from_the_store_when_that_is_lost() 
     key.run(&node, &warm).refused(1, &["no worker of this server caches data", "--data-cache-bytes"]);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn rest_names_the_worker_in_the_callers_zone_and_no_log_has_the_grant() {
-    let mut ground = ClusterFixture::new().await;
-    ground.variables.push(("BRAID_LOG", "debug".to_owned()));
-    let key = ground.key();
-    let (north, south) = tokio::join!(
-        caching_worker(&ground, "one", &["--zone", "north"]),
-        caching_worker(&ground, "two", &["--zone", "south"])
-    );
-    let node = ground.gateway_with(&[("BRAID_WORKERS", &format!("{},{}", north.grpc, south.grpc))]).await;
-    let writer = ground.node().await;
-    create_lake(&key.client(&writer)).await;
-    write(&key.client(&writer), "main", "d/a", &text()).await;
-    until_heard(&node, 2).await;
-
-    let stat =
-        format!("http://{}/api/v1/repositories/lake/refs/main/objects/stat?path=d/a&presign=true", node.http);
-    let request = crate::http::client().get(stat).basic_auth(&key.id, Some(&key.secret));
-    let answer =
-        request.header("braid-prefer-cache", "1").header("braid-zone", "south").send().await.unwrap();
-    let stats: serde_json::Value = serde_json::from_slice(&answer.bytes().await.unwrap()).unwrap();
-    let url = stats["physical_address"].as_str().unwrap();
-    assert!(crate::http::client().get(url).send().await.unwrap().bytes().await.unwrap() == text());
-    assert_eq!(south.counter("braid_data_cache_sent_bytes_total").await, 3_000_000);
-
-    let grant = url.split_once("grant=").unwrap().1;
-    for server in [north, south, node] {
-        let (status, _, log) = server.terminate().await;
-        assert_eq!(status.code(), Some(0), "{log}");
-        assert!(!log.contains(grant));
-    }
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_worker_that_hangs_is_left_out_until_it_answers_again() {
-    let ground = ClusterFixture::new().await;
-    let worker = caching_worker(&ground, "one", &[]).await;
-    let node = ground.node_with(&["--workers", &worker.grpc.to_string()]).await;
-    until_heard(&node, 1).await;
-    worker.pause();
-    until_heard(&node, 0).await;
-    worker.resume();
-    until_heard(&node, 1).await;
-}
-
 #[test]
 fn a_data_cache_needs_a_folder_a_size_and_a_port() {
     let worker = |options: &[&str]| run(&[&["worker", "--storage", "s3://lake/x"], options].concat(), &[]);
@@ -124,4 +79,55 @@ fn a_data_cache_needs_a_folder_a_size_and_a_port() {
     worker(&["--data-listen", "127.0.0.1:0"]).refused(2, &["--data-cache-bytes"]);
     worker(&["--data-cache-bytes", "1MiB"]).refused(2, &["at least 16MiB"]);
     worker(&["--data-url", "worker:8004"]).refused(2, &["http://HOST:PORT"]);
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn rest_names_the_worker_in_the_callers_zone_and_no_log_has_the_grant() {
+        let mut ground = ClusterFixture::new().await;
+        ground.variables.push(("BRAID_LOG", "debug".to_owned()));
+        let key = ground.key();
+        let (north, south) = tokio::join!(
+            caching_worker(&ground, "one", &["--zone", "north"]),
+            caching_worker(&ground, "two", &["--zone", "south"])
+        );
+        let node = ground.gateway_with(&[("BRAID_WORKERS", &format!("{},{}", north.grpc, south.grpc))]).await;
+        let writer = ground.node().await;
+        create_lake(&key.client(&writer)).await;
+        write(&key.client(&writer), "main", "d/a", &text()).await;
+        until_heard(&node, 2).await;
+
+        let stat = format!(
+            "http://{}/api/v1/repositories/lake/refs/main/objects/stat?path=d/a&presign=true",
+            node.http
+        );
+        let request = crate::http::client().get(stat).basic_auth(&key.id, Some(&key.secret));
+        let answer =
+            request.header("braid-prefer-cache", "1").header("braid-zone", "south").send().await.unwrap();
+        let stats: serde_json::Value = serde_json::from_slice(&answer.bytes().await.unwrap()).unwrap();
+        let url = stats["physical_address"].as_str().unwrap();
+        assert!(crate::http::client().get(url).send().await.unwrap().bytes().await.unwrap() == text());
+        assert_eq!(south.counter("braid_data_cache_sent_bytes_total").await, 3_000_000);
+
+        let grant = url.split_once("grant=").unwrap().1;
+        for server in [north, south, node] {
+            let (status, _, log) = server.terminate().await;
+            assert_eq!(status.code(), Some(0), "{log}");
+            assert!(!log.contains(grant));
+        }
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_worker_that_hangs_is_left_out_until_it_answers_again() {
+        let ground = ClusterFixture::new().await;
+        let worker = caching_worker(&ground, "one", &[]).await;
+        let node = ground.node_with(&["--workers", &worker.grpc.to_string()]).await;
+        until_heard(&node, 1).await;
+        worker.pause();
+        until_heard(&node, 0).await;
+        worker.resume();
+        until_heard(&node, 1).await;
+    }
 }

@@ -34,38 +34,42 @@ async fn demo(key: &Key, proxy: &TcpProxy, node: &Server, folder: &Path) -> Ende
     running.await.unwrap()
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_demonstration_goes_on_when_one_of_two_nodes_is_killed_in_the_middle() {
-    let (ground, folder) = (ClusterFixture::new().await, small_folder());
-    let key = ground.key();
-    let (mut first, second) = tokio::join!(ground.node(), ground.node());
-    let proxy = TcpProxy::open().await;
-    proxy.set_target(first.grpc);
-    let printed = demo(&key, &proxy, &second, folder.path()).await.ok();
-    assert!(printed.contains("\nAll of it worked in "), "{printed}");
-    let all = proxy.passed();
-    assert!(all > 20_000, "the nodes share the work: {all} bytes");
-
-    for kill in 0..KILLS {
-        // All kills fall in the first half, since some runs send fewer bytes through the proxy.
-        let proxy = TcpProxy::open_for(all * (2 * kill + 1) / (4 * KILLS)).await;
-        proxy.set_target(first.grpc);
-        let mut story = pin!(demo(&key, &proxy, &second, folder.path()));
-        let ended = tokio::select! {
-            ended = &mut story => panic!("kill {kill}: it was over before: {}", ended.ok()),
-            () = proxy.shut() => {
-                first.kill().await;
-                story.await
-            }
-        };
-        let printed = ended.ok();
-        assert!(printed.contains("\nAll of it worked in "), "kill {kill}: {printed}");
-        first = ground.node().await;
-    }
-}
-
 #[test]
 fn a_demonstration_elsewhere_keeps_no_server() {
     let ended = run(&["demo", "--endpoint", "http://127.0.0.1:1", "--keep"], &[]);
     ended.refused(1, &["--keep", "cannot be used with --endpoint"]);
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn the_demonstration_goes_on_when_one_of_two_nodes_is_killed_in_the_middle() {
+        let (ground, folder) = (ClusterFixture::new().await, small_folder());
+        let key = ground.key();
+        let (mut first, second) = tokio::join!(ground.node(), ground.node());
+        let proxy = TcpProxy::open().await;
+        proxy.set_target(first.grpc);
+        let printed = demo(&key, &proxy, &second, folder.path()).await.ok();
+        assert!(printed.contains("\nAll of it worked in "), "{printed}");
+        let all = proxy.passed();
+        assert!(all > 20_000, "the nodes share the work: {all} bytes");
+
+        for kill in 0..KILLS {
+            // All kills fall in the first half, since some runs send fewer bytes through the proxy.
+            let proxy = TcpProxy::open_for(all * (2 * kill + 1) / (4 * KILLS)).await;
+            proxy.set_target(first.grpc);
+            let mut story = pin!(demo(&key, &proxy, &second, folder.path()));
+            let ended = tokio::select! {
+                ended = &mut story => panic!("kill {kill}: it was over before: {}", ended.ok()),
+                () = proxy.shut() => {
+                    first.kill().await;
+                    story.await
+                }
+            };
+            let printed = ended.ok();
+            assert!(printed.contains("\nAll of it worked in "), "kill {kill}: {printed}");
+            first = ground.node().await;
+        }
+    }
 }

@@ -109,27 +109,6 @@ fn config(s3: &DevS3, storage: Storage, folder: &TempDir) -> ServerConfig {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_demonstration_works_on_every_storage_whatever_fails() {
-    let seeds = std::env::var("SEEDS").ok().map_or(1, |seeds| seeds.parse().unwrap());
-    let all = [
-        Fault::SlowDown,
-        Fault::LostReply,
-        Fault::CutBody,
-        Fault::ErrorInAnswer,
-        Fault::Conflict,
-        Fault::EndedSession,
-        Fault::FlippedBit,
-    ];
-    for (seed, storage) in (0..seeds).flat_map(|seed| STORAGES.map(|storage| (seed, storage))) {
-        let faults: BTreeMap<Fault, f64> = all.map(|fault| (fault, 0.01)).into();
-        let cloud = Cloud::start(storage, Settings { faults, ..Settings::instant() }, seed).await;
-        let ended = cloud.demo().await;
-        assert!(ended.stdout.contains("\nAll of it worked in "), "{storage:?}, seed {seed}: {ended:?}");
-        cloud.stop().await;
-    }
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_copy_that_is_emptied_again_and_again_costs_nothing_but_time() {
     let cloud = Cloud::start(Storage::DurableAndExpress(Durability::Durable), Settings::instant(), 1).await;
     let emptying = async {
@@ -195,4 +174,29 @@ async fn data_in_express_is_found_without_the_option_and_deleted_with_its_reposi
         assert_eq!(buckets.bucket(bucket).list("", None, MAX_PAGE).await.unwrap().items, []);
     }
     cloud.stop().await;
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn the_demonstration_works_on_every_storage_whatever_fails() {
+        let seeds = braid_test_inputs::number("SEEDS", 1);
+        let all = [
+            Fault::SlowDown,
+            Fault::LostReply,
+            Fault::CutBody,
+            Fault::ErrorInAnswer,
+            Fault::Conflict,
+            Fault::EndedSession,
+            Fault::FlippedBit,
+        ];
+        for (seed, storage) in (0..seeds).flat_map(|seed| STORAGES.map(|storage| (seed, storage))) {
+            let faults: BTreeMap<Fault, f64> = all.map(|fault| (fault, 0.01)).into();
+            let cloud = Cloud::start(storage, Settings { faults, ..Settings::instant() }, seed).await;
+            let ended = cloud.demo().await;
+            assert!(ended.stdout.contains("\nAll of it worked in "), "{storage:?}, seed {seed}: {ended:?}");
+            cloud.stop().await;
+        }
+    }
 }

@@ -54,42 +54,49 @@ async fn produce(client: Client, writer: usize, written: mpsc::UnboundedSender<(
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_consumer_replays_the_state_in_one_order() {
-    let ground = ClusterFixture::new().await;
-    let mut nodes = join_all((0..NODES).map(|_| ground.node())).await;
-    let (key, endpoints) = (
-        ground.key(),
-        nodes.iter().map(|node| format!("http://{}", node.grpc)).collect::<Vec<_>>().join(","),
-    );
-    let client = || patient(&endpoints, &key.id, &key.secret);
-    create_lake(&client()).await;
-    let (written, mut progress) = mpsc::unbounded_channel();
-    let writers: Vec<_> =
-        (0..NODES).map(|writer| tokio::spawn(produce(client(), writer, written.clone()))).collect();
-    drop(written);
-    let mut consumers = Vec::new();
-    for number in 0..CONSUMERS {
-        consumers.push(tokio::spawn(consume(
-            client(),
-            if number % 2 == 0 { WatchFrom::Earliest } else { WatchFrom::Snapshot },
-        )));
-        for _ in 0..8 {
-            progress.recv().await.unwrap();
-        }
-        if number % 5 == 4 {
-            nodes.pop().unwrap().kill().await;
-        }
-    }
-    try_join_all(writers).await.unwrap();
-    write(&client(), "main", LAST, "").await;
+mod long {
+    use super::*;
 
-    let expected: BTreeMap<_, _> =
-        listing(&client(), "main").await.into_iter().map(|(path, entry)| (path, entry.checksum)).collect();
-    let replays = try_join_all(consumers).await.unwrap();
-    assert_eq!(replays[0].1.len(), NODES * WRITES + 1);
-    for (state, requests) in &replays {
-        assert_eq!(*state, expected);
-        assert!(replays[0].1.ends_with(requests));
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn every_consumer_replays_the_state_in_one_order() {
+        let ground = ClusterFixture::new().await;
+        let mut nodes = join_all((0..NODES).map(|_| ground.node())).await;
+        let (key, endpoints) = (
+            ground.key(),
+            nodes.iter().map(|node| format!("http://{}", node.grpc)).collect::<Vec<_>>().join(","),
+        );
+        let client = || patient(&endpoints, &key.id, &key.secret);
+        create_lake(&client()).await;
+        let (written, mut progress) = mpsc::unbounded_channel();
+        let writers: Vec<_> =
+            (0..NODES).map(|writer| tokio::spawn(produce(client(), writer, written.clone()))).collect();
+        drop(written);
+        let mut consumers = Vec::new();
+        for number in 0..CONSUMERS {
+            consumers.push(tokio::spawn(consume(
+                client(),
+                if number % 2 == 0 { WatchFrom::Earliest } else { WatchFrom::Snapshot },
+            )));
+            for _ in 0..8 {
+                progress.recv().await.unwrap();
+            }
+            if number % 5 == 4 {
+                nodes.pop().unwrap().kill().await;
+            }
+        }
+        try_join_all(writers).await.unwrap();
+        write(&client(), "main", LAST, "").await;
+
+        let expected: BTreeMap<_, _> = listing(&client(), "main")
+            .await
+            .into_iter()
+            .map(|(path, entry)| (path, entry.checksum))
+            .collect();
+        let replays = try_join_all(consumers).await.unwrap();
+        assert_eq!(replays[0].1.len(), NODES * WRITES + 1);
+        for (state, requests) in &replays {
+            assert_eq!(*state, expected);
+            assert!(replays[0].1.ends_with(requests));
+        }
     }
 }

@@ -70,9 +70,8 @@ fn includes(found: &Value, old: &Value) -> bool {
 }
 
 fn unpack(name: &str) -> TempDir {
-    let (folder, archive) =
-        (tempfile::tempdir().unwrap(), format!("../compatibility/releases/{name}.tar.gz"));
-    let archive = Path::new(env!("CARGO_MANIFEST_DIR")).join(archive);
+    let folder = tempfile::tempdir().unwrap();
+    let archive = braid_test_inputs::file(&format!("tests/compatibility/releases/{name}.tar.gz"));
     let unpacked =
         Command::new("tar").args(["--no-same-owner", "-xzf"]).arg(archive).current_dir(&folder).status();
     assert!(unpacked.unwrap().success());
@@ -134,42 +133,6 @@ async fn a_folder_of_format_1_opens_whole() {
     opens_whole("format-1").await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_folder_of_format_2_opens_whole() {
-    opens_whole("format-2").await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_packs_of_earlier_releases_are_extended_with_prefix_rows() {
-    for name in ["format-2", "format-3", "format-4"] {
-        let folder = unpack(name);
-        let server =
-            Server::start_with(&folder.path().join("data"), &NO_GRACE, &[("BRAID_TEST_TINY_TREES", "1")])
-                .await;
-        let upgraded = Upgraded { server, folder: folder.path().to_owned() };
-        let run = |line: &str| upgraded.run(line);
-        run("commit braid://lake/main -m upgraded").ok();
-        run("mv braid://lake/main/moved/ braid://lake/main/again/").ok();
-        run("commit braid://lake/main -m again").ok();
-        run("rm braid://lake/main/again/7.txt").ok();
-        run("commit braid://lake/main -m less").ok();
-        let log = |path: &str| -> Vec<Value> {
-            let commits = run(&format!("log -o json braid://lake/main -- {path}")).json();
-            commits.iter().map(|commit| commit["message"].clone()).collect()
-        };
-        for line in
-            ["pack lake", "gc run lake --quarantine 0 --yes", "repo options lake --packs paths", "pack lake"]
-        {
-            run(line).ok();
-            assert_eq!(log("a.txt").last().unwrap(), "first", "{name}: {line}");
-            assert_eq!(log("moved/8.txt"), ["again", "upgraded"], "{name}: {line}");
-            assert_eq!(log("again/7.txt"), ["less", "again"], "{name}: {line}");
-            assert_eq!(log("again/8.txt"), ["again"], "{name}: {line}");
-        }
-        assert_eq!(run("repo options lake -o json").json()[0]["packs"], "paths");
-    }
-}
-
 async fn opens_with_all_features(name: &str) {
     let folder = unpack(name);
     let upgraded = Upgraded::open(folder.path()).await;
@@ -214,60 +177,6 @@ async fn restores_whole(name: &str) {
     features::all_work(&upgraded).await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_folder_of_format_3_opens_whole() {
-    opens_with_all_features("format-3").await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_backup_of_format_3_restores_whole() {
-    restores_whole("format-3").await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_folder_of_format_4_opens_whole() {
-    opens_with_all_features("format-4").await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_backup_of_format_4_restores_whole() {
-    restores_whole("format-4").await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_folder_and_a_backup_of_format_4_keep_their_teams() {
-    let unpacked = unpack("format-4");
-    teams::all_work(&Upgraded::open(unpacked.path()).await);
-    let (upgraded, _store) = restored(unpacked.path().join("backup"), true).await;
-    upgraded.run("backup take-over --yes").ok();
-    teams::all_work(&upgraded);
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_backup_of_format_3_keeps_its_namespaces_without_its_master_key() {
-    let unpacked = unpack("format-3");
-    let (upgraded, _store) = restored(unpacked.path().join("backup"), false).await;
-    upgraded.run("backup take-over --yes").ok();
-    commits_collects_and_restores_a_dump(&upgraded);
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn what_earlier_releases_stored_can_be_erased_after_the_upgrade() {
-    for name in ["format-1", "format-4"] {
-        let unpacked = unpack(name);
-        let erase = "erase lake many/7.txt --reason Asked --yes";
-        let before = Upgraded::open(unpacked.path()).await;
-        before.run(erase).refused(1, &["braid kv upgrade"]);
-        before.server.terminate().await;
-        binary::run(&["kv", "upgrade", "--data", unpacked.path().join("data").to_str().unwrap()], &[]).ok();
-        let upgraded = Upgraded::open(unpacked.path()).await;
-        assert!(upgraded.run(erase).ok().contains("moved/7.txt"));
-        upgraded.run("cat braid://lake/main/moved/7.txt").refused(1, &["was erased"]);
-        assert_eq!(upgraded.run("cat braid://lake/v1/many/8.txt").ok(), "file 8\n");
-        upgraded.run("fsck lake --history --data").ok();
-    }
-}
-
 /// Uses the reflog that `write.sh` stores from format 5 on.
 fn keeps_and_restores_former_heads(upgraded: &Upgraded) {
     upgraded.run("gc run undo --quarantine 0 --full --yes").ok();
@@ -277,19 +186,117 @@ fn keeps_and_restores_former_heads(upgraded: &Upgraded) {
     assert_eq!(upgraded.run("cat braid://undo/gone/a").ok(), "on gone\n");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_folder_of_format_5_opens_whole() {
-    keeps_and_restores_former_heads(&Upgraded::open(unpack("format-5").path()).await);
-    opens_with_all_features("format-5").await;
-}
+mod long {
+    use super::*;
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_backup_of_format_5_restores_whole() {
-    let unpacked = unpack("format-5");
-    let (upgraded, _store) = restored(unpacked.path().join("backup"), true).await;
-    answers_as_before(&upgraded).await;
-    upgraded.run("backup take-over --yes").ok();
-    keeps_and_restores_former_heads(&upgraded);
-    commits_collects_and_restores_a_dump(&upgraded);
-    features::all_work(&upgraded).await;
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_folder_of_format_2_opens_whole() {
+        opens_whole("format-2").await;
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn the_packs_of_earlier_releases_are_extended_with_prefix_rows() {
+        for name in ["format-2", "format-3", "format-4"] {
+            let folder = unpack(name);
+            let server =
+                Server::start_with(&folder.path().join("data"), &NO_GRACE, &[("BRAID_TEST_TINY_TREES", "1")])
+                    .await;
+            let upgraded = Upgraded { server, folder: folder.path().to_owned() };
+            let run = |line: &str| upgraded.run(line);
+            run("commit braid://lake/main -m upgraded").ok();
+            run("mv braid://lake/main/moved/ braid://lake/main/again/").ok();
+            run("commit braid://lake/main -m again").ok();
+            run("rm braid://lake/main/again/7.txt").ok();
+            run("commit braid://lake/main -m less").ok();
+            let log = |path: &str| -> Vec<Value> {
+                let commits = run(&format!("log -o json braid://lake/main -- {path}")).json();
+                commits.iter().map(|commit| commit["message"].clone()).collect()
+            };
+            for line in [
+                "pack lake",
+                "gc run lake --quarantine 0 --yes",
+                "repo options lake --packs paths",
+                "pack lake",
+            ] {
+                run(line).ok();
+                assert_eq!(log("a.txt").last().unwrap(), "first", "{name}: {line}");
+                assert_eq!(log("moved/8.txt"), ["again", "upgraded"], "{name}: {line}");
+                assert_eq!(log("again/7.txt"), ["less", "again"], "{name}: {line}");
+                assert_eq!(log("again/8.txt"), ["again"], "{name}: {line}");
+            }
+            assert_eq!(run("repo options lake -o json").json()[0]["packs"], "paths");
+        }
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_folder_of_format_3_opens_whole() {
+        opens_with_all_features("format-3").await;
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_backup_of_format_3_restores_whole() {
+        restores_whole("format-3").await;
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_folder_of_format_4_opens_whole() {
+        opens_with_all_features("format-4").await;
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_backup_of_format_4_restores_whole() {
+        restores_whole("format-4").await;
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_folder_and_a_backup_of_format_4_keep_their_teams() {
+        let unpacked = unpack("format-4");
+        teams::all_work(&Upgraded::open(unpacked.path()).await);
+        let (upgraded, _store) = restored(unpacked.path().join("backup"), true).await;
+        upgraded.run("backup take-over --yes").ok();
+        teams::all_work(&upgraded);
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_backup_of_format_3_keeps_its_namespaces_without_its_master_key() {
+        let unpacked = unpack("format-3");
+        let (upgraded, _store) = restored(unpacked.path().join("backup"), false).await;
+        upgraded.run("backup take-over --yes").ok();
+        commits_collects_and_restores_a_dump(&upgraded);
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn what_earlier_releases_stored_can_be_erased_after_the_upgrade() {
+        for name in ["format-1", "format-4"] {
+            let unpacked = unpack(name);
+            let erase = "erase lake many/7.txt --reason Asked --yes";
+            let before = Upgraded::open(unpacked.path()).await;
+            before.run(erase).refused(1, &["braid kv upgrade"]);
+            before.server.terminate().await;
+            binary::run(&["kv", "upgrade", "--data", unpacked.path().join("data").to_str().unwrap()], &[])
+                .ok();
+            let upgraded = Upgraded::open(unpacked.path()).await;
+            assert!(upgraded.run(erase).ok().contains("moved/7.txt"));
+            upgraded.run("cat braid://lake/main/moved/7.txt").refused(1, &["was erased"]);
+            assert_eq!(upgraded.run("cat braid://lake/v1/many/8.txt").ok(), "file 8\n");
+            upgraded.run("fsck lake --history --data").ok();
+        }
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_folder_of_format_5_opens_whole() {
+        keeps_and_restores_former_heads(&Upgraded::open(unpack("format-5").path()).await);
+        opens_with_all_features("format-5").await;
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_backup_of_format_5_restores_whole() {
+        let unpacked = unpack("format-5");
+        let (upgraded, _store) = restored(unpacked.path().join("backup"), true).await;
+        answers_as_before(&upgraded).await;
+        upgraded.run("backup take-over --yes").ok();
+        keeps_and_restores_former_heads(&upgraded);
+        commits_collects_and_restores_a_dump(&upgraded);
+        features::all_work(&upgraded).await;
+    }
 }

@@ -45,46 +45,50 @@ async fn assert_bounds(mut meter: Meter, bounds: &[Bound]) {
     assert!(exceeded.is_empty(), "{exceeded}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn hot_requests_stay_within_their_bounds_on_the_embedded_store() {
-    let bounds = [
-        (Hot::Health, 20, 3, 0, 0),
-        (Hot::Stat, 110, 20, 0, 0),
-        (Hot::StatStaged, 100, 19, 0, 0),
-        (Hot::GrpcStat, 90, 36, 0, 0),
-        (Hot::S3Head, 140, 32, 0, 0),
-        (Hot::WebHdfsStatus, 105, 23, 0, 0),
-        (Hot::List, 200, 700, 0, 0),
-        (Hot::Read, 260, 60, 0, 1),
-        (Hot::Upload, 540, 100, 0, 1),
-        (Hot::S3Put, 600, 120, 0, 1),
-        (Hot::CreateBranch, 330, 39, 0, 0),
-        (Hot::Commit, 1930, 410, 0, 2),
-        (Hot::Merge, 850, 220, 0, 0),
-        (Hot::Diff, 175, 45, 0, 0),
-    ];
-    assert_bounds(Meter::start(None).await, &bounds).await;
-}
+mod long {
+    use super::*;
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn hot_requests_stay_within_their_bounds_on_tikv() {
-    let bounds = [
-        (Hot::Health, 20, 3, 0, 0),
-        (Hot::Stat, 230, 75, 1, 0),
-        (Hot::StatStaged, 230, 75, 1, 0),
-        (Hot::GrpcStat, 220, 95, 1, 0),
-        (Hot::S3Head, 270, 90, 1, 0),
-        (Hot::WebHdfsStatus, 230, 80, 1, 0),
-        (Hot::List, 380, 790, 2, 0),
-        (Hot::Read, 380, 125, 1, 1),
-        (Hot::Upload, 760, 260, 3, 1),
-        (Hot::S3Put, 810, 280, 3, 1),
-        (Hot::CreateBranch, 500, 180, 3, 0),
-        (Hot::Commit, 2230, 740, 7, 2),
-        (Hot::Merge, 1160, 450, 5, 0),
-        (Hot::Diff, 320, 155, 3, 0),
-    ];
-    let place =
-        braid_kv_tikv::TestPlace::started(on_machine_time(braid_tikv::testing::Options::default())).await;
-    assert_bounds(Meter::start(Some(place)).await, &bounds).await;
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn hot_requests_stay_within_their_bounds_on_the_embedded_store() {
+        let bounds = [
+            (Hot::Health, 20, 3, 0, 0),
+            (Hot::Stat, 110, 20, 0, 0),
+            (Hot::StatStaged, 100, 19, 0, 0),
+            (Hot::GrpcStat, 90, 36, 0, 0),
+            (Hot::S3Head, 140, 32, 0, 0),
+            (Hot::WebHdfsStatus, 105, 23, 0, 0),
+            (Hot::List, 200, 700, 0, 0),
+            (Hot::Read, 260, 60, 0, 1),
+            (Hot::Upload, 540, 100, 0, 1),
+            (Hot::S3Put, 600, 120, 0, 1),
+            (Hot::CreateBranch, 330, 39, 0, 0),
+            (Hot::Commit, 1930, 410, 0, 2),
+            (Hot::Merge, 850, 220, 0, 0),
+            (Hot::Diff, 175, 45, 0, 0),
+        ];
+        assert_bounds(Meter::start(None).await, &bounds).await;
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn hot_requests_stay_within_their_bounds_on_tikv() {
+        let bounds = [
+            (Hot::Health, 20, 3, 0, 0),
+            (Hot::Stat, 230, 75, 1, 0),
+            (Hot::StatStaged, 230, 75, 1, 0),
+            (Hot::GrpcStat, 220, 95, 1, 0),
+            (Hot::S3Head, 270, 90, 1, 0),
+            (Hot::WebHdfsStatus, 230, 80, 1, 0),
+            (Hot::List, 380, 790, 2, 0),
+            (Hot::Read, 380, 125, 1, 1),
+            (Hot::Upload, 760, 260, 3, 1),
+            (Hot::S3Put, 810, 280, 3, 1),
+            (Hot::CreateBranch, 500, 180, 3, 0),
+            (Hot::Commit, 2230, 740, 7, 2),
+            (Hot::Merge, 1160, 450, 5, 0),
+            (Hot::Diff, 320, 155, 3, 0),
+        ];
+        let place =
+            braid_kv_tikv::TestPlace::started(on_machine_time(braid_tikv::testing::Options::default())).await;
+        assert_bounds(Meter::start(Some(place)).await, &bounds).await;
+    }
 }

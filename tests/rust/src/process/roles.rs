@@ -21,7 +21,7 @@ const OBJECTS_A_COMMIT: usize = 5;
 /// Returns the test's duration in seconds, which exceeds the lifetime of the first credentials. Set `SECONDS`
 /// for a long run.
 fn seconds() -> u32 {
-    std::env::var("SECONDS").map_or(14, |seconds| seconds.parse().expect("SECONDS is a number"))
+    braid_test_inputs::number("SECONDS", 14)
 }
 
 /// The SDK renews credentials when 10 seconds are left.
@@ -43,16 +43,6 @@ async fn work(client: &Client, on: &str, stop: &CancellationToken) -> usize {
         assert_eq!(read(client, on, &at).await, at);
     }
     objects
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn credentials_that_end_under_load_fail_no_request() {
-    work_over("lake").await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn credentials_that_end_fail_no_request_to_a_directory_bucket() {
-    work_over("ranges--use1-az4--x-s3").await;
 }
 
 /// Runs clients against a server with this bucket while its credentials expire.
@@ -81,4 +71,18 @@ async fn work_over(bucket: &str) {
     let (objects, ()) = tokio::join!(at_work, end);
     println!("{} objects\n{}", objects.iter().sum::<usize>(), s3.counts());
     assert!(server.terminate().await.0.success());
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn credentials_that_end_under_load_fail_no_request() {
+        work_over("lake").await;
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn credentials_that_end_fail_no_request_to_a_directory_bucket() {
+        work_over("ranges--use1-az4--x-s3").await;
+    }
 }

@@ -51,23 +51,6 @@ impl Store {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_storage_is_checked_from_a_command_line() {
-    let store = Store::start().await;
-    let secret = store.server.key().secret.clone();
-    let all_there = store.check(&secret, &[]).ok();
-    assert!(all_there.lines().count() > 8 && !all_there.contains("missing"), "{all_there}");
-
-    let findings = store.check(&secret, &["-o", "json"]).json();
-    assert!(findings.iter().all(|finding| finding["ok"] == true), "{findings:?}");
-
-    let denied = store.check("wrong", &[]);
-    denied.refused(4, &[]);
-    assert!(denied.stdout.contains("missing  write an object (needs s3:PutObject): "), "{denied:?}");
-
-    store.check("", &[]).refused(1, &["needs credentials", "AWS_PROFILE"]);
-}
-
 #[tokio::test]
 async fn a_store_that_does_not_answer_is_one_line_and_no_permission() {
     let closed = TcpSocket::new_v4().unwrap();
@@ -155,4 +138,25 @@ async fn a_worker_raises_its_limit_of_files_and_warns_of_a_missing_directory_buc
     let mut log = BufReader::new(worker.stderr.take().unwrap()).lines();
     let warned = async { while !log.next_line().await.unwrap().unwrap().contains("cannot be reached") {} };
     tokio::time::timeout(Duration::from_secs(120), warned).await.unwrap();
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_storage_is_checked_from_a_command_line() {
+        let store = Store::start().await;
+        let secret = store.server.key().secret.clone();
+        let all_there = store.check(&secret, &[]).ok();
+        assert!(all_there.lines().count() > 8 && !all_there.contains("missing"), "{all_there}");
+
+        let findings = store.check(&secret, &["-o", "json"]).json();
+        assert!(findings.iter().all(|finding| finding["ok"] == true), "{findings:?}");
+
+        let denied = store.check("wrong", &[]);
+        denied.refused(4, &[]);
+        assert!(denied.stdout.contains("missing  write an object (needs s3:PutObject): "), "{denied:?}");
+
+        store.check("", &[]).refused(1, &["needs credentials", "AWS_PROFILE"]);
+    }
 }

@@ -112,21 +112,25 @@ async fn under_object_lock_lakefs_clients_use_the_gateway_and_gc_says_that_it_fr
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn requests_to_the_store_go_through_the_proxy_of_the_environment() {
-    let options =
-        Options { buckets: vec!["bucket".parse().unwrap()], settings: with(&[]), ..Options::default() };
-    let proxy = DevS3::start(options, Arc::new(SystemClock), Arc::new(SystemRandom)).await.unwrap();
-    let closed = tokio::net::TcpSocket::new_v4().unwrap();
-    closed.bind("127.0.0.1:0".parse().unwrap()).unwrap();
-    let endpoint = format!("http://{}", closed.local_addr().unwrap());
-    let command = ["storage", "check", "s3://bucket/braid", "--s3-endpoint", &endpoint];
-    let url = proxy.url();
-    let environment = [
-        ("AWS_ACCESS_KEY_ID", ACCESS_KEY_ID),
-        ("AWS_SECRET_ACCESS_KEY", SECRET_ACCESS_KEY),
-        ("HTTP_PROXY", &url),
-    ];
-    run(&command, &environment).ok();
-    run(&command, &[&environment[..], &[("NO_PROXY", "127.0.0.1")]].concat()).refused(4, &[]);
+mod long {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn requests_to_the_store_go_through_the_proxy_of_the_environment() {
+        let options =
+            Options { buckets: vec!["bucket".parse().unwrap()], settings: with(&[]), ..Options::default() };
+        let proxy = DevS3::start(options, Arc::new(SystemClock), Arc::new(SystemRandom)).await.unwrap();
+        let closed = tokio::net::TcpSocket::new_v4().unwrap();
+        closed.bind("127.0.0.1:0".parse().unwrap()).unwrap();
+        let endpoint = format!("http://{}", closed.local_addr().unwrap());
+        let command = ["storage", "check", "s3://bucket/braid", "--s3-endpoint", &endpoint];
+        let url = proxy.url();
+        let environment = [
+            ("AWS_ACCESS_KEY_ID", ACCESS_KEY_ID),
+            ("AWS_SECRET_ACCESS_KEY", SECRET_ACCESS_KEY),
+            ("HTTP_PROXY", &url),
+        ];
+        run(&command, &environment).ok();
+        run(&command, &[&environment[..], &[("NO_PROXY", "127.0.0.1")]].concat()).refused(4, &[]);
+    }
 }

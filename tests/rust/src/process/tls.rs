@@ -54,39 +54,43 @@ fn cluster_options(folder: &Path, authority: &Authority, trusted: &Authority) ->
     [option("cert", &certificate), option("key", &key), option("ca", &trusted.pem())].concat()
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn processes_of_a_cluster_prove_themselves_to_each_other() {
-    let ground = ClusterFixture::new().await;
-    let key = ground.key();
-    let (authority, stranger) = (Authority::generate(), Authority::generate());
-    let folders = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];
-    let own = cluster_options(folders[0].path(), &authority, &authority);
-    let own: Vec<&str> = own.iter().map(String::as_str).collect();
-    let strange = cluster_options(folders[1].path(), &stranger, &authority);
-    let strange: Vec<&str> = strange.iter().map(String::as_str).collect();
+mod long {
+    use super::*;
 
-    let coordinator = ground.coordinator(&own).await;
-    let address = coordinator.grpc.to_string();
-    let coordinators = ["--coordinators", &*address];
-    let worker = ground.worker(&[&coordinators, &own[..]].concat()).await;
-    let node = ground.node_with(&[&coordinators, &own[..]].concat()).await;
-    let is_shown = async {
-        let name = worker.grpc.to_string();
-        while !key.run(&node, &["admin", "workers"]).ok().contains(&format!("active   {name}  memory")) {
-            tokio::time::sleep(std::time::Duration::from_millis(100)).await;
-        }
-    };
-    is_shown.await;
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn processes_of_a_cluster_prove_themselves_to_each_other() {
+        let ground = ClusterFixture::new().await;
+        let key = ground.key();
+        let (authority, stranger) = (Authority::generate(), Authority::generate());
+        let folders = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];
+        let own = cluster_options(folders[0].path(), &authority, &authority);
+        let own: Vec<&str> = own.iter().map(String::as_str).collect();
+        let strange = cluster_options(folders[1].path(), &stranger, &authority);
+        let strange: Vec<&str> = strange.iter().map(String::as_str).collect();
 
-    let members = ["admin", "coordinator", "members"];
-    let node = ground.node_with(&[&coordinators, &strange[..]].concat()).await;
-    key.run(&node, &members).refused(1, &[&address, "refuse the certificate of this process"]);
-    let node = ground.node_with(&coordinators).await;
-    key.run(&node, &members).refused(1, &[&address, "--cluster-tls-cert"]);
-    coordinator.kill().await;
-    let coordinator = ground.coordinator(&[]).await;
-    let open = coordinator.grpc.to_string();
-    let node = ground.node_with(&[&["--coordinators", &*open], &own[..]].concat()).await;
-    key.run(&node, &members).refused(1, &[&open, "does not use TLS"]);
-    ground.refused_with(&["--cluster-tls-cert", "x"]).refused(2, &["--cluster-tls-key"]);
+        let coordinator = ground.coordinator(&own).await;
+        let address = coordinator.grpc.to_string();
+        let coordinators = ["--coordinators", &*address];
+        let worker = ground.worker(&[&coordinators, &own[..]].concat()).await;
+        let node = ground.node_with(&[&coordinators, &own[..]].concat()).await;
+        let is_shown = async {
+            let name = worker.grpc.to_string();
+            while !key.run(&node, &["admin", "workers"]).ok().contains(&format!("active   {name}  memory")) {
+                tokio::time::sleep(std::time::Duration::from_millis(100)).await;
+            }
+        };
+        is_shown.await;
+
+        let members = ["admin", "coordinator", "members"];
+        let node = ground.node_with(&[&coordinators, &strange[..]].concat()).await;
+        key.run(&node, &members).refused(1, &[&address, "refuse the certificate of this process"]);
+        let node = ground.node_with(&coordinators).await;
+        key.run(&node, &members).refused(1, &[&address, "--cluster-tls-cert"]);
+        coordinator.kill().await;
+        let coordinator = ground.coordinator(&[]).await;
+        let open = coordinator.grpc.to_string();
+        let node = ground.node_with(&[&["--coordinators", &*open], &own[..]].concat()).await;
+        key.run(&node, &members).refused(1, &[&open, "does not use TLS"]);
+        ground.refused_with(&["--cluster-tls-cert", "x"]).refused(2, &["--cluster-tls-key"]);
+    }
 }

@@ -97,66 +97,70 @@ async fn traffic(one: &Client, two: &Client) -> Traffic {
     traffic
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn any_part_of_a_cluster_may_fail_while_clients_are_at_work() {
-    let installation = Installation::new().await;
-    let starting = [0, 1, 2].map(|number| installation.coordinator(number));
-    let mut coordinators = futures::future::join_all(starting).await;
-    let (lost, frozen) = tokio::join!(installation.worker(), installation.worker());
-    let last = installation.worker().await;
-    let proxies = [TcpProxy::open().await, TcpProxy::open().await];
-    let (first, second) = tokio::join!(installation.node(&proxies[0]), installation.node(&proxies[1]));
-    let key = installation.key();
-    let [one, two] = [0, 1].map(|node| patient(&proxies[node].url(), &key.id, &key.secret));
-    let mut traffic = traffic(&one, &two).await;
-    let gateway = Server::gateway(&installation.environment()).await;
-    let mut work_while = async |fault: &str| {
-        traffic.more(8, 1, 1).await;
-        println!("figure longest_wait_{fault} {} ms", traffic.all_advance().await.as_millis());
-        let path = traffic.told().paths.pop().unwrap();
-        assert_eq!(read_by_rest(&gateway, &key, &path).await, path);
-    };
-    work_while("nothing_failed").await;
-
-    lost.kill().await;
-    work_while("worker_killed").await;
-    frozen.pause();
-    work_while("worker_frozen").await;
-    frozen.resume();
-
-    let replacement = installation.worker().await;
-    while replacement.counter("worker_files_total{from=\"memory\"}").await == 0 {
-        work_while("cache_refills").await;
-    }
-
-    // Kill each coordinator in turn, since one of them is the leader.
-    for number in 0..3 {
-        coordinators.remove(0).kill().await;
-        work_while("coordinator_killed").await;
-        coordinators.push(installation.coordinator(number).await);
-    }
-    for coordinator in coordinators.drain(..2) {
-        coordinator.kill().await;
-    }
-    work_while("majority_lost").await;
-
-    installation.zone_is_lost(true);
-    work_while("express_lost").await;
-    installation.zone_is_lost(false);
-
-    // A node is paused and later resumes in the middle of its work; its clients fail over to the other node.
-    second.pause();
-    proxies[1].set_target(first.grpc);
-    work_while("node_cut_off").await;
-    second.resume();
-    work_while("node_back").await;
-
-    assert!(last.counter("worker_files_total{from=\"memory\"}").await > 0);
-    traffic.finish(&one).await;
-}
-
 async fn read_by_rest(gateway: &Server, key: &Key, path: &str) -> String {
     let url = format!("http://{}/api/v1/repositories/{}/refs/main/objects?path={path}", gateway.http, lake());
     let request = crate::http::client().get(url).basic_auth(&key.id, Some(&key.secret));
     request.send().await.unwrap().text().await.unwrap()
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn any_part_of_a_cluster_may_fail_while_clients_are_at_work() {
+        let installation = Installation::new().await;
+        let starting = [0, 1, 2].map(|number| installation.coordinator(number));
+        let mut coordinators = futures::future::join_all(starting).await;
+        let (lost, frozen) = tokio::join!(installation.worker(), installation.worker());
+        let last = installation.worker().await;
+        let proxies = [TcpProxy::open().await, TcpProxy::open().await];
+        let (first, second) = tokio::join!(installation.node(&proxies[0]), installation.node(&proxies[1]));
+        let key = installation.key();
+        let [one, two] = [0, 1].map(|node| patient(&proxies[node].url(), &key.id, &key.secret));
+        let mut traffic = traffic(&one, &two).await;
+        let gateway = Server::gateway(&installation.environment()).await;
+        let mut work_while = async |fault: &str| {
+            traffic.more(8, 1, 1).await;
+            println!("figure longest_wait_{fault} {} ms", traffic.all_advance().await.as_millis());
+            let path = traffic.told().paths.pop().unwrap();
+            assert_eq!(read_by_rest(&gateway, &key, &path).await, path);
+        };
+        work_while("nothing_failed").await;
+
+        lost.kill().await;
+        work_while("worker_killed").await;
+        frozen.pause();
+        work_while("worker_frozen").await;
+        frozen.resume();
+
+        let replacement = installation.worker().await;
+        while replacement.counter("worker_files_total{from=\"memory\"}").await == 0 {
+            work_while("cache_refills").await;
+        }
+
+        // Kill each coordinator in turn, since one of them is the leader.
+        for number in 0..3 {
+            coordinators.remove(0).kill().await;
+            work_while("coordinator_killed").await;
+            coordinators.push(installation.coordinator(number).await);
+        }
+        for coordinator in coordinators.drain(..2) {
+            coordinator.kill().await;
+        }
+        work_while("majority_lost").await;
+
+        installation.zone_is_lost(true);
+        work_while("express_lost").await;
+        installation.zone_is_lost(false);
+
+        // A node is paused and later resumes in the middle of its work; its clients fail over to the other node.
+        second.pause();
+        proxies[1].set_target(first.grpc);
+        work_while("node_cut_off").await;
+        second.resume();
+        work_while("node_back").await;
+
+        assert!(last.counter("worker_files_total{from=\"memory\"}").await > 0);
+        traffic.finish(&one).await;
+    }
 }

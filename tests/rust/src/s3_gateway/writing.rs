@@ -78,39 +78,6 @@ async fn of_many_creators_one_wins() {
 }
 
 #[tokio::test]
-async fn checksums_of_every_kind_are_checked_in_front_and_behind() {
-    let lake = Lake::start().await;
-    let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("file");
-    std::fs::write(&file, vec![7; 3_000_000]).unwrap();
-    for algorithm in [
-        ChecksumAlgorithm::Crc32,
-        ChecksumAlgorithm::Crc32C,
-        ChecksumAlgorithm::Crc64Nvme,
-        ChecksumAlgorithm::Sha1,
-        ChecksumAlgorithm::Sha256,
-    ] {
-        // A file is streamed in signed chunks with its checksum in a trailer; an in-memory body has it in a
-        // header.
-        for body in [ByteStream::from_path(&file).await.unwrap(), vec![7; 3_000_000].into()] {
-            let put = lake.s3.put_object().bucket("lake").key("main/a").body(body);
-            put.checksum_algorithm(algorithm.clone()).send().await.unwrap();
-            let head = lake.s3.head_object().bucket("lake").key("main/a").send().await.unwrap();
-            assert_eq!(head.content_length(), Some(3_000_000), "{algorithm:?}");
-        }
-    }
-    let wrong = lake.s3.put_object().bucket("lake").key("main/b").body(b"hello".to_vec().into());
-    let wrong = wrong.checksum_crc32("NhCmhQ==").send().await;
-    assert_eq!(refusal(wrong), refused(400, "BadDigest"));
-    let wrong = lake.s3.put_object().bucket("lake").key("main/b").body(b"hello".to_vec().into());
-    let wrong = wrong.content_md5("XUFAKrxLKna5cZ2REBfFkQ==").send().await;
-    assert_eq!(refusal(wrong), refused(400, "BadDigest"));
-    let b = lake.s3.head_object().bucket("lake").key("main/b").send().await;
-    assert_eq!(refusal(b).0, 404);
-    lake.server.stop().await.unwrap();
-}
-
-#[tokio::test]
 async fn a_client_that_vanishes_leaves_nothing() {
     let lake = Lake::start().await;
     let stored = lake.stored();
@@ -168,4 +135,41 @@ async fn removing_is_staged_too() {
     let left = lake.s3.list_objects_v2().bucket("lake").prefix("main/").send().await.unwrap();
     assert_eq!(left.contents().iter().map(|object| object.key().unwrap()).collect::<Vec<_>>(), ["main/c"]);
     lake.server.stop().await.unwrap();
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test]
+    async fn checksums_of_every_kind_are_checked_in_front_and_behind() {
+        let lake = Lake::start().await;
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("file");
+        std::fs::write(&file, vec![7; 3_000_000]).unwrap();
+        for algorithm in [
+            ChecksumAlgorithm::Crc32,
+            ChecksumAlgorithm::Crc32C,
+            ChecksumAlgorithm::Crc64Nvme,
+            ChecksumAlgorithm::Sha1,
+            ChecksumAlgorithm::Sha256,
+        ] {
+            // A file is streamed in signed chunks with its checksum in a trailer; an in-memory body has it in a
+            // header.
+            for body in [ByteStream::from_path(&file).await.unwrap(), vec![7; 3_000_000].into()] {
+                let put = lake.s3.put_object().bucket("lake").key("main/a").body(body);
+                put.checksum_algorithm(algorithm.clone()).send().await.unwrap();
+                let head = lake.s3.head_object().bucket("lake").key("main/a").send().await.unwrap();
+                assert_eq!(head.content_length(), Some(3_000_000), "{algorithm:?}");
+            }
+        }
+        let wrong = lake.s3.put_object().bucket("lake").key("main/b").body(b"hello".to_vec().into());
+        let wrong = wrong.checksum_crc32("NhCmhQ==").send().await;
+        assert_eq!(refusal(wrong), refused(400, "BadDigest"));
+        let wrong = lake.s3.put_object().bucket("lake").key("main/b").body(b"hello".to_vec().into());
+        let wrong = wrong.content_md5("XUFAKrxLKna5cZ2REBfFkQ==").send().await;
+        assert_eq!(refusal(wrong), refused(400, "BadDigest"));
+        let b = lake.s3.head_object().bucket("lake").key("main/b").send().await;
+        assert_eq!(refusal(b).0, 404);
+        lake.server.stop().await.unwrap();
+    }
 }

@@ -14,6 +14,7 @@ use std::task::Poll;
 
 use braid_cli::Exit;
 use braid_client::{Body, UploadOptions};
+use braid_test_inputs::number;
 use braid_types::{Code, Random, SeededRandom};
 use parking_lot::Mutex;
 
@@ -375,9 +376,11 @@ impl Drop for World {
 /// `SEEDS` sets the number of seeds and `FIRST_SEED` the first one.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_change_is_missed_or_overwritten_and_one_command_leads_to_the_head() {
-    let number = |name, default| std::env::var(name).map_or(default, |text| text.parse::<u64>().unwrap());
-    let (first, seeds, mut counts) =
-        (number("FIRST_SEED", 0), number("SEEDS", 3), BTreeMap::<_, usize>::new());
+    let (first, seeds, mut counts) = (
+        number::<u64>("FIRST_SEED", 0),
+        number("SEEDS", braid_test_inputs::short_or_full(1, 3)),
+        BTreeMap::<_, usize>::new(),
+    );
     for seed in first..first + seeds {
         let mut world = World::new(seed).await;
         for _ in 0..STEPS {
@@ -392,4 +395,8 @@ async fn no_change_is_missed_or_overwritten_and_one_command_leads_to_the_head() 
         world.counts.iter().for_each(|(what, count)| *counts.entry(*what).or_default() += count);
     }
     println!("{seeds} seeds of {STEPS} steps: {counts:?}");
+}
+
+mod long {
+    braid_test_inputs::full_runs!(no_change_is_missed_or_overwritten_and_one_command_leads_to_the_head);
 }

@@ -34,37 +34,6 @@ async fn the_first_hook_file_turns_hooks_on_unless_they_are_off() {
 }
 
 #[tokio::test]
-async fn a_crash_at_any_step_loses_no_hook_after_a_change_and_runs_none_without_it() {
-    for steps in 1.. {
-        let (lake, judge) = Judge::of(Lake::new().await);
-        lake.side("side", "a").await;
-        lake.set_hooks(HookMode::On).await;
-        lake.world.fuse.set(steps);
-        let tag = TagName::new("v1").unwrap();
-        drop(lake.try_merge("side", "main", Strategy::Refuse).await);
-        drop(lake.catalog.create_tag(&repo(), &tag, &expr("main"), &lake.by()).await);
-        drop(lake.catalog.run_due_hooks(&repo(), &*judge).await);
-        let has_crashed = lake.world.fuse.is_burnt();
-
-        let (lake, judge) = Judge::of(lake.restarted());
-        lake.world.clock.advance(Duration::from_secs(60));
-        assert_eq!(lake.catalog.repositories_with_hooks().await.unwrap(), [repo()]);
-        assert!(lake.catalog.run_due_hooks(&repo(), &*judge).await.unwrap());
-        let mut events: Vec<_> = lake.runs(RunFilter::All).await.into_iter().map(|run| run.event).collect();
-        events.retain(|event| event.starts_with("post-"));
-        events.sort();
-        let is_tagged = lake.catalog.commit_at(&repo(), &expr("v1")).await.is_ok();
-        let made = [("post-create-tag", is_tagged), ("post-merge", lake.get("main", "a").await.is_some())];
-        let expected: Vec<_> =
-            made.into_iter().filter_map(|(event, is_made)| is_made.then_some(event)).collect();
-        assert_eq!(events, expected, "at step {steps}");
-        if !has_crashed {
-            return assert_eq!((events.len(), judge.seen().len()), (2, 0));
-        }
-    }
-}
-
-#[tokio::test]
 async fn each_search_for_left_hooks_reads_few_repositories_and_all_get_their_turn() {
     use crate::record::Row;
     use crate::record::check::{CheckedRepository, checked_key};
@@ -84,4 +53,41 @@ async fn each_search_for_left_hooks_reads_few_repositories_and_all_get_their_tur
         seen.extend(next);
     }
     assert_eq!(seen.len(), 200);
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_crash_at_any_step_loses_no_hook_after_a_change_and_runs_none_without_it() {
+        for steps in 1.. {
+            let (lake, judge) = Judge::of(Lake::new().await);
+            lake.side("side", "a").await;
+            lake.set_hooks(HookMode::On).await;
+            lake.world.fuse.set(steps);
+            let tag = TagName::new("v1").unwrap();
+            drop(lake.try_merge("side", "main", Strategy::Refuse).await);
+            drop(lake.catalog.create_tag(&repo(), &tag, &expr("main"), &lake.by()).await);
+            drop(lake.catalog.run_due_hooks(&repo(), &*judge).await);
+            let has_crashed = lake.world.fuse.is_burnt();
+
+            let (lake, judge) = Judge::of(lake.restarted());
+            lake.world.clock.advance(Duration::from_secs(60));
+            assert_eq!(lake.catalog.repositories_with_hooks().await.unwrap(), [repo()]);
+            assert!(lake.catalog.run_due_hooks(&repo(), &*judge).await.unwrap());
+            let mut events: Vec<_> =
+                lake.runs(RunFilter::All).await.into_iter().map(|run| run.event).collect();
+            events.retain(|event| event.starts_with("post-"));
+            events.sort();
+            let is_tagged = lake.catalog.commit_at(&repo(), &expr("v1")).await.is_ok();
+            let made =
+                [("post-create-tag", is_tagged), ("post-merge", lake.get("main", "a").await.is_some())];
+            let expected: Vec<_> =
+                made.into_iter().filter_map(|(event, is_made)| is_made.then_some(event)).collect();
+            assert_eq!(events, expected, "at step {steps}");
+            if !has_crashed {
+                return assert_eq!((events.len(), judge.seen().len()), (2, 0));
+            }
+        }
+    }
 }

@@ -85,7 +85,7 @@ async fn check(lake: &Lake, seed: u64, committed: &BTreeSet<DataVersion>, seen: 
 
 #[tokio::test]
 async fn a_plan_has_exactly_the_versions_paths_and_refs_that_share_its_data() {
-    for seed in 0..std::env::var("SEEDS").map_or(8, |seeds| seeds.parse().unwrap()) {
+    for seed in 0..braid_test_inputs::number("SEEDS", braid_test_inputs::short_or_full(2, 8)) {
         let mut world = World::new().await;
         world.small_directory = 1;
         world.has_tiny_trees = seed % 2 == 0;
@@ -108,4 +108,8 @@ async fn a_plan_has_exactly_the_versions_paths_and_refs_that_share_its_data() {
             }
         }
     }
+}
+
+mod long {
+    braid_test_inputs::full_runs!(a_plan_has_exactly_the_versions_paths_and_refs_that_share_its_data);
 }

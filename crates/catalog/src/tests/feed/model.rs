@@ -227,7 +227,7 @@ fn allow_refusal(result: Result<()>) {
 
 #[tokio::test]
 async fn replays_and_searches_equal_the_model() {
-    for seed in 0..Backend::cases(10) {
+    for seed in 0..braid_test_inputs::short_or_full(1, Backend::cases(10)) {
         println!("seed {seed}");
         let (lake, random, mut model): (_, &dyn Random, _) =
             (Lake::with_layers().await, &SeededRandom::new(seed.into()), Model::default());
@@ -262,4 +262,8 @@ async fn replays_and_searches_equal_the_model() {
             check_search(&lake, &id.to_hex(), state).await;
         }
     }
+}
+
+mod long {
+    braid_test_inputs::full_runs!(replays_and_searches_equal_the_model);
 }

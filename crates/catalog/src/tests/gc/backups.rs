@@ -44,27 +44,6 @@ async fn what_a_backup_has_stays_until_it_is_deleted() {
 }
 
 #[tokio::test]
-async fn wherever_gc_is_stopped_the_commits_in_quarantine_are_packed() {
-    for step in 0..10_000 {
-        let (bucket, _) = Bucket::with_garbage().await;
-        let (catalog, fuse) = (&bucket.lake.catalog, &bucket.lake.world.fuse);
-        bucket.start(DAY).await;
-        fuse.set(step);
-        let is_finished = bucket.run().await.is_ok_and(|status| status.state == GcState::Finished);
-        fuse.off();
-        let (state, repository) =
-            (catalog.snapshot().await.unwrap(), catalog.repository(&repo()).await.unwrap());
-        let expired = state.scan(&GcKey::Expiry.range(&repository.id), ScanOptions::first(9)).await.unwrap();
-        let packed = load_packs(&state, &repository).await.unwrap().manifest.commits();
-        assert!(expired.is_empty() || packed == 4, "at step {step}");
-        if is_finished {
-            return assert_eq!(expired.len(), 2);
-        }
-    }
-    panic!("GC never finished");
-}
-
-#[tokio::test]
 async fn commits_that_cannot_be_packed_behind_a_lost_file_do_not_expire() {
     let (bucket, old) = Bucket::with_garbage().await;
     let backup = finish(&bucket, begin(&bucket, None).await.unwrap()).await;
@@ -288,4 +267,30 @@ async fn one_run_at_a_time_deletes_old_backups() {
         Box::pin(catalog.expire_backups_alone(deletion)).await.unwrap();
     }
     assert_eq!(runs, 2);
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test]
+    async fn wherever_gc_is_stopped_the_commits_in_quarantine_are_packed() {
+        for step in 0..10_000 {
+            let (bucket, _) = Bucket::with_garbage().await;
+            let (catalog, fuse) = (&bucket.lake.catalog, &bucket.lake.world.fuse);
+            bucket.start(DAY).await;
+            fuse.set(step);
+            let is_finished = bucket.run().await.is_ok_and(|status| status.state == GcState::Finished);
+            fuse.off();
+            let (state, repository) =
+                (catalog.snapshot().await.unwrap(), catalog.repository(&repo()).await.unwrap());
+            let expired =
+                state.scan(&GcKey::Expiry.range(&repository.id), ScanOptions::first(9)).await.unwrap();
+            let packed = load_packs(&state, &repository).await.unwrap().manifest.commits();
+            assert!(expired.is_empty() || packed == 4, "at step {step}");
+            if is_finished {
+                return assert_eq!(expired.len(), 2);
+            }
+        }
+        panic!("GC never finished");
+    }
 }

@@ -70,7 +70,7 @@ async fn write(bucket: &Arc<Bucket>, commits: &mut Vec<CommitId>, random: &dyn R
 
 #[tokio::test]
 async fn nothing_is_lost_that_a_branch_or_a_live_commit_refers_to() {
-    for seed in 0..Backend::cases(10) {
+    for seed in 0..braid_test_inputs::short_or_full(1, Backend::cases(10)) {
         println!("seed {seed}");
         let (bucket, _) = Bucket::with_garbage().await;
         let (random, mut commits, mut deleted) =
@@ -101,4 +101,8 @@ async fn nothing_is_lost_that_a_branch_or_a_live_commit_refers_to() {
         }
         assert!(deleted > 0);
     }
+}
+
+mod long {
+    braid_test_inputs::full_runs!(nothing_is_lost_that_a_branch_or_a_live_commit_refers_to);
 }

@@ -145,44 +145,6 @@ async fn a_collection_reads_only_the_changed_pages_of_a_new_commit() {
 }
 
 #[tokio::test]
-async fn after_a_crash_at_any_step_each_stored_page_is_complete() {
-    for step in steps(13).step_by(3) {
-        let bucket = Bucket::paged().await;
-        let world = &bucket.lake.world;
-        bucket.start(Duration::ZERO).await;
-        world.fuse.set(step);
-        if bucket.run().await.is_ok() {
-            return assert!(step > 50);
-        }
-        world.fuse.off();
-        for page in bucket.pages() {
-            assert!(bucket.files_from(page.into()).is_subset(&bucket.files()), "step {step}");
-        }
-        world.clock.advance(DAY);
-        assert_eq!(bucket.run().await.unwrap().state, GcState::Finished, "step {step}");
-        bucket.assert_only_the_head_is_left().await;
-    }
-    panic!("the collection never ended");
-}
-
-#[tokio::test]
-async fn a_commit_at_any_step_keeps_the_dead_pages_that_it_makes_again_under_a_new_root() {
-    for step in steps(7) {
-        let bucket = Bucket::paged().await;
-        let writer = bucket.clone();
-        bucket.lake.delete("main", "10a").await;
-        bucket.put("main", "23").await;
-        let commit = async move {
-            writer.lake.commit("main").await;
-        };
-        let Some(ended) = collect_beside(&bucket, step, commit).await else { return };
-        assert_eq!(ended, Ok(GcState::Finished), "step {step}");
-        assert_eq!(bucket.read("main").await.map(|found| found.len()), Ok(24), "step {step}");
-    }
-    panic!("the collection never ended");
-}
-
-#[tokio::test]
 async fn a_lost_page_stops_the_collection() {
     let bucket = Bucket::paged().await;
     bucket.lake.catalog.set_retention(&repo(), None, &bucket.lake.by()).await.unwrap();
@@ -261,4 +223,46 @@ async fn a_commit_can_name_a_root_where_pages_are_allowed_but_never_a_page() {
     assert_eq!(bucket.commit_tree(bucket.tree("main~1").await).await, Ok(()));
     bucket.set_first_version().await;
     assert_eq!(bucket.commit_tree(bucket.tree("main~1").await).await, Err(Code::PreconditionFailed));
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test]
+    async fn after_a_crash_at_any_step_each_stored_page_is_complete() {
+        for step in steps(13).step_by(3) {
+            let bucket = Bucket::paged().await;
+            let world = &bucket.lake.world;
+            bucket.start(Duration::ZERO).await;
+            world.fuse.set(step);
+            if bucket.run().await.is_ok() {
+                return assert!(step > 50);
+            }
+            world.fuse.off();
+            for page in bucket.pages() {
+                assert!(bucket.files_from(page.into()).is_subset(&bucket.files()), "step {step}");
+            }
+            world.clock.advance(DAY);
+            assert_eq!(bucket.run().await.unwrap().state, GcState::Finished, "step {step}");
+            bucket.assert_only_the_head_is_left().await;
+        }
+        panic!("the collection never ended");
+    }
+
+    #[tokio::test]
+    async fn a_commit_at_any_step_keeps_the_dead_pages_that_it_makes_again_under_a_new_root() {
+        for step in steps(7) {
+            let bucket = Bucket::paged().await;
+            let writer = bucket.clone();
+            bucket.lake.delete("main", "10a").await;
+            bucket.put("main", "23").await;
+            let commit = async move {
+                writer.lake.commit("main").await;
+            };
+            let Some(ended) = collect_beside(&bucket, step, commit).await else { return };
+            assert_eq!(ended, Ok(GcState::Finished), "step {step}");
+            assert_eq!(bucket.read("main").await.map(|found| found.len()), Ok(24), "step {step}");
+        }
+        panic!("the collection never ended");
+    }
 }

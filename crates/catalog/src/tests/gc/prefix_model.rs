@@ -179,7 +179,7 @@ impl Twins {
 #[tokio::test]
 async fn prefix_rows_answer_as_trees_do_before_and_after_their_commits_are_collected() {
     let mut outliving = 0;
-    for seed in 0..Backend::cases(10) {
+    for seed in 0..braid_test_inputs::short_or_full(1, Backend::cases(10)) {
         println!("seed {seed}");
         let mut twins = Twins::new(seed.into()).await;
         for _ in 0..6 {
@@ -197,5 +197,11 @@ async fn prefix_rows_answer_as_trees_do_before_and_after_their_commits_are_colle
             outliving += twins.outliving_rows().await;
         }
     }
-    assert!(outliving > 0);
+    assert!(!braid_test_inputs::is_full_run() || outliving > 0);
+}
+
+mod long {
+    braid_test_inputs::full_runs!(
+        prefix_rows_answer_as_trees_do_before_and_after_their_commits_are_collected
+    );
 }

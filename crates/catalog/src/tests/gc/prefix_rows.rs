@@ -181,27 +181,6 @@ async fn packs_that_are_rebuilt_during_a_quarantine_never_need_its_trees() {
 }
 
 #[tokio::test]
-async fn wherever_gc_is_stopped_no_witness_is_in_quarantine() {
-    for step in crash_steps(13) {
-        let bucket = new_bucket().await;
-        let lake = &bucket.lake;
-        let added = add_directory(lake, 2).await;
-        let changed = lake.edit("main", &["a/00=2"]).await;
-        lake.world.clock.advance(2 * DAY);
-        bucket.start(Duration::ZERO).await;
-        lake.world.fuse.set(step);
-        let is_finished = bucket.run().await.is_ok_and(|status| status.state == GcState::Finished);
-        lake.world.fuse.off();
-        assert_eq!(blame(lake, "a/").await, Ok(vec![changed, added]), "at step {step}");
-        if lake.try_content(&added.to_hex()).await.is_err() {
-            assert_eq!(rows(lake).await, ["+a/ 1"], "at step {step}");
-            break;
-        }
-        assert!(!is_finished, "the commit has not expired");
-    }
-}
-
-#[tokio::test]
 async fn a_lost_witness_refuses_its_directory_but_stops_neither_other_paths_nor_gc() {
     let bucket = new_bucket().await;
     let lake = &bucket.lake;
@@ -311,4 +290,29 @@ async fn prefix_rows_wait_for_data_format_5_and_then_get_a_format_that_earlier_r
     pack(&lake).await;
     assert_eq!((format().await, rows(&lake).await.len()), (2, 1));
     assert_eq!(blame(&lake, "a/").await, Ok(vec![added, added, later, later]));
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test]
+    async fn wherever_gc_is_stopped_no_witness_is_in_quarantine() {
+        for step in crash_steps(13) {
+            let bucket = new_bucket().await;
+            let lake = &bucket.lake;
+            let added = add_directory(lake, 2).await;
+            let changed = lake.edit("main", &["a/00=2"]).await;
+            lake.world.clock.advance(2 * DAY);
+            bucket.start(Duration::ZERO).await;
+            lake.world.fuse.set(step);
+            let is_finished = bucket.run().await.is_ok_and(|status| status.state == GcState::Finished);
+            lake.world.fuse.off();
+            assert_eq!(blame(lake, "a/").await, Ok(vec![changed, added]), "at step {step}");
+            if lake.try_content(&added.to_hex()).await.is_err() {
+                assert_eq!(rows(lake).await, ["+a/ 1"], "at step {step}");
+                break;
+            }
+            assert!(!is_finished, "the commit has not expired");
+        }
+    }
 }

@@ -35,25 +35,6 @@ async fn collect_now(bucket: Arc<Bucket>) {
 }
 
 #[tokio::test]
-async fn a_crash_at_any_step_loses_nothing_and_leaves_nothing() {
-    for step in steps(41) {
-        let (bucket, _) = Bucket::with_garbage().await;
-        let world = &bucket.lake.world;
-        bucket.start(Duration::ZERO).await;
-        world.fuse.set(step);
-        if bucket.run().await.is_ok() {
-            return assert!(step > 50);
-        }
-        world.fuse.off();
-        world.clock.advance(DAY);
-        assert_eq!(bucket.run().await.unwrap().state, GcState::Finished, "step {step}");
-        assert_eq!(bucket.stored(), bucket.read("main").await.unwrap(), "step {step}");
-        assert_eq!(world.ranges.ids().len(), 2, "step {step}");
-    }
-    panic!("the collection never ended");
-}
-
-#[tokio::test]
 async fn a_writer_that_a_collection_overtakes_cannot_use_the_expired_commit() {
     for writer in ["branch", "tag", "copy", "reset", "revert", "tag in a set"] {
         let (bucket, old) = Bucket::with_garbage().await;
@@ -88,26 +69,6 @@ async fn a_commit_whose_files_are_deleted_before_it_is_published_writes_them_aga
     bucket.lake.world.interrupt(|| collect_now(collector));
     bucket.lake.commit("main").await;
     assert_eq!(bucket.read("main").await.unwrap().len(), 1);
-}
-
-#[tokio::test]
-async fn a_commit_job_that_a_collection_overtakes_folds_again_only_if_its_files_are_gone() {
-    // Without `b`, the branch has the tree of the expired commit.
-    for (deleted, files_written) in [("a", 2), ("b", 4)] {
-        let (bucket, _) = Bucket::with_history().await;
-        let (lake, collector) = (&bucket.lake, bucket.clone());
-        // A first collection lists all files, and this bucket shows them as old.
-        bucket.collect(DAY).await;
-        lake.delete("main", deleted).await;
-        let held = lake.leave_job(&lake.by()).await;
-        lake.world.counters.puts.store(0, Ordering::Relaxed);
-        lake.world.interrupt_begin(|| collect_now(collector));
-        drop(held);
-        lake.until_job(false).await;
-        assert_eq!(lake.world.counters.puts.load(Ordering::Relaxed), files_written, "{deleted}");
-        lake.commit("main").await;
-        assert_eq!(bucket.read("main").await.unwrap().len(), 1);
-    }
 }
 
 /// Starts some work before a transaction of the collection, which waits briefly for it to finish.
@@ -275,26 +236,6 @@ async fn the_release_of_a_deleted_file_stops_publishers_that_wrote_it_before() {
 }
 
 #[tokio::test]
-async fn an_import_of_garbage_at_any_step_keeps_it_or_fails() {
-    for step in steps(11) {
-        let (bucket, old) = Bucket::with_garbage().await;
-        let (importer, uri) = (bucket.clone(), bucket.read(&old).await.unwrap().pop_first().unwrap());
-        let Some(ended) =
-            collect_beside(
-                &bucket,
-                step,
-                async move { importer.import("main", uri, "again").await.unwrap() },
-            )
-            .await
-        else {
-            return;
-        };
-        assert_eq!(ended, Ok(GcState::Finished), "step {step}");
-        assert_eq!(bucket.read("main").await.unwrap(), bucket.stored(), "step {step}");
-    }
-}
-
-#[tokio::test]
 async fn a_restore_at_any_step_has_all_that_its_refs_name() {
     for step in steps(11) {
         let (bucket, _) = Bucket::with_garbage().await;
@@ -393,5 +334,68 @@ async fn a_collection_at_any_step_of_an_import_leaves_what_it_imports() {
             shown == 2 || step == 1,
             "only a collection before the import deletes the object, not one at step {step}"
         );
+    }
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_crash_at_any_step_loses_nothing_and_leaves_nothing() {
+        for step in steps(41) {
+            let (bucket, _) = Bucket::with_garbage().await;
+            let world = &bucket.lake.world;
+            bucket.start(Duration::ZERO).await;
+            world.fuse.set(step);
+            if bucket.run().await.is_ok() {
+                return assert!(step > 50);
+            }
+            world.fuse.off();
+            world.clock.advance(DAY);
+            assert_eq!(bucket.run().await.unwrap().state, GcState::Finished, "step {step}");
+            assert_eq!(bucket.stored(), bucket.read("main").await.unwrap(), "step {step}");
+            assert_eq!(world.ranges.ids().len(), 2, "step {step}");
+        }
+        panic!("the collection never ended");
+    }
+
+    #[tokio::test]
+    async fn a_commit_job_that_a_collection_overtakes_folds_again_only_if_its_files_are_gone() {
+        // Without `b`, the branch has the tree of the expired commit.
+        for (deleted, files_written) in [("a", 2), ("b", 4)] {
+            let (bucket, _) = Bucket::with_history().await;
+            let (lake, collector) = (&bucket.lake, bucket.clone());
+            // A first collection lists all files, and this bucket shows them as old.
+            bucket.collect(DAY).await;
+            lake.delete("main", deleted).await;
+            let held = lake.leave_job(&lake.by()).await;
+            lake.world.counters.puts.store(0, Ordering::Relaxed);
+            lake.world.interrupt_begin(|| collect_now(collector));
+            drop(held);
+            lake.until_job(false).await;
+            assert_eq!(lake.world.counters.puts.load(Ordering::Relaxed), files_written, "{deleted}");
+            lake.commit("main").await;
+            assert_eq!(bucket.read("main").await.unwrap().len(), 1);
+        }
+    }
+
+    #[tokio::test]
+    async fn an_import_of_garbage_at_any_step_keeps_it_or_fails() {
+        for step in steps(11) {
+            let (bucket, old) = Bucket::with_garbage().await;
+            let (importer, uri) = (bucket.clone(), bucket.read(&old).await.unwrap().pop_first().unwrap());
+            let Some(ended) =
+                collect_beside(
+                    &bucket,
+                    step,
+                    async move { importer.import("main", uri, "again").await.unwrap() },
+                )
+                .await
+            else {
+                return;
+            };
+            assert_eq!(ended, Ok(GcState::Finished), "step {step}");
+            assert_eq!(bucket.read("main").await.unwrap(), bucket.stored(), "step {step}");
+        }
     }
 }

@@ -205,30 +205,6 @@ async fn a_run_that_has_lost_its_import_stores_no_interval() {
 }
 
 #[tokio::test]
-async fn node_and_workers_may_die_at_every_step() {
-    let bucket = Arc::new(Bucket::filled(3, 4));
-    let expected = Lake::new().await.tree_in_one_piece(&everything(), &bucket).await;
-    for steps in crash_steps(7) {
-        let lake = Lake::with_intervals_of(4).await.with_workers(bucket.clone(), u64::MAX).0;
-        let id = lake.start(&everything(), &bucket).await.unwrap();
-        lake.world.fuse.set(steps);
-        let _ = lake.run(id, &bucket).await;
-        let has_died = lake.world.fuse.is_burnt();
-        let mut next = lake.successor();
-        if steps % 2 == 0 {
-            next = next.with_workers(bucket.clone(), 3).0;
-        }
-        next.resume(id, bucket.clone()).await;
-        assert_eq!(tree_of(&next.import_state(id).await), expected, "after {steps} steps");
-        assert_eq!(next.content("main").await.len(), 12);
-        if !has_died {
-            assert!(steps > 30);
-            return;
-        }
-    }
-}
-
-#[tokio::test]
 async fn workers_record_the_importer_of_scripts_and_an_empty_prefix_still_fails() {
     let bucket =
         Arc::new(Bucket::of(["a", "b", "c.lua"].map(|name| (format!("s3://bucket/in/{name}"), "e".into()))));
@@ -242,4 +218,32 @@ async fn workers_record_the_importer_of_scripts_and_an_empty_prefix_still_fails(
     let repository = lake.catalog.repository(&repo()).await.unwrap().id;
     let author = lake.catalog.script_author(&repository, "s3://bucket/in/c.lua e").await.unwrap();
     assert_eq!(author.unwrap().user, "tester");
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test]
+    async fn node_and_workers_may_die_at_every_step() {
+        let bucket = Arc::new(Bucket::filled(3, 4));
+        let expected = Lake::new().await.tree_in_one_piece(&everything(), &bucket).await;
+        for steps in crash_steps(7) {
+            let lake = Lake::with_intervals_of(4).await.with_workers(bucket.clone(), u64::MAX).0;
+            let id = lake.start(&everything(), &bucket).await.unwrap();
+            lake.world.fuse.set(steps);
+            let _ = lake.run(id, &bucket).await;
+            let has_died = lake.world.fuse.is_burnt();
+            let mut next = lake.successor();
+            if steps % 2 == 0 {
+                next = next.with_workers(bucket.clone(), 3).0;
+            }
+            next.resume(id, bucket.clone()).await;
+            assert_eq!(tree_of(&next.import_state(id).await), expected, "after {steps} steps");
+            assert_eq!(next.content("main").await.len(), 12);
+            if !has_died {
+                assert!(steps > 30);
+                return;
+            }
+        }
+    }
 }

@@ -152,27 +152,6 @@ async fn the_next_run_reads_only_the_files_that_were_in_progress() {
 }
 
 #[tokio::test]
-async fn a_run_may_die_at_every_step_of_sorting_and_merging() {
-    let bucket = Arc::new(flat(12));
-    let inventory = Inventory::of(&bucket, 2, 1);
-    let expected = Lake::new().await.tree_in_one_piece(&everything(), &bucket).await;
-    for steps in crash_steps(7) {
-        let lake = Lake::with_intervals_of(6).await.with_workers(inventory.clone(), u64::MAX).0;
-        let id = lake.start_from(&inventory).await;
-        lake.world.fuse.set(steps);
-        let _ = lake.run_from(id, &inventory).await;
-        let has_died = lake.world.fuse.is_burnt();
-        let next = lake.successor();
-        next.resume(id, inventory.clone()).await;
-        assert_eq!(tree_of(&next.import_state(id).await), expected, "after {steps} steps");
-        if !has_died {
-            assert!(steps > 30);
-            return;
-        }
-    }
-}
-
-#[tokio::test]
 async fn an_inventory_that_is_empty_or_damaged_at_its_very_end_changes_nothing() {
     for (objects, code) in [(0, Code::NothingToImport), (30, Code::InvalidArgument)] {
         let inventory = Inventory::of(&flat(objects), 3, 0);
@@ -224,5 +203,30 @@ async fn an_inventory_needs_data_format_5_and_one_prefix() {
     lake.catalog.note_data_format(DataFormat::NEWEST);
     for sources in [vec![object("s3://bucket/a", "a")], vec![directory("s3://bucket/", "a/"); 2]] {
         assert_eq!(refusal(ImportRequest { sources, ..request() }).await, Code::InvalidArgument);
+    }
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_run_may_die_at_every_step_of_sorting_and_merging() {
+        let bucket = Arc::new(flat(12));
+        let inventory = Inventory::of(&bucket, 2, 1);
+        let expected = Lake::new().await.tree_in_one_piece(&everything(), &bucket).await;
+        for steps in crash_steps(7) {
+            let lake = Lake::with_intervals_of(6).await.with_workers(inventory.clone(), u64::MAX).0;
+            let id = lake.start_from(&inventory).await;
+            lake.world.fuse.set(steps);
+            let _ = lake.run_from(id, &inventory).await;
+            let has_died = lake.world.fuse.is_burnt();
+            let next = lake.successor();
+            next.resume(id, inventory.clone()).await;
+            assert_eq!(tree_of(&next.import_state(id).await), expected, "after {steps} steps");
+            if !has_died {
+                assert!(steps > 30);
+                return;
+            }
+        }
     }
 }

@@ -108,24 +108,6 @@ async fn too_many_bases_are_refused_until_an_earlier_commit_is_merged() {
 }
 
 #[tokio::test]
-async fn beyond_64_rounds_of_crossing_merges_what_the_bases_differ_in_is_disputed() {
-    let lake = Lake::new().await;
-    lake.edit("main", &["a=0"]).await;
-    lake.branch("side", "main").await;
-    for round in 0..66 {
-        let main = lake.edit("main", &[&format!("main={round}")]).await;
-        let side = lake.edit("side", &[&format!("side={round}")]).await;
-        if round < 65 {
-            lake.merge(&side.to_hex(), "main").await;
-            lake.merge(&main.to_hex(), "side").await;
-            let expected = ["a=0".to_owned(), format!("main={round}"), format!("side={round}")];
-            assert_eq!(lake.files("main").await, expected);
-        }
-    }
-    lake.assert_conflicts("side", "main", &["main", "side"]).await;
-}
-
-#[tokio::test]
 async fn one_base_is_found_without_reading_the_history_before_it() {
     for takes_in_main in [false, true] {
         let mut reads = Vec::new();
@@ -152,5 +134,27 @@ async fn one_base_is_found_without_reading_the_history_before_it() {
             reads.push(lake.world.counters.gets.load(Ordering::Relaxed));
         }
         assert_eq!(reads[0], reads[1], "{takes_in_main}");
+    }
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test]
+    async fn beyond_64_rounds_of_crossing_merges_what_the_bases_differ_in_is_disputed() {
+        let lake = Lake::new().await;
+        lake.edit("main", &["a=0"]).await;
+        lake.branch("side", "main").await;
+        for round in 0..66 {
+            let main = lake.edit("main", &[&format!("main={round}")]).await;
+            let side = lake.edit("side", &[&format!("side={round}")]).await;
+            if round < 65 {
+                lake.merge(&side.to_hex(), "main").await;
+                lake.merge(&main.to_hex(), "side").await;
+                let expected = ["a=0".to_owned(), format!("main={round}"), format!("side={round}")];
+                assert_eq!(lake.files("main").await, expected);
+            }
+        }
+        lake.assert_conflicts("side", "main", &["main", "side"]).await;
     }
 }

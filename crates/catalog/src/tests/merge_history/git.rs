@@ -7,6 +7,7 @@ use std::io::Write;
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
+use braid_test_inputs::number;
 use braid_types::{Code, CommitId, Result, SeededRandom};
 
 use super::Dice;
@@ -263,14 +264,23 @@ async fn run(seed: u64, counts: &mut Counts) {
 /// `GIT_MERGES=5000` makes a long run, and `FIRST_SEED` another one.
 #[tokio::test]
 async fn a_merge_gives_the_tree_that_git_gives_or_a_conflict() {
-    let number = |name, default| std::env::var(name).map_or(default, |text| text.parse().unwrap());
     let mut counts = Counts::default();
     let mut seed = number("FIRST_SEED", 0);
-    while (counts.merges as u64) < number("GIT_MERGES", 250) {
+    while (counts.merges as u64) < number("GIT_MERGES", braid_test_inputs::short_or_full(30, 250)) {
         run(seed, &mut counts).await;
         seed += 1;
     }
     println!("{counts:?}");
-    assert!(counts.with_several_bases * 10 >= counts.merges, "{counts:?}");
-    assert!(counts.conflicts_of_braid_alone * 10 <= counts.merges, "{counts:?}");
+    assert!(
+        !braid_test_inputs::is_full_run() || counts.with_several_bases * 10 >= counts.merges,
+        "{counts:?}"
+    );
+    assert!(
+        !braid_test_inputs::is_full_run() || counts.conflicts_of_braid_alone * 10 <= counts.merges,
+        "{counts:?}"
+    );
+}
+
+mod long {
+    braid_test_inputs::full_runs!(a_merge_gives_the_tree_that_git_gives_or_a_conflict);
 }

@@ -180,7 +180,7 @@ fn is_left_behind(base: &Files, mover: &Files, other: &Files) -> bool {
 async fn each_file_ends_as_the_side_that_changed_it_has_it() {
     let mut conflicts = 0;
     let mut warnings = 0;
-    for seed in 0..150 {
+    for seed in 0..braid_test_inputs::short_or_full(20, 150) {
         let dice = Dice(SeededRandom::new(seed));
         let lake = lake(seed % 3 > 0).await;
         let count = *dice.one_of(&[8, 40]);
@@ -217,5 +217,12 @@ async fn each_file_ends_as_the_side_that_changed_it_has_it() {
         conflicts += usize::from(is_conflict);
         warnings += usize::from(warns);
     }
-    assert!(conflicts > 15 && warnings > 5, "{conflicts} conflicts, {warnings} warnings");
+    assert!(
+        !braid_test_inputs::is_full_run() || conflicts > 15 && warnings > 5,
+        "{conflicts} conflicts, {warnings} warnings"
+    );
+}
+
+mod long {
+    braid_test_inputs::full_runs!(each_file_ends_as_the_side_that_changed_it_has_it);
 }

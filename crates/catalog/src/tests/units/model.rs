@@ -58,7 +58,7 @@ fn by_path([base, ours, theirs]: &[Content; 3]) -> Content {
 async fn a_unit_that_both_sides_changed_conflicts_or_is_one_sides_and_the_rest_is_merged_by_path() {
     let lakes = [filled(true).await, filled(false).await];
     let mut refused = BTreeSet::new();
-    for seed in 0..80 {
+    for seed in 0..braid_test_inputs::short_or_full(10, 80) {
         let lake = &lakes[seed % 2];
         let dice = Dice(SeededRandom::new(seed as u64));
         let [destination, source] = ["ours", "theirs"].map(|name| format!("{name}{seed}"));
@@ -94,5 +94,11 @@ async fn a_unit_that_both_sides_changed_conflicts_or_is_one_sides_and_the_rest_i
         }
         refused.extend(disputed);
     }
-    assert_eq!(refused.len(), FORMATS.len());
+    assert!(!braid_test_inputs::is_full_run() || refused.len() == FORMATS.len(), "{refused:?}");
+}
+
+mod long {
+    braid_test_inputs::full_runs!(
+        a_unit_that_both_sides_changed_conflicts_or_is_one_sides_and_the_rest_is_merged_by_path
+    );
 }

@@ -62,7 +62,7 @@ async fn teller(stores: &[Tikv; 2], number: u8, until: Instant) -> Vec<(Bytes, O
 
 #[tokio::test]
 async fn balances_are_those_of_the_acknowledged_transfers() {
-    let seconds = std::env::var("TRANSFER_SECONDS").map_or(1, |seconds| seconds.parse().unwrap());
+    let seconds = braid_test_inputs::number("TRANSFER_SECONDS", 1);
     let place = TestPlace::new().await;
     println!("accounts aa to az, transfers from t on: {}", place.uri());
     let stores = [place.open(settings(), clock()).await, place.open(settings(), clock()).await];

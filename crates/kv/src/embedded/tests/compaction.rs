@@ -123,30 +123,35 @@ async fn changes_during_a_copy_are_in_it() {
     assert!(rows(&open_on(&disk.after_power_loss(0)).unwrap()).await.into_iter().eq(model));
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_fault_during_a_compaction_loses_nothing() {
-    let run = async |plan| {
-        let disk = Disk::new();
-        let store = restless(&disk);
-        // The first compaction is over when a commit is answered.
-        commit(&store, "first", Some("here")).await;
-        disk.follow(plan);
-        let mut told = workload::run(&store, 0).await;
-        until(|| disk.copies() > 1 || disk.has_failed()).await;
-        let steps = (disk.operations(), disk.syncs());
-        told.extend(workload::run(&store, 1).await);
-        drop(store);
-        (disk, told, steps)
-    };
-    // Every step around the copy's renaming, and some of those before.
-    let (_, _, (operations, syncs)) = run(Plan::default()).await;
-    let steps = (0..operations + 8).filter(|at| at % 5 == 0 || at + 24 > operations);
-    let power_losses = steps.map(|at| Plan { power_off_at: Some(at), ..Plan::default() });
-    let failed_syncs = (0..syncs + 2).map(|at| Plan { failing_sync: Some(at), ..Plan::default() });
-    for (seed, plan) in (0..).zip(power_losses.chain(failed_syncs)) {
-        let (disk, told, _) = run(plan).await;
-        let store = open_on(&disk.after_power_loss(seed)).unwrap_or_else(|error| panic!("{plan:?}: {error}"));
-        workload::check(&store, &told).await.unwrap_or_else(|wrong| panic!("{plan:?}: {wrong}"));
-        workload::assert_writable(&store, &told).await;
+mod long {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_fault_during_a_compaction_loses_nothing() {
+        let run = async |plan| {
+            let disk = Disk::new();
+            let store = restless(&disk);
+            // The first compaction is over when a commit is answered.
+            commit(&store, "first", Some("here")).await;
+            disk.follow(plan);
+            let mut told = workload::run(&store, 0).await;
+            until(|| disk.copies() > 1 || disk.has_failed()).await;
+            let steps = (disk.operations(), disk.syncs());
+            told.extend(workload::run(&store, 1).await);
+            drop(store);
+            (disk, told, steps)
+        };
+        // Every step around the copy's renaming, and some of those before.
+        let (_, _, (operations, syncs)) = run(Plan::default()).await;
+        let steps = (0..operations + 8).filter(|at| at % 5 == 0 || at + 24 > operations);
+        let power_losses = steps.map(|at| Plan { power_off_at: Some(at), ..Plan::default() });
+        let failed_syncs = (0..syncs + 2).map(|at| Plan { failing_sync: Some(at), ..Plan::default() });
+        for (seed, plan) in (0..).zip(power_losses.chain(failed_syncs)) {
+            let (disk, told, _) = run(plan).await;
+            let store =
+                open_on(&disk.after_power_loss(seed)).unwrap_or_else(|error| panic!("{plan:?}: {error}"));
+            workload::check(&store, &told).await.unwrap_or_else(|wrong| panic!("{plan:?}: {wrong}"));
+            workload::assert_writable(&store, &told).await;
+        }
     }
 }

@@ -92,35 +92,6 @@ async fn commits_let_go_of_pins_that_are_over() {
     assert_eq!(store.0.shared.pinned(), 0);
 }
 
-/// Growth is bounded however many commits occur between two pages of a listing.
-#[tokio::test]
-async fn the_file_does_not_grow_without_end_while_a_state_is_pinned() {
-    let random = SeededRandom::new(1);
-    let settings = EmbeddedSettings { pinned_growth: 8 << 20, ..settings() };
-    let (_directory, path) = place();
-    let store = Embedded::open(&path, settings, clock(), &random).unwrap();
-    let timestamp = {
-        let pinned = store.snapshot().await.unwrap();
-        pinned.pin();
-        pinned.timestamp()
-    };
-    let length = || store.0.shared.file_length();
-    let before = length();
-    let mut most = before;
-    for _ in 0..2000 {
-        let mut txn = store.begin(Mode::Optimistic).await.unwrap();
-        txn.put(Bytes::from_static(b"a"), vec![0; 64 << 10].into());
-        assert!(matches!(txn.commit().await, Outcome::Committed(_)));
-        most = most.max(length());
-        let grew = most > before + before.max(8 << 20);
-        assert_eq!(store.0.shared.pinned(), usize::from(!grew), "{before}, then {most}");
-    }
-    assert_eq!(store.0.shared.pinned(), 0, "2,000 commits of 64 KiB");
-    assert!(most < before + (64 << 20), "{before}, then {most}");
-    let expired = store.snapshot_at(timestamp).await.err();
-    assert_eq!(expired, Some(KvError::SnapshotExpired { timestamp }));
-}
-
 #[test]
 fn a_newer_format_is_refused_by_name() {
     let (_directory, path) = place();
@@ -179,4 +150,37 @@ fn a_missing_directory_is_an_error_of_the_storage() {
     let (directory, _path) = place();
     let refused = open(&directory.path().join("missing/store"));
     assert!(matches!(refused, Err(KvError::Storage { .. })), "{refused:?}");
+}
+
+mod long {
+    use super::*;
+
+    /// Growth is bounded however many commits occur between two pages of a listing.
+    #[tokio::test]
+    async fn the_file_does_not_grow_without_end_while_a_state_is_pinned() {
+        let random = SeededRandom::new(1);
+        let settings = EmbeddedSettings { pinned_growth: 8 << 20, ..settings() };
+        let (_directory, path) = place();
+        let store = Embedded::open(&path, settings, clock(), &random).unwrap();
+        let timestamp = {
+            let pinned = store.snapshot().await.unwrap();
+            pinned.pin();
+            pinned.timestamp()
+        };
+        let length = || store.0.shared.file_length();
+        let before = length();
+        let mut most = before;
+        for _ in 0..2000 {
+            let mut txn = store.begin(Mode::Optimistic).await.unwrap();
+            txn.put(Bytes::from_static(b"a"), vec![0; 64 << 10].into());
+            assert!(matches!(txn.commit().await, Outcome::Committed(_)));
+            most = most.max(length());
+            let grew = most > before + before.max(8 << 20);
+            assert_eq!(store.0.shared.pinned(), usize::from(!grew), "{before}, then {most}");
+        }
+        assert_eq!(store.0.shared.pinned(), 0, "2,000 commits of 64 KiB");
+        assert!(most < before + (64 << 20), "{before}, then {most}");
+        let expired = store.snapshot_at(timestamp).await.err();
+        assert_eq!(expired, Some(KvError::SnapshotExpired { timestamp }));
+    }
 }

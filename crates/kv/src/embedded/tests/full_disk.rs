@@ -13,33 +13,6 @@ fn full_at(operation: usize) -> Plan {
     Plan { full_at: Some(operation), ..Plan::default() }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn reads_go_on_and_writes_resume_wherever_the_disk_fills_up() {
-    let run = async |operation: usize, compacts: bool| {
-        let disk = Disk::new();
-        let store = if compacts { restless(&disk) } else { open_on(&disk).unwrap() };
-        commit(&store, "first", Some("here")).await;
-        disk.follow(full_at(operation));
-        let mut told = workload::run(&store, 0).await;
-        let was_refusing = store.writable().is_err();
-        workload::check(&store, &told).await.unwrap();
-        workload::check(&open_on(&disk.after_power_loss(1)).unwrap(), &told).await.unwrap();
-
-        disk.follow(Plan::default());
-        until(|| store.writable().is_ok()).await;
-        told.extend(workload::run(&store, 1).await);
-        until(|| store.writable().is_ok()).await;
-        workload::check(&store, &told).await.unwrap();
-        workload::assert_writable(&store, &told).await;
-        assert_eq!(rows(&open_on(&disk.after_power_loss(2)).unwrap()).await, rows(&store).await);
-        was_refusing
-    };
-    for compacts in [false, true] {
-        let refusing = join_all((0..40).map(|step| run(step * 2, compacts))).await;
-        assert!(refusing.into_iter().filter(|was| *was).count() > 10);
-    }
-}
-
 #[tokio::test]
 async fn a_commit_that_waits_for_space_is_visible_only_once_it_is_durable() {
     let disk = Disk::new();
@@ -93,5 +66,36 @@ proptest! {
         disk.follow(Plan::default());
         backlog.write_out().unwrap();
         prop_assert_eq!(read(&disk.files().0), read(&model));
+    }
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn reads_go_on_and_writes_resume_wherever_the_disk_fills_up() {
+        let run = async |operation: usize, compacts: bool| {
+            let disk = Disk::new();
+            let store = if compacts { restless(&disk) } else { open_on(&disk).unwrap() };
+            commit(&store, "first", Some("here")).await;
+            disk.follow(full_at(operation));
+            let mut told = workload::run(&store, 0).await;
+            let was_refusing = store.writable().is_err();
+            workload::check(&store, &told).await.unwrap();
+            workload::check(&open_on(&disk.after_power_loss(1)).unwrap(), &told).await.unwrap();
+
+            disk.follow(Plan::default());
+            until(|| store.writable().is_ok()).await;
+            told.extend(workload::run(&store, 1).await);
+            until(|| store.writable().is_ok()).await;
+            workload::check(&store, &told).await.unwrap();
+            workload::assert_writable(&store, &told).await;
+            assert_eq!(rows(&open_on(&disk.after_power_loss(2)).unwrap()).await, rows(&store).await);
+            was_refusing
+        };
+        for compacts in [false, true] {
+            let refusing = join_all((0..40).map(|step| run(step * 2, compacts))).await;
+            assert!(refusing.into_iter().filter(|was| *was).count() > 10);
+        }
     }
 }

@@ -81,31 +81,6 @@ async fn work_until_death(store: &Arc<dyn ObjectStore>) -> BTreeMap<String, Vec<
 }
 
 #[tokio::test]
-async fn a_crash_at_any_moment_leaves_whole_objects_and_nothing_else() {
-    for changes in (0..400).step_by(5) {
-        let disk = Lossy::default();
-        let store = open(&disk);
-        disk.die_after(changes);
-        let may_be = work_until_death(&bucket(&store)).await;
-        let crashed = disk.after_crash();
-        let store = open(&crashed);
-        let mut left = 0;
-        for (key, states) in may_be {
-            let found = match bucket(&store).get(&key, None).await {
-                Ok(found) => Some(found),
-                Err(ObjectError::NotFound { .. }) => None,
-                Err(error) => panic!("{changes} changes: {error}"),
-            };
-            let expected = states.iter().any(|state| state.map(body) == found);
-            assert!(expected, "{changes} changes: {key} may be {states:?}");
-            left += usize::from(found.is_some());
-        }
-        store.settled().await;
-        assert_eq!(crashed.count_files(), left, "{changes} changes");
-    }
-}
-
-#[tokio::test]
 async fn what_a_crash_leaves_behind_is_removed() {
     let disk = Lossy::default();
     let store = open(&disk);
@@ -141,4 +116,33 @@ async fn what_is_being_written_is_not_swept() {
     drop((written, half));
     store.settled().await;
     assert_eq!(disk.count_files(), 0);
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_crash_at_any_moment_leaves_whole_objects_and_nothing_else() {
+        for changes in (0..400).step_by(5) {
+            let disk = Lossy::default();
+            let store = open(&disk);
+            disk.die_after(changes);
+            let may_be = work_until_death(&bucket(&store)).await;
+            let crashed = disk.after_crash();
+            let store = open(&crashed);
+            let mut left = 0;
+            for (key, states) in may_be {
+                let found = match bucket(&store).get(&key, None).await {
+                    Ok(found) => Some(found),
+                    Err(ObjectError::NotFound { .. }) => None,
+                    Err(error) => panic!("{changes} changes: {error}"),
+                };
+                let expected = states.iter().any(|state| state.map(body) == found);
+                assert!(expected, "{changes} changes: {key} may be {states:?}");
+                left += usize::from(found.is_some());
+            }
+            store.settled().await;
+            assert_eq!(crashed.count_files(), left, "{changes} changes");
+        }
+    }
 }

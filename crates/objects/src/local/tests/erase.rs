@@ -44,25 +44,6 @@ async fn assert_erases(disk: &Lossy, store: &Arc<LocalStore>, keys: &[String]) {
 }
 
 #[tokio::test]
-async fn a_second_try_finishes_what_a_crash_or_a_failing_disk_interrupted() {
-    for changes in (0..).step_by(4) {
-        let disk = Lossy::default();
-        let (store, keys) = planted(&disk).await;
-        // The first flush syncs every folder, which would only make for more rounds.
-        store.pins.flush().await.unwrap();
-        disk.die_after(changes);
-        let is_done = bucket(&store).erase(&keys).await.is_ok();
-        let crashed = disk.after_crash();
-        assert_erases(&crashed, &crashed.store(clock(), SMALL), &keys).await;
-        disk.revive();
-        assert_erases(&disk, &store, &keys).await;
-        if is_done {
-            break;
-        }
-    }
-}
-
-#[tokio::test]
 async fn neither_an_earlier_deletion_nor_a_slow_reader_keeps_bytes() {
     let disk = Lossy::default();
     let (store, keys) = planted(&disk).await;
@@ -104,4 +85,27 @@ async fn the_index_is_rewritten_only_for_small_content_and_stays_whole_and_locke
     store.settled().await;
     assert_eq!(bucket(&store).get("kept", None).await.unwrap().len(), 5000);
     assert_eq!(bucket(&store).get("parts", None).await.unwrap(), "part");
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_second_try_finishes_what_a_crash_or_a_failing_disk_interrupted() {
+        for changes in (0..).step_by(4) {
+            let disk = Lossy::default();
+            let (store, keys) = planted(&disk).await;
+            // The first flush syncs every folder, which would only make for more rounds.
+            store.pins.flush().await.unwrap();
+            disk.die_after(changes);
+            let is_done = bucket(&store).erase(&keys).await.is_ok();
+            let crashed = disk.after_crash();
+            assert_erases(&crashed, &crashed.store(clock(), SMALL), &keys).await;
+            disk.revive();
+            assert_erases(&disk, &store, &keys).await;
+            if is_done {
+                break;
+            }
+        }
+    }
 }

@@ -65,20 +65,6 @@ conformance_transfers!(fixture;
 );
 
 #[tokio::test]
-async fn one_session_serves_many_requests_and_urls_outlive_it() {
-    let server = served(Settings { session_seconds: 3, ..Settings::instant() }).await;
-    let store = bucket(&config(&server, SECRET_ACCESS_KEY), BUCKET);
-    for number in 0..20 {
-        store.put(&format!("{number}"), "body".into(), PutOptions::if_absent()).await.unwrap();
-    }
-    assert_eq!(server.counts().requests(BucketKind::Directory, Operation::CreateSession), 1);
-    let signed = store.presign_get("7", Duration::from_secs(60), PresignGetOptions::default()).await.unwrap();
-    tokio::time::sleep(Duration::from_secs(4)).await;
-    assert_eq!(http().get(&signed.url).send().await.unwrap().text().await.unwrap(), "body");
-    store.get("7", None).await.unwrap();
-}
-
-#[tokio::test]
 async fn concurrent_requests_wait_for_one_session() {
     let server = served(Settings::instant()).await;
     let store = bucket(&config(&server, SECRET_ACCESS_KEY), BUCKET);
@@ -167,5 +153,24 @@ async fn a_wrong_clock_is_named() {
         let server = served_at(Arc::new(clock), Settings::instant()).await;
         let error = bucket(&config(&server, SECRET_ACCESS_KEY), BUCKET).reach().await.unwrap_err();
         assert!(error.to_string().contains("the clock of this machine is wrong"), "{error}");
+    }
+}
+
+mod long {
+    use super::*;
+
+    #[tokio::test]
+    async fn one_session_serves_many_requests_and_urls_outlive_it() {
+        let server = served(Settings { session_seconds: 3, ..Settings::instant() }).await;
+        let store = bucket(&config(&server, SECRET_ACCESS_KEY), BUCKET);
+        for number in 0..20 {
+            store.put(&format!("{number}"), "body".into(), PutOptions::if_absent()).await.unwrap();
+        }
+        assert_eq!(server.counts().requests(BucketKind::Directory, Operation::CreateSession), 1);
+        let signed =
+            store.presign_get("7", Duration::from_secs(60), PresignGetOptions::default()).await.unwrap();
+        tokio::time::sleep(Duration::from_secs(4)).await;
+        assert_eq!(http().get(&signed.url).send().await.unwrap().text().await.unwrap(), "body");
+        store.get("7", None).await.unwrap();
     }
 }

@@ -1,5 +1,3 @@
-use std::path::{Path, PathBuf};
-
 use braid_types::{Code, Result};
 use parquet::basic::Encoding;
 use parquet::file::properties::{WriterProperties, WriterVersion};
@@ -29,10 +27,6 @@ fn read(file: &[u8]) -> Result<Actions> {
 fn assert_refused<T>(result: Result<T>, reason: &str) {
     let error = result.map(drop).unwrap_err();
     assert!(error.code() == Code::InvalidArgument && error.to_string().contains(reason), "{error}");
-}
-
-fn corpus() -> PathBuf {
-    Path::new(&std::env::var("CARGO_MANIFEST_DIR").unwrap()).join("../../fuzz/corpus/checkpoint")
 }
 
 /// Returns actions of all kinds, sorted by name.
@@ -194,7 +188,5 @@ fn a_damaged_checkpoint_is_refused_or_can_be_copied() {
 
 #[test]
 fn the_saved_inputs_of_the_fuzz_target_pass() {
-    let files: Vec<_> = corpus().read_dir().unwrap().map(|file| file.unwrap().path()).collect();
-    assert!(!files.is_empty());
-    files.iter().for_each(|file| any_checkpoint(&std::fs::read(file).unwrap()));
+    braid_test_inputs::replay("checkpoint", any_checkpoint);
 }

@@ -163,16 +163,6 @@ fn overwrites_of_different_partitions_are_combined_with_their_writers_notes() {
 }
 
 #[test]
-fn versions_that_are_too_large_together_are_a_conflict() {
-    let (base, stats) = (Commit::table(), "1".repeat(crate::FILE_BYTES as usize / 32));
-    let theirs = (0..32).fold(base.clone(), |tree, number: u32| {
-        let action = format!(r#"{{"add": {{"path": "{number}", "stats": "{stats}"}}}}"#);
-        tree.put(&format!("{LOG}{}", file_name((number + 2).into())), action)
-    });
-    assert_refused([&base, &base.append("a1"), &theirs], COMBINE, "for one version");
-}
-
-#[test]
 fn a_stream_is_squashed_again_and_again() {
     let base = Commit::table();
     let first = batch(&base, 1, "b1");
@@ -237,7 +227,7 @@ fn an_upsert_is_combined_with_an_append_if_the_isolation_level_allows_it() {
 }
 
 proptest::proptest! {
-    #![proptest_config(proptest::prelude::ProptestConfig::with_cases(96))]
+    #![proptest_config(proptest::prelude::ProptestConfig::with_cases(braid_test_inputs::short_or_full(10, 96)))]
 
     /// Any three commits stand for every merge, revert and cherry-pick. The name of a file lists its rows.
     #[test]
@@ -273,5 +263,21 @@ proptest::proptest! {
             };
             commits.push(next);
         }
+    }
+}
+
+mod long {
+    use super::*;
+
+    braid_test_inputs::full_runs!(logs_merge_as_sets_of_rows);
+
+    #[test]
+    fn versions_that_are_too_large_together_are_a_conflict() {
+        let (base, stats) = (Commit::table(), "1".repeat(crate::FILE_BYTES as usize / 32));
+        let theirs = (0..32).fold(base.clone(), |tree, number: u32| {
+            let action = format!(r#"{{"add": {{"path": "{number}", "stats": "{stats}"}}}}"#);
+            tree.put(&format!("{LOG}{}", file_name((number + 2).into())), action)
+        });
+        assert_refused([&base, &base.append("a1"), &theirs], COMBINE, "for one version");
     }
 }

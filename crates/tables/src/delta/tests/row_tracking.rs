@@ -191,7 +191,7 @@ fn an_undone_compaction_gives_its_inputs_their_ids_back() {
 }
 
 proptest::proptest! {
-    #![proptest_config(proptest::prelude::ProptestConfig::with_cases(32))]
+    #![proptest_config(proptest::prelude::ProptestConfig::with_cases(braid_test_inputs::short_or_full(4, 32)))]
 
     /// Any three commits stand for every merge, revert and cherry-pick.
     #[test]
@@ -217,4 +217,8 @@ proptest::proptest! {
             commits.push(next);
         }
     }
+}
+
+mod long {
+    braid_test_inputs::full_runs!(row_ids_stay_unique);
 }

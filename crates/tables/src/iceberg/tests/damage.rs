@@ -1,7 +1,5 @@
 //! Damaged input, and the saved inputs of the fuzz targets.
 
-use std::path::Path;
-
 use proptest::collection::vec;
 use proptest::prelude::*;
 
@@ -29,11 +27,6 @@ proptest! {
 
 #[test]
 fn the_saved_inputs_of_the_fuzz_targets_pass() {
-    for (target, check) in [("manifest", any_manifest as fn(&[u8])), ("table_json", any_json)] {
-        let folder =
-            Path::new(&std::env::var("CARGO_MANIFEST_DIR").unwrap()).join("../../fuzz/corpus").join(target);
-        let inputs =
-            folder.read_dir().unwrap().map(|file| check(&std::fs::read(file.unwrap().path()).unwrap()));
-        assert!(inputs.count() > 0, "{target}");
-    }
+    braid_test_inputs::replay("manifest", any_manifest);
+    braid_test_inputs::replay("table_json", any_json);
 }

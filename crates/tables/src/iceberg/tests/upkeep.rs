@@ -313,7 +313,7 @@ fn the_values_of_a_dropped_column_do_not_come_back_with_another_of_its_name() {
 }
 
 proptest::proptest! {
-    #![proptest_config(proptest::prelude::ProptestConfig::with_cases(64))]
+    #![proptest_config(proptest::prelude::ProptestConfig::with_cases(braid_test_inputs::short_or_full(8, 64)))]
 
     /// Any three versions stand for every merge, revert and cherry-pick. The name of a file lists its rows.
     #[test]
@@ -348,4 +348,8 @@ proptest::proptest! {
             versions.push(next);
         }
     }
+}
+
+mod long {
+    braid_test_inputs::full_runs!(versions_merge_as_sets_of_rows);
 }

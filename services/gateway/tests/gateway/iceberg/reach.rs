@@ -187,28 +187,32 @@ async fn the_name_of_a_lost_file_is_taken_on_every_branch_and_that_of_a_collecte
     }
 }
 
-#[tokio::test]
-async fn requests_to_the_store_do_not_grow_with_the_table() {
-    for appends in [1, 110] {
-        let lake = Lake::new().await;
-        for number in 0..appends {
-            lake.stage("main", "append", &number.to_string()).await;
+mod long {
+    use super::*;
+
+    #[tokio::test]
+    async fn requests_to_the_store_do_not_grow_with_the_table() {
+        for appends in [1, 110] {
+            let lake = Lake::new().await;
+            for number in 0..appends {
+                lake.stage("main", "append", &number.to_string()).await;
+            }
+            lake.limit().await;
+            let (s3, folder, _server) = lake.s3(&lake.load("main").await).await;
+            assert_eq!(status!(s3.get_object(), format!("{folder}/data/a")), 200);
+            let (counters, new) = (&lake.installed.counters, format!("{folder}/data/new"));
+            let before = counters.counts();
+            let statuses = [
+                status!(s3.get_object(), format!("{folder}/data/0")),
+                status!(s3.head_object(), &new),
+                status!(s3.put_object(), &new),
+                status!(s3.head_object(), &new),
+            ];
+            assert_eq!((statuses, counters.counts().since(&before).requests()), ([200, 404, 200, 200], 4));
+            let commit = lake.naming(&["new"], "main").await;
+            let before = counters.counts();
+            lake.ok(COMMIT, commit).await;
+            assert_eq!(counters.counts().since(&before).requests(), 1, "only the metadata file is written");
         }
-        lake.limit().await;
-        let (s3, folder, _server) = lake.s3(&lake.load("main").await).await;
-        assert_eq!(status!(s3.get_object(), format!("{folder}/data/a")), 200);
-        let (counters, new) = (&lake.installed.counters, format!("{folder}/data/new"));
-        let before = counters.counts();
-        let statuses = [
-            status!(s3.get_object(), format!("{folder}/data/0")),
-            status!(s3.head_object(), &new),
-            status!(s3.put_object(), &new),
-            status!(s3.head_object(), &new),
-        ];
-        assert_eq!((statuses, counters.counts().since(&before).requests()), ([200, 404, 200, 200], 4));
-        let commit = lake.naming(&["new"], "main").await;
-        let before = counters.counts();
-        lake.ok(COMMIT, commit).await;
-        assert_eq!(counters.counts().since(&before).requests(), 1, "only the metadata file is written");
     }
 }

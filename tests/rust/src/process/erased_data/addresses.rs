@@ -106,26 +106,30 @@ async fn an_erased_object_can_be_edited_moved_and_removed() {
     commit(&lake.grpc, "main").await.unwrap();
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn retries_and_dead_letters_of_webhooks_lose_the_address() {
-    let (dead_host, mut given_up) = endpoint(&[500]).await;
-    let (slow_host, mut retried) = endpoint(&[500; 100]).await;
-    let lake = Lake::start_with(&["--webhook-hosts", &format!("{dead_host},{slow_host}")], &[]).await;
-    lake.run(&format!("webhook create lake dead http://{dead_host}/ --attempts 1")).ok();
-    lake.run(&format!("webhook create lake slow http://{slow_host}/")).ok();
-    write(&lake.grpc, "main", "again", SMALL).await;
-    for requests in [&mut given_up, &mut retried] {
-        assert!(requests.recv().await.unwrap().1.contains(inline::PREFIX));
-    }
-    while !lake.run("webhook dead-letters lake dead").ok().contains("main/again") {
-        pause().await;
-    }
-    let receipt = &lake.erase(&BOTH).await;
-    assert_hidden(&lake.run("webhook dead-letters lake dead --redeliver -o json").ok(), receipt);
-    assert_hidden(&given_up.recv().await, receipt);
-    // Beside those that have arrived, one attempt may have been under way.
-    let mut earlier = retried.len() + 1;
-    while retried.recv().await.unwrap().1.contains(inline::PREFIX) {
-        earlier = earlier.checked_sub(1).expect("an attempt after the erasure has the data");
+mod long {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn retries_and_dead_letters_of_webhooks_lose_the_address() {
+        let (dead_host, mut given_up) = endpoint(&[500]).await;
+        let (slow_host, mut retried) = endpoint(&[500; 100]).await;
+        let lake = Lake::start_with(&["--webhook-hosts", &format!("{dead_host},{slow_host}")], &[]).await;
+        lake.run(&format!("webhook create lake dead http://{dead_host}/ --attempts 1")).ok();
+        lake.run(&format!("webhook create lake slow http://{slow_host}/")).ok();
+        write(&lake.grpc, "main", "again", SMALL).await;
+        for requests in [&mut given_up, &mut retried] {
+            assert!(requests.recv().await.unwrap().1.contains(inline::PREFIX));
+        }
+        while !lake.run("webhook dead-letters lake dead").ok().contains("main/again") {
+            pause().await;
+        }
+        let receipt = &lake.erase(&BOTH).await;
+        assert_hidden(&lake.run("webhook dead-letters lake dead --redeliver -o json").ok(), receipt);
+        assert_hidden(&given_up.recv().await, receipt);
+        // Beside those that have arrived, one attempt may have been under way.
+        let mut earlier = retried.len() + 1;
+        while retried.recv().await.unwrap().1.contains(inline::PREFIX) {
+            earlier = earlier.checked_sub(1).expect("an attempt after the erasure has the data");
+        }
     }
 }

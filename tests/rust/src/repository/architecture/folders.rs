@@ -3,8 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
+use braid_test_inputs::{file, text};
+
 use super::uses::{is_within, uses};
-use super::{page, root};
 
 const MOST_TOP_LEVEL_MODULES: usize = 15;
 
@@ -17,12 +18,12 @@ struct Layout {
 
 impl Layout {
     fn read(source: &str) -> Self {
-        let page = page();
+        let page = text("ARCHITECTURE.md");
         let header = format!("| folder of `{source}`");
         let rows = page.lines().skip_while(|line| !line.starts_with(&header)).skip(2);
         let cells = rows.map_while(|row| row.split('|').nth(1));
         let folders = cells.flat_map(|cell| cell.split('`').skip(1).step_by(2)).map(str::to_owned).collect();
-        let source = root().join(source);
+        let source = file(source);
         let mut sources = BTreeMap::new();
         let mut paths = vec![source.clone()];
         while let Some(path) = paths.pop() {

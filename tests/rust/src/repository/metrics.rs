@@ -2,19 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use braid::{Kind, METRICS, Metric};
-
-use crate::checkout::manifest_dir;
-
-fn root() -> PathBuf {
-    manifest_dir().join("../..")
-}
-
-fn file(path: &str) -> String {
-    fs::read_to_string(root().join(path)).unwrap_or_else(|error| panic!("{path}: {error}"))
-}
 
 /// Returns the words of a text that may be metric names.
 fn words(text: &str) -> impl Iterator<Item = &str> {
@@ -34,7 +24,7 @@ fn sampled_as(name: &str) -> Option<&'static Metric> {
 
 #[test]
 fn the_page_of_metrics_has_every_metric_and_no_other() {
-    let page = file("docs/reference/metrics.md");
+    let page = braid_test_inputs::text("docs/reference/metrics.md");
     let listed: Vec<&str> = page.lines().filter(|line| line.starts_with("| `braid_")).collect();
     let rows = METRICS.iter().map(|Metric { name, kind, unit, labels, help, .. }| {
         let labels: Vec<String> = labels.iter().map(|label| format!("`{label}`")).collect();
@@ -65,7 +55,7 @@ fn sources(folder: &Path, found: &mut Vec<String>) {
 fn the_code_counts_every_metric_and_no_other() {
     let mut found = Vec::new();
     for folder in ["crates", "services"] {
-        sources(&root().join(folder), &mut found);
+        sources(&braid_test_inputs::file(folder), &mut found);
     }
     let texts = || found.iter().flat_map(|source| source.split('"').skip(1).step_by(2));
     let counted: BTreeSet<&str> =
@@ -87,7 +77,7 @@ fn the_code_counts_every_metric_and_no_other() {
 #[test]
 fn dashboard_and_alerts_use_metrics_that_there_are() {
     for (path, least) in [("deploy/grafana/braid.json", 30), ("deploy/prometheus/braid-rules.yaml", 10)] {
-        let text = file(path);
+        let text = braid_test_inputs::text(path);
         let used: BTreeSet<&str> = words(&text).collect();
         assert!(used.len() >= least, "{path}: {used:?}");
         for name in used {
@@ -98,7 +88,7 @@ fn dashboard_and_alerts_use_metrics_that_there_are() {
 
 #[test]
 fn every_alert_has_its_section_in_the_manual() {
-    let rules = file("deploy/prometheus/braid-rules.yaml");
+    let rules = braid_test_inputs::text("deploy/prometheus/braid-rules.yaml");
     let mut alerts = BTreeSet::new();
     for rule in rules.split("- alert: ").skip(1) {
         let name = rule.lines().next().unwrap();
@@ -106,7 +96,7 @@ fn every_alert_has_its_section_in_the_manual() {
         assert_eq!(link, Some(&*format!("docs/operations/alerts.md#{}", name.to_lowercase())), "{name}");
         alerts.insert(name);
     }
-    let page = file("docs/operations/alerts.md");
+    let page = braid_test_inputs::text("docs/operations/alerts.md");
     let sections: BTreeMap<&str, &str> =
         page.split("\n## ").skip(1).filter_map(|section| section.split_once('\n')).collect();
     assert!(alerts.len() > 8);
@@ -124,6 +114,9 @@ fn the_chart_has_the_same_dashboard_and_alerts() {
         ("deploy/grafana/braid.json", "helm/braid/files/braid.json"),
         ("deploy/prometheus/braid-rules.yaml", "helm/braid/files/braid-rules.yaml"),
     ] {
-        assert!(file(path) == file(copy), "{copy} is not {path}: `make chart` copies it");
+        assert!(
+            braid_test_inputs::text(path) == braid_test_inputs::text(copy),
+            "{copy} is not {path}: `make chart` copies it"
+        );
     }
 }

@@ -5,13 +5,12 @@ use std::fs;
 use std::path::Path;
 
 use braid::Braid;
+use braid_test_inputs::{file, text};
 use braid_types::limits;
 use clap::CommandFactory;
 
-use crate::checkout::manifest_dir;
-
 fn page(name: &str) -> String {
-    fs::read_to_string(manifest_dir().join("../../docs").join(name)).unwrap()
+    text(&format!("docs/{name}"))
 }
 
 /// Formats a number with commas, as in the manual.
@@ -93,7 +92,7 @@ fn the_page_of_limits_has_the_limits_of_the_code() {
         assert!(row.contains(value), "{name} is {value}: {row}");
     }
 
-    let source = fs::read_to_string(manifest_dir().join("../../crates/types/src/limits.rs")).unwrap();
+    let source = text("crates/types/src/limits.rs");
     let defined = source.lines().filter_map(|line| line.strip_prefix("pub const ")?.split(':').next());
     let known: BTreeSet<&str> = listed.iter().map(|(name, ..)| *name).chain(UNLISTED).collect();
     assert_eq!(
@@ -135,9 +134,8 @@ fn variables_of(folder: &Path) -> BTreeSet<String> {
 
 #[test]
 fn the_page_of_settings_has_every_variable_and_no_other() {
-    let root = manifest_dir().join("../..");
     let sources = ["crates/cli/src", "crates/client/src", "services/braid/src"];
-    let read: BTreeSet<String> = sources.iter().flat_map(|source| variables_of(&root.join(source))).collect();
+    let read: BTreeSet<String> = sources.iter().flat_map(|source| variables_of(&file(source))).collect();
     assert!(read.len() > 15, "{read:?}");
     assert_eq!(variables(&page("reference/configuration.md")), read);
 }

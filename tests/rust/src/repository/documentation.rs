@@ -8,7 +8,6 @@ use std::process::Stdio;
 
 use super::binary;
 use super::server::Server;
-use crate::checkout::manifest_dir;
 
 /// The pages whose examples need only a shell and a server.
 const PAGES: [&str; 6] = [
@@ -20,10 +19,9 @@ const PAGES: [&str; 6] = [
     "docs/guides/working-copies.md",
 ];
 
-/// The reader's prerequisites: Braid is installed and the server is running.
+/// The reader's prerequisites: Braid is built and the server is running.
 const BEFORE: &str = r#"
 set -e
-cargo() { :; }
 make() { :; }
 braid() { if [ "$1" != up ]; then command braid "$@"; fi; }
 "#;
@@ -46,7 +44,7 @@ fn blocks(page: &str) -> Vec<(usize, String)> {
 /// running it.
 fn script(page: &str, place: &Path) -> String {
     let mut script = BEFORE.to_owned();
-    let text = fs::read_to_string(manifest_dir().join("../..").join(page)).unwrap();
+    let text = braid_test_inputs::text(page);
     let blocks = blocks(&text);
     assert!(blocks.len() > 2, "{page} has {} examples", blocks.len());
     for (line, text) in blocks {
@@ -67,10 +65,12 @@ async fn run_examples(page: &str) {
     let (server, key) = Server::first(data.path()).await;
 
     let place = home.path().join("place");
-    let binaries = home.path().join("bin");
-    fs::create_dir(&binaries).unwrap();
+    // The README finds the binary where `make demo` leaves it. The other pages expect it to be installed.
+    let installed = home.path().join("bin");
+    let binaries = if page == "README.md" { home.path().join("target/debug") } else { installed.clone() };
+    fs::create_dir_all(&binaries).unwrap();
     symlink(binary::path(), binaries.join("braid")).unwrap();
-    let path = format!("{}:{}", binaries.display(), std::env::var("PATH").unwrap());
+    let path = format!("{}:{}", installed.display(), std::env::var("PATH").unwrap());
     let mut shell = tokio::process::Command::new("sh");
     shell.arg("-c").arg(script(page, &place)).current_dir(&home).stdin(Stdio::null()).kill_on_drop(true);
     shell.env_clear().env("PATH", path).env("HOME", home.path());

@@ -1,27 +1,27 @@
-//! Checks of the tables in `ARCHITECTURE.md` against the crates' actual dependencies.
+//! Checks of the tables in `docs/internals/crates.md` against the crates' actual dependencies.
 
 mod folders;
 mod uses;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
 
+use braid_test_inputs::{file, text};
 use cargo_metadata::{DependencyKind, Metadata, MetadataCommand, Package};
-
-use crate::checkout::manifest_dir;
 
 type Table = BTreeMap<String, BTreeSet<String>>;
 
 /// Crates that may depend on anything, since they contain no product code.
-const FREE: [&str; 5] =
-    ["braid-tikv-mock", "braid-tests", "braid-history-checker", "braid-history", "braid-benches"];
-
-fn root() -> PathBuf {
-    manifest_dir().join("../..")
-}
+const FREE: [&str; 6] = [
+    "braid-tikv-mock",
+    "braid-tests",
+    "braid-test-inputs",
+    "braid-history-checker",
+    "braid-history",
+    "braid-benches",
+];
 
 fn metadata() -> Metadata {
-    let manifest = root().join("Cargo.toml");
+    let manifest = file("Cargo.toml");
     MetadataCommand::new()
         .manifest_path(manifest)
         .no_deps()
@@ -31,7 +31,7 @@ fn metadata() -> Metadata {
 }
 
 fn page() -> String {
-    std::fs::read_to_string(root().join("ARCHITECTURE.md")).unwrap()
+    text("docs/internals/crates.md")
 }
 
 /// Returns the backticked words of a cell.
@@ -78,7 +78,7 @@ fn crates_use_exactly_what_the_map_says() {
 #[test]
 fn crates_lie_where_the_map_says() {
     let metadata = metadata();
-    let root = root().canonicalize().unwrap();
+    let root = file(".").canonicalize().unwrap();
     let mapped = table(&page(), "| folder | package", 2, 1);
     for package in product_crates(&metadata) {
         let folder = package.manifest_path.parent().unwrap().as_std_path().canonicalize().unwrap();
@@ -100,10 +100,9 @@ fn restricted_libraries_are_used_only_where_the_map_says() {
     }
 }
 
-/// The gateway uses `braid-objects` for the S3 protocol, so the table cannot tell.
 /// Checks that the code in a folder, without its tests, has none of these words.
 fn assert_never_names(folder: &str, names: &[&str]) {
-    let mut paths = vec![root().join(folder)];
+    let mut paths = vec![file(folder)];
     while let Some(path) = paths.pop() {
         if path.ends_with("tests") || path.ends_with("tests.rs") {
             continue;
@@ -120,6 +119,7 @@ fn assert_never_names(folder: &str, names: &[&str]) {
     }
 }
 
+/// The gateway uses `braid-objects` for the S3 protocol, so the table cannot tell.
 #[test]
 fn the_gateway_opens_no_object_store() {
     assert_never_names("services/gateway/src", &["Stores", "ObjectStore", "S3Buckets"]);
@@ -135,10 +135,28 @@ fn what_decides_by_time_cannot_read_the_wall_clock() {
     }
 }
 
+/// A test that found the checkout by itself could read a file without declaring it, and be skipped after that file has changed.
+#[test]
+fn only_one_crate_finds_the_checkout() {
+    let (variable, mut finders) = (concat!("CARGO_MANIFEST", "_DIR"), Vec::new());
+    let mut paths: Vec<_> =
+        metadata().packages.iter().map(|package| package.manifest_path.with_file_name("")).collect();
+    while let Some(path) = paths.pop() {
+        if path.is_dir() {
+            paths.extend(path.read_dir_utf8().unwrap().map(|entry| entry.unwrap().into_path()));
+        } else if path.extension() == Some("rs") && !path.ends_with("build.rs") {
+            let source = std::fs::read_to_string(&path).unwrap();
+            finders.extend(source.contains(variable).then_some(path));
+        }
+    }
+    finders.retain(|path| !path.ends_with("tests/rust/inputs/src/lib.rs"));
+    assert!(finders.is_empty(), "these must use `braid_test_inputs::file`: {finders:?}");
+}
+
 /// Cargo only warns when a patch no longer applies.
 #[test]
 fn the_clock_library_of_foyer_is_replaced() {
-    let lock = std::fs::read_to_string(root().join("Cargo.lock")).unwrap();
+    let lock = text("Cargo.lock");
     let mut clocks = lock.split("[[package]]").filter(|package| package.contains("name = \"fastant\""));
     assert!(clocks.all(|package| !package.contains("source = ")), "update patches/fastant for this foyer");
 }

@@ -2,14 +2,15 @@
 
 import subprocess
 import unittest
+from pathlib import Path
 
-from project import TOOLS
+CHECKOUT = Path(__file__).resolve().parents[2]
 
 
 def features(edges, *selection):
     """Returns the features of each package that is linked into the selected ones."""
     command = ["cargo", "tree", "--locked", "--color=never", "--prefix=none", "--format={p}|{f}|"]
-    tree = subprocess.check_output([*command, f"--edges={edges}", *selection], cwd=TOOLS, text=True)
+    tree = subprocess.check_output([*command, f"--edges={edges}", *selection], cwd=CHECKOUT, text=True)
     found = {}
     for package, names, _ in (line.split("|") for line in tree.splitlines() if line):
         found.setdefault(" ".join(package.split()[:2]), set()).update(filter(None, names.split(",")))
@@ -38,8 +39,8 @@ class FeaturesTest(unittest.TestCase):
         self.assertEqual(added("normal", ["-pbraid"], ["-pbraid", "-pbraid-tikv-mock"]), {"braid-tikv": {"testing"}})
 
     def test_no_benchmark_is_built_with_the_dependencies_of_tests(self):
-        command = ["git", "grep", "-lE", r'^[^#]*cargo"? bench ', "--", ":!*.md", ":!*.rs", ":!tools/tests"]
-        found = subprocess.run(command, cwd=TOOLS.parent, capture_output=True, text=True, check=False).stdout.split()
+        command = ["git", "grep", "-lE", r'^[^#]*cargo"? bench ', "--", ":!*.md", ":!*.rs", ":!*/test_features.py"]
+        found = subprocess.run(command, cwd=CHECKOUT, capture_output=True, text=True, check=False).stdout.split()
         self.assertEqual(found, [])
 
     def test_the_binary_that_ships_has_no_test_feature(self):
@@ -50,6 +51,6 @@ class FeaturesTest(unittest.TestCase):
 
     def test_scripts_build_through_the_cache(self):
         command = ["git", "grep", "-lE", r"^[^#]*(^|[ (])cargo (bench|build|run|test) ", "--", ":!*.md", ":!*.rs"]
-        found = subprocess.run(command, cwd=TOOLS.parent, capture_output=True, text=True, check=False).stdout.split()
+        found = subprocess.run(command, cwd=CHECKOUT, capture_output=True, text=True, check=False).stdout.split()
         # These compile with flags of their own.
         self.assertEqual(found, ["Containerfile", "benches/load/optimize", "fuzz/run.sh"])
