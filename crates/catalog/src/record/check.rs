@@ -226,7 +226,7 @@ pub struct CheckResult {
     /// Whether it has read what the run's user may not, so that its failure and log are not for that user.
     #[prost(bool, tag = "9")]
     pub is_withheld: bool,
-    /// The other refs that a required script has read, as `REPOSITORY/REF`. Its failure and log are only for their readers.
+    /// The other refs that a script has read, as `REPOSITORY/REF`. Its failure and log are only for their readers.
     #[prost(string, repeated, tag = "10")]
     pub other_refs: Vec<String>,
 }

@@ -28,6 +28,8 @@ const EXPORT: &str = "
 struct Lake {
     server: Server,
     admin: Client,
+    /// The key of a reader of `main` alone.
+    reader: Key,
     /// The key of a writer of `finance/`.
     team: Key,
     _data: TempDir,
@@ -52,12 +54,22 @@ impl Lake {
         commit(&admin, "side").await.unwrap();
 
         let run = |line: &str| key.run(&server, &line.split(' ').collect::<Vec<_>>());
-        run("user create team --role none").ok();
-        run("grant writer --repo lake --path finance/ --user team").ok();
-        let made = run("user key create team -o json").json();
-        let text = |field: &str| made[0][field].as_str().unwrap().to_owned();
-        let team = Key { id: text("access_key_id"), secret: text("secret_access_key") };
-        Self { server, admin, team, _data: data }
+        let user = |name: &str, grant: &str| {
+            run(&format!("user create {name} --role none")).ok();
+            run(&format!("grant {grant} --repo lake --user {name}")).ok();
+            let made = run(&format!("user key create {name} -o json")).json();
+            let text = |field: &str| made[0][field].as_str().unwrap().to_owned();
+            Key { id: text("access_key_id"), secret: text("secret_access_key") }
+        };
+        let (team, reader) = (user("team", "writer --path finance/"), user("reader", "reader --ref main"));
+        Self { server, admin, reader, team, _data: data }
+    }
+
+    /// Returns what a user is shown of the newest run of hooks.
+    fn newest_run(&self, user: &Key) -> String {
+        let runs = user.run(&self.server, &["check", "list", "lake", "-o", "json"]).json();
+        let run = format!("braid://lake/{}", runs[0]["id"].as_str().unwrap());
+        user.run(&self.server, &["check", "show", &run, "-o", "json"]).stdout
     }
 
     fn merge(&self) -> Ended {
@@ -99,4 +111,15 @@ async fn a_user_is_not_told_what_a_hook_has_read_for_its_authors() {
     assert!(!refused.stderr.contains("partition_columns"), "{refused:?}");
     let error = crate::lake::merge(&lake.admin, "side", "main").await.unwrap_err();
     assert!(error.message().contains("partition_columns"), "{error}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn what_a_hook_has_read_on_another_ref_is_shown_only_to_its_user_and_to_readers_of_that_ref() {
+    let script =
+        "error('found ' .. select(2, require('lakefs').get_object('lake', 'side', 'finance/day=2/a')))";
+    let lake = Box::pin(Lake::with_script(script)).await;
+    lake.merge();
+    assert!(lake.newest_run(&lake.team).contains("found 2"));
+    let shown = lake.newest_run(&lake.reader);
+    assert!(shown.contains("what else the check read") && !shown.contains("found 2"), "{shown}");
 }

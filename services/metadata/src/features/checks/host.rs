@@ -106,7 +106,7 @@ impl<'a> HookHost<'a> {
         self.has_read_hidden_data.load(Ordering::Relaxed)
     }
 
-    /// Returns the refs that a required check has read beside those of its change.
+    /// Returns the refs that it has read beside those of its change.
     pub(super) fn other_refs(&self) -> Vec<String> {
         self.other_refs.lock().iter().cloned().collect()
     }
@@ -139,10 +139,9 @@ impl<'a> HookHost<'a> {
     async fn caller(&self, method: &str, url: &str) -> Result<ScriptCaller, Error> {
         let run = self.run;
         let route = url.strip_prefix(&format!("/api/v1/repositories/{}/", run.change.repository.name));
+        let user_reads_refs = self.note_other_refs(url);
         let Some(files) = self.files else {
-            if !self.note_other_refs(url)
-                || !self.has_read_hidden_data() && !self.shows_user_no_more(route).await?
-            {
+            if !user_reads_refs || !self.has_read_hidden_data() && !self.shows_user_no_more(route).await? {
                 self.has_read_hidden_data.store(true, Ordering::Relaxed);
             }
             return run.required_caller(route.is_some() && method == "GET").await;

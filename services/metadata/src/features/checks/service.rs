@@ -264,7 +264,7 @@ fn invalid(field: &str, message: String) -> Error {
 }
 
 /// Returns a run if the caller may see its ref. Reasons and logs can have paths and content, so they are for those who may
-/// read all of that ref, and for the run's own user unless the check has read more than that user may.
+/// read all of that ref and of the others that the script has read, and for the run's own user unless the check has read more than that user may.
 pub(crate) fn visible_run(
     caller: &Caller,
     repository: &RepositoryName,
@@ -279,7 +279,11 @@ pub(crate) fn visible_run(
     let is_own = is_creator(principal, run.creator()) && !principal.is_scoped();
     let reads_all = may(Action::ListObjects) && may(Action::ReadObject);
     Some(shown(withheld(run, |result| {
-        !reads_all && (result.is_withheld || !is_own) || !reads_all_of(&principal.rights, &result.other_refs)
+        let is_for_user = is_own && !result.is_withheld;
+        // A hook reads with its user's permissions, so that user need not be a reader of all of the other refs.
+        let is_own_hook = is_for_user && !result.action.is_empty();
+        let reads_others = is_own_hook || reads_all_of(&principal.rights, &result.other_refs);
+        !((reads_all || is_for_user) && reads_others)
     })))
 }
 
