@@ -59,8 +59,12 @@ class OneByOne:
             print(f"Running {job.program.name}", flush=True)
             began = time.monotonic()
             command = [str(job.program.file), *filters]
-            code = cache.wait_for(command, job.program.folder, own_variables(job.program, variables))
-            yield Result(job, code == 0, time.monotonic() - began, {})
+            with tempfile.NamedTemporaryFile("r", errors="replace") as copy:
+                with subprocess.Popen(["tee", copy.name], stdin=subprocess.PIPE) as tee:
+                    code = cache.wait_for(command, job.program.folder, own_variables(job.program, variables), tee.stdin)
+                # A test that ends the process with 0 keeps the others from running.
+                ran_all = f"test result: ok. {len(job.tests)} passed;" in copy.read()
+            yield Result(job, code == 0 and ran_all, time.monotonic() - began, {})
             if code in (128 + signal.SIGINT, 128 + signal.SIGTERM):
                 return
 

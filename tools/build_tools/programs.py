@@ -50,6 +50,10 @@ class Inputs:
         self._runner = runner
         self._declared = configparser.ConfigParser(interpolation=None)
         self._declared.read_string((SOURCE / DECLARED).read_text())
+        for program in self._declared.sections():
+            for file in self._listed(program, "files"):
+                if file != os.path.normpath(file) or not (SOURCE / file).exists():
+                    sys.exit(f"{DECLARED} names '{file}', which must exist and have no '/' at its end")
         stores = [name for name in self._listed("every program", "stores") if name in os.environ]
         self.has_real_store = bool(stores)
         credentials = [name for name in os.environ if stores and name.startswith("AWS_")]

@@ -30,6 +30,8 @@ class Run:
     def tier(self, tier: str, may_skip: bool) -> bool:
         """Runs the tests of a tier, and returns whether all have passed."""
         jobs = self._jobs(TIERS[tier])
+        if stray := next((job for job in jobs if any(test.startswith("long::") for test in job.tests)), None):
+            raise SystemExit(f"the module `long` of {stray.program.name} must be inside another, such as `tests`")
         may_skip = may_skip and not self._inputs.has_real_store
         skipped = [job for job in jobs if may_skip and self._record(job.program, tier).exists()]
         to_run = [job for job in jobs if job not in skipped]
@@ -40,7 +42,7 @@ class Run:
                 _write(self._record(program, tier), json.dumps(result.seconds_by_test))
         self._show_times(tier, results, skipped)
         if skipped:
-            print(f"Skipped {_count(skipped)}, which have passed with the same inputs. CACHED=0 runs them.")
+            print(f"Skipped {_count(skipped)}, after a pass with the same inputs. CACHED=0 skips nothing.")
         return _conclude(to_run, results)
 
     def filtered(self, filters: Sequence[str]) -> bool:
@@ -68,9 +70,9 @@ class Run:
 
     def _show_times(self, tier: str, results: list[Result], skipped: list[Job]) -> None:
         if results:
-            print("\nSeconds by program")
+            print("\nSeconds by program, with its number of tests")
         for result in sorted(results, key=lambda result: -result.seconds):
-            print(f"{result.seconds:8.1f}  {result.job.program.name}, {len(result.job.tests)} tests")
+            print(f"{result.seconds:8.1f}  {result.job.program.name} ({len(result.job.tests)})")
         measured = _rows({result.job.program: result.seconds_by_test for result in results})
         if measured:
             print("\nThe slowest tests")
@@ -91,7 +93,8 @@ def _rows(times: dict[Program, dict[str, float]]) -> list[tuple[float, str, str]
 
 def _conclude(jobs: list[Job], results: list[Result]) -> bool:
     passed = [result.job for result in results if result.passed]
-    print(f"Passed {_count(passed)}.")
+    if jobs:
+        print(f"Passed {_count(passed)}.")
     if others := [job.program.name for job in jobs if job not in passed]:
         print("These programs have FAILED, or did not finish:", ", ".join(others))
     return not others

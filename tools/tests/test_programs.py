@@ -12,7 +12,7 @@ from project import TOOLS, ProjectTest
 
 INPUTS = """
 [every program]
-variables = HOME CARGO_HOME RUSTUP_HOME RUSTUP_TOOLCHAIN SEEDS
+variables = HOME CARGO_HOME RUSTUP_HOME RUSTUP_TOOLCHAIN RUST_TEST_THREADS SEEDS
 stores = STORE
 commands = cargo judge
 
@@ -158,6 +158,20 @@ class ProgramsTest(ProjectTest):
         self.assert_runs("user")
         self.assert_runs("core", "--", "quick", fails=True)
         self.assert_runs("core", fails=True)
+
+    def test_a_test_that_ends_its_process_hides_no_other(self):
+        self.variables["RUST_TEST_THREADS"] = "1"
+        self.write("user/src/lib.rs", "#[test] fn first() { std::process::exit(0) }\n#[test] fn second() { panic!() }")
+        for _ in range(2):
+            self.tool("test", "--crate", "user", fails=True)
+
+    def test_what_would_escape_the_rules_is_refused(self):
+        for path in "fixtures/", "absent":
+            self.write("tests/rust/inputs/inputs.ini", INPUTS.replace("= fixtures", f"= {path}"))
+            self.assertIn(f"names '{path}'", self.assert_runs("", fails=True))
+        self.write("tests/rust/inputs/inputs.ini", INPUTS)
+        self.write("user/src/lib.rs", "mod long { #[test] fn model() {} }")
+        self.assertIn("must be inside another", self.assert_runs("", fails=True))
 
     def test_an_interrupted_program_has_not_passed(self):
         self.write("user/src/lib.rs", USER + '#[test] fn two() { note("waiting"); }' + self.note)
