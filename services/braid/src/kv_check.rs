@@ -28,7 +28,7 @@ enum Action {
     #[command(
         after_help = "Examples:\n  braid kv upgrade --kv tikv://pd1:2379 --master-key-file master.key\n  \
         braid kv upgrade --data /srv/braid\n\n\
-        This cannot be undone: earlier releases refuse the store afterwards."
+        This cannot be undone: releases with an older data format refuse the store afterwards."
     )]
     Upgrade(Store),
 }
@@ -72,7 +72,7 @@ async fn upgrade(store: &Store) -> anyhow::Result<()> {
             println!("{place} already has the newest data format.");
         } else {
             keys.upgrade_data_format().await?;
-            println!("{place} now has the newest data format. Earlier releases refuse it.");
+            println!("{place} now has the newest data format. Releases with an older one refuse it.");
         }
         Ok(())
     })

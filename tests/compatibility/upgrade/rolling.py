@@ -3,10 +3,11 @@
 Clients put, commit and merge, and repeat a call on the other node with the same request id. Afterwards the branches
 and the change feed must have exactly what was acknowledged, by both programs, and `fsck` must be clean. Then the new
 program makes a backup. An old program with data format 4 must go on serving, and any other must refuse the
-installation. Each must refuse it after `braid kv upgrade`, and one without permissions also with a restricted user.
+installation. Each without data format 5 must refuse it after `braid kv upgrade`, and one without permissions also with
+a restricted user.
 
 Variables, besides those of tests/harness/cluster.py:
-    BRAID, BEFORE  the new program, and release 0.2, 0.3 or 0.4
+    BRAID, BEFORE  the new program, and release 0.2 or later
     SECONDS_EACH   time of load on each mix of versions: 3
     KILL           1 kills the nodes instead of stopping them
 """
@@ -97,6 +98,10 @@ def has_format_4(braid: str) -> bool:
     return subprocess.run([braid, "help", "kv", "upgrade"], capture_output=True).returncode == 0
 
 
+def has_format_5(braid: str) -> bool:
+    return subprocess.run([braid, "help", "reflog"], capture_output=True).returncode == 0
+
+
 def refuses_format(cluster: Cluster, node: Server, key: Key) -> bool:
     try:
         cluster.command(node, key, "repo", "list")
@@ -122,25 +127,26 @@ def old_program_refuses(old: str, new: str, what: str, *command: str) -> None:
         print(f"ok: after {what} the old program says: {starting.last_lines(1)}")
 
 
-def old_program_serves_after_backup(old: str, new: str) -> None:
+def old_program_serves(old: str, new: str, what: str, *command: str) -> None:
     with Cluster(old) as cluster:
         key = install(cluster)
         upgraded = cluster.node(braid=new)
         running = cluster.node()
-        cluster.command(upgraded, key, "backup", braid=new)
+        cluster.command(upgraded, key, *command, braid=new)
         cluster.command(running, key, "repo", "create", "by-running-node")
         cluster.command(cluster.node(), key, "repo", "create", "by-new-node")
-    print("ok: after a backup the old program still starts and writes")
+    print(f"ok: after {what} the old program still starts and writes")
 
 
 def main() -> None:
     old, new = program("BEFORE"), program("BRAID")
     upgrade_and_go_back(old, new)
     if has_format_4(old):
-        old_program_serves_after_backup(old, new)
+        old_program_serves(old, new, "a backup", "backup")
     else:
         old_program_refuses(old, new, "a backup", "backup")
-    old_program_refuses(old, new, "raising the format", "kv", "upgrade")
+    outcome = old_program_serves if has_format_5(old) else old_program_refuses
+    outcome(old, new, "raising the format", "kv", "upgrade")
     if not has_permissions(old):
         old_program_refuses(old, new, "a restricted user", "user", "create", "ada", "--role", "none")
 
