@@ -160,7 +160,9 @@ def _standard_library() -> str:
 
 
 def _targets_of(package: dict[str, Any]) -> list[str]:
-    selection = ["--package", INTEGRATION_TESTS, "--package", package["name"]]
+    # Naming only the integration tests would compile them a second time, into other files than those of the workspace.
+    is_integration = package["name"] == INTEGRATION_TESTS
+    selection = ["--workspace"] if is_integration else ["--package", INTEGRATION_TESTS, "--package", package["name"]]
     for target in package["targets"]:
         kind = target["kind"][0]
         if target["test"]:
