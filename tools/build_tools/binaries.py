@@ -44,7 +44,7 @@ def build(name: str, release: bool) -> Path:
     file = Path(files[name])
     selection = ["--release", "-p", "braid", "-p", file.name] if release else AS_FOR_TESTS
     kind = "--example" if file.parent.name else "--bin"
-    path = cache.CHECKOUT / (os.environ.get("CARGO_TARGET_DIR") or "target") / profile / name
+    path = cache.OUTPUT / profile / name
     with cache.synchronized():
         if code := cache.cargo(["build", "--locked", *selection, kind, file.name]):
             sys.exit(code)

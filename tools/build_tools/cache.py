@@ -20,6 +20,8 @@ from pathlib import Path
 from typing import IO
 
 CHECKOUT = Path(__file__).resolve().parents[2]
+# The checkout's own target folder, which gets what is meant for its user.
+OUTPUT = CHECKOUT / (os.environ.get("CARGO_TARGET_DIR") or "target")
 USER_CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
 # A relative path starts at the checkout, because the tools run in different folders.
 CACHE = (CHECKOUT / os.path.expanduser(os.environ.get("BUILD_CACHE") or USER_CACHE / "braid-build")).resolve()

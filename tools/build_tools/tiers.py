@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from . import executors
-from .cache import CHECKOUT, PASSED_PROGRAMS
+from .cache import OUTPUT, PASSED_PROGRAMS
 from .executors import Job, Result
 from .programs import Build, Inputs, Program, list_tests
 
@@ -81,7 +81,7 @@ class Run:
             print(f"{seconds:8.1f}  {program} {test}{'  (too slow for the first tier)' * is_misplaced}")
         recorded = _rows({job.program: json.loads(self._record(job.program, tier).read_text()) for job in skipped})
         if rows := sorted(measured + recorded, reverse=True):
-            file = CHECKOUT / (os.environ.get("CARGO_TARGET_DIR") or "target") / f"test-times-{tier}-tier.tsv"
+            file = OUTPUT / f"test-times-{tier}-tier.tsv"
             _write(file, "".join(f"{seconds:.3f}\t{program}\t{test}\n" for seconds, program, test in rows))
             print(f"\nThe time of each test is in {os.path.relpath(file)}.")
 
