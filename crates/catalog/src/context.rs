@@ -12,6 +12,7 @@ pub(crate) mod reservations;
 pub(crate) mod tails;
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
@@ -24,7 +25,7 @@ use braid_memory_cache::{AsyncCache, Cache, CacheBuilder};
 use braid_packs::{PackCache, Sizes};
 use braid_policy::PathFilter;
 use braid_search::Index;
-use braid_tree::{Pool, RangeStore, TreeFormat};
+use braid_tree::{Pool, RangeStore, TreeFormat, Value};
 use braid_types::{
     Clock, Code, Commit, CommitId, DataFormat, Error, Random, RangeId, RepositoryId, RepositoryName, Result,
     StagingToken, Time,
@@ -64,6 +65,9 @@ pub(crate) const FORMAT_VERSION: u32 = TreeFormat::LATEST;
 
 /// A repository, the hash of a ref and a path, and the generation of the object there.
 type ObjectKey = (RepositoryId, [u8; 32], u64);
+
+/// Changes to the base of a merge, by path.
+pub(crate) type BaseChanges = BTreeMap<Bytes, Option<Value>>;
 
 /// Dependencies of a [`Catalog`](crate::Catalog).
 #[derive(Clone)]
@@ -272,6 +276,8 @@ pub struct Context {
     pub(crate) packs: PackCache,
     /// For each object, the last head at which its arrival was searched, and the result.
     pub(crate) arrivals: Cache<ObjectKey, (CommitId, Time)>,
+    /// What the first page of a three-dot diff has decided about the merge of two commits.
+    pub(crate) previews: Cache<(RepositoryId, [CommitId; 2]), Arc<BaseChanges>>,
     pub(crate) tails: Tails,
     pub(crate) indexes: AsyncCache<RangeId, Arc<Index>, Error>,
     /// The filter files of erasures, by storage namespace and name. They share the budget of search indexes.
@@ -327,6 +333,13 @@ impl Context {
             commits: Cache::new(settings.cached_commits),
             packs: PackCache::default(),
             arrivals: Cache::new(budget().scale_cache(50_000)),
+            previews: CacheBuilder::new(budget().scale_cache(32 << 20))
+                .weigher(|_, changes: &Arc<BaseChanges>| {
+                    changes.keys().fold(256, |sum, path| sum + 128 + path.len())
+                })
+                .time_to_idle(idle)
+                .lru()
+                .build(),
             tails: Tails::default(),
             filters: CacheBuilder::new(index_bytes / 8).weigher(|_, file: &Bytes| file.len() + 256).build(),
             indexes: CacheBuilder::new(index_bytes / 8 * 7)

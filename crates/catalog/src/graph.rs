@@ -8,6 +8,7 @@ mod ancestry;
 pub(crate) mod between;
 mod fork;
 mod known_ancestors;
+mod links;
 pub(crate) mod merge_base;
 mod queue;
 #[cfg(test)]
@@ -21,8 +22,9 @@ use braid_types::{Commit, CommitId, Result};
 
 pub(crate) use ancestry::{Ancestry, rank};
 pub(crate) use between::between;
-pub(crate) use fork::{Fork, Search, SharedPick, Squashes};
+pub(crate) use fork::{Fork, Search, SharedPick, Squashes, UndoneMerge};
 pub(crate) use known_ancestors::KnownAncestors;
+pub(crate) use links::undone_commits;
 pub(crate) use merge_base::{merge_base, merge_base_while};
 pub(crate) use walk::Walk;
 

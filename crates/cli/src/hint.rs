@@ -24,6 +24,7 @@ pub(crate) struct Called {
 impl Called {
     pub(crate) fn new(command: &Command, endpoint: String) -> Self {
         let resolving = match command {
+            Command::Merge(merge) if merge.is_promotion() => None,
             Command::Merge(_) | Command::Pr(_) | Command::Revert(_) | Command::CherryPick(_) => Some(
                 "use --strategy source-wins or dest-wins for all conflicts, or --take for some paths; for a table, that drops the other side's new rows: see --help",
             ),

@@ -23,18 +23,6 @@ pub(crate) fn steers(c: char) -> bool {
     c.is_control() || matches!(c, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
-/// Shows text as one word of a command that a user can paste into a shell.
-pub(crate) struct ShellWord<'a>(pub(crate) &'a str);
-
-impl fmt::Display for ShellWord<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.0.chars().all(|c| c.is_ascii_alphanumeric() || "_-.:/".contains(c)) {
-            true => f.write_str(self.0),
-            false => write!(f, "'{}'", self.0.replace('\'', r"'\''")),
-        }
-    }
-}
-
 /// Shows the first 12 digits of a commit id. It is for sentences; results that scripts read have all digits.
 pub(crate) struct ShortId<T>(pub(crate) T);
 

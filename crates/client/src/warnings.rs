@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use braid_wire::WARNING_HEADER;
+use braid_wire::{WARNING_HEADER, warning_text};
 use http::{HeaderMap, HeaderValue};
 use parking_lot::Mutex;
 use tonic::Response;
@@ -17,7 +17,7 @@ pub struct Warnings(Arc<Mutex<Vec<HeaderValue>>>);
 impl Warnings {
     /// Removes and returns the warnings.
     pub fn take(&self) -> Vec<String> {
-        self.0.lock().drain(..).map(|text| String::from_utf8_lossy(text.as_bytes()).into_owned()).collect()
+        self.0.lock().drain(..).map(|text| warning_text(text.as_bytes())).collect()
     }
 }
 

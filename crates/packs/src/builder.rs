@@ -197,9 +197,10 @@ impl Builder {
         self.output.rewrite(&mut self.manifest.paths, |rows| remaining.clear_entries(rows)).await
     }
 
-    /// Rewrites the packed commits, so that those at these positions have these links.
+    /// Rewrites the packed commits, so that those at these positions have these links, which must be all that they lack.
     #[boxed]
     pub async fn add_links(&mut self, links: &HashMap<Position, Link>) -> Result<()> {
+        self.manifest.has_rollbacks = true;
         if links.is_empty() {
             return Ok(());
         }

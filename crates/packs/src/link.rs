@@ -5,6 +5,7 @@ use braid_types::{Commit, CommitId};
 
 const SQUASHED_KEY: &str = ".braid.merge.squashed";
 const REVERTED_KEY: &str = ".braid.merge.reverted";
+const ROLLBACK_KEY: &str = ".braid.rollback.target";
 /// lakeFS has the same key.
 const PICKED_KEY: &str = "cherry-pick-origin";
 
@@ -16,10 +17,12 @@ pub const STRATEGY_KEY: &str = ".lakefs.merge.strategy";
 pub enum LinkKind {
     /// It has all changes of that commit and of its ancestors.
     Squash,
-    /// It undoes that commit, which has a link itself.
+    /// It undoes that commit, which is a merge or has a link itself.
     Revert,
     /// It has the changes that this one commit made.
     Pick,
+    /// It has the content of that commit, and so undoes all of its own history that the other lacks.
+    Rollback,
 }
 
 /// A commit's link to another.
@@ -27,12 +30,12 @@ pub enum LinkKind {
 pub struct Link {
     /// What the commit did.
     pub kind: LinkKind,
-    /// The commit that was squashed, reverted or cherry-picked. The repository may not have it.
+    /// The commit that was squashed, reverted, cherry-picked or returned to. The repository may not have it.
     pub target: CommitId,
 }
 
 impl LinkKind {
-    const ALL: [Self; 3] = [Self::Squash, Self::Revert, Self::Pick];
+    const ALL: [Self; 4] = [Self::Squash, Self::Revert, Self::Pick, Self::Rollback];
 
     /// Returns the key in a commit's metadata.
     pub const fn key(self) -> &'static str {
@@ -40,6 +43,7 @@ impl LinkKind {
             Self::Squash => SQUASHED_KEY,
             Self::Revert => REVERTED_KEY,
             Self::Pick => PICKED_KEY,
+            Self::Rollback => ROLLBACK_KEY,
         }
     }
 
@@ -49,6 +53,7 @@ impl LinkKind {
             Self::Squash => "squash",
             Self::Revert => "revert",
             Self::Pick => "cherry-pick",
+            Self::Rollback => "rollback",
         }
     }
 
@@ -71,6 +76,11 @@ impl Link {
             && commit.metadata.contains_key(STRATEGY_KEY)
             && !commit.metadata.contains_key(SQUASHED_KEY);
         named.or(is_squash.then_some(Self { kind: LinkKind::Squash, target: Self::UNKNOWN }))
+    }
+
+    /// Returns the commit whose whole history counts as merged, if it is the link of a squash or a rollback.
+    pub fn merged(self) -> Option<CommitId> {
+        matches!(self.kind, LinkKind::Squash | LinkKind::Rollback).then_some(self.target)
     }
 
     /// Marks the squash of a working copy's upload. That branch is merged only once, so the commit has no link.

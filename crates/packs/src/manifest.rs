@@ -39,6 +39,9 @@ pub struct Manifest {
     /// The position from which on all relocations have rows; `None` if they are not recorded.
     #[prost(uint32, optional, tag = "8")]
     pub relocations_from: Option<u32>,
+    /// Whether the graph has the links of rollbacks. Release 0.5 writes none, and drops this field when it packs.
+    #[prost(bool, tag = "9")]
+    pub has_rollbacks: bool,
 }
 
 /// Files whose rows are sorted from the first file to the last.

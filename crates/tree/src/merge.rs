@@ -33,6 +33,14 @@ pub enum Side {
     Dest,
 }
 
+impl Side {
+    /// Returns the other side.
+    #[must_use]
+    pub fn other(self) -> Self {
+        if self == Self::Source { Self::Dest } else { Self::Source }
+    }
+}
+
 /// The strategy for resolving conflicts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default)]
 pub enum Strategy {

@@ -93,6 +93,11 @@ impl RefExpression {
         })
     }
 
+    /// Returns whether its time has no fraction, and so stands for a whole second.
+    pub fn names_whole_second(&self) -> bool {
+        self.time.as_ref().is_some_and(|time| !time.contains(['.', ',']))
+    }
+
     /// Returns whether it names the present commit of its base: it has no time, no `~` and no `^`.
     pub fn is_at_head(&self) -> bool {
         self.time.is_none() && self.modifiers.is_empty()

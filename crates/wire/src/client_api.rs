@@ -18,5 +18,5 @@ use crate::{
     ResolveRef, Retries, SetDefaultBranch, SetObjectMetadata, SetReadOnly, SetRetention, SetWorkerDraining,
     StatObject, StatObjects, TransferLeadership, UpgradeRepository, WARNING_HEADER, WriteDump, ZONE_HEADER,
     client_api, encoded_link_bytes, error_from_status, event_id, methods, page_items, proto,
-    remote_exception, rpc, status_from_error, with_requests,
+    remote_exception, rpc, status_from_error, warning_text, with_requests,
 };

@@ -1,6 +1,8 @@
 //! Changes of heads that name the state which they expect, and their previews.
 
-use braid_types::{BranchName, Code, CommitId, Error, PathPrefix, RefExpression, RepositoryName};
+use std::collections::BTreeMap;
+
+use braid_types::{BranchName, Code, CommitId, Error, ObjectPath, PathPrefix, RefExpression, RepositoryName};
 
 use crate::commit_set::alone;
 use crate::field::{Field, in_field, record};
@@ -40,6 +42,29 @@ pub enum HeadChange {
     Merge(MergeWithChoices),
     /// A rollback.
     Rollback(Rollback),
+    /// The promotion of a directory.
+    Promote(Promote),
+}
+
+record! {
+    /// Gives a branch exactly the source's version of a directory, by one commit that passes the checks of a merge.
+    Promote = PromoteRequest {
+        /// The repository.
+        repository: RepositoryName,
+        /// The ref to take the directory from.
+        source: RefExpression,
+        /// The branch to commit to.
+        destination: BranchName,
+        /// `a/` is a directory, and `a` is an object and the directory `a/`.
+        path: ObjectPath,
+        /// The commit message. The server generates one if it is not given.
+        message: Option<String>,
+        /// The commit's metadata.
+        metadata: BTreeMap<String, String>,
+        /// Whether to commit even if nothing changes, and to delete the directory if the source lacks it.
+        allow_empty: bool,
+    } mutation, new(repository: RepositoryName, source: RefExpression, destination: BranchName, path: ObjectPath)
+        without message, metadata, allow_empty
 }
 
 record! {
@@ -63,7 +88,7 @@ record! {
 }
 
 record! {
-    /// Returns the commit that a merge, a revert, a rollback or a cherry-pick would make. It can be read by its id for two hours.
+    /// Returns the commit that a merge, a promotion, a revert, a rollback or a cherry-pick would make. It can be read by its id for two hours.
     Preview = PreviewRequest {
         /// The change.
         change: HeadChange as required,
@@ -138,6 +163,7 @@ impl Field for HeadChange {
             }
             Some(Wire::Merge(merge)) => in_field("merge", alone(merge)).map(Self::Merge),
             Some(Wire::Rollback(rollback)) => in_field("rollback", alone(rollback)).map(Self::Rollback),
+            Some(Wire::Promote(promote)) => in_field("promote", alone(promote)).map(Self::Promote),
             None => Err(Error::new(Code::InvalidArgument, "change", "one kind of change must be given")),
         }
     }
@@ -152,6 +178,7 @@ impl Field for HeadChange {
             Self::MergePullRequest(merge) => Wire::MergePullRequest(merge.write()),
             Self::Merge(merge) => Wire::Merge(merge.write()),
             Self::Rollback(rollback) => Wire::Rollback(rollback.write()),
+            Self::Promote(promote) => Wire::Promote(promote.write()),
         };
         proto::HeadChange { change: Some(change) }
     }

@@ -8,9 +8,9 @@ use std::collections::BTreeMap;
 
 use braid_catalog::{
     BranchInfo, Choices, CommitRequest, CommitText, DataProgress, DiffQuery, DifferenceKind, FaultPlace,
-    FileId, FsckEvent, FsckFault, MergeRequest, MergeSide, Names, PageRequest, PickRequest, RepositoryRecord,
-    RepositoryState, RequestContext, RetentionRules, RollbackRequest, SetAction, SetMember, Side, Strategy,
-    TagInfo, Usage,
+    FileId, FsckEvent, FsckFault, MergeRequest, MergeSide, Names, PageRequest, PickRequest, PromoteRequest,
+    RepositoryRecord, RepositoryState, RequestContext, RetentionRules, RollbackRequest, SetAction, SetMember,
+    Side, Strategy, TagInfo, Usage,
 };
 use braid_types::erasure::ErasedData;
 use braid_types::{Commit, CommitId, Error, PathPrefix, Time};
@@ -197,6 +197,16 @@ pub(crate) fn merge_request(asked: wire::MergeWithChoices, committer: &str) -> M
         choices: choices(chosen),
         text: commit_text(committer, asked.message.unwrap_or_default(), asked.metadata, None),
         squash: asked.squash,
+        allow_empty: asked.allow_empty,
+    }
+}
+
+pub(crate) fn promote(asked: wire::Promote, committer: &str) -> PromoteRequest {
+    PromoteRequest {
+        source: asked.source,
+        destination: asked.destination,
+        path: asked.path,
+        text: commit_text(committer, asked.message.unwrap_or_default(), asked.metadata, None),
         allow_empty: asked.allow_empty,
     }
 }

@@ -70,7 +70,7 @@ pub(crate) fn with_warnings(visit: &Visit, response: Response) -> Response {
 fn take_warnings(visit: &Visit) -> Vec<String> {
     let mut headers = HeaderMap::new();
     visit.service.caller.warnings.pass_on(&mut headers);
-    headers.values().map(|warning| with_short_ids(&String::from_utf8_lossy(warning.as_bytes()))).collect()
+    headers.values().map(|warning| with_short_ids(&braid_wire::warning_text(warning.as_bytes()))).collect()
 }
 
 impl Frame {

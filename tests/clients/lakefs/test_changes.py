@@ -104,7 +104,7 @@ def test_conflicts_and_strategies(repo, main):
     one, two = sides["one"], sides["two"]
     with pytest.raises(ConflictException) as failed:
         two.merge_into(one)
-    assert failed.value.body == {"reference": ""}
+    assert failed.value.body["reference"] == "" and "'a'" in failed.value.body["message"]
     assert one.object("a").reader().read() == b"one"
     two.merge_into(one, strategy="source-wins")
     assert one.object("a").reader().read() == b"two"

@@ -89,3 +89,29 @@ def test_listings_name_the_owner_and_the_initiator(s3, at):
     for listed in [s3.list_multipart_uploads(**below)["Uploads"][0], s3.list_parts(**upload)]:
         assert (listed["Initiator"], listed["Owner"]) == (braid, braid)
     s3.abort_multipart_upload(**upload)
+
+
+def copy_in_parts(s3, source, key, ranges, before_completion=lambda: None):
+    upload = {"Bucket": BUCKET, "Key": key}
+    upload["UploadId"] = s3.create_multipart_upload(**upload, Metadata={"own": "1"}, ContentType="a/b")["UploadId"]
+    parts = []
+    for number, (start, end) in enumerate(ranges, 1):
+        span = f"bytes={start}-{end - 1}"
+        copied = s3.upload_part_copy(**upload, PartNumber=number, CopySource=source, CopySourceRange=span)
+        parts.append({"PartNumber": number, "ETag": copied["CopyPartResult"]["ETag"]})
+    before_completion()
+    etags = {s3.complete_multipart_upload(**upload, MultipartUpload={"Parts": parts})["ETag"] for _ in range(2)}
+    made = s3.get_object(Bucket=BUCKET, Key=key)
+    assert ({made["ETag"]}, made["Metadata"], made["ContentType"]) == (etags, {"own": "1"}, "a/b")
+    return made["ETag"], made["Body"].read()
+
+
+def test_parts_that_copy_one_whole_object_share_its_data(s3, at):
+    half = 5 << 20
+    data = b"a" * half + b"b" * half
+    etag, key = s3.put_object(**at, Body=data)["ETag"], at["Key"]
+    whole = [(0, half), (half, 2 * half)]
+    assert copy_in_parts(s3, at, f"{key}.whole", whole) == (etag, data)
+    swapped, content = copy_in_parts(s3, at, f"{key}.swapped", whole[::-1])
+    assert swapped.endswith('-2"') and content == data[::-1]
+    assert copy_in_parts(s3, at, f"{key}.late", whole, lambda: s3.put_object(**at, Body=b"new"))[1] == data

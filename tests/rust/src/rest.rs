@@ -230,7 +230,8 @@ async fn a_conflict_is_answered_in_the_shape_of_a_result() {
     }
     let merge = "/repositories/lake/refs/side/merge/main";
     let (status, body) = json(served.request(Method::POST, merge)).await;
-    assert_eq!((status, body), (StatusCode::CONFLICT, json!({ "reference": "" })));
+    assert_eq!((status, &body["reference"]), (StatusCode::CONFLICT, &json!("")));
+    assert!(body["message"].as_str().unwrap().contains("1 path conflicts on branch 'main': 'a'"), "{body}");
     let wins = json!({ "strategy": "source-wins" });
     let (status, body) = json(served.send(Method::POST, merge, &wins)).await;
     assert_eq!((status, body["reference"].as_str().unwrap().len()), (StatusCode::OK, 64));

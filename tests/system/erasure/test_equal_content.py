@@ -1,5 +1,7 @@
 """Diffs take equal content at one path for one version, but readers notice if only one of its uploads is erased."""
 
+import time
+
 import pytest
 from lake import ERASE
 
@@ -139,3 +141,35 @@ def test_a_rollback_with_other_changes_keeps_or_restores_readable_data(lake):
     assert lake.run(f"cat {DEV}/keys/a") == "secret"
     lake.run("branch rollback @ main~1")
     assert lake.run("cat @/keys/a") == "secret"
+
+
+@in_both_directions
+def test_an_upload_over_erased_data_is_a_change_of_its_unit(lake, source, destination):
+    lake.run("repo options lake --unit keys")
+    lake.run(f"branch create {DEV}")
+    lake.run(ERASE)
+    upload_again(lake)
+    lake.run(f"cp {DEV}/kept {DEV}/keys/new")
+    lake.run(f"commit {DEV} -m Addition")
+    lake.fails(f"merge braid://lake/{source} {destination}", 1, "'keys/'")
+
+
+@pytest.mark.parametrize("order", [("erased", "readable"), ("readable", "erased")])
+def test_the_order_of_a_readable_and_an_erased_merge_base_does_not_matter(lake, order):
+    lake.run("tag create braid://lake/old main")
+    lake.run(ERASE)
+    upload_again(lake)
+    for name in (*order, "dev"):
+        lake.run(f"branch create braid://lake/{name}")
+    lake.run("rm braid://lake/erased/keys/a")
+    lake.run("commit braid://lake/erased -m Deletion")
+    lake.run("branch rollback braid://lake/erased old")
+    for name in order:
+        time.sleep(1)  # Bases are ordered by their dates, in seconds.
+        lake.run(f"cp @/kept braid://lake/{name}/{name}")
+        lake.run(f"commit braid://lake/{name} -m Copy")
+        for destination in ("main", "dev"):
+            lake.run(f"merge braid://lake/{name} {destination}")
+    for line in (f"rm {DEV}/keys/a", f"commit {DEV} -m Deletion", f"merge {DEV} main"):
+        lake.run(line)
+    lake.fails("cat @/keys/a", 1, "not found|no object")

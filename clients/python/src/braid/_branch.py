@@ -14,7 +14,7 @@ from braid import _files, _folders, _imports, _publish
 from braid._connection import Place
 from braid._folders import OnProgress, Progress
 from braid._imports import Import
-from braid._publish import MergePreview, Side, strategy_of
+from braid._publish import MergePreview, Side, choices_of, strategy_of
 from braid._records import Change, Commit, CommitJob, commit_job_of
 from braid._ref import Ref, RefLike, check_text_options, listed, name_of, stream_changes
 from braid._transaction import Transaction
@@ -241,6 +241,7 @@ class Branch(Ref):
         message: str = "",
         *,
         prefer: Side | None = None,
+        take: Mapping[str, Side] | None = None,
         squash: bool = False,
         metadata: Mapping[str, str] | None = None,
         expect_head: Commit | str | None = None,
@@ -248,10 +249,11 @@ class Branch(Ref):
     ) -> Commit:
         """Merges a ref into this branch. `prefer` names the side that wins a conflict.
 
+        `take` does so for the paths that match a pattern, as in `{"sales/": "source"}`. The last match counts.
         Raises `UnexpectedStateError` unless the branch is at `expect_head`, and the source at `expect_source`.
         """
         self._refuse_in_transaction("a merge")
-        request = self._merge_request(source, prefer, metadata)
+        request = self._merge_request(source, prefer, take, metadata)
         request.message, request.squash = message, squash
         return _publish.publish(self._place, request, head=expect_head, source=expect_source)
 
@@ -260,10 +262,38 @@ class Branch(Ref):
         source: RefLike,
         *,
         prefer: Side | None = None,
+        take: Mapping[str, Side] | None = None,
         metadata: Mapping[str, str] | None = None,
     ) -> MergePreview:
         """Returns what `merge` would do, or raises its error. No branch changes, and no check runs."""
-        return _publish.preview(self._place, self._merge_request(source, prefer, metadata))
+        return _publish.preview(self._place, self._merge_request(source, prefer, take, metadata))
+
+    def promote(
+        self,
+        source: RefLike,
+        path: str,
+        message: str = "",
+        *,
+        metadata: Mapping[str, str] | None = None,
+        allow_empty: bool = False,
+        expect_head: Commit | str | None = None,
+        expect_source: Commit | str | None = None,
+    ) -> Commit:
+        """Gives this branch exactly the source's version of a directory or an object, by one commit.
+
+        It passes the checks of a merge. A path that the source lacks is deleted only with `allow_empty`.
+        """
+        self._refuse_in_transaction("a promotion")
+        request = publish_pb2.PromoteRequest(
+            repository=self._place.repository,
+            source=name_of(source, self._place.repository),
+            destination=self.name,
+            path=path,
+            message=message,
+            metadata=metadata,
+            allow_empty=allow_empty,
+        )
+        return _publish.publish(self._place, request, head=expect_head, source=expect_source)
 
     def revert(
         self,
@@ -272,6 +302,7 @@ class Branch(Ref):
         *,
         parent: int | None = None,
         prefer: Side | None = None,
+        take: Mapping[str, Side] | None = None,
         metadata: Mapping[str, str] | None = None,
         allow_empty: bool = False,
         expect_head: Commit | str | None = None,
@@ -290,6 +321,7 @@ class Branch(Ref):
             message=message,
             metadata=metadata,
             strategy=strategy_of(prefer),
+            choices=choices_of(take),
             allow_empty=allow_empty,
         )
         return _publish.publish(self._place, request, head=expect_head, source=expect_source)
@@ -301,6 +333,7 @@ class Branch(Ref):
         *,
         parent: int | None = None,
         prefer: Side | None = None,
+        take: Mapping[str, Side] | None = None,
         metadata: Mapping[str, str] | None = None,
         allow_empty: bool = False,
         expect_head: Commit | str | None = None,
@@ -316,6 +349,7 @@ class Branch(Ref):
             message=message,
             metadata=metadata,
             strategy=strategy_of(prefer),
+            choices=choices_of(take),
             allow_empty=allow_empty,
         )
         return _publish.publish(self._place, request, head=expect_head, source=expect_source)
@@ -388,13 +422,14 @@ class Branch(Ref):
         return Ref(replace(self._place, reference=f"{self.name}@{{{in_utc}}}"))
 
     def _merge_request(
-        self, source: RefLike, prefer: Side | None, metadata: Mapping[str, str] | None
+        self, source: RefLike, prefer: Side | None, take: Mapping[str, Side] | None, metadata: Mapping[str, str] | None
     ) -> commit_pb2.MergeRequest:
         return commit_pb2.MergeRequest(
             repository=self._place.repository,
             source=name_of(source, self._place.repository),
             destination=self.name,
             strategy=strategy_of(prefer),
+            choices=choices_of(take),
             metadata=metadata,
         )
 

@@ -1,7 +1,7 @@
 """Commits and merges that land only what the caller has seen."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Literal
 
@@ -21,6 +21,8 @@ _STRATEGIES = {
     "destination": commit_pb2.MERGE_STRATEGY_DESTINATION_WINS,
 }
 
+_SIDES = {"source": commit_pb2.MERGE_SIDE_SOURCE, "destination": commit_pb2.MERGE_SIDE_DESTINATION}
+
 # The side that wins a conflict.
 Side = Literal["source", "destination"]
 
@@ -32,6 +34,7 @@ Request = (
     | commit_pb2.CherryPickRequest
     | undo_pb2.RollbackRequest
     | pull_pb2.MergePullRequestRequest
+    | publish_pb2.PromoteRequest
 )
 
 
@@ -61,8 +64,8 @@ def publish(
     changes: str | None = None,
 ) -> Commit:
     """Makes a change. One that expects nothing uses the calls that every server knows."""
-    # Only `Publish` returns the commit of a pull request's merge.
-    has_own_call = not isinstance(request, pull_pb2.MergePullRequestRequest)
+    # Only `Publish` returns the commit of a pull request's merge, and makes a promotion.
+    has_own_call = not isinstance(request, pull_pb2.MergePullRequestRequest | publish_pb2.PromoteRequest)
     if has_own_call and head is None and source is None and changes is None:
         return commit_of(place.connection.rpc.call(request, commit_pb2.Commit))
     if changes is not None and not (isinstance(changes, str) and _FULL.fullmatch(changes)):
@@ -80,6 +83,13 @@ def strategy_of(prefer: Side | None) -> commit_pb2.MergeStrategy:
     if prefer not in _STRATEGIES:
         raise InvalidArgumentError(f"prefer must be 'source' or 'destination', but is '{prefer}'")
     return _STRATEGIES[prefer]
+
+
+def choices_of(take: Mapping[str, Side] | None) -> list[commit_pb2.ConflictChoice]:
+    sides = {} if take is None else take
+    if not isinstance(sides, Mapping) or not all(side in _SIDES for side in sides.values()):
+        raise InvalidArgumentError(f"take must map patterns of paths to 'source' or 'destination', but is {take!r}")
+    return [commit_pb2.ConflictChoice(pattern=pattern, side=_SIDES[side]) for pattern, side in sides.items()]
 
 
 def preview(place: Place, merge: commit_pb2.MergeRequest) -> MergePreview:
@@ -101,6 +111,8 @@ def _change_of(request: Request) -> publish_pb2.HeadChange:
         return publish_pb2.HeadChange(rollback=request)
     if isinstance(request, pull_pb2.MergePullRequestRequest):
         return publish_pb2.HeadChange(merge_pull_request=request)
+    if isinstance(request, publish_pb2.PromoteRequest):
+        return publish_pb2.HeadChange(promote=request)
     if isinstance(request, commit_pb2.MergeRequest):
         return publish_pb2.HeadChange(merge=request)
     if isinstance(request, commit_pb2.CommitPathsRequest):

@@ -7,7 +7,7 @@ from typing import Literal
 
 from braid import _publish
 from braid._connection import Place
-from braid._publish import Side, strategy_of
+from braid._publish import Side, choices_of, strategy_of
 from braid._records import Commit, time_of
 from braid.errors import InvalidArgumentError
 from braid.v1 import check_pb2, pull_pb2
@@ -61,6 +61,7 @@ class PullRequest:
         message: str = "",
         *,
         prefer: Side | None = None,
+        take: Mapping[str, Side] | None = None,
         squash: bool = False,
         metadata: Mapping[str, str] | None = None,
         expect_head: Commit | str | None = None,
@@ -72,6 +73,7 @@ class PullRequest:
             id=self.id,
             message=message,
             strategy=strategy_of(prefer),
+            choices=choices_of(take),
             squash=squash,
             metadata=metadata,
         )

@@ -5,6 +5,7 @@ The type of a request names its method: `StatObjectRequest` goes to `StatObject`
 
 import atexit
 import os
+import re
 import ssl
 import sys
 import uuid
@@ -145,9 +146,7 @@ class Rpc:
         with _fork.gate:
             method: Any = self._channel(endpoint).unary_unary(_method_of(request.DESCRIPTOR))
             answer, call = method.with_call(request.SerializeToString(), timeout=seconds, metadata=metadata)
-        for name, value in call.initial_metadata() or ():
-            if name == "braid-warning":
-                warnings.warn(value, RuntimeWarning, stacklevel=4)
+        _pass_on_warnings(call.initial_metadata())
         return bytes(answer)
 
     def _stream_once(self, endpoint: str, request: Message, headers: Headers) -> Iterator[bytes]:
@@ -160,7 +159,9 @@ class Rpc:
             while os.getpid() == process:
                 with _fork.gate:
                     message = next(call, None)
+                    received = (*call.initial_metadata(), *call.trailing_metadata()) if message is None else ()
                 if message is None:
+                    _pass_on_warnings(received)
                     return
                 yield message
             raise UnsupportedError("this iterator was begun before a fork: make a new one in this process")
@@ -200,6 +201,16 @@ def unless_old_server() -> Iterator[None]:
     except UnsupportedError as error:
         if error.may_have_happened:
             raise
+
+
+def _pass_on_warnings(headers: Headers | None) -> None:
+    def restored(escape: re.Match[str]) -> str:
+        letter = chr(int(escape[1], 16))
+        return letter if letter.isalnum() else escape[0]
+
+    for name, value in headers or ():
+        if name == "braid-warning":
+            warnings.warn(re.sub(r"\\u\{([0-9a-f]{2,5})\}", restored, value), RuntimeWarning, stacklevel=5)
 
 
 @atexit.register

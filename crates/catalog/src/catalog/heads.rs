@@ -14,6 +14,7 @@ use crate::operation::heads::commit_tree::CommitTree;
 use crate::operation::heads::hard_reset::HardReset;
 use crate::operation::heads::merge::MergeRequest;
 use crate::operation::heads::pick::{Pick, PickRequest};
+use crate::operation::heads::promote::PromoteRequest;
 use crate::operation::heads::rollback::{Rollback, RollbackRequest};
 use crate::ports::checker::{Change, CheckSettings};
 
@@ -79,6 +80,21 @@ impl Catalog {
         by: &RequestContext,
     ) -> Result<CommitId> {
         self.heads.merge(self, repository, merge, by).await
+    }
+
+    /// Gives a branch the source's version of a directory, by one commit.
+    ///
+    /// # Errors
+    /// Those of a merge; [`Code::ObjectNotFound`](braid_types::Code::ObjectNotFound) if the source has nothing there;
+    /// [`Code::InvalidArgument`](braid_types::Code::InvalidArgument) for a part of a table.
+    #[boxed]
+    pub async fn promote(
+        &self,
+        repository: &RepositoryName,
+        promote: &PromoteRequest,
+        by: &RequestContext,
+    ) -> Result<CommitId> {
+        self.heads.update(self, repository, Box::new(promote.clone()), by).await
     }
 
     /// Reverts a commit's changes on a branch.

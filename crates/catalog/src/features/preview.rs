@@ -9,6 +9,7 @@ use crate::model::request_context::RequestContext;
 use crate::operation::heads::head_update::HeadUpdate;
 use crate::operation::heads::merge::MergeRequest;
 use crate::operation::heads::pick::{Pick, PickRequest};
+use crate::operation::heads::promote::PromoteRequest;
 use crate::operation::heads::rollback::{Rollback, RollbackRequest};
 
 /// A change whose result is to be shown.
@@ -24,6 +25,8 @@ pub enum Preview {
     CherryPick(PickRequest),
     /// A rollback.
     Rollback(RollbackRequest),
+    /// The promotion of a directory.
+    Promote(PromoteRequest),
 }
 
 impl Catalog {
@@ -44,6 +47,7 @@ impl Catalog {
             Preview::Revert(pick) => Box::new(Pick::revert(pick)),
             Preview::CherryPick(pick) => Box::new(Pick::cherry_pick(pick)),
             Preview::Rollback(rollback) => Box::new(Rollback::new(rollback)),
+            Preview::Promote(promote) => Box::new(promote),
         };
         Box::pin(self.heads.preview(self, repository, update, by)).await
     }

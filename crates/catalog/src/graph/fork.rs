@@ -1,17 +1,19 @@
 //! Where the two sides of a merge have parted: all of their merge bases, and the cherry-picks that they share.
 //!
-//! A squash counts as a merge of the commit that it [links](Link) to, until it is reverted. Its generation may be lower than that
+//! A squash counts as a merge of the commit that it [links](Link) to, until it is [undone](super::links). Its generation may be lower than that
 //! commit's, so the link cannot be followed as a parent is. The target becomes a further tip of its side, and the walk is repeated.
 //! A squash whose source is unknown gives no base. The fork lists it, so that the merge can dispute its paths.
 
 mod paint;
+mod undone;
 
 use std::collections::HashSet;
 
-use braid_packs::{Graph, Link, LinkKind};
+use braid_packs::{Graph, LinkKind};
 use braid_types::{CommitId, Result};
 
-use self::paint::{Painted, Side, paint};
+use self::paint::{Painted, Side, Start, paint};
+pub(crate) use self::undone::UndoneMerge;
 use super::Commits;
 
 /// The number of seconds by which a squash may seem older than a commit that it brought, because clocks differ.
@@ -40,8 +42,9 @@ pub(crate) struct Fork {
     pub(crate) beyond_bases: [Squashes; 2],
     /// Those that `common_ancestors` do not account for.
     pub(crate) beyond_ancestors: [Squashes; 2],
-    /// Whether the destination, and whether the source, has a squash or a cherry-pick that the other lacks.
+    /// Whether the destination, and whether the source, has a link that the other lacks.
     pub(crate) has_links: [bool; 2],
+    pub(crate) undone: Option<UndoneMerge>,
 }
 
 /// A cherry-pick on one side, whose origin the other side has or has picked too.
@@ -59,44 +62,30 @@ pub(crate) struct Squashes {
     pub(crate) edits_of_other: Vec<CommitId>,
 }
 
-/// The cherry-picks that may have brought changes of the other side.
-#[derive(Default)]
-struct Picks {
-    shared: Vec<SharedPick>,
-    /// Those of the destination and of the source whose origin is [`Origin::Unknown`].
-    squashing: [Vec<CommitId>; 2],
-}
-
 /// Whose changes a cherry-pick has.
 enum Origin {
     OtherSide,
+    /// A third branch, or both sides.
     Elsewhere,
     /// It goes back to a merge, or to a commit that is missing. So it is like a squash of an unknown source.
     Unknown,
 }
 
 impl Squashes {
-    /// Returns for each side the squashes whose sources `is_unknown` accepts.
-    fn of(painted: &Painted, is_unknown: impl Fn(&CommitId) -> bool) -> [Self; 2] {
-        [0, 1].map(|index| {
-            let standing = standing_links(&painted.sides[index], LinkKind::Squash).into_iter();
-            let unknown = standing.filter(|(_, source)| is_unknown(source)).map(|(commit, _)| commit);
-            let mut squashes = Self::default();
-            squashes.extend(unknown, painted, index);
-            squashes
-        })
-    }
-
-    /// Adds squashes of one side. Those that are older than all own commits of the other side cannot have brought any.
-    fn extend(&mut self, commits: impl Iterator<Item = CommitId>, painted: &Painted, side: usize) {
-        let own = &painted.sides[side].edits;
-        let other = &painted.sides[1 - side].edits;
-        let Some(oldest) = other.values().min() else { return };
-        let since = oldest.saturating_sub(CLOCK_SKEW_SECONDS);
-        self.commits.extend(commits.filter(|commit| own.get(commit).is_some_and(|time| *time >= since)));
-        if !self.commits.is_empty() && self.edits_of_other.is_empty() {
-            self.edits_of_other.extend(other.keys());
-        }
+    /// Returns those of a side's `squashes` that are not older than all own commits of the other side, and so may have brought some.
+    fn of(painted: &Painted, side: usize, squashes: impl Iterator<Item = CommitId>) -> Self {
+        let (own, other) = (&painted.sides[side], &painted.sides[1 - side]);
+        let Some(oldest) = other.edits().map(|(_, seconds)| seconds).min() else { return Self::default() };
+        let may_have_brought = |id: &CommitId| {
+            own.commits.get(id).is_some_and(|node| match node.rank {
+                // A later merge has settled what the squash brought, unless it left out older commits.
+                (generation, seconds, _) if generation < own.last_merge => seconds > oldest,
+                (_, seconds, _) => seconds >= oldest.saturating_sub(CLOCK_SKEW_SECONDS),
+            })
+        };
+        let commits: Vec<_> = squashes.filter(may_have_brought).collect();
+        let edits_of_other = other.edits().filter(|_| !commits.is_empty()).map(|(id, _)| id).collect();
+        Self { commits, edits_of_other }
     }
 }
 
@@ -110,128 +99,124 @@ impl Fork {
 impl Search<'_> {
     /// Returns the fork of the destination and the source, each given by its tips. `None` if the search gave up.
     pub(crate) async fn fork(self, tips: [Vec<CommitId>; 2]) -> Result<Option<Fork>> {
-        let Some(by_parents) = paint(self, &tips).await? else { return Ok(None) };
-        let common_ancestors = by_parents.bases.clone();
-        let has_links = by_parents.sides.each_ref().map(Side::has_links);
-        let mut beyond_ancestors = Squashes::of(&by_parents, |_| true);
-        let Some(painted) = self.follow_squashes(by_parents, tips).await? else { return Ok(None) };
-        let Picks { shared: picks, squashing } = self.picks(&painted).await?;
-        let mut beyond_bases = Squashes::of(&painted, |source| painted.missing.contains(source));
-        for (index, commits) in squashing.iter().enumerate() {
-            for squashes in [&mut beyond_bases[index], &mut beyond_ancestors[index]] {
-                squashes.extend(commits.iter().copied(), &painted, index);
-            }
-        }
-        let bases = match painted.bases == common_ancestors {
-            true => Some(painted.bases),
-            false => self.without_squashed(painted.bases).await?,
+        let mut start = Start { tips: tips.clone(), ..Start::default() };
+        let Some(by_parents) = paint(self, &start).await? else { return Ok(None) };
+        let squashes = |side: usize| by_parents.sides[side].linked(LinkKind::Squash).map(|(id, _)| id);
+        let mut fork = Fork {
+            common_ancestors: by_parents.bases.clone(),
+            beyond_ancestors: [0, 1].map(|side| Squashes::of(&by_parents, side, squashes(side))),
+            has_links: by_parents.sides.each_ref().map(|side| !side.links.is_empty()),
+            ..Fork::default()
         };
-        Ok(bases.map(|bases| Fork {
-            bases,
-            common_ancestors,
-            picks,
-            beyond_bases,
-            beyond_ancestors,
-            has_links,
-        }))
-    }
-
-    /// Repeats the walk from `tips` with the sources of each side's squashes as further tips, until there are no new ones.
-    async fn follow_squashes(
-        self,
-        mut painted: Painted,
-        mut tips: [Vec<CommitId>; 2],
-    ) -> Result<Option<Painted>> {
-        let mut followed = [HashSet::new(), HashSet::new()];
-        let mut missing = HashSet::new();
-        while !painted.has_side_within_other(&tips) {
-            let known = tips.each_ref().map(Vec::len);
-            for (index, side) in painted.sides.iter().enumerate() {
-                for (_, target) in standing_links(side, LinkKind::Squash) {
-                    if !followed[index].insert(target) {
-                        continue;
-                    }
-                    if self.find(target).await?.is_some() {
-                        tips[index].push(target);
-                    } else {
-                        missing.insert(target);
-                    }
-                }
-            }
-            if known == tips.each_ref().map(Vec::len) {
-                break;
-            }
-            let Some(again) = paint(self, &tips).await? else { return Ok(None) };
-            painted = again;
+        let Some(mut painted) = self.follow_squashes(by_parents, &tips, &mut start).await? else {
+            return Ok(None);
+        };
+        fork.undone = self.undone_merge(&painted, &tips).await?;
+        fork.bases.clone_from(&painted.bases);
+        if fork.bases != fork.common_ancestors && !self.drop_squashed(&mut fork.bases).await? {
+            return Ok(None);
         }
-        Ok(Some(Painted { missing, ..painted }))
-    }
-
-    /// Drops the bases that another one has through a squash. They add nothing, and GC does not keep them.
-    async fn without_squashed(self, mut bases: Vec<CommitId>) -> Result<Option<Vec<CommitId>>> {
-        for base in bases.clone() {
-            let others: Vec<_> = bases.iter().copied().filter(|other| *other != base).collect();
-            if others.is_empty() {
-                break;
+        // What follows depends on whose own a commit is. The source of a squash that both sides have is neither side's.
+        let picks = painted.sides.iter().flat_map(|side| side.linked(LinkKind::Pick)).count();
+        if picks + painted.missing.len() > 0 {
+            for (_, source) in painted.common.linked(LinkKind::Squash) {
+                start.covered.extend(self.find(source).await?.map(|_| source));
             }
-            let tips = [others, vec![base]];
-            let Some(by_parents) = paint(self, &tips).await? else { return Ok(None) };
-            let Some(painted) = self.follow_squashes(by_parents, tips).await? else { return Ok(None) };
-            if painted.bases.contains(&base) {
-                bases.retain(|other| *other != base);
-            }
+            let Some(covered) = paint(self, &start).await? else { return Ok(None) };
+            painted = Painted { missing: painted.missing, ..covered };
         }
-        Ok(Some(bases))
-    }
-
-    async fn picks(self, painted: &Painted) -> Result<Picks> {
-        let picks = painted.sides.each_ref().map(|side| standing_links(side, LinkKind::Pick));
-        let mut found = Picks::default();
-        for (index, own) in picks.iter().enumerate().filter(|(_, own)| !own.is_empty()) {
-            let other = 1 - index;
-            let picked_by_other = picks[other].iter().map(|(_, origin)| origin);
-            let of_other = painted.sides[other].commits.iter().chain(picked_by_other).copied().collect();
-            for &(commit, origin) in own {
-                match self.trace(origin, &of_other).await? {
-                    Origin::OtherSide => found.shared.push(SharedPick { commit, origin }),
-                    Origin::Unknown => found.squashing[index].push(commit),
+        for (index, side) in painted.sides.iter().enumerate() {
+            let lost = side.linked(LinkKind::Squash).filter(|(_, source)| painted.missing.contains(source));
+            let mut unknown: Vec<_> = lost.map(|(id, _)| id).collect();
+            for (commit, origin) in side.linked(LinkKind::Pick) {
+                match self.trace(origin, &painted.sides[1 - index], &painted.common).await? {
+                    Origin::OtherSide => fork.picks.push(SharedPick { commit, origin }),
+                    Origin::Unknown => unknown.push(commit),
                     Origin::Elsewhere => {}
                 }
             }
+            fork.beyond_bases[index] = Squashes::of(&painted, index, unknown.into_iter());
         }
-        Ok(found)
+        Ok(Some(fork))
     }
 
-    /// Follows the squashes and cherry-picks from a commit, until one of the other side's commits is reached.
-    async fn trace(self, mut id: CommitId, of_other: &HashSet<CommitId>) -> Result<Origin> {
-        while !of_other.contains(&id) {
-            let Some(node) = self.find(id).await? else { return Ok(Origin::Unknown) };
-            match node.link {
-                Some(link) if link.kind != LinkKind::Revert => id = link.target,
-                _ if node.parents.len() > 1 => return Ok(Origin::Unknown),
-                _ => return Ok(Origin::Elsewhere),
+    /// Repeats a walk with the sources of each side's squashes as further tips, until those stay the same. They do, because only
+    /// newer commits can end a link.
+    async fn follow_squashes(
+        self,
+        mut painted: Painted,
+        heads: &[Vec<CommitId>; 2],
+        start: &mut Start,
+    ) -> Result<Option<Painted>> {
+        // If one side has all of the other's history by parents, no link can add anything.
+        if heads.contains(&painted.bases) {
+            return Ok(Some(painted));
+        }
+        let mut missing = HashSet::new();
+        loop {
+            let mut tips = heads.clone();
+            for (tips, side) in tips.iter_mut().zip(&painted.sides) {
+                for (id, link) in &side.links {
+                    let generation = side.commits[id].rank.0;
+                    start.floor = Some(start.floor.map_or(generation, |floor| floor.min(generation)));
+                    let Some(source) = link.merged().filter(|source| !missing.contains(source)) else {
+                        continue;
+                    };
+                    match self.find(source).await? {
+                        Some(_) => tips.push(source),
+                        None => drop(missing.insert(source)),
+                    }
+                }
             }
+            if tips == start.tips {
+                return Ok(Some(Painted { missing, ..painted }));
+            }
+            start.tips = tips;
+            let Some(again) = paint(self, start).await? else { return Ok(None) };
+            painted = again;
         }
-        Ok(Origin::OtherSide)
     }
-}
 
-/// Returns a side's commits with a link of this kind, and their targets, except those that the side has reverted.
-fn standing_links(side: &Side, kind: LinkKind) -> Vec<(CommitId, CommitId)> {
-    let mut reverted = HashSet::new();
-    let mut standing = Vec::new();
-    // A revert comes before what it undoes, so a reverted revert has no effect.
-    for &(commit, Link { kind: found, target }) in &side.links {
-        if reverted.contains(&commit) {
-            continue;
+    /// Drops the bases that another one has through a squash. They add nothing, and GC does not keep them. Halves are compared, and
+    /// then their halves, so that many bases need few walks each. Returns `false` if the search gave up.
+    async fn drop_squashed(self, bases: &mut Vec<CommitId>) -> Result<bool> {
+        let (mut groups, mut dropped) = (vec![&bases[..]], HashSet::new());
+        while let Some(group) = groups.pop() {
+            let (older, newer) = group.split_at(group.len() / 2);
+            if older.is_empty() {
+                continue;
+            }
+            let tips = [older.to_vec(), newer.to_vec()];
+            let mut start = Start { tips: tips.clone(), ..Start::default() };
+            let Some(by_parents) = paint(self, &start).await? else { return Ok(false) };
+            let Some(painted) = self.follow_squashes(by_parents, &tips, &mut start).await? else {
+                return Ok(false);
+            };
+            dropped.extend(painted.bases);
+            groups.extend([older, newer]);
         }
-        if found == LinkKind::Revert {
-            reverted.insert(target);
-        } else if found == kind {
-            standing.push((commit, target));
-        }
+        bases.retain(|base| !dropped.contains(base));
+        Ok(true)
     }
-    standing
+
+    /// Follows the squashes and cherry-picks from the origin of a cherry-pick. Its link ends once both sides have one of them.
+    async fn trace(self, mut id: CommitId, other: &Side, common: &Side) -> Result<Origin> {
+        let mut is_shared = false;
+        let last = loop {
+            if common.commits.contains_key(&id) {
+                return Ok(Origin::Elsewhere);
+            }
+            is_shared |= other.commits.contains_key(&id)
+                || other.linked(LinkKind::Pick).any(|(_, origin)| origin == id);
+            let Some(node) = self.find(id).await? else { break Origin::Unknown };
+            match node.link {
+                Some(link) if matches!(link.kind, LinkKind::Squash | LinkKind::Pick) => id = link.target,
+                _ if node.parents.len() > 1 => break Origin::Unknown,
+                _ => break Origin::Elsewhere,
+            }
+        };
+        Ok(if is_shared { Origin::OtherSide } else { last })
+    }
 }
 
 #[cfg(test)]

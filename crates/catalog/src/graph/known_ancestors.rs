@@ -23,12 +23,17 @@ pub(crate) struct KnownAncestors {
 impl KnownAncestors {
     /// Creates the set for `head`, with no ancestors read yet.
     pub(crate) async fn new(commits: &dyn Commits, head: CommitId) -> Result<Self> {
-        let mut reached = Self { head, edge: Queue::default(), known: HashSet::new(), newest_link: 0 };
+        let mut reached = Self::none(head);
         reached.advance(commits, head).await?;
         Ok(reached)
     }
 
-    /// Advances to a descendant of the current head.
+    /// Creates a set that does not even have `head` yet.
+    pub(crate) fn none(head: CommitId) -> Self {
+        Self { head, edge: Queue::default(), known: HashSet::new(), newest_link: 0 }
+    }
+
+    /// Advances to another head, as if that had merged the current one.
     pub(crate) async fn advance(&mut self, commits: &dyn Commits, head: CommitId) -> Result<()> {
         self.head = head;
         self.add(commits, head).await
@@ -83,7 +88,7 @@ impl KnownAncestors {
         loop {
             let commit = commits.commit(&id).await?;
             if self.has(commits, id).await? {
-                return Ok((id == other || self.newest_link <= commit.generation).then_some(id));
+                return Ok((self.newest_link <= commit.generation).then_some(id));
             }
             match commit.parents[..] {
                 [parent] if !has_links(&commit) => id = parent,

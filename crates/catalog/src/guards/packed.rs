@@ -128,6 +128,8 @@ impl Context {
             return Ok(fork);
         }
         let packs = self.open_packs(reads, repository, &[]).await.ok().flatten();
+        // A rollback that the graph hides would leave a squash standing, and the merge would drop that load.
+        let packs = packs.filter(|packs| packs.manifest().has_rollbacks || !packs.graph().has_links());
         let far =
             Search { packed: packs.as_ref().map(|packs| &**packs.graph()), most_steps: u32::MAX, ..near };
         Ok(far.fork(tips).await?.expect("a repository has fewer than 2^32 commits"))

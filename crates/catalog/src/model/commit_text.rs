@@ -54,9 +54,10 @@ impl CommitText {
     }
 
     /// Builds the commit of `tree` with this text. Its generation is one more than the largest of its
-    /// parents'. It gets none of the keys by which a commit claims to have merged another or to have other writers, even if the text was copied from one.
+    /// parents'. It gets none of the keys by which a commit claims to have merged or undone another, or to have other writers, even if the text was copied from one.
     pub(crate) fn commit(mut self, now: Time, parents: &[(CommitId, u32)], tree: TreeId) -> Commit {
-        for key in [LinkKind::Squash.key(), LinkKind::Revert.key(), LINKS_KEY, WRITERS_KEY] {
+        let links = [LinkKind::Squash, LinkKind::Revert, LinkKind::Rollback].map(LinkKind::key);
+        for key in links.into_iter().chain([LINKS_KEY, WRITERS_KEY]) {
             self.metadata.remove(key);
         }
         let largest = parents.iter().map(|(_, generation)| *generation).max().unwrap_or(0);

@@ -14,6 +14,7 @@ mod own_layers;
 pub(crate) mod pick;
 pub(crate) mod plan;
 mod prepared;
+pub(crate) mod promote;
 pub(crate) mod publish;
 pub(crate) mod queue;
 mod relocations;

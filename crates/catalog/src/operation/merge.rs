@@ -1,20 +1,23 @@
-//! Three-way merges of trees. Merges, reverts, cherry-picks, rollbacks, the lists of their conflicts and the merges of bases all
-//! take the steps in this file. Their requests are in [`heads`](super::heads), which publishes the tree.
+//! Three-way merges of trees. Merges, reverts, cherry-picks, rollbacks, their previews and the merges of bases all take the steps
+//! in this file. Their requests are in [`heads`](super::heads), which publishes the tree.
 //!
 //! | step | module |
 //! |---|---|
 //! | name the sides | [`sides`] |
 //! | find the base | [`base`] |
-//! | scan the changes, and decide about tables on the way | [`scan`], [`tables`] |
-//! | dispute the paths whose base is in doubt | [`disputes`] |
+//! | scan the changes, and list the doubts | [`scan`], [`doubts`] |
+//! | decide about tables | [`tables`] |
+//! | dispute the paths that must conflict although the trees do not show it | [`disputes`] |
 //! | decide about units | [`units`] |
 //! | merge by path, and put the tables on top | [`apply`] |
-//! | report | [`conflicts`], [`warnings`] |
+//! | report | [`conflicts`], [`warnings`], [`preview`] |
 
 mod apply;
 mod base;
 pub(crate) mod conflicts;
 pub(crate) mod disputes;
+mod doubts;
+mod preview;
 pub(crate) mod scan;
 pub(crate) mod sides;
 mod tables;
@@ -26,45 +29,41 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_tree::{Fetches, MergeResult, RangeStore, TreeId};
+use braid_tree::{Conflicts, MergeResult, RangeStore, TreeId};
 use braid_types::Result;
 use bytes::Bytes;
 
-use self::disputes::erased_data::Reuploads;
-use self::disputes::moves::Moves;
+use self::disputes::erased_data::ErasedRecords;
 use self::disputes::taken_back::Carrier;
+use self::doubts::Doubts;
+use self::scan::Findings;
 use self::sides::{Landing, MergeSite, Rules, Sides};
 use self::tables::TableDecisions;
-use self::warnings::hidden_directories::note_hidden_directories;
-use self::warnings::left_behind::note_left_behind;
 use crate::model::commit_text::{CommitText, EXPIRED_KEY};
 use crate::operation::history::merge_base::{BaseBuilder, MergeBase};
-use crate::ports::table_merge::UnwrittenFiles;
+use crate::ports::table_merge::{Trees, UnwrittenFiles};
 
 /// Carries out one merge.
 pub(crate) struct Merger<'a> {
     pub(crate) bases: BaseBuilder<'a>,
     /// Whether only the outcome is asked for.
     is_trial: bool,
-    /// Whether it fails if it cannot tell what a side has taken back.
-    is_strict: bool,
-    /// Whether it was told not to.
-    ignores_expired: bool,
+    /// Whether it goes on if it cannot tell what a side has taken back. `None` if there is no request to say so.
+    ignores_expired: Option<bool>,
+    erased: ErasedRecords,
     unwritten: UnwrittenFiles,
 }
 
 /// The decisions about one merge.
-#[derive(Debug, Default)]
+#[derive(Default)]
 struct Decisions {
+    /// Its doubts are those that conflict.
+    found: Findings,
+    /// The other doubts. Their paths get the plain three-way result.
+    overruled: Doubts,
     tables: TableDecisions,
-    moves: Moves,
-    reuploads: Reuploads,
     /// The paths that one side changed back after a cherry-pick or a squash, with that commit.
     taken_back: BTreeMap<Bytes, Carrier>,
-    /// Keeps the ranges that the searches have read in memory for the merge.
-    _fetches: Fetches,
-    /// The size of the records that the merge may read.
-    read_bytes: u64,
 }
 
 #[boxed]
@@ -78,80 +77,92 @@ impl Merger<'_> {
         landing: Landing<'_>,
         text: &mut CommitText,
     ) -> Result<TreeId> {
-        let (decisions, sides) = self.decide(sides, base, rules, false).await?;
-        self.refuse_undecided_tables(&decisions, landing)?;
+        let (decisions, trees) = self.decide(sides, base, rules, false).await?;
+        decisions.tables.check(landing.branch, &landing.visible())?;
         let choices = decisions.tables.outcomes.choices(rules.choices)?;
-        let tree = match self.merge_by_path(sides, rules.strategy, &choices).await? {
+        let tree = match self.merge_by_path(trees, rules.strategy, &choices).await? {
             MergeResult::Merged(folded) => folded.tree,
             MergeResult::Conflicts(listed) => {
-                let summary = self.summarize(listed, sides, &choices, landing).await?;
-                return Err(self.conflict_error(&summary, &decisions, base, landing));
+                let summary = self.summarize(listed, trees, &choices, landing).await?;
+                return Err(summary.error(&decisions, base, landing));
             }
         };
-        if rules.chooses() && landing.guard.is_some() {
-            self.check_choices(&decisions, sides, landing).await?;
+        if rules.chooses() {
+            self.check_choices(&decisions, trees, landing).await?;
         }
-        let tree = self.apply(&decisions, sides, tree).await?;
+        let tree = self.apply(&decisions, trees, tree).await?;
         decisions.tables.outcomes.note(text);
-        note_left_behind(sides, &decisions.moves.left_behind, text);
-        let ranges = self.bases.scratch.reader();
-        note_hidden_directories(&ranges, [sides.destination, tree], &decisions.tables.clashes, text).await?;
+        self.note_warnings(&decisions, sides, base, tree, text).await?;
         Ok(tree)
     }
 
-    /// Returns all that is decided before the trees are compared path by path, and the sides to compare, whose base has all
+    /// Returns all that is decided before the trees are compared path by path, and the trees to compare, whose base has all
     /// disputes. `is_base` tells that two merge bases are merged.
     async fn decide(
         &self,
-        sides: Sides,
+        mut sides: Sides,
         base: &MergeBase,
         rules: Rules<'_>,
         is_base: bool,
-    ) -> Result<(Decisions, Sides)> {
-        let ranges = &self.bases.scratch.reader();
-        let site = self.site(ranges, base, is_base);
-        let (mut decisions, mut units) = scan::scan(site, sides, base, rules).await?;
-        decisions.taken_back = self.find_taken_back(site, sides, base, &decisions.tables).await?;
-        let sides = self.add_disputes(&decisions, sides, &mut units).await?;
-        if let Some(units) = units {
-            let ranges = &self.bases.scratch.reader();
-            decisions.tables.decide_units(self.site(ranges, base, is_base), sides, rules, &units).await?;
+    ) -> Result<(Decisions, Trees)> {
+        let Trees { base: base_tree, destination, source } = sides.trees;
+        if source == destination || source == base_tree && !base.shares_changes() {
+            return Ok((Decisions::default(), sides.trees));
         }
-        Ok((decisions, sides))
+        let ranges = &self.ranges();
+        let site = self.site(ranges, base, is_base);
+        let (mut found, changed, mut units) = scan::scan(site, sides, rules).await?;
+        let tables = TableDecisions::new(site, sides, rules, &base.disputed, &changed, &found.tables).await?;
+        // A table keeps the files that it needs, and VACUUM deletes the others.
+        found.reuploads.disputed.retain(|path| !tables.covers(&String::from_utf8_lossy(path)));
+        let taken_back = self.find_taken_back(site, sides.trees, base, &tables).await?;
+        let overruled = found.doubts.extract_if(.., |path, _| rules.overrules_doubt(path)).collect();
+        let mut decisions = Decisions { found, overruled, tables, taken_back };
+        decisions.disputed().for_each(|path| units.add_disputed(path));
+        sides.trees.base = self.bases.fold(base_tree, self.bases.disputes(decisions.disputed())).await?;
+        let ranges = &self.ranges();
+        decisions.tables.decide_units(self.site(ranges, base, is_base), sides, rules, &units).await?;
+        Ok((decisions, sides.trees))
     }
 }
 
 impl<'a> Merger<'a> {
     pub(crate) fn new(bases: BaseBuilder<'a>, is_trial: bool) -> Self {
-        Self {
-            bases,
-            is_trial,
-            is_strict: false,
-            ignores_expired: false,
-            unwritten: UnwrittenFiles::default(),
-        }
+        let erased = ErasedRecords::of(bases.context, bases.repository);
+        Self { bases, is_trial, ignores_expired: None, erased, unwritten: UnwrittenFiles::default() }
     }
 
     /// Makes it refuse a merge that needs the unknown changes of an expired commit, unless the merge's metadata says to ignore those.
     pub(crate) fn with_metadata(self, metadata: &BTreeMap<String, String>) -> Self {
-        let ignores_expired = metadata.get(EXPIRED_KEY).is_some_and(|value| value == "ignore");
-        Self { is_strict: !ignores_expired, ignores_expired, ..self }
+        Self {
+            ignores_expired: Some(metadata.get(EXPIRED_KEY).is_some_and(|value| value == "ignore")),
+            ..self
+        }
+    }
+
+    /// Returns the store of all trees that exist now, the temporary ones included.
+    fn ranges(&self) -> Arc<dyn RangeStore> {
+        self.bases.scratch.reader()
+    }
+
+    fn conflicts_of(&self, Trees { base, destination, source }: Trees) -> Conflicts {
+        Conflicts::new(self.ranges(), &self.bases.context.merge_pool, base, destination, source)
     }
 
     fn site<'s>(&'s self, ranges: &'s Arc<dyn RangeStore>, base: &MergeBase, is_base: bool) -> MergeSite<'s> {
-        let shares_changes = !base.picks.is_empty()
-            || base.squashes.iter().any(|squashes| !squashes.edits_of_other.is_empty());
-        let BaseBuilder { context, reads, repository, .. } = self.bases;
+        let BaseBuilder { context, reads, repository, ref memory, .. } = self.bases;
+        let shares_changes =
+            Some(base.shares_changes()).filter(|shares| !shares || self.ignores_expired != Some(true));
         MergeSite {
             context,
             reads,
             repository,
             ranges,
-            is_trial: self.is_trial,
+            memory,
+            merger: self,
             is_base,
-            shares_changes: Some(shares_changes).filter(|shares| !(*shares && self.ignores_expired)),
-            unwritten: &self.unwritten,
-            memory: &self.bases.memory,
+            has_virtual_base: base.is_virtual,
+            shares_changes,
         }
     }
 }

@@ -159,6 +159,8 @@ pub struct Change {
     pub merged: Option<CommitId>,
     /// The pull request that is merged.
     pub pull: Option<PullId>,
+    /// Whether only one directory of the merged commit is taken.
+    pub is_promotion: bool,
 }
 
 /// The result of a change's checks.
@@ -258,6 +260,7 @@ impl Change {
             source,
             merged,
             pull,
+            is_promotion: false,
         }
     }
 

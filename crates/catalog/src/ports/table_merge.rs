@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_tree::{Cursor, Diff, Pool, RangeStore, TreeCursor, TreeId, Wanted};
+use braid_tree::{Cursor, Diff, Pool, RangeStore, Side, TreeCursor, TreeId, Wanted};
 use braid_types::integrity::StorageHistory;
 use braid_types::{Commit, CommitId, Entry, Result};
 use bytes::Bytes;
@@ -28,6 +28,26 @@ pub enum MergedTree {
     Destination,
     /// What is merged.
     Source,
+}
+
+/// The three trees of a merge.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Trees {
+    pub(crate) base: TreeId,
+    pub(crate) destination: TreeId,
+    pub(crate) source: TreeId,
+}
+
+impl Trees {
+    pub(crate) fn of(self, tree: impl Into<MergedTree>) -> TreeId {
+        [self.base, self.destination, self.source][tree.into() as usize]
+    }
+}
+
+impl From<Side> for MergedTree {
+    fn from(side: Side) -> Self {
+        if side == Side::Source { Self::Source } else { Self::Destination }
+    }
 }
 
 /// What a merge of tables needs of its repository beside the trees.
@@ -69,8 +89,8 @@ pub struct TableMerge<'a> {
     pub(crate) site: &'a dyn MergedRepository,
     pub(crate) ranges: &'a Arc<dyn RangeStore>,
     pub(crate) pool: &'a Pool,
-    /// Both are in the order of [`MergedTree`].
-    pub(crate) trees: [TreeId; 3],
+    pub(crate) trees: Trees,
+    /// In the order of [`MergedTree`].
     pub(crate) parents: [&'a FirstParents; 3],
 }
 
@@ -96,18 +116,18 @@ impl FirstParents {
 impl TableMerge<'_> {
     /// Returns the merge that gives the destination all that the source has, and nothing else.
     pub(crate) fn taking_source(mut self) -> Self {
-        (self.trees[0], self.parents[0], self.is_undoing) = (self.trees[1], self.parents[1], true);
+        (self.trees.base, self.parents[0], self.is_undoing) = (self.trees.destination, self.parents[1], true);
         self.shares_changes = Some(false);
         self
     }
 
     /// Returns how a side differs from the base.
     pub(crate) fn diff(&self, side: MergedTree) -> Diff {
-        Diff::new(Arc::clone(self.ranges), self.pool, self.trees[0], self.trees[side as usize])
+        Diff::new(Arc::clone(self.ranges), self.pool, self.trees.base, self.trees.of(side))
     }
 
     pub(crate) fn cursor(&self, side: MergedTree) -> TreeCursor {
-        TreeCursor::new(Arc::clone(self.ranges), self.trees[side as usize])
+        TreeCursor::new(Arc::clone(self.ranges), self.trees.of(side))
     }
 
     /// Returns whether the source's branch has been at the base.
@@ -138,7 +158,7 @@ impl TableMerge<'_> {
     /// Returns the tree that a side had some commits ago. It is empty if that commit has expired or is too far back.
     async fn tree(&self, side: MergedTree, commits_ago: usize) -> Result<TreeId> {
         if commits_ago == 0 {
-            return Ok(self.trees[side as usize]);
+            return Ok(self.trees.of(side));
         }
         match self.commit(side, commits_ago).await? {
             Some(commit) if !self.site.has_expired(&commit).await? => {

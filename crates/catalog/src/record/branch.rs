@@ -171,7 +171,14 @@ impl BranchRecord {
         self.sealed.iter().any(|sealed| sealed.layer.is_delta())
     }
 
+    /// Returns whether a staged layer is below a delta. None may be, because readers look into all staged layers first.
+    pub(crate) fn has_rows_below_delta(&self) -> bool {
+        let mut above_rows = self.sealed.iter().skip_while(|sealed| sealed.layer.token().is_none());
+        above_rows.any(|sealed| sealed.layer.is_delta())
+    }
+
     pub(crate) fn encode(&self) -> Bytes {
+        debug_assert!(!self.has_rows_below_delta(), "a staged layer is below a delta");
         let format_of = |sealed: &SealedLayer| match sealed.layer {
             Layer::Staged(_) => STAGED_ONLY,
             Layer::Moved { .. } | Layer::Erased(_) | Layer::Grafted { .. } => STRUCTURAL,

@@ -71,6 +71,7 @@ fn branch() -> impl Strategy<Value = BranchRecord> {
 proptest! {
     #[test]
     fn branches_round_trip(record in branch(), id in id16(), name in "[a-zA-Z0-9_][-a-zA-Z0-9_]{0,40}") {
+        prop_assume!(!record.has_rows_below_delta());
         prop_assert_eq!(BranchRecord::decode(&record.encode()).unwrap(), record);
         let (id, name) = (RepositoryId::from_bytes(id), BranchName::new(name).unwrap());
         prop_assert_eq!(branch::parse_key(&id, &branch::key(&id, &name)).unwrap(), name.clone());

@@ -76,6 +76,7 @@ async fn every_way_to_move_a_guarded_branch_is_checked() {
     let merge = SetAction::Merge(lake.merge_request("side", "main", Strategy::Refuse));
     let refusals = [
         catalog.cherry_pick(&repo, &lake.pick_request("main", "side"), &lake.by()).await.unwrap_err(),
+        lake.promote("side", "bad").await.unwrap_err(),
         catalog.hard_reset(&repo, &main, &expr("side"), &lake.by()).await.unwrap_err(),
         catalog
             .commit_set(&[SetMember { repository: repo.clone(), action: merge }], &lake.by())
@@ -91,6 +92,7 @@ async fn every_way_to_move_a_guarded_branch_is_checked() {
     catalog.delete_branch(&repo, &branch("main-2"), &lake.by()).await.unwrap();
     let kinds = [
         "cherry-pick",
+        "merge",
         "reset",
         "merge",
         "create-branch",

@@ -4,15 +4,22 @@ mod bases;
 mod git;
 mod links;
 mod moves;
+mod promotion;
+mod rewrites;
+pub(super) mod undo;
 mod unknown_sources;
 
 use std::time::Duration;
 
-use braid_types::{Code, CommitId, Error, Random, Result, SeededRandom};
+use braid_packs::{Builder, Manifest};
+use braid_policy::PathFilter;
+use braid_types::{Code, Commit, CommitId, Error, Random, Result, SeededRandom};
 use futures::TryStreamExt;
 
 use super::lake::*;
-use crate::{MergeRequest, Strategy};
+use crate::ports::storage::Folder;
+use crate::record::packs::PacksRecord;
+use crate::{DiffMode, DiffQuery, DiffRequest, MergeRequest, Strategy};
 
 pub(super) struct Dice(pub(super) SeededRandom);
 
@@ -75,12 +82,54 @@ impl Lake {
         paths
     }
 
-    /// Asserts that a merge fails and lists these conflicts.
+    /// Returns the paths that the diff of a merge marks as conflicts, and its warnings.
+    pub(super) async fn preview(&self, source: &str, destination: &str) -> (Vec<String>, Vec<String>) {
+        let (left, right) = (expr(destination), expr(source));
+        let request = DiffRequest { left, right, mode: DiffMode::ThreeDot, query: DiffQuery::default() };
+        let diff = self.catalog.diff(&repo(), &request).await.unwrap();
+        let warnings = diff.warnings.clone();
+        (
+            lines(diff).await.iter().filter_map(|line| Some(line.strip_prefix('!')?.to_owned())).collect(),
+            warnings,
+        )
+    }
+
+    /// Returns the warnings that a commit records.
+    async fn warnings(&self, on: &str, commit: CommitId) -> Vec<String> {
+        let commit = self.catalog.created_commit(&repo(), commit).await.unwrap();
+        self.catalog.merge_warnings(&repo(), &branch(on), &commit, &|| PathFilter::ALL).await
+    }
+
+    /// Asserts that a merge fails, and that it and its previews list these conflicts.
     pub(super) async fn assert_conflicts(&self, source: &str, destination: &str, paths: &[&str]) -> Error {
         assert_eq!(self.conflicting_paths(source, destination).await, paths);
+        assert_eq!(self.preview(source, destination).await.0, paths);
         let error = self.try_merge(source, destination, Strategy::Refuse).await.unwrap_err();
         assert_eq!((error.code(), error.subject()), (Code::MergeConflict, paths[0]), "{error}");
         error
+    }
+
+    /// Packs the line of `main` as an earlier release did, which did not see the metadata that `forget` removes.
+    async fn pack_main_as_earlier(&self, forget: impl Fn(&mut Commit)) {
+        let catalog = &self.catalog;
+        let repository = catalog.repository(&repo()).await.unwrap();
+        let store = catalog.files(&repository, Folder::Packs).unwrap();
+        let empty = catalog.packs.open(store, Manifest::default()).await.unwrap();
+        let mut builder = Builder::new(&empty, catalog.settings.pack_sizes, catalog.random());
+        let (mut line, mut next) = (Vec::new(), Some(self.branch_head("main").await));
+        while let Some(id) = next {
+            let mut commit = Commit::clone(&catalog.created_commit(&repo(), id).await.unwrap());
+            forget(&mut commit);
+            next = commit.parents.first().copied();
+            line.push((id, commit));
+        }
+        for (id, commit) in line.iter().rev() {
+            builder.add_commit(*id, commit).unwrap();
+        }
+        let mut manifest = builder.finish().await.unwrap();
+        manifest.has_rollbacks = false;
+        let record = PacksRecord { manifest, ..PacksRecord::default() };
+        assert!(catalog.publish_packs(&repository, &record).await.unwrap().is_done());
     }
 
     /// Packs all commits, and returns a process that has read none and looks for packs at once.

@@ -291,6 +291,17 @@ async fn a_ref_is_read_as_of_a_time_across_resets_and_deletions() {
 }
 
 #[tokio::test]
+async fn the_date_that_a_log_shows_names_that_commit() {
+    let lake = Lake::new().await;
+    let before = lake.commit_version("main", "1").await;
+    lake.world.clock.advance(MINUTE + Duration::from_millis(400));
+    let made = lake.commit_version("main", "2").await;
+    let date = lake.catalog.created_commit(&repo(), made).await.unwrap().time;
+    assert_eq!((date.nanos, lake.as_of("main", date).await), (0, Ok(made)));
+    assert_eq!(lake.as_of("main", date.plus(Duration::from_millis(100))).await, Ok(before));
+}
+
+#[tokio::test]
 async fn a_time_that_the_reflog_cannot_answer_is_an_error_that_says_why() {
     let lake = Lake::new().await;
     let created = lake.catalog.now();

@@ -203,8 +203,11 @@ async fn diffs_agree(states: &States, after: &str, size: usize) {
 async fn in_pages(catalog: &Catalog, request: &DiffRequest, size: usize) -> Vec<String> {
     let (mut found, mut token) = (Vec::new(), String::new());
     loop {
-        let page =
-            catalog.list_diff(&repo(), request, &PageRequest { token, size, unpinned: false }).await.unwrap();
+        let page = catalog
+            .list_diff(&repo(), request, &PageRequest { token, size, unpinned: false })
+            .await
+            .unwrap()
+            .0;
         assert!(page.items.len() <= size && (page.next_token.is_empty() || page.items.len() == size));
         found.extend(page.items.iter().map(line));
         if page.next_token.is_empty() {
@@ -271,7 +274,7 @@ async fn pages_of_a_diff_show_one_state_and_tokens_belong_to_it() {
     let request = DiffRequest { left: expr("main@"), right: expr("main$"), mode: DiffMode::TwoDot, query };
     let page = async |request: &DiffRequest, token: &str| {
         let page = PageRequest { token: token.to_owned(), size: 1, unpinned: false };
-        lake.catalog.list_diff(&repo(), request, &page).await
+        lake.catalog.list_diff(&repo(), request, &page).await.map(|(page, _)| page)
     };
     let first = page(&request, "").await.unwrap();
     assert_eq!(line(&first.items[0]), "a/ +2 -0 ~0 !0");

@@ -138,11 +138,13 @@ async fn a_cold_diff_takes_few_round_trips_and_a_short_page_reads_little() {
             for amount in [2, 1000] {
                 let page = async |lake: &Lake| {
                     let page = PageRequest { size: amount, ..PageRequest::default() };
-                    let items = lake.catalog.list_diff(&repo(), &request, &page).await.unwrap().items;
+                    let items = lake.catalog.list_diff(&repo(), &request, &page).await.unwrap().0.items;
                     assert_eq!(items.len(), shape.0.min(amount));
                 };
                 let ranges = lakes.cold("a page of a diff", page).await;
-                assert!(ranges <= 3 * amount, "{ranges} ranges for {amount} changes");
+                // The first page of a preview also reads what its merge would.
+                let for_merge = if mode == DiffMode::ThreeDot { 3 * shape.0 } else { 0 };
+                assert!(ranges <= 3 * amount + for_merge, "{ranges} ranges for {amount} changes");
             }
         }
     }

@@ -63,6 +63,7 @@ impl Lake {
     async fn assert_refused(&self, source: &str, directory: &str) -> Error {
         let paths = self.conflicting_paths(source, "main").await;
         assert!(paths.iter().any(|path| path.starts_with(directory)), "{paths:?}");
+        assert_eq!(self.preview(source, "main").await.0, paths);
         let error = self.try_merge(source, "main", Strategy::Refuse).await.unwrap_err();
         assert_eq!((error.code(), error.subject()), (Code::MergeConflict, directory), "{error}");
         error
@@ -275,7 +276,9 @@ async fn a_table_that_moved_while_the_other_side_changed_it_is_whole_at_both_pla
     lake.edit("job", &["t/data/1", "t/data/2=0", "t/_versions/2.manifest=0"]).await;
     lake.assert_refused("job", "t/").await;
     lake.assert_taken_whole("job", "t/").await;
-    lake.assert_taken_whole("job", "u/").await;
+    let moved = lake.under("main", "u/").await;
+    lake.try_merge("job", "main", Strategy::SourceWins).await.unwrap();
+    assert_eq!(lake.under("main", "u/").await, moved);
 }
 
 #[tokio::test]

@@ -80,6 +80,8 @@ async fn squashes_and_cherry_picks_keep_writers_and_nobody_can_claim_some() {
     let pick = lake.catalog.cherry_pick(&repo(), &pick, &lake.by()).await.unwrap();
     assert_eq!(lake.other_writers(pick).await, ["cy"]);
 
+    assert_eq!(lake.other_writers(lake.promote("side", "b").await.unwrap()).await, ["bo", "cy"]);
+
     let mut claiming = CommitRequest { allow_empty: true, ..lake.commit_request("main", "m") };
     claiming.text.metadata.insert(WRITERS_KEY.to_owned(), r#"["bo"]"#.to_owned());
     let claiming = lake.catalog.commit(&repo(), &claiming, &lake.by()).await.unwrap();

@@ -70,7 +70,7 @@ pub(crate) async fn resolve(
     let mut base = match expression.as_of()? {
         Some(time) => {
             let (kind, commit) =
-                Box::pin(as_of::resolve_as_of(reads, repository, expression, time, context.now())).await?;
+                Box::pin(as_of::resolve_as_of(context, reads, repository, expression, time)).await?;
             Some((kind, commit, None))
         }
         None => resolve_base(reads, repository, expression.base()).await?,

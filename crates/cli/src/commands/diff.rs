@@ -208,10 +208,14 @@ impl Diff {
         session: &mut Session<'_>,
     ) -> Result<(), Failure> {
         let mut tables = TableFacts::new(self);
-        while let Some(change) = changes.next().await.transpose()? {
+        let mut summary = SummaryView::default();
+        while let Some(mut change) = changes.next().await.transpose()? {
+            tables.settle_conflicts(&mut change, &session.client).await?;
+            summary.count(&change);
             let view = tables.describe(change, session).await?;
             session.console.show(&view).await?;
         }
+        note_conflicts(&summary, session.console);
         Ok(())
     }
 
@@ -226,7 +230,9 @@ impl Diff {
             tables.settle_conflicts(&mut change, &session.client).await?;
             summary.count(&change);
         }
-        session.console.show(&summary).await
+        session.console.show(&summary).await?;
+        note_conflicts(&summary, session.console);
+        Ok(())
     }
 
     fn changes(&self, session: &Session<'_>) -> Result<Entries<DiffItem>, Failure> {
@@ -245,6 +251,12 @@ impl Diff {
         };
         let mode = if self.two_dot { DiffMode::TwoDot } else { DiffMode::ThreeDot };
         Ok(session.client.diff(DiffRequest { repository, left, right, mode, prefix, delimiter, after }))
+    }
+}
+
+fn note_conflicts(summary: &SummaryView, console: &mut Console) {
+    if summary.has_conflicts() {
+        console.note("to resolve conflicts, merge with --take ours:PATTERN, --take theirs:PATTERN or --strategy: see `braid merge --help`");
     }
 }
 

@@ -3,7 +3,8 @@
 pub(super) mod landing;
 pub(super) mod uncommitted;
 
-use braid_client::{ListConflicts, Merge as MergeRequest, MergeWithChoices};
+use braid_client::{HeadChange, ListConflicts, Merge as MergeRequest, MergeWithChoices, Promote};
+use braid_types::ObjectPath;
 use clap::Args;
 
 use self::landing::Landing;
@@ -25,6 +26,7 @@ use crate::session::Session;
   braid merge braid://lake/experiment main --take theirs:models/ --take 'ours:**/*.csv'
   braid merge braid://lake/experiment main --strategy source-wins --dry-run
   braid merge braid://lake/experiment main --expect-source 3f2a91c0
+  braid merge braid://lake/experiment main --only models/
 
 --dry-run lists what the merge would add, change and remove, and prints the options that make it fail if either ref moves meanwhile.
 
@@ -56,12 +58,24 @@ pub struct Merge {
     #[arg(long)]
     squash: bool,
 
+    /// Take only this directory or object, exactly as the source has it; the branch's own files there are replaced or deleted
+    #[arg(long, value_name = "PATH", value_parser = path, allow_hyphen_values = true, conflicts_with_all = ["strategy", "take", "tables", "squash"])]
+    only: Option<ObjectPath>,
+
     /// Merge even if the source has no changes
     #[arg(long)]
     allow_empty: bool,
 }
 
+fn path(text: &str) -> Result<ObjectPath, braid_types::Error> {
+    ObjectPath::new(text)
+}
+
 impl Merge {
+    pub(crate) fn is_promotion(&self) -> bool {
+        self.only.is_some()
+    }
+
     pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
         let destination = self.branch.within(&self.source.repository)?;
         Box::pin(note_uncommitted_tables(
@@ -71,6 +85,19 @@ impl Merge {
         ))
         .await;
         let metadata = self.conflicts.metadata(self.metadata);
+        if let Some(path) = self.only {
+            let RefAddress { repository, reference, .. } = self.source;
+            let mut request = Promote::new(repository.clone(), reference.clone(), destination, path);
+            (request.message, request.metadata, request.allow_empty) =
+                (self.message, metadata, self.allow_empty);
+            return Box::pin(self.landing.publish(
+                HeadChange::Promote(request),
+                repository,
+                &reference,
+                session,
+            ))
+            .await;
+        }
         let (strategy, choices) = self.conflicts.into_parts();
         let merge = MergeRequest {
             repository: self.source.repository,

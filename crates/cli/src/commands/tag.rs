@@ -1,7 +1,7 @@
 //! `tag`: tags.
 
 use braid_client::CreateTag;
-use braid_types::RefExpression;
+use braid_types::{RefExpression, ShellWord};
 use clap::{Args, Subcommand};
 use futures::StreamExt;
 
@@ -9,7 +9,6 @@ use crate::address::{NamedRef, RepositoryAddress, TagAddress};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
-use crate::text::ShellWord;
 use crate::view::{DeletedRefView, RefLine, RefView};
 
 /// Arguments of `tag`.

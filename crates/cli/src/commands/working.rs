@@ -6,7 +6,7 @@ use std::num::NonZeroUsize;
 use crate::console::Console;
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::text::{Count, Few};
+use crate::text::{Count, Few, Plain};
 use crate::transfer::{Outcome, Tally, is_of_git};
 use crate::view::{BroughtView, FileChangeView};
 use crate::working_copy::{Goal, Plan, Prefer, Preview, Scan, WorkingCopy};
@@ -27,7 +27,19 @@ pub(crate) async fn look_ahead(
     for (path, reason) in &preview.left_out {
         console.note(format_args!("left out: {path}: {reason}"));
     }
-    let Some(paths) = show_conflicts(&preview.plan, console).await? else { return Ok(preview) };
+    let reference = &goal.source.reference;
+    let mut doubts: Vec<_> =
+        preview.plan.doubts.iter().map(|(path, doubt)| doubt.describe(path, reference.text())).collect();
+    doubts.dedup();
+    let Some(paths) = show_conflicts(&preview.plan, console).await? else {
+        for doubt in doubts {
+            console.say(&format_args!(
+                "warning: {}: all files are kept, so delete those that you do not want",
+                Plain(&doubt)
+            ));
+        }
+        return Ok(preview);
+    };
     let way_out = match (goal.prefer, goal.operation) {
         _ if preview.plan.conflicts.iter().any(|path| is_of_git(path)) => {
             "No option deletes a Git repository: move it away"
@@ -35,16 +47,15 @@ pub(crate) async fn look_ahead(
         (Prefer::Neither, "checkout") => {
             "Commit your changes first, or discard them with `braid checkout --force`"
         }
+        _ if preview.plan.conflicts.iter().eq(preview.plan.doubts.keys()) => {
+            "`braid pull --keep` fetches these files; then delete those that you do not want"
+        }
         _ => "`braid pull --keep` keeps yours there, `braid pull --force` takes the branch's",
     };
-    let (count, reference) = (Count(preview.plan.conflicts.len() as u64, "path"), &goal.source.reference);
-    let moves = preview.plan.moved.iter().take(NAMED);
-    let moves: Vec<String> = moves
-        .map(|(new, old)| format!("; '{reference}' moved '{old}' to '{new}', and you deleted or moved it"))
-        .collect();
-    let moves = moves.concat();
+    let count = Count(preview.plan.conflicts.len() as u64, "path");
+    let doubts = doubts.iter().take(NAMED).fold(String::new(), |all, doubt| format!("{all}; {doubt}"));
     Err(Failure::Unfit(format!(
-        "{count} changed here and on '{reference}', so nothing was done: {paths}{moves}. {way_out}"
+        "{count} changed here and on '{reference}', so nothing was done: {paths}{doubts}. {way_out}"
     )))
 }
 

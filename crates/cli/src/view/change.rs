@@ -130,6 +130,10 @@ impl SummaryView {
         }
     }
 
+    pub(crate) fn has_conflicts(&self) -> bool {
+        self.conflicts > 0
+    }
+
     /// Adds a path to the totals. A changed object's old bytes count as removed, its new ones as added.
     pub(crate) fn count(&mut self, item: &DiffItem) {
         let DiffItem::Entry(entry) = item else { return };

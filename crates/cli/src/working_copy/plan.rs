@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::transfer::is_of_git;
 use crate::working_copy::changes::{Change, Changes};
 use crate::working_copy::decide::{Prefer, Step, step};
+use crate::working_copy::doubts::{Doubt, doubts};
 use crate::working_copy::index::Rows;
-use crate::working_copy::moves::deleted_and_moved;
 use crate::working_copy::remote::Targets;
 use crate::working_copy::version::Version;
 
@@ -21,8 +21,8 @@ pub(crate) struct Plan {
     pub(crate) clear: BTreeSet<String>,
     /// Paths at which local changes would be lost. The plan may be applied only if there are none.
     pub(crate) conflicts: BTreeSet<String>,
-    /// The conflicts at which the target has moved a file that the user deleted, each with its former path.
-    pub(crate) moved: BTreeMap<String, String>,
+    /// The files that are in doubt. Each is a conflict or, if a side is preferred, is fetched with a warning.
+    pub(crate) doubts: BTreeMap<String, Doubt>,
     /// Local changes that are preserved.
     pub(crate) kept: BTreeSet<String>,
 }
@@ -85,26 +85,19 @@ pub(crate) fn plan(
             (Step::Conflict, _) => drop(plan.conflicts.insert(path)),
         }
     }
-    plan.dispute_moves(deleted_and_moved(rows, changes, targets), prefer);
+    plan.add_doubts(doubts(rows, changes, targets), prefer);
     plan
 }
 
 impl Plan {
-    /// Decides about the new paths of files that the user deleted. If the folder wins, they are not written, and count as removed.
-    fn dispute_moves(&mut self, moves: BTreeMap<String, String>, prefer: Prefer) {
-        if matches!(prefer, Prefer::Target | Prefer::TargetEverywhere) {
-            return;
-        }
-        for (new, old) in moves {
-            if self.fetch.remove(&new).is_none() {
-                continue;
-            }
-            if prefer == Prefer::Folder {
-                self.kept.insert(new);
-            } else {
-                self.conflicts.insert(new.clone());
-                self.moved.insert(new, old);
-            }
+    /// A preference is for what both sides changed, so it never decides about a file that only the target has.
+    fn add_doubts(&mut self, doubts: BTreeMap<String, Doubt>, prefer: Prefer) {
+        // If all local changes are discarded, none is left to doubt.
+        let is_open = |path: &String| prefer != Prefer::TargetEverywhere && self.fetch.contains_key(path);
+        self.doubts = doubts.into_iter().filter(|(path, _)| is_open(path)).collect();
+        if prefer == Prefer::Neither {
+            self.fetch.retain(|path, _| !self.doubts.contains_key(path));
+            self.conflicts.extend(self.doubts.keys().cloned());
         }
     }
 
@@ -224,16 +217,33 @@ mod tests {
         ] {
             let with = |prefer| moved(&files(base), &files(folder), &files(target), prefer);
             let (_, refused) = with(Prefer::Neither);
-            assert!(refused.conflicts.iter().eq(["e/1"]) && refused.moved["e/1"] == "d/1", "{refused:?}");
+            assert!(
+                refused.conflicts.iter().eq(["e/1"]) && refused.doubts["e/1"] == Doubt::Move("d/1".into()),
+                "{refused:?}"
+            );
             assert_eq!(with(Prefer::Target).0, files(target));
             let (kept, plan) = with(Prefer::Folder);
-            assert!(
-                !kept.contains_key("e/1") && kept.contains_key("e/2") && plan.kept.contains("e/1"),
-                "{plan:?}"
-            );
+            assert!(kept == files(target) && plan.doubts == refused.doubts, "{plan:?}");
         }
         let (_, same_move) = moved(&files("d/1=a"), &files("e/1=a"), &files("e/1=a"), Prefer::Neither);
         assert_eq!(same_move, Plan::default());
+    }
+
+    #[test]
+    fn two_rewrites_of_a_directory_are_in_doubt_and_appends_are_not() {
+        for (base, folder, target, is_doubted) in [
+            ("p/1=a p/2=b", "p/3=c", "p/4=d", true),
+            ("p/1.parquet=a p/2=b", "p/2=b p/3=c", "p/2=b p/4=d", true),
+            ("p/1=a p/2=b", "p/2=b p/3=c", "p/2=b p/4=d", false),
+            ("p/1=a", "p/1=a p/3=c", "p/1=a p/4=d", false),
+            ("p/1=a", "p/_3=c", "p/4=d", false),
+            ("p/1=a", "p/q/3=c", "p/4=d", false),
+        ] {
+            let with = |prefer| moved(&files(base), &files(folder), &files(target), prefer);
+            assert_eq!(with(Prefer::Neither).1.conflicts.contains("p/4"), is_doubted, "{base}: {folder}");
+            let (kept, plan) = with(Prefer::Folder);
+            assert!(kept.contains_key("p/4") && plan.doubts.contains_key("p/4") == is_doubted, "{plan:?}");
+        }
     }
 
     #[test]

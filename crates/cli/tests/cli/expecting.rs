@@ -86,6 +86,7 @@ async fn each_merging_command_sends_what_it_expects_or_fails_on_an_older_server(
     lake.on(GET_PULL, open_pull());
     for words in [
         &["merge", "braid://lake/side", "main"][..],
+        &["merge", "braid://lake/side", "main", "--only", "d/"],
         &["revert", "braid://lake/main", "side"],
         &["branch", "rollback", "braid://lake/main", "side"],
         &["cherry-pick", "braid://lake/main", "side"],
@@ -97,7 +98,7 @@ async fn each_merging_command_sends_what_it_expects_or_fails_on_an_older_server(
         assert!(done.exit == Exit::Done && done.stdout.contains(&id('d')), "{done:?}");
         let (change, expected) = published(&lake);
         let kind = match change {
-            Change::Merge(_) => "merge",
+            Change::Merge(_) | Change::Promote(_) => "merge",
             Change::Revert(_) => "revert",
             Change::Rollback(_) => "branch",
             Change::CherryPick(_) => "cherry-pick",

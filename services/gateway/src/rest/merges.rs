@@ -75,7 +75,7 @@ async fn merge(
     };
     let change = HeadChange::Merge(MergeWithChoices { merge: request, choices: Vec::new() });
     match service.call(Service::publish, Publish::new(change, MergeQuery::state(&query)?)).await {
-        Ok(commit) => Ok(Json(MergeResult { reference: commit.id.to_hex() }).into_response()),
+        Ok(commit) => Ok(Json(MergeResult { reference: commit.id.to_hex(), message: None }).into_response()),
         Err(error) => refused(error),
     }
 }
@@ -83,7 +83,11 @@ async fn merge(
 /// Maps a failed merge to a response. A conflict has the body of a merge result.
 fn refused(error: Error) -> Result<Response, ApiError> {
     if error.code() == Code::MergeConflict {
-        return Ok((StatusCode::CONFLICT, Json(MergeResult { reference: String::new() })).into_response());
+        let message = format!(
+            "{error}. The diff of the two refs lists all conflicts. Resolve them with a strategy, or path by path with `braid merge --take`"
+        );
+        let result = MergeResult { reference: String::new(), message: Some(message) };
+        return Ok((StatusCode::CONFLICT, Json(result)).into_response());
     }
     Err(error.into())
 }

@@ -188,5 +188,5 @@ async fn merge(
     let change =
         HeadChange::MergePullRequest(MergePullRequestWithChoices { merge: request, choices: Vec::new() });
     let made = service.call(Service::publish, Publish::new(change, MergeQuery::state(&query)?)).await?;
-    Ok(Json(MergeResult { reference: made.id.to_hex() }))
+    Ok(Json(MergeResult { reference: made.id.to_hex(), message: None }))
 }

@@ -1,6 +1,6 @@
 //! Parts of uploads: writing, copying, listing.
 
-use braid_metadata::{OpenMultipartUpload, Service, UploadedPart, UploadedParts, WithChecksums};
+use braid_metadata::{OpenMultipartUpload, PartSource, Service, UploadedPart, UploadedParts, WithChecksums};
 use braid_s3_server::protocol::{
     Algorithm, ReadConditions, copied_part_output, copied_range, listed_part, page_limit, part_marker,
     part_number, part_output, parts_output,
@@ -46,7 +46,7 @@ impl LakeS3 {
         let put = upload.data.write_part(number, content).await;
         let etag = put.map_err(|error| outcome.or(store_error(&error, &input.key)))?;
         let Received { size, checksum } = outcome.received()?;
-        upload.keep(&service, number, &etag, &SentPart { size, checksums: checksum.clone() }).await?;
+        upload.keep(&service, number, &etag, &SentPart { size, checksums: checksum.clone() }, None).await?;
         Ok(S3Response::new(part_output(&etag, checksum)))
     }
 
@@ -60,6 +60,15 @@ impl LakeS3 {
         let source = source(&service, &request.headers, &ReadConditions::from(&input)).await?;
         let range = copied_range(input.copy_source_range.as_deref(), source.data.object.entry.size)?;
         let upload = Upload::open(&service, &input.bucket, &input.key, &input.upload_id).await?;
+        let object = &source.data.object;
+        let origin = (source.repository == upload.address.repository).then(|| PartSource {
+            reference: source.reference.text().to_owned(),
+            path: object.path.to_string(),
+            generation: object.generation,
+            object_size: object.entry.size,
+            start: range.as_ref().map_or(0, |range| range.start),
+            end: range.as_ref().map_or(object.entry.size, |range| range.end),
+        });
         let size = range.as_ref().map_or(source.data.object.entry.size, |range| range.end - range.start);
         let checksums = match upload.algorithm {
             Some(algorithm) => {
@@ -70,7 +79,7 @@ impl LakeS3 {
         let put = upload.data.copy_part(&service.service, number, &source.data, range).await;
         let etag = put.map_err(|error| data_error(&error, &input.key))?;
         let sent = SentPart { size, checksums };
-        upload.keep(&service, number, &etag, &sent).await?;
+        upload.keep(&service, number, &etag, &sent, origin).await?;
         let mut output = copied_part_output(&etag, self.shared.parts.clock.now().seconds);
         let result = output.copy_part_result.get_or_insert_default();
         set_checksums!(result, sent.checksums);
@@ -117,10 +126,18 @@ impl Upload {
         Ok(Self { address, data, algorithm })
     }
 
-    /// Keeps the size and the checksums of a part for the completion.
-    async fn keep(&self, service: &BoundService, number: u16, etag: &str, sent: &SentPart) -> S3Result<()> {
+    /// Keeps the size, the checksums and the source of a part for the completion.
+    async fn keep(
+        &self,
+        service: &BoundService,
+        number: u16,
+        etag: &str,
+        sent: &SentPart,
+        source: Option<PartSource>,
+    ) -> S3Result<()> {
         let part = CompletedPart { number: number.into(), etag: etag.to_owned() };
-        let request = WithChecksums(UploadedPart { upload: self.address.clone(), part }, sent.encode());
+        let request =
+            WithChecksums(UploadedPart { upload: self.address.clone(), part, source }, sent.encode());
         let kept = service.call(Service::put_part_checksums, request).await;
         kept.map_err(|error| write_error(&error))
     }

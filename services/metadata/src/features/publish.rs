@@ -23,6 +23,7 @@ impl Service {
                 HeadChange::CherryPick(pick) => self.cherry_pick(caller, pick).await,
                 HeadChange::Rollback(rollback) => self.rollback(caller, rollback).await,
                 HeadChange::Merge(merge) => self.merge(caller, merge).await,
+                HeadChange::Promote(promote) => self.promote(caller, promote).await,
                 HeadChange::MergePullRequest(merge) => Ok(self.merge_pull(caller, merge).await?.1),
                 _ => Err(unknown_change()),
             }
@@ -47,13 +48,14 @@ impl Service {
         })
     }
 
-    /// Returns the commit that a merge, a revert, a rollback or a cherry-pick would make.
+    /// Returns the commit that a merge, a promotion, a revert, a rollback or a cherry-pick would make.
     pub fn preview<'a>(&'a self, caller: &'a Caller, request: wire::Preview) -> Reply<'a, wire::CommitInfo> {
         let call = call!(PREVIEW, request.repository());
         let handle = move |request: wire::Preview| async move {
             let (repository, by) = (request.repository().parse()?, self.request_context(caller, None));
             let change = match request.change {
                 HeadChange::Merge(merge) => Preview::Merge(convert::merge_request(merge, &by.principal)),
+                HeadChange::Promote(promote) => Preview::Promote(convert::promote(promote, &by.principal)),
                 HeadChange::Revert(revert) => Preview::Revert(convert::revert(revert, &by.principal)),
                 HeadChange::CherryPick(pick) => {
                     Preview::CherryPick(convert::cherry_pick(pick, &by.principal))
@@ -74,6 +76,7 @@ impl Service {
                 Preview::Merge(merge) => merge.destination.clone(),
                 Preview::Revert(pick) | Preview::CherryPick(pick) => pick.branch.clone(),
                 Preview::Rollback(rollback) => rollback.branch.clone(),
+                Preview::Promote(promote) => promote.destination.clone(),
                 Preview::MergePull(merge) => self.catalog.pull(&repository, merge.id).await?.destination,
             };
             let catalog = self.guarded(&expecting(caller, request.expected.into_iter().collect()));

@@ -147,6 +147,7 @@ impl Service {
             };
             let differences =
                 self.catalog.showing(sight.visible.clone()).diff(&request.repository, &diff).await?;
+            caller.warnings.add_all(&differences.warnings);
             Ok(encode_diff(
                 differences,
                 &sight.readable,
@@ -167,7 +168,7 @@ impl Service {
         let options = ListOptions::of(caller);
         self.read(caller, call, request, move |request: wire::ListDiff| {
             let sight = sight_of_diff(caller, &request);
-            self.page_of_diff(request, options, sight)
+            self.page_of_diff(caller, request, options, sight)
         })
     }
 
@@ -181,7 +182,8 @@ impl Service {
         let handle = move |request| async move {
             let catalog = self.catalog.showing(sight_of_diff(caller, &request).visible);
             let (repository, diff, page) = ListOptions::of(caller).diff_request(request);
-            let page = catalog.list_diff_summaries(&repository, &diff, &page).await?;
+            let (page, warnings) = catalog.list_diff_summaries(&repository, &diff, &page).await?;
+            caller.warnings.add_all(&warnings);
             convert::page(page, |item| Ok(summary(item)))
         };
         self.read(caller, call, request, handle)
@@ -226,6 +228,19 @@ impl Service {
                 .merge(&repository, &convert::merge_request(request, &by.principal), &by)
                 .await?;
             self.merged(caller, &repository, &branch, id).await
+        };
+        self.write(caller, call, request, handle)
+    }
+
+    /// Gives a branch the source's version of a directory.
+    pub fn promote<'a>(&'a self, caller: &'a Caller, request: wire::Promote) -> Reply<'a, wire::CommitInfo> {
+        let about = format!("of '{}' from '{}'", request.path, request.source);
+        let call = call!(MERGE, request.repository).revocable().about(about);
+        let handle = move |request: wire::Promote, by: RequestContext| async move {
+            let repository = request.repository.clone();
+            let promote = convert::promote(request, &by.principal);
+            let id = self.guarded(caller).promote(&repository, &promote, &by).await?;
+            self.merged(caller, &repository, &promote.destination, id).await
         };
         self.write(caller, call, request, handle)
     }
@@ -376,6 +391,7 @@ impl Service {
 
     async fn page_of_diff(
         &self,
+        caller: &Caller,
         asked: wire::ListDiff,
         options: ListOptions,
         sight: Sight,
@@ -384,7 +400,8 @@ impl Service {
         let (catalog, repository, diff, sight) =
             (&self.catalog.showing(sight.visible.clone()), &repository, &diff, &sight);
         let read = |request| async move {
-            let page = catalog.list_diff(repository, diff, &request).await?;
+            let (page, warnings) = catalog.list_diff(repository, diff, &request).await?;
+            caller.warnings.add_all(&warnings);
             let erased = self.namespaces.erased();
             convert::page(page, |changed| Ok(options.diff_item(changed, sight, &erased)))
         };

@@ -192,7 +192,10 @@ impl Service {
         request: WithChecksums<UploadedPart>,
     ) -> Reply<'a, ()> {
         let call = call!("grpc.multipart.put_part_checksums", request.0.upload.repository);
-        let handle = move |WithChecksums(UploadedPart { upload, part }, checksums)| async move {
+        let handle = move |WithChecksums(UploadedPart { upload, part, source }, checksums)| async move {
+            if let Some(source) = source {
+                self.note_part_source(upload.clone(), &part, &source).await?;
+            }
             self.note_part(upload, &part, &checksums).await
         };
         self.read(caller, call, request, handle)
@@ -218,7 +221,10 @@ impl Service {
     ) -> Reply<'a, wire::Object> {
         let call = call!(COMPLETE_MULTIPART_UPLOAD, request.0.upload.repository);
         let handle = move |WithChecksums(request, checksums), by: RequestContext| async move {
-            self.complete_multipart(request, checksums, &by).await
+            match self.complete_copy(&request, &checksums, &by).await? {
+                Some(copy) => Ok(copy),
+                None => self.complete_multipart(request, checksums, &by).await,
+            }
         };
         self.write(caller, call, request, handle)
     }

@@ -111,6 +111,7 @@ fixed! {
     wire::ListDiff => [ListObjects: Within(repository, left, prefix), ListObjects: Within(repository, right, prefix)];
     wire::DiffBranch => [ListObjects: Within(repository, branch, prefix)];
     wire::Merge => [MergeBranch: Ref(repository, destination)];
+    wire::Promote => [MergeBranch: Ref(repository, destination)];
     wire::Revert => [RevertBranch: Ref(repository, branch)];
     wire::Rollback => [RevertBranch: Ref(repository, branch)];
     wire::CherryPick => [CommitBranch: Ref(repository, branch), ReadCommit: Ref(repository, reference)];
@@ -492,6 +493,7 @@ impl Permissions for HeadChange {
             Self::Revert(revert) => revert.permissions(),
             Self::CherryPick(pick) => pick.permissions(),
             Self::Rollback(rollback) => rollback.permissions(),
+            Self::Promote(promote) => promote.permissions(),
             Self::MergePullRequest(merge) => merge.permissions(),
             Self::Merge(merge) => merge.permissions(),
             // The service refuses a kind that it does not know.

@@ -19,6 +19,8 @@ pub(crate) const STOCK_MESSAGE_BYTES: usize = 4 << 20;
 /// Maximum number of warnings in a response, and maximum size of each.
 const WARNINGS: usize = 8;
 const WARNING_BYTES: usize = 600;
+/// The end of a warning that is longer. A part of a command must not look like a whole one.
+const CUT: &str = "... (cut)";
 
 const PREFER_CACHE: HeaderName = HeaderName::from_static(PREFER_CACHE_HEADER);
 const ZONE: HeaderName = HeaderName::from_static(ZONE_HEADER);
@@ -137,12 +139,18 @@ impl Warnings {
                 text.extend(each.escape_default());
             }
         }
-        text.truncate(WARNING_BYTES);
+        if text.len() > WARNING_BYTES {
+            text.replace_range(WARNING_BYTES - CUT.len().., CUT);
+        }
         let warning = HeaderValue::from_str(&text).expect("the text is printable");
         let mut pending = self.pending.lock();
         if pending.len() < WARNINGS && !pending.contains(&warning) {
             pending.push(warning);
         }
+    }
+
+    pub(crate) fn add_all(&self, warnings: &[String]) {
+        warnings.iter().for_each(|warning| self.add(warning));
     }
 
     /// Runs `work`, and keeps the warnings of its calls of the catalog.

@@ -153,6 +153,31 @@ pub struct UploadedPart {
     pub upload: UploadAddress,
     /// The part.
     pub part: CompletedPart,
+    /// Where it was copied from, if that is in the upload's repository.
+    pub source: Option<PartSource>,
+}
+
+/// The bytes of an object that were copied into a part. It is stored in this form.
+#[derive(Clone, PartialEq, prost::Message)]
+pub struct PartSource {
+    /// The ref that has the object.
+    #[prost(string, tag = "1")]
+    pub reference: String,
+    /// Its path.
+    #[prost(string, tag = "2")]
+    pub path: String,
+    /// Its generation.
+    #[prost(fixed64, tag = "3")]
+    pub generation: u64,
+    /// Its size.
+    #[prost(uint64, tag = "4")]
+    pub object_size: u64,
+    /// The offset of the first byte that was copied.
+    #[prost(uint64, tag = "5")]
+    pub start: u64,
+    /// The offset after the last one.
+    #[prost(uint64, tag = "6")]
+    pub end: u64,
 }
 
 /// Asks for a range file or a metarange file.

@@ -1,6 +1,8 @@
 //! Multipart uploads: created in the object store, recorded in the catalog, then assembled and staged, or
 //! aborted if never completed.
 
+mod copies;
+
 use std::collections::BTreeMap;
 
 use braid_catalog::{
@@ -291,7 +293,17 @@ impl Service {
 
     /// Answers for an upload of which it is not known whether it was staged. Nothing is written.
     async fn completed_without_note(&self, found: &Found, upload: &UploadAddress) -> Result<Object, Error> {
-        let there = self.current(upload).await?.filter(|entry| entry.address == found.record.address);
+        // A copy has the address of its source.
+        let is_copy = |entry: &Entry| {
+            let completed = found.record.completed.as_ref();
+            completed.is_some_and(|made| {
+                (&made.etag, made.size, made.mtime) == (&entry.checksum, entry.size, entry.mtime)
+            })
+        };
+        let there = self
+            .current(upload)
+            .await?
+            .filter(|entry| entry.address == found.record.address || is_copy(entry));
         let entry = there.ok_or_else(|| found.over("was completed"))?;
         Ok(convert::entry(
             upload.path.clone(),

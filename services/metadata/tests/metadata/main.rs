@@ -35,6 +35,7 @@ mod namespaces;
 mod over_disk;
 mod parts;
 mod permissions;
+mod promotion;
 mod publishing;
 mod pull_reviews;
 mod pulls;

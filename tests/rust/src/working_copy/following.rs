@@ -52,7 +52,7 @@ async fn nothing_is_overwritten_unless_it_is_forced() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_deletion_is_not_lost_when_the_branch_moves_the_file() {
+async fn a_deleted_file_that_the_branch_has_moved_comes_back_only_on_request() {
     let user = User::with(&[("d/1", "one"), ("d/2", "two")]).await;
     let folder = user.cloned("folder").await;
     let at = folder.to_str().unwrap();
@@ -60,9 +60,14 @@ async fn a_deletion_is_not_lost_when_the_branch_moves_the_file() {
     user.publish(&[("other", "1")]).await;
     fs::remove_file(folder.join("d/1")).unwrap();
     user.run(&["commit", "-m", "Delete", at]).await.refused("'main' moved 'd/1' to 'e/1'");
-    user.run(&["pull", at, "--keep"]).await.done();
-    assert_eq!(files(&folder), pairs("e/2=two other=1"));
-    assert_eq!(user.status(&folder, &["-r"]).await, ["- e/1"]);
+    let pulled = user.run(&["pull", at, "--keep"]).await;
+    assert!(
+        pulled.stderr.contains("warning: it looks as if 'main' moved 'd/1' to 'e/1'"),
+        "{}",
+        pulled.stderr
+    );
+    assert_eq!(files(&folder), pairs("e/1=one e/2=two other=1"));
+    assert_eq!(user.status(&folder, &["-r"]).await, [""; 0]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

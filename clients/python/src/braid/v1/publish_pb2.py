@@ -27,7 +27,7 @@ from braid.v1 import pull_pb2 as braid_dot_v1_dot_pull__pb2
 from braid.v1 import undo_pb2 as braid_dot_v1_dot_undo__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x16\x62raid/v1/publish.proto\x12\x08\x62raid.v1\x1a\x15\x62raid/v1/commit.proto\x1a\x13\x62raid/v1/pull.proto\x1a\x13\x62raid/v1/undo.proto\"Y\n\rExpectedState\x12\x16\n\x0ehead_commit_id\x18\x01 \x01(\t\x12\x18\n\x10source_commit_id\x18\x02 \x01(\t\x12\x16\n\x0e\x63hanges_digest\x18\x03 \x01(\t\"\xef\x02\n\nHeadChange\x12)\n\x06\x63ommit\x18\x01 \x01(\x0b\x32\x17.braid.v1.CommitRequestH\x00\x12\x34\n\x0c\x63ommit_paths\x18\x02 \x01(\x0b\x32\x1c.braid.v1.CommitPathsRequestH\x00\x12)\n\x06revert\x18\x03 \x01(\x0b\x32\x17.braid.v1.RevertRequestH\x00\x12\x32\n\x0b\x63herry_pick\x18\x04 \x01(\x0b\x32\x1b.braid.v1.CherryPickRequestH\x00\x12?\n\x12merge_pull_request\x18\x05 \x01(\x0b\x32!.braid.v1.MergePullRequestRequestH\x00\x12\'\n\x05merge\x18\x06 \x01(\x0b\x32\x16.braid.v1.MergeRequestH\x00\x12-\n\x08rollback\x18\x07 \x01(\x0b\x32\x19.braid.v1.RollbackRequestH\x00\x42\x08\n\x06\x63hange\"u\n\x0ePublishRequest\x12$\n\x06\x63hange\x18\x01 \x01(\x0b\x32\x14.braid.v1.HeadChange\x12)\n\x08\x65xpected\x18\x02 \x01(\x0b\x32\x17.braid.v1.ExpectedState\x12\x12\n\nrequest_id\x18\x03 \x01(\t\"~\n\x11PublishSetRequest\x12*\n\x07members\x18\x01 \x03(\x0b\x32\x19.braid.v1.CommitSetMember\x12)\n\x08\x65xpected\x18\x02 \x03(\x0b\x32\x17.braid.v1.ExpectedState\x12\x12\n\nrequest_id\x18\x03 \x01(\t\"a\n\x0ePreviewRequest\x12$\n\x06\x63hange\x18\x01 \x01(\x0b\x32\x14.braid.v1.HeadChange\x12)\n\x08\x65xpected\x18\x02 \x01(\x0b\x32\x17.braid.v1.ExpectedState\"^\n\x12\x43ompareRefsRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06source\x18\x02 \x01(\t\x12\x13\n\x0b\x64\x65stination\x18\x03 \x01(\t\x12\x0f\n\x07two_dot\x18\x04 \x01(\x08\"a\n\nComparison\x12\x18\n\x10source_commit_id\x18\x01 \x01(\t\x12\x1d\n\x15\x64\x65stination_commit_id\x18\x02 \x01(\t\x12\x1a\n\x12has_hidden_changes\x18\x03 \x01(\x08\"[\n\x17GetChangesDigestRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06\x62ranch\x18\x02 \x01(\t\x12\r\n\x05paths\x18\x03 \x03(\t\x12\r\n\x05limit\x18\x04 \x01(\r\".\n\rChangesDigest\x12\x0e\n\x06\x64igest\x18\x01 \x01(\t\x12\r\n\x05\x63ount\x18\x02 \x01(\x04\x32\xd9\x02\n\x0ePublishService\x12\x35\n\x07Publish\x12\x18.braid.v1.PublishRequest\x1a\x10.braid.v1.Commit\x12\x46\n\nPublishSet\x12\x1b.braid.v1.PublishSetRequest\x1a\x1b.braid.v1.CommitSetResponse\x12\x35\n\x07Preview\x12\x18.braid.v1.PreviewRequest\x1a\x10.braid.v1.Commit\x12\x41\n\x0b\x43ompareRefs\x12\x1c.braid.v1.CompareRefsRequest\x1a\x14.braid.v1.Comparison\x12N\n\x10GetChangesDigest\x12!.braid.v1.GetChangesDigestRequest\x1a\x17.braid.v1.ChangesDigestB,\n\x08\x62raid.v1B\x0cPublishProtoP\x01Z\x10\x62raid/v1;braidv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x16\x62raid/v1/publish.proto\x12\x08\x62raid.v1\x1a\x15\x62raid/v1/commit.proto\x1a\x13\x62raid/v1/pull.proto\x1a\x13\x62raid/v1/undo.proto\"Y\n\rExpectedState\x12\x16\n\x0ehead_commit_id\x18\x01 \x01(\t\x12\x18\n\x10source_commit_id\x18\x02 \x01(\t\x12\x16\n\x0e\x63hanges_digest\x18\x03 \x01(\t\"\x9c\x03\n\nHeadChange\x12)\n\x06\x63ommit\x18\x01 \x01(\x0b\x32\x17.braid.v1.CommitRequestH\x00\x12\x34\n\x0c\x63ommit_paths\x18\x02 \x01(\x0b\x32\x1c.braid.v1.CommitPathsRequestH\x00\x12)\n\x06revert\x18\x03 \x01(\x0b\x32\x17.braid.v1.RevertRequestH\x00\x12\x32\n\x0b\x63herry_pick\x18\x04 \x01(\x0b\x32\x1b.braid.v1.CherryPickRequestH\x00\x12?\n\x12merge_pull_request\x18\x05 \x01(\x0b\x32!.braid.v1.MergePullRequestRequestH\x00\x12\'\n\x05merge\x18\x06 \x01(\x0b\x32\x16.braid.v1.MergeRequestH\x00\x12-\n\x08rollback\x18\x07 \x01(\x0b\x32\x19.braid.v1.RollbackRequestH\x00\x12+\n\x07promote\x18\x08 \x01(\x0b\x32\x18.braid.v1.PromoteRequestH\x00\x42\x08\n\x06\x63hange\"\xfc\x01\n\x0ePromoteRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06source\x18\x02 \x01(\t\x12\x13\n\x0b\x64\x65stination\x18\x03 \x01(\t\x12\x0c\n\x04path\x18\x04 \x01(\t\x12\x0f\n\x07message\x18\x05 \x01(\t\x12\x38\n\x08metadata\x18\x06 \x03(\x0b\x32&.braid.v1.PromoteRequest.MetadataEntry\x12\x13\n\x0b\x61llow_empty\x18\x07 \x01(\x08\x12\x12\n\nrequest_id\x18\x08 \x01(\t\x1a/\n\rMetadataEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"u\n\x0ePublishRequest\x12$\n\x06\x63hange\x18\x01 \x01(\x0b\x32\x14.braid.v1.HeadChange\x12)\n\x08\x65xpected\x18\x02 \x01(\x0b\x32\x17.braid.v1.ExpectedState\x12\x12\n\nrequest_id\x18\x03 \x01(\t\"~\n\x11PublishSetRequest\x12*\n\x07members\x18\x01 \x03(\x0b\x32\x19.braid.v1.CommitSetMember\x12)\n\x08\x65xpected\x18\x02 \x03(\x0b\x32\x17.braid.v1.ExpectedState\x12\x12\n\nrequest_id\x18\x03 \x01(\t\"a\n\x0ePreviewRequest\x12$\n\x06\x63hange\x18\x01 \x01(\x0b\x32\x14.braid.v1.HeadChange\x12)\n\x08\x65xpected\x18\x02 \x01(\x0b\x32\x17.braid.v1.ExpectedState\"^\n\x12\x43ompareRefsRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06source\x18\x02 \x01(\t\x12\x13\n\x0b\x64\x65stination\x18\x03 \x01(\t\x12\x0f\n\x07two_dot\x18\x04 \x01(\x08\"a\n\nComparison\x12\x18\n\x10source_commit_id\x18\x01 \x01(\t\x12\x1d\n\x15\x64\x65stination_commit_id\x18\x02 \x01(\t\x12\x1a\n\x12has_hidden_changes\x18\x03 \x01(\x08\"[\n\x17GetChangesDigestRequest\x12\x12\n\nrepository\x18\x01 \x01(\t\x12\x0e\n\x06\x62ranch\x18\x02 \x01(\t\x12\r\n\x05paths\x18\x03 \x03(\t\x12\r\n\x05limit\x18\x04 \x01(\r\".\n\rChangesDigest\x12\x0e\n\x06\x64igest\x18\x01 \x01(\t\x12\r\n\x05\x63ount\x18\x02 \x01(\x04\x32\xd9\x02\n\x0ePublishService\x12\x35\n\x07Publish\x12\x18.braid.v1.PublishRequest\x1a\x10.braid.v1.Commit\x12\x46\n\nPublishSet\x12\x1b.braid.v1.PublishSetRequest\x1a\x1b.braid.v1.CommitSetResponse\x12\x35\n\x07Preview\x12\x18.braid.v1.PreviewRequest\x1a\x10.braid.v1.Commit\x12\x41\n\x0b\x43ompareRefs\x12\x1c.braid.v1.CompareRefsRequest\x1a\x14.braid.v1.Comparison\x12N\n\x10GetChangesDigest\x12!.braid.v1.GetChangesDigestRequest\x1a\x17.braid.v1.ChangesDigestB,\n\x08\x62raid.v1B\x0cPublishProtoP\x01Z\x10\x62raid/v1;braidv1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -35,24 +35,30 @@ _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'braid.v1.publish_pb2', _glo
 if not _descriptor._USE_C_DESCRIPTORS:
   _globals['DESCRIPTOR']._loaded_options = None
   _globals['DESCRIPTOR']._serialized_options = b'\n\010braid.v1B\014PublishProtoP\001Z\020braid/v1;braidv1'
+  _globals['_PROMOTEREQUEST_METADATAENTRY']._loaded_options = None
+  _globals['_PROMOTEREQUEST_METADATAENTRY']._serialized_options = b'8\001'
   _globals['_EXPECTEDSTATE']._serialized_start=101
   _globals['_EXPECTEDSTATE']._serialized_end=190
   _globals['_HEADCHANGE']._serialized_start=193
-  _globals['_HEADCHANGE']._serialized_end=560
-  _globals['_PUBLISHREQUEST']._serialized_start=562
-  _globals['_PUBLISHREQUEST']._serialized_end=679
-  _globals['_PUBLISHSETREQUEST']._serialized_start=681
-  _globals['_PUBLISHSETREQUEST']._serialized_end=807
-  _globals['_PREVIEWREQUEST']._serialized_start=809
-  _globals['_PREVIEWREQUEST']._serialized_end=906
-  _globals['_COMPAREREFSREQUEST']._serialized_start=908
-  _globals['_COMPAREREFSREQUEST']._serialized_end=1002
-  _globals['_COMPARISON']._serialized_start=1004
-  _globals['_COMPARISON']._serialized_end=1101
-  _globals['_GETCHANGESDIGESTREQUEST']._serialized_start=1103
-  _globals['_GETCHANGESDIGESTREQUEST']._serialized_end=1194
-  _globals['_CHANGESDIGEST']._serialized_start=1196
-  _globals['_CHANGESDIGEST']._serialized_end=1242
-  _globals['_PUBLISHSERVICE']._serialized_start=1245
-  _globals['_PUBLISHSERVICE']._serialized_end=1590
+  _globals['_HEADCHANGE']._serialized_end=605
+  _globals['_PROMOTEREQUEST']._serialized_start=608
+  _globals['_PROMOTEREQUEST']._serialized_end=860
+  _globals['_PROMOTEREQUEST_METADATAENTRY']._serialized_start=813
+  _globals['_PROMOTEREQUEST_METADATAENTRY']._serialized_end=860
+  _globals['_PUBLISHREQUEST']._serialized_start=862
+  _globals['_PUBLISHREQUEST']._serialized_end=979
+  _globals['_PUBLISHSETREQUEST']._serialized_start=981
+  _globals['_PUBLISHSETREQUEST']._serialized_end=1107
+  _globals['_PREVIEWREQUEST']._serialized_start=1109
+  _globals['_PREVIEWREQUEST']._serialized_end=1206
+  _globals['_COMPAREREFSREQUEST']._serialized_start=1208
+  _globals['_COMPAREREFSREQUEST']._serialized_end=1302
+  _globals['_COMPARISON']._serialized_start=1304
+  _globals['_COMPARISON']._serialized_end=1401
+  _globals['_GETCHANGESDIGESTREQUEST']._serialized_start=1403
+  _globals['_GETCHANGESDIGESTREQUEST']._serialized_end=1494
+  _globals['_CHANGESDIGEST']._serialized_start=1496
+  _globals['_CHANGESDIGEST']._serialized_end=1542
+  _globals['_PUBLISHSERVICE']._serialized_start=1545
+  _globals['_PUBLISHSERVICE']._serialized_end=1890
 # @@protoc_insertion_point(module_scope)

@@ -19,7 +19,7 @@ class ExpectedState(_message.Message):
     def __init__(self, head_commit_id: _Optional[str] = ..., source_commit_id: _Optional[str] = ..., changes_digest: _Optional[str] = ...) -> None: ...
 
 class HeadChange(_message.Message):
-    __slots__ = ("commit", "commit_paths", "revert", "cherry_pick", "merge_pull_request", "merge", "rollback")
+    __slots__ = ("commit", "commit_paths", "revert", "cherry_pick", "merge_pull_request", "merge", "rollback", "promote")
     COMMIT_FIELD_NUMBER: _ClassVar[int]
     COMMIT_PATHS_FIELD_NUMBER: _ClassVar[int]
     REVERT_FIELD_NUMBER: _ClassVar[int]
@@ -27,6 +27,7 @@ class HeadChange(_message.Message):
     MERGE_PULL_REQUEST_FIELD_NUMBER: _ClassVar[int]
     MERGE_FIELD_NUMBER: _ClassVar[int]
     ROLLBACK_FIELD_NUMBER: _ClassVar[int]
+    PROMOTE_FIELD_NUMBER: _ClassVar[int]
     commit: _commit_pb2.CommitRequest
     commit_paths: _commit_pb2.CommitPathsRequest
     revert: _commit_pb2.RevertRequest
@@ -34,7 +35,35 @@ class HeadChange(_message.Message):
     merge_pull_request: _pull_pb2.MergePullRequestRequest
     merge: _commit_pb2.MergeRequest
     rollback: _undo_pb2.RollbackRequest
-    def __init__(self, commit: _Optional[_Union[_commit_pb2.CommitRequest, _Mapping]] = ..., commit_paths: _Optional[_Union[_commit_pb2.CommitPathsRequest, _Mapping]] = ..., revert: _Optional[_Union[_commit_pb2.RevertRequest, _Mapping]] = ..., cherry_pick: _Optional[_Union[_commit_pb2.CherryPickRequest, _Mapping]] = ..., merge_pull_request: _Optional[_Union[_pull_pb2.MergePullRequestRequest, _Mapping]] = ..., merge: _Optional[_Union[_commit_pb2.MergeRequest, _Mapping]] = ..., rollback: _Optional[_Union[_undo_pb2.RollbackRequest, _Mapping]] = ...) -> None: ...
+    promote: PromoteRequest
+    def __init__(self, commit: _Optional[_Union[_commit_pb2.CommitRequest, _Mapping]] = ..., commit_paths: _Optional[_Union[_commit_pb2.CommitPathsRequest, _Mapping]] = ..., revert: _Optional[_Union[_commit_pb2.RevertRequest, _Mapping]] = ..., cherry_pick: _Optional[_Union[_commit_pb2.CherryPickRequest, _Mapping]] = ..., merge_pull_request: _Optional[_Union[_pull_pb2.MergePullRequestRequest, _Mapping]] = ..., merge: _Optional[_Union[_commit_pb2.MergeRequest, _Mapping]] = ..., rollback: _Optional[_Union[_undo_pb2.RollbackRequest, _Mapping]] = ..., promote: _Optional[_Union[PromoteRequest, _Mapping]] = ...) -> None: ...
+
+class PromoteRequest(_message.Message):
+    __slots__ = ("repository", "source", "destination", "path", "message", "metadata", "allow_empty", "request_id")
+    class MetadataEntry(_message.Message):
+        __slots__ = ("key", "value")
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: str
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    REPOSITORY_FIELD_NUMBER: _ClassVar[int]
+    SOURCE_FIELD_NUMBER: _ClassVar[int]
+    DESTINATION_FIELD_NUMBER: _ClassVar[int]
+    PATH_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_FIELD_NUMBER: _ClassVar[int]
+    METADATA_FIELD_NUMBER: _ClassVar[int]
+    ALLOW_EMPTY_FIELD_NUMBER: _ClassVar[int]
+    REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    repository: str
+    source: str
+    destination: str
+    path: str
+    message: str
+    metadata: _containers.ScalarMap[str, str]
+    allow_empty: bool
+    request_id: str
+    def __init__(self, repository: _Optional[str] = ..., source: _Optional[str] = ..., destination: _Optional[str] = ..., path: _Optional[str] = ..., message: _Optional[str] = ..., metadata: _Optional[_Mapping[str, str]] = ..., allow_empty: bool = ..., request_id: _Optional[str] = ...) -> None: ...
 
 class PublishRequest(_message.Message):
     __slots__ = ("change", "expected", "request_id")

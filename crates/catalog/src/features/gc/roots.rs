@@ -1,11 +1,12 @@
 //! The roots of a collection: everything that a repository refers to in one snapshot.
 
+use std::cmp::Reverse;
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use braid_gc::{Address, Graph, Node, TreeState, add_bases_of_squashes, raise_times};
 use braid_kv::Snapshot;
-use braid_packs::{Link, LinkKind};
+use braid_packs::Link;
 use braid_tree::FileId;
 use braid_types::{BranchName, Commit, CommitId, MetarangeId, RepositoryId, Result};
 
@@ -14,6 +15,7 @@ use super::retention;
 use crate::context::Context;
 use crate::features::exchange::import;
 use crate::features::exchange::import::record::{ImportRecord, ImportState};
+use crate::graph::undone_commits;
 use crate::guards::gc::is_gone;
 use crate::record::check::{CheckKey, PreparedCommit};
 use crate::record::gc::{self, Expiry, GcKey};
@@ -27,6 +29,7 @@ use crate::view::{Reads, scan_all};
 pub(super) struct Roots {
     pub(super) snapshot: Arc<dyn Snapshot>,
     pub(super) graph: Graph,
+    /// Each commit before its parents.
     links: Vec<(CommitId, Link)>,
     pub(super) expired: HashMap<CommitId, Expiry>,
     /// Commits that are stored as expired only because their trees were missing, and whose trees are back.
@@ -103,8 +106,9 @@ impl Roots {
             Ok(((id, Node { parents, generation, time, tree: metarange }), link))
         });
         let commits = commits.await?;
-        let links = commits.iter().filter_map(|((id, _), link)| Some((*id, (*link)?))).collect();
+        let mut links: Vec<_> = commits.iter().filter_map(|((id, _), link)| Some((*id, (*link)?))).collect();
         let mut graph: Graph = commits.into_iter().map(|(node, _)| node).collect();
+        links.sort_by_key(|(id, _)| Reverse(graph[id].generation));
         raise_times(&mut graph, context.now().seconds);
         let mut expired = load_expired(&snapshot, &id).await?;
         let (branches, imports) =
@@ -170,17 +174,14 @@ impl Roots {
         Ok(retained)
     }
 
-    /// A squash counts as a merge on the branches that have not reverted it, so the bases of both cases are kept.
+    /// A squash counts as a merge on the branches that have not undone it, so the bases of both cases are kept.
     fn add_bases_of_links(&self, retained: &mut HashSet<CommitId>) {
-        let of_kind = |kind: LinkKind| self.links.iter().filter(move |(_, link)| link.kind == kind);
         let mut squashes: HashMap<_, _> =
-            of_kind(LinkKind::Squash).map(|(id, link)| (*id, link.target)).collect();
+            self.links.iter().filter_map(|(id, link)| Some((*id, link.merged()?))).collect();
         add_bases_of_squashes(&self.graph, &squashes, retained);
-        let count = squashes.len();
-        for (_, revert) in of_kind(LinkKind::Revert) {
-            squashes.remove(&revert.target);
-        }
-        if squashes.len() < count {
+        let node = |id: &CommitId| self.graph.get(id).map(|node| (node.generation, &node.parents[..]));
+        let undone = undone_commits(&self.links, node);
+        if squashes.extract_if(|id, _| undone.contains(id)).count() > 0 {
             add_bases_of_squashes(&self.graph, &squashes, retained);
         }
     }

@@ -11,7 +11,7 @@ use braid_packs::{Link, LinkKind, Rank};
 use braid_types::{Code, CommitId, Result};
 
 use super::Search;
-use crate::graph::rank;
+use crate::graph::{rank, undone_commits};
 use crate::model::commit_text::LINKS_KEY;
 
 /// The marks of commits that only the destination reaches, and only the source.
@@ -20,28 +20,42 @@ const BOTH: usize = 3;
 /// Added to the mark of an ancestor of a base.
 const COVERED: usize = 4;
 
+/// Where a walk begins.
+#[derive(Default)]
+pub(super) struct Start {
+    /// The tips of the destination and of the source.
+    pub(super) tips: [Vec<CommitId>; 2],
+    /// Commits that a base is known to have through a squash.
+    pub(super) covered: Vec<CommitId>,
+    /// The sides' own commits are visited down to this generation, even below the last base.
+    pub(super) floor: Option<u32>,
+}
+
 /// The result of a walk.
 #[derive(Default)]
 pub(super) struct Painted {
     /// The oldest first.
     pub(super) bases: Vec<CommitId>,
+    /// What only the destination has, and what only the source has.
     pub(super) sides: [Side; 2],
+    pub(super) common: Side,
     /// The sources of squashes that the repository does not have.
     pub(super) missing: HashSet<CommitId>,
 }
 
-/// What only one side has, as far as the walk went. Each commit comes before its parents.
+/// Commits with the same mark, as far as the walk went.
 #[derive(Default)]
 pub(super) struct Side {
-    pub(super) commits: Vec<CommitId>,
-    /// Those with one parent, and their times in seconds.
-    pub(super) edits: BTreeMap<CommitId, i64>,
+    pub(super) commits: BTreeMap<CommitId, Node>,
+    /// The links that still count. Each commit comes before its parents.
     pub(super) links: Vec<(CommitId, Link)>,
+    /// The generation of the newest commit that has merged a base into the side, or 0.
+    pub(super) last_merge: u32,
 }
 
 /// What a walk needs of a commit.
 pub(super) struct Node {
-    rank: Rank,
+    pub(super) rank: Rank,
     pub(super) parents: Vec<CommitId>,
     pub(super) link: Option<Link>,
     /// Whether there may be links further down.
@@ -57,23 +71,43 @@ struct Frontier {
     counts: [usize; 2 * COVERED],
     /// Whether all commits that only the destination has must be visited, and all that only the source has.
     is_exhaustive: [bool; 2],
-}
-
-impl Painted {
-    /// Returns whether one side has all of the other's history by parents, so that no link can add anything.
-    pub(super) fn has_side_within_other(&self, tips: &[Vec<CommitId>; 2]) -> bool {
-        tips.contains(&self.bases)
-    }
+    floor: Option<u32>,
 }
 
 impl Side {
-    pub(super) fn has_links(&self) -> bool {
-        self.links.iter().any(|(_, link)| link.kind != LinkKind::Revert)
+    /// Returns the commits with a link of this kind, and their targets.
+    pub(super) fn linked(&self, kind: LinkKind) -> impl Iterator<Item = (CommitId, CommitId)> {
+        self.links.iter().filter(move |(_, link)| link.kind == kind).map(|(id, link)| (*id, link.target))
+    }
+
+    /// Returns the commits with one parent, and their times in seconds.
+    pub(super) fn edits(&self) -> impl Iterator<Item = (CommitId, i64)> {
+        self.commits.iter().filter(|(_, node)| node.parents.len() == 1).map(|(id, node)| (*id, node.rank.1))
+    }
+
+    fn finish(&mut self, bases: &HashSet<CommitId>) {
+        let node = |id: &CommitId| self.commits.get(id).map(|node| (node.rank.0, &node.parents[..]));
+        let undone = undone_commits(&self.links, node);
+        self.links.retain(|(id, _)| !undone.contains(id));
+        let merges = self.commits.iter().filter(|(id, node)| {
+            node.merged().is_some_and(|source| {
+                bases.contains(&source) && (node.link.is_none() || !undone.contains(id))
+            })
+        });
+        self.last_merge = merges.map(|(_, node)| node.rank.0).max().unwrap_or(0);
+    }
+}
+
+impl Node {
+    /// Returns the source of a merge or a squash.
+    pub(super) fn merged(&self) -> Option<CommitId> {
+        let squashed = self.link.filter(|link| link.kind == LinkKind::Squash).map(|link| link.target);
+        self.parents.get(1).copied().or(squashed)
     }
 }
 
 impl Search<'_> {
-    async fn node(self, id: CommitId) -> Result<Node> {
+    pub(super) async fn node(self, id: CommitId) -> Result<Node> {
         if let Some(graph) = self.packed
             && let Some(position) = graph.position(&id)
         {
@@ -134,15 +168,17 @@ impl Frontier {
 
     fn is_finished(&self) -> bool {
         let is_open = ONLY.map(|mark| self.counts[mark] > 0);
-        let is_needed = |side: usize| is_open[side] && (is_open[1 - side] || self.is_exhaustive[side]);
+        let is_high = self.order.peek().zip(self.floor).is_some_and(|(next, floor)| next.0 >= floor);
+        let is_needed =
+            |side: usize| is_open[side] && (is_open[1 - side] || self.is_exhaustive[side] || is_high);
         self.counts[BOTH] == 0 && !is_needed(0) && !is_needed(1)
     }
 }
 
 /// Walks down from the tips of the destination and of the source. Returns `None` if that takes too many steps.
-pub(super) async fn paint(search: Search<'_>, tips: &[Vec<CommitId>; 2]) -> Result<Option<Painted>> {
-    let mut frontier = Frontier::default();
-    for (tips, mark) in tips.iter().zip(ONLY) {
+pub(super) async fn paint(search: Search<'_>, start: &Start) -> Result<Option<Painted>> {
+    let mut frontier = Frontier { floor: start.floor, ..Frontier::default() };
+    for (tips, mark) in start.tips.iter().zip(ONLY).chain([(&start.covered, BOTH | COVERED)]) {
         for tip in tips {
             frontier.add(search, *tip, mark).await?;
         }
@@ -151,7 +187,7 @@ pub(super) async fn paint(search: Search<'_>, tips: &[Vec<CommitId>; 2]) -> Resu
     let mut bases = Vec::new();
     let mut steps = 0..search.most_steps;
     while !frontier.is_finished()
-        && let Some((id, mut node, mut mark)) = frontier.take()
+        && let Some((id, node, mut mark)) = frontier.take()
     {
         if steps.next().is_none() {
             return Ok(None);
@@ -161,22 +197,25 @@ pub(super) async fn paint(search: Search<'_>, tips: &[Vec<CommitId>; 2]) -> Resu
             bases.push((seconds, generation, id));
             mark |= COVERED;
         }
-        if let Some(side) = ONLY.iter().position(|only| *only == mark) {
-            painted.sides[side].commits.push(id);
-            painted.sides[side].edits.extend((node.parents.len() == 1).then_some((id, seconds)));
-            painted.sides[side].links.extend(node.link.map(|link| (id, link)));
+        let side = ONLY.iter().position(|only| *only == mark);
+        if let Some(side) = side {
             frontier.is_exhaustive[side] |= node.leads_to_links;
             frontier.is_exhaustive[1 - side] |= node.link.is_some();
         }
         // The parents of the last base are not read.
-        node.parents.retain(|parent| !frontier.mark(parent, mark));
+        let unread: Vec<_> = node.parents.iter().filter(|parent| !frontier.mark(parent, mark)).collect();
         if mark & COVERED == 0 || !frontier.is_finished() {
-            for parent in node.parents {
-                frontier.add(search, parent, mark).await?;
+            for parent in unread {
+                frontier.add(search, *parent, mark).await?;
             }
         }
+        let side = side.map_or(&mut painted.common, |side| &mut painted.sides[side]);
+        side.links.extend(node.link.map(|link| (id, link)));
+        side.commits.insert(id, node);
     }
     bases.sort_unstable();
     painted.bases = bases.into_iter().map(|(_, _, id)| id).collect();
+    let bases = painted.bases.iter().copied().collect();
+    painted.sides.iter_mut().chain([&mut painted.common]).for_each(|side| side.finish(&bases));
     Ok(Some(painted))
 }

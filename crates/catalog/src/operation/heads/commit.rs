@@ -93,35 +93,18 @@ impl CommitRequest {
             try_join!(plan.fold_own_layers(step, name), Box::pin(load_stagers(&snapshot, &layers)))?;
         let head = context.load_commit(&plan.draft, repository, &branch.head).await?;
         let mut selection = Selection::of(named);
-        let mut asked = folded.tree;
+        let (ranges, mut asked) = (plan.ranges(repository).await?, folded.tree);
+        let take = async |onto, from, paths: &PathSet| {
+            context.take_paths(repository, &ranges, onto, from, paths, Addresses::Taken).await
+        };
         if !named.is_empty() {
             refuse_unwritable_paths(step, name, named)?;
-            let ranges = plan.ranges(repository).await?;
-            refuse_unknown_paths(name, named, &ranges, [asked, branch.base], &step.visible(name)).await?;
-            asked = plan
-                .context
-                .take_paths(
-                    repository,
-                    &plan.ranges(repository).await?,
-                    branch.base,
-                    asked,
-                    &selection.paths,
-                    Addresses::Taken,
-                )
+            refuse_unknown_paths(name, named, &ranges, [asked, branch.base], &step.landing(name).visible())
                 .await?;
+            asked = take(branch.base, asked, &selection.paths).await?;
         }
         selection.unwritable = plan.unwritable_paths(step, name, [branch.base, asked]).await?;
-        let tree = plan
-            .context
-            .take_paths(
-                repository,
-                &plan.ranges(repository).await?,
-                asked,
-                branch.base,
-                &selection.left(),
-                Addresses::Taken,
-            )
-            .await?;
+        let tree = take(asked, branch.base, &selection.left()).await?;
         let is_whole = tree == folded.tree;
         if !self.allow_empty && !is_whole && !plan.differs(repository, branch.base, tree).await? {
             return Err(selection.nothing_to_commit(name, false));

@@ -14,7 +14,7 @@ use crate::model::choices::Choices;
 use crate::operation::history::merge_base::MergeBase;
 use crate::operation::merge::Merger;
 use crate::operation::merge::conflicts::MergeConflicts;
-use crate::operation::merge::sides::{Direction, Rules, Sides};
+use crate::operation::merge::sides::{Direction, Rules};
 use crate::transaction::load::{load_branch, load_repository};
 use crate::transaction::resolve::resolve;
 
@@ -83,12 +83,7 @@ impl Context {
         if let Some(metadata) = metadata {
             merger = merger.with_metadata(metadata);
         }
-        let base =
-            merger.base(self.shared_fork(&snapshot, &repository, commits[0], commits[1]).await?).await?;
-        let destination = self.live_tree(&snapshot, &repository, &commits[0]).await?;
-        let source = self.live_tree(&snapshot, &repository, &commits[1]).await?;
-        let commits = [base.commit, Some(commits[0]), Some(commits[1])];
-        let sides = Sides { base: base.tree, destination, source, commits, pick: None };
+        let (sides, base) = merger.sides_of([commits[0], commits[1]], None).await?;
         merger.conflicts(sides, &base, rules).await
     }
 

@@ -31,6 +31,11 @@ pub(crate) trait HeadUpdate: fmt::Debug + Send + Sync {
     /// Returns the kind of change.
     fn kind(&self) -> ChangeKind;
 
+    /// Returns whether it takes only a part of the commit that it merges.
+    fn is_promotion(&self) -> bool {
+        false
+    }
+
     /// Returns the pull request that it merges.
     fn pull(&self) -> Option<PullId> {
         None

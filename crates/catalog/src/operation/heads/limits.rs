@@ -1,6 +1,5 @@
 //! Holding a step to the state that its caller expects, and to the paths that it may change and see.
 
-use braid_policy::PathFilter;
 use braid_tree::{Diff, TreeId};
 use braid_types::{BranchName, Code, Error, Reason, Result};
 
@@ -9,6 +8,7 @@ use super::plan::{Plan, StepContext};
 use crate::guards::refs::{RefGuard, is_safe_source};
 use crate::model::expected::{ChangeDigest, Expected, check_unmoved};
 use crate::model::restriction::ChangeCheck;
+use crate::operation::merge::sides::Landing;
 use crate::record;
 use crate::transaction::resolve::resolve;
 
@@ -61,7 +61,7 @@ impl Plan<'_> {
         [before, after]: [TreeId; 2],
         expected: &str,
     ) -> Result<()> {
-        let (mut visible, mut digest) = (step.visible(name).scan(), ChangeDigest::default());
+        let (mut visible, mut digest) = (step.landing(name).visible().scan(), ChangeDigest::default());
         let mut diff = Diff::new(self.ranges(step.repository).await?, self.context.pool(), before, after);
         while let Some(difference) = Box::pin(diff.next()).await? {
             if visible.test(&difference.key).is_member {
@@ -96,9 +96,8 @@ impl Plan<'_> {
     }
 }
 
-impl StepContext<'_> {
-    /// Returns the paths of a branch that errors may name.
-    pub(crate) fn visible(&self, branch: &BranchName) -> PathFilter {
-        self.guard.map_or(PathFilter::ALL, |guard| guard.limits(&self.repository.name, branch).visible)
+impl<'a> StepContext<'a> {
+    pub(crate) fn landing(self, branch: &'a BranchName) -> Landing<'a> {
+        Landing { repository: &self.repository.name, branch, guard: self.guard }
     }
 }

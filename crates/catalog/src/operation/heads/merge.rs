@@ -20,7 +20,8 @@ use crate::model::table::{asks_to_combine, check_table_options};
 use crate::model::writers::note_writers;
 use crate::operation::history::merge_base::{BaseBuilder, MergeBase, no_base};
 use crate::operation::merge::Merger;
-use crate::operation::merge::sides::{Landing, Rules, Sides};
+use crate::operation::merge::sides::{Rules, Sides};
+use crate::operation::merge::warnings::Warnings;
 use crate::ports::checker::ChangeKind;
 use crate::record::RepositoryRecord;
 use crate::transaction::load::load_writable;
@@ -106,7 +107,12 @@ impl HeadUpdate for MergeRequest {
         // After a squash, a merge still has something to add: the source as a parent.
         let merged_before = if self.squash { &fork.bases } else { &fork.common_ancestors };
         if *merged_before == [source] && !self.allow_empty {
-            return Err(nothing_to_merge(self));
+            let mut clauses = Warnings::new(plan.context, &step.repository.name, &self.destination);
+            clauses
+                .texts
+                .push(format!("branch '{}' already has all changes of '{}'", self.destination, self.source));
+            fork.undone.into_iter().for_each(|undone| clauses.of_undone(undone));
+            return Err(Error::new(Code::NothingToMerge, self.source.text(), clauses.texts.join("; but ")));
         }
         if fork.bases.is_empty() {
             return Err(no_base(branch.head, source));
@@ -120,15 +126,10 @@ impl HeadUpdate for MergeRequest {
         let (head, merged) = (commits.commit(&branch.head).await?, commits.commit(&source).await?);
         let merger = plan.merger(step.repository).await?.with_metadata(&self.text.metadata);
         let base = merger.base(fork).await?;
-        let sides = Sides {
-            base: base.tree,
-            destination: branch.base,
-            source: repaired.unwrap_or(merged.metarange),
-            commits: [base.commit, Some(branch.head), Some(source)],
-            pick: None,
-        };
+        let sides =
+            Sides::over(&base, [branch.head, source], [branch.base, repaired.unwrap_or(merged.metarange)]);
         let mut text = self.commit_text();
-        let landing = Landing { branch: &self.destination, guard: step.guard };
+        let landing = step.landing(&self.destination);
         let tree = merger.merge(sides, &base, self.rules()?, landing, &mut text).await?;
         plan.await_uploads_of(&merger).await;
         let mut parents = vec![(branch.head, head.generation)];
@@ -193,8 +194,7 @@ impl Plan<'_> {
         text: &mut CommitText,
     ) -> Result<TreeId> {
         let merger = self.merger(step.repository).await?;
-        let landing = Landing { branch, guard: step.guard };
-        let tree = merger.merge(sides, &MergeBase::default(), rules, landing, text).await?;
+        let tree = merger.merge(sides, &MergeBase::default(), rules, step.landing(branch), text).await?;
         self.await_uploads_of(&merger).await;
         Ok(tree)
     }
@@ -225,11 +225,6 @@ impl MergeRequest {
         text.metadata.insert(STRATEGY_KEY.to_owned(), strategy_name(self.strategy).to_owned());
         text
     }
-}
-
-fn nothing_to_merge(merge: &MergeRequest) -> Error {
-    let message = format!("branch '{}' already has all changes of '{}'", merge.destination, merge.source);
-    Error::new(Code::NothingToMerge, merge.source.text(), message)
 }
 
 /// Returns the strategy's name in commit metadata.

@@ -21,6 +21,7 @@ use crate::model::table::{asks_to_combine, check_table_options};
 use crate::model::writers::note_writers;
 use crate::operation::merge::sides::{Direction, Rules, Sides};
 use crate::ports::checker::ChangeKind;
+use crate::ports::table_merge::Trees;
 use crate::record::RepositoryRecord;
 use crate::transaction::resolve::resolve;
 use crate::view::Reads;
@@ -131,7 +132,8 @@ impl HeadUpdate for Pick {
             return Err(Error::new(Code::NothingToCommit, pick.commit.text(), message));
         }
         let mut made = text.commit(plan.context.now(), &[(branch.head, head.generation)], tree);
-        if direction == Direction::Revert && Link::of(&commit).is_some() {
+        let undoes_links = Link::of(&commit).is_some() || commit.parents.len() > 1 && pick.parent_number == 1;
+        if direction == Direction::Revert && undoes_links {
             Link { kind: LinkKind::Revert, target: picked }.add_to(&mut made);
         }
         if direction == Direction::CherryPick {
@@ -178,7 +180,7 @@ pub(crate) async fn sides(
         Direction::Revert => (commit.metarange, parent, [Some(picked), Some(head), parent_id]),
         Direction::CherryPick => (parent, commit.metarange, [parent_id, Some(head), Some(picked)]),
     };
-    Ok(Sides { base, destination, source, commits, pick: Some(direction) })
+    Ok(Sides { trees: Trees { base, destination, source }, commits, pick: Some(direction) })
 }
 
 /// Returns a commit's parent with this number.

@@ -373,6 +373,7 @@ impl BranchUpdate {
     }
 
     /// Returns whether the repository's row has the checks, protection and state that the update was planned under.
+    /// A missing row counts as unchanged, because a new plan would not help. The fences decide whether the repository still exists.
     fn has_rules_of(&self, row: Option<&Bytes>) -> Result<bool> {
         let current =
             row.map(|row| RepositoryRecord::decode(self.repository.name.clone(), row)).transpose()?;

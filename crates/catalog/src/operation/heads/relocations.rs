@@ -19,6 +19,7 @@ use crate::operation::layers::fold::FoldedLayers;
 use crate::operation::merge::disputes::erased_data::ErasedRecords;
 use crate::operation::merge::scan::changed_ranges::ChangedRanges;
 use crate::operation::merge::sides::Sides;
+use crate::ports::table_merge::Trees;
 use crate::record::{self, BranchRecord, RepositoryRecord};
 use crate::transaction::attempt::finish;
 use crate::transaction::branch_state::take_folded;
@@ -104,12 +105,13 @@ impl Plan<'_> {
         let pool = &self.context.merge_pool;
         let memory = self.context.merge_memory();
         // The diff would fetch these step by step, and the merge its other ranges after that.
-        let changed =
-            ChangedRanges::new(&*ranges, [sides.base, sides.destination, sides.source], &memory).await?;
+        let changed = ChangedRanges::new(&*ranges, sides.trees, &memory).await?;
         let _fetches = changed.fetch_ahead(&*ranges, |span| changed.is_replaced(span));
-        let mut relocations = Diff::of_relocations(Arc::clone(&ranges), pool, sides.source, sides.base);
+        let mut relocations =
+            Diff::of_relocations(Arc::clone(&ranges), pool, sides.trees.source, sides.trees.base);
         let Some(first) = relocations.next().await? else { return Ok(sides) };
-        if Diff::new(Arc::clone(&ranges), pool, sides.source, sides.base).next().await?.is_none() {
+        if Diff::new(Arc::clone(&ranges), pool, sides.trees.source, sides.trees.base).next().await?.is_none()
+        {
             return Ok(sides);
         }
         let rest = stream::try_unfold(relocations, async |mut diff| {
@@ -124,8 +126,8 @@ impl Plan<'_> {
         };
         let (format, puts) =
             (self.context.tree_format(repository)?, stream::iter([Ok(first)]).chain(rest).map(put));
-        let source = braid_tree::fold(&ranges, pool, &format, sides.source, puts.boxed()).await?.tree;
-        Ok(Sides { source, ..sides })
+        let source = braid_tree::fold(&ranges, pool, &format, sides.trees.source, puts.boxed()).await?.tree;
+        Ok(Sides { trees: Trees { source, ..sides.trees }, ..sides })
     }
 }
 

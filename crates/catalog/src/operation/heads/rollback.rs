@@ -6,6 +6,7 @@
 use std::sync::OnceLock;
 
 use braid_boxed::boxed;
+use braid_packs::{Link, LinkKind};
 use braid_tree::{Strategy, TreeId};
 use braid_types::{BranchName, Code, CommitId, Error, IdentityHasher, RefExpression, RepositoryName, Result};
 
@@ -18,11 +19,9 @@ use crate::model::commit_text::CommitText;
 use crate::operation::merge::sides::Direction;
 use crate::operation::merge::sides::{Rules, Sides};
 use crate::ports::checker::ChangeKind;
+use crate::ports::table_merge::Trees;
 use crate::record::BranchRecord;
 use crate::transaction::resolve::resolve;
-
-/// Metadata key for the commit that a rollback has returned to.
-const TARGET_KEY: &str = ".braid.rollback.target";
 
 /// A request to give a branch the content of another ref.
 #[derive(Debug, Clone)]
@@ -69,10 +68,9 @@ impl Rollback {
         target: CommitId,
         text: &mut CommitText,
     ) -> Result<TreeId> {
+        let source = plan.context.live_tree(&plan.draft, step.repository, &target).await?;
         let sides = Sides {
-            base: branch.base,
-            destination: branch.base,
-            source: plan.context.live_tree(&plan.draft, step.repository, &target).await?,
+            trees: Trees { base: branch.base, destination: branch.base, source },
             commits: [branch.head, branch.head, target].map(Some),
             pick: Some(Direction::Revert),
         };
@@ -105,13 +103,14 @@ impl HeadUpdate for Rollback {
         let request = &self.request;
         let target = self.target(plan, step).await?;
         let branch = plan.clean_branch(step.repository, &request.branch).await?;
-        let mut text = request.commit_text(target);
+        let mut text = request.commit_text();
         let tree = self.tree(plan, step, &branch, target, &mut text).await?;
         if !plan.differs(step.repository, branch.base, tree).await? {
             return Err(nothing_to_roll_back(request));
         }
         let head = plan.commits_of(step.repository).commit(&branch.head).await?;
-        let made = text.commit(plan.context.now(), &[(branch.head, head.generation)], tree);
+        let mut made = text.commit(plan.context.now(), &[(branch.head, head.generation)], tree);
+        Link { kind: LinkKind::Rollback, target }.add_to(&mut made);
         plan.advance(step, &request.branch, made, ReaderView::Changed).await
     }
 
@@ -129,13 +128,11 @@ impl HeadUpdate for Rollback {
 }
 
 impl RollbackRequest {
-    /// Returns the text of the new commit, which names the target.
-    fn commit_text(&self, target: CommitId) -> CommitText {
+    fn commit_text(&self) -> CommitText {
         let mut text = self.text.clone();
         if text.message.is_empty() {
             text.message = format!("Roll back '{}' to '{}'", self.branch, self.target);
         }
-        text.metadata.insert(TARGET_KEY.to_owned(), target.to_hex());
         text
     }
 }

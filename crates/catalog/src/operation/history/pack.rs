@@ -196,7 +196,7 @@ impl Packer {
         let (snapshot, store) = (context.snapshot().await?, context.files(repository, Folder::Packs)?);
         let mut packs = context.packs.open(store.clone(), manifest.clone()).await?;
         packs.check().await?;
-        // Releases up to 0.4 pack commits without their links.
+        // Releases up to 0.4 pack commits without their links, and 0.5 without those of rollbacks.
         let mut lacking = HashMap::new();
         let unpacked = unpacked_commits(&snapshot, repository, Some(packs.graph()), |position, id, row| {
             if packs.graph().link(position).is_none() {

@@ -73,7 +73,8 @@ impl Context {
             new.stagers = load_stagers(&txn, &taken).await?;
         }
         record.sealed.splice(at..at, new);
-        if has_rows_below_delta(&record) {
+        // A join and a compaction at the same time could break the order of the layers.
+        if record.has_rows_below_delta() {
             return Ok(false);
         }
         let key = record::branch::key(&repository.id, name);
@@ -122,10 +123,4 @@ async fn keep_rows(txn: &mut dyn Transaction, new: Option<&SealedLayer>) -> Resu
     let is_pending = txn.get(&key).await?.is_some();
     txn.delete(key);
     Ok(is_pending)
-}
-
-/// Readers look into all staged layers before any delta. A join and a compaction at the same time could break that order.
-fn has_rows_below_delta(branch: &BranchRecord) -> bool {
-    let mut above_rows = branch.sealed.iter().skip_while(|sealed| sealed.layer.token().is_none());
-    above_rows.any(|sealed| sealed.layer.is_delta())
 }

@@ -40,6 +40,7 @@ impl Context {
                     Attempt::LostRace(lost) => attempts.again(self, lost).await?,
                 }
             } else if newest.is_some() {
+                // `seen` may be older than a write that was acknowledged before this call, which a commit must include.
                 return Ok(None);
             }
             newest = Some(self.snapshot().await?);
@@ -54,6 +55,7 @@ impl Context {
     ) -> Result<Attempt<Timestamp>> {
         // Lock the branch record first, so that concurrent seals and head updates wait here.
         let (record, held) = hold_branch(self, &mut *txn, repository, branch).await?;
+        assert!(!held.was_sealed(), "the open layer of a locked branch is sealed already");
         let record = self.with_sealed_layer(record, held.lanes_used());
         held.seal(&mut *txn);
         txn.put(record::branch::key(&repository.id, branch), record.encode());

@@ -8,12 +8,42 @@ use super::Merger;
 use super::sides::{Rules, Sides};
 use crate::graph::Fork;
 use crate::model::choices::Choices;
-use crate::operation::history::merge_base::{BaseRules, MergeBase, Settlement};
+use crate::operation::history::merge_base::{BaseBuilder, BaseRules, MergeBase, Settlement};
+use crate::ports::table_merge::Trees;
 
+#[boxed]
 impl Merger<'_> {
     /// Returns the base of a merge, in which the tables of several bases are combined.
     pub(crate) async fn base(&self, fork: Fork) -> Result<MergeBase> {
         self.bases.base(fork, Some(self)).await
+    }
+
+    /// Returns the sides and the base of a merge of the second commit into the first. `trees` are theirs, if the caller has them.
+    pub(crate) async fn sides_of(
+        &self,
+        commits: [CommitId; 2],
+        trees: Option<[TreeId; 2]>,
+    ) -> Result<(Sides, MergeBase)> {
+        let BaseBuilder { context, reads, repository, .. } = self.bases;
+        let base = self.base(context.shared_fork(reads, repository, commits[0], commits[1]).await?).await?;
+        let trees = match trees {
+            Some(trees) => trees,
+            None => [self.tree_of(Some(commits[0])).await?, self.tree_of(Some(commits[1])).await?],
+        };
+        Ok((Sides::over(&base, commits, trees), base))
+    }
+
+    pub(super) async fn tree_of(&self, commit: Option<CommitId>) -> Result<TreeId> {
+        let Some(commit) = commit else { return Ok(None) };
+        self.bases.context.live_tree(self.bases.reads, self.bases.repository, &commit).await
+    }
+}
+
+impl Sides {
+    /// The commits and the trees are those of the destination and of the source.
+    pub(crate) fn over(base: &MergeBase, commits: [CommitId; 2], [destination, source]: [TreeId; 2]) -> Self {
+        let trees = Trees { base: base.tree, destination, source };
+        Self { trees, commits: [base.commit, Some(commits[0]), Some(commits[1])], pick: None }
     }
 }
 
@@ -25,16 +55,12 @@ impl BaseRules for Merger<'_> {
         trees: [TreeId; 2],
         commits: [CommitId; 2],
     ) -> Result<Settlement> {
-        let [destination, source] = trees;
-        let commits = [base.commit, Some(commits[0]), Some(commits[1])];
-        let sides = Sides { base: base.tree, destination, source, commits, pick: None };
-        let no_choices = Choices::default();
-        let rules = Rules { strategy: Strategy::Refuse, choices: &no_choices, combines: Some(true) };
-        let (decisions, _) = self.decide(sides, base, rules, true).await?;
-        let choices = decisions.tables.outcomes.choices(&no_choices)?;
+        let rules = Rules { strategy: Strategy::Refuse, choices: &Choices::default(), combines: Some(true) };
+        let (decisions, _) = self.decide(Sides::over(base, commits, trees), base, rules, true).await?;
+        let choices = decisions.tables.outcomes.choices(rules.choices)?;
         let changes = decisions.tables.outcomes.changes();
         let mut disputed: Vec<_> = decisions.disputed().cloned().collect();
         disputed.extend(decisions.tables.into_refused_paths().into_iter().map(|conflict| conflict.key));
-        Ok(Settlement { choices, addresses: decisions.reuploads.readable, changes, disputed })
+        Ok(Settlement { choices, addresses: decisions.found.reuploads.readable, changes, disputed })
     }
 }

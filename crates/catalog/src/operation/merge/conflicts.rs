@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_policy::PathFilter;
-use braid_tree::{Conflict, Conflicts, LISTED_CONFLICTS, Record, Strategy};
+use braid_tree::{Conflict, LISTED_CONFLICTS, Record, Strategy};
 use braid_types::{BranchName, Code, Error, ObjectPath, Result};
 
 use self::pages::ConflictPages;
@@ -16,6 +16,7 @@ use super::{Decisions, Merger};
 use crate::context::merge_memory::MergeMemory;
 use crate::model::choices::Choices;
 use crate::operation::history::merge_base::{MergeBase, is_disputed};
+use crate::ports::table_merge::Trees;
 use crate::view::Object;
 
 /// Maximum number of conflicting paths named in an error.
@@ -90,12 +91,10 @@ impl Merger<'_> {
         base: &MergeBase,
         rules @ Rules { strategy, choices, .. }: Rules<'_>,
     ) -> Result<MergeConflicts> {
-        let (decisions, Sides { base, destination, source, .. }) =
-            self.decide(sides, base, rules, false).await?;
-        let tables = decisions.tables;
-        let (ranges, pool) = (self.bases.scratch.reader(), &self.bases.context.merge_pool);
-        let conflicts = (strategy == Strategy::Refuse)
-            .then(|| ConflictPages::new(ranges, pool, [base, destination, source], decisions.read_bytes));
+        let (Decisions { tables, found, .. }, trees) = self.decide(sides, base, rules, false).await?;
+        let pages =
+            || ConflictPages::new(self.ranges(), &self.bases.context.merge_pool, trees, found.read_bytes);
+        let conflicts = (strategy == Strategy::Refuse).then(pages);
         let memory = Arc::clone(&self.bases.memory);
         memory.release();
         Ok(MergeConflicts {
@@ -108,64 +107,33 @@ impl Merger<'_> {
         })
     }
 
-    /// Fails if a table has no side. The error names it only if the caller may see it.
-    pub(super) fn refuse_undecided_tables(&self, decisions: &Decisions, landing: Landing<'_>) -> Result<()> {
-        let Err(error) = decisions.tables.check(landing.branch) else { return Ok(()) };
-        let (table, visible) = (error.subject(), self.visible(landing));
-        let is_visible = match table {
-            "/" => true,
-            directory if directory.ends_with('/') => visible.shows_directory(directory),
-            entry => visible.contains(entry),
-        };
-        Err(match is_visible {
-            true => decisions.tables.outcomes.explain(&error, |named| named == table),
-            false => hidden_conflict(landing.branch),
-        })
-    }
-
     /// Counts the conflicts of a merge that has stopped after `listed`.
+    #[boxed]
     pub(super) async fn summarize(
         &self,
         listed: Vec<Conflict>,
-        Sides { base, destination, source, .. }: Sides,
+        trees: Trees,
         choices: &Choices,
         landing: Landing<'_>,
     ) -> Result<ConflictSummary> {
-        let (ranges, pool) = (self.bases.scratch.reader(), &self.bases.context.merge_pool);
-        let all = Conflicts::new(ranges, pool, base, destination, source);
-        ConflictSummary::new(listed, all, choices, &self.visible(landing)).await
-    }
-
-    /// Returns the error that names the conflicts, with the reasons of disputed paths and of tables.
-    pub(super) fn conflict_error(
-        &self,
-        summary: &ConflictSummary,
-        decisions: &Decisions,
-        base: &MergeBase,
-        landing: Landing<'_>,
-    ) -> Error {
-        let paths = &summary.paths;
-        if paths.is_empty() {
-            return hidden_conflict(landing.branch);
+        let (mut summary, visible) = (ConflictSummary::default(), landing.visible());
+        for conflict in &listed {
+            summary.add(&String::from_utf8_lossy(&conflict.key), &visible);
         }
-        let is_named = |table: &str| {
-            paths
-                .iter()
-                .any(|path| path == table || table == "/" || table.ends_with('/') && path.starts_with(table))
-        };
-        let error =
-            decisions.explain(&summary.error(landing.branch), paths, &base.disputed, &self.visible(landing));
-        decisions.tables.outcomes.explain(&error, is_named)
-    }
-
-    /// Returns the paths that errors may name.
-    fn visible(&self, Landing { branch, guard }: Landing<'_>) -> PathFilter {
-        guard.map_or(PathFilter::ALL, |guard| guard.limits(&self.bases.repository.name, branch).visible)
+        let Some(last) = listed.get(LISTED_CONFLICTS - 1) else { return Ok(summary) };
+        let mut rest = self.conflicts_of(trees).after(&last.key);
+        while let Some(conflict) = rest.next().await? {
+            let path = String::from_utf8_lossy(&conflict.key);
+            if choices.side(&path).is_none() {
+                summary.add(&path, &visible);
+            }
+        }
+        Ok(summary)
     }
 }
 
 /// Returns the error for conflicts that cannot be named.
-fn hidden_conflict(branch: &BranchName) -> Error {
+pub(super) fn hidden_conflict(branch: &BranchName) -> Error {
     Error::new(
         Code::MergeConflict,
         "",
@@ -182,29 +150,6 @@ pub(super) struct ConflictSummary {
 }
 
 impl ConflictSummary {
-    /// If the merge has stopped after `listed`, the rest is counted from `all`.
-    #[boxed]
-    async fn new(
-        listed: Vec<Conflict>,
-        all: Conflicts,
-        choices: &Choices,
-        visible: &PathFilter,
-    ) -> Result<Self> {
-        let mut summary = Self::default();
-        for conflict in &listed {
-            summary.add(&String::from_utf8_lossy(&conflict.key), visible);
-        }
-        let Some(last) = listed.get(LISTED_CONFLICTS - 1) else { return Ok(summary) };
-        let mut rest = all.after(&last.key);
-        while let Some(conflict) = rest.next().await? {
-            let path = String::from_utf8_lossy(&conflict.key);
-            if choices.side(&path).is_none() {
-                summary.add(&path, visible);
-            }
-        }
-        Ok(summary)
-    }
-
     fn add(&mut self, path: &str, visible: &PathFilter) {
         if visible.contains(path) {
             self.count += 1;
@@ -212,8 +157,10 @@ impl ConflictSummary {
         }
     }
 
-    fn error(&self, branch: &BranchName) -> Error {
-        let paths = &self.paths;
+    /// Returns the error that names the conflicts, with the reasons of disputed paths and of tables.
+    pub(super) fn error(&self, decisions: &Decisions, base: &MergeBase, landing: Landing<'_>) -> Error {
+        let (paths, branch) = (&self.paths, landing.branch);
+        let Some(first) = paths.first() else { return hidden_conflict(branch) };
         let named: Vec<String> = paths.iter().take(NAMED_CONFLICTS).map(|path| format!("'{path}'")).collect();
         let more = match self.count.saturating_sub(NAMED_CONFLICTS) {
             0 => String::new(),
@@ -223,7 +170,16 @@ impl ConflictSummary {
             1 => "1 path conflicts".to_owned(),
             count => format!("{count} paths conflict"),
         };
-        let message = format!("{count} on branch '{branch}': {}{more}", named.join(", "));
-        Error::new(Code::MergeConflict, paths.first().cloned().unwrap_or_default(), message)
+        let mut clauses = decisions.reasons(paths.iter(), &base.disputed, &landing.visible());
+        clauses.insert(0, format!("{count} on branch '{branch}': {}{more}", named.join(", ")));
+        let is_named = |table: &str| {
+            paths
+                .iter()
+                .any(|path| path == table || table == "/" || table.ends_with('/') && path.starts_with(table))
+        };
+        decisions
+            .tables
+            .outcomes
+            .explain(&Error::new(Code::MergeConflict, first, clauses.join("; ")), is_named)
     }
 }

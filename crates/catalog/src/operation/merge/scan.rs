@@ -1,59 +1,79 @@
-//! Scanning the changes of a merge for tables, moves, units and erased data.
+//! The scan of a merge's changes. Each search names the ranges that it needs. Their union is read once, and every search gets each
+//! change. Only following a move reads more.
 
 pub(crate) mod changed_ranges;
 pub(super) mod diff_pair;
 
-use std::sync::Arc;
-
-use braid_tree::Fetches;
+use braid_tree::{Fetches, Side, TreeCursor};
 use braid_types::Result;
 
-use self::changed_ranges::ChangedRanges;
-use super::Decisions;
-use super::disputes::erased_data::{ErasedRecords, Reuploads};
-use super::disputes::moves::MoveSearch;
+use self::changed_ranges::{ChangedRanges, Span};
+use super::disputes::erased_data::Reuploads;
+use super::doubts::moves::{LeftBehind, MoveSearch};
+use super::doubts::{Doubts, list_doubts};
 use super::sides::{MergeSite, Rules, Sides};
-use super::tables::TableDecisions;
+use super::tables::discovery::{Found, TableSearch};
 use super::units::UnitSearch;
-use crate::operation::history::merge_base::MergeBase;
+use crate::ports::table_merge::FirstParents;
 
-/// The searches that share one pass over the source's changes.
-pub(super) struct Searches {
-    pub(super) moves: MoveSearch,
-    pub(super) units: UnitSearch,
-    /// The ranges that they and the merge read.
-    pub(super) fetches: Fetches,
+/// What the scan has found.
+#[derive(Default)]
+pub(super) struct Findings {
+    pub(super) tables: Found,
+    pub(super) doubts: Doubts,
+    pub(super) left_behind: Vec<LeftBehind>,
+    pub(super) reuploads: Reuploads,
+    /// The size of the records that the merge may read.
+    pub(super) read_bytes: u64,
+    /// Keeps the ranges that were read in memory for the merge.
+    _fetches: Fetches,
 }
 
-/// Returns the decisions that the changes lead to, and the search for units if any change was read.
+/// Scans the source's changes. The search for units is returned open, because disputes add to it.
+#[braid_boxed::boxed]
 pub(super) async fn scan(
     site: MergeSite<'_>,
     sides: Sides,
-    base: &MergeBase,
     rules: Rules<'_>,
-) -> Result<(Decisions, Option<UnitSearch>)> {
-    let MergeSite { context, ranges, memory, .. } = site;
-    let brings_changes = sides.source != sides.base && sides.source != sides.destination;
-    let erased = ErasedRecords::of(context, site.repository);
-    let has_searches = context.parts.tables.is_some() || !erased.is_empty();
-    if !brings_changes || !has_searches && sides.destination == sides.base {
-        return Ok((Decisions::default(), None));
-    }
-    let trees = [sides.base, sides.destination, sides.source];
-    let changed = Arc::new(ChangedRanges::new(&**ranges, trees, memory).await?);
-    let mut reuploads = Reuploads::find(site, trees, &changed, erased.clone()).await?;
-    let moves = MoveSearch::new(ranges, &context.merge_pool, trees, &changed, memory, erased);
-    let mut searches = Searches { moves, units: UnitSearch::new(&changed), fetches: Fetches::default() };
-    let tables = TableDecisions::new(site, sides, rules, &base.disputed, &changed, &mut searches).await?;
-    // A table keeps the files that it needs, and VACUUM deletes the others.
-    reuploads.disputed.retain(|path| !tables.covers(&String::from_utf8_lossy(path)));
-    let decisions = Decisions {
-        tables,
-        moves: searches.moves.finish().await?,
-        reuploads,
-        _fetches: searches.fetches,
-        read_bytes: changed.read_bytes(),
-        ..Decisions::default()
+) -> Result<(Findings, ChangedRanges, UnitSearch)> {
+    let (trees, erased, parents) = (sides.trees, site.erased(), sides.commits.map(FirstParents::new));
+    let merge = site.merge(sides, rules, &parents);
+    let changed = ChangedRanges::new(&**site.ranges, trees, site.memory).await?;
+    let mut tables = TableSearch::new(merge, &changed, rules).await?;
+    let (mut moves, mut units) = (MoveSearch::new(site, trees, &changed), UnitSearch::new(&changed));
+    let (mut reuploads, mut destination) =
+        (Reuploads::default(), TreeCursor::new(site.ranges.clone(), trees.destination));
+    let tables_need = tables.needs();
+    let is_read = |span: &Span| {
+        changed.meets(Side::Dest, span)
+            || tables_need(span)
+            || !erased.is_empty() && changed.is_replaced(span)
     };
-    Ok((decisions, Some(searches.units)))
+    let fetches = changed.fetch_ahead(&**site.ranges, is_read);
+    for (from, until) in changed.runs(Side::Source, is_read) {
+        let mut diff = site.changes(trees.base, trees.source).between(from, Some(until));
+        while let Some(change) = diff.next().await? {
+            if !erased.is_empty() {
+                let is_contested = changed.meets(Side::Dest, &(change.key.clone(), change.key.clone()));
+                let ours =
+                    if is_contested { destination.find(&change.key).await? } else { change.left.clone() };
+                reuploads.add(site, &change, ours.as_ref())?;
+            }
+            if erased.is_change(&change) {
+                tables.add(&change).await?;
+                units.add_change(&merge, &change.key)?;
+                moves.add(&change).await?;
+            }
+        }
+    }
+    let tables = tables.finish(is_read).await?;
+    // Nobody can be asked about a doubt between two bases, and each side has answered it already.
+    let (doubts, left_behind) = if site.is_base {
+        reuploads.add_losses_of_destination(site, trees).await?;
+        Default::default()
+    } else {
+        list_doubts(site, trees, moves.finish().await?, &tables).await?
+    };
+    let read_bytes = changed.read_bytes();
+    Ok((Findings { tables, doubts, left_behind, reuploads, read_bytes, _fetches: fetches }, changed, units))
 }

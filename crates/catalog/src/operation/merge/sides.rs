@@ -4,15 +4,18 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_tree::{RangeStore, Side, Strategy, TreeId};
-use braid_types::{BranchName, Commit, CommitId, Result};
+use braid_policy::PathFilter;
+use braid_tree::{Diff, RangeStore, Side, Strategy, TreeId};
+use braid_types::{BranchName, Commit, CommitId, RepositoryName, Result};
 
+use super::Merger;
+use super::disputes::erased_data::ErasedRecords;
 use crate::context::Context;
 use crate::context::merge_memory::MergeMemory;
 use crate::guards::gc::load_expiry;
 use crate::model::choices::Choices;
 use crate::model::restriction::ChangeGuard;
-use crate::ports::table_merge::{FirstParents, MergedRepository, TableMerge, UnwrittenFiles};
+use crate::ports::table_merge::{FirstParents, MergedRepository, TableMerge, Trees};
 use crate::record::RepositoryRecord;
 use crate::transaction::load::load_metadata;
 use crate::view::Reads;
@@ -20,10 +23,8 @@ use crate::view::Reads;
 /// Three trees of a merge.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Sides {
-    pub(crate) base: TreeId,
-    pub(crate) destination: TreeId,
-    pub(crate) source: TreeId,
-    /// Their commits, in that order.
+    pub(crate) trees: Trees,
+    /// The commits of the base, the destination and the source.
     pub(crate) commits: [Option<CommitId>; 3],
     /// Set if the base and the source are a commit and its parent.
     pub(crate) pick: Option<Direction>,
@@ -48,6 +49,7 @@ pub(crate) enum Direction {
 /// The branch that a merge is for, and the limits of its caller there.
 #[derive(Clone, Copy)]
 pub(crate) struct Landing<'a> {
+    pub(crate) repository: &'a RepositoryName,
     pub(crate) branch: &'a BranchName,
     pub(crate) guard: Option<&'a dyn ChangeGuard>,
 }
@@ -59,12 +61,12 @@ pub(crate) struct MergeSite<'a> {
     pub(crate) reads: &'a dyn Reads,
     pub(crate) repository: &'a RepositoryRecord,
     pub(crate) ranges: &'a Arc<dyn RangeStore>,
-    pub(crate) is_trial: bool,
+    pub(super) merger: &'a Merger<'a>,
     /// Whether two merge bases are merged.
     pub(crate) is_base: bool,
+    pub(crate) has_virtual_base: bool,
     /// As [`TableMerge::shares_changes`].
     pub(crate) shares_changes: Option<bool>,
-    pub(crate) unwritten: &'a UnwrittenFiles,
     pub(crate) memory: &'a Arc<MergeMemory>,
 }
 
@@ -72,6 +74,11 @@ impl Rules<'_> {
     /// Returns whether they can resolve any conflict.
     pub(super) fn chooses(&self) -> bool {
         self.strategy != Strategy::Refuse || !self.choices.is_empty()
+    }
+
+    /// Returns whether a doubt about a path only warns. A strategy is for what both sides changed, so a guess must not give it a path.
+    pub(super) fn overrules_doubt(&self, path: &[u8]) -> bool {
+        self.strategy != Strategy::Refuse && self.choices.side(&String::from_utf8_lossy(path)).is_none()
     }
 
     pub(super) fn side_of(&self, path: &[u8]) -> Option<Side> {
@@ -83,7 +90,28 @@ impl Rules<'_> {
     }
 }
 
-impl MergeSite<'_> {
+impl Landing<'_> {
+    /// Returns the paths that errors may name.
+    pub(crate) fn visible(self) -> PathFilter {
+        self.guard.map_or(PathFilter::ALL, |guard| guard.limits(self.repository, self.branch).visible)
+    }
+}
+
+impl<'a> MergeSite<'a> {
+    pub(super) fn erased(&self) -> &'a ErasedRecords {
+        &self.merger.erased
+    }
+
+    pub(super) fn diff(&self, left: TreeId, right: TreeId) -> Diff {
+        Diff::new(Arc::clone(self.ranges), &self.context.merge_pool, left, right)
+    }
+
+    /// Like `diff`, with relocations if one may [be a change](ErasedRecords::is_change).
+    pub(super) fn changes(&self, left: TreeId, right: TreeId) -> Diff {
+        let diff = if self.erased().is_empty() { Diff::new } else { Diff::with_relocations };
+        diff(Arc::clone(self.ranges), &self.context.merge_pool, left, right)
+    }
+
     /// `parents` begin with the commits of `sides`.
     pub(super) fn merge<'m>(
         &'m self,
@@ -93,9 +121,9 @@ impl MergeSite<'_> {
     ) -> TableMerge<'m> {
         TableMerge {
             repository: self.repository,
-            is_trial: self.is_trial,
+            is_trial: self.merger.is_trial,
             is_base: self.is_base,
-            unwritten: self.unwritten,
+            unwritten: &self.merger.unwritten,
             may_combine: rules.combines == Some(true),
             is_undoing: sides.pick == Some(Direction::Revert),
             // The base of a cherry-pick does not tell what the destination has got of the source.
@@ -103,7 +131,7 @@ impl MergeSite<'_> {
             site: self,
             ranges: self.ranges,
             pool: &self.context.merge_pool,
-            trees: [sides.base, sides.destination, sides.source],
+            trees: sides.trees,
             parents: parents.each_ref(),
         }
     }

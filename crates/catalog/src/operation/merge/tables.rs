@@ -6,7 +6,7 @@
 //! A directory's *disputed* paths decide which side that is: its conflicts or, if it has none, the files in which the two logs differ,
 //! or else all that differ. The choices and the strategy must name one side for all of them.
 
-mod discovery;
+pub(super) mod discovery;
 pub(super) mod disputes;
 mod outcomes;
 
@@ -14,15 +14,16 @@ use std::collections::BTreeSet;
 
 use braid_boxed::boxed;
 use braid_packs::PathSpan;
-use braid_tree::{Conflict, Side, Strategy};
+use braid_policy::PathFilter;
+use braid_tree::{Conflict, Side};
 use braid_types::{BranchName, Code, Entry, Error, Result};
 use bytes::Bytes;
 use futures::future::try_join_all;
 
 use self::discovery::{Found, changed_on_both_sides};
 use self::outcomes::Outcomes;
+use super::conflicts::hidden_conflict;
 use super::disputes::changed_paths::span_of;
-use super::scan::Searches;
 use super::scan::changed_ranges::{ChangedRanges, end_of};
 use super::sides::{MergeSite, Rules, Sides};
 use super::units::{Dispute, Unit};
@@ -41,8 +42,6 @@ const DISPUTED_BASE: &str = "the merge bases have versions of it that cannot be 
 #[derive(Debug, Default)]
 pub(crate) struct TableDecisions {
     pub(crate) outcomes: Outcomes,
-    /// The names that may be a file on one side and a directory on the other.
-    pub(crate) clashes: Vec<Bytes>,
     /// The directories of the Delta tables that the store was asked about.
     delta: Vec<String>,
     /// The paths in the Iceberg catalog that it was asked about.
@@ -91,7 +90,7 @@ struct Decider<'a> {
 }
 
 impl TableDecisions {
-    /// Decides about Delta tables and those of the Iceberg catalog. The searches are given the source's changes on the way.
+    /// Decides about Delta tables and those of the Iceberg catalog.
     #[boxed]
     pub(super) async fn new(
         site: MergeSite<'_>,
@@ -99,28 +98,20 @@ impl TableDecisions {
         rules: Rules<'_>,
         disputed: &BTreeSet<Bytes>,
         changed: &ChangedRanges,
-        searches: &mut Searches,
+        found: &Found,
     ) -> Result<Self> {
-        let Sides { base, destination, pick, .. } = sides;
+        let Sides { trees, pick, .. } = sides;
         let parents = sides.commits.map(FirstParents::new);
-        let store = site.context.parts.tables.as_deref();
         let merge = site.merge(sides, rules, &parents);
-        let decisions = Self { is_one_sided: base == destination && pick.is_none(), ..Self::default() };
+        let decisions =
+            Self { is_one_sided: trees.base == trees.destination && pick.is_none(), ..Self::default() };
         let mut decider = Decider { merge, rules, disputed, decisions };
-        let (mut merged, mut others) = (Vec::new(), Vec::new());
-        if let Some(store) = store {
-            let source_may_win = rules.strategy == Strategy::SourceWins || !rules.choices.is_empty();
-            let mut found = Found::new(&merge, changed, source_may_win, searches).await?;
-            decider.decisions.clashes.extend(std::mem::take(&mut found.clashes));
-            decider.decisions.entries.clone_from(&found.entries);
-            (merged, others) = decider.merge_all(store, found).await?;
-        } else {
-            searches.fetches = changed.fetch_ahead(&**merge.ranges, |_| false);
-            searches.moves.scan().await?;
-            searches.units.scan(&merge).await?;
-        }
+        let (merged, others) = match site.context.parts.tables.as_deref() {
+            Some(store) => decider.merge_all(store, found).await?,
+            None => (Vec::new(), found.delta.iter().cloned().collect()),
+        };
         let chooses = rules.chooses();
-        if (chooses || store.is_none() || !others.is_empty()) && changed.may_share_a_log() {
+        if (chooses || !others.is_empty()) && changed.may_share_a_log() {
             let mut tables = changed_on_both_sides(&merge).await?;
             tables.retain(|table| !merged.contains(&table.directory));
             for table in outermost(tables) {
@@ -161,9 +152,14 @@ impl TableDecisions {
         logs
     }
 
-    /// Rejects the merge if a table has no side.
-    pub(crate) fn check(&self, branch: &BranchName) -> Result<()> {
+    /// Rejects the merge if a table has no side. The error names it only if the caller may see it.
+    pub(crate) fn check(&self, branch: &BranchName, visible: &PathFilter) -> Result<()> {
         let Some(Refusal { table, cause, .. }) = self.refused.first() else { return Ok(()) };
+        if !(table.is_empty()
+            || if table.ends_with('/') { visible.shows_directory(table) } else { visible.contains(table) })
+        {
+            return Err(hidden_conflict(branch));
+        }
         let name = if table.is_empty() { "/" } else { table };
         let how = format!("by a strategy alone or by '{}' as the last pattern", literal_pattern(table));
         let choice = |lost| {
@@ -195,7 +191,7 @@ impl TableDecisions {
             Cause::NoChoice | Cause::UnfitSource => "table".to_owned(),
         };
         let message = format!("the {kind} '{name}' conflicts on branch '{branch}': {way_out}");
-        Err(Error::new(Code::MergeConflict, name, message))
+        Err(self.outcomes.explain(&Error::new(Code::MergeConflict, name, message), |named| named == name))
     }
 
     /// Returns the directories that are taken from a side.
@@ -236,9 +232,10 @@ impl Decider<'_> {
     async fn merge_all(
         &mut self,
         store: &dyn TableStore,
-        found: Found,
+        found: &Found,
     ) -> Result<(Vec<String>, Vec<String>)> {
-        let is_one_sided = self.merge.trees[0] == self.merge.trees[1];
+        self.decisions.entries.clone_from(&found.entries);
+        let is_one_sided = self.merge.trees.base == self.merge.trees.destination;
         if self.rules.combines.is_none() && !is_one_sided && found.entries.len() + found.delta.len() > 0 {
             let metadata = self.merge.site.metadata().await?;
             self.merge.may_combine = asks_to_combine(&metadata)?.unwrap_or(false);
@@ -345,7 +342,7 @@ impl Decider<'_> {
     async fn decide_delta(&mut self, store: &dyn TableStore, table: &Table, attempt: Attempt) -> Result<()> {
         let (merge, mut side) = (self.merge, self.decisions.side_around(&table.directory));
         if side.is_none() {
-            let disputed = (merge.trees[0] != merge.trees[1]).then_some(table.log.as_str());
+            let disputed = (merge.trees.base != merge.trees.destination).then_some(table.log.as_str());
             if let Attempt::Made(outcome) = attempt
                 && self.decisions.outcomes.add(&table.directory, disputed, outcome)
             {

@@ -34,7 +34,7 @@ impl TableDecisions {
             if is_nested || self.side_around(&unit.directory).is_some() {
                 continue;
             }
-            if let Some(dispute) = Dispute::about(&merge, &unit, rules).await? {
+            if let Some(dispute) = Dispute::about(site, sides.trees, &unit, rules).await? {
                 if dispute.side.is_none() {
                     site.memory.keep(1, dispute.paths.iter().map(Conflict::memory_bytes).sum())?;
                 }

@@ -1,4 +1,252 @@
-//! What a merge that succeeds warns of.
+//! The warnings of a merge.
+//!
+//! A commit records that it has one, but names no path, because its readers may not be allowed to see it. The paths are found
+//! again from the commit. So a retried, forwarded or previewed request learns of them too, and no other merge pays for that.
 
-pub(crate) mod hidden_directories;
-pub(crate) mod left_behind;
+mod hidden_directories;
+
+use braid_boxed::boxed;
+use braid_packs::{Link, LinkKind};
+use braid_policy::PathFilter;
+use braid_tree::{Strategy, TreeId, lookup};
+use braid_types::{BranchName, Commit, CommitId, RepositoryName, Result, ShellWord};
+
+use super::doubts::moves::LeftBehind;
+use super::doubts::{Doubts, describe};
+use super::scan::{Findings, scan};
+use super::sides::{Rules, Sides};
+use super::{Decisions, Merger};
+use crate::context::Context;
+use crate::graph::UndoneMerge;
+use crate::model::choices::Choices;
+use crate::model::commit_text::CommitText;
+use crate::operation::history::merge_base::MergeBase;
+use crate::ports::table_merge::Trees;
+use crate::transaction::load::load_repository;
+
+/// The metadata keys of the warnings. The first two have the ids of the base and of the source, and the last those of the
+/// [`UndoneMerge`].
+const DOUBTS_KEY: &str = ".braid.merge.doubts";
+const LEFT_BEHIND_KEY: &str = ".braid.merge.left-behind";
+const HIDES_DIRECTORIES_KEY: &str = ".braid.merge.hides-directories";
+const UNDONE_KEY: &str = ".braid.merge.undone";
+
+/// Number of warnings of one kind that name a path.
+const NAMED: usize = 5;
+
+/// The warnings for one caller about one branch.
+pub(crate) struct Warnings<'a> {
+    repository: &'a RepositoryName,
+    branch: &'a BranchName,
+    visible: &'a PathFilter,
+    pub(crate) texts: Vec<String>,
+}
+
+impl<'a> Warnings<'a> {
+    pub(crate) fn new(context: &'a Context, repository: &'a RepositoryName, branch: &'a BranchName) -> Self {
+        Self { repository, branch, visible: &context.visible, texts: Vec::new() }
+    }
+
+    /// Returns a path of the branch as a word of a command.
+    fn address(&self, path: &str) -> String {
+        ShellWord(&format!("braid://{}/{}/{path}", self.repository, self.branch)).to_string()
+    }
+
+    /// Adds the first warnings of one kind. `unnamed` stands for the others, and for those that the caller may not see.
+    fn add(&mut self, mut named: Vec<String>, unnamed: &str) {
+        let rest =
+            if named.is_empty() { unnamed.to_owned() } else { format!("in further places too, {unnamed}") };
+        let is_complete = (1..=NAMED).contains(&named.len());
+        named.truncate(NAMED);
+        self.texts.extend(named.into_iter().chain((!is_complete).then_some(rest)));
+    }
+
+    /// A directory and a file that both sides moved get one warning each, so that following all of them leaves a copy.
+    fn of_doubts(&mut self, doubts: &Doubts) {
+        let paths = doubts.keys().map(|path| String::from_utf8_lossy(path));
+        let mut named: Vec<String> = Vec::new();
+        for path in paths.filter(|path| self.visible.contains(path)) {
+            let Some((text, _)) = describe(doubts, &path, self.visible) else { continue };
+            if !named.iter().any(|known| known.starts_with(&text)) {
+                let address = self.address(&path);
+                named.push(format!(
+                    "{text}: all files stay, so delete those that you do not want, as in `braid rm {address}`"
+                ));
+            }
+            if named.len() > NAMED {
+                break;
+            }
+        }
+        self.add(
+            named,
+            "the strategy kept files that one side may have moved or rewritten, and the other changed",
+        );
+    }
+
+    fn of_left_behind(&mut self, files: &[LeftBehind]) {
+        let is_visible = |file: &&LeftBehind| {
+            self.visible.contains(&file.path) && self.visible.shows_directory(&file.moved_to)
+        };
+        let named = files.iter().filter(is_visible).map(|LeftBehind { path, directory, moved_to }| {
+            let (from, to) = (self.address(path), self.address(&[moved_to, &path[directory.len()..]].concat()));
+            let moved_to = if moved_to.is_empty() { "/" } else { moved_to };
+            format!(
+                "one side moved '{directory}' to '{moved_to}', and the other side's new files, such as '{path}', stay in \
+                 '{directory}': if they belong with the others, move each, as in `braid mv {from} {to}`"
+            )
+        });
+        self.add(
+            named.collect(),
+            "one side moved a directory, and the other side's new files stay in the old one",
+        );
+    }
+
+    fn of_hidden_directories(&mut self, names: &[String]) {
+        let named = names.iter().filter(|name| self.visible.contains(name)).map(|name| {
+            let (from, to) = (self.address(name), self.address(&format!("{name}.file")));
+            format!(
+                "with this change, the file '{name}' hides the directory of its name from Hadoop, fsspec and mounts: rename or \
+                 delete one of the two, as in `braid mv {from} {to}`"
+            )
+        });
+        self.add(named.collect(), "a file hides the directory of its name from Hadoop, fsspec and mounts");
+    }
+
+    pub(crate) fn of_undone(&mut self, UndoneMerge { merge, undo }: UndoneMerge) {
+        let (repository, branch, merge, undo) = (self.repository, self.branch, merge.short(), undo.short());
+        self.texts.push(format!(
+            "commit {undo} undid the merge {merge}, so the result lacks those changes: \
+             `braid revert braid://{repository}/{branch} {undo}` restores all that it undid"
+        ));
+    }
+
+    /// Adds what a merge without a strategy would warn of, and why it would fail where the diff does not show that.
+    #[boxed]
+    pub(super) async fn of_preview(
+        &mut self,
+        merger: &Merger<'_>,
+        decisions: &Decisions,
+        trees: Trees,
+        base: &MergeBase,
+    ) -> Result<()> {
+        self.texts
+            .extend(decisions.tables.check(self.branch, self.visible).err().map(|error| error.to_string()));
+        let paths = decisions.disputed().map(|path| String::from_utf8_lossy(path));
+        self.texts.extend(decisions.reasons(paths, &Default::default(), self.visible));
+        base.undone.into_iter().for_each(|undone| self.of_undone(undone));
+        let hidden = merger.would_hide(trees, &decisions.found.tables.clashes).await?;
+        if !hidden.is_empty() {
+            self.of_hidden_directories(&hidden);
+        }
+        if !decisions.found.left_behind.is_empty() {
+            self.of_left_behind(&decisions.found.left_behind);
+        }
+        Ok(())
+    }
+}
+
+impl Merger<'_> {
+    /// Records the warnings in the text of the commit of `tree`. A cherry-pick has copied those of its origin.
+    #[boxed]
+    pub(super) async fn note_warnings(
+        &self,
+        Decisions { found, overruled, tables, .. }: &Decisions,
+        sides: Sides,
+        base: &MergeBase,
+        tree: TreeId,
+        text: &mut CommitText,
+    ) -> Result<()> {
+        let [first, _, source] = sides.commits.map(|id| id.map(|id| id.to_hex()).unwrap_or_default());
+        let has_doubts =
+            overruled.keys().any(|path| tables.side_around(&String::from_utf8_lossy(path)).is_none());
+        let hides = self.hides_any([sides.trees.destination, tree], &found.tables.clashes).await?;
+        for (key, value) in [
+            (DOUBTS_KEY, has_doubts.then(|| format!("{first} {source}"))),
+            (LEFT_BEHIND_KEY, (!found.left_behind.is_empty()).then(|| format!("{first} {source}"))),
+            (HIDES_DIRECTORIES_KEY, hides.then(|| "true".to_owned())),
+            (UNDONE_KEY, base.undone.map(|UndoneMerge { merge, undo }| format!("{merge} {undo}"))),
+        ] {
+            text.metadata.remove(key);
+            text.metadata.extend(value.map(|value| (key.to_owned(), value)));
+        }
+        Ok(())
+    }
+}
+
+#[boxed]
+impl Context {
+    /// Returns the warnings that a commit on `branch` records, with the paths that are `visible`. The commit is made, so a
+    /// failure only costs the names.
+    pub async fn merge_warnings(
+        &self,
+        repository: &RepositoryName,
+        branch: &BranchName,
+        commit: &Commit,
+        visible: &(dyn Fn() -> PathFilter + Sync),
+    ) -> Vec<String> {
+        if ![DOUBTS_KEY, LEFT_BEHIND_KEY, HIDES_DIRECTORIES_KEY, UNDONE_KEY]
+            .iter()
+            .any(|key| commit.metadata.contains_key(*key))
+        {
+            return Vec::new();
+        }
+        let context = self.showing(visible());
+        let ids = |key| {
+            let (one, other) = commit.metadata.get(key)?.split_once(' ')?;
+            Some([one, other].map(|id| id.parse::<CommitId>().ok()))
+        };
+        let mut warnings = Warnings::new(&context, repository, branch);
+        if let Some([Some(merge), Some(undo)]) = ids(UNDONE_KEY) {
+            warnings.of_undone(UndoneMerge { merge, undo });
+        }
+        if let Some(ids) = ids(DOUBTS_KEY).or(ids(LEFT_BEHIND_KEY)) {
+            let found = self.scan_again(repository, commit, ids).await.unwrap_or_default();
+            if commit.metadata.contains_key(DOUBTS_KEY) {
+                warnings.of_doubts(&found.doubts);
+            }
+            if commit.metadata.contains_key(LEFT_BEHIND_KEY) {
+                warnings.of_left_behind(&found.left_behind);
+            }
+        }
+        if commit.metadata.contains_key(HIDES_DIRECTORIES_KEY) {
+            warnings.of_hidden_directories(
+                &context.hidden_directories(repository, commit).await.unwrap_or_default(),
+            );
+        }
+        warnings.texts
+    }
+
+    /// Returns the findings of the merge that made a commit, without the doubts about paths that it dropped.
+    async fn scan_again(
+        &self,
+        repository: &RepositoryName,
+        commit: &Commit,
+        [base, source]: [Option<CommitId>; 2],
+    ) -> Result<Findings> {
+        let snapshot = self.snapshot().await?;
+        let repository = load_repository(&snapshot, repository).await?;
+        let merger = Merger::new(self.base_builder(&snapshot, &repository).await?, true);
+        let is_merge =
+            commit.parents.len() > 1 || Link::of(commit).is_some_and(|link| link.kind == LinkKind::Squash);
+        let commits = [base, commit.parents.first().copied(), source];
+        let (sides, base) = match commits {
+            [_, Some(destination), Some(source)] if is_merge => {
+                merger.sides_of([destination, source], None).await?
+            }
+            [base, destination, source] => {
+                let (base, destination) = (merger.tree_of(base).await?, merger.tree_of(destination).await?);
+                let trees = Trees { base, destination, source: merger.tree_of(source).await? };
+                (Sides { trees, commits, pick: None }, MergeBase::default())
+            }
+        };
+        let rules = Rules { strategy: Strategy::Refuse, choices: &Choices::default(), combines: None };
+        let ranges = &merger.ranges();
+        let (mut found, ..) = scan(merger.site(ranges, &base, false), sides, rules).await?;
+        let mut kept = Doubts::new();
+        for (path, doubt) in std::mem::take(&mut found.doubts) {
+            kept.extend(lookup(&**ranges, commit.metarange, &path).await?.map(|_| (path, doubt)));
+        }
+        found.doubts = kept;
+        Ok(found)
+    }
+}

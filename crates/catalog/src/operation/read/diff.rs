@@ -5,7 +5,9 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use braid_kv::Snapshot;
 use braid_tree::{DirectoryQuery, TreeId};
-use braid_types::{BranchName, DiffMode, RefExpression, RepositoryName, Result, View as RefView};
+use braid_types::{
+    BranchName, CommitId, DiffMode, RefExpression, RefKind, RepositoryName, Result, View as RefView,
+};
 use bytes::Bytes;
 
 use super::differences::Compared;
@@ -13,7 +15,8 @@ use super::differences::{ChangeSummary, Changed, DiffItem, DiffQuery, Difference
 use super::open::OpenRef;
 use super::stat::ObjectLookup;
 use crate::context::Context;
-use crate::operation::history::merge_base::{BaseBuilder, MergeBase};
+use crate::operation::history::merge_base::BaseBuilder;
+use crate::operation::merge::Merger;
 use crate::record::RepositoryRecord;
 use crate::transaction::load::{load_branch, load_repository};
 use crate::transaction::page::{Page, PageRequest, PageStart};
@@ -41,14 +44,14 @@ impl Context {
         self.diff_in(self.stream_snapshot().await?, repository, request, &query).await
     }
 
-    /// Returns one page of the differences between two refs. All pages read the same snapshot.
+    /// Returns one page of the differences between two refs, and their [warnings](Differences::warnings). All pages read the same snapshot.
     #[boxed]
     pub async fn list_diff(
         &self,
         repository: &RepositoryName,
         request: &DiffRequest,
         page: &PageRequest,
-    ) -> Result<Page<Changed>> {
+    ) -> Result<(Page<Changed>, Vec<String>)> {
         self.page_of_diff(repository, request, page).await
     }
 
@@ -59,7 +62,7 @@ impl Context {
         repository: &RepositoryName,
         request: &DiffRequest,
         page: &PageRequest,
-    ) -> Result<Page<ChangeSummary>> {
+    ) -> Result<(Page<ChangeSummary>, Vec<String>)> {
         self.page_of_diff(repository, request, page).await
     }
 
@@ -68,7 +71,7 @@ impl Context {
         repository: &RepositoryName,
         request: &DiffRequest,
         page: &PageRequest,
-    ) -> Result<Page<T>> {
+    ) -> Result<(Page<T>, Vec<String>)> {
         let DiffQuery { prefix, delimiter, after } = &request.query;
         let (left, right, mode) = (request.left.text(), request.right.text(), mode_name(request.mode));
         let scope = ["diff", repository.as_str(), left, right, mode, prefix.as_str(), delimiter, after];
@@ -84,13 +87,13 @@ impl Context {
         let mut items = Vec::new();
         while items.len() < page.limit() {
             let Some(item) = differences.next_as::<T>().await? else {
-                return Ok(Page { items, next_token: String::new() });
+                return Ok((Page { items, next_token: String::new() }, differences.warnings));
             };
             items.push(item);
         }
         // Counting the next item may be slow, so do not check whether there is one.
         let next_token = items.last().map(|item| start.token_after(item.name().as_bytes()));
-        Ok(Page { items, next_token: next_token.unwrap_or_default() })
+        Ok((Page { items, next_token: next_token.unwrap_or_default() }, differences.warnings))
     }
 
     /// Returns the uncommitted changes of a branch.
@@ -117,14 +120,21 @@ impl Context {
         query: &DirectoryQuery,
     ) -> Result<Differences> {
         let repository = load_repository(&snapshot, repository).await?;
-        let bases = self.base_builder(&snapshot, &repository).await?;
-        let DiffSides { base, left, right } =
-            self.diff_sides(&bases, [&request.left, &request.right], request.mode).await?;
-        let mut trees = self.diff_trees(&repository, [base.tree, left, right.base]).await?;
-        if !bases.scratch.is_unused() {
-            trees.read_only_here(bases.scratch.reader());
+        let merger = Merger::new(self.base_builder(&snapshot, &repository).await?, true);
+        let DiffSides { commits, left, right, branch } =
+            self.diff_sides(&merger.bases, [&request.left, &request.right]).await?;
+        let (base, warnings) = match request.mode {
+            DiffMode::TwoDot => (left, Vec::new()),
+            DiffMode::ThreeDot => {
+                merger.preview(commits, [left, right.base], &branch, query.after.is_some()).await?
+            }
+        };
+        let mut trees = self.diff_trees(&repository, [base, left, right.base]).await?;
+        if !merger.bases.scratch.is_unused() {
+            trees.read_only_here(merger.bases.scratch.reader());
         }
-        Ok(self.differences(Compared { trees, right, snapshot: Arc::clone(&snapshot) }, &repository, query))
+        let compared = Compared { trees, right, snapshot: Arc::clone(&snapshot) };
+        Ok(Differences { warnings, ..self.differences(compared, &repository, query) })
     }
 
     /// Opens the states from and to which the changes of a diff lead, in one snapshot.
@@ -138,8 +148,12 @@ impl Context {
         let snapshot = self.snapshot().await?;
         let repository = Arc::new(load_repository(&snapshot, repository).await?);
         let bases = self.base_builder(&snapshot, &repository).await?;
-        let sides = self.diff_sides(&bases, refs, mode).await?;
-        let base = bases.readable(&sides.base, sides.left).await?;
+        let sides @ DiffSides { commits: [left, right], .. } = self.diff_sides(&bases, refs).await?;
+        let mut base = sides.left;
+        if mode == DiffMode::ThreeDot {
+            let fork = self.shared_fork(&snapshot, &repository, left, right).await?;
+            base = bases.readable(&bases.base(fork, None).await?, sides.left).await?;
+        }
         let ranges = bases.scratch.reader();
         Ok([(Stack::committed(base), refs[0]), (sides.right, refs[1])].map(|(stack, reference)| {
             let (snapshot, repository) = (Arc::clone(&snapshot), Arc::clone(&repository));
@@ -153,23 +167,21 @@ impl Context {
     async fn diff_sides(
         &self,
         bases: &BaseBuilder<'_>,
-        [left, right]: [&RefExpression; 2],
-        mode: DiffMode,
+        [named, right]: [&RefExpression; 2],
     ) -> Result<DiffSides> {
         let BaseBuilder { reads, repository, .. } = *bases;
-        let left = resolve(self, reads, repository, left).await?.committed(left)?;
+        let left = resolve(self, reads, repository, named).await?.committed(named)?;
         let right = resolve(self, reads, repository, right).await?;
         let left_tree = self.live_tree(reads, repository, &left.commit).await?;
-        let base = match mode {
-            DiffMode::TwoDot => MergeBase { tree: left_tree, ..MergeBase::default() },
-            DiffMode::ThreeDot => {
-                bases
-                    .base(self.shared_fork(reads, repository, left.commit, right.commit).await?, None)
-                    .await?
-            }
-        };
-        let right = self.right_side(reads, repository, &right).await?;
-        Ok(DiffSides { base, left: left_tree, right })
+        let is_branch = left.kind == RefKind::Branch && named.is_at_head();
+        let branch = BranchName::new(if is_branch { named.base() } else { "BRANCH" })?;
+        let commits = [left.commit, right.commit];
+        Ok(DiffSides {
+            commits,
+            branch,
+            left: left_tree,
+            right: self.right_side(reads, repository, &right).await?,
+        })
     }
 
     fn differences(
@@ -180,7 +192,7 @@ impl Context {
     ) -> Differences {
         let (source, visible) = (compared.source(query), self.visible.clone());
         let namespace = Arc::clone(&repository.storage_namespace);
-        Differences { source, compared, scan: visible.scan(), visible, namespace }
+        Differences { warnings: Vec::new(), source, compared, scan: visible.scan(), visible, namespace }
     }
 
     /// Resolves the right side: only a tree, unless uncommitted changes are requested.
@@ -201,8 +213,9 @@ impl Context {
 
 /// The sides of a diff: a tree, and a tree that may have layers on top.
 struct DiffSides {
-    /// The merge base for a three-dot diff; otherwise the left tree.
-    base: MergeBase,
+    commits: [CommitId; 2],
+    /// The branch that commands in warnings name.
+    branch: BranchName,
     left: TreeId,
     right: Stack,
 }

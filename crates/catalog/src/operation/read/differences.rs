@@ -86,6 +86,8 @@ pub(super) trait DiffItem: Sized {
 
 /// A cursor over all differences, in order.
 pub struct Differences {
+    /// For a three-dot diff from its beginning, the warnings of the merge and the reasons of its conflicts.
+    pub warnings: Vec<String>,
     pub(crate) source: Source,
     pub(crate) namespace: Arc<str>,
     pub(crate) compared: Compared,

@@ -135,17 +135,10 @@ impl Model {
                 ours.parent.clone(),
             ),
             _ => {
-                let conflicts = lake.conflicting_paths(BRANCHES[1 - side], on).await;
                 let id = lake.try_merge(BRANCHES[1 - side], on, Strategy::SourceWins).await?;
                 let base = std::mem::replace(&mut self.merge_base, theirs.head.clone());
                 let resolve = |sides: [Option<&Object>; 3]| Some(combined(sides).or(sides[2].cloned()));
-                let mut state = three_way([&base, &ours.head, &theirs.head], resolve).unwrap();
-                // Moves add conflicts that this model does not know.
-                for path in conflicts {
-                    state.remove(&path);
-                    state.extend(theirs.head.get(&path).map(|object| (path, object.clone())));
-                }
-                (id, state)
+                (id, three_way([&base, &ours.head, &theirs.head], resolve).unwrap())
             }
         };
         self.branches[side] = Branch { seen: state.clone(), head: state.clone(), parent: ours.head.clone() };

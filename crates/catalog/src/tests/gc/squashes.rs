@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::bucket::{Bucket, DAY};
-use crate::tests::lake::repo;
+use crate::tests::merge_history::undo::Undo;
 
 #[tokio::test]
 async fn a_branch_is_squashed_again_after_its_older_commits_were_collected() {
@@ -41,20 +41,23 @@ async fn branches_that_were_squashed_into_each_other_merge_after_a_collection() 
 }
 
 #[tokio::test]
-async fn the_squash_before_a_reverted_one_stays_a_base() {
-    let (bucket, _) = Bucket::with_history().await;
-    let lake = &bucket.lake;
-    lake.branch("job", "main").await;
-    for path in ["bad", "good"] {
-        bucket.put("job", path).await;
+async fn the_squash_before_an_undone_one_stays_a_base() {
+    for how in Undo::ALL {
+        let (bucket, _) = Bucket::with_history().await;
+        let lake = &bucket.lake;
+        lake.branch("job", "main").await;
+        let mut squashes = Vec::new();
+        for path in ["bad", "good", "more"] {
+            bucket.put("job", path).await;
+            lake.commit("job").await;
+            squashes.push(lake.try_squash("job", "main").await.unwrap());
+        }
+        lake.undo(how, "main", squashes[0]).await;
+        lake.delete("job", "bad").await;
         lake.commit("job").await;
+        lake.world.clock.advance(2 * DAY);
+        bucket.collect(Duration::ZERO).await;
         lake.try_squash("job", "main").await.unwrap();
+        assert_eq!(lake.content("main").await, lake.content("job").await, "{how:?}");
     }
-    lake.catalog.revert(&repo(), &lake.pick_request("main", "main"), &lake.by()).await.unwrap();
-    lake.delete("job", "bad").await;
-    lake.commit("job").await;
-    lake.world.clock.advance(2 * DAY);
-    bucket.collect(Duration::ZERO).await;
-    lake.try_squash("job", "main").await.unwrap();
-    assert_eq!(lake.content("main").await, lake.content("job").await);
 }

@@ -121,8 +121,8 @@ async fn a_deletion_after_a_squash_whose_source_has_expired_conflicts() {
     lake.edit("job", &["good=1"]).await;
     let last = lake.try_squash("job", "main").await.unwrap();
     lake.revert_on("main", last).await;
-    let revert = lake.revert_on("main", standing).await;
-    lake.revert_on("main", revert).await;
+    lake.branch("other", "main").await;
+    lake.revert_on("other", standing).await;
     lake.edit("job", &["bad"]).await;
     expire(&bucket, Duration::ZERO).await;
     assert!(lake.try_content(&source.to_hex()).await.is_err());

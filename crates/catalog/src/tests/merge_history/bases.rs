@@ -2,8 +2,6 @@
 
 use std::sync::atomic::Ordering;
 
-use braid_types::Code;
-
 use crate::tests::lake::*;
 use crate::{DiffMode, Strategy};
 
@@ -56,7 +54,10 @@ async fn a_path_about_which_the_bases_disagree_conflicts_unless_the_sides_agree(
     lake.edit("staging", &["b=1"]).await;
     assert_eq!(lake.diff("main", "staging", DiffMode::ThreeDot).await, ["!a"]);
     let error = lake.assert_conflicts("staging", "main", &["a"]).await;
-    assert!(error.message().ends_with("the merge bases disagree about 'a'"), "{error}");
+    assert!(
+        error.message().contains("the merge bases disagree about 'a': choose with `--take ours:a`"),
+        "{error}"
+    );
     let refs = [&expr("main"), &expr("staging")];
     let [base, _] = lake.catalog.diff_lookups(&repo(), refs, DiffMode::ThreeDot).await.unwrap();
     assert_eq!(base.stat(&path("a")).await.unwrap().entry.checksum, "a=1");
@@ -88,23 +89,22 @@ async fn a_virtual_base_beyond_its_memory_goes_to_the_storage() {
 }
 
 #[tokio::test]
-async fn too_many_bases_are_refused_until_an_earlier_commit_is_merged() {
-    let lake = Lake::new().await;
-    let root = lake.edit("main", &["a=0"]).await.to_hex();
-    lake.branch("staging", "main").await;
-    for job in 0..501 {
-        let name = format!("job-{job}");
-        lake.branch(&name, &root).await;
-        let request = crate::CommitRequest { allow_empty: true, ..lake.commit_request(&name, &name) };
-        lake.catalog.commit(&repo(), &request, &lake.by()).await.unwrap();
-        lake.merge(&name, "staging").await;
-        lake.merge(&name, "main").await;
+async fn three_branches_that_cross_again_and_again_merge_without_conflicts() {
+    let (lake, names) = (Lake::new().await, ["main", "one", "two"]);
+    lake.branch("one", "main").await;
+    lake.branch("two", "main").await;
+    for round in 0..9 {
+        let mut heads = Vec::new();
+        for name in names {
+            heads.push(lake.edit(name, &[&format!("{name}={round}")]).await.to_hex());
+        }
+        for (index, name) in names.iter().enumerate() {
+            for other in [1, 2] {
+                lake.merge(&heads[(index + other) % 3], name).await;
+            }
+            assert_eq!(lake.files(name).await, names.map(|name| format!("{name}={round}")));
+        }
     }
-    let error = lake.try_merge("staging", "main", Strategy::Refuse).await.unwrap_err();
-    assert_eq!(error.code(), Code::LimitExceeded);
-    assert!(error.message().contains("501 merge bases, and the limit is 500"), "{error}");
-    lake.merge("staging~250", "main").await;
-    lake.merge("staging", "main").await;
 }
 
 #[tokio::test]
@@ -138,7 +138,23 @@ async fn one_base_is_found_without_reading_the_history_before_it() {
 }
 
 mod long {
+    use braid_types::Code;
+
     use super::*;
+
+    #[tokio::test]
+    async fn the_number_of_bases_is_limited_by_memory_alone() {
+        let lake = promoted(600).await;
+        let budget = Box::leak(Box::new(braid_memory_budget::Budget::new(256 << 10, None)));
+        let small = lake.restarted_with(|settings| settings.merge_budget = budget);
+        let error = small.try_merge("staging", "main", Strategy::Refuse).await.unwrap_err();
+        assert!(
+            error.code() == Code::LimitExceeded && error.message().contains("--memory-budget"),
+            "{error}"
+        );
+        lake.merge("staging", "main").await;
+        assert_eq!(lake.content("main").await.len(), 60);
+    }
 
     #[tokio::test]
     async fn beyond_64_rounds_of_crossing_merges_what_the_bases_differ_in_is_disputed() {

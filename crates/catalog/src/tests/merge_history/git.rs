@@ -152,6 +152,7 @@ impl History<'_> {
         let name = source.to_hex();
         let listed = self.lake.conflicting_paths(&name, into).await;
         let shown = self.lake.diff(into, &name, DiffMode::ThreeDot).await;
+        assert_eq!(self.lake.preview(&name, into).await.0, listed);
         let squash = self.extra == Extra::Squashes && self.dice.below(2) == 0;
         let mut request = MergeRequest { squash, ..self.lake.merge_request(&name, into, Strategy::Refuse) };
         let mut merged = self.send(&request).await;

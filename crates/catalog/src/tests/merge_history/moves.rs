@@ -1,28 +1,18 @@
 //! Merges across moves, judged by a model that knows which file is which.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 use braid_policy::{Action, Rights};
-use braid_types::{Entry, SeededRandom, Time, inline};
+use braid_types::{CommitId, Entry, SeededRandom, Time, inline};
 
 use super::Dice;
+use crate::tests::choosing::choices;
 use crate::tests::lake::*;
-use crate::tests::observer::Recorder;
-use crate::{Condition, LEFT_BEHIND_KEY, LeftBehind, StagedOperation, Strategy};
-
-/// With a store of tables, the search for tables feeds the one for moves.
-async fn lake(has_tables: bool) -> Lake {
-    let mut lake = Lake::new().await;
-    if has_tables {
-        lake.catalog = lake.catalog_with(|parts| parts.tables = Some(Arc::new(Recorder::default())));
-    }
-    lake
-}
+use crate::{Condition, MergeRequest, MergeSide, StagedOperation, Strategy};
 
 /// The branch `tidy` has moved `raw/` to `bronze/`.
 async fn tidied() -> Lake {
-    let lake = lake(true).await;
+    let lake = Lake::new().await;
     lake.edit("main", &["raw/1=0", "raw/2=0", "raw/3=0"]).await;
     lake.branch("tidy", "main").await;
     lake.rename("tidy", "raw/", "bronze/").await;
@@ -38,8 +28,74 @@ async fn a_file_that_was_deleted_and_moved_conflicts_at_its_new_path() {
         let error = lake.assert_conflicts(source, destination, &["bronze/1"]).await;
         assert!(error.message().contains(&format!("the {mover} moved 'raw/1' to 'bronze/1'")), "{error}");
     }
-    lake.try_merge("tidy", "main", Strategy::DestWins).await.unwrap();
+    let request = lake.merge_request("tidy", "main", Strategy::SourceWins);
+    let request = MergeRequest { choices: choices(&[("bronze/1", MergeSide::Dest)]), ..request };
+    let merged = lake.catalog.merge(&repo(), &request, &lake.by()).await.unwrap();
     assert_eq!(lake.file_paths("main").await, ["bronze/2", "bronze/3"]);
+    assert!(lake.warnings("main", merged).await.is_empty());
+}
+
+#[tokio::test]
+async fn a_strategy_keeps_a_file_that_may_have_moved_and_the_commit_records_a_warning() {
+    for (strategy, [source, destination]) in [Strategy::SourceWins, Strategy::DestWins]
+        .into_iter()
+        .flat_map(|strategy| [(strategy, ["main", "tidy"]), (strategy, ["tidy", "main"])])
+    {
+        let lake = tidied().await;
+        lake.edit("main", &["raw/1"]).await;
+        let merged = lake.try_merge(source, destination, strategy).await.unwrap();
+        assert_eq!(lake.file_paths(destination).await, ["bronze/1", "bronze/2", "bronze/3"]);
+        let [warning] = &lake.restarted().warnings(destination, merged).await[..] else { panic!("not one") };
+        assert!(warning.ends_with(&format!("`braid rm braid://lake/{destination}/bronze/1`")), "{warning}");
+        assert_names_nothing(&lake, destination, merged).await;
+    }
+}
+
+#[tokio::test]
+async fn a_file_that_both_sides_moved_gets_one_piece_of_advice() {
+    let lake = tidied().await;
+    lake.move_object("main", ["raw/1", "other"], false).await.unwrap();
+    lake.commit("main").await;
+    let error = lake.assert_conflicts("tidy", "main", &["bronze/1", "other"]).await;
+    assert!(error.message().contains("`--take ours:bronze/1 --take ours:other`"), "{error}");
+    let merged = lake.try_merge("tidy", "main", Strategy::SourceWins).await.unwrap();
+    let [warning] = &lake.warnings("main", merged).await[..] else { panic!("not one") };
+    assert!(warning.contains("both sides moved 'raw/1', to 'bronze/1' and to 'other'"), "{warning}");
+}
+
+/// Asserts that a commit has one warning for a caller who may list nothing, without a path.
+async fn assert_names_nothing(lake: &Lake, on: &str, commit: CommitId) {
+    let commit = lake.catalog.created_commit(&repo(), commit).await.unwrap();
+    let nothing = || Rights::new([]).paths(Action::ListObjects, "lake", on, "");
+    let warnings = lake.catalog.merge_warnings(&repo(), &branch(on), &commit, &nothing).await;
+    assert!(
+        warnings.len() == 1 && !format!("{warnings:?}{:?}", commit.metadata).contains('/'),
+        "{warnings:?}"
+    );
+}
+
+#[tokio::test]
+async fn a_move_is_followed_although_the_bases_have_the_file_at_different_addresses() {
+    for first in ["one", "two"] {
+        let lake = Lake::new().await;
+        for name in ["staging", "one", "two"] {
+            lake.branch(name, "main").await;
+        }
+        for name in ["one", "two"] {
+            let entry = Entry { address: format!("data/{name}"), ..entry("same") };
+            let put = StagedOperation::Put { path: path("a"), entry, condition: Condition::Always };
+            lake.stage(name, &[put]).await.unwrap();
+            lake.edit(name, &[&format!("{name}=1")]).await;
+        }
+        for (source, destination) in [(first, "staging"), ("one", "main"), ("two", "main")] {
+            lake.merge(source, destination).await;
+        }
+        lake.merge(if first == "one" { "two" } else { "one" }, "staging").await;
+        lake.move_object("staging", ["a", "b"], false).await.unwrap();
+        lake.commit("staging").await;
+        lake.edit("main", &["a"]).await;
+        lake.assert_conflicts("staging", "main", &["b"]).await;
+    }
 }
 
 #[tokio::test]
@@ -52,7 +108,7 @@ async fn a_file_that_was_rewritten_after_its_directory_moved_is_still_followed()
 
 #[tokio::test]
 async fn one_copied_file_does_not_make_a_new_directory_a_move() {
-    let lake = lake(true).await;
+    let lake = Lake::new().await;
     lake.edit("main", &["monday/rows=1", "monday/schema=0"]).await;
     lake.branch("job", "main").await;
     lake.move_object("job", ["monday/schema", "tuesday/schema"], false).await.unwrap();
@@ -63,7 +119,7 @@ async fn one_copied_file_does_not_make_a_new_directory_a_move() {
 
 #[tokio::test]
 async fn inline_files_are_followed_by_their_data_unless_they_are_empty() {
-    let lake = lake(true).await;
+    let lake = Lake::new().await;
     let inline = |at: &str, data: &str, seconds| {
         let address = inline::address(data.as_bytes());
         let entry =
@@ -89,7 +145,7 @@ async fn a_revert_does_not_miss_a_file_that_has_moved_since() {
 
 #[tokio::test]
 async fn of_equal_copies_the_one_with_the_same_name_is_followed() {
-    let lake = lake(true).await;
+    let lake = Lake::new().await;
     lake.fill("main", "raw/", 5).await;
     lake.commit("main").await;
     lake.branch("tidy", "main").await;
@@ -104,13 +160,19 @@ async fn a_new_file_stays_in_the_old_directory_and_is_named_to_those_who_may_see
     for (source, destination) in [("main", "tidy"), ("tidy", "main")] {
         let lake = tidied().await;
         lake.edit("main", &["raw/monday/4=0"]).await;
+        let (_, previewed) = lake.preview(source, destination).await;
         let merged = lake.merge(source, destination).await;
         assert_eq!(lake.file_paths(destination).await, ["bronze/1", "bronze/2", "bronze/3", "raw/monday/4"]);
-        let expected =
-            LeftBehind { path: "raw/monday/4".into(), directory: "raw/".into(), moved_to: "bronze/".into() };
-        assert_eq!(lake.catalog.left_behind(&repo(), merged).await.unwrap(), [expected]);
-        let blind = lake.catalog.showing(Rights::new([]).paths(Action::ListObjects, "lake", destination, ""));
-        assert_eq!(blind.left_behind(&repo(), merged).await.unwrap(), []);
+        let [warning] = &lake.warnings(destination, merged).await[..] else { panic!("not one") };
+        let command = format!(
+            "braid mv braid://lake/{destination}/raw/monday/4 braid://lake/{destination}/bronze/monday/4"
+        );
+        assert!(
+            warning.starts_with("one side moved 'raw/' to 'bronze/'") && warning.contains(&command),
+            "{warning}"
+        );
+        assert_names_nothing(&lake, destination, merged).await;
+        assert_eq!(previewed, [warning.as_str()]);
     }
 }
 
@@ -182,7 +244,7 @@ async fn each_file_ends_as_the_side_that_changed_it_has_it() {
     let mut warnings = 0;
     for seed in 0..braid_test_inputs::short_or_full(20, 150) {
         let dice = Dice(SeededRandom::new(seed));
-        let lake = lake(seed % 3 > 0).await;
+        let lake = Lake::new().await;
         let count = *dice.one_of(&[8, 40]);
         let file = |id: usize| (id, (format!("{}f{id:02}", DIRECTORIES[id % 4]), format!("old{id}")));
         let base: Files = (0..count).map(file).collect();
@@ -196,13 +258,16 @@ async fn each_file_ends_as_the_side_that_changed_it_has_it() {
             ours.get(id) != theirs.get(id) && ![ours.get(id), theirs.get(id)].contains(&base.get(id))
         };
         let is_conflict = base.keys().any(is_disputed);
-        assert_eq!(!lake.conflicting_paths("job", "main").await.is_empty(), is_conflict, "seed {seed}");
+        let listed = lake.conflicting_paths("job", "main").await;
+        assert_eq!(!listed.is_empty(), is_conflict, "seed {seed}");
+        assert_eq!(lake.preview("job", "main").await.0, listed, "seed {seed}");
         let mut merged = lake.try_merge("job", "main", Strategy::Refuse).await;
         assert_eq!(merged.is_err(), is_conflict, "seed {seed}: {merged:?}");
-        let (strategy, winner) =
-            *dice.one_of(&[(Strategy::SourceWins, &theirs), (Strategy::DestWins, &ours)]);
+        let (side, winner) = *dice.one_of(&[(MergeSide::Source, &theirs), (MergeSide::Dest, &ours)]);
         if is_conflict {
-            merged = lake.try_merge("job", "main", strategy).await;
+            let request = lake.merge_request("job", "main", Strategy::Refuse);
+            let request = MergeRequest { choices: choices(&[("**", side)]), ..request };
+            merged = lake.catalog.merge(&repo(), &request, &lake.by()).await;
         }
         let side = |id: &usize| match ours.get(id) == base.get(id) {
             _ if is_disputed(id) => winner.get(id).cloned(),
@@ -213,7 +278,11 @@ async fn each_file_ends_as_the_side_that_changed_it_has_it() {
         assert_eq!(lake.content("main").await, expected, "seed {seed}");
         let commit = lake.catalog.created_commit(&repo(), merged.unwrap()).await.unwrap();
         let warns = is_left_behind(&base, &ours, &theirs) || is_left_behind(&base, &theirs, &ours);
-        assert_eq!(commit.metadata.contains_key(LEFT_BEHIND_KEY), warns, "seed {seed}: {ours:?} {theirs:?}");
+        assert_eq!(
+            commit.metadata.contains_key(".braid.merge.left-behind"),
+            warns,
+            "seed {seed}: {ours:?} {theirs:?}"
+        );
         conflicts += usize::from(is_conflict);
         warnings += usize::from(warns);
     }

@@ -2,11 +2,9 @@
 
 use std::time::Duration;
 
-use braid_packs::{Builder, Link, Manifest};
-use braid_types::{Commit, CommitId};
+use braid_packs::Link;
+use braid_types::CommitId;
 
-use crate::ports::storage::Folder;
-use crate::record::packs::PacksRecord;
 use crate::tests::lake::*;
 use crate::{PickRequest, Strategy};
 
@@ -97,20 +95,7 @@ async fn the_commit_of_a_working_copy_is_no_squash_of_an_unknown_source() {
 #[tokio::test]
 async fn packing_adds_the_links_that_earlier_packs_lack() {
     let (lake, squash) = squashed().await;
-    let catalog = &lake.catalog;
-    let repository = catalog.repository(&repo()).await.unwrap();
-    let store = catalog.files(&repository, Folder::Packs).unwrap();
-    let empty = catalog.packs.open(store, Manifest::default()).await.unwrap();
-    let mut builder = Builder::new(&empty, catalog.settings.pack_sizes, catalog.random());
-    for at in ["main~2", "main~1", "main"] {
-        let id = catalog.commit_at(&repo(), &expr(at)).await.unwrap().0;
-        let commit = catalog.created_commit(&repo(), id).await.unwrap();
-        let mut unlinked = Commit::clone(&commit);
-        unlinked.metadata.clear();
-        builder.add_commit(id, &unlinked).unwrap();
-    }
-    let record = PacksRecord { manifest: builder.finish().await.unwrap(), ..PacksRecord::default() };
-    assert!(catalog.publish_packs(&repository, &record).await.unwrap().is_done());
+    lake.pack_main_as_earlier(|commit| commit.metadata.clear()).await;
     lake.edit("job", &["bad"]).await;
     let error = lake.packed().await.assert_conflicts("job", "main", &["bad"]).await;
     assert!(error.message().contains(&squash.to_hex()[..12]), "{error}");

@@ -1,13 +1,14 @@
 //! Finding the commit that a branch or a tag had at a time.
 //!
 //! That is the commit which its next move left, or its present one if it has not moved since. So a ref needs no entry from
-//! before that time.
+//! before that time. A time without a fraction means the end of its second, because that is how the dates of commits are shown.
 
 use braid_kv::{KeyRange, ScanOptions};
 use braid_types::{Code, CommitId, Error, RefExpression, RefKind, RepositoryId, Result, Time};
 use futures::future::try_join;
 
 use super::{full_commit_id, no_ref, resolve_name};
+use crate::context::Context;
 use crate::model::branch_address::is_transaction;
 use crate::record::RepositoryRecord;
 use crate::record::reflog::{self, ReflogDate, ReflogEntry, ReflogRecord};
@@ -19,21 +20,22 @@ const NEIGHBOURS: usize = 2;
 
 /// Returns the kind and the commit of the expression's base at `time`.
 pub(super) async fn resolve_as_of(
+    context: &Context,
     reads: &dyn Reads,
     repository: &RepositoryRecord,
     expression: &RefExpression,
-    time: Time,
-    now: Time,
+    given: Time,
 ) -> Result<(RefKind, CommitId)> {
-    let name = expression.base();
+    let (name, now) = (expression.base(), context.now());
+    let time = if expression.names_whole_second() { Time { nanos: 999_999_999, ..given } } else { given };
     let refuse = |reason: String| {
         Error::new(
             Code::InvalidArgument,
             expression.text(),
-            format!("cannot read '{name}' as of {time}: {reason}"),
+            format!("cannot read '{name}' as of {given}: {reason}"),
         )
     };
-    if let Some(reason) = why_unaskable(name, time, now) {
+    if let Some(reason) = why_unaskable(name, given, now) {
         return Err(refuse(reason));
     }
     let (start, around) =
@@ -58,6 +60,17 @@ pub(super) async fn resolve_as_of(
     if around.has_wrong_date(time, now) || around.has_gap(found.map(|(_, commit)| commit), start) {
         return Err(refuse(format!(
             "the reflog is ambiguous there, because a server had a wrong clock or was too old; name a commit from {listing}"
+        )));
+    }
+    // A commit is dated before it is checked and published, which can end in a later second.
+    if expression.names_whole_second()
+        && around.earlier.first().is_none_or(|last| last.time.seconds < time.seconds)
+        && let Some(ReflogEntry { time: moved, after: Some(next), .. }) = around.later.first()
+        && context.load_commit(reads, repository, next).await.is_ok_and(|commit| commit.time == given)
+    {
+        let next = next.short();
+        return Err(refuse(format!(
+            "commit {next} has that date, but arrived there only at {moved}; name that commit, or give the time with a fraction"
         )));
     }
     match (found, around.earlier.first().or(around.later.first())) {

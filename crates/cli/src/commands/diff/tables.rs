@@ -21,8 +21,8 @@ const LOG_BYTES: u64 = 32 << 20;
 /// The server is asked only when a change needs it.
 pub(super) struct TableFacts<'a> {
     diff: &'a Diff,
-    /// The paths that the merge would fail with, in order. The inner `None` means that the server cannot tell.
-    conflicts: Option<Option<Vec<String>>>,
+    /// The paths that the merge would fail with, in order.
+    conflicts: Option<Vec<String>>,
     sides: Option<[RefExpression; 2]>,
     /// The directories of the Delta tables that were summarised.
     summarised: HashSet<String>,
@@ -46,45 +46,29 @@ impl<'a> TableFacts<'a> {
         Self { diff, conflicts: None, sides: None, summarised: HashSet::new() }
     }
 
-    /// Makes the conflicts of a change those of the merge, which decides about a table as a whole.
+    /// The server marks the conflicts of a merge with the repository's option for tables. This applies `--tables` instead.
     pub(super) async fn settle_conflicts(
         &mut self,
         change: &mut DiffItem,
         client: &Client,
     ) -> Result<(), Error> {
+        let Some(source) = self.diff.merged_ref().filter(|_| self.diff.tables.is_some()) else {
+            return Ok(());
+        };
+        if self.conflicts.is_none() {
+            self.conflicts = Some(Box::pin(self.try_merge(source, client)).await?);
+        }
+        let conflicts = self.conflicts.as_deref().unwrap_or_default();
         match change {
             DiffItem::CommonPrefix(changes) => {
-                if changes.conflicts > 0
-                    && let Some(conflicts) = self.conflicts(client).await?
-                {
-                    changes.conflicts =
-                        changes.conflicts.min(count_under(conflicts, changes.prefix.as_str()) as u64);
-                }
+                changes.conflicts = count_under(conflicts, changes.prefix.as_str()) as u64;
             }
             DiffItem::Entry(entry) => {
-                let (path, in_log) = (entry.path.as_str(), LogFile::at(entry.path.as_str()));
-                if (in_log.is_some() || entry.conflict && TableName::of_path(path).is_some())
-                    && let Some(conflicts) = self.conflicts(client).await?
-                {
-                    let is_refused = in_log.is_some_and(|file| count_under(conflicts, file.table) > 0);
-                    let is_listed = conflicts.binary_search_by(|listed| listed.as_str().cmp(path)).is_ok();
-                    entry.conflict = is_listed || entry.conflict && is_refused;
-                }
+                entry.conflict =
+                    conflicts.binary_search_by(|listed| listed.as_str().cmp(entry.path.as_str())).is_ok();
             }
         }
         Ok(())
-    }
-
-    async fn conflicts(&mut self, client: &Client) -> Result<Option<&[String]>, Error> {
-        let Some(source) = self.diff.merged_ref() else { return Ok(None) };
-        if self.conflicts.is_none() {
-            self.conflicts = Some(match Box::pin(self.try_merge(source, client)).await {
-                // The server is too old, or the user may list only the prefix.
-                Err(error) if self.diff.tables.is_none() && !error.is_retryable() => None,
-                conflicts => Some(conflicts?),
-            });
-        }
-        Ok(self.conflicts.as_ref().and_then(Option::as_deref))
     }
 
     async fn try_merge(&self, source: &RefExpression, client: &Client) -> Result<Vec<String>, Error> {
@@ -112,12 +96,15 @@ impl<'a> TableFacts<'a> {
     /// Returns the view of a change. A Delta table is summarised at the first of its versions that differs.
     pub(super) async fn describe(
         &mut self,
-        mut change: DiffItem,
+        change: DiffItem,
         session: &mut Session<'_>,
     ) -> Result<ChangeView, Error> {
         let mut table = None;
         if let DiffItem::Entry(entry) = &change {
-            if entry.conflict && TableName::of_path(entry.path.as_str()).is_some() {
+            // A table that the merge would combine has no conflict, although the left side may have changed it too.
+            let may_be_combined =
+                self.diff.merged_ref().is_some() && entry.left.is_some() && entry.right.is_some();
+            if (entry.conflict || may_be_combined) && TableName::of_path(entry.path.as_str()).is_some() {
                 table = Some(Box::pin(self.since_merge_base(entry, &session.client)).await.unwrap_or(None));
             } else if let Some(file) = LogFile::at(entry.path.as_str()).filter(|file| file.is_version())
                 && self.summarised.insert(file.table.to_owned())
@@ -133,7 +120,6 @@ impl<'a> TableFacts<'a> {
                 }
             }
         }
-        self.settle_conflicts(&mut change, &session.client).await?;
         let mut view = ChangeView::from(change);
         if let Some(table) = table {
             view.set_table(table);
@@ -141,7 +127,7 @@ impl<'a> TableFacts<'a> {
         Ok(view)
     }
 
-    /// Returns what the right side did to an Iceberg table that both sides changed.
+    /// Returns what the right side did to an Iceberg table since the sides parted.
     async fn since_merge_base(
         &mut self,
         entry: &DiffEntry,

@@ -1,14 +1,14 @@
 //! The arguments that say what to erase.
 
 use braid_client::ErasureSelection;
-use braid_types::{ObjectPath, PathPrefix, RepositoryName};
+use braid_types::{ObjectPath, PathPrefix, RepositoryName, ShellWord};
 use clap::{Args, Subcommand};
 
 use super::Action;
 use crate::address::{AddressError, RepositoryAddress, SCHEME, TreeAddress};
 use crate::arguments::{etag, not_blank};
 use crate::failure::Failure;
-use crate::text::{Plain, ShellWord};
+use crate::text::Plain;
 
 #[derive(Debug, Args)]
 pub(super) struct Selection {

@@ -62,6 +62,24 @@ impl Landing {
         }
     }
 
+    /// Makes or previews a change that has no list of conflicts.
+    pub(crate) async fn publish(
+        &self,
+        change: HeadChange,
+        repository: RepositoryName,
+        source: &RefExpression,
+        session: Session<'_>,
+    ) -> Result<Exit, Failure> {
+        if self.dry_run {
+            let (result, source) = self.prepare(change, &repository, source, &session.client).await?;
+            return Box::pin(show_result(repository, &result, source, session)).await;
+        }
+        let expected = self.expectation().resolve(&session.client, &repository).await?;
+        let commit = session.client.publish(Publish::new(change, expected)).await?;
+        session.console.report(&CommitLine::from(commit)).await?;
+        Ok(Exit::Done)
+    }
+
     async fn land(&self, request: ListConflicts, client: &Client) -> Result<CommitInfo, Error> {
         let expectation = self.expectation();
         if !expectation.is_empty() {

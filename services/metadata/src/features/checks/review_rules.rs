@@ -28,6 +28,8 @@ pub(crate) struct ReviewedChange<'a> {
     pub(crate) files: &'a ChangedFiles,
     /// Whether `files` lead from the branch to the result. Otherwise they lead from the merge base to the source.
     pub(crate) is_planned: bool,
+    /// Whether only one directory of the merged commit is taken.
+    pub(crate) is_promotion: bool,
 }
 
 /// What one check makes of the reviews.
@@ -73,7 +75,16 @@ impl ReviewedChange<'_> {
             }
             _ => return Ok(None),
         };
-        if up_to_date && finding.outcome.failure.is_none() && !Box::pin(self.is_up_to_date()).await? {
+        if finding.outcome.failure.is_some() {
+            return Ok(Some(finding));
+        }
+        if up_to_date && self.is_promotion && !self.gives_the_sources_files().await? {
+            return Ok(Some(Finding::failed(
+                "the source differs in more than this directory: merge all of it",
+            )));
+        }
+        // The promotion of an old commit takes the branch back, which its status does not vouch for.
+        if (up_to_date || self.is_promotion) && !Box::pin(self.is_up_to_date()).await? {
             let text = format!("the source lacks changes of '{}': merge that into it first", self.branch);
             return Ok(Some(Finding::waiting(&text)));
         }

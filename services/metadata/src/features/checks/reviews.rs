@@ -52,6 +52,7 @@ impl Run<'_> {
             pull: change.pull,
             files,
             is_planned: true,
+            is_promotion: change.is_promotion,
         };
         Ok(Box::pin(reviewed.judge(check, reviews)).await?.map(|finding| finding.outcome).unwrap_or_default())
     }

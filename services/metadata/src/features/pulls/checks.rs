@@ -77,6 +77,7 @@ impl Service {
             pull: Some(pull.id),
             files: &files,
             is_planned: false,
+            is_promotion: false,
         };
         let sight = sight_of_pull(caller, name, pull);
         let sees_all = sight.is_all() || files.are_shown_by(&sight, None).await?;

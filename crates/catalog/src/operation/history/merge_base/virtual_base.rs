@@ -3,7 +3,7 @@
 //! Where that merge has a conflict, the path is *disputed*. The virtual base gets a value there that equals no entry, so the path
 //! conflicts unless both sides agree. Whatever else makes the base of a path doubtful is expressed in the same way.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
@@ -11,25 +11,25 @@ use braid_boxed::boxed;
 use braid_tree::{
     Change, Diff, Merge, MergeResult, RangeStore, Record, Side, TreeId, Value, address_changes, lookup,
 };
-use braid_types::{Code, CommitId, Error, Result};
+use braid_types::{Code, CommitId, Result};
 use bytes::Bytes;
 use futures::{StreamExt, stream};
 use parking_lot::Mutex;
 
 use super::scratch::Scratch;
-use crate::context::Context;
 use crate::context::merge_memory::{MergeMemory, record_bytes};
-use crate::graph::{Fork, SharedPick, Squashes};
+use crate::context::{BaseChanges, Context};
+use crate::graph::{Fork, KnownAncestors, SharedPick, Squashes, UndoneMerge};
 use crate::model::choices::Choices;
 use crate::record::RepositoryRecord;
+use crate::transaction::commits::RepositoryCommits;
 use crate::view::Reads;
 
-/// Maximum number of merge bases of two sides.
-const MERGE_BASES: usize = 500;
-
-/// The bases of bases are followed to this depth, and for this many merges in all. Beyond that, all differences are disputed.
+/// The bases of bases are followed to this depth, which bounds the stack. Beyond that, all differences are disputed.
 const DEPTH: usize = 64;
-const MERGES: u32 = 2_000;
+
+/// From this many bases on, the ancestors of the merged ones are kept, so that the next one needs no search from all of them.
+const MANY_BASES: usize = 8;
 
 /// A disputed path is in this many lists: that of the base, and the changes that make its tree.
 const DISPUTE_ITEMS: usize = 2;
@@ -40,16 +40,25 @@ const DISPUTED: &[u8] = b"disputed";
 const NO_ENTRY: &[u8] = &[0xff];
 
 /// The base of a merge.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(crate) struct MergeBase {
     pub(crate) tree: TreeId,
     /// The commit of that tree, or the one into which the other bases were merged.
     pub(crate) commit: Option<CommitId>,
+    pub(crate) is_virtual: bool,
     /// The paths about which the bases disagree.
     pub(crate) disputed: BTreeSet<Bytes>,
     pub(crate) picks: Vec<SharedPick>,
     /// The squashes of the destination and of the source that the tree does not account for.
     pub(crate) squashes: [Squashes; 2],
+    pub(crate) undone: Option<UndoneMerge>,
+}
+
+impl MergeBase {
+    /// Returns whether a cherry-pick, or a squash without a source, has given the sides changes that the tree lacks.
+    pub(crate) fn shares_changes(&self) -> bool {
+        !self.picks.is_empty() || self.squashes.iter().any(|squashes| !squashes.edits_of_other.is_empty())
+    }
 }
 
 /// What a merge of two bases does beyond comparing paths.
@@ -65,7 +74,7 @@ pub(crate) struct Settlement {
     pub(crate) disputed: Vec<Bytes>,
 }
 
-/// Applies the rules of tables, moves, cherry-picks and squashes to the merge of two bases.
+/// Applies the rules of tables, erasures, cherry-picks and squashes to the merge of two bases.
 #[boxed]
 pub(crate) trait BaseRules: Sync {
     /// The trees and the commits are those of the destination and of the source.
@@ -86,6 +95,8 @@ pub(crate) struct BaseBuilder<'a> {
     pub(crate) memory: Arc<MergeMemory>,
     /// Counts the merges. Each has a value of its own for its disputes, so that two of them never agree.
     merges: AtomicU32,
+    /// The inner virtual bases by their commits. Branches that cross again and again need each one many times.
+    inner: Mutex<HashMap<Vec<CommitId>, MergeBase>>,
 }
 
 /// Returns whether a record of a base stands for a disputed path.
@@ -110,28 +121,16 @@ impl<'a> BaseBuilder<'a> {
             scratch,
             memory: Arc::new(context.merge_memory()),
             merges: AtomicU32::new(0),
+            inner: Mutex::default(),
         }
     }
 
     /// Returns the base of two sides that share history. Without `rules`, bases are merged path by path.
     ///
     /// # Errors
-    /// [`Code::LimitExceeded`] for too many bases, and [`Code::DataNotFound`] if one has expired.
+    /// [`Code::LimitExceeded`] if the bases exceed the memory budget, and [`Code::DataNotFound`] if one has expired.
     pub(crate) async fn base(&self, fork: Fork, rules: Option<&dyn BaseRules>) -> Result<MergeBase> {
-        if fork.bases.len() > MERGE_BASES {
-            let message = format!(
-                "the two refs have {} merge bases, and the limit is {MERGE_BASES}: merge an earlier commit of the source first",
-                fork.bases.len()
-            );
-            return Err(Error::new(Code::LimitExceeded, "merge bases", message));
-        }
         self.combine(fork, rules, &[]).await
-    }
-
-    /// Returns a tree in which these paths are disputed too.
-    pub(crate) async fn dispute(&self, tree: TreeId, paths: &[Bytes]) -> Result<TreeId> {
-        let changes = self.disputes(paths.iter());
-        self.fold(tree, changes).await
     }
 
     /// Returns a tree without disputes, for readers: each disputed path has what the destination has.
@@ -145,10 +144,11 @@ impl<'a> BaseBuilder<'a> {
         self.fold(base.tree, changes).await
     }
 
-    fn disputes<'p>(&self, paths: impl Iterator<Item = &'p Bytes>) -> BTreeMap<Bytes, Option<Value>> {
+    /// Returns the changes that dispute these paths.
+    pub(crate) fn disputes<'p>(&self, paths: impl Iterator<Item = &'p Bytes>) -> BaseChanges {
         let number = self.merges.fetch_add(1, Ordering::Relaxed);
         let value = Value::framed(&[DISPUTED, &number.to_be_bytes()].concat(), NO_ENTRY);
-        paths.map(|path| (path.clone(), Some(value.clone()))).collect()
+        paths.map(|path| (Bytes::copy_from_slice(path), Some(value.clone()))).collect()
     }
 
     /// Returns the commits with their trees. GC keeps what squashes make a base, but not in every mix with their reverts. Then the
@@ -157,7 +157,10 @@ impl<'a> BaseBuilder<'a> {
         match self.trees(&fork.bases).await {
             Err(error) if error.code() == Code::DataNotFound && fork.bases != fork.common_ancestors => {
                 fork.bases.clone_from(&fork.common_ancestors);
-                fork.beyond_bases.clone_from(&fork.beyond_ancestors);
+                for (squashes, more) in fork.beyond_bases.iter_mut().zip(&fork.beyond_ancestors) {
+                    squashes.commits.extend(&more.commits);
+                    squashes.edits_of_other.extend(&more.edits_of_other);
+                }
                 self.trees(&fork.bases).await
             }
             trees => trees,
@@ -165,6 +168,7 @@ impl<'a> BaseBuilder<'a> {
     }
 
     async fn trees(&self, commits: &[CommitId]) -> Result<Vec<(CommitId, TreeId)>> {
+        self.memory.keep(commits.len(), 0)?;
         let mut trees = Vec::new();
         for commit in commits {
             trees.push((*commit, self.context.live_tree(self.reads, self.repository, commit).await?));
@@ -182,26 +186,56 @@ impl BaseBuilder<'_> {
         rules: Option<&dyn BaseRules>,
         outer: &[TreeId],
     ) -> Result<MergeBase> {
-        let mut bases = self.live_bases(&mut fork).await?.into_iter();
+        let bases = self.live_bases(&mut fork).await?;
+        let known = self.inner.lock().get(&fork.bases).cloned();
+        let combined = match known {
+            Some(known) => known,
+            None => self.merge_all(&bases, rules, outer).await?,
+        };
+        if combined.is_virtual && !outer.is_empty() {
+            self.inner.lock().insert(fork.bases, combined.clone());
+        }
+        Ok(MergeBase { picks: fork.picks, squashes: fork.beyond_bases, undone: fork.undone, ..combined })
+    }
+
+    async fn merge_all(
+        &self,
+        bases: &[(CommitId, TreeId)],
+        rules: Option<&dyn BaseRules>,
+        outer: &[TreeId],
+    ) -> Result<MergeBase> {
+        let Some(&(first, tree)) = bases.first() else { return Ok(MergeBase::default()) };
         let mut combined =
-            MergeBase { picks: fork.picks, squashes: fork.beyond_bases, ..MergeBase::default() };
-        let Some((first, tree)) = bases.next() else { return Ok(combined) };
-        combined.commit = Some(first);
-        combined.tree = tree;
-        let mut merged = vec![first];
-        for (next, tree) in bases {
-            if tree != combined.tree {
-                let unfinished = [outer, &[combined.tree]].concat();
-                self.admit([combined.tree, tree]).await?;
-                let changes =
-                    match self.base_of_bases([merged.clone(), vec![next]], rules, &unfinished).await? {
-                        Some(base) => self.merge(&mut combined, base, (next, tree), rules).await?,
-                        None => self.dispute_differences(&mut combined, tree).await?,
-                    };
-                combined.tree = self.fold(combined.tree, changes).await?;
-                self.scratch.keep_only(&[outer, &[combined.tree]].concat());
+            MergeBase { tree, commit: Some(first), is_virtual: bases.len() > 1, ..MergeBase::default() };
+        let commits = RepositoryCommits::new(self.context, self.reads, self.repository.id);
+        let mut ancestors = (bases.len() >= MANY_BASES).then(|| KnownAncestors::none(first));
+        for (count, &(next, tree)) in bases.iter().enumerate().skip(1) {
+            if let Some(ancestors) = &mut ancestors {
+                ancestors.advance(&commits, bases[count - 1].0).await?;
             }
-            merged.push(next);
+            if tree == combined.tree {
+                continue;
+            }
+            let only = match &mut ancestors {
+                Some(ancestors) => ancestors.only_base(&commits, next).await?,
+                None => None,
+            };
+            let fork = match only {
+                Some(base) => Fork::at(base),
+                None => {
+                    let tips = [bases[..count].iter().map(|(id, _)| *id).collect(), vec![next]];
+                    let patience = self.context.settings.short_walk.saturating_add(count as u32);
+                    self.context.find_fork(self.reads, self.repository, tips, patience).await?
+                }
+            };
+            self.admit([combined.tree, tree]).await?;
+            let changes = match self.base_of_bases(fork, rules, &[outer, &[combined.tree]].concat()).await? {
+                Some(base) => self.merge(&mut combined, base, (next, tree), rules).await?,
+                None => self.dispute_differences(&mut combined, tree).await?,
+            };
+            combined.tree = self.fold(combined.tree, changes).await?;
+            let inner: Vec<_> = self.inner.lock().values().map(|base| base.tree).collect();
+            self.scratch.keep_only(&[outer, &inner, &[combined.tree]].concat());
         }
         Ok(combined)
     }
@@ -217,15 +251,13 @@ impl BaseBuilder<'_> {
     /// Returns `None` if it is out of reach.
     async fn base_of_bases(
         &self,
-        tips: [Vec<CommitId>; 2],
+        fork: Fork,
         rules: Option<&dyn BaseRules>,
         outer: &[TreeId],
     ) -> Result<Option<MergeBase>> {
-        if outer.len() > DEPTH || self.merges.load(Ordering::Relaxed) > MERGES {
+        if outer.len() > DEPTH {
             return Ok(None);
         }
-        let patience = self.context.settings.short_walk.saturating_add(tips[0].len() as u32);
-        let fork = self.context.find_fork(self.reads, self.repository, tips, patience).await?;
         match self.combine(fork, rules, outer).await {
             Err(error) if error.code() == Code::DataNotFound => Ok(None),
             base => base.map(Some),
@@ -239,7 +271,7 @@ impl BaseBuilder<'_> {
         mut base: MergeBase,
         source: (CommitId, TreeId),
         rules: Option<&dyn BaseRules>,
-    ) -> Result<BTreeMap<Bytes, Option<Value>>> {
+    ) -> Result<BaseChanges> {
         let (commit, tree) = source;
         // Neither tree has an entry at these paths.
         base.disputed.extend(combined.disputed.iter().cloned());
@@ -281,11 +313,7 @@ impl BaseBuilder<'_> {
     }
 
     /// Returns the changes that dispute every path in which `combined` differs from a tree.
-    async fn dispute_differences(
-        &self,
-        combined: &mut MergeBase,
-        tree: TreeId,
-    ) -> Result<BTreeMap<Bytes, Option<Value>>> {
+    async fn dispute_differences(&self, combined: &mut MergeBase, tree: TreeId) -> Result<BaseChanges> {
         let mut diff = Diff::new(self.scratch.reader(), &self.context.merge_pool, combined.tree, tree);
         while let Some(difference) = diff.next().await? {
             self.memory.keep(DISPUTE_ITEMS, difference.key.len())?;
@@ -294,15 +322,23 @@ impl BaseBuilder<'_> {
         Ok(self.disputes(combined.disputed.iter()))
     }
 
-    async fn fold(&self, tree: TreeId, changes: BTreeMap<Bytes, Option<Value>>) -> Result<TreeId> {
+    /// Returns a temporary tree with these changes.
+    pub(crate) async fn fold(&self, tree: TreeId, changes: BaseChanges) -> Result<TreeId> {
+        let changes = changes.into_iter().map(|(key, value)| Change { key, value }).collect();
+        self.fold_into(&self.scratch.writer(), tree, changes).await
+    }
+
+    pub(crate) async fn fold_into(
+        &self,
+        store: &Arc<dyn RangeStore>,
+        tree: TreeId,
+        changes: Vec<Change>,
+    ) -> Result<TreeId> {
         if changes.is_empty() {
             return Ok(tree);
         }
-        let changes: Vec<_> = changes.into_iter().map(|(key, value)| Ok(Change { key, value })).collect();
-        let format = self.context.tree_format(self.repository)?;
-        let store = self.scratch.writer();
-        let fold =
-            braid_tree::fold(&store, &self.context.merge_pool, &format, tree, stream::iter(changes).boxed());
-        Ok(Box::pin(fold).await?.tree)
+        let (format, changes) =
+            (self.context.tree_format(self.repository)?, stream::iter(changes).map(Ok).boxed());
+        Ok(Box::pin(braid_tree::fold(store, &self.context.merge_pool, &format, tree, changes)).await?.tree)
     }
 }

@@ -5,13 +5,14 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_shares::Tenant;
-use braid_tree::{Conflict, Conflicts, Pool, RangeStore, TreeId};
+use braid_tree::{Conflict, Conflicts, Pool, RangeStore};
 use braid_types::Result;
 use bytes::Bytes;
 use tokio::task::JoinSet;
 use tracing::Instrument;
 
 use crate::context::merge_memory::MergeMemory;
+use crate::ports::table_merge::Trees;
 
 /// Size at which a page ends.
 const PAGE_BYTES: usize = 3 << 20;
@@ -19,8 +20,7 @@ const PAGE_BYTES: usize = 3 << 20;
 pub(super) struct ConflictPages {
     ranges: Arc<dyn RangeStore>,
     pool: Pool,
-    /// The base, the destination and the source.
-    trees: [TreeId; 3],
+    trees: Trees,
     /// The size of the records that all pages read.
     read_bytes: u64,
     page: VecDeque<Conflict>,
@@ -31,7 +31,7 @@ pub(super) struct ConflictPages {
 }
 
 impl ConflictPages {
-    pub(super) fn new(ranges: Arc<dyn RangeStore>, pool: &Pool, trees: [TreeId; 3], read_bytes: u64) -> Self {
+    pub(super) fn new(ranges: Arc<dyn RangeStore>, pool: &Pool, trees: Trees, read_bytes: u64) -> Self {
         Self {
             ranges,
             pool: pool.clone(),
@@ -53,7 +53,7 @@ impl ConflictPages {
 
     #[boxed]
     async fn turn_page(&mut self, memory: &Arc<MergeMemory>) -> Result<()> {
-        let [base, destination, source] = self.trees;
+        let Trees { base, destination, source } = self.trees;
         let mut conflicts = Conflicts::new(Arc::clone(&self.ranges), &self.pool, base, destination, source);
         if let Some(after) = &self.after {
             conflicts = conflicts.after(after);

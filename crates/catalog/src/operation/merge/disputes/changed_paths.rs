@@ -64,12 +64,6 @@ async fn paths_in(mut diff: Diff, spans: &[PathSpan], memory: &MergeMemory) -> R
     Ok(found)
 }
 
-impl MergeSite<'_> {
-    fn diff(&self, [left, right]: [TreeId; 2]) -> Diff {
-        Diff::new(Arc::clone(self.ranges), &self.context.merge_pool, left, right)
-    }
-}
-
 #[boxed]
 impl MergeSite<'_> {
     /// Returns the paths of each change. A change is given by commits that all made it, of which any one can tell.
@@ -99,12 +93,12 @@ impl MergeSite<'_> {
 
     async fn by_trees(&self, commits: &[CommitId], among: Among<'_>) -> Result<ChangedPaths> {
         for commit in commits {
-            let Some(trees) = self.live_trees(*commit).await? else { continue };
+            let Some([before, after]) = self.live_trees(*commit).await? else { continue };
             return Ok(Some(match among {
-                Among::Differences(compared) => {
-                    common_paths([self.diff(trees), self.diff(compared)], self.memory).await?
+                Among::Differences([left, right]) => {
+                    common_paths([self.diff(before, after), self.diff(left, right)], self.memory).await?
                 }
-                Among::Spans(spans) => paths_in(self.diff(trees), spans, self.memory).await?,
+                Among::Spans(spans) => paths_in(self.diff(before, after), spans, self.memory).await?,
             }));
         }
         Ok(None)
@@ -214,7 +208,9 @@ impl MergeSite<'_> {
     /// Returns those of some ascending paths that are asked about.
     async fn select(&self, paths: &[PathSpan], among: Among<'_>) -> Result<Vec<String>> {
         let spans = match among {
-            Among::Differences(compared) => return paths_in(self.diff(compared), paths, self.memory).await,
+            Among::Differences([left, right]) => {
+                return paths_in(self.diff(left, right), paths, self.memory).await;
+            }
             Among::Spans(spans) => spans,
         };
         let is_asked = |path: &&Bytes| {

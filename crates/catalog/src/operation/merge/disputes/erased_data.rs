@@ -6,15 +6,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use braid_boxed::boxed;
-use braid_tree::{Diff, Difference, EntryView, Record, Side, TreeCursor, TreeId, Value, key_after};
+use braid_tree::{Diff, Difference, EntryView, Record, Value};
 use braid_types::Result;
 use braid_types::erasure::{DataRef, ErasedData};
 use bytes::Bytes;
 
 use crate::context::Context;
-use crate::operation::merge::scan::changed_ranges::{ChangedRanges, Span, joined, meets};
 use crate::operation::merge::sides::MergeSite;
+use crate::ports::table_merge::Trees;
 use crate::record::RepositoryRecord;
 
 /// Tells which records of one repository have erased data.
@@ -39,6 +38,21 @@ impl ErasedRecords {
     /// Returns whether readers notice a difference: it is one of content, or only one of its sides is erased.
     pub(crate) fn is_noticed(&self, found: &Difference) -> bool {
         !found.is_relocation() || self.contains(found.left.as_ref()) != self.contains(found.right.as_ref())
+    }
+
+    /// Returns whether a difference counts as a change in a merge: it is one of content, or stores erased data again.
+    pub(crate) fn is_change(&self, found: &Difference) -> bool {
+        !found.is_relocation() || self.is_restored(found.left.as_ref(), found.right.as_ref())
+    }
+
+    /// Returns the next such difference.
+    pub(crate) async fn next_change(&self, diff: &mut Diff) -> Result<Option<Difference>> {
+        loop {
+            match diff.next().await? {
+                Some(found) if !self.is_change(&found) => {}
+                next => return Ok(next),
+            }
+        }
     }
 
     /// Returns whether `new` has readable data that equals the erased data of `old`.
@@ -66,77 +80,58 @@ fn have_equal_data(one: Option<&Record>, other: Option<&Record>) -> bool {
 /// The paths of a merge at which erased data meets readable data with equal content.
 #[derive(Debug, Default)]
 pub(crate) struct Reuploads {
-    erased: ErasedRecords,
     /// Here one side has stored erased data again, and the other has deleted or replaced it.
     pub(crate) disputed: BTreeSet<Bytes>,
     /// Here one side has erased data, and the other this readable value, whose address the merge keeps.
     pub(crate) readable: BTreeMap<Bytes, Value>,
 }
 
-#[boxed]
 impl Reuploads {
-    /// `trees` are the base, the destination and the source. Nothing is read if nothing is erased.
-    pub(crate) async fn find(
-        site: MergeSite<'_>,
-        trees: [TreeId; 3],
-        changed: &ChangedRanges,
-        erased: ErasedRecords,
-    ) -> Result<Self> {
-        let mut found = Self { erased, ..Self::default() };
-        if found.erased.is_empty() {
-            return Ok(found);
-        }
-        let _fetches = changed.fetch_ahead(&**site.ranges, |span| changed.is_replaced(span));
-        found.search(site, trees, Side::Source, searched_spans(changed, Side::Source)).await?;
-        found.search(site, trees, Side::Dest, searched_spans(changed, Side::Dest)).await?;
-        Ok(found)
-    }
-
-    /// Looks at the changes of one side that are from or to erased data.
-    async fn search(
+    /// Takes a difference from the base to the source, and what the destination has at its path.
+    pub(crate) fn add(
         &mut self,
         site: MergeSite<'_>,
-        [base, destination, source]: [TreeId; 3],
-        side: Side,
-        spans: Vec<Span>,
+        change: &Difference,
+        ours: Option<&Record>,
     ) -> Result<()> {
-        let [own, other] = if side == Side::Source { [source, destination] } else { [destination, source] };
-        let mut other = TreeCursor::new(Arc::clone(site.ranges), other);
-        for (first, last) in spans {
-            let diff = Diff::with_relocations(Arc::clone(site.ranges), &site.context.merge_pool, base, own);
-            let mut diff = diff.between(first, Some(key_after(&last)));
-            while let Some(Difference { key, left, right, .. }) = diff.next().await? {
-                if !self.erased.contains(left.as_ref()) && !self.erased.contains(right.as_ref()) {
-                    continue;
-                }
-                let theirs = other.find(&key).await?;
-                let is_other_unchanged = theirs == left;
-                let [base, own, other] = [&left, &right, &theirs].map(Option::as_ref);
-                if self.erased.is_restored(base, own) && !have_equal_data(own, other) {
-                    site.memory.keep(1, key.len())?;
-                    self.disputed.insert(Bytes::copy_from_slice(&key));
-                } else if let Some(readable) = other
-                    && self.erased.is_restored(own, other)
-                    && (side == Side::Source || !is_other_unchanged)
-                {
-                    let value = readable.value.as_bytes();
-                    site.memory.keep(1, key.len() + value.len())?;
-                    let copy =
-                        Record::from_stored(Bytes::copy_from_slice(&key), Bytes::copy_from_slice(value))?;
-                    self.readable.insert(copy.key, copy.value);
-                }
+        let (base, theirs) = (change.left.as_ref(), change.right.as_ref());
+        for (one, other) in [(ours, theirs), (theirs, ours)] {
+            if site.erased().is_restored(base, one) && !have_equal_data(one, other) {
+                site.memory.keep(1, change.key.len())?;
+                self.disputed.insert(Bytes::copy_from_slice(&change.key));
+            } else if other != base && site.erased().is_restored(other, one) {
+                one.map_or(Ok(()), |readable| self.prefer(site, readable))?;
             }
         }
         Ok(())
     }
-}
 
-/// Returns where a side's changes can meet the other's. For the source, that is also where it can have replaced an object of the base.
-fn searched_spans(changed: &ChangedRanges, side: Side) -> Vec<Span> {
-    let other = if side == Side::Source { Side::Dest } else { Side::Source };
-    let contested = joined(changed.of(other).concat());
-    let is_searched = |span: &&Span| {
-        meets(&contested, &span.0, &span.1) || side == Side::Source && changed.is_replaced(span)
-    };
-    joined(changed.of(side).iter().flatten().filter(is_searched).cloned().collect())
+    /// Adds the paths at which the destination went back to erased data. A branch may, but no base goes before another.
+    pub(crate) async fn add_losses_of_destination(
+        &mut self,
+        site: MergeSite<'_>,
+        trees: Trees,
+    ) -> Result<()> {
+        let pool = &site.context.merge_pool;
+        let mut diff = Diff::of_relocations(Arc::clone(site.ranges), pool, trees.base, trees.destination);
+        while !site.erased().is_empty()
+            && let Some(Difference { left: Some(readable), right, .. }) = diff.next().await?
+        {
+            if site.erased().is_restored(right.as_ref(), Some(&readable))
+                && !self.readable.contains_key(&readable.key)
+            {
+                self.prefer(site, &readable)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn prefer(&mut self, site: MergeSite<'_>, readable: &Record) -> Result<()> {
+        let [key, value] =
+            [&readable.key, readable.value.as_bytes()].map(|bytes| Bytes::copy_from_slice(bytes));
+        site.memory.keep(1, key.len() + value.len())?;
+        let copy = Record::from_stored(key, value)?;
+        self.readable.insert(copy.key, copy.value);
+        Ok(())
+    }
 }

@@ -8,16 +8,18 @@
 use std::collections::BTreeMap;
 
 use braid_boxed::boxed;
-use braid_tree::{Record, TreeId, lookup};
-use braid_types::{CommitId, Result};
+use braid_tree::{Record, Side, TreeId, lookup};
+use braid_types::{Code, CommitId, Error, Result};
 use bytes::Bytes;
 
 use super::changed_paths::{Among, span_of};
 use crate::graph::{SharedPick, Squashes};
+use crate::model::commit_text::EXPIRED_KEY;
 use crate::operation::history::merge_base::MergeBase;
+use crate::operation::merge::Merger;
 use crate::operation::merge::sides::MergeSite;
 use crate::operation::merge::tables::TableDecisions;
-use crate::ports::table_merge::MergedRepository;
+use crate::ports::table_merge::{MergedRepository, Trees};
 
 /// The commit through which both sides have a change.
 #[derive(Debug, Clone, Copy)]
@@ -26,45 +28,43 @@ pub(crate) enum Carrier {
     Squash(CommitId),
 }
 
-/// What was taken back.
-#[derive(Debug, Default)]
-pub(crate) struct TakenBack {
-    pub(crate) paths: BTreeMap<Bytes, Carrier>,
-    /// An expired commit without whose changes the search is incomplete.
-    pub(crate) unknown: Option<CommitId>,
-}
-
 struct Finder<'a> {
     site: MergeSite<'a>,
-    /// The base, the destination and the source.
-    trees: [TreeId; 3],
+    trees: Trees,
     tables: &'a TableDecisions,
-    found: TakenBack,
+    paths: BTreeMap<Bytes, Carrier>,
+    /// An expired commit without whose changes the search is incomplete.
+    unknown: Option<CommitId>,
 }
 
-impl TakenBack {
-    /// `trees` are the base, the destination and the source.
+impl Merger<'_> {
+    /// Returns the paths that one side changed back after a cherry-pick or a squash, with that commit.
     #[boxed]
-    pub(crate) async fn find(
+    pub(in crate::operation::merge) async fn find_taken_back(
+        &self,
         site: MergeSite<'_>,
+        trees: Trees,
         base: &MergeBase,
-        trees: [TreeId; 3],
         tables: &TableDecisions,
-    ) -> Result<Self> {
-        let mut finder = Finder { site, trees, tables, found: Self::default() };
-        let [_, destination, source] = trees;
-        if destination == source {
-            return Ok(finder.found);
-        }
+    ) -> Result<BTreeMap<Bytes, Carrier>> {
+        let mut finder = Finder { site, trees, tables, paths: BTreeMap::new(), unknown: None };
         if !base.picks.is_empty() {
             finder.after_picks(&base.picks).await?;
         }
-        for (squashes, sides) in base.squashes.iter().zip([[destination, source], [source, destination]]) {
+        for (squashes, side) in base.squashes.iter().zip([Side::Dest, Side::Source]) {
             if !squashes.edits_of_other.is_empty() {
-                finder.after_squashes(squashes, sides).await?;
+                finder.after_squashes(squashes, [trees.of(side), trees.of(side.other())]).await?;
             }
         }
-        Ok(finder.found)
+        let Some(commit) = finder.unknown.filter(|_| self.ignores_expired == Some(false)) else {
+            return Ok(finder.paths);
+        };
+        let message = format!(
+            "the history around commit '{}' has expired, so the merge cannot tell whether one side took back what a cherry-pick or a \
+             squash brought: check the diff for files or rows that were deleted on one side, and merge with the metadata {EXPIRED_KEY}=ignore",
+            commit.short()
+        );
+        Err(Error::new(Code::DataNotFound, commit.to_hex(), message))
     }
 }
 
@@ -77,16 +77,16 @@ fn each(commits: &[CommitId]) -> Vec<Vec<CommitId>> {
 impl Finder<'_> {
     async fn after_picks(&mut self, picks: &[SharedPick]) -> Result<()> {
         let changes: Vec<_> = picks.iter().map(|pick| vec![pick.commit, pick.origin]).collect();
-        let differing = Among::Differences([self.trees[1], self.trees[2]]);
+        let differing = Among::Differences([self.trees.destination, self.trees.source]);
         for (path, pick) in self.one_sided(&changes, differing).await? {
-            self.found.paths.insert(path, Carrier::Pick(pick));
+            self.paths.insert(path, Carrier::Pick(pick));
         }
         self.check_tables(&changes, &[]).await
     }
 
     /// `own` is the tree of the side with the squashes.
     async fn after_squashes(&mut self, squashes: &Squashes, [own, other]: [TreeId; 2]) -> Result<()> {
-        let base = self.trees[0];
+        let base = self.trees.base;
         let changes = each(&squashes.commits);
         let edits = each(&squashes.edits_of_other);
         let mut taken_back = BTreeMap::new();
@@ -100,7 +100,7 @@ impl Finder<'_> {
                 taken_back.extend(self.changed(&changes, Among::Spans(&spans)).await?);
             }
         }
-        self.found.paths.extend(taken_back.into_iter().map(|(path, squash)| (path, Carrier::Squash(squash))));
+        self.paths.extend(taken_back.into_iter().map(|(path, squash)| (path, Carrier::Squash(squash))));
         self.check_tables(&changes, &edits).await
     }
 
@@ -114,7 +114,7 @@ impl Finder<'_> {
         for (commits, paths) in changes.iter().zip(self.site.changed_paths(changes, among).await?) {
             match paths {
                 Some(paths) => found.extend(paths.into_iter().map(|path| (path.into(), commits[0]))),
-                None => self.found.unknown = Some(commits[0]),
+                None => self.unknown = Some(commits[0]),
             }
         }
         Ok(found)
@@ -138,7 +138,7 @@ impl Finder<'_> {
 
     async fn is_one_sided(&self, path: &[u8]) -> Result<bool> {
         let mut records = Vec::new();
-        for tree in self.trees {
+        for tree in [self.trees.base, self.trees.destination, self.trees.source] {
             records.push(lookup(&**self.site.ranges, tree, path).await?);
         }
         let identities: Vec<_> = records.iter().map(|record| record.as_ref().map(Record::identity)).collect();
@@ -169,7 +169,7 @@ impl Finder<'_> {
         });
         if !logs.is_empty() {
             let commit = self.changed(&expired, Among::Spans(&logs)).await?.into_values().next();
-            self.found.unknown = commit.or(self.found.unknown);
+            self.unknown = commit.or(self.unknown);
         }
         Ok(())
     }

@@ -1,10 +1,11 @@
 //! Where the sides of a merge have changes, as far as their metaranges tell.
 
-use braid_tree::{Fetches, Passes, RangeDescriptor, RangeStore, Side, TreeId, prefix_end};
+use braid_tree::{Fetches, Passes, RangeDescriptor, RangeStore, Side, key_after, prefix_end};
 use braid_types::Result;
 use bytes::Bytes;
 
 use crate::context::merge_memory::{MergeMemory, UnsharedRanges, record_bytes};
+use crate::ports::table_merge::Trees;
 
 /// The first and the last key of a range, or of several.
 pub(crate) type Span = (Bytes, Bytes);
@@ -13,6 +14,8 @@ pub(crate) type Span = (Bytes, Bytes);
 pub(crate) struct ChangedRanges {
     pub(crate) of_source: [Vec<Span>; 2],
     pub(crate) of_destination: [Vec<Span>; 2],
+    /// Both kinds together, for the source and for the destination.
+    joined: [Vec<Span>; 2],
     /// The descriptors of `of_source`.
     theirs: [Vec<RangeDescriptor>; 2],
     /// The descriptors of the ranges that only the destination has.
@@ -23,11 +26,6 @@ fn spans(trees: &[Vec<RangeDescriptor>; 2]) -> [Vec<Span>; 2] {
     trees
         .each_ref()
         .map(|ranges| ranges.iter().map(|range| (range.min_key.clone(), range.max_key.clone())).collect())
-}
-
-/// Returns whether a range overlaps the changes of a side.
-fn is_contested(range: &RangeDescriptor, changes: &[Vec<Span>; 2]) -> bool {
-    changes.iter().any(|spans| meets(spans, &range.min_key, &range.max_key))
 }
 
 /// Sorts spans, and joins those that overlap.
@@ -53,17 +51,14 @@ pub(crate) fn end_of(directory: impl AsRef<[u8]>) -> Bytes {
 }
 
 impl ChangedRanges {
-    /// The trees are the base, the destination and the source. Waits for the memory to merge them.
-    pub(crate) async fn new(
-        ranges: &dyn RangeStore,
-        trees: [TreeId; 3],
-        memory: &MergeMemory,
-    ) -> Result<Self> {
-        let sides = memory.unshared(ranges, trees[0], &trees[1..]).await?;
+    /// Waits for the memory to merge the trees.
+    pub(crate) async fn new(ranges: &dyn RangeStore, trees: Trees, memory: &MergeMemory) -> Result<Self> {
+        let sides = memory.unshared(ranges, trees.base, &[trees.destination, trees.source]).await?;
         let [ours, theirs]: [UnsharedRanges; 2] = sides.try_into().expect("there are two sides");
         let (of_source, of_destination) = (spans(&theirs), spans(&ours));
         let [_, ours] = ours;
-        let changed = Self { of_source, of_destination, theirs, ours };
+        let joined = [&of_source, &of_destination].map(|spans| joined(spans.concat()));
+        let changed = Self { of_source, of_destination, joined, theirs, ours };
         memory.admit(changed.count(), changed.read_bytes()).await?;
         Ok(changed)
     }
@@ -75,9 +70,9 @@ impl ChangedRanges {
     /// Returns the size of the records that the merge may read, unless it follows moves.
     pub(crate) fn read_bytes(&self) -> u64 {
         let theirs = self.theirs.iter().flatten().zip(self.of_source.iter().flatten());
-        let theirs = theirs
-            .filter(|(range, span)| is_contested(range, &self.of_destination) || self.is_replaced(span));
-        let ours = self.ours.iter().filter(|range| is_contested(range, &self.of_source));
+        let theirs = theirs.filter(|(_, span)| self.meets(Side::Dest, span) || self.is_replaced(span));
+        let ours =
+            self.ours.iter().filter(|range| meets(self.spans(Side::Source), &range.min_key, &range.max_key));
         record_bytes(theirs.map(|(range, _)| range).chain(ours))
     }
 
@@ -99,6 +94,23 @@ impl ChangedRanges {
         }
     }
 
+    /// Returns where a side has changes, in order.
+    pub(crate) fn spans(&self, side: Side) -> &[Span] {
+        &self.joined[usize::from(side == Side::Dest)]
+    }
+
+    pub(crate) fn meets(&self, side: Side, (first, last): &Span) -> bool {
+        meets(self.spans(side), first, last)
+    }
+
+    /// Returns the bounds of the diffs that read some ranges of a side. One goes on over unchanged ranges, and so reads ahead.
+    pub(crate) fn runs(&self, side: Side, is_read: impl Fn(&Span) -> bool) -> Vec<(Bytes, Bytes)> {
+        let (read, skipped) = self.of(side).concat().into_iter().partition(is_read);
+        let (read, skipped) = (joined(read), joined(skipped));
+        let runs = read.chunk_by(|left, right| !meets(&skipped, &left.1, &right.0));
+        runs.map(|run| (run[0].0.clone(), key_after(&run[run.len() - 1].1))).collect()
+    }
+
     /// Returns whether both the base and the source have changed ranges in a span. Elsewhere the source only adds or removes paths.
     pub(crate) fn is_replaced(&self, (first, last): &Span) -> bool {
         self.of_source.iter().all(|spans| meets(spans, first, last))
@@ -109,13 +121,14 @@ impl ChangedRanges {
     pub(crate) fn fetch_ahead(&self, store: &dyn RangeStore, is_searched: impl Fn(&Span) -> bool) -> Fetches {
         let mut wanted = Vec::new();
         for (range, span) in self.theirs.iter().flatten().zip(self.of_source.iter().flatten()) {
-            if is_contested(range, &self.of_destination) {
+            if self.meets(Side::Dest, span) {
                 wanted.push((range, Passes::Several));
             } else if is_searched(span) {
                 wanted.push((range, Passes::One));
             }
         }
-        let ours = self.ours.iter().filter(|range| is_contested(range, &self.of_source));
+        let ours =
+            self.ours.iter().filter(|range| meets(self.spans(Side::Source), &range.min_key, &range.max_key));
         wanted.extend(ours.map(|range| (range, Passes::One)));
         wanted.sort_by(|(one, _), (other, _)| one.min_key.cmp(&other.min_key));
         let mut fetches = Fetches::default();

@@ -1,18 +1,17 @@
-//! Finding the tables that a merge changes, in as few ranges as possible. The same pass notes where a file may
-//! [hide a directory](crate::operation::merge::warnings::hidden_directories), and feeds the searches for moves and units.
+//! Finding the tables that a merge changes, in as few ranges as possible. The same search notes where a file may hide a directory.
 
 use std::collections::BTreeSet;
 
-use braid_boxed::boxed;
-use braid_tree::{NameClashes, has_prefixes, key_after};
+use braid_tree::{Difference, NameClashes, Side, Strategy, has_prefixes, key_after};
 use braid_types::Result;
+use braid_types::partition::{is_data_file, parent_of};
 use bytes::Bytes;
 
 use crate::model::table::{DELTA_LOG, Table, possible_logs};
 use crate::model::unit::directories_around;
-use crate::operation::merge::scan::Searches;
-use crate::operation::merge::scan::changed_ranges::{ChangedRanges, Span, end_of, joined, meets};
+use crate::operation::merge::scan::changed_ranges::{ChangedRanges, Span, end_of, meets};
 use crate::operation::merge::scan::diff_pair::DiffPair;
+use crate::operation::merge::sides::Rules;
 use crate::ports::table_merge::{MergedTree, TableMerge};
 use crate::ports::table_store::TABLE_ENTRIES;
 
@@ -25,15 +24,29 @@ const FEW_BYTES: u64 = 256 << 10;
 
 /// The tables of a merge.
 #[derive(Default)]
-pub(super) struct Found {
+pub(crate) struct Found {
     /// The paths in the Iceberg catalog that the source changed.
     pub(super) entries: Vec<String>,
     /// The directories of the Delta tables in which the source may have changed something.
     pub(super) delta: BTreeSet<String>,
+    /// The names that may be a file on one side and a directory on the other.
+    pub(crate) clashes: BTreeSet<Bytes>,
+}
+
+/// The search for them. A large merge takes most ranges without reading them. If the source's branch went on from the base, so did
+/// its Delta logs, and only those matter that the destination changed too.
+pub(crate) struct TableSearch<'a> {
+    merge: TableMerge<'a>,
+    changed: &'a ChangedRanges,
+    /// Whether it looks at all changes. If not, whether the source went on from the base.
+    is_whole: bool,
+    continues: bool,
+    found: Found,
     /// The directories that may have a Delta log in the destination.
     candidates: BTreeSet<String>,
-    /// The names that may be a file on one side and a directory on the other.
-    pub(super) clashes: BTreeSet<Bytes>,
+    /// A directory that is a candidate with all around it. Its other files can tell nothing new.
+    settled: Option<String>,
+    clashes: NameClashes,
     /// Whether the source can win a conflict, and so bring back a path that the destination deleted.
     source_may_win: bool,
 }
@@ -42,11 +55,9 @@ fn delta_table_of(path: &str) -> Option<Table> {
     path.contains(DELTA_LOG).then(|| possible_logs(path).next())?
 }
 
-/// Returns the directories around a path that a Delta log may name. That leaves out markers and hidden files of other
-/// formats, such as `_SUCCESS`.
+/// Returns the directories around a path that a Delta log may name.
 fn around_data_file(path: &str) -> impl Iterator<Item = &str> {
-    let name = path.rsplit('/').next().unwrap_or_default();
-    let is_data = name.ends_with(".parquet") || name.starts_with(|first| !matches!(first, '_' | '.'));
+    let is_data = is_data_file(path);
     directories_around(path).take_while(move |_| is_data)
 }
 
@@ -81,152 +92,115 @@ impl ChangedRanges {
 
     /// Returns whether both sides can have changed one Delta log.
     pub(super) fn may_share_a_log(&self) -> bool {
-        let ours = joined(self.of_destination.concat());
+        let ours = self.spans(Side::Dest);
         self.of_source.iter().flatten().any(|(first, last)| {
             let is_in_their_log = |key: &Bytes| {
                 possible_logs(&String::from_utf8_lossy(key))
-                    .any(|table| meets(&ours, table.log.as_bytes(), &end_of(&table.log)))
+                    .any(|table| meets(ours, table.log.as_bytes(), &end_of(&table.log)))
             };
-            meets(&ours, first, last) || is_in_their_log(first) || is_in_their_log(last)
+            meets(ours, first, last) || is_in_their_log(first) || is_in_their_log(last)
         })
     }
 }
 
-#[boxed]
 impl Found {
-    /// Finds the tables that the source changed.
-    ///
-    /// A large merge takes most ranges without reading them. If the source's branch went on from the base, so did its Delta logs, and
-    /// only those matter that the destination changed too.
-    pub(super) async fn new(
-        merge: &TableMerge<'_>,
-        changed: &ChangedRanges,
-        source_may_win: bool,
-        searches: &mut Searches,
+    pub(crate) fn is_in_delta_table(&self, path: &str) -> bool {
+        directories_around(path).any(|directory| self.delta.contains(directory))
+    }
+}
+
+impl<'a> TableSearch<'a> {
+    pub(crate) async fn new(
+        merge: TableMerge<'a>,
+        changed: &'a ChangedRanges,
+        rules: Rules<'_>,
     ) -> Result<Self> {
-        let (mut found, [old, new]) = (Self { source_may_win, ..Self::default() }, &changed.of_source);
-        let (ours, theirs) = (joined(changed.of_destination.concat()), joined(changed.of_source.concat()));
-        if changed.are_few() {
-            searches.fetches = changed.fetch_ahead(&**merge.ranges, |_| true);
-            found.scan(merge, &[(Bytes::new(), None)], searches).await?;
-            found.probe_candidates(merge).await?;
-            return Ok(found);
-        }
-        let continues = merge.source_continues_base().await?;
-        let catalog = [(Bytes::from(TABLE_ENTRIES), end_of(TABLE_ENTRIES))];
-        let is_read = |span @ (first, last): &Span| {
-            meets(&ours, first, last)
-                || (!continues || meets(&catalog, first, last)) && changed.is_replaced(span)
-        };
-        searches.fetches = changed.fetch_ahead(&**merge.ranges, is_read);
-        let ranges = joined(old.iter().chain(new).filter(|span| is_read(span)).cloned().collect());
-        // One scan goes on over ranges that the source did not change, and so reads ahead.
-        let skipped = joined(old.iter().chain(new).filter(|span| !is_read(span)).cloned().collect());
-        let runs = ranges.chunk_by(|left, right| !meets(&skipped, &left.1, &right.0));
-        let runs: Vec<_> =
-            runs.map(|run| (run[0].0.clone(), Some(key_after(&run[run.len() - 1].1)))).collect();
-        found.scan(merge, &runs, searches).await?;
-        for span in new.iter().filter(|span| !ours.is_empty() && !is_read(span)) {
-            found.clashes.extend(clashes_across_edges(span, &ours));
-        }
-        // Any other table reaches across the edge of a range.
-        let edges = |spans: &[Vec<Span>; 2]| -> Vec<String> {
-            let keys = spans.iter().flatten().flat_map(|(first, last)| [first, last]);
-            keys.map(|key| String::from_utf8_lossy(key).into_owned()).collect()
-        };
-        let their_edges = edges(&changed.of_source);
-        found.delta.extend(their_edges.iter().filter_map(|path| Some(delta_table_of(path)?.directory)));
-        for (paths, other) in [(their_edges, ours), (edges(&changed.of_destination), theirs)] {
-            if other.is_empty() {
-                continue;
-            }
-            let directories: BTreeSet<_> = paths.iter().flat_map(|path| around_data_file(path)).collect();
-            for directory in directories {
-                let log = format!("{directory}{DELTA_LOG}");
-                if meets(&other, log.as_bytes(), &end_of(&log)) {
-                    found.add_candidate(directory);
-                }
-            }
-        }
-        found.probe_candidates(merge).await?;
-        Ok(found)
+        let is_whole = changed.are_few();
+        Ok(Self {
+            merge,
+            changed,
+            is_whole,
+            continues: is_whole || merge.source_continues_base().await?,
+            found: Found::default(),
+            candidates: BTreeSet::new(),
+            settled: None,
+            clashes: NameClashes::new(merge.ranges, merge.pool, merge.trees.destination),
+            source_may_win: rules.strategy == Strategy::SourceWins || !rules.choices.is_empty(),
+        })
     }
 
-    /// Looks at the source's changes in some intervals.
-    async fn scan(
-        &mut self,
-        merge: &TableMerge<'_>,
-        intervals: &[(Bytes, Option<Bytes>)],
-        searches: &mut Searches,
-    ) -> Result<()> {
-        // A directory that is a candidate with all around it. Its other files can tell nothing new.
-        let mut settled = None::<Bytes>;
-        let mut clashes =
-            NameClashes::new(merge.ranges, merge.pool, merge.trees[MergedTree::Destination as usize]);
-        for (from, until) in intervals {
-            let mut diff = searches.moves.changes().between(from.clone(), until.clone());
-            while let Some(difference) = diff.next().await? {
-                searches.moves.add(&difference).await?;
-                if difference.is_relocation() {
-                    continue;
-                }
-                searches.units.add_change(merge, &difference.key)?;
-                if difference.left.is_none() || self.source_may_win && difference.right.is_some() {
-                    clashes.add(difference.key.clone()).await?;
-                }
-                let directory_end =
-                    difference.key.iter().rposition(|byte| *byte == b'/').map_or(0, |slash| slash + 1);
-                if settled.as_deref() == Some(&difference.key[..directory_end]) {
-                    continue;
-                }
-                let path = String::from_utf8_lossy(&difference.key);
-                let known = self.count();
-                if path.starts_with(TABLE_ENTRIES) {
-                    self.entries.push(path.to_string());
-                }
-                if path.contains(DELTA_LOG) {
-                    self.delta.extend(delta_table_of(&path).map(|table| table.directory));
-                } else if difference.left.is_some() {
-                    for directory in around_data_file(&path) {
-                        self.add_candidate(directory);
-                        settled =
-                            (!path.starts_with(TABLE_ENTRIES)).then(|| difference.key.slice(..directory_end));
-                    }
-                }
-                let longest = if path.starts_with(TABLE_ENTRIES) { path.len() } else { directory_end };
-                merge.site.keep(self.count() - known, longest)?;
-            }
+    /// Returns whether it needs a range of the source where the destination has no changes.
+    pub(crate) fn needs(&self) -> impl Fn(&Span) -> bool + Copy + use<'a> {
+        let Self { changed, is_whole, continues, .. } = *self;
+        move |span| {
+            let is_of_catalog = || span.1 >= TABLE_ENTRIES && span.0 <= end_of(TABLE_ENTRIES);
+            is_whole || (!continues || is_of_catalog()) && changed.is_replaced(span)
         }
-        self.clashes.extend(clashes.finish().await?);
-        Ok(())
+    }
+
+    /// Takes the next of the source's changes.
+    pub(crate) async fn add(&mut self, change: &Difference) -> Result<()> {
+        if change.left.is_none() || self.source_may_win && change.right.is_some() {
+            self.clashes.add(change.key.clone()).await?;
+        }
+        let path = String::from_utf8_lossy(&change.key);
+        if self.settled.as_deref() == Some(parent_of(&path)) {
+            return Ok(());
+        }
+        let (known, is_entry) = (self.count(), path.starts_with(TABLE_ENTRIES));
+        self.found.entries.extend(is_entry.then(|| path.to_string()));
+        if path.contains(DELTA_LOG) {
+            self.found.delta.extend(delta_table_of(&path).map(|table| table.directory));
+        } else if change.left.is_some() && is_data_file(&path) {
+            self.candidates.extend(directories_around(&path).map(str::to_owned));
+            self.settled = (!is_entry).then(|| parent_of(&path).to_owned());
+        }
+        self.merge.site.keep(self.count() - known, if is_entry { &path } else { parent_of(&path) }.len())
     }
 
     fn count(&self) -> usize {
-        self.entries.len() + self.delta.len() + self.candidates.len()
+        self.found.entries.len() + self.found.delta.len() + self.candidates.len()
     }
 
-    fn add_candidate(&mut self, directory: &str) {
-        if !self.candidates.contains(directory) {
-            self.candidates.insert(directory.to_owned());
+    /// Adds what the edges of ranges tell. Any other table reaches across one.
+    fn add_edges(&mut self, was_read: impl Fn(&Span) -> bool) {
+        let changed = self.changed;
+        for span in changed.of_source[1].iter().filter(|span| !was_read(span)) {
+            self.found.clashes.extend(clashes_across_edges(span, changed.spans(Side::Dest)));
+        }
+        for side in [Side::Source, Side::Dest] {
+            let other = changed.spans(side.other());
+            for key in changed.of(side).iter().flatten().flat_map(|(first, last)| [first, last]) {
+                let path = String::from_utf8_lossy(key);
+                self.found.delta.extend(
+                    delta_table_of(&path).filter(|_| side == Side::Source).map(|table| table.directory),
+                );
+                for table in around_data_file(&path).filter(|_| !other.is_empty()).map(Table::delta) {
+                    self.candidates.extend(
+                        meets(other, table.log.as_bytes(), &end_of(&table.log)).then_some(table.directory),
+                    );
+                }
+            }
         }
     }
 
-    /// Adds the candidates that are Delta tables in the destination.
-    async fn probe_candidates(&mut self, merge: &TableMerge<'_>) -> Result<()> {
+    /// Returns the tables, with the candidates that are Delta tables in the destination.
+    pub(crate) async fn finish(mut self, was_read: impl Fn(&Span) -> bool) -> Result<Found> {
+        if !self.is_whole {
+            self.add_edges(was_read);
+        }
+        let Self { merge, mut found, candidates, clashes, .. } = self;
+        found.clashes.extend(clashes.finish().await?);
         let first_versions =
             |directory: &String| (Bytes::from([directory, DELTA_LOG, "0"].concat()), directory.clone());
-        let mut logs: Vec<_> = self.candidates.difference(&self.delta).map(first_versions).collect();
+        let mut logs: Vec<_> = candidates.difference(&found.delta).map(first_versions).collect();
         logs.sort();
         let (prefixes, directories): (Vec<_>, Vec<_>) = logs.into_iter().unzip();
-        let destination = merge.trees[MergedTree::Destination as usize];
-        let found = has_prefixes(&**merge.ranges, destination, &prefixes).await?;
-        self.delta.extend(
-            directories
-                .into_iter()
-                .zip(found)
-                .filter_map(|(directory, has_log)| has_log.then_some(directory)),
+        let has_logs = has_prefixes(&**merge.ranges, merge.trees.destination, &prefixes).await?;
+        found.delta.extend(
+            directories.into_iter().zip(has_logs).filter_map(|(directory, has)| has.then_some(directory)),
         );
-        Ok(())
+        Ok(found)
     }
 }
 

@@ -7,7 +7,7 @@ use braid_tree::{Conflict, Diff, Record, is_resolved_marker, lookup};
 use braid_types::Result;
 
 use crate::model::table::Table;
-use crate::ports::table_merge::{MergedTree, TableMerge};
+use crate::ports::table_merge::{MergedTree, TableMerge, Trees};
 
 /// Maximum number of paths that stand for a unit, or for a table in which no path conflicts and whose logs are equal.
 pub(crate) const NAMED_PATHS: usize = 100;
@@ -42,7 +42,7 @@ impl TableMerge<'_> {
         let (mut diff, mut found) =
             (self.diff(MergedTree::Source).under(table.directory.as_bytes()), Vec::new());
         while let Some(theirs) = diff.next().await? {
-            let dest = lookup(&**self.ranges, self.trees[1], &theirs.key).await?;
+            let dest = lookup(&**self.ranges, self.trees.destination, &theirs.key).await?;
             let values = [&theirs.left, &dest, &theirs.right].map(|side| Some(&side.as_ref()?.value));
             if differ(dest.as_ref(), theirs.left.as_ref())
                 && differ(dest.as_ref(), theirs.right.as_ref())
@@ -67,7 +67,7 @@ impl TableMerge<'_> {
 
     /// Returns up to `limit` paths with a prefix in which the destination and the source differ.
     pub(crate) async fn differences(&self, prefix: &str, limit: usize) -> Result<Vec<Conflict>> {
-        let [base, destination, source] = self.trees;
+        let Trees { base, destination, source } = self.trees;
         let diff = Diff::new(Arc::clone(self.ranges), self.pool, destination, source);
         let (mut diff, mut found) = (diff.under(prefix.as_bytes()), Vec::new());
         while found.len() < limit

@@ -7,9 +7,9 @@ use braid_tree::{Conflict, Diff, Difference, Side};
 use braid_types::Result;
 
 use super::search::Unit;
-use crate::operation::merge::sides::Rules;
+use crate::operation::merge::sides::{MergeSite, Rules};
 use crate::operation::merge::tables::disputes::{NAMED_PATHS, differ};
-use crate::ports::table_merge::{MergedTree, TableMerge};
+use crate::ports::table_merge::Trees;
 
 /// The paths by which a choice of sides names a unit.
 #[derive(Default)]
@@ -47,14 +47,19 @@ impl Dispute {
 
     /// Returns `None` if a merge by path gives the unit as one side has it, and loses no change of the other.
     #[boxed]
-    pub(crate) async fn about(merge: &TableMerge<'_>, unit: &Unit, rules: Rules<'_>) -> Result<Option<Self>> {
-        let mut diffs = [MergedTree::Destination, MergedTree::Source]
-            .map(|side| merge.diff(side).under(unit.directory.as_bytes()));
-        let mut ours = next_file(&mut diffs[0]).await?;
+    pub(crate) async fn about(
+        site: MergeSite<'_>,
+        trees: Trees,
+        unit: &Unit,
+        rules: Rules<'_>,
+    ) -> Result<Option<Self>> {
+        let mut diffs = [trees.destination, trees.source]
+            .map(|side| site.changes(trees.base, side).under(unit.directory.as_bytes()));
+        let mut ours = next_file(site, &mut diffs[0]).await?;
         if ours.is_none() {
             return Ok(None);
         }
-        let mut theirs = next_file(&mut diffs[1]).await?;
+        let mut theirs = next_file(site, &mut diffs[1]).await?;
         if theirs.is_none() {
             return Ok(None);
         }
@@ -68,19 +73,19 @@ impl Dispute {
             };
             changes.add([ours.take_if(|_| order.is_le()), theirs.take_if(|_| order.is_ge())], unit, rules);
             if order.is_le() {
-                ours = next_file(&mut diffs[0]).await?;
+                ours = next_file(site, &mut diffs[0]).await?;
             }
             if order.is_ge() {
-                theirs = next_file(&mut diffs[1]).await?;
+                theirs = next_file(site, &mut diffs[1]).await?;
             }
         }
     }
 }
 
 /// Skips the markers of directories, which are no part of a table.
-async fn next_file(diff: &mut Diff) -> Result<Option<Difference>> {
+async fn next_file(site: MergeSite<'_>, diff: &mut Diff) -> Result<Option<Difference>> {
     loop {
-        match diff.next().await? {
+        match site.erased().next_change(diff).await? {
             Some(change) if change.key.ends_with(b"/") => {}
             next => return Ok(next),
         }
@@ -102,6 +107,10 @@ impl UnitChanges {
                 Conflict { key, base: left.clone(), dest: left, source: right }
             }
         };
+        // An upload over erased data counts as a change, but no choice can tell its two versions apart.
+        if !differ(path.dest.as_ref(), path.source.as_ref()) {
+            return;
+        }
         let inside = String::from_utf8_lossy(&path.key[unit.directory.len()..]);
         match unit.format.is_some_and(|format| format.has_in_log(&inside)) {
             true => self.in_logs.add(path, rules),

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use braid_boxed::boxed;
-use braid_tree::{Cursor, Wanted, has_prefixes, key_after};
+use braid_tree::{Cursor, Side, Wanted, has_prefixes, key_after};
 use braid_types::Result;
 use bytes::Bytes;
 use futures::try_join;
@@ -33,8 +33,6 @@ pub(crate) struct UnitSearch {
     /// Where the destination has changes, and where any side has.
     ours: Vec<Span>,
     changed: Vec<Span>,
-    /// Where both have.
-    contested: Vec<Span>,
     candidates: BTreeSet<String>,
     /// The directory of the last change.
     last: Option<Bytes>,
@@ -55,20 +53,12 @@ fn after_all(prefix: &str) -> Vec<u8> {
 
 impl UnitSearch {
     pub(crate) fn new(changed: &ChangedRanges) -> Self {
-        let ours = joined(changed.of_destination.concat());
-        let theirs = changed.of_source.concat();
-        let all = joined([&ours[..], &theirs[..]].concat());
-        let (contested, apart): (Vec<_>, Vec<_>) =
-            theirs.into_iter().partition(|(first, last)| meets(&ours, first, last));
-        let mut search = Self {
-            ours,
-            changed: all,
-            contested: joined(contested),
-            candidates: BTreeSet::new(),
-            last: None,
-        };
+        let ours = changed.spans(Side::Dest).to_vec();
+        let all = joined([&ours[..], changed.spans(Side::Source)].concat());
+        let apart = changed.of_source.iter().flatten().filter(|span| !changed.meets(Side::Dest, span));
+        let mut search = Self { ours, changed: all, candidates: BTreeSet::new(), last: None };
         // A directory with changes of the destination reaches across an edge of such a range.
-        for edge in apart.iter().flat_map(|(first, last)| [first, last]) {
+        for edge in apart.flat_map(|(first, last)| [first, last]) {
             search.add(edge);
         }
         search
@@ -124,17 +114,6 @@ impl UnitSearch {
 
 #[boxed]
 impl UnitSearch {
-    /// Reads the source's changes, for a caller that has no other use for them.
-    pub(crate) async fn scan(&mut self, merge: &TableMerge<'_>) -> Result<()> {
-        for (first, last) in std::mem::take(&mut self.contested) {
-            let mut diff = merge.diff(MergedTree::Source).between(first, Some(key_after(&last)));
-            while let Some(change) = diff.next().await? {
-                self.add_change(merge, &change.key)?;
-            }
-        }
-        Ok(())
-    }
-
     /// Returns the candidates that are units. One comes before those inside it.
     pub(crate) async fn finish(&self, merge: &TableMerge<'_>) -> Result<Vec<Unit>> {
         if self.candidates.is_empty() {
@@ -169,8 +148,7 @@ async fn tables_at(
     probes: &[Probe<'_>],
 ) -> Result<Vec<(String, &'static UnitFormat)>> {
     let prefixes: Vec<_> = probes.iter().map(|probe| Bytes::from(probe.prefix.clone())).collect();
-    let [ours, theirs] =
-        SIDES.map(|side| has_prefixes(&**merge.ranges, merge.trees[side as usize], &prefixes));
+    let [ours, theirs] = SIDES.map(|side| has_prefixes(&**merge.ranges, merge.trees.of(side), &prefixes));
     let (ours, theirs) = try_join!(ours, theirs)?;
     let mut tables = Vec::new();
     for (at, probe) in probes.iter().enumerate() {

@@ -173,7 +173,8 @@ pub(super) async fn changes(
                 .map(ToString::to_string)
                 .unwrap_or_default();
             let merged = planned.merged.filter(|_| !is_of_working_copy);
-            changes.push(Change { source, merged, pull: step.update.pull(), ..change });
+            let (pull, is_promotion) = (step.update.pull(), step.update.is_promotion());
+            changes.push(Change { source, merged, pull, is_promotion, ..change });
         }
     }
     Ok(changes)

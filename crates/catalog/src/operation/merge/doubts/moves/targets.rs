@@ -6,12 +6,14 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_tree::{Cursor, Diff, Record, TreeCursor, Wanted};
+use braid_tree::{Cursor, Record, TreeCursor, Wanted};
 use braid_types::{Result, inline};
 use bytes::Bytes;
 
-use super::{LeftBehind, Move, MoveSearch, SOUGHT_DIRECTORIES, other};
+use super::{LeftBehind, MoveSearch, SOUGHT_DIRECTORIES};
+use crate::operation::merge::doubts::Doubt;
 use crate::operation::merge::scan::changed_ranges::{directories_of, end_of};
+use crate::operation::merge::sides::MergeSite;
 
 /// Number of a directory's first files that are followed to find its new name.
 const SAMPLES: u64 = 16;
@@ -23,7 +25,7 @@ pub(super) struct Origin {
     /// A hash of what a move leaves as it is.
     data: u64,
     /// Whether the side that did not move it has nothing at its path.
-    is_removed: bool,
+    pub(super) is_removed: bool,
 }
 
 /// The new path of a file.
@@ -36,8 +38,8 @@ struct Target {
 
 impl Origin {
     /// Returns `None` for what cannot be followed: markers of directories, empty inline files, and disputed paths.
-    pub(super) fn of(record: &Record, is_removed: bool) -> Option<Self> {
-        Some(Self { data: data_of(record)?, path: Bytes::copy_from_slice(&record.key), is_removed })
+    pub(super) fn of(site: MergeSite<'_>, record: &Record, is_removed: bool) -> Option<Self> {
+        Some(Self { data: data_of(site, record)?, path: Bytes::copy_from_slice(&record.key), is_removed })
     }
 
     /// Orders by data, and then so that paths with the same ending are neighbours.
@@ -46,14 +48,16 @@ impl Origin {
     }
 }
 
-fn data_of(record: &Record) -> Option<u64> {
+/// Merge bases may have equal content at different addresses, and a virtual base has only one of those. So it goes by content.
+fn data_of(site: MergeSite<'_>, record: &Record) -> Option<u64> {
     let entry = record.entry_view().ok().filter(|_| !record.key.ends_with(b"/"))?;
     // The address of an inline file is its data, and empty files are alike without being related.
     if entry.size == 0 && inline::data(entry.address).is_some() {
         return None;
     }
     let mut hasher = DefaultHasher::new();
-    (entry.address, entry.checksum).hash(&mut hasher);
+    (if site.has_virtual_base && entry.size > 0 { "" } else { entry.address }, entry.checksum)
+        .hash(&mut hasher);
     Some(hasher.finish())
 }
 
@@ -91,7 +95,7 @@ fn text(path: &[u8]) -> String {
 }
 
 #[boxed]
-impl MoveSearch {
+impl MoveSearch<'_> {
     /// Follows the removed files and the emptied directories that were found so far.
     pub(super) async fn find_targets(&mut self) -> Result<()> {
         let removed = std::mem::take(&mut self.removed);
@@ -101,7 +105,7 @@ impl MoveSearch {
         }
         self.admit_whole_diffs().await?;
         let around: BTreeSet<_> = removed.iter().flat_map(|file| directories_of(&file.path)).collect();
-        let lacking = self.select(self.tree(self.mover), around.into_iter().collect(), false).await?;
+        let lacking = self.select(self.trees.of(self.mover), around.into_iter().collect(), false).await?;
         for directory in lacking.into_iter().take(SOUGHT_DIRECTORIES) {
             emptied.entry(directory).or_insert(None);
         }
@@ -121,15 +125,15 @@ impl MoveSearch {
             }
         }
         let path_bytes = removed.iter().map(|file| file.path.len()).sum::<usize>() / removed.len().max(1);
-        let known = self.found.disputed.len();
-        self.dispute(removed, &targets, &moved).await?;
+        let known = self.found.doubts.len();
+        self.note_doubts(removed, &targets, &moved).await?;
         // Each has an old and a new path.
-        self.memory.keep(2 * (self.found.disputed.len() - known), path_bytes)
+        self.site.memory.keep(2 * (self.found.doubts.len() - known), path_bytes)
     }
 
     /// Returns the first files that the base has in each directory.
     async fn samples(&mut self, directories: &BTreeMap<Bytes, Option<Bytes>>) -> Result<Vec<Origin>> {
-        let mut cursor = TreeCursor::new(Arc::clone(&self.ranges), self.trees[0]);
+        let mut cursor = TreeCursor::new(Arc::clone(self.site.ranges), self.trees.base);
         let mut samples = Vec::new();
         for directory in directories.keys() {
             cursor.expect(Wanted { end: Some(end_of(directory)), most: Some(SAMPLES), ..Wanted::default() });
@@ -139,7 +143,7 @@ impl MoveSearch {
                 else {
                     break;
                 };
-                samples.extend(Origin::of(&record, false));
+                samples.extend(Origin::of(self.site, &record, false));
             }
         }
         Ok(samples)
@@ -154,7 +158,7 @@ impl MoveSearch {
         sought.sort_by(|left, right| left.compare(right.data, &right.path));
         sought.dedup_by(|left, right| left.path == right.path);
         let mut targets = BTreeMap::<Bytes, Target>::new();
-        let mut diff = Diff::new(Arc::clone(&self.ranges), &self.pool, self.trees[0], self.tree(self.mover));
+        let mut diff = self.site.diff(self.trees.base, self.trees.of(self.mover));
         while let Some(change) = diff.next().await? {
             let Some(new) = &change.right else {
                 if let Some(directory) =
@@ -164,8 +168,8 @@ impl MoveSearch {
                 }
                 continue;
             };
-            let old_data = change.left.as_ref().and_then(data_of);
-            let Some(data) = data_of(new).filter(|data| Some(*data) != old_data) else { continue };
+            let old_data = change.left.as_ref().and_then(|old| data_of(self.site, old));
+            let Some(data) = data_of(self.site, new).filter(|data| Some(*data) != old_data) else { continue };
             let place = sought.partition_point(|file| file.compare(data, &change.key).is_lt());
             let neighbours = &sought[place.saturating_sub(1)..sought.len().min(place + 1)];
             for file in neighbours.iter().filter(|file| file.data == data) {
@@ -180,7 +184,7 @@ impl MoveSearch {
     }
 
     /// Notes the new paths of the removed files. One that the mover has rewritten since is known by the move of its directory.
-    async fn dispute(
+    async fn note_doubts(
         &mut self,
         removed: Vec<Origin>,
         targets: &BTreeMap<Bytes, Target>,
@@ -190,14 +194,15 @@ impl MoveSearch {
         for Origin { path, is_removed, .. } in removed {
             let inferred = || Some(Target { path: path_in_moved(&path, moved)?, is_new: true });
             let Some(target) = targets.get(&path).cloned().or_else(inferred) else { continue };
-            let moves = if target.is_new { &mut at_new_paths } else { &mut self.found.disputed };
-            moves.insert(target.path, Move { from: path, mover: self.mover, is_removed });
+            let moves = if target.is_new { &mut at_new_paths } else { &mut self.found.doubts };
+            moves.insert(target.path, Doubt::Move { from: path, mover: self.mover, is_removed });
         }
-        let paths = self.select(self.tree(self.mover), at_new_paths.keys().cloned().collect(), true).await?;
-        let paths = self.select(self.trees[0], paths, false).await?;
+        let paths =
+            self.select(self.trees.of(self.mover), at_new_paths.keys().cloned().collect(), true).await?;
+        let paths = self.select(self.trees.base, paths, false).await?;
         // Where the other side has a file too, comparing the two is enough.
-        for path in self.select(self.tree(other(self.mover)), paths, false).await? {
-            self.found.disputed.extend(at_new_paths.remove_entry(&path));
+        for path in self.select(self.trees.of(self.mover.other()), paths, false).await? {
+            self.found.doubts.extend(at_new_paths.remove_entry(&path));
         }
         Ok(())
     }

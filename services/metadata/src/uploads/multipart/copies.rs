@@ -1,0 +1,126 @@
+//! Multipart uploads that copy one whole object of their own repository, as S3 clients copy every large one.
+//!
+//! Such an upload shares the data of its source, as a plain copy does. So a move keeps its address whatever its size, and merges
+//! can follow it. Each copied part has a second note, which says where it is from.
+
+use braid_catalog::{CompletedUpload, RequestContext};
+use braid_types::{Error, ObjectPath, RefExpression};
+use braid_wire::{CompleteMultipartUpload, CompletedPart, CopyObject, Object, ObjectMetadata, UploadAddress};
+use bytes::Bytes;
+use prost::Message;
+
+use super::{Found, give_up};
+use crate::service::Service;
+use crate::service::requests::{CopyData, PartSource};
+
+/// The size that S3 demands of each part but the last.
+const LEAST_PART_BYTES: u64 = 5 << 20;
+
+/// Returns the part under whose key the source of a part is noted. No entity tag has a NUL.
+fn source_key(part: &CompletedPart) -> CompletedPart {
+    CompletedPart { number: part.number, etag: format!("{}\0source", part.etag) }
+}
+
+/// Returns the source of which these parts are all bytes, in order.
+fn whole_source(notes: &[Bytes]) -> Option<PartSource> {
+    let parts: Vec<_> = notes.iter().map(|note| PartSource::decode(&note[..]).ok()).collect::<Option<_>>()?;
+    let (last, others) = parts.split_last()?;
+    let mut offset = 0;
+    for part in &parts {
+        if part.generation == 0 || (part.generation, part.start) != (last.generation, offset) {
+            return None;
+        }
+        offset = part.end;
+    }
+    let are_valid = others.iter().all(|part| part.end - part.start >= LEAST_PART_BYTES);
+    (are_valid && offset == last.object_size).then(|| last.clone())
+}
+
+impl Service {
+    pub(crate) async fn note_part_source(
+        &self,
+        upload: UploadAddress,
+        part: &CompletedPart,
+        source: &PartSource,
+    ) -> Result<(), Error> {
+        self.note_part(upload, &source_key(part), &source.encode_to_vec()).await
+    }
+
+    /// Completes an upload as a plain copy. Returns `None` if it is none, or if its source has changed or gone since.
+    pub(crate) async fn complete_copy(
+        &self,
+        asked: &CompleteMultipartUpload,
+        checksums: &Bytes,
+        by: &RequestContext,
+    ) -> Result<Option<Object>, Error> {
+        let mut found = self.find(asked.upload.clone()).await?;
+        let Found { place, record, .. } = &found;
+        let expires = self.expiry(record);
+        if record.completed.is_some() || expires < self.clock.now() {
+            return Ok(None);
+        }
+        let keys: Vec<_> = asked.parts.iter().map(source_key).collect();
+        let keys: Vec<_> = keys.iter().map(|key| (key.number, key.etag.as_str())).collect();
+        let notes = self.catalog.noted_parts(&place.repository, &record.address, expires, &keys).await?;
+        let Some(source) = whole_source(&notes) else { return Ok(None) };
+        let copy = CopyObject {
+            repository: asked.upload.repository.clone(),
+            reference: RefExpression::parse(&source.reference)?,
+            source: ObjectPath::new(source.path)?,
+            branch: place.branch.clone(),
+            path: place.path.clone(),
+            metadata: Some(ObjectMetadata { entries: record.metadata.clone() }),
+            if_absent: asked.if_absent,
+            if_etag: asked.if_etag.clone(),
+            if_generation: asked.if_generation,
+        };
+        let (generation, content_type) = (source.generation, record.content_type.clone());
+        let object = match self
+            .share_data(CopyData { copy, generation, content_type, checksums: checksums.clone() }, by)
+            .await
+        {
+            // The parts have the data too. A fault of the destination recurs with them.
+            Err(error) if !error.is_retryable() && !error.may_have_happened() => return Ok(None),
+            object => object?,
+        };
+        // Without a hash of the parts, a repeated request is answered from the branch, and stages nothing again.
+        let (etag, size, mtime) = (object.entry.checksum.clone(), object.entry.size, object.entry.mtime);
+        found.record.completed = Some(CompletedUpload { etag, size, mtime, parts: None });
+        self.catalog.put_upload(&found.place, &found.record).await.map_err(Error::that_may_have_happened)?;
+        give_up(&found.location, &found.place).await;
+        Ok(Some(object))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_all_bytes_of_one_version_in_order_are_a_copy() {
+        let part = |&(generation, start, end): &(u64, u64, u64)| {
+            let (start, end, object_size) = (start << 20, end << 20, 12 << 20);
+            Bytes::from(
+                PartSource { generation, start, end, object_size, ..PartSource::default() }.encode_to_vec(),
+            )
+        };
+        for (parts, is_copy) in [
+            (&[(7, 0, 12)][..], true),
+            (&[(7, 0, 5), (7, 5, 10), (7, 10, 12)], true),
+            (&[(7, 0, 5), (7, 5, 10)], false),
+            (&[(7, 6, 12), (7, 0, 6)], false),
+            (&[(7, 0, 6), (8, 6, 12)], false),
+            (&[(7, 0, 6), (7, 5, 12)], false),
+            (&[(7, 0, 1), (7, 1, 12)], false),
+            (&[], false),
+        ] {
+            assert_eq!(
+                whole_source(&parts.iter().map(part).collect::<Vec<_>>()).is_some(),
+                is_copy,
+                "{parts:?}"
+            );
+        }
+        assert_eq!(whole_source(&[part(&(7, 0, 12)), Bytes::new()]), None);
+        assert_eq!(whole_source(&[Bytes::new()]), None);
+    }
+}
