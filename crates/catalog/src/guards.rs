@@ -6,6 +6,7 @@ pub(crate) mod deletion;
 pub(crate) mod gc;
 pub(crate) mod hook_files;
 pub(crate) mod imports;
+pub(crate) mod legal_holds;
 pub(crate) mod ownership;
 pub(crate) mod packed;
 pub(crate) mod paged_trees;

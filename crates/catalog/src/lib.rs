@@ -31,10 +31,9 @@ pub use catalog::Catalog;
 pub use context::{Components, Context, Settings};
 pub use features::backups::store_usage::StoreUsage;
 pub use features::checks::runs::RunFilter;
-pub use features::checks::trees::{CommitDiff, CommitFiles};
 pub use features::erasure::{
-    AffectedRepository, ErasedPaths, ErasureOutcome, ErasureRules, ErasureRun, HoldingRef, LegalHold,
-    SharedData, Sharing, WantedData,
+    AffectedRepository, CheckLogs, ErasedPaths, ErasureOutcome, ErasureRun, HoldingRef, RefEntry, SharedData,
+    Sharing, WantedData,
 };
 pub use features::exchange::dump::{Dump, DumpEvent, Dumped};
 pub use features::exchange::import::record::{ImportChanges, ImportRecord, ImportState};
@@ -93,6 +92,7 @@ pub use operation::merge::conflicts::{MergeConflict, MergeConflicts};
 pub use operation::read::diff::DiffRequest;
 pub use operation::read::differences::{ChangeSummary, Changed, DiffQuery, Differences, Side, StoredChange};
 pub use operation::read::du::{DirectoryUsages, PrefixUsage};
+pub use operation::read::erased_needs::ErasedNeed;
 pub use operation::read::files::{DirectoryCursor, FileCounts, PathEntry};
 pub use operation::read::list_objects::{ListRequest, Listing, ListingView, ObjectCursor, StoredListings};
 pub use operation::read::stat::ObjectLookup;
@@ -121,7 +121,7 @@ pub use record::check::{
     Approval, CheckResult, CheckRun, Comment, CommitStatus, HookAuthor, HookLimits, HookUser, RequiredChecks,
     ScriptAuthor, new_run_id,
 };
-pub use record::erasure::{ErasureRecord, ErasureState};
+pub use record::erasure::{ErasureRecord, ErasureRules, ErasureState, LegalHold};
 pub use record::job_caller::JobCaller;
 pub use record::reflog::{ReflogAction, ReflogEntry};
 pub use record::setting::RetentionRules;
@@ -134,3 +134,4 @@ pub use transaction::page::{Names, Page, PageRequest};
 pub use transaction::resolve::Resolved;
 pub use transaction::stream_snapshot::with_stream_snapshot;
 pub use view::Object;
+pub use view::commit_files::{CommitDiff, CommitFiles};

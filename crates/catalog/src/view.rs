@@ -1,6 +1,7 @@
 //! Views of branches and commits: layers composed over a tree.
 
 mod changes;
+pub(crate) mod commit_files;
 mod composed;
 mod directories;
 mod fold_cost;

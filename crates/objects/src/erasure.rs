@@ -28,8 +28,17 @@ impl Leftover {
 pub struct BucketRetention {
     /// Whether it can have noncurrent versions, because its versioning is enabled or suspended.
     pub keeps_versions: Option<bool>,
-    /// The destinations of its replication rules. Those of disabled rules count, since they keep what they got.
-    pub replicas: Option<Vec<String>>,
+    /// Its replication rules. Disabled ones count, since their destinations keep what they got.
+    pub replicas: Option<Vec<Replica>>,
+}
+
+/// A replication rule of a bucket.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Replica {
+    /// The bucket that gets the copies.
+    pub destination: String,
+    /// What the replicated keys begin with.
+    pub prefix: String,
 }
 
 impl BucketRetention {

@@ -22,7 +22,7 @@ mod wrap;
 
 pub use braid_types::integrity::is_directory_bucket;
 pub use crc::CrcPolynomial;
-pub use erasure::{BucketRetention, Leftover};
+pub use erasure::{BucketRetention, Leftover, Replica};
 pub use error::ObjectError;
 pub use key::InternalKey;
 pub use local::{LocalBuckets, LocalStore, OpenError};

@@ -18,6 +18,8 @@ record! {
         /// The data files of these tables that no branch's current snapshot needs. A table is the directory of a Delta table, or
         /// the name of a table in the Iceberg catalog.
         tables: Vec<String>,
+        /// Whether to delete the output of the hooks and scripted checks that could read the data, too.
+        check_logs: bool,
     }
 }
 
@@ -163,8 +165,10 @@ record! {
         subject: String,
         /// What remains, and what to do about it, in words for people.
         what: String,
-        /// Whether erased content is known to remain there, or is likely to.
+        /// Whether erased content remains there, or may. Then the verdict is not `complete`.
         has_content: bool,
+        /// Whether Braid cannot tell if it does.
+        is_unknown: bool,
     }
 }
 
@@ -184,8 +188,11 @@ record! {
         repositories: Vec<String>,
         /// Whether a second user must approve the erasure.
         needs_approval: bool,
-        /// Whether any remnant has content.
+        /// Whether content remains, or may.
         content_remains: bool,
+        /// `complete`, `incomplete` if content is known to remain, or `unknown`. Empty for a receipt of release 0.5 that lists no content.
+        /// A plan has the one that is expected.
+        verdict: String,
     }
 }
 
@@ -213,8 +220,10 @@ record! {
         files: u64,
         /// The number of those that it has dealt with.
         files_done: u64,
-        /// Whether its receipt lists content that remains.
+        /// Whether its receipt says that content remains, or may.
         content_remains: bool,
+        /// That of its receipt: `complete`, `incomplete` or `unknown`. Empty until it has finished, and for one of release 0.5.
+        verdict: String,
         /// The last error. A running erasure tries again.
         error: Option<String>,
     }
@@ -264,7 +273,7 @@ record! {
 }
 
 record! {
-    /// Forbids the erasure of all data that a path has or has had.
+    /// Forbids the erasure of all data that a path has or has had, and stops GC and the deletion of its repository.
     #[derive(Default)]
     LegalHold = LegalHold {
         /// The path. One that ends with `/` covers a directory, and an empty one the repository.

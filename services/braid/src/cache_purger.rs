@@ -1,5 +1,6 @@
 //! Which workers must delete erased data: those of the ring, and drained ones, which only the coordinators know.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -58,16 +59,17 @@ impl CachePurger {
 
 #[boxed]
 impl Purger for CachePurger {
-    async fn purge(&self, erased: &TombstonePages) -> Vec<String> {
+    async fn purge(&self, erased: &TombstonePages) -> BTreeMap<String, bool> {
         let mut addresses: Vec<String> = self.ring.places().into_iter().map(|place| place.name).collect();
         match self.registered().await {
             Some(workers) => addresses.extend(workers.into_iter().map(|worker| worker.address)),
-            None if addresses.is_empty() => return vec![UNKNOWN_WORKERS.to_owned()],
+            None if addresses.is_empty() => return [(UNKNOWN_WORKERS.to_owned(), false)].into(),
             None => {}
         }
         addresses.sort();
         addresses.dedup();
-        purge_data_caches(&addresses, erased, &self.key, PATIENCE).await
+        let silent = purge_data_caches(&addresses, erased, &self.key, PATIENCE).await;
+        addresses.into_iter().map(|address| (address.clone(), !silent.contains(&address))).collect()
     }
 }
 

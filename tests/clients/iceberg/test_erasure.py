@@ -7,7 +7,24 @@ import pyarrow.parquet
 import pytest
 from botocore.exceptions import ClientError
 from deltalake import DeltaTable, WriterProperties, write_deltalake
-from engines import PATH, TABLE, append, catalog, create, data_files, delta_options, load, place, read, rows, s3, vended
+from deltalake.transaction import AddAction
+from engines import (
+    PATH,
+    SCHEMA,
+    TABLE,
+    append,
+    catalog,
+    create,
+    data_files,
+    delta_options,
+    load,
+    place,
+    read,
+    rows,
+    s3,
+    vended,
+)
+from erasing import receipt_of, remaining
 from harness import BUCKET, Failure
 from lakes import start
 from pyiceberg.catalog.noop import NoopCatalog
@@ -22,6 +39,7 @@ SECRET = int.from_bytes(PLANTED, "little")
 # Statistics keep the smallest and the largest value of a file.
 LARGE = 2**62
 UNCOMPRESSED = {"write.parquet.compression-codec": "uncompressed"}
+STATISTICS, LOG = ["table_statistics"], ["table_log"]
 ERASED = "was erased on .* \\(receipt"
 # At times, pyarrow drops the message of an error.
 GONE = "HTTP status 410. during GetObject"
@@ -47,17 +65,11 @@ def planted(lake):
     return [key for key in keys if PLANTED in bucket.get_object(Bucket=BUCKET, Key=key)["Body"].read()]
 
 
-def erase(lake, *selection):
-    """Returns the addresses in the receipt."""
-    file = lake.cluster.folder / "receipt.json"
-    file.unlink(missing_ok=True)
-    lake.run("erase", lake.name, *selection, "--reason", "A request", "--yes", "--receipt", str(file))
-    return erased_addresses(lake)
-
-
-def erased_addresses(lake):
-    file = lake.cluster.folder / "receipt.json"
-    return {found["address"] for found in json.loads(file.read_text())["receipt"]["plan"]["objects"]}
+def erase(lake, *selection, leaves=()):
+    """Returns the addresses in the receipt, which must list these kinds of remnants with content."""
+    receipt = receipt_of(lake, *selection)
+    assert remaining(receipt).keys() == set(leaves)
+    return {found["address"] for found in receipt["plan"]["objects"]}
 
 
 def refused(lake, reason, *selection):
@@ -72,6 +84,10 @@ def parquet(*numbers):
 
 def put(lake, key, body):
     s3(lake.url, lake.key.id, lake.key.secret).put_object(Bucket=lake.name, Key=key, Body=body)
+
+
+def get(lake, key):
+    return s3(lake.url, lake.key.id, lake.key.secret).get_object(Bucket=lake.name, Key=key)["Body"].read()
 
 
 def fsck(lake):
@@ -103,7 +119,7 @@ def test_rows_of_an_iceberg_table_are_erased(own):
     refused(own, "in the last commit of branch 'main'.*Commit", "--table", TABLE)
     own.commit("main")
     assert len(planted(own)) == 1
-    assert erase(own, "--table", TABLE) == {file}
+    assert erase(own, "--table", TABLE, leaves=STATISTICS) == {file}
     assert (planted(own), read(own)) == ([], [1, LARGE])
 
     with pytest.raises(OSError, match=GONE):
@@ -125,7 +141,7 @@ def test_rows_of_an_iceberg_table_are_erased(own):
     append(own, "main", 3)
     own.merge("job")
     assert read(own) == [1, 2, 3, LARGE]
-    assert erase(own, "--table", TABLE) == {file}
+    assert erase(own, "--table", TABLE, leaves=STATISTICS) == {file}
 
 
 def test_an_added_file_is_refused_until_no_branch_or_copy_of_the_table_needs_it(own):
@@ -150,7 +166,7 @@ def test_an_added_file_is_refused_until_no_branch_or_copy_of_the_table_needs_it(
     refused(own, "legal hold", "--table", TABLE)
     own.run("erase", "hold", "release", own.name, "_tables/db/renamed")
 
-    assert len(planted(own)) == len(erase(own, "a.parquet")) == 2
+    assert len(planted(own)) == len(erase(own, "a.parquet", leaves=STATISTICS)) == 2
     assert (planted(own), read(own), read(own, "dev", "db.renamed")) == ([], [1], [1])
     with pytest.raises(OSError, match=GONE):
         table.add_files(["s3://lake/main/a.parquet"])
@@ -179,10 +195,7 @@ def test_a_dropped_table_gives_up_its_real_keys_and_nothing_else_that_it_names(l
     catalog(lake).drop_table(TABLE)
     lake.commit("main")
     for _ in range(2):
-        # The receipt has a remnant for the versions that GC has collected.
-        with pytest.raises(Failure, match="ended with 3"):
-            erase(lake, "--table", TABLE)
-        assert erased_addresses(lake) == expected
+        assert erase(lake, "--table", TABLE, leaves=["collected", *STATISTICS]) == expected
     assert read(lake, name="db.other") == [1]
     fsck(lake)
 
@@ -210,8 +223,7 @@ def test_the_files_of_a_registered_table_are_no_longer_served_but_left_to_their_
     refused(own, "table 'db.t' on branch 'main'", "--prefix", "raw/")
     table.delete(f"n = {SECRET}")
     own.commit("main")
-    with pytest.raises(Failure, match="ended with 3"):
-        erase(own, "--table", TABLE)
+    erase(own, "--table", TABLE, leaves=["imported", *STATISTICS])
     assert planted(own) == [place(file)["Key"]]
     with pytest.raises(ClientError, match=ERASED):
         vended(load(own, before)).get_object(**place(file))
@@ -236,10 +248,11 @@ def test_rows_of_a_delta_table_are_erased(own):
     own.commit("main")
     own.merge("main", "dev")
     put(own, "dev/events/unfinished.parquet", parquet(4))
-    refused(own, "write in progress", "--table", "events")
-    own.run("rm", own.address("dev/events/unfinished.parquet"))
+    own.commit("dev")
+    refused(own, "write in progress", "events/unfinished.parquet")
     assert len(planted(own)) == 2
-    erase(own, "--table", "events")
+    erase(own, "--table", "events", leaves=["table_file", *LOG])
+    assert get(own, "dev/events/unfinished.parquet") == parquet(4)
     assert (planted(own), read_delta(own)) == ([], [1, LARGE])
 
     for ref in ("main", "before"):
@@ -284,7 +297,7 @@ def test_a_file_of_a_format_that_is_not_read_is_refused_while_a_branch_has_it(la
     lake.run("rm", lake.address("main/t/data/a.lance"))
     refused(lake, "Lance table 't/' in the last commit of branch 'main'", "t/data/a.lance")
     lake.commit("main")
-    assert len(erase(lake, "t/data/a.lance")) == 1
+    assert len(erase(lake, "t/data/a.lance", leaves=["table_metadata"])) == 1
 
 
 def test_a_plan_names_the_branch_that_keeps_deleted_rows(lake):
@@ -301,3 +314,130 @@ def test_a_plan_names_the_branch_that_keeps_deleted_rows(lake):
     for name in (TABLE, "events/"):
         plan = json.loads(lake.run("erase", lake.name, "--table", name, "--dry-run", "-o", "json"))["plan"]
         assert [found["subject"] for found in plan["remnants"] if found["kind"] == "table_branch"] == ["stale"]
+
+
+def test_a_branch_that_has_deleted_rows_makes_the_default_branch_a_remnant(lake):
+    create(lake, 5).overwrite(rows(1, SECRET))
+    append_delta(lake, "main", 5)
+    delta(lake).delete("n = 5")
+    append_delta(lake, "main", 1, SECRET)
+    lake.branch("dev")
+    load(lake, "dev").delete(f"n = {SECRET}")
+    delta(lake, "dev").delete(f"n = {SECRET}")
+    lake.commit("dev")
+    for name in (TABLE, "events/"):
+        assert remaining(receipt_of(lake, "--table", name))["table_branch"] == {"dev", "main"}
+
+
+def test_a_table_without_bounds_is_erased_completely_and_cannot_go_back(lake):
+    table = create(lake, 1, SECRET, properties={"write.metadata.metrics.default": "counts"})
+    first, before = table.current_snapshot().snapshot_id, lake.head("main")
+    old = table.metadata_location
+    table.manage_snapshots().create_tag(first, "audit").commit()
+    lake.tag("evidence", before)
+    table.delete(f"n = {SECRET}")
+    deletion = lake.commit("main")
+    lake.run("erase", "hold", "add", lake.name, TABLE, "--reason", "A lawsuit")
+    refused(lake, "legal hold", "--table", TABLE)
+    lake.run("erase", "hold", "release", lake.name, TABLE)
+    receipt = receipt_of(lake, "--table", TABLE)
+    assert (receipt["verdict"], receipt["plan"]["objects"][0]["refs"]) == ("complete", ["evidence"])
+    assert [one["subject"] for one in receipt["plan"]["remnants"] if one["kind"] == "table_tag"] == ["audit"]
+
+    with pytest.raises(Exception, match=ERASED):
+        table.manage_snapshots().set_current_snapshot(first).commit()
+    with pytest.raises(Exception, match=ERASED):
+        catalog(lake).register_table("db.again", old)
+    for options in ([], ["--dry-run"]):
+        with pytest.raises(Failure, match=ERASED):
+            lake.run("revert", lake.address("main"), deletion, *options)
+    assert read(lake) == [1]
+
+    lake.branch("old", before)
+    with pytest.raises(Failure, match=f"old.*'{PATH}' needs .*{ERASED}"):
+        fsck(lake)
+    table.overwrite(rows(2))
+    lake.commit("main")
+    refused(lake, "on branch 'old' .* needs .* which was erased", "--table", TABLE)
+
+
+def test_the_verdict_is_complete_once_gc_has_deleted_the_manifests(lake):
+    table = create(lake, 1, SECRET)
+    table.delete(f"n = {SECRET}")
+    lake.commit("main")
+    receipt = receipt_of(lake, "--table", TABLE)
+    assert receipt["verdict"] == "incomplete"
+    table.overwrite(rows(2))
+    table.maintenance.expire_snapshots().by_ids([snapshot.snapshot_id for snapshot in table.snapshots()[:-1]]).commit()
+    lake.commit("main")
+    lake.collect()
+    assert "verdict: complete" in lake.run("erase", "verify", lake.name, receipt["id"])
+
+
+def test_a_staged_snapshot_and_an_unfinished_write_keep_their_files(lake):
+    table = create(lake, 1, SECRET)
+    table.delete(f"n = {SECRET}")
+    change = table.transaction()
+    change.append(rows(7), {"wap.id": "load"})
+    updates = [json.loads(step.model_dump_json()) for step in change._updates if step.action == "add-snapshot"]
+    lake.iceberg("POST", "main", "namespaces/db/tables/t", {"updates": updates, "requirements": []})
+    staged = updates[0]["snapshot"]["snapshot-id"]
+    unfinished = f"{table.location()}/data/unfinished.parquet"
+    vended(table).put_object(**place(unfinished), Body=parquet(8))
+    lake.commit("main")
+    left = remaining(receipt_of(lake, "--table", TABLE))
+    assert (left["table_snapshot"], left["table_upload"]) == ({str(staged)}, {unfinished})
+    load(lake).manage_snapshots().set_current_snapshot(staged).commit()
+    assert read(lake) == [1, 7]
+
+
+def test_the_history_of_a_table_under_another_name_is_named(lake):
+    create(lake, 1).overwrite(rows(2))
+    lake.commit("main")
+    lake.branch("dev")
+    catalog(lake, "dev").rename_table(TABLE, "db.u")
+    load(lake, "dev", "db.u").append(rows(3))
+    lake.commit("dev")
+    lake.run("branch", "delete", lake.address("dev"), "--yes")
+    assert remaining(receipt_of(lake, "--table", TABLE))["former_path"] == {"_tables/db/u"}
+    assert "former_path" not in remaining(receipt_of(lake, "--table", "db.u"))
+
+
+def test_a_delta_file_stays_if_its_name_is_reused_or_another_format_may_need_it(lake):
+    append_delta(lake, "main", 1)
+    (first,) = (uri.removeprefix(f"s3://{lake.name}/") for uri in delta(lake).file_uris())
+    delta(lake).delete("n = 1")
+    put(lake, "main/events/metadata/v1.metadata.json", b"{}")
+    lake.commit("main")
+    refused(lake, "no file is proved to be history", "--table", "events/")
+    lake.run("rm", lake.address("main/events/metadata/v1.metadata.json"))
+    put(lake, first, parquet(2, 3))
+    lake.commit("main")
+    assert len(erase(lake, "--table", "events/", leaves=["table_file", *LOG])) == 1
+    assert get(lake, first) == parquet(2, 3)
+
+
+def test_a_delta_restore_to_erased_files_cannot_be_committed(lake):
+    append_delta(lake, "main", 1, SECRET)
+    added = [line for line in get(lake, f"main/events/_delta_log/{0:020}.json").splitlines() if b'"add"' in line]
+    delta(lake).delete(f"n = {SECRET}")
+    lake.commit("main")
+    erase(lake, "--table", "events/", leaves=LOG)
+    append_delta(lake, "main", 2)
+    put(lake, f"main/events/_delta_log/{3:020}.json", added[0])
+    with pytest.raises(Failure, match=ERASED):
+        lake.commit("main")
+    lake.rest("PUT", "branches/main", {"type": "reset"})
+    append_delta(lake, "main", 3)
+    assert read_delta(lake) == [1, 2, 3]
+
+
+def test_a_delta_file_is_erased_whatever_its_name(lake):
+    append_delta(lake, "main", 1)
+    put(lake, "main/events/20261230_00007_k3x9d", data := parquet(2, SECRET))
+    added = AddAction("20261230_00007_k3x9d", len(data), {}, 1, True, '{"numRecords": 2}')
+    delta(lake).create_write_transaction([added], "append", SCHEMA)
+    delta(lake).delete(f"n = {SECRET}")
+    lake.commit("main")
+    (erased,) = receipt_of(lake, "--table", "events/")["plan"]["objects"]
+    assert (erased["path"], read_delta(lake)) == ("events/20261230_00007_k3x9d", [1, 2])

@@ -11,7 +11,7 @@ from terminal import Terminal
 
 
 def provide_deltalake(terminal: Terminal) -> None:
-    # The group `exports` of tests/pyproject.toml has deltalake and pyarrow.
+    # The group `exports` of tests/pyproject.toml has deltalake, pyarrow and pyiceberg.
     script = 'set -e; . tests/harness/suite.sh; use_python exports; echo "$venv"'
     venv = subprocess.check_output(["bash", "-c", script], cwd=CHECKOUT, text=True).strip()
     terminal.variables["PATH"] = f"{venv}/bin:{terminal.variables['PATH']}"

@@ -88,10 +88,10 @@ def test_a_merge_into_an_unchanged_branch_keeps_its_upload_if_an_equal_import_is
         "commit braid://pond/main -m Upload",
         "branch create braid://pond/dev",
         f"import --object {lake.address('keys/a')} braid://pond/dev/a -m Import",
-        ERASE,
-        "merge braid://pond/dev main",
     ):
         lake.run(line)
+    lake.fails(ERASE, 3, "former_path a: .*braid erase pond a")
+    lake.run("merge braid://pond/dev main")
     lake.fails("cat braid://pond/dev/a", 1, "was erased")
     assert lake.run("cat braid://pond/main/a") == "secret"
 

@@ -5,7 +5,8 @@ import json
 import signal
 from http.client import HTTPConnection
 
-from harness import Cluster, Server, request, wait_until
+import pytest
+from harness import Cluster, Failure, Server, request, wait_until
 
 SECRET = "a leaked key " * 1000
 
@@ -51,14 +52,20 @@ def test_erased_data_leaves_every_disk(cluster: Cluster) -> None:
     workers["restarted"].stop()
     workers["uncached"].stop()
     wait_until("the hung worker is given up", lambda: workers["hung"].grpc not in run("admin workers"))
-    run("erase lake secret --reason Leaked --yes")
+    with pytest.raises(Failure, match="(?s)ended with 3: .*verdict: unknown"):
+        run("erase lake secret --reason Leaked --yes --receipt receipt.json")
+    remnants = json.loads((cluster.folder / "receipt.json").read_text())["receipt"]["plan"]["remnants"]
+    away = {workers[name].grpc for name in ("hung", "restarted", "uncached")}
+    assert {remnant["subject"] for remnant in remnants if remnant["has_content"]} == away
     assert holders() == {"hung", "restarted", "uncached"}
 
     workers["hung"].child.send_signal(signal.SIGCONT)
     assert request(ports["hung"], "GET", granted)[0] == 410
     start("restarted", workers["restarted"].grpc)
     assert request(ports["restarted"], "GET", granted)[0] == 410
-    start("uncached", caches=False)
+    start("uncached", workers["uncached"].grpc, caches=False)
     wait_until("no disk has the data", lambda: not holders())
     for name in ("drained", "hung", "restarted"):
         assert "was erased on" in request(ports[name], "GET", granted)[1]
+    wait_until("all workers are back", lambda: all(name in run("admin workers") for name in away))
+    assert "verdict: complete" in run("erase verify receipt.json")

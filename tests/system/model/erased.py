@@ -15,6 +15,8 @@ class Erased:
 
     def add(self, receipt: dict[str, Any], state: State) -> None:
         for one in receipt["plan"]["objects"]:
+            if one["repository"] not in state.repositories:
+                continue
             if one["storage"] == "inline":
                 namespace = state.repositories[one["repository"]].namespace
                 self._inline.setdefault(one["checksum"], {}).setdefault(namespace, receipt["id"])

@@ -1,4 +1,4 @@
-"""A minimal Iceberg client. Braid never parses data files, so each holds just its own URI."""
+"""A minimal Iceberg client. Braid never parses data files, so by default each holds just its own URI."""
 
 import io
 import json
@@ -17,6 +17,11 @@ DATA_FILE = record(
 )
 MANIFEST = record(
     "manifest_entry", (0, "status", "int"), (1, "snapshot_id", ["null", "long"]), (2, "data_file", DATA_FILE)
+)
+BOUNDS = {"type": "array", "items": record("k126_v127", (126, "key", "int"), (127, "value", "bytes"))}
+FILE_WITH_BOUNDS = DATA_FILE | {"fields": DATA_FILE["fields"] + record("", (125, "lower_bounds", BOUNDS))["fields"]}
+MANIFEST_WITH_BOUNDS = record(
+    "manifest_entry", (0, "status", "int"), (1, "snapshot_id", ["null", "long"]), (2, "data_file", FILE_WITH_BOUNDS)
 )
 ADDED, DELETED = 1, 2
 NUMBERS = {
@@ -70,16 +75,18 @@ class LoadedTable:
         live = [entry["data_file"]["file_path"] for entry in entries if entry["status"] != DELETED]
         return [self._s3.send("GET", uri).body.decode() for uri in live]
 
-    def write(self, snapshot_id, overwrite):
-        """Commits one new data file, and returns its content. An overwrite also expires all other snapshots."""
+    def write(self, snapshot_id, overwrite, content=None, bound=None):
+        """Commits one new data file, and returns its URI. An overwrite also expires all other snapshots."""
         start, sequence = f"{self._metadata['location']}/{snapshot_id}", self._metadata["last-sequence-number"] + 1
         uri = f"{start}.data"
-        self._s3.send("PUT", uri, uri.encode())
-        data_file = {"file_path": uri, "record_count": 1, "file_size_in_bytes": len(uri)}
+        self._s3.send("PUT", uri, (content or uri).encode())
+        data_file = {"file_path": uri, "record_count": 1, "file_size_in_bytes": len(content or uri)}
+        data_file["lower_bounds"] = [{"key": 1, "value": (bound or "").encode()}]
+        schema = MANIFEST_WITH_BOUNDS if bound else MANIFEST
         entry = {"status": ADDED, "snapshot_id": snapshot_id, "data_file": data_file}
         manifest = dict.fromkeys(NUMBERS.values(), 0) | {
             "manifest_path": f"{start}-manifest.avro",
-            "manifest_length": self._write_avro(f"{start}-manifest.avro", MANIFEST, [entry]),
+            "manifest_length": self._write_avro(f"{start}-manifest.avro", schema, [entry]),
             "added_snapshot_id": snapshot_id,
             "added_files_count": 1,
             "added_rows_count": 1,

@@ -43,7 +43,10 @@ class ErasureRemnant:
     kind: str
     subject: str
     what: str
+    # Whether erased content remains there, or may.
     has_content: bool
+    # Whether Braid cannot tell if it does.
+    is_unknown: bool = False
 
 
 @dataclass(frozen=True)
@@ -60,6 +63,8 @@ class ErasurePlan:
     refs: tuple[ErasureRef, ...] = field(repr=False)
     remnants: tuple[ErasureRemnant, ...] = field(repr=False)
     _request: erasure_pb2.PlanErasureRequest | None = field(repr=False, compare=False)
+    # `complete`, `incomplete` or `unknown`. Until the erasure has finished, it is the one that is expected.
+    verdict: str | None = None
 
 
 @dataclass(frozen=True)
@@ -78,6 +83,8 @@ class Erasure:
     # What its receipt says; `None` unless it has finished.
     content_remains: bool | None
     error: str | None
+    # `complete`, `incomplete` or `unknown`; `None` unless it has finished, and for an erasure of release 0.5.
+    verdict: str | None = None
 
 
 @dataclass(frozen=True)
@@ -96,6 +103,8 @@ class ErasureVerification:
     content_remains: bool
     findings: tuple[ErasureFinding, ...]
     remnants: tuple[ErasureRemnant, ...] = field(repr=False)
+    # As it is now; `None` for a receipt of release 0.5 that lists no content.
+    verdict: str | None = None
 
     @property
     def is_valid(self) -> bool:
@@ -140,6 +149,7 @@ def plan_of(
         refs=tuple(ErasureRef(ref.repository, ref.name, ref.kind, ref.objects) for ref in refs),
         remnants=_remnants_of(reports),
         _request=request,
+        verdict=summary.verdict or None,
     )
 
 
@@ -156,13 +166,16 @@ def erasure_of(erasure: erasure_pb2.Erasure) -> Erasure:
         files_done=erasure.files_done,
         content_remains=erasure.content_remains if erasure.state == "finished" else None,
         error=erasure.error or None,
+        verdict=erasure.verdict or None,
     )
 
 
 def verification_of(reports: Sequence[erasure_pb2.ErasureReport]) -> ErasureVerification:
     found = (report.finding for report in reports if report.HasField("finding"))
     findings = tuple(ErasureFinding(finding.is_fault, finding.subject, finding.what) for finding in found)
-    return ErasureVerification(reports[-1].summary.content_remains, findings, _remnants_of(reports))
+    summary = reports[-1].summary
+    verdict = "unknown" if any(finding.is_fault for finding in findings) else summary.verdict or None
+    return ErasureVerification(summary.content_remains, findings, _remnants_of(reports), verdict)
 
 
 def rules_of(rules: erasure_pb2.ErasureRules) -> ErasureRules:
@@ -186,4 +199,4 @@ def _object_of(found: erasure_pb2.ErasureObject) -> ErasureObject:
 
 def _remnants_of(reports: Sequence[erasure_pb2.ErasureReport]) -> tuple[ErasureRemnant, ...]:
     found = (report.remnant for report in reports if report.HasField("remnant"))
-    return tuple(ErasureRemnant(remnant.kind, remnant.subject, remnant.what, remnant.has_content) for remnant in found)
+    return tuple(ErasureRemnant(one.kind, one.subject, one.what, one.has_content, one.is_unknown) for one in found)

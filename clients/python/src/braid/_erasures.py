@@ -42,14 +42,19 @@ class ErasureMethods:
         prefixes: Sequence[str] = (),
         checksums: Sequence[str] = (),
         tables: Sequence[str] = (),
+        check_logs: bool = False,
     ) -> ErasurePlan:
-        """Finds all that an erasure would affect, and erases nothing. A path that ends with `/` is a prefix."""
+        """Finds all that an erasure would affect, and erases nothing. A path that ends with `/` is a prefix.
+
+        With `check_logs`, the erasure also deletes the output of hooks and scripted checks that could read the data.
+        """
         named = listed(paths)
         selection = erasure_pb2.ErasureSelection(
             paths=[path for path in named if not path.endswith("/")],
             prefixes=[*(path for path in named if path.endswith("/")), *listed(prefixes)],
             checksums=[checksum.strip('"') for checksum in listed(checksums)],
             tables=listed(tables),
+            check_logs=check_logs,
         )
         request = erasure_pb2.PlanErasureRequest(repository=self.name, selection=selection)
         return plan_of(self._reports(request, erasure_pb2.PlanErasureResponse), request)
@@ -133,7 +138,7 @@ class ErasureMethods:
         if not differs:
             return verification
         fault = ErasureFinding(is_fault=True, subject="receipt", what="the copy differs from the stored receipt")
-        return replace(verification, findings=(fault, *verification.findings))
+        return replace(verification, findings=(fault, *verification.findings), verdict="unknown")
 
     def erasure_rules(self) -> ErasureRules:
         """Returns the legal holds, and whether erasures need an approval."""
@@ -146,7 +151,10 @@ class ErasureMethods:
         return self._change_rules(request)
 
     def add_legal_hold(self, path: str, *, reason: str) -> ErasureRules:
-        """Forbids the erasure of a path, of a directory with a `/` at its end, or with `""` of anything."""
+        """Forbids the erasure of a path, of a directory with a `/` at its end, or with `""` of anything.
+
+        While a repository has any hold, GC does not run in it, and it cannot be deleted.
+        """
         return self._change_rules(erasure_pb2.AddLegalHoldRequest(repository=self.name, path=path, reason=reason))
 
     def release_legal_hold(self, path: str) -> ErasureRules:

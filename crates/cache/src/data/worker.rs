@@ -1,5 +1,6 @@
 //! The port to a worker's data cache, for nodes and other workers.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::Range;
 
@@ -45,6 +46,6 @@ pub trait DataWorker: fmt::Debug + Send + Sync + 'static {
 /// The way to all workers whose disks may hold data, also those that get no readers.
 #[boxed]
 pub trait Purger: fmt::Debug + Send + Sync + 'static {
-    /// Has each delete the erased data, and returns the names of those that have not confirmed it.
-    async fn purge(&self, erased: &TombstonePages) -> Vec<String>;
+    /// Has each worker delete the erased data. Returns by name whether each has confirmed it.
+    async fn purge(&self, erased: &TombstonePages) -> BTreeMap<String, bool>;
 }

@@ -1,5 +1,6 @@
 //! A node's view of the workers that cache data, and its choice among them.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 
@@ -65,12 +66,14 @@ struct Erased {
 struct Members {
     ring: Ring,
     list: Vec<Arc<DataMember>>,
+    /// The names that the list has had since they were last taken.
+    recent: BTreeSet<String>,
 }
 
 impl DataWorkers {
     /// Creates an empty set, whose grants are signed with `keys`.
     pub fn new(keys: GrantKeys) -> Self {
-        let members = RwLock::new(Members { ring: Ring::new([]), list: Vec::new() });
+        let members = RwLock::new(Members { ring: Ring::new([]), list: Vec::new(), recent: BTreeSet::new() });
         Self { members, hot: HotExtents::new(), keys, erased: watch::Sender::new(None), purger: None }
     }
 
@@ -107,17 +110,18 @@ impl DataWorkers {
         erased.pages.get_or_try_init(divide).await.ok().cloned()
     }
 
-    /// Has all workers delete what was [set as erased](Self::set_erased). Returns the names of those that have not confirmed it.
+    /// Has all workers delete what was [set as erased](Self::set_erased). Returns by name whether each has confirmed it.
     #[boxed]
-    pub async fn purge_erased(&self) -> Vec<String> {
+    pub async fn purge_erased(&self) -> BTreeMap<String, bool> {
         match (&self.purger, self.tombstones().await) {
             (Some(purger), Some(erased)) => purger.purge(&erased).await,
-            _ => self.names(),
+            _ => self.names().into_iter().map(|name| (name, false)).collect(),
         }
     }
 
     /// Adds a worker, in place of any with its name.
     pub fn add(&self, member: DataMember) {
+        self.members.write().recent.insert(member.name.clone());
         self.change(|list| {
             list.retain(|known| known.name != member.name);
             list.push(Arc::new(member));
@@ -140,6 +144,13 @@ impl DataWorkers {
     /// Returns the names of the workers.
     pub fn names(&self) -> Vec<String> {
         self.members.read().list.iter().map(|member| member.name.clone()).collect()
+    }
+
+    /// Returns the names of the workers, with those that have joined and left again since the last call.
+    pub fn take_recent_names(&self) -> BTreeSet<String> {
+        let mut names = std::mem::take(&mut self.members.write().recent);
+        names.extend(self.names());
+        names
     }
 
     /// Returns the sum of their size limits.

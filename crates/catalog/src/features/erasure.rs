@@ -3,6 +3,7 @@
 //! Trees never change. An erasure publishes a *tombstone* for each piece of data, which readers obey, and then deletes the files.
 //! The service writes its plan and its receipt, and does the deleting.
 
+mod check_logs;
 mod copies;
 mod filters;
 mod finder;
@@ -14,9 +15,11 @@ mod sharing;
 mod sources;
 mod tombstones;
 mod wanted;
+mod workers;
 
-pub use self::holders::HoldingRef;
+pub use self::check_logs::CheckLogs;
+pub use self::holders::{HoldingRef, RefEntry};
 pub use self::job::{ErasureOutcome, ErasureRun};
-pub use self::rules::{ErasedPaths, ErasureRules, LegalHold};
+pub use self::rules::ErasedPaths;
 pub use self::sharing::{AffectedRepository, SharedData, Sharing};
 pub use self::wanted::WantedData;

@@ -1,7 +1,7 @@
 //! The one decision on whether files in a bucket may be deleted or replaced.
 //!
 //! A caller first finds files that no ref, staged change or row names any more, and describes them by a [`FileUsage`].
-//! [`DeletionGuard::permit`] then checks the owner of the storage, the clock and all backups. If any of them cannot be
+//! [`DeletionGuard::permit`] then checks the owner of the storage, the clock, legal holds and all backups. If any of them cannot be
 //! read, the files stay. Only a [`Permit`] deletes: `clippy.toml` forbids the deleting methods of the stores elsewhere.
 
 mod permit;
@@ -14,8 +14,9 @@ use tokio::sync::OnceCell;
 pub use self::permit::Permit;
 pub(crate) use self::retired::retirement;
 use crate::context::Context;
+use crate::guards::legal_holds::refuse_held;
 use crate::guards::ownership::load_ownership;
-use crate::record::BackupRecord;
+use crate::record::{BackupRecord, RepositoryRecord};
 use crate::transaction::clock::CLOCK_SKEW;
 
 /// A backup that began this many seconds before a file was published may still name it. Both clocks may be off, and the
@@ -60,6 +61,8 @@ impl FileUsage {
 pub struct DeletionGuard<'a> {
     context: &'a Context,
     namespace: &'a str,
+    /// The repository whose data the files are, if they are.
+    repository: Option<&'a RepositoryRecord>,
     holds: OnceCell<Vec<Hold>>,
 }
 
@@ -88,7 +91,12 @@ impl Hold {
 impl Context {
     /// Returns a guard for the files below the URI `namespace`.
     pub fn deletion_guard<'a>(&'a self, namespace: &'a str) -> DeletionGuard<'a> {
-        DeletionGuard { context: self, namespace, holds: OnceCell::new() }
+        DeletionGuard { context: self, namespace, repository: None, holds: OnceCell::new() }
+    }
+
+    /// Returns a guard for the data and the trees of a repository, which its legal holds protect too.
+    pub(crate) fn data_guard<'a>(&'a self, repository: &'a RepositoryRecord) -> DeletionGuard<'a> {
+        DeletionGuard { repository: Some(repository), ..self.deletion_guard(&repository.storage_namespace) }
     }
 }
 
@@ -96,7 +104,7 @@ impl<'a> DeletionGuard<'a> {
     /// Allows one batch of files to be deleted or replaced now.
     ///
     /// # Errors
-    /// [`Code::PreconditionFailed`] if another installation owns the storage, the clock is wrong, or a backup needs the
+    /// [`Code::PreconditionFailed`] if another installation owns the storage, the clock is wrong, or a legal hold or a backup keeps the
     /// files. Any other error means that one of these could not be checked.
     #[boxed]
     pub async fn permit(&self, usage: FileUsage) -> Result<Permit<'a>> {
@@ -106,6 +114,9 @@ impl<'a> DeletionGuard<'a> {
         }
         if matches!(usage, FileUsage::Expired | FileUsage::Referenced { .. }) {
             context.checked_now().await?;
+        }
+        if let (Some(repository), FileUsage::Referenced { .. }) = (self.repository, usage) {
+            refuse_held(&context.snapshot().await?, repository).await?;
         }
         let needing = self.backups_needing(usage).await?.join(", ");
         if needing.is_empty() {

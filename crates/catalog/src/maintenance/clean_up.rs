@@ -161,7 +161,6 @@ impl Cleaner<'_> {
             record::commit_job::range(Some(id)),
             pulls::record::range(id, ""),
             record::attributes::range(id),
-            record::erasure::range(Some(id)),
             record::erasure::ErasedKey::Running.range(id.as_bytes()),
             webhooks::record::range(Some(id)),
             record::check::range(id),

@@ -66,10 +66,10 @@ impl Context {
         }
     }
 
-    /// Fails if a backup needs anything in a repository's namespace, including what an earlier repository left there.
+    /// Fails if the repository has a legal hold, or a backup needs anything in its namespace, including what an earlier repository left there.
     async fn refuse_backed_up(&self, repository: &RepositoryRecord, store: &dyn DataStore) -> Result<()> {
         let (namespace, created) = (&repository.storage_namespace, repository.created.seconds);
-        let guard = self.deletion_guard(namespace);
+        let guard = self.data_guard(repository);
         guard.permit(FileUsage::Referenced { from: created, until: i64::MAX }).await?;
         if guard.oldest_hold().await?.is_none() {
             return Ok(());

@@ -28,10 +28,10 @@ pub use self::tables::CommitTables;
 use self::tables::TablesMet;
 use self::trees::Trees;
 use crate::context::Context;
-use crate::features::checks::trees::CommitFiles;
 use crate::ports::storage::Folder;
 use crate::transaction::load::load_repository;
 use crate::transaction::resolve::resolve;
+use crate::view::commit_files::CommitFiles;
 
 /// Number of commits checked between two progress reports.
 const COMMITS_PER_REPORT: u64 = 256;

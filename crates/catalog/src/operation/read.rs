@@ -4,6 +4,7 @@ pub(crate) mod diff;
 pub(crate) mod differences;
 mod digest;
 pub(crate) mod du;
+pub(crate) mod erased_needs;
 pub(crate) mod files;
 pub(crate) mod list_objects;
 mod open;

@@ -3,9 +3,12 @@
 use std::collections::BTreeMap;
 
 use braid_boxed::boxed;
+use braid_types::erasure::Tombstone;
+use braid_types::integrity::StorageHistory;
 use braid_types::{Entry, Result};
 
 use crate::ports::table_merge::TableMerge;
+use crate::view::commit_files::CommitFiles;
 
 /// The directory of the entries of the Iceberg catalog.
 pub const TABLE_ENTRIES: &str = "_tables/";
@@ -23,6 +26,15 @@ pub trait TableStore: Send + Sync + 'static {
 
     /// Merges the Delta table in `directory`; `None` if no side has one there.
     async fn merge_delta(&self, merge: &TableMerge<'_>, directory: &str) -> Result<Option<TableOutcome>>;
+
+    /// Returns an erased file that a table needs in the second tree, and not in the first. `table` is the path of its entry in
+    /// the Iceberg catalog, or the directory of a Delta table.
+    async fn new_erased_need(
+        &self,
+        table: &str,
+        trees: [&CommitFiles; 2],
+        history: StorageHistory,
+    ) -> Result<Option<(String, Tombstone)>>;
 
     /// Returns the files in the namespace's folder of tables that a file refers to; `None` if it is missing or malformed.
     async fn references(&self, namespace: &str, file: &TableFile) -> Result<Option<Vec<TableFile>>>;

@@ -187,6 +187,9 @@ pub struct CheckRun {
     /// The head of that pull request's source, in hexadecimal.
     #[prost(string, tag = "13")]
     pub pull_head: String,
+    /// When an erasure deleted the output of its scripts, in Unix seconds.
+    #[prost(int64, optional, tag = "14")]
+    pub erased_at: Option<i64>,
 }
 
 impl CheckRun {
@@ -229,6 +232,9 @@ pub struct CheckResult {
     /// The other refs that a script has read, as `REPOSITORY/REF`. Its failure and log are only for their readers.
     #[prost(string, repeated, tag = "10")]
     pub other_refs: Vec<String>,
+    /// Whether its output is known to have nothing of an object's content: it is built in, or a script that made no request.
+    #[prost(bool, tag = "11")]
+    pub cannot_quote_data: bool,
 }
 
 #[derive(Clone, PartialEq, Message)]

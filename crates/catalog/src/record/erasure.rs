@@ -1,7 +1,9 @@
 //! Erasures: `X | repository id | erasure id` → the job. What outlives a repository is under `D | kind`.
 
+use std::collections::BTreeMap;
+
 use braid_kv::KeyRange;
-use braid_types::{ErasureId, RepositoryId, Result};
+use braid_types::{ErasureId, RepositoryId, RepositoryName, Result};
 use bytes::Bytes;
 use prost::Message;
 
@@ -15,6 +17,8 @@ use super::{Row, value};
 pub(crate) enum ErasedKey {
     /// `id of the source | id of the copy` → the copy.
     Copy = b'c',
+    /// `name | 0 | repository id` → the row of a deleted repository, whose erasures stay.
+    Former = b'f',
     /// `id of the copy | id of the source` → the source.
     Original = b'o',
     /// `repository id | erasure id` → nothing, while that erasure runs.
@@ -23,6 +27,8 @@ pub(crate) enum ErasedKey {
     Tombstones = b't',
     /// Changes with the tombstones.
     Version = b'v',
+    /// `name` → when a worker with this name was last seen to cache data.
+    Worker = b'w',
 }
 
 impl ErasedKey {
@@ -39,6 +45,11 @@ impl ErasedKey {
 pub(crate) fn fields(key: &[u8]) -> Result<([u8; 16], [u8; 16])> {
     let fields = key.split_last_chunk().and_then(|(rest, second)| Some((*rest.last_chunk()?, *second)));
     fields.ok_or_else(|| value::corrupt(ErasureRecord::WHAT, "its key is malformed"))
+}
+
+/// Returns what the keys of the deleted repositories with a name begin with.
+pub(crate) fn former_prefix(name: &RepositoryName) -> Bytes {
+    ErasedKey::Former.key(name.as_str().as_bytes(), &[0])
 }
 
 pub(crate) fn key(repository: &RepositoryId, id: &ErasureId) -> Bytes {
@@ -103,7 +114,7 @@ pub struct ErasureRecord {
     /// The number of first uploads of which nothing is left. The next run begins after them.
     #[prost(uint64, tag = "11")]
     pub uploads_gone: u64,
-    /// Whether its receipt lists content that remains.
+    /// Whether its receipt says that content remains, or may.
     #[prost(bool, tag = "12")]
     pub content_remains: bool,
     /// The last error.
@@ -118,6 +129,9 @@ pub struct ErasureRecord {
     /// The SHA-256 of the receipt's file, if this installation wrote it.
     #[prost(string, tag = "16")]
     pub receipt_hash: String,
+    /// That of its receipt. Release 0.5 gave none.
+    #[prost(string, tag = "17")]
+    pub verdict: String,
 }
 
 impl Row for ErasureRecord {
@@ -130,4 +144,36 @@ impl ErasureRecord {
         self.state() == ErasureState::AwaitingApproval
             || (self.state() == ErasureState::Running && self.error.is_some())
     }
+}
+
+/// The rules of one repository.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub struct ErasureRules {
+    /// Whether a second user must approve each erasure.
+    #[prost(bool, tag = "1")]
+    pub needs_approval: bool,
+    /// Who has asked to end that.
+    #[prost(string, optional, tag = "2")]
+    pub waiver_requested_by: Option<String>,
+    /// By path. The empty one covers the repository.
+    #[prost(btree_map = "string, message", tag = "3")]
+    pub holds: BTreeMap<String, LegalHold>,
+}
+
+/// Forbids the deletion of all data that a path, or any below it, has or has had.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub struct LegalHold {
+    /// Why it is held.
+    #[prost(string, tag = "1")]
+    pub reason: String,
+    /// Who set the hold.
+    #[prost(string, tag = "2")]
+    pub user: String,
+    /// When it was set, in Unix seconds.
+    #[prost(int64, tag = "3")]
+    pub created: i64,
+}
+
+impl Row for ErasureRules {
+    const WHAT: &str = "rules for erasures";
 }

@@ -55,6 +55,15 @@ impl TableStore for Recorder {
         unreachable!("there is no Iceberg table")
     }
 
+    async fn new_erased_need(
+        &self,
+        _: &str,
+        _: [&CommitFiles; 2],
+        _: braid_types::integrity::StorageHistory,
+    ) -> Result<Option<(String, braid_types::erasure::Tombstone)>> {
+        unreachable!("nothing is erased")
+    }
+
     async fn references(&self, _: &str, _: &TableFile) -> Result<Option<Vec<TableFile>>> {
         unreachable!("no GC runs")
     }

@@ -25,8 +25,7 @@ async fn tables_are_found_by_their_logs_with_or_without_a_commit() {
         "unasked/_versions/1.manifest",
     ];
     lake.stage("main", &logs.map(|log| put(log, "1"))).await.unwrap();
-    let tables =
-        [("d/", Delta), ("d/metadata/", Other("Iceberg")), ("h/", Other("Hudi")), ("i/", Other("Iceberg"))];
+    let tables = [("d/", Delta), ("d/", Other("Iceberg")), ("h/", Other("Hudi")), ("i/", Other("Iceberg"))];
     let tables = tables.map(|(directory, format)| (directory.to_owned(), format));
     let paths = ["no/a", "i/data/a", "h/a", "d/day=1/a", "a"];
     assert_eq!(tables_around(&lake, &paths).await, tables);

@@ -32,7 +32,8 @@ each path, in any repository, that got their data by a move, copy or link. It ca
 Commit ids and tags stay valid. Paths, sizes, checksums and attributes stay, and readers get an error that names the receipt.
 The server does the work as a job, which goes on after an interrupt.
 
-The exit code is 0 if it has finished and no content remains, 3 if content remains or it awaits approval, and 1 if it is refused.
+The receipt has a verdict: complete, incomplete if content remains, or unknown if it may. It names each such place, and what to do.
+The exit code is 0 if the verdict is complete, 3 if it is not or the erasure awaits approval, and 1 if it is refused.
 With --dry-run or --no-wait, 0 says only that it was planned or started.
 
 Examples:
@@ -77,7 +78,7 @@ Each line has the id, the state, the time, the user and the reason.")]
     Receipt(NamedErasure),
     /// Check a receipt's signature, and that its data is gone from the bucket
     Verify(verify::Verify),
-    /// Add, release and list legal holds, which forbid erasures
+    /// Add, release and list legal holds, which forbid erasures, GC and the deletion of the repository
     #[command(subcommand)]
     Hold(rules::Hold),
     /// Show or change whether a second user must approve each erasure

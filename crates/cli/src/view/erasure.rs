@@ -15,6 +15,11 @@ pub(crate) use self::rules::{ErasureApprovalView, HoldLine, ReleasedHoldView};
 pub(crate) use self::verdict::ErasureVerdict;
 use crate::text::{Count, Plain};
 
+/// Returns what a verdict other than "complete" means.
+fn remaining(verdict: Option<&str>) -> &'static str {
+    if verdict == Some("unknown") { "content may remain" } else { "content remains" }
+}
+
 /// An erasure, on one line.
 #[derive(Serialize)]
 pub(crate) struct ErasureLine<'a> {
@@ -29,6 +34,7 @@ pub(crate) struct ErasureLine<'a> {
     files: u64,
     files_done: u64,
     content_remains: bool,
+    verdict: Option<&'a str>,
     error: Option<&'a str>,
 }
 
@@ -46,6 +52,7 @@ impl<'a> From<&'a Erasure> for ErasureLine<'a> {
             files: erasure.files,
             files_done: erasure.files_done,
             content_remains: erasure.content_remains,
+            verdict: Some(erasure.verdict.as_str()).filter(|verdict| !verdict.is_empty()),
             error: erasure.error.as_deref(),
         }
     }
@@ -56,7 +63,7 @@ impl fmt::Display for ErasureLine<'_> {
         let state = Plain(self.state).to_string();
         let time = self.requested_at.as_deref().unwrap_or("-");
         write!(f, "{}  {state:<17}  {time}  {}  {}", self.id, Plain(self.requested_by), Plain(self.reason))?;
-        f.write_str(if self.content_remains { "  (content remains)" } else { "" })
+        if self.content_remains { write!(f, "  ({})", remaining(self.verdict)) } else { Ok(()) }
     }
 }
 
@@ -113,6 +120,10 @@ impl fmt::Display for ErasureDetails<'_> {
         let remnants =
             self.plan.remnants.iter().filter(|remnant| self.has_all_remnants || remnant.has_content);
         write_remnants(f, remnants, rest_in)?;
+        if let Some(verdict) = &self.plan.verdict {
+            let is_signed = self.erasure.as_ref().is_some_and(|erasure| erasure.state == "finished");
+            writeln!(f, "{}verdict: {}", if is_signed { "" } else { "expected " }, Plain(verdict))?;
+        }
         write!(f, "total: {}\nplan:  {}", self.plan.totals(), Plain(&self.plan.digest))?;
         let will_wait = self.plan.needs_approval && self.erasure.is_none();
         f.write_str(if will_wait { "\nanother user must approve this erasure" } else { "" })
@@ -142,8 +153,10 @@ impl fmt::Display for ErasureOutcome<'_> {
         if self.erasure.state == "finished" {
             write_remnants(f, self.plan.remnants.iter(), self.is_short.then_some(SHOW))?;
         }
+        let ErasureLine { verdict, content_remains, .. } = self.erasure;
+        verdict.iter().try_for_each(|verdict| writeln!(f, "verdict: {}", Plain(verdict)))?;
         let outcome = match self.erasure.state {
-            "finished" if self.erasure.content_remains => "has finished, but content remains",
+            "finished" if content_remains => &format!("has finished, but {}", remaining(verdict)),
             "finished" => "has finished, and no content remains",
             "awaiting_approval" => "awaits approval, and has erased nothing yet",
             _ => "has started",

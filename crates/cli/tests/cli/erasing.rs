@@ -57,15 +57,15 @@ pub(crate) async fn starting(state: &str) -> Lake {
 #[tokio::test]
 async fn the_start_has_the_selection_and_the_digest_of_the_plan() {
     let lake = starting("finished").await;
-    let line =
-        "erase braid://hold list dir/ --prefix p --checksum \"e1\" --table db.t --reason leak -y -o json";
+    let line = "erase braid://hold list dir/ --prefix p --checksum \"e1\" --table db.t --check-logs --reason leak -y -o json";
     let erased = ran(&lake, &Vec::from_iter(line.split(' '))).await;
     assert_eq!((erased.exit, erased.json().len()), (Exit::Done, 1));
     assert_eq!(erased.json()[0]["id"], ID);
     assert_eq!(erased.json()[0]["plan"]["objects"][24]["path"], "key-24");
     let asked: proto::StartErasureRequest = lake.asked(START).remove(0);
     assert_eq!([asked.repository, asked.plan_digest, asked.reason], ["hold", "d1", "leak"]);
-    let proto::ErasureSelection { paths, prefixes, checksums, tables } = asked.selection.unwrap();
+    let proto::ErasureSelection { paths, prefixes, checksums, tables, check_logs } = asked.selection.unwrap();
+    assert!(check_logs);
     assert_eq!(
         [paths, prefixes, checksums, tables].map(|items| items.join(" ")),
         ["list", "dir/ p", "e1", "db.t"]

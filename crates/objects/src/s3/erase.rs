@@ -22,6 +22,7 @@ struct Findings {
     seen: BTreeMap<String, Vec<String>>,
     /// What could not be looked for. It applies to all keys.
     unchecked: Vec<String>,
+    has_mfa_delete: bool,
 }
 
 /// Whether what is found is removed.
@@ -80,6 +81,8 @@ impl S3Bucket {
         let refusals = self.remove_found(kind, &found).await?;
         let touched: BTreeSet<&str> = found.iter().map(|held| held.key.as_str()).collect();
         let left = self.held(kind, &touched).await?;
+        findings.has_mfa_delete =
+            kind == HeldKind::Versions && !refusals.is_empty() && self.has_mfa_delete().await;
         findings.note_seen(kind, &left, &refusals);
         Ok(true)
     }
@@ -157,6 +160,10 @@ impl Findings {
     fn note_seen(&mut self, kind: HeldKind, found: &[Held], refusals: &Refusals) {
         let (what, way_out) = match kind {
             HeldKind::Objects => ("the object", "allow s3:DeleteObject"),
+            HeldKind::Versions if self.has_mfa_delete => (
+                "a version",
+                "the bucket has MFA Delete, so delete the version as its root user or turn that off",
+            ),
             HeldKind::Versions => ("a version", "end its Object Lock or allow s3:DeleteObjectVersion"),
             HeldKind::Uploads => ("an unfinished upload", "allow s3:AbortMultipartUpload"),
         };

@@ -7,7 +7,7 @@ use super::error::refusal;
 use super::response::into_bytes;
 use super::xml::{Scanner, child_text};
 use crate::presign::{Payload, Unsigned};
-use crate::{BucketRetention, ObjectError};
+use crate::{BucketRetention, ObjectError, Replica};
 
 impl S3Bucket {
     /// Does the work of [`ObjectStore::retention`](crate::ObjectStore::retention).
@@ -34,9 +34,16 @@ impl S3Bucket {
         }
     }
 
-    async fn replicas(&self) -> Result<Option<Vec<String>>, ObjectError> {
+    /// Returns whether the bucket is known to delete versions only with a second factor.
+    pub(super) async fn has_mfa_delete(&self) -> bool {
+        let document = self.read_document(&self.bucket, &[("versioning", "")]).await;
+        document
+            .is_ok_and(|document| child_text(&document, "MfaDelete").is_some_and(|state| state == "Enabled"))
+    }
+
+    async fn replicas(&self) -> Result<Option<Vec<Replica>>, ObjectError> {
         match self.read_document(&self.bucket, &[("replication", "")]).await {
-            Ok(document) => Ok(destinations(&document)),
+            Ok(document) => Ok(rules(&document)),
             Err(ObjectError::InvalidRequest { rule, .. }) => {
                 Ok(rule.starts_with("ReplicationConfigurationNotFound").then(Vec::new))
             }
@@ -69,20 +76,47 @@ impl S3Bucket {
     }
 }
 
-/// Returns the buckets that rules replicate to, or `None` if the document is malformed. A store that does not know the request
-/// may answer with a listing, which has no rules.
-fn destinations(document: &str) -> Option<Vec<String>> {
+/// Returns the replication rules, or `None` if the document is malformed. A store that does not know the request may answer with
+/// a listing, which has no rules.
+fn rules(document: &str) -> Option<Vec<Replica>> {
     let (mut scanner, root) = Scanner::at_root(document)?;
-    let mut buckets = BTreeSet::new();
+    let (mut rules, mut destination, mut prefix) = (BTreeSet::new(), None, String::new());
     let mut open = vec![root];
     while let Some(&parent) = open.last() {
         match scanner.next_child(parent)? {
             Some(child) if parent.name() == "Destination" && child.name() == "Bucket" => {
-                buckets.insert(scanner.text(child)?.into_owned());
+                destination = Some(scanner.text(child)?.into_owned());
+            }
+            Some(child) if child.name() == "Prefix" && matches!(parent.name(), "Rule" | "Filter" | "And") => {
+                prefix = scanner.text(child)?.into_owned();
             }
             Some(child) => open.push(child),
-            None => open.truncate(open.len() - 1),
+            None => {
+                if parent.name() == "Rule" {
+                    let prefix = std::mem::take(&mut prefix);
+                    rules.extend(destination.take().map(|destination| Replica { destination, prefix }));
+                }
+                open.pop();
+            }
         }
     }
-    Some(buckets.into_iter().collect())
+    Some(rules.into_iter().collect())
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn each_rule_has_its_own_prefix() {
+        let rule = |filter, bucket| {
+            format!("<Rule>{filter}<Destination><Bucket>{bucket}</Bucket></Destination></Rule>")
+        };
+        let rules = [
+            rule("<Filter><And><Prefix>a&amp;/</Prefix><Tag><Key>k</Key></Tag></And></Filter>", "1"),
+            rule("<Filter/>", "2"),
+            rule("<Prefix>logs/</Prefix>", "3"),
+        ];
+        let found =
+            super::rules(&format!("<ReplicationConfiguration>{}</ReplicationConfiguration>", rules.concat()));
+        assert!(found.unwrap().iter().map(|rule| &rule.prefix).eq(["a&/", "", "logs/"]));
+    }
 }

@@ -120,6 +120,13 @@ impl Transfers for S3Bucket {
             // A directory bucket has no tags.
             .set_tagging_directive((!self.is_directory()).then_some(TaggingDirective::Replace))
             .customize();
+        // A copy would inherit the annotations of its source, which takes two more permissions.
+        let has_annotations = self.copies_like_aws() && !self.is_directory();
+        let request = request.mutate_request(move |request| {
+            if has_annotations {
+                request.headers_mut().insert("x-amz-object-annotation-directive", "EXCLUDE");
+            }
+        });
         let copied = request.config_override(working(&self.timeouts)).send().await;
         let copied = match copied.map_err(|error| about_source(request_error(key, error), from)) {
             Err(ObjectError::InvalidRequest { rule, .. }) if is_too_large(&rule) => {

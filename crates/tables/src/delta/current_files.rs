@@ -3,6 +3,7 @@
 use braid_boxed::boxed;
 use braid_types::Result;
 use percent_encoding::percent_decode_str;
+use serde_json::Value;
 
 use super::file_action::paths_of;
 use super::log::Log;
@@ -15,6 +16,8 @@ pub enum FileUse {
     Removed,
     /// Its readers need the file.
     Needed,
+    /// They need it, but a deletion vector hides some of its rows.
+    PartlyHidden,
 }
 
 impl Log<'_> {
@@ -28,19 +31,30 @@ impl Log<'_> {
         self.state_without_files().await?.scan()?;
         let directory = self.directory();
         self.replay(FILES, EVERY_FILE, &mut |action| {
-            let usage = if action.name == "add" { FileUse::Needed } else { FileUse::Removed };
-            for name in paths_of(&action.fields) {
-                match name {
-                    Ok(name) => each(&[directory, name.trim_start_matches("./")].concat(), usage),
-                    Err(uri) => {
-                        let uri = percent_decode_str(&uri).decode_utf8_lossy();
-                        let endings = uri.match_indices('/').map(|(slash, _)| &uri[slash + 1..]);
-                        endings.filter(|path| path.starts_with(directory)).for_each(|path| each(path, usage));
-                    }
-                }
-            }
+            let usage = match (action.name, action.fields["deletionVector"].is_object()) {
+                ("add", true) => FileUse::PartlyHidden,
+                ("add", false) => FileUse::Needed,
+                _ => FileUse::Removed,
+            };
+            paths_in_tree(directory, &action.fields).iter().for_each(|path| each(path, usage));
             Ok(())
         })
         .await
     }
+}
+
+/// Returns the paths in the tree that an action on a file may stand for.
+pub(super) fn paths_in_tree(directory: &str, action: &Value) -> Vec<String> {
+    let mut paths = Vec::new();
+    for name in paths_of(action) {
+        match name {
+            Ok(name) => paths.push([directory, name.trim_start_matches("./")].concat()),
+            Err(uri) => {
+                let uri = percent_decode_str(&uri).decode_utf8_lossy();
+                let endings = uri.match_indices('/').map(|(slash, _)| &uri[slash + 1..]);
+                paths.extend(endings.filter(|path| path.starts_with(directory)).map(str::to_owned));
+            }
+        }
+    }
+    paths
 }

@@ -17,6 +17,7 @@ const PATH: &[i64] = &[2, 100];
 pub(super) const PARTITION: &[i64] = &[2, 102];
 const ROWS: &[i64] = &[2, 103];
 pub(super) const BYTES: &[i64] = &[2, 104];
+const BOUNDS: [&[i64]; 2] = [&[2, 125], &[2, 128]];
 const CONTENT: &[i64] = &[2, 134];
 const FIRST_ROW_ID: &[i64] = &[2, 142];
 pub(super) const VECTOR_OFFSET: &[i64] = &[2, 144];
@@ -70,16 +71,44 @@ pub fn data_files(file: &[u8]) -> Result<Vec<String>> {
     Manifest::read(file)?.files().map(|file| Ok(file?.path.to_owned())).collect()
 }
 
-/// As [`data_files`], with the size in bytes of each whole file.
-pub fn sized_data_files(file: &[u8]) -> Result<Vec<(String, u64)>> {
+/// What a manifest says about a data or delete file.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ManifestEntry {
+    /// The file.
+    pub uri: String,
+    /// The size of the whole file in bytes.
+    pub size: u64,
+    /// Whether the manifest's snapshot has the file. If not, it has deleted it.
+    pub is_live: bool,
+    /// Whether it has deletes, rather than rows.
+    pub has_deletes: bool,
+    /// Whether the entry has the smallest or the largest value of one of the table's columns.
+    pub has_bounds: bool,
+    /// Whether the entry has partition values.
+    pub has_partition: bool,
+}
+
+/// Returns all entries of a manifest.
+pub fn manifest_entries(file: &[u8]) -> Result<Vec<ManifestEntry>> {
     let manifest = Manifest::read(file)?;
-    let mut files = Vec::new();
-    for file in manifest.files() {
+    let mut entries = Vec::new();
+    for file in manifest.entries() {
         let file = file?;
-        let bytes = manifest.field(&file, BYTES).long().unwrap_or(file.bytes);
-        files.push((file.path.to_owned(), u64::try_from(bytes).unwrap_or(0)));
+        let has_values = |ids| match manifest.field(&file, ids) {
+            Value::List(values) | Value::Record(values) => values.iter().any(|value| *value != Value::Null),
+            _ => false,
+        };
+        entries.push(ManifestEntry {
+            uri: file.path.to_owned(),
+            size: u64::try_from(manifest.field(&file, BYTES).long().unwrap_or(file.bytes)).unwrap_or(0),
+            is_live: file.status != DELETED,
+            has_deletes: !file.is_data,
+            // The bounds of position deletes are paths and positions.
+            has_bounds: (file.is_data || file.deletes_by_equality) && BOUNDS.into_iter().any(has_values),
+            has_partition: has_values(PARTITION),
+        });
     }
-    Ok(files)
+    Ok(entries)
 }
 
 impl Manifest {

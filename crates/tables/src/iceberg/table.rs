@@ -269,17 +269,6 @@ impl TableMetadata {
         self.current_snapshot().map(|snapshot| snapshot.manifest_list.as_str())
     }
 
-    /// Returns the URIs of the manifest lists at the heads of its own branches. The current snapshot has no branch's name.
-    pub fn head_manifest_lists(&self) -> Result<Vec<(Option<&str>, &str)>> {
-        let mut lists = Vec::from_iter(self.current_manifest_list().map(|list| (None, list)));
-        for (name, head) in &self.refs {
-            if head.kind == RefKind::Branch && Some(head.snapshot_id) != self.current_snapshot_id {
-                lists.push((Some(name.as_str()), self.snapshot(head.snapshot_id)?.manifest_list.as_str()));
-            }
-        }
-        Ok(lists)
-    }
-
     /// Returns the URIs of its files of statistics.
     pub fn statistics_files(&self) -> impl Iterator<Item = &str> {
         self.statistics.iter().chain(&self.partition_statistics).map(|file| file.statistics_path.as_str())

@@ -9,7 +9,7 @@ use crate::error::conflict;
 use crate::plan::{MergeOptions, merge_maps};
 
 /// The key in the summary of a snapshot that is a copy from another branch's history.
-const COPIED: &str = "braid.copied";
+pub(super) const COPIED: &str = "braid.copied";
 
 /// Returns the refs of a table. Of `main`, only the rules of retention count.
 pub(super) fn named_refs(table: &TableMetadata) -> BTreeMap<String, SnapshotRef> {

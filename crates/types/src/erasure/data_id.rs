@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use crate::{AddressType, Code, Entry, Error, IdentityHasher, inline};
+use crate::{AddressType, Code, Entry, ErasureId, Error, IdentityHasher, inline};
 
 /// The length of each of the two parts that follow `data/` in the address of an upload.
 const PART_BYTES: usize = 20;
@@ -99,6 +99,16 @@ impl DataId {
         let mut id: [u8; 16] = *hasher.finish().first_chunk().expect("a hash has 32 bytes");
         id[..4].copy_from_slice(&hint.to_be_bytes());
         Self(id)
+    }
+
+    /// Returns the id that is erased together with any data that the repository in a storage namespace has.
+    pub fn of_namespace(namespace: &str) -> Self {
+        Self::new(0, IdentityHasher::new().string("namespace").string(namespace.trim_end_matches('/')))
+    }
+
+    /// Returns the id by which an erasure says that only [such namespaces](Self::of_namespace) can have its data.
+    pub fn of_confined(erasure: ErasureId) -> Self {
+        Self::new(0, IdentityHasher::new().string("confined").bytes(erasure.as_bytes()))
     }
 
     /// Returns the id by which this data is erased only for the repository in one storage namespace.

@@ -14,6 +14,8 @@ pub struct ErasedData {
     tombstones: Vec<Tombstone>,
     /// One bit for the hint of each id. Its length is a power of two.
     hints: Vec<u64>,
+    /// Whether any repository may have erased data, because it can import that, or because an erasure does not say.
+    is_unconfined: bool,
 }
 
 impl ErasedData {
@@ -33,7 +35,14 @@ impl ErasedData {
             let (word, bit) = position(id.hint(), set.hints.len());
             set.hints[word] |= bit;
         }
+        set.is_unconfined =
+            set.tombstones.iter().any(|tombstone| set.get(DataId::of_confined(tombstone.erasure)).is_none());
         set
+    }
+
+    /// Returns whether the repository in a storage namespace may have erased data. If not, its merges need not look for any.
+    pub fn concerns(&self, namespace: &str) -> bool {
+        self.is_unconfined || !self.is_empty() && self.get(DataId::of_namespace(namespace)).is_some()
     }
 
     /// Returns whether nothing is erased.
@@ -80,6 +89,21 @@ fn position(hint: u32, words: usize) -> (usize, u64) {
 mod tests {
     use super::*;
     use crate::{ErasureId, Time};
+
+    #[test]
+    fn a_confined_erasure_concerns_only_its_namespaces() {
+        let erasure =
+            |number| Tombstone { time: Time::default(), erasure: ErasureId::from_bytes([number; 16]) };
+        let confined =
+            (erasure(1), vec![DataId::of_confined(erasure(1).erasure), DataId::of_namespace("s3://b/a")]);
+        let concerned = |erasures| {
+            let set = ErasedData::new(erasures);
+            ["s3://b/a/", "s3://b/b"].map(|namespace| set.concerns(namespace))
+        };
+        assert_eq!(concerned(Vec::new()), [false, false]);
+        assert_eq!(concerned(vec![confined.clone()]), [true, false]);
+        assert_eq!(concerned(vec![confined, (erasure(2), vec![DataId([7; 16])])]), [true, true]);
+    }
 
     #[test]
     fn exactly_the_erased_data_is_found_with_its_first_tombstone() {

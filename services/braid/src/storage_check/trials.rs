@@ -137,7 +137,10 @@ pub(super) async fn erase(store: &dyn ObjectStore, keys: &[String]) -> Result<Op
     }
     Ok(match store.retention().await?.replicas {
         Some(replicas) if replicas.is_empty() => None,
-        Some(replicas) => Some(format!("the bucket is replicated to {}", replicas.join(", "))),
+        Some(replicas) => {
+            let destinations: Vec<_> = replicas.into_iter().map(|replica| replica.destination).collect();
+            Some(format!("the bucket is replicated to {}", destinations.join(", ")))
+        }
         None => Some("cannot look for replicas; allow s3:GetReplicationConfiguration".to_owned()),
     })
 }

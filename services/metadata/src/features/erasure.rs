@@ -1,12 +1,15 @@
 //! Erasing the data of objects from all history.
 //!
 //! A *plan* lists the objects, and the *remnants* that will stay. The job writes a *record* into each affected storage namespace, which
-//! restores *adopt*. Then it publishes tombstones, deletes the files, and signs a *receipt*.
+//! restores *adopt*. Then it publishes tombstones, deletes the files, and signs a *receipt*. Its *verdict* follows from what each
+//! of the [places](places::Place) has answered.
 
 mod adoption;
 mod bucket;
 mod checksums;
 mod documents;
+mod former_paths;
+mod places;
 mod planning;
 mod remnants;
 mod reports;
@@ -14,15 +17,18 @@ mod requests;
 mod rules;
 mod run;
 mod selection;
+mod survey;
 mod verification;
+mod workers;
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Weak};
 
 use braid_shares::{Capacity, Slot, Slots, Tenant};
-use braid_types::{ErasureId, Result};
+use braid_types::{ErasureId, Result, Time};
 use parking_lot::Mutex;
 
+pub(crate) use self::remnants::Remnant;
 use crate::service::Service;
 use crate::service::outcome::stopping;
 
@@ -39,6 +45,8 @@ pub(crate) struct Erasures {
     spawned: Mutex<HashSet<ErasureId>>,
     /// Describes each record that this process has adopted.
     adopted: Mutex<HashSet<String>>,
+    /// The workers with a cache, and when this process last stored that.
+    workers: Mutex<HashMap<String, Option<Time>>>,
 }
 
 impl Erasures {
@@ -50,6 +58,7 @@ impl Erasures {
             jobs: slots(),
             spawned: Mutex::default(),
             adopted: Mutex::default(),
+            workers: Mutex::default(),
         }
     }
 

@@ -9,7 +9,7 @@ use braid_boxed::boxed;
 use braid_catalog::{CommitTables, Fsck, FsckEvent, FsckRequest, Object};
 use braid_tables::delta::{Log, table_name};
 use braid_types::integrity::StorageHistory;
-use braid_types::{Code, FsckProgress, Reason, Result};
+use braid_types::{BranchName, Code, FsckProgress, Reason, Result};
 use braid_wire::{self as wire, FaultSubject};
 
 use self::data::DataCheck;
@@ -27,6 +27,8 @@ struct FsckWithTables {
     history: StorageHistory,
     /// What is left to check of the current commit.
     pending: Option<CommitTables>,
+    /// The branches that are left to check for tables that need erased files.
+    branches: Option<Vec<BranchName>>,
     lost: LostFiles,
     /// The faults of Delta tables so far. Each is reported for one of the commits that have it.
     reported: HashSet<String>,
@@ -38,7 +40,7 @@ struct FsckWithTables {
 impl FsckWithTables {
     fn new(fsck: Fsck, files: Arc<TableFiles>, history: StorageHistory) -> Self {
         let (lost, reported, found, progress) = Default::default();
-        Self { fsck, files, history, pending: None, lost, reported, found, progress }
+        Self { fsck, files, history, pending: None, branches: None, lost, reported, found, progress }
     }
 
     /// Returns the next event. The last one has the totals.
@@ -64,7 +66,22 @@ impl FsckWithTables {
             self.pending = Some(tables);
             self.found.push_back(wire::FsckEvent::Progress(self.progress));
         }
+        if self.found.is_empty() {
+            self.check_next_branch().await?;
+        }
         Ok(self.found.pop_front())
+    }
+
+    async fn check_next_branch(&mut self) -> Result<()> {
+        if self.branches.is_none() {
+            self.branches = Some(self.fsck.branches_with_erased_data().await?);
+        }
+        let Some(branch) = self.branches.as_mut().and_then(Vec::pop) else { return Ok(()) };
+        for need in self.fsck.erased_needs(&branch).await? {
+            self.report(FaultSubject::Branch, branch.to_string(), need.to_string());
+        }
+        self.found.push_back(wire::FsckEvent::Progress(self.progress));
+        Ok(())
     }
 
     async fn check_iceberg(&mut self, object: &Object) -> Result<()> {

@@ -32,6 +32,9 @@ impl Service {
                 .guarded(caller)
                 .make_branch(&request.repository, &request.name, &request.source, request.hidden, &by)
                 .await?;
+            if self.catalog.may_have_erased_data(&request.repository) {
+                self.warn_of_erased_needs(caller, &request.repository, &request.name).await;
+            }
             Ok(convert::branch(made))
         };
         self.write(caller, call, request, handle)

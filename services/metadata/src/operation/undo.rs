@@ -50,6 +50,9 @@ impl Service {
         let handle = move |request: wire::RestoreBranch, by: RequestContext| async move {
             let restored =
                 self.guarded(caller).restore_branch(&request.repository, &request.branch, &by).await?;
+            if self.catalog.may_have_erased_data(&request.repository) {
+                self.warn_of_erased_needs(caller, &request.repository, &request.branch).await;
+            }
             Ok(convert::branch(restored))
         };
         self.write(caller, call, request, handle)

@@ -124,11 +124,11 @@ impl Folder {
 }
 
 /// Returns whether a key in one of the folders has a form that Braid or lakeFS generates. Other writers may
-/// have added objects there.
+/// have added objects there. The records and receipts of erasures outlive their repository.
 fn is_own(key: &str) -> bool {
     match key.starts_with(DATA) {
         true => UploadAddress::parse(key).is_some_and(|(place, _)| place.is_empty()),
-        false => key != MARKER,
+        false => key != MARKER && !key.starts_with(braid_catalog::Folder::Erasures.key()),
     }
 }
 
@@ -149,6 +149,7 @@ mod tests {
             format!("data/other/data/{id}/{id}"),
             format!("data/_lakefs/{id}"),
             MARKER.to_owned(),
+            "_braid/erasures/01/receipt.json".to_owned(),
         ] {
             assert!(!is_own(&other), "{other}");
         }

@@ -4,6 +4,7 @@ import os
 
 import pytest
 from engines import DuckDb, append, catalog, read
+from erasing import erasing_meanwhile, receipt_of, remaining
 from page import examples
 from sessions import SqlError, session
 
@@ -94,3 +95,17 @@ def test_files_are_read_and_written_until_their_branch_is_deleted(trino, lake, f
     lake.run("branch", "delete", "--yes", lake.address("job"))
     with pytest.raises(SqlError, match='no branch, tag or commit "job"'):
         trino("SELECT count(*) FROM hive.sales.orders")
+
+
+def test_the_history_of_an_iceberg_table_is_erased_while_trino_writes(trino, lake):
+    attach(trino, lake, "main")
+    trino("CREATE SCHEMA main.db")
+    trino("CREATE TABLE main.db.t AS SELECT * FROM (VALUES 0, 1, 2) AS v (n)")
+    with erasing_meanwhile(lake, "db.t"):
+        for _ in range(4):
+            trino("UPDATE main.db.t SET n = n + 10")
+            trino("ALTER TABLE main.db.t EXECUTE optimize")
+    trino("DELETE FROM main.db.t WHERE n = 41")
+    lake.commit("main")
+    assert remaining(receipt_of(lake, "--table", "db.t")).keys() == {"hidden_rows", "table_statistics"}
+    assert numbers(trino, "main.db.t") == [40, 42]

@@ -3,6 +3,7 @@
 import os
 
 import pytest
+from erasing import erasing_meanwhile, receipt_of, remaining
 from py4j.protocol import Py4JJavaError
 from pyspark.sql import SparkSession
 
@@ -215,3 +216,18 @@ def test_merge_on_read_deletes_are_reverted_and_merged(lake, sql, commit, versio
     if version == 3:
         assert sql("main", row_ids) == before
         assert sql("main", "SELECT count(DISTINCT _row_id) FROM db.t") == [(4,)]
+
+
+def test_history_is_erased_while_spark_writes_and_hidden_rows_count(lake, sql):
+    properties = "'write.delete.mode' = 'merge-on-read', 'write.metadata.metrics.default' = 'counts'"
+    sql("main", f"CREATE TABLE db.t USING iceberg TBLPROPERTIES ({properties}) AS SELECT id AS n FROM range(0, 3, 1, 1)")
+    with erasing_meanwhile(lake, "db.t"):
+        for _ in range(5):
+            sql("main", "UPDATE db.t SET n = n + 10")
+    sql("main", "DELETE FROM db.t WHERE n = 51")
+    lake.commit("main")
+    assert remaining(receipt_of(lake, "--table", "db.t")).keys() == {"hidden_rows"}
+    sql("main", "INSERT OVERWRITE db.t SELECT * FROM db.t")
+    sql("main", "CALL system.rewrite_position_delete_files(table => 'db.t', options => map('rewrite-all', 'true'))")
+    lake.commit("main")
+    assert (receipt_of(lake, "--table", "db.t")["verdict"], read(sql, "main")) == ("complete", [50, 52])

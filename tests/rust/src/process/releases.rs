@@ -284,6 +284,21 @@ mod long {
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_receipt_of_release_0_5_verifies_with_a_note_and_without_a_verdict() {
+        let unpacked = unpack("format-5");
+        let upgraded = Upgraded::open(unpacked.path()).await;
+        let list = upgraded.run("erase list erasures").ok();
+        let finished = list.lines().find(|line| line.contains("finished")).unwrap();
+        let said = upgraded.run(&format!("erase verify erasures {}", &finished[..32])).ok();
+        assert!(
+            said.contains("it did not search")
+                && said.contains("is valid")
+                && !said.contains("verdict: complete"),
+            "{said}"
+        );
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn a_folder_of_format_5_opens_whole() {
         keeps_and_restores_former_heads(&Upgraded::open(unpack("format-5").path()).await);
         opens_with_all_features("format-5").await;

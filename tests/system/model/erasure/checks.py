@@ -35,13 +35,20 @@ def expect_only_remnants(planted: Planted, found: dict[str, set[str]]) -> None:
     expect_equal("the places that still have erased bytes", left, {})
 
 
-def expect_gone(world: World, planted: Planted, search: Search) -> None:
-    """Searches the bucket while it has a new backup, and so all rows of the key-value store."""
+def search_everywhere(world: World, search: Search) -> dict[str, set[str]]:
+    """Searches the bucket while it has a new backup, and so all rows of the key-value store, and then all disks."""
     name = world.node().call("StartBackup").name
     poll("the backup has ended", lambda: listed_backups(world)[name].state != "running")
     expect_equal("the state of a backup after the erasure", listed_backups(world)[name].state, "finished")
     found = search.in_bucket(BUCKET) | search.in_folder(world.cluster.folder / world.live.name)
+    for disk in world.cluster.folder.glob(f"{world.live.name}-*-cache"):
+        found |= search.in_folder(disk / "data")
     world.node().call("DeleteBackup", name=name)
+    return found
+
+
+def expect_gone(world: World, planted: Planted, search: Search) -> None:
+    found = search_everywhere(world, search)
     expect_only_remnants(planted, found)
     for kind in planted.remnants.keys() - {"inline"}:
         expect(planted.remnants[kind] in found, f"the erasure has deleted the {kind} file")
@@ -58,9 +65,12 @@ def check_receipt(world: World, planted: Planted, erasure: Erasure) -> None:
     remnants = erasure.remnants_with_content()
     expect_equal("whether the receipt says that content remains", erasure.receipt["content_remains"], bool(remnants))
     if world.layout.has_workers:
-        kinds = {one["kind"] for one in erasure.receipt["plan"]["remnants"]}
-        expect(kinds & {"worker", "worker_disks"}, "the receipt does not mention the disk of a worker that is away")
-        remnants -= {"worker"}
+        expect("worker" in remnants, "the receipt does not name the disk of a worker that is away")
+    is_known = bool(planted.remnants)
+    verdict = "incomplete" if is_known else "unknown" if remnants else "complete"
+    expect_equal("the verdict", erasure.receipt["verdict"], verdict)
+    # Other steps write to the paths to which the data was copied, and their hooks read objects.
+    remnants -= {"worker", "former_path", "check_log"}
     expect_equal("the remnants with content", remnants, set(planted.remnants))
 
 

@@ -80,13 +80,13 @@ impl Context {
         Ok(())
     }
 
-    /// Returns the copies or the originals of some data. The scan skips ahead to each id, so it takes no more requests than there are
+    /// Returns the copies or the originals of some data, each after the id that it was found by and its own. The scan skips ahead to each id, so it takes no more requests than there are
     /// ids or pages of rows.
     pub(super) async fn copy_relatives(
         &self,
         kind: ErasedKey,
         ids: &BTreeSet<DataId>,
-    ) -> Result<Vec<(DataId, CopiedData)>> {
+    ) -> Result<Vec<(DataId, DataId, CopiedData)>> {
         let snapshot = self.snapshot().await?;
         let mut found = Vec::new();
         let Some((first, last)) = ids.first().zip(ids.last()) else { return Ok(found) };
@@ -96,7 +96,7 @@ impl Context {
             for (key, row) in &page {
                 let (own, other) = fields(key)?;
                 if ids.contains(&DataId(own)) {
-                    found.push((DataId(other), CopiedData::from_row(row)?));
+                    found.push((DataId(own), DataId(other), CopiedData::from_row(row)?));
                 }
             }
             let Some((key, _)) = page.get(PAGE_ROWS - 1) else { return Ok(found) };

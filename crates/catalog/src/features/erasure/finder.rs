@@ -88,10 +88,10 @@ impl<'a> Finder<'a> {
             self.contents.insert((version.size, version.checksum.clone()));
             added.insert(id);
         }
-        let originals = self.context.copy_relatives(ErasedKey::Original, &added).await?;
+        let selected = added.clone();
         while !added.is_empty() {
             let sources = std::mem::take(&mut added);
-            for (id, copy) in self.context.copy_relatives(ErasedKey::Copy, &sources).await? {
+            for (_, id, copy) in self.context.copy_relatives(ErasedKey::Copy, &sources).await? {
                 if !self.sharing.data.contains_key(&id) {
                     self.add(id, &copy.version(), true)?;
                     self.unnamed.insert(id, copy);
@@ -99,8 +99,37 @@ impl<'a> Finder<'a> {
                 }
             }
         }
-        for (id, original) in originals.into_iter().filter(|(id, _)| !self.sharing.data.contains_key(id)) {
-            self.sharing.originals.insert(id, (original.namespace.clone(), original.version()));
+        self.add_relatives(selected).await
+    }
+
+    /// Follows the records of copies up to all originals, and from each of those down again.
+    async fn add_relatives(&mut self, mut copies: BTreeSet<DataId>) -> Result<()> {
+        let Sharing { data, originals, siblings, .. } = &mut self.sharing;
+        while !copies.is_empty() {
+            for (_, id, original) in
+                self.context.copy_relatives(ErasedKey::Original, &std::mem::take(&mut copies)).await?
+            {
+                if !data.contains_key(&id)
+                    && originals.insert(id, (original.namespace.clone(), original.version())).is_none()
+                {
+                    copies.insert(id);
+                }
+            }
+            check_count(originals.len(), limits::ERASED_FILES, "originals of copies")?;
+        }
+        let mut sources: BTreeSet<_> = originals.keys().copied().collect();
+        while !sources.is_empty() {
+            for (source, id, copy) in
+                self.context.copy_relatives(ErasedKey::Copy, &std::mem::take(&mut sources)).await?
+            {
+                if !data.contains_key(&id) && !originals.contains_key(&id) && !siblings.contains_key(&id) {
+                    let checksum =
+                        originals.get(&source).unwrap_or_else(|| &siblings[&source]).1.checksum.clone();
+                    siblings.insert(id, (copy.namespace.clone(), DataVersion { checksum, ..copy.version() }));
+                    sources.insert(id);
+                }
+            }
+            check_count(siblings.len(), limits::ERASED_FILES, "other copies of the same originals")?;
         }
         Ok(())
     }

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 
 use braid_boxed::boxed;
 use braid_kv::ScanOptions;
@@ -30,6 +31,17 @@ pub struct HoldingRef {
     pub kind: RefKind,
     /// The indexes of those objects, in order. Refs with the same objects share them.
     pub objects: Arc<[usize]>,
+}
+
+/// What a branch or a tag has at a path.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct RefEntry {
+    /// The name of the ref.
+    pub name: String,
+    /// Whether it is a branch or a tag.
+    pub kind: RefKind,
+    /// The path, and its data.
+    pub version: DataVersion,
 }
 
 #[boxed]
@@ -154,6 +166,28 @@ fn moved(layer: &Layer, path: &[u8]) -> Option<String> {
 }
 
 impl Context {
+    /// Returns what each branch and tag has at these paths, one ref after the other.
+    #[boxed]
+    pub async fn entries_of_refs(
+        &self,
+        repository: &RepositoryRecord,
+        paths: &[&str],
+    ) -> Result<Vec<RefEntry>> {
+        let (ranges, progress) = (self.ranges(repository).await?, &AtomicU64::new(0));
+        let (reader, mut entries) =
+            (SourceReader { context: self, repository, ranges, progress }, Vec::new());
+        for (name, kind) in reader.ref_names().await? {
+            let snapshot = self.snapshot().await?;
+            let Some(view) = reader.view(&snapshot, &name, kind).await? else { continue };
+            for path in paths {
+                if let Some(record) = view.get(&snapshot, path.as_bytes()).await? {
+                    entries.push(RefEntry { name: name.clone(), kind, version: reader.version(&record)? });
+                }
+            }
+        }
+        Ok(entries)
+    }
+
     /// Returns whether the default branch has data, and all of it is under these prefixes.
     #[boxed]
     pub async fn is_all_under(&self, repository: &RepositoryRecord, prefixes: &[String]) -> Result<bool> {

@@ -7,13 +7,14 @@ use std::cmp::Reverse;
 use std::time::Duration;
 
 use braid_boxed::boxed;
-use braid_kv::{Mode, Transaction};
+use braid_kv::{KeyRange, Mode, Transaction};
 use braid_types::{Capability, Code, ErasureId, Error, RepositoryId, RepositoryName, Result, Time};
 use bytes::Bytes;
 use futures::future::BoxFuture;
 
-use super::rules::{ErasedPaths, rules_key};
+use super::rules::ErasedPaths;
 use crate::context::{Context, Settings};
+use crate::guards::legal_holds::rules_key;
 use crate::jobs::lease::{JobRow, Lease, taken_over};
 use crate::jobs::retries::pause_after;
 use crate::model::request_context::RequestContext;
@@ -22,7 +23,7 @@ use crate::record::erasure::{self, ErasedKey, ErasureRecord, ErasureState, field
 use crate::record::lease::Holder;
 use crate::record::{self, RepositoryRecord, Row};
 use crate::transaction::attempt::{Attempt, finish, repeatable, retry};
-use crate::transaction::load::load_row;
+use crate::transaction::load::{load_repository, load_row};
 use crate::view::{Reads, scan_all};
 
 const LIFETIME: Duration = Duration::from_secs(20);
@@ -104,6 +105,30 @@ impl Context {
     /// [`Code::SettingNotFound`].
     pub async fn erasure(&self, repository: &RepositoryRecord, id: ErasureId) -> Result<ErasureRecord> {
         load(&self.snapshot().await?, repository, id).await
+    }
+
+    /// Returns the repository of this name that has an erasure, even if it was deleted. Without an id, or if none has it, that is
+    /// the present one, and else the one that was created last.
+    pub async fn repository_of_erasure(
+        &self,
+        name: &RepositoryName,
+        id: Option<ErasureId>,
+    ) -> Result<RepositoryRecord> {
+        let snapshot = self.snapshot().await?;
+        let present = load_repository(&snapshot, name).await;
+        if present.as_ref().is_err_and(|error| error.code() != Code::RepositoryNotFound) {
+            return present;
+        }
+        let decode = |_: &Bytes, row: &Bytes| RepositoryRecord::decode(name.clone(), row);
+        let mut former = scan_all(&snapshot, KeyRange::prefix(&erasure::former_prefix(name)), decode).await?;
+        former.sort_by_key(|repository| repository.created);
+        for repository in present.iter().chain(former.iter().rev()) {
+            match id {
+                Some(id) if snapshot.get(&erasure::key(&repository.id, &id)).await?.is_none() => {}
+                _ => return Ok(repository.clone()),
+            }
+        }
+        present.or_else(|missing| former.pop().ok_or(missing))
     }
 
     /// Returns the erasures of a repository, the newest first.
@@ -242,8 +267,10 @@ impl Context {
 
 /// The end of an erasure.
 pub struct ErasureOutcome {
-    /// Whether its receipt lists content that remains.
+    /// Whether its receipt says that content remains, or may.
     pub content_remains: bool,
+    /// The verdict of its receipt.
+    pub verdict: String,
     /// The SHA-256 of the receipt's file.
     pub receipt_hash: String,
 }
@@ -283,6 +310,7 @@ impl ErasureRun {
                 record.set_state(ErasureState::Finished);
                 record.files_done = record.files;
                 record.content_remains = outcome.content_remains;
+                record.verdict.clone_from(&outcome.verdict);
                 record.receipt_hash.clone_from(&outcome.receipt_hash);
             }
             store(txn, &self.repository, &self.id, record);

@@ -1,51 +1,22 @@
 //! What a repository demands of erasures: legal holds, and an approval.
 
-use std::collections::BTreeMap;
-
 use braid_boxed::boxed;
 use braid_kv::Mode;
 use braid_types::{Code, Error, Reason, RepositoryName, Result};
-use bytes::Bytes;
 use prost::Message;
 
 use super::wanted::directories;
 use crate::context::Context;
-use crate::record::setting::{self, Setting};
-use crate::record::{RepositoryRecord, Row};
+use crate::guards::legal_holds::{load_rules, rules_key};
+use crate::ports::table_store::TABLE_ENTRIES;
+use crate::record::erasure::{ErasureRules, LegalHold};
+use crate::record::{self, RepositoryRecord, Row};
 use crate::transaction::attempt::retry;
-use crate::transaction::load::{load_repository, load_row, load_writable, no_repository};
+use crate::transaction::load::{load_repository, load_writable, no_repository};
 use crate::view::Reads;
 
 /// Maximum size of the rules of one repository.
 const RULES_BYTES: usize = 512 << 10;
-
-/// The rules of one repository.
-#[derive(Clone, PartialEq, Eq, Message)]
-pub struct ErasureRules {
-    /// Whether a second user must approve each erasure.
-    #[prost(bool, tag = "1")]
-    pub needs_approval: bool,
-    /// Who has asked to end that.
-    #[prost(string, optional, tag = "2")]
-    pub waiver_requested_by: Option<String>,
-    /// By path. The empty one covers the repository.
-    #[prost(btree_map = "string, message", tag = "3")]
-    pub holds: BTreeMap<String, LegalHold>,
-}
-
-/// Forbids the erasure of all data that a path, or any below it, has or has had.
-#[derive(Clone, PartialEq, Eq, Message)]
-pub struct LegalHold {
-    /// Why it is held.
-    #[prost(string, tag = "1")]
-    pub reason: String,
-    /// Who set the hold.
-    #[prost(string, tag = "2")]
-    pub user: String,
-    /// When it was set, in Unix seconds.
-    #[prost(int64, tag = "3")]
-    pub created: i64,
-}
 
 /// The paths of one repository whose data an erasure covers.
 #[derive(Debug)]
@@ -54,10 +25,8 @@ pub struct ErasedPaths<'a> {
     pub repository: RepositoryRecord,
     /// The paths. There are none if it only stores the data.
     pub paths: Vec<&'a str>,
-}
-
-impl Row for ErasureRules {
-    const WHAT: &str = "rules for erasures";
+    /// A file in the folder of a table whose path is unknown. Any hold may cover it.
+    pub unowned: Option<&'a str>,
 }
 
 impl ErasureRules {
@@ -71,14 +40,16 @@ impl ErasureRules {
         }
     }
 
-    /// A hold covers a directory even if its path lacks the slash.
+    /// A hold covers a directory even if its path lacks the slash, and a table of the catalog also by its name.
     fn hold_on(&self, path: &str) -> Option<(&String, &LegalHold)> {
         let around = directories(path).flat_map(|directory| [directory, directory.trim_end_matches('/')]);
-        around.chain([path]).find_map(|held| self.holds.get_key_value(held))
+        let name = path.strip_prefix(TABLE_ENTRIES).map(|name| name.replace('/', "."));
+        around.chain([path]).chain(name.as_deref()).find_map(|held| self.holds.get_key_value(held))
     }
 
     fn check(&self, erased: &ErasedPaths<'_>) -> Result<()> {
         let held = erased.paths.iter().chain(&[""]).find_map(|path| Some((*path, self.hold_on(path)?)));
+        let held = held.or(erased.unowned.zip(self.holds.first_key_value()));
         let Some((path, (held, LegalHold { reason, user, .. }))) = held else { return Ok(()) };
         let name = &erased.repository.name;
         let covered = if held.is_empty() { "everything".to_owned() } else { format!("'{path}'") };
@@ -89,17 +60,12 @@ impl ErasureRules {
     }
 }
 
-pub(super) fn rules_key(repository: &RepositoryRecord) -> Bytes {
-    setting::key(&repository.id, Setting::ErasureRules)
-}
-
 #[boxed]
 impl Context {
     /// Returns the rules of a repository.
     pub async fn erasure_rules(&self, name: &RepositoryName) -> Result<ErasureRules> {
         let snapshot = self.snapshot().await?;
-        let key = rules_key(&load_repository(&snapshot, name).await?);
-        Ok(load_row(&snapshot, &key).await?.unwrap_or_default())
+        load_rules(&snapshot, &load_repository(&snapshot, name).await?).await
     }
 
     /// Changes the rules of a repository, even a read-only one, and returns them.
@@ -110,8 +76,8 @@ impl Context {
     ) -> Result<ErasureRules> {
         retry(self, || async {
             let mut txn = self.begin_write(Mode::Optimistic).await?;
-            let key = rules_key(&load_repository(&txn, name).await?);
-            let mut rules: ErasureRules = load_row(&txn, &key).await?.unwrap_or_default();
+            let repository = load_repository(&txn, name).await?;
+            let mut rules = load_rules(&txn, &repository).await?;
             let holds = rules.holds.len();
             change(&mut rules)?;
             if rules.holds.len() > holds && rules.encoded_len() > RULES_BYTES {
@@ -120,7 +86,9 @@ impl Context {
                 );
                 return Err(Error::new(Code::LimitExceeded, name.as_str(), message));
             }
-            txn.put(key, rules.to_row());
+            txn.put(rules_key(&repository), rules.to_row());
+            // Deletions of the repository and of idle branches lock or write its row, so they conflict with a new hold.
+            txn.lock(record::repository::key(name));
             Ok(txn.finish(name.as_str()).await?.map(|()| rules))
         })
         .await
@@ -142,8 +110,7 @@ impl Context {
             if load_writable(self, reads, name).await?.id != erased.repository.id {
                 return Err(no_repository(name));
             }
-            let rules: ErasureRules =
-                load_row(reads, &rules_key(&erased.repository)).await?.unwrap_or_default();
+            let rules = load_rules(reads, &erased.repository).await?;
             rules.check(erased)?;
             needs_approval |= rules.needs_approval;
         }
@@ -157,10 +124,12 @@ mod tests {
 
     #[test]
     fn a_hold_covers_its_path_and_all_below_it() {
-        let holds = ["a/b", "c/"].map(|path| (path.to_owned(), LegalHold::default()));
+        let holds = ["a/b", "c/", "db.t"].map(|path| (path.to_owned(), LegalHold::default()));
         let rules = ErasureRules { holds: holds.into(), ..ErasureRules::default() };
-        assert!(["a/b", "a/b/c", "c/d/e"].iter().all(|path| rules.hold_on(path).is_some()));
-        assert!(["", "a", "a/bc", "c", "cd/e"].iter().all(|path| rules.hold_on(path).is_none()));
+        assert!(["a/b", "a/b/c", "c/d/e", "_tables/db/t"].iter().all(|path| rules.hold_on(path).is_some()));
+        assert!(
+            ["", "a", "a/bc", "c", "cd/e", "_tables/db/u"].iter().all(|path| rules.hold_on(path).is_none())
+        );
     }
 
     #[test]

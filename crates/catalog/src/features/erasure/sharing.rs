@@ -27,8 +27,10 @@ pub struct Sharing {
     pub repositories: Vec<AffectedRepository>,
     /// The first objects of the selection's repository that have equal content in other data.
     pub duplicates: BTreeSet<DataVersion>,
-    /// Other data from which selected data was copied, with its storage namespace.
+    /// Other data from which selected data was copied, directly or not, with its storage namespace.
     pub originals: BTreeMap<DataId, (String, DataVersion)>,
+    /// The other copies of those originals, likewise. Each has the checksum of its original.
+    pub siblings: BTreeMap<DataId, (String, DataVersion)>,
     /// All checksums that entries have for the address and size of a selected imported file. Some may be those of a file that it replaced.
     pub imported_checksums: HashMap<(String, u64), BTreeSet<String>>,
 }
@@ -81,16 +83,27 @@ impl Context {
         wanted: &WantedData,
         progress: &AtomicU64,
     ) -> Result<Vec<DataVersion>> {
-        self.data_format().require(Capability::Erasures)?;
-        let reader =
-            SourceReader { context: self, repository, ranges: self.ranges(repository).await?, progress };
         let mut found = BTreeSet::new();
         let mut visit = |version| {
             found.insert(without_content(version));
             check_count(found.len(), limits::ERASED_OBJECTS, "versions of objects")
         };
-        Search { reader: &reader, wanted, visit: &mut visit }.run().await?;
+        self.visit_versions(repository, wanted, progress, &mut visit).await?;
         Ok(found.into_iter().collect())
+    }
+
+    /// Calls `visit` with each of those versions, at least once, and with the bytes of inline ones.
+    pub async fn visit_versions(
+        &self,
+        repository: &RepositoryRecord,
+        wanted: &WantedData,
+        progress: &AtomicU64,
+        visit: &mut (dyn FnMut(DataVersion) -> Result<()> + Send + Sync + '_),
+    ) -> Result<()> {
+        self.data_format().require(Capability::Erasures)?;
+        let reader =
+            SourceReader { context: self, repository, ranges: self.ranges(repository).await?, progress };
+        Search { reader: &reader, wanted, visit: &mut |version| visit(version) }.run().await
     }
 
     /// Finds all that shares the data of some versions of the repository `home`.

@@ -15,6 +15,8 @@ pub struct WantedData {
     pub paths: BTreeSet<String>,
     /// Beginnings of paths.
     pub prefixes: Vec<String>,
+    /// Like `prefixes`, but each ends in `/`, and there may be many.
+    pub directories: BTreeSet<String>,
     /// Checksums of entries.
     pub checksums: BTreeSet<String>,
     /// Physical addresses, as full URIs.
@@ -27,12 +29,14 @@ impl WantedData {
             || self.checksums.contains(&version.checksum)
             || self.addresses.contains(&version.address)
             || self.prefixes.iter().any(|prefix| version.path.starts_with(prefix))
+            || directories(&version.path).any(|directory| self.directories.contains(directory))
     }
 
     pub(super) fn spans(&self) -> Vec<PathSpan> {
         let span = |start: &String, end| PathSpan { start: Bytes::from(start.clone()), end };
         let paths = self.paths.iter().map(|path| span(path, Some(key_after(path.as_bytes()))));
-        paths.chain(self.prefixes.iter().map(|prefix| span(prefix, prefix_end(prefix.as_bytes())))).collect()
+        let prefixes = self.prefixes.iter().chain(&self.directories);
+        paths.chain(prefixes.map(|prefix| span(prefix, prefix_end(prefix.as_bytes())))).collect()
     }
 
     /// Returns sorted hashes, of which each wanted version [has](hashes_of) at least one. Without paths, only the data counts.
@@ -40,7 +44,7 @@ impl WantedData {
         let addresses = self.addresses.iter().map(|address| relative(address, namespace));
         let mut texts: Vec<&str> = self.checksums.iter().map(String::as_str).chain(addresses).collect();
         if with_paths {
-            texts.extend(self.paths.iter().map(String::as_str));
+            texts.extend(self.paths.iter().chain(&self.directories).map(String::as_str));
             texts.extend(self.prefixes.iter().filter_map(|prefix| directories(prefix).last()));
         }
         sorted_hashes(texts)

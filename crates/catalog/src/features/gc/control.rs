@@ -11,6 +11,7 @@ use super::job::BATCH_ROWS;
 use super::mark::load_gc;
 use super::roots::{find_returned, load_expired};
 use crate::context::Context;
+use crate::guards::legal_holds::refuse_held;
 use crate::jobs::lease::JobRow;
 use crate::model::request_context::RequestContext;
 use crate::record::gc::{Expiry, GcKey};
@@ -36,7 +37,7 @@ impl Context {
     /// Requests a collection. Nothing happens until a process [runs](Self::run_gc) it.
     ///
     /// # Errors
-    /// [`Code::PreconditionFailed`] if one is running.
+    /// [`Code::PreconditionFailed`] if one is running, or the repository has a legal hold.
     #[boxed]
     pub async fn start_gc(
         &self,
@@ -55,6 +56,8 @@ impl Context {
             full: options.full,
             ..GcRun::default()
         };
+        let snapshot = self.snapshot().await?;
+        refuse_held(&snapshot, &load_repository(&snapshot, name).await?).await?;
         let request = by.with(IdentityHasher::new().string("start gc").bytes(&asked.to_row()));
         self.change_run(name, &request, &|found| match found {
             None => Ok(GcRun { started: self.now().seconds, caller: self.job_caller(by), ..asked.clone() }),

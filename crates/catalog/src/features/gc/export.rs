@@ -26,7 +26,7 @@ impl Context {
     ) -> Result<(String, String)> {
         let mut roots = Roots::read(self, repository).await?;
         // The job deletes whatever the list leaves out, and knows nothing of backups or other installations.
-        self.deletion_guard(&repository.storage_namespace).permit(FileUsage::garbage_since(i64::MAX)).await?;
+        self.data_guard(repository).permit(FileUsage::garbage_since(i64::MAX)).await?;
         // Later ids come first in a listing, as lakeFS's do.
         let mut id: [u8; 12] = self.random().bytes();
         id[..4].copy_from_slice(&(!(self.now().seconds as u32)).to_be_bytes());

@@ -16,6 +16,7 @@ use parking_lot::Mutex;
 use super::job::Job;
 use crate::context::Context;
 use crate::features::pulls::record::{self as pulls, PullRecord, PullState};
+use crate::guards::legal_holds::is_held;
 use crate::model::branch_expiry::BranchExpiry;
 use crate::model::request_context::RequestContext;
 use crate::operation::refs::branches::ExpiryCondition;
@@ -83,7 +84,7 @@ impl Judge {
         known: Option<Arc<OpenPulls>>,
     ) -> Result<Option<Self>> {
         let expiry = load_expiry(reads, repository).await?;
-        if expiry.rules.is_empty() {
+        if expiry.rules.is_empty() || is_held(reads, repository).await? {
             return Ok(None);
         }
         let repository = load_writable(context, reads, &repository.name).await?;
@@ -138,7 +139,7 @@ impl ExpiryCondition for StillIdle<'_> {
         name: &BranchName,
         branch: &BranchRecord,
     ) -> Result<()> {
-        // Every change of a pull request, of the protection or of the rules locks or writes this row.
+        // Every change of a pull request, of the protection, of the legal holds or of the rules locks or writes this row.
         let key = record::repository::key(&repository.name);
         txn.lock_for_update(&key, self.context.settings.lock_wait).await?;
         txn.lock(key);

@@ -16,6 +16,7 @@ use super::roots::Roots;
 use super::sweep::{BATCH, Sweep};
 use crate::context::Context;
 use crate::guards::deletion::{DeletionGuard, FileUsage};
+use crate::guards::legal_holds::refuse_held;
 use crate::jobs::retries::check_run;
 use crate::model::request_context::RequestContext;
 use crate::ports::storage::Folder;
@@ -86,6 +87,7 @@ async fn collect(job: &Job<'_>, store: &dyn GcStore, on_expiry: OnExpiry<'_>) ->
     job.run.lock().set_phase(Phase::Marking);
     job.context.check_owner(&job.repository.storage_namespace).await?;
     job.end_deletion_of_files().await?;
+    refuse_held(&job.context.snapshot().await?, &job.repository).await?;
     let (marker, ledger) = Marker::open(job.context, &job.repository, store, job).await?;
     marker.check_clock().await?;
     job.expire_idle_branches(on_expiry).await?;
@@ -251,6 +253,7 @@ impl Collection<'_> {
             job.spare_imports(&roots.imports, &self.marker.borrowed, &self.ledger, self.cutoff).await?;
         // Queued changes refer to trees for their old entries.
         job.context.catch_up(&job.repository).await?;
+        refuse_held(&job.context.snapshot().await?, &job.repository).await?;
         self.end_quarantine(roots, packed).await?;
         spared.files.extend(&self.marker.dump.files);
         spared.files.extend(Box::pin(job.spare_witnesses()).await?);

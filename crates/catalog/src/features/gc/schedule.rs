@@ -7,6 +7,7 @@ use braid_types::{GcOptions, RequestId, Result};
 
 use super::mark::load_gc;
 use crate::context::Context;
+use crate::guards::legal_holds::is_held;
 use crate::jobs::tasks::Task;
 use crate::model::request_context::RequestContext;
 use crate::record::setting::{self, Setting};
@@ -33,7 +34,7 @@ impl Context {
             [Setting::Retention, Setting::BranchExpiry].map(|rules| setting::key(&repository.id, rules));
         let mut rows = snapshot.get_many(&[&rules[..], &[gc_run::key(&repository.id)]].concat()).await?;
         let is_running = rows.pop().flatten().is_some();
-        if is_running || rows.iter().all(Option::is_none) {
+        if is_running || rows.iter().all(Option::is_none) || is_held(&snapshot, repository).await? {
             return Ok(());
         }
         if load_gc(&snapshot, repository).await?.last_run.is_none_or(|run| {

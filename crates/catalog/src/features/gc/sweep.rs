@@ -32,7 +32,7 @@ const MOST_REFUSALS: usize = 10_000;
 
 impl Job<'_> {
     pub(super) fn guard(&self) -> DeletionGuard<'_> {
-        self.context.deletion_guard(&self.repository.storage_namespace)
+        self.context.data_guard(&self.repository)
     }
 
     pub(super) fn batch(&self) -> usize {

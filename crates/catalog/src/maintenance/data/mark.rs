@@ -10,6 +10,7 @@ use braid_types::{Code, Result};
 use tokio::time::{Instant, sleep};
 
 use crate::context::Context;
+use crate::guards::legal_holds::refuse_held;
 use crate::jobs::deleting::refuse_running_erasure;
 use crate::jobs::lease::{JobRow, Lease};
 use crate::model::request_context::RequestContext;
@@ -62,6 +63,9 @@ impl<'a> Mark<'a> {
         let (mut txn, current) = begin(context, repository).await?;
         context.refuse_running_deletion(&txn, repository).await?;
         refuse_running_erasure(&txn, repository).await?;
+        if current.state != RepositoryState::Deleting {
+            refuse_held(&txn, repository).await?;
+        }
         let earlier = load_row::<GcRun>(&txn, &key).await?;
         let mut run = GcRun {
             repository: repository.name.to_string(),

@@ -3,13 +3,18 @@
 use std::collections::BTreeSet;
 
 use braid_boxed::boxed;
-use braid_types::{Code, CommitId, Result};
+use braid_types::{BranchName, Code, CommitId, Result};
 
 use super::Fsck;
-use crate::features::checks::trees::CommitFiles;
+use super::entries::Uncommitted;
+use super::records::Records;
 use crate::model::table::{DELTA_LOG, possible_logs};
+use crate::operation::merge::disputes::erased_data::ErasedRecords;
+use crate::operation::read::erased_needs::ErasedNeed;
 use crate::ports::table_store::TABLE_ENTRIES;
+use crate::transaction::load::load_all_branches;
 use crate::view::Object;
+use crate::view::commit_files::CommitFiles;
 
 /// The tables that the check of trees has met.
 #[derive(Default)]
@@ -42,6 +47,34 @@ impl TablesMet {
 }
 
 impl Fsck {
+    /// Returns the branches on which a table may need erased files.
+    #[boxed]
+    pub async fn branches_with_erased_data(&mut self) -> Result<Vec<BranchName>> {
+        let Records { context, repository } = &self.records;
+        let has_any = !ErasedRecords::of(context, repository).is_empty();
+        Ok(match &self.uncommitted {
+            Uncommitted::Of(name) if has_any => vec![name.clone()],
+            Uncommitted::OfAllBranches if has_any => {
+                let branches = load_all_branches(&context.snapshot().await?, &repository.id).await?;
+                branches.into_iter().map(|(name, _)| name).collect()
+            }
+            _ => Vec::new(),
+        })
+    }
+
+    /// Returns those tables of a branch. There are none if it was deleted meanwhile, or has a damaged tree, which the check has reported.
+    #[boxed]
+    pub async fn erased_needs(&mut self, branch: &BranchName) -> Result<Vec<ErasedNeed>> {
+        match self.records.context.erased_needs(&self.records.repository.name, branch).await {
+            Err(error)
+                if matches!(error.code(), Code::BranchNotFound | Code::Corrupt | Code::DataNotFound) =>
+            {
+                Ok(Vec::new())
+            }
+            needs => needs,
+        }
+    }
+
     /// Returns the tables of one more commit, once [`Self::next`] has ended. Skips commits that have expired, and damaged trees,
     /// which the check has reported.
     #[boxed]

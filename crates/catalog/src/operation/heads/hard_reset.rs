@@ -4,7 +4,7 @@ use braid_boxed::boxed;
 use braid_types::{BranchName, CommitId, IdentityHasher, RefExpression, RepositoryName, Result};
 
 use super::head_update::HeadUpdate;
-use super::plan::{Plan, StepContext};
+use super::plan::{Plan, ReaderView, StepContext};
 use crate::model::protection::DirectChange;
 use crate::ports::checker::ChangeKind;
 use crate::transaction::resolve::resolve;
@@ -35,7 +35,7 @@ impl HeadUpdate for HardReset {
         let found = resolve(plan.context, &plan.draft, repository, &self.to).await?;
         let head = found.published(&self.to)?.commit;
         let tree = plan.context.live_tree(&plan.draft, repository, &head).await?;
-        plan.check_changes(step, &self.branch, tree).await?;
+        plan.check_changes(step, &self.branch, tree, ReaderView::Changed).await?;
         plan.jump(step, &self.branch, head, tree);
         Ok(head)
     }

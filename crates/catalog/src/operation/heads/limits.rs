@@ -1,13 +1,16 @@
-//! Holding a step to the state that its caller expects, and to the paths that it may change and see.
+//! Holding a step to the state that its caller expects, to the paths that it may change and see, and to readable tables.
+
+use std::sync::Arc;
 
 use braid_tree::{Diff, TreeId};
 use braid_types::{BranchName, Code, Error, Reason, Result};
 
 use super::head_update::HeadUpdate;
-use super::plan::{Plan, StepContext};
+use super::plan::{Plan, ReaderView, StepContext};
 use crate::guards::refs::{RefGuard, is_safe_source};
 use crate::model::expected::{ChangeDigest, Expected, check_unmoved};
 use crate::model::restriction::ChangeCheck;
+use crate::operation::merge::disputes::erased_data::ErasedRecords;
 use crate::operation::merge::sides::Landing;
 use crate::record;
 use crate::transaction::resolve::resolve;
@@ -79,20 +82,30 @@ impl Plan<'_> {
         Err(Error::new(Code::PreconditionFailed, name.as_str(), message).with_reason(Reason::UnexpectedState))
     }
 
-    /// Refuses to replace the tree of a branch by one that differs where the caller may change nothing. A plan is
-    /// published only on the head that it was made for, so this judges exactly what lands.
+    /// Refuses to replace the tree of a branch by one that differs where the caller may change nothing, or in which a table needs
+    /// an erased file. A plan is published only on the head that it was made for, so this judges exactly what lands.
     pub(crate) async fn check_changes(
         &self,
         step: StepContext<'_>,
         name: &BranchName,
         tree: TreeId,
+        view: ReaderView,
     ) -> Result<()> {
-        let Some(changes) = ChangeCheck::new(step.guard, &step.repository.name, name) else {
+        let StepContext { repository, .. } = step;
+        // What readers see already was permitted when it was written.
+        let changes =
+            ChangeCheck::new(step.guard, &repository.name, name).filter(|_| view == ReaderView::Changed);
+        if changes.is_none() && ErasedRecords::of(self.context, repository).is_empty() {
             return Ok(());
-        };
-        let before = self.updates[&record::branch::key(&step.repository.id, name)].planned.base;
-        let diff = Diff::new(self.ranges(step.repository).await?, self.context.pool(), before, tree);
-        Box::pin(changes.check_diff(diff)).await?
+        }
+        let before = self.updates[&record::branch::key(&repository.id, name)].planned.base;
+        let ranges = self.ranges(repository).await?;
+        if let Some(changes) = changes {
+            Box::pin(changes.check_diff(Diff::new(Arc::clone(&ranges), self.context.pool(), before, tree)))
+                .await??;
+        }
+        let needs = self.context.new_erased_needs(&self.draft, repository, &ranges, [before, tree]).await?;
+        needs.first().map_or(Ok(()), |need| Err(need.refusal(name, &step.landing(name).visible())))
     }
 }
 

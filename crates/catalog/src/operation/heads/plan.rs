@@ -321,9 +321,7 @@ impl<'a> Plan<'a> {
         commit: Commit,
         view: ReaderView,
     ) -> Result<CommitId> {
-        if view == ReaderView::Changed {
-            self.check_changes(step, name, commit.metarange).await?;
-        }
+        self.check_changes(step, name, commit.metarange, view).await?;
         let id = commit.id();
         let key = record::commit::key(&step.repository.id, &id);
         let row = record::commit::encode_made_at(&commit, Some(self.context.now().seconds));

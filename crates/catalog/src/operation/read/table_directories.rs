@@ -92,31 +92,38 @@ fn probes(directories: &[&str]) -> Vec<(String, Option<&'static Log>)> {
 fn tables_in(directory: &str, logs: &BTreeSet<String>) -> Vec<(String, DirectoryFormat)> {
     let has = |log: &str| logs.contains(&[directory, log].concat());
     let mut tables = Vec::from_iter(has(DELTA_LOG).then(|| (directory.to_owned(), DirectoryFormat::Delta)));
-    for format in UNIT_FORMATS.iter().filter(|format| format.logs.iter().all(|log| has(log.prefix))) {
-        let part = if format.may_mirror_delta && has(DELTA_LOG) { format.logs[0].prefix } else { "" };
-        tables.push(([directory, part].concat(), DirectoryFormat::Other(format.name)));
-    }
+    let others = UNIT_FORMATS.iter().filter(|format| format.logs.iter().all(|log| has(log.prefix)));
+    tables.extend(others.map(|format| (directory.to_owned(), DirectoryFormat::Other(format.name))));
     tables
+}
+
+/// Returns the directories around `paths` that are tables. One may have several formats: nothing tells a mirror of a Delta table
+/// from a table that has replaced it.
+#[boxed]
+pub(super) async fn tables_around(
+    cursor: Box<dyn Cursor>,
+    paths: &[&str],
+) -> Result<Vec<(String, DirectoryFormat)>> {
+    let directories: BTreeSet<&str> = paths.iter().copied().flat_map(directories_around).collect();
+    let directories = Vec::from_iter(directories);
+    let (mut seeker, mut tables) = (Seeker { cursor, last: None }, Vec::new());
+    for batch in directories.chunks(BATCH) {
+        let mut logs = BTreeSet::new();
+        for (prefix, log) in probes(batch) {
+            if seeker.has_log(&prefix, log).await? {
+                logs.insert(prefix);
+            }
+        }
+        tables.extend(batch.iter().flat_map(|directory| tables_in(directory, &logs)));
+    }
+    Ok(tables)
 }
 
 #[boxed]
 impl ObjectLookup {
-    /// Returns the directories around `paths` that are tables. Of a format that only mirrors a Delta table, it returns the log.
+    /// Returns the directories around `paths` that are tables, once for each format that they have.
     pub async fn tables_around(&self, paths: &[&str]) -> Result<Vec<(String, DirectoryFormat)>> {
-        let directories: BTreeSet<&str> = paths.iter().copied().flat_map(directories_around).collect();
-        let directories = Vec::from_iter(directories);
-        let mut seeker = Seeker { cursor: self.open.view.cursor(&self.open.snapshot), last: None };
-        let mut tables = Vec::new();
-        for batch in directories.chunks(BATCH) {
-            let mut logs = BTreeSet::new();
-            for (prefix, log) in probes(batch) {
-                if seeker.has_log(&prefix, log).await? {
-                    logs.insert(prefix);
-                }
-            }
-            tables.extend(batch.iter().flat_map(|directory| tables_in(directory, &logs)));
-        }
-        Ok(tables)
+        tables_around(self.open.view.cursor(&self.open.snapshot), paths).await
     }
 
     /// Returns, in order, up to `limit` objects whose paths are at least `from` and less than `until`.

@@ -12,6 +12,7 @@ use braid_types::{
 use bytes::Bytes;
 
 use crate::context::{Context, FORMAT_VERSION};
+use crate::guards::legal_holds::refuse_held;
 use crate::guards::reuse::note_deletion;
 use crate::jobs::deleting::refuse_running_erasure;
 use crate::model::protection::{DirectChange, Protection};
@@ -295,6 +296,8 @@ impl Context {
             }
             if repository.state == RepositoryState::Deleting {
                 self.refuse_running_deletion(&txn, &repository).await?;
+            } else {
+                refuse_held(&txn, &repository).await?;
             }
             let has_waited =
                 waited.is_some_and(|(_, suspension)| repository.lease_suspension == Some(suspension));
@@ -312,6 +315,17 @@ impl Context {
             held.seal(&mut *txn);
             note_deletion(&mut *txn, &repository, self.now()).await?;
             txn.delete(record::repository::key(name));
+            // Receipts outlive their repository.
+            if !txn
+                .scan(&record::erasure::range(Some(&id)), ScanOptions::first(1).keys_only())
+                .await?
+                .is_empty()
+            {
+                txn.put(
+                    [&record::erasure::former_prefix(name), &id.as_bytes()[..]].concat().into(),
+                    repository.encode(),
+                );
+            }
             txn.delete(gc_run::deletion_key(&repository.id));
             txn.delete(record::repository::namespace_key(&repository.storage_namespace));
             txn.put(PendingDeletion::Repository(repository.id).key(), pending_deletion::encode(self.now()));

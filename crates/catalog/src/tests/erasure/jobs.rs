@@ -13,7 +13,7 @@ use crate::{
 const ID: ErasureId = ErasureId::from_bytes([1; 16]);
 
 async fn erased(lake: &Lake) -> [ErasedPaths<'static>; 1] {
-    [ErasedPaths { repository: home(lake).await, paths: vec!["a/b"] }]
+    [ErasedPaths { repository: home(lake).await, paths: vec!["a/b"], unowned: None }]
 }
 
 async fn request(lake: &Lake) -> Result<ErasureRecord> {
@@ -80,8 +80,15 @@ async fn an_erasure_keeps_its_repository_and_is_tried_until_it_finishes() {
         lake.world.clock.advance(Duration::from_secs(31));
         lake.catalog.take_erasure(id, ID).await.unwrap().unwrap()
     };
-    let finished =
-        || Box::pin(async { Ok(ErasureOutcome { content_remains: true, receipt_hash: "h".to_owned() }) });
+    let finished = || {
+        Box::pin(async {
+            Ok(ErasureOutcome {
+                content_remains: true,
+                verdict: "unknown".into(),
+                receipt_hash: "h".to_owned(),
+            })
+        })
+    };
     request(&lake).await.unwrap();
     assert_eq!(cancel(&lake).await.unwrap_err().code(), Code::PreconditionFailed);
     assert_eq!(

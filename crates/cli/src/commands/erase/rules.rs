@@ -16,9 +16,9 @@ use crate::view::{ErasureApprovalView, HoldLine, ReleasedHoldView};
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Hold {
-    /// Forbid the erasure of all data that a path has or has had
+    /// Forbid the deletion of all data that a path has or has had
     #[command(
-        after_help = "A hold stops only erasures. It does not stop garbage collection, or the deletion of the repository.
+        after_help = "While a repository has any hold, GC does not run in it, its branches do not expire, and it cannot be deleted.
 
 Example:
   braid erase hold add lake contracts/ --reason 'Case 114'"
@@ -48,7 +48,7 @@ pub(super) struct Held {
     /// braid://repository, or its name
     #[arg(value_parser = repository)]
     repository: RepositoryName,
-    /// The path of an object, or of a directory with a slash at the end [default: the whole repository]
+    /// The path of an object, of a directory with a slash at the end, or the name of an Iceberg table [default: the whole repository]
     #[arg(value_parser = path)]
     path: Option<String>,
 }
@@ -126,7 +126,8 @@ async fn is_on_default_branch(
 ) -> Result<bool, Error> {
     let reference = RefExpression::parse(client.get_repository(repository).await?.default_branch.as_str())?;
     let directory = format!("{}/", path.trim_end_matches('/'));
-    if path != directory {
+    let table = format!("_tables/{}", path.replace('.', "/"));
+    for path in [path, &table].into_iter().filter(|_| path != directory) {
         match client.stat_object(repository, &reference, &ObjectPath::existing(path)?).await {
             Err(error) if error.code() == Code::ObjectNotFound => {}
             found => return found.map(|_| true),

@@ -24,9 +24,12 @@ pub(super) struct Selection {
     /// All objects with this checksum, as `braid stat` shows it (repeatable)
     #[arg(long = "checksum", value_name = "CHECKSUM", value_parser = etag, allow_hyphen_values = true)]
     checksums: Vec<String>,
-    /// The data files that no branch's current snapshot needs, of this Iceberg table or Delta directory (repeatable)
+    /// The data files that only history has, of this Iceberg table or Delta directory (repeatable)
     #[arg(long = "table", value_name = "TABLE", value_parser = path, allow_hyphen_values = true)]
     tables: Vec<String>,
+    /// Also delete the output of all hooks and scripted checks that could read the data
+    #[arg(long)]
+    check_logs: bool,
 }
 
 impl Selection {
@@ -42,6 +45,7 @@ impl Selection {
         if selection == ErasureSelection::default() {
             return Err(Failure::Usage("say what to erase: a path, --prefix, --checksum or --table".into()));
         }
+        selection.check_logs = self.check_logs;
         Ok((self.repository.expect("it is required without a subcommand"), selection))
     }
 }

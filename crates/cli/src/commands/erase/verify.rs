@@ -17,8 +17,9 @@ use crate::view::ErasureVerdict;
 #[command(
     after_help = "A file must have the content of the stored receipt, but may be formatted in another way.
 
-The exit code is 0 if the receipt holds and no content remains, 3 if content remains, 4 if there are faults, and 1 if the
-check could not be completed.
+The verdict is that of now: files that were deleted since, and workers that have returned, no longer count.
+The exit code is 0 if the receipt holds and the verdict is complete, 3 if it is incomplete or unknown, 4 if there are faults,
+and 1 if the check could not be completed.
 
 Examples:
   braid erase verify receipt.json

@@ -19,6 +19,7 @@ pub(crate) struct ErasurePlan {
     repositories: Vec<String>,
     pub(crate) needs_approval: bool,
     content_remains: bool,
+    pub(super) verdict: Option<String>,
     objects: Vec<ObjectLine>,
     refs: Vec<RefLine>,
     pub(super) remnants: Vec<RemnantLine>,
@@ -36,6 +37,7 @@ impl ErasurePlan {
             self.repositories = summary.repositories;
             self.needs_approval = summary.needs_approval;
             self.content_remains = summary.content_remains;
+            self.verdict = Some(summary.verdict).filter(|verdict| !verdict.is_empty());
         }
     }
 
@@ -67,7 +69,9 @@ pub(super) fn write_remnants<'a>(
 ) -> fmt::Result {
     let (with_content, others): (Vec<_>, Vec<_>) = remnants.partition(|remnant| remnant.has_content);
     write_list(f, "not covered", &others, rest_in)?;
-    write_list(f, "content that remains", &with_content, rest_in)
+    let (unknown, known): (Vec<_>, Vec<_>) = with_content.into_iter().partition(|remnant| remnant.is_unknown);
+    write_list(f, "content that may remain", &unknown, rest_in)?;
+    write_list(f, "content that remains", &known, rest_in)
 }
 
 /// Writes a list under its title. With `rest_in`, a long one is shortened and names that command.
@@ -166,11 +170,12 @@ pub(super) struct RemnantLine {
     subject: String,
     what: String,
     pub(super) has_content: bool,
+    is_unknown: bool,
 }
 
 impl From<ErasureRemnant> for RemnantLine {
-    fn from(ErasureRemnant { kind, subject, what, has_content, .. }: ErasureRemnant) -> Self {
-        Self { kind, subject, what, has_content }
+    fn from(ErasureRemnant { kind, subject, what, has_content, is_unknown, .. }: ErasureRemnant) -> Self {
+        Self { kind, subject, what, has_content, is_unknown }
     }
 }
 

@@ -6,6 +6,7 @@ use braid_client::{ErasureFinding, ErasureId, ErasureReport};
 use serde::Serialize;
 
 use super::plan::{RemnantLine, write_remnants};
+use super::remaining;
 use crate::exit::Exit;
 use crate::text::{Count, Plain};
 
@@ -16,6 +17,8 @@ pub(crate) struct ErasureVerdict {
     faults: u64,
     /// `None` if a fault leaves it in doubt.
     content_remains: Option<bool>,
+    /// `None` after a fault, and for a receipt of release 0.5 that lists no content.
+    verdict: Option<String>,
     findings: Vec<Finding>,
     remnants: Vec<RemnantLine>,
 }
@@ -47,6 +50,7 @@ impl ErasureVerdict {
         if let Some(summary) = report.summary {
             self.content_remains =
                 Some(summary.content_remains).filter(|remains| *remains || self.faults == 0);
+            self.verdict = Some(summary.verdict).filter(|verdict| !verdict.is_empty() && self.faults == 0);
         }
     }
 
@@ -65,9 +69,15 @@ impl fmt::Display for ErasureVerdict {
             writeln!(f, "{}: {}: {}", if *is_fault { "fault" } else { "note" }, Plain(subject), Plain(what))?;
         }
         write_remnants(f, self.remnants.iter().filter(|remnant| remnant.has_content), None)?;
+        self.verdict.iter().try_for_each(|verdict| writeln!(f, "verdict: {}", Plain(verdict)))?;
         match self.exit() {
+            Exit::Done if self.verdict.is_none() => {
+                write!(f, "receipt {} is valid, and lists no content that remains", self.id)
+            }
             Exit::Done => write!(f, "receipt {} is valid, and no content remains", self.id),
-            Exit::Partial => write!(f, "receipt {} is valid, but content remains", self.id),
+            Exit::Partial => {
+                write!(f, "receipt {} is valid, but {}", self.id, remaining(self.verdict.as_deref()))
+            }
             _ => write!(f, "receipt {} has {}", self.id, Count(self.faults, "fault")),
         }
     }

@@ -58,7 +58,7 @@ async fn the_destination_of_a_disabled_rule_is_a_replica_too() {
     let rules =
         ReplicationConfiguration::builder().role("role").rules(rule.build().unwrap()).build().unwrap();
     other.sdk.put_bucket_replication().bucket("lake").replication_configuration(rules).send().await.unwrap();
-    assert_eq!(other.store.retention().await.unwrap().replicas.unwrap(), ["arn:aws:s3:::far"]);
+    assert_eq!(other.store.retention().await.unwrap().replicas.unwrap()[0].destination, "arn:aws:s3:::far");
 }
 
 #[tokio::test]

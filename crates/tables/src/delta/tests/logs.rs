@@ -148,7 +148,7 @@ fn a_file_with_hidden_rows_is_needed_with_its_deletion_vector() {
     let table = table.commit(&[file("remove", "a1", true), hidden]);
     let mut needed = BTreeSet::new();
     now(table.log().unwrap().for_each_file(&mut |path, usage| {
-        needed.extend((usage == FileUse::Needed).then(|| path.to_owned()));
+        needed.extend((usage >= FileUse::Needed).then(|| path.to_owned()));
     }))
     .unwrap();
     let vector = "t/deletion_vector_00000000-0000-0000-0000-000000000000.bin";

@@ -84,6 +84,7 @@ pub(super) struct HookHost<'a> {
     /// It is looked up at the first use of a secret or a host.
     clearance: OnceCell<Clearance>,
     has_read_hidden_data: AtomicBool,
+    has_made_requests: AtomicBool,
     other_refs: Mutex<BTreeSet<String>>,
 }
 
@@ -97,6 +98,7 @@ impl<'a> HookHost<'a> {
             authors: OnceCell::new(),
             clearance: OnceCell::new(),
             has_read_hidden_data: AtomicBool::new(false),
+            has_made_requests: AtomicBool::new(false),
             other_refs: Mutex::default(),
         }
     }
@@ -104,6 +106,11 @@ impl<'a> HookHost<'a> {
     /// Returns whether it may have read what the user who makes the change may not.
     pub(super) fn has_read_hidden_data(&self) -> bool {
         self.has_read_hidden_data.load(Ordering::Relaxed)
+    }
+
+    /// Returns whether it has called the API or another server, either of which can return the content of objects.
+    pub(super) fn has_made_requests(&self) -> bool {
+        self.has_made_requests.load(Ordering::Relaxed)
     }
 
     /// Returns the refs that it has read beside those of its change.
@@ -194,6 +201,7 @@ impl<'a> HookHost<'a> {
     }
 
     async fn call_as(&self, caller: ScriptCaller, request: Request) -> Result<Response, String> {
+        self.has_made_requests.store(true, Ordering::Relaxed);
         let (ScriptCaller { principal, limits }, Request { method, url, headers, body }) = (caller, request);
         let api = self
             .run
@@ -244,6 +252,7 @@ impl Host for HookHost<'_> {
     }
 
     async fn send(&self, Request { method, url, headers, body }: Request) -> Result<Response, String> {
+        self.has_made_requests.store(true, Ordering::Relaxed);
         let sender = self.run.service.webhooks();
         let url = self.run.reachable_url(self.clearance().await?, &url).map_err(|error| error.to_string())?;
         let method: Method = method.parse().map_err(|_| format!("'{method}' is no method of HTTP"))?;

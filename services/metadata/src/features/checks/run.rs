@@ -110,6 +110,7 @@ impl<'a> Run<'a> {
             ended,
             results,
             has_landed: false,
+            erased_at: None,
             pull: self.change.pull.map(|id| id.to_string()).unwrap_or_default(),
             pull_head: self.change.pull.and(self.change.merged).map(|id| id.to_hex()).unwrap_or_default(),
         };
@@ -150,6 +151,7 @@ impl<'a> Run<'a> {
             is_skipped: false,
             is_withheld: false,
             other_refs: Vec::new(),
+            cannot_quote_data: true,
             started,
             ended: self.now(),
             log,
@@ -174,6 +176,7 @@ impl<'a> Run<'a> {
         CheckResult {
             is_withheld: host.has_read_hidden_data(),
             other_refs: host.other_refs(),
+            cannot_quote_data: !host.has_made_requests(),
             ..self.result(names, started, outcome)
         }
     }

@@ -31,7 +31,7 @@ impl Service {
 
     fn recorded_ids(&self, namespace: &str, record: &Record) -> Result<Vec<DataId>> {
         let places = self.namespaces.own_places(namespace)?;
-        let mut ids = Vec::new();
+        let mut ids = vec![DataId::of_namespace(namespace)];
         for RecordedData { address, size, checksum } in &record.data {
             let address_type = upload_address_type(address);
             let data = DataRef { namespace, address_type, address, size: *size, checksum };
@@ -131,6 +131,10 @@ impl Service {
         }
         let has_added = !tombstones.is_empty() && self.publish_tombstones(tombstones).await?;
         self.erasures().adopted.lock().extend(adopted);
+        if has_added {
+            // One that does not answer purges when a node next reaches it.
+            self.purge_workers(&mut Vec::new()).await;
+        }
         failure.map_or(Ok(has_added), Err)
     }
 
@@ -146,6 +150,10 @@ impl Service {
         else {
             return Ok(());
         };
+        let receipt = match has_receipt {
+            true => Some(documents.parse_receipt(&documents.read(RECEIPT).await?)?),
+            false => None,
+        };
         let found = ErasureRecord {
             repository: repository.name.to_string(),
             state: if has_receipt { ErasureState::Finished } else { ErasureState::Failed }.into(),
@@ -156,8 +164,8 @@ impl Service {
             erased_at: Some(record.erased_at),
             files,
             files_done: if has_receipt { files } else { 0 },
-            content_remains: !has_receipt
-                || documents.parse_receipt(&documents.read(RECEIPT).await?)?.content_remains,
+            content_remains: receipt.as_ref().is_none_or(|receipt| receipt.content_remains),
+            verdict: receipt.map(|receipt| receipt.verdict).unwrap_or_default(),
             error: (!has_receipt).then(|| INTERRUPTED.to_owned()),
             ..ErasureRecord::default()
         };

@@ -141,10 +141,4 @@ impl Service {
         }
         remnants.retain(|remnant| !(remnant.is_foreign_file() && gone.contains(&remnant.subject)));
     }
-
-    /// Makes the workers remove all erased data, and returns those that have not.
-    pub(super) async fn purge_workers(&self) -> Vec<Remnant> {
-        let Some(cluster) = &self.cluster else { return Vec::new() };
-        cluster.data_workers().purge_erased().await.iter().map(|name| Remnant::worker(name)).collect()
-    }
 }

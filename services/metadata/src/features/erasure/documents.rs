@@ -6,18 +6,21 @@ use braid_boxed::boxed;
 use braid_catalog::{DataVersion, ErasureRecord, Folder};
 use braid_objects::{ObjectError, PutOptions};
 use braid_types::erasure::DataId;
-use braid_types::{Code, ErasureId, Error, Result, inline};
+use braid_types::{Code, ErasureId, Error, Result, Time, inline};
 use bytes::Bytes;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
+use super::places::Verdict;
 use super::remnants::Remnant;
 use super::selection::Selection;
 use crate::service::Service;
+use crate::storage::address::issued_at;
 use crate::storage::store_error::store_error;
 
-pub(super) const FORMAT: u32 = 1;
+pub(super) const RECORD_FORMAT: u32 = 1;
+pub(super) const RECEIPT_FORMAT: u32 = 2;
 pub(super) const PLAN: &str = "plan.json";
 pub(super) const RECORD: &str = "record.json";
 pub(super) const RECEIPT: &str = "receipt.json";
@@ -31,6 +34,8 @@ pub(super) struct Plan {
     pub(super) objects: Vec<PlannedObject>,
     pub(super) refs: Vec<PlannedRef>,
     pub(super) remnants: Vec<Remnant>,
+    /// The names of the places that have answered. Release 0.5 kept none.
+    pub(super) searched: Option<BTreeSet<String>>,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -115,6 +120,10 @@ pub(super) struct Receipt {
     pub(super) approved_by: Option<String>,
     pub(super) erased_at: String,
     pub(super) finished_at: String,
+    /// Empty in format 1.
+    #[serde(default)]
+    pub(super) verdict: String,
+    /// Whether the verdict is not "complete".
     pub(super) content_remains: bool,
     /// With the remnants as they were at the end.
     pub(super) plan: Plan,
@@ -169,8 +178,22 @@ impl Plan {
         data.collect::<BTreeSet<_>>().into_iter().collect()
     }
 
-    pub(super) fn content_remains(&self) -> bool {
-        self.remnants.iter().any(|remnant| remnant.has_content)
+    /// Returns a time before which none of its data was stored.
+    pub(super) fn uploaded_since(&self) -> Time {
+        self.objects
+            .iter()
+            .map(|object| issued_at(&object.address).unwrap_or_default())
+            .min()
+            .unwrap_or_default()
+    }
+
+    /// Returns the name of its verdict, if it has one, and whether content remains or may.
+    pub(super) fn verdict(&self) -> (String, bool) {
+        let verdict = Verdict::of(self.searched.as_ref(), &self.remnants);
+        (
+            verdict.map_or("", Verdict::name).to_owned(),
+            verdict.is_some_and(|verdict| verdict != Verdict::Complete),
+        )
     }
 }
 
@@ -259,7 +282,7 @@ impl Documents<'_> {
 
     pub(super) async fn record(&self) -> Result<Record> {
         let record: Record = self.parse(RECORD, &self.read(RECORD).await?)?;
-        if record.format == FORMAT {
+        if record.format == RECORD_FORMAT {
             return Ok(record);
         }
         let uri = self.uri(RECORD);

@@ -5,19 +5,28 @@ use std::sync::atomic::AtomicU64;
 
 use braid_auth::Principal;
 use braid_boxed::boxed;
-use braid_catalog::{AffectedRepository, DataVersion, ErasedPaths, RepositoryRecord, Sharing};
+use braid_catalog::{
+    AffectedRepository, CheckLogs, DataVersion, ErasedPaths, Folder, RepositoryRecord, Sharing,
+};
+use braid_memory_budget::{Reservation, budget};
 use braid_types::erasure::ErasedData;
-use braid_types::{BranchName, Code, Error, IdentityHasher, Reason, RefKind, RepositoryName, Result, inline};
+use braid_types::{Code, Error, IdentityHasher, Reason, RefKind, RepositoryName, Result, inline};
+use parking_lot::Mutex;
 
 use super::checksums::UncheckedFiles;
 use super::documents::{Plan, PlannedObject, PlannedRef, Relation, Storage};
-use super::remnants::Remnant;
 use super::selection::Selection;
+use super::survey::Survey;
+use crate::features::tables::Branches;
 use crate::permissions::{authorize, explained, to_erase};
 use crate::service::Service;
 
 /// Number of refs that are named with each object.
 const NAMED_REFS: usize = 20;
+/// The memory that each object takes at the peak, which is when the receipt is signed.
+const OBJECT_BYTES: u64 = 6 << 10;
+/// A plan with fewer objects waits for no memory.
+const SMALL_PLAN: u64 = 256;
 
 pub(super) struct Planner<'a> {
     pub(super) service: &'a Service,
@@ -25,6 +34,28 @@ pub(super) struct Planner<'a> {
     pub(super) home: &'a RepositoryRecord,
     /// The number of entries that were read.
     pub(super) progress: &'a AtomicU64,
+    pub(super) memory: &'a PlanMemory,
+}
+
+/// The share of the memory budget that one plan has.
+#[derive(Default)]
+pub(super) struct PlanMemory(Mutex<Option<Reservation>>);
+
+impl PlanMemory {
+    /// Makes it fit a plan with this number of objects. It gives up its share before it waits, so that two plans cannot block each other.
+    #[boxed]
+    pub(super) async fn fit(&self, objects: u64) -> Result<()> {
+        drop(self.0.lock().take());
+        if objects >= SMALL_PLAN {
+            let exhausted = |_| {
+                let message = "the server has no memory left for the plan of an erasure: try again later, or raise its --memory-budget";
+                Error::new(Code::Busy, "plan", message).with_reason(Reason::Overloaded)
+            };
+            let reservation = budget().merges.reserve(objects * OBJECT_BYTES).await.map_err(exhausted)?;
+            *self.0.lock() = Some(reservation);
+        }
+        Ok(())
+    }
 }
 
 pub(super) fn plan_changed(what: &str) -> Error {
@@ -43,15 +74,30 @@ impl Planner<'_> {
     /// Makes a plan. The rules of its repositories are [checked apart](Self::erased_paths).
     pub(super) async fn plan(&self, principal: &Principal, selection: Selection) -> Result<Plan> {
         let mut selected = self.select_strictly(&selection).await?;
+        self.memory.fit(selected.versions.len() as u64).await?;
         let mut unchecked = UncheckedFiles::default();
         let sharing = self.complete(&mut selected.versions, &mut unchecked).await?;
-        let has_tables = self.check_sharing(principal, &sharing).await?;
+        self.memory
+            .fit(sharing.repositories.iter().map(|affected| affected.objects.len() as u64).sum())
+            .await?;
+        self.check_sharing(principal, &sharing).await?;
         let mut plan = describe(selection, &selected.versions, &sharing, &self.service.namespaces.erased());
-        plan.remnants = self.expected_remnants(&plan, &selected, &sharing).await?;
+        if plan.selection.check_logs {
+            for CheckLogs { repository, .. } in
+                self.check_logs(&plan).await?.into_iter().filter(|logs| !logs.runs.is_empty())
+            {
+                authorize_in(principal, &repository.name)?;
+                plan.namespaces.insert(repository.name.to_string(), repository.storage_namespace.to_string());
+            }
+        }
+        plan.digest = digest(&plan);
+        let survey =
+            Survey { planner: self, plan: &plan, search: Ok((&selected, &sharing)), is_final: false };
+        let (searched, remnants) = survey.run().await?;
+        (plan.searched, plan.remnants) = (Some(searched), remnants);
         plan.remnants.extend(unchecked.remnant());
-        plan.remnants.extend(has_tables.then(Remnant::table_statistics));
-        if plan.objects.iter().any(|object| object.erased_by.is_some()) {
-            // The user may have deleted what the earlier receipt lists.
+        if !sharing.originals.is_empty() || plan.objects.iter().any(|object| object.erased_by.is_some()) {
+            // An original may be gone, and the user may have deleted what an earlier receipt lists.
             self.service.drop_vanished(&mut plan.remnants).await;
         }
         Ok(plan)
@@ -106,28 +152,56 @@ impl Planner<'_> {
         Ok(())
     }
 
+    /// Returns all that shares the data. The files of Iceberg tables have the paths of their owners.
     pub(super) async fn sharing(&self, selected: &[DataVersion]) -> Result<Sharing> {
-        self.service.catalog.find_sharing(self.home, selected, &*self.service.namespaces, self.progress).await
+        let mut sharing = self
+            .service
+            .catalog
+            .find_sharing(self.home, selected, &*self.service.namespaces, self.progress)
+            .await?;
+        for AffectedRepository { repository, objects, refs } in &mut sharing.repositories {
+            self.tables(repository).add_owners(objects, refs).await?;
+        }
+        Ok(sharing)
     }
 
-    /// Checks the permissions, and then the tables. Returns whether any file belongs to a table.
-    async fn check_sharing(&self, principal: &Principal, sharing: &Sharing) -> Result<bool> {
+    /// Checks the permissions, and then the tables.
+    async fn check_sharing(&self, principal: &Principal, sharing: &Sharing) -> Result<()> {
         for affected in &sharing.repositories {
             authorize_in(principal, &affected.repository.name)?;
         }
-        let mut has_tables = false;
-        for AffectedRepository { repository, objects, refs } in &sharing.repositories {
-            let mut on_branches = Vec::new();
-            for branch in refs.iter().filter(|found| found.kind == RefKind::Branch) {
-                on_branches.push((BranchName::new(branch.name.clone())?, branch.objects.to_vec()));
-            }
-            has_tables |= self.service.refuse_needed_files(repository, objects, &on_branches).await?;
+        for AffectedRepository { repository, objects, .. } in &sharing.repositories {
+            self.tables(repository).refuse_needed_files(objects).await?;
         }
-        Ok(has_tables)
+        Ok(())
+    }
+
+    /// Returns those repositories of a plan that still exist.
+    pub(super) async fn repositories_of(&self, plan: &Plan) -> Result<Vec<RepositoryRecord>> {
+        let mut all = self.service.catalog.all_repositories().await?;
+        all.retain(|repository| {
+            plan.namespace_of(repository.name.as_str()) == &*repository.storage_namespace
+        });
+        Ok(all)
+    }
+
+    /// Returns the runs of hooks and checks that may have quoted a plan's data.
+    pub(super) async fn check_logs(&self, plan: &Plan) -> Result<Vec<CheckLogs>> {
+        let with_objects: HashSet<_> = plan.objects.iter().map(|object| object.repository.as_str()).collect();
+        let repositories = self.repositories_of(plan).await?;
+        let affected: Vec<_> = repositories
+            .iter()
+            .filter(|repository| with_objects.contains(repository.name.as_str()))
+            .collect();
+        self.service.catalog.check_logs_since(&affected, plan.uploaded_since()).await
     }
 }
 
 impl Planner<'_> {
+    pub(super) fn tables<'r>(&'r self, repository: &'r RepositoryRecord) -> Branches<'r> {
+        Branches::new(self.service, repository, self.progress)
+    }
+
     /// Returns the duplicates that are at the path of an affected object with their content. Diffs take the two for one version,
     /// so whoever erases one of them means both.
     fn repeated_uploads(&self, sharing: &Sharing) -> Vec<DataVersion> {
@@ -155,13 +229,21 @@ impl Planner<'_> {
                 return Err(plan_changed(&format!("repository '{name}' was replaced")));
             }
             let objects = plan.objects.iter().filter(|object| object.repository == *name);
-            all.push(ErasedPaths { repository, paths: objects.map(|object| object.path.as_str()).collect() });
+            let is_unowned = |object: &&PlannedObject| {
+                object.path.is_empty() && object.address.contains(Folder::Tables.key())
+            };
+            let unowned = objects.clone().find(is_unowned).map(|object| object.address.as_str());
+            all.push(ErasedPaths {
+                repository,
+                paths: objects.map(|object| object.path.as_str()).collect(),
+                unowned,
+            });
         }
         Ok(all)
     }
 }
 
-/// Returns a plan without its remnants.
+/// Returns a plan without its digest and its remnants.
 fn describe(selection: Selection, selected: &[DataVersion], sharing: &Sharing, erased: &ErasedData) -> Plan {
     let selected: HashSet<&DataVersion> = selected.iter().collect();
     let mut plan = Plan {
@@ -171,6 +253,7 @@ fn describe(selection: Selection, selected: &[DataVersion], sharing: &Sharing, e
         objects: Vec::new(),
         refs: Vec::new(),
         remnants: Vec::new(),
+        searched: None,
     };
     for (number, AffectedRepository { repository, objects, refs }) in sharing.repositories.iter().enumerate()
     {
@@ -193,7 +276,6 @@ fn describe(selection: Selection, selected: &[DataVersion], sharing: &Sharing, e
             });
         }
     }
-    plan.digest = digest(&plan);
     plan
 }
 
@@ -238,6 +320,9 @@ pub(super) fn digest(plan: &Plan) -> String {
         let copy = object.inline_copy.as_deref().unwrap_or_default();
         let texts = [object.repository.as_str(), &object.path, &object.address, owner, copy];
         hash = IdentityHasher::new().bytes(&hash).strings(&texts).bytes(&plan.id_of(object).0).finish();
+    }
+    if plan.selection.check_logs {
+        hash = IdentityHasher::new().bytes(&hash).string("check logs").finish();
     }
     hex::encode(&hash[..16])
 }

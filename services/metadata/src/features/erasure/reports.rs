@@ -4,16 +4,19 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use braid_auth::Principal;
+use braid_boxed::boxed;
 use braid_catalog::{ErasureRecord, ErasureState, RepositoryRecord, with_ticks};
-use braid_types::{ErasureId, RepositoryName, Result, Time};
+use braid_policy::{Action, Resource};
+use braid_types::{Code, ErasureId, RepositoryName, Result, Time};
 use braid_wire::{self as wire, ErasureReport};
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
 use futures::{StreamExt, TryStreamExt, stream};
 
 use super::documents::{Plan, PlannedObject, PlannedRef, Relation, Storage};
-use super::planning::Planner;
+use super::planning::{PlanMemory, Planner};
 use super::remnants::Remnant;
+use crate::permissions::{authorize, explained};
 use crate::service::Service;
 use crate::service::blocking::may_block;
 use crate::service::caller::Caller;
@@ -27,20 +30,44 @@ pub(super) struct Work {
     pub(super) principal: Principal,
     pub(super) home: RepositoryRecord,
     pub(super) progress: Arc<AtomicU64>,
+    pub(super) memory: PlanMemory,
 }
 
 impl Work {
     pub(super) fn planner(&self) -> Planner<'_> {
-        Planner { service: &self.service, home: &self.home, progress: &self.progress }
+        Planner { service: &self.service, home: &self.home, progress: &self.progress, memory: &self.memory }
     }
 }
 
 impl Service {
-    /// Streams the progress of some work, and then its result. The work stops when the stream is dropped.
+    /// Returns the repository of a name that has an erasure. It may have been deleted, and then its name does not give its receipts
+    /// to the administrators of a later one.
+    #[boxed]
+    pub(super) async fn home_of(
+        &self,
+        principal: &Principal,
+        name: &RepositoryName,
+        id: Option<ErasureId>,
+    ) -> Result<RepositoryRecord> {
+        let home = self.catalog.repository_of_erasure(name, id).await?;
+        match self.catalog.repository(name).await {
+            Ok(present) if present.id == home.id => {}
+            Err(error) if error.code() != Code::RepositoryNotFound => return Err(error),
+            _ => {
+                authorize(principal, &[Action::ReadAudit.on(Resource::Installation)]).map_err(|refusal| {
+                    explained(&format!("the erasure is of a repository '{name}' that was deleted"), &refusal)
+                })?;
+            }
+        }
+        Ok(home)
+    }
+
+    /// Streams the progress of some work, and then its result. The work stops when the stream is dropped. With the id of an erasure
+    /// that is only `read`, its repository may have been deleted.
     pub(super) async fn reporting<R: Send + 'static>(
         &self,
         caller: &Caller,
-        repository: RepositoryName,
+        (repository, read): (RepositoryName, Option<ErasureId>),
         request: R,
         handle: for<'w> fn(&'w Work, R) -> BoxFuture<'w, Result<Reports>>,
     ) -> Result<BoxStream<'static, Result<ErasureReport>>> {
@@ -50,12 +77,19 @@ impl Service {
         let work = Work {
             service: self.erasures().service()?,
             principal: caller.principal.clone(),
-            home: self.catalog.repository(&repository).await?,
+            home: match read {
+                Some(_) => self.home_of(&caller.principal, &repository, read).await?,
+                None => self.catalog.repository(&repository).await?,
+            },
             progress: Arc::clone(&progress),
+            memory: PlanMemory::default(),
         };
         let working = async move {
             let _turn = work.service.erasures().turn_of(&work.principal.user).await;
-            may_block(handle(&work, request)).await
+            let reports = may_block(handle(&work, request)).await?;
+            // The items are in memory until the last one is sent.
+            let memory = work.memory;
+            Ok(Box::new(reports.inspect(move |_| _ = std::hint::black_box(&memory))) as Reports)
         };
         Ok(with_progress(Box::pin(working), progress))
     }
@@ -98,7 +132,7 @@ pub(super) fn of_summary(plan: &Plan, needs_approval: bool) -> ErasureReport {
     summary.bytes = files.iter().fold(0, |sum, file| file.size.saturating_add(sum));
     summary.repositories = plan.namespaces.keys().cloned().collect();
     summary.needs_approval = needs_approval;
-    summary.content_remains = plan.content_remains();
+    (summary.verdict, summary.content_remains) = plan.verdict();
     report(|report| report.summary = Some(summary))
 }
 
@@ -139,6 +173,7 @@ pub(super) fn of_remnant(remnant: Remnant) -> ErasureReport {
     shown.subject = remnant.subject;
     shown.what = remnant.what;
     shown.has_content = remnant.has_content;
+    shown.is_unknown = remnant.is_unknown;
     report(|report| report.remnant = Some(shown))
 }
 
@@ -159,6 +194,7 @@ pub(super) fn erasure(repository: &RepositoryName, id: ErasureId, record: Erasur
     shown.files = record.files;
     shown.files_done = record.files_done;
     shown.content_remains = record.content_remains;
+    shown.verdict = record.verdict;
     shown.error = record.error;
     shown
 }

@@ -27,7 +27,7 @@ impl Service {
     pub fn plan_erasure<'a>(&'a self, caller: &'a Caller, request: wire::PlanErasure) -> ReportStream<'a> {
         let call = call!(PLAN_ERASURE, request.repository);
         let open = move |request: wire::PlanErasure| {
-            self.reporting(caller, request.repository, request.selection, Work::plan)
+            self.reporting(caller, (request.repository, None), request.selection, Work::plan)
         };
         self.stream(caller, call, request, open)
     }
@@ -37,7 +37,7 @@ impl Service {
         let reason = &request.reason[..request.reason.floor_char_boundary(limits::ERASURE_REASON_BYTES)];
         let call = call!(START_ERASURE, request.repository).about(format!("reason: {reason}"));
         let open = move |request: wire::StartErasure, by| {
-            self.reporting(caller, request.repository.clone(), (request, by), Work::start)
+            self.reporting(caller, (request.repository.clone(), None), (request, by), Work::start)
         };
         self.write_with_progress(caller, call, request, open)
     }
@@ -50,7 +50,7 @@ impl Service {
     ) -> ReportStream<'a> {
         let call = call!(APPROVE_ERASURE, request.repository).about(format!("erasure {}", request.id));
         let open = move |request: wire::ApproveErasure, _| {
-            self.reporting(caller, request.repository, request.id, Work::approve)
+            self.reporting(caller, (request.repository, None), request.id, Work::approve)
         };
         self.write_with_progress(caller, call, request, open)
     }
@@ -59,7 +59,7 @@ impl Service {
     pub fn read_erasure<'a>(&'a self, caller: &'a Caller, request: wire::ReadErasure) -> ReportStream<'a> {
         let call = call!(READ_ERASURE, request.repository);
         let open = move |request: wire::ReadErasure| {
-            self.reporting(caller, request.repository, request.id, Work::read)
+            self.reporting(caller, (request.repository, Some(request.id)), request.id, Work::read)
         };
         self.stream(caller, call, request, open)
     }
@@ -72,7 +72,7 @@ impl Service {
     ) -> ReportStream<'a> {
         let call = call!(VERIFY_ERASURE, request.repository);
         let open = move |request: wire::VerifyErasure| {
-            self.reporting(caller, request.repository.clone(), request, Work::verify)
+            self.reporting(caller, (request.repository.clone(), Some(request.id)), request, Work::verify)
         };
         self.stream(caller, call, request, open)
     }
@@ -85,7 +85,7 @@ impl Service {
     ) -> Reply<'a, wire::Erasure> {
         let call = call!(GET_ERASURE, request.repository);
         let handle = move |wire::GetErasure { repository, id, .. }| async move {
-            let home = self.catalog.repository(&repository).await?;
+            let home = self.home_of(&caller.principal, &repository, Some(id)).await?;
             Ok(reports::erasure(&repository, id, self.catalog.erasure(&home, id).await?))
         };
         self.read(caller, call, request, handle)
@@ -99,7 +99,10 @@ impl Service {
     ) -> Reply<'a, wire::Page<wire::Erasure>> {
         let call = call!(LIST_ERASURES, request.repository).scan();
         let handle = move |request: wire::ListErasures| async move {
-            let mut all = self.catalog.erasures(&self.catalog.repository(&request.repository).await?).await?;
+            let mut all = self
+                .catalog
+                .erasures(&self.home_of(&caller.principal, &request.repository, None).await?)
+                .await?;
             if let Some(token) = request.page_token {
                 let invalid = || {
                     Error::new(
@@ -130,7 +133,7 @@ impl Service {
     ) -> Reply<'a, Batches<wire::ReceiptPart>> {
         let call = call!(GET_ERASURE_RECEIPT, request.repository).cpu_bound();
         let open = move |wire::GetErasureReceipt { repository, id, .. }| async move {
-            let home = self.catalog.repository(&repository).await?;
+            let home = self.home_of(&caller.principal, &repository, Some(id)).await?;
             let erasure = self.finished_erasure(&home, id).await?;
             let documents = Documents { service: self, namespace: &home.storage_namespace, id };
             let file = documents.receipt_file(&erasure).await?;
@@ -170,6 +173,15 @@ fn parts(mut text: &str) -> Vec<Result<wire::ReceiptPart>> {
 }
 
 impl Plan {
+    /// Release 0.5 only noted what a table may keep.
+    pub(super) fn count_notes_on_tables(&mut self) {
+        for remnant in self.remnants.iter_mut().filter(|_| self.searched.is_none()) {
+            if matches!(&*remnant.kind, "table_branch" | "table_statistics") {
+                (remnant.has_content, remnant.is_unknown) = (true, true);
+            }
+        }
+    }
+
     /// Refuses a caller who may not see the paths of the other repositories. A restore may have renamed `home`.
     pub(super) fn authorize(&self, principal: &Principal, home: &RepositoryRecord) -> Result<()> {
         let mut others =
@@ -246,6 +258,7 @@ impl Work {
         if !record.check_approver(id, &self.principal.user)? {
             return Ok(self.started(id, record));
         }
+        self.memory.fit(record.files).await?;
         let plan = self.documents(id).plan(&record).await?;
         let planner = self.planner();
         planner.confirm(&self.principal, &plan).await?;
@@ -266,13 +279,15 @@ impl Work {
 
     async fn read(&self, id: ErasureId) -> Result<Reports> {
         let record = self.service.catalog.erasure(&self.home, id).await?;
+        self.memory.fit(record.files).await?;
         let documents = self.documents(id);
-        let plan = match record.state() {
+        let mut plan = match record.state() {
             ErasureState::Finished => documents.parse_receipt(&documents.receipt_file(&record).await?)?.plan,
             _ if record.plan_hash.is_empty() => documents.parse(PLAN, &documents.read(PLAN).await?)?,
             _ => documents.plan(&record).await?,
         };
         plan.authorize(&self.principal, &self.home)?;
+        plan.count_notes_on_tables();
         Ok(of_plan(plan, record.state() == ErasureState::AwaitingApproval))
     }
 }

@@ -9,24 +9,26 @@ use braid_boxed::boxed;
 use braid_catalog::{ErasureOutcome, ErasureRun, RepositoryRecord};
 use braid_policy::Rights;
 use braid_shares::Tenant;
-use braid_types::erasure::{SignedReceipt, Tombstone};
+use braid_types::erasure::{DataId, SignedReceipt, Tombstone};
 use braid_types::{ErasureId, RepositoryId, Result, Time};
 use bytes::Bytes;
 
 use super::SIGNING_PURPOSE;
 use super::bucket::batches;
 use super::documents::{
-    Documents, FORMAT, Plan, RECEIPT, RECORD, Receipt, Record, RecordedRequest, hash_of, to_json,
+    Documents, Plan, PlannedObject, RECEIPT, RECEIPT_FORMAT, RECORD, RECORD_FORMAT, Receipt, Record,
+    RecordedRequest, Storage, hash_of, to_json,
 };
-use super::planning::Planner;
+use super::planning::{PlanMemory, Planner};
 use super::remnants::Remnant;
+use super::survey::Survey;
 use crate::call::audit::{ended, record};
 use crate::permissions::to_erase;
 use crate::service::Service;
 use crate::service::blocking::may_block;
 
 impl Service {
-    /// Follows the tombstones, and starts a run of each erasure that has none.
+    /// Follows the tombstones and the workers, and starts a run of each erasure that has none.
     #[boxed]
     pub(crate) async fn resume_erasures(&self) -> Result<()> {
         self.follow_erasures().await?;
@@ -34,7 +36,7 @@ impl Service {
         if !running.is_empty() && !self.catalog.is_standby().await? {
             running.into_iter().for_each(|(repository, id)| self.spawn_erasure(repository, id));
         }
-        Ok(())
+        self.note_workers().await
     }
 
     /// Runs an erasure in the background until the service stops, after which any node resumes it.
@@ -73,20 +75,60 @@ struct Eraser<'a> {
     home: RepositoryRecord,
 }
 
+/// Searches again after the deletion. That also finds the versions and copies that came too late for the plan.
+#[boxed]
+async fn survey_again(planner: &Planner<'_>, plan: &Plan) -> Result<(BTreeSet<String>, Vec<Remnant>)> {
+    let search = async {
+        let selected = planner.select(&plan.selection).await?;
+        planner.sharing(&selected.versions).await.map(|sharing| (selected, sharing))
+    };
+    let search = search.await;
+    let search = search.as_ref().map(|(selected, sharing)| (selected, sharing));
+    let (searched, mut remnants) = Survey { planner, plan, search, is_final: true }.run().await?;
+    // What could not be checked for the plan may be missing from it.
+    let known: BTreeSet<_> = remnants.iter().collect();
+    let earlier = plan.remnants.iter().filter(|remnant| remnant.kind == "unchecked" || search.is_err());
+    let earlier: Vec<_> = earlier.filter(|remnant| !known.contains(remnant)).cloned().collect();
+    remnants.extend(earlier);
+    Ok((searched, remnants))
+}
+
 #[boxed]
 impl Eraser<'_> {
     async fn erase(&self) -> Result<ErasureOutcome> {
         let service = self.service;
-        let mut plan = self.documents(&self.home.storage_namespace).plan(&self.run.record).await?;
+        let (progress, memory) = (&AtomicU64::new(0), &PlanMemory::default());
+        let planner = &Planner { service, home: &self.home, progress, memory };
+        memory.fit(self.run.record.files).await?;
+        let plan = self.documents(&self.home.storage_namespace).plan(&self.run.record).await?;
         self.write_records(&plan).await?;
         self.publish(&plan).await?;
+        if self.run.record.files_done == 0 {
+            self.refuse_late_needs(planner, &plan).await?;
+        }
         let mut remnants = self.delete(&plan).await?;
-        remnants.extend(service.purge_workers().await);
-        let planner = Planner { service, home: &self.home, progress: &AtomicU64::new(0) };
-        remnants.extend(planner.late_remnants(&plan).await?);
-        remnants.append(&mut plan.remnants);
+        if plan.selection.check_logs {
+            for logs in planner.check_logs(&plan).await? {
+                if plan.namespace_of(logs.repository.name.as_str()) == &*logs.repository.storage_namespace {
+                    service.catalog.erase_check_logs(&logs).await?;
+                }
+            }
+        }
+        let (searched, found) = survey_again(planner, &plan).await?;
+        remnants.extend(found);
         service.drop_vanished(&mut remnants).await;
-        self.write_receipt(Plan { remnants, ..plan }).await
+        self.write_receipt(Plan { remnants, searched: Some(searched), ..plan }).await
+    }
+
+    /// A table may have come to need a file between the plan and the tombstones, after which none can. The bytes then stay until it
+    /// needs them no more, so that its rows can be saved.
+    async fn refuse_late_needs(&self, planner: &Planner<'_>, plan: &Plan) -> Result<()> {
+        for repository in planner.repositories_of(plan).await? {
+            let objects = plan.objects.iter().filter(|object| object.repository == repository.name.as_str());
+            let versions: Vec<_> = objects.map(PlannedObject::version).collect();
+            planner.tables(&repository).refuse_broken_tables(&versions).await?;
+        }
+        Ok(())
     }
 
     /// The records come first, so that no restore takes a deleted file for a lost one.
@@ -104,7 +146,12 @@ impl Eraser<'_> {
 
     /// Afterwards no node serves, signs, copies or links the data.
     async fn publish(&self, plan: &Plan) -> Result<()> {
-        let mut ids = BTreeSet::new();
+        let mut ids: BTreeSet<_> =
+            plan.namespaces.values().map(|namespace| DataId::of_namespace(namespace)).collect();
+        // Any repository can import a file that stays with its owner.
+        if plan.objects.iter().all(|object| object.storage != Storage::Imported) {
+            ids.insert(DataId::of_confined(self.run.id));
+        }
         for object in &plan.objects {
             ids.extend(self.service.ids_of(object.version().data(plan.namespace_of(&object.repository))));
         }
@@ -143,8 +190,9 @@ impl Eraser<'_> {
     /// An erasure has one receipt, so that of an earlier run stays.
     async fn write_receipt(&self, plan: Plan) -> Result<ErasureOutcome> {
         let erasure = &self.run.record;
+        let (verdict, content_remains) = plan.verdict();
         let receipt = Receipt {
-            format: FORMAT,
+            format: RECEIPT_FORMAT,
             id: self.run.id.to_hex(),
             repository: erasure.repository.clone(),
             reason: erasure.reason.clone(),
@@ -153,7 +201,8 @@ impl Eraser<'_> {
             approved_by: erasure.approved_by.clone(),
             erased_at: self.tombstone().time.to_string(),
             finished_at: self.service.clock.now().whole_seconds().to_string(),
-            content_remains: plan.content_remains(),
+            verdict,
+            content_remains,
             plan,
         };
         let signer = self.service.keys.signer_for(SIGNING_PURPOSE).await?;
@@ -168,10 +217,8 @@ impl Eraser<'_> {
         if stored != file && !SignedReceipt::parse(&String::from_utf8_lossy(&stored)).is_ok_and(is_own) {
             return Err(documents.damaged(RECEIPT, "this installation has not signed it"));
         }
-        Ok(ErasureOutcome {
-            content_remains: documents.parse_receipt(&stored)?.content_remains,
-            receipt_hash: hash_of(&stored),
-        })
+        let Receipt { verdict, content_remains, .. } = documents.parse_receipt(&stored)?;
+        Ok(ErasureOutcome { content_remains, verdict, receipt_hash: hash_of(&stored) })
     }
 }
 
@@ -190,7 +237,7 @@ impl Eraser<'_> {
     fn record(&self, plan: &Plan, repository: &str) -> Record {
         let erasure = &self.run.record;
         Record {
-            format: FORMAT,
+            format: RECORD_FORMAT,
             erased_at: self.tombstone().time.seconds,
             request: (repository == erasure.repository).then(|| RecordedRequest {
                 reason: erasure.reason.clone(),

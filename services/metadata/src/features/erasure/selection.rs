@@ -1,14 +1,16 @@
 //! What a user asks to erase, and the versions that it stands for.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashSet};
 
 use braid_boxed::boxed;
 use braid_catalog::{DataVersion, WantedData};
-use braid_types::{BranchName, Code, Error, Result, limits};
+use braid_types::erasure::DataId;
+use braid_types::{Code, Error, Result, limits};
 use braid_wire as wire;
 use serde::{Deserialize, Serialize};
 
 use super::planning::Planner;
+use super::remnants::Remnant;
 use crate::features::tables::ErasableTable;
 
 const COLLECTED: &str = "GC has collected all its versions, and forgotten their addresses. Erase moved or copied objects by their own \
@@ -17,10 +19,12 @@ const COLLECTED: &str = "GC has collected all its versions, and forgotten their 
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(super) struct Selection {
-    paths: BTreeSet<String>,
-    prefixes: Vec<String>,
+    pub(super) paths: BTreeSet<String>,
+    pub(super) prefixes: Vec<String>,
     checksums: BTreeSet<String>,
     tables: BTreeSet<String>,
+    #[serde(default)]
+    pub(super) check_logs: bool,
 }
 
 #[derive(Default)]
@@ -28,10 +32,13 @@ pub(super) struct Selected {
     pub(super) versions: Vec<DataVersion>,
     /// The paths with versions whose addresses GC has forgotten.
     pub(super) collected: BTreeSet<String>,
-    /// Tables, each with a branch that needs other files of it than the default branch.
-    pub(super) other_branches: Vec<(String, BranchName)>,
-    /// The first table that has nothing to erase.
-    empty_table: Option<String>,
+    /// The directories of the selected Delta tables, and all data that they have had.
+    pub(super) directories: Vec<String>,
+    pub(super) of_tables: HashSet<DataId>,
+    /// What stays of the selected tables.
+    pub(super) kept: Vec<Remnant>,
+    /// The first table that has nothing to erase, and why.
+    empty_table: Option<(String, String)>,
 }
 
 fn invalid(message: &str) -> Error {
@@ -57,7 +64,7 @@ impl TryFrom<wire::ErasureSelection> for Selection {
     type Error = Error;
 
     fn try_from(asked: wire::ErasureSelection) -> Result<Self> {
-        if asked == wire::ErasureSelection::default() {
+        if asked.paths.len() + asked.prefixes.len() + asked.checksums.len() + asked.tables.len() == 0 {
             return Err(invalid("nothing is selected: give a path, a prefix, a checksum or a table"));
         }
         if asked.prefixes.iter().any(|prefix| prefix.as_str().is_empty()) {
@@ -79,13 +86,14 @@ impl TryFrom<wire::ErasureSelection> for Selection {
             prefixes: asked.prefixes.iter().map(ToString::to_string).collect(),
             checksums,
             tables: asked.tables.into_iter().collect(),
+            check_logs: asked.check_logs,
         })
     }
 }
 
 impl Selection {
     /// Returns the first item that matches no data, and why.
-    fn unmatched<'a>(&'a self, selected: &'a Selected) -> Option<(&'a str, &'static str)> {
+    fn unmatched<'a>(&'a self, selected: &'a Selected) -> Option<(&'a str, &'a str)> {
         let paths: BTreeSet<&str> = selected.versions.iter().map(|version| version.path.as_str()).collect();
         let checksums: BTreeSet<&String> =
             selected.versions.iter().map(|version| &version.checksum).collect();
@@ -113,10 +121,19 @@ impl Selection {
                 "no object that GC has kept has that checksum, as `braid stat` shows it",
             ));
         }
-        let why =
-            "a branch needs each file of the table; delete the rows with your engine on every branch first";
-        selected.empty_table.as_deref().map(|table| (table, why))
+        selected.empty_table.as_ref().map(|(table, why)| (table.as_str(), why.as_str()))
     }
+}
+
+/// Returns why a table has nothing to erase.
+fn why_all_is_kept(kept: &[Remnant]) -> String {
+    let Some(Remnant { kind, subject, what, .. }) = kept.first() else {
+        return "a branch needs each file of the table; delete the rows with your engine on every branch first".to_owned();
+    };
+    format!(
+        "no file is proved to be history. Remnants: {}. The first is {kind} '{subject}': {what}",
+        kept.len()
+    )
 }
 
 #[boxed]
@@ -136,12 +153,18 @@ impl Planner<'_> {
     }
 
     pub(super) async fn select(&self, selection: &Selection) -> Result<Selected> {
-        let Selection { paths, prefixes, checksums, tables } = selection.clone();
+        let Selection { paths, prefixes, checksums, tables, .. } = selection.clone();
         let mut selected = Selected::default();
         let wanted = WantedData { paths, prefixes, checksums, ..WantedData::default() };
         selected.versions = self.versions(&wanted, &mut selected.collected).await?;
+        let is_whole = |path: &&String| {
+            selection.paths.contains(*path)
+                || selection.prefixes.iter().any(|prefix| path.starts_with(prefix))
+        };
+        let by_path: HashSet<_> =
+            selected.versions.iter().map(|version| &version.path).filter(is_whole).cloned().collect();
         for name in tables {
-            let table = self.service.erasable_table(self.home, &name).await?;
+            let table = self.tables(self.home).erasable_table(&name).await?;
             let wanted = match &table {
                 ErasableTable::Delta(directory) => {
                     WantedData { prefixes: vec![directory.clone()], ..WantedData::default() }
@@ -151,15 +174,21 @@ impl Planner<'_> {
                 }
             };
             let versions = self.versions(&wanted, &mut selected.collected).await?;
-            let historic = self.service.historic_table_files(self.home, &table, versions).await?;
-            selected
-                .other_branches
-                .extend(historic.other_branches.into_iter().map(|branch| (name.clone(), branch)));
-            if historic.files.is_empty() {
-                selected.empty_table.get_or_insert(name);
+            if let ErasableTable::Delta(directory) = &table {
+                selected.directories.push(directory.clone());
+                selected
+                    .of_tables
+                    .extend(versions.iter().map(|version| version.data(&self.home.storage_namespace).id()));
             }
+            let historic = self.tables(self.home).historic_files(&table, versions).await?;
+            if historic.files.is_empty() {
+                selected.empty_table.get_or_insert((name, why_all_is_kept(&historic.kept)));
+            }
+            selected.kept.extend(historic.kept);
             selected.versions.extend(historic.files);
         }
+        // A file that its table keeps can be selected by its path.
+        selected.kept.retain(|kept| kept.kind != "table_file" || !by_path.contains(&kept.subject));
         Ok(selected)
     }
 

@@ -13,6 +13,7 @@ use braid_wire::{self as wire, ErasureReport};
 use super::SIGNING_PURPOSE;
 use super::bucket::batches;
 use super::documents::{Documents, Plan, RECEIPT, RECORD, Receipt};
+use super::places::Verdict;
 use super::remnants::Remnant;
 use super::reports::{Reports, Work, of_remnant, of_summary, only, report};
 
@@ -33,19 +34,26 @@ impl Findings {
 impl Work {
     pub(super) async fn verify(&self, request: wire::VerifyErasure) -> Result<Reports> {
         let erasure = self.service.finished_erasure(&self.home, request.id).await?;
+        self.memory.fit(erasure.files).await?;
         let mut findings = Findings::default();
         let mut plan = match self.signed_plan(&request, &erasure, &mut findings).await {
             Err(error) if error.code() == Code::Corrupt => {
                 findings.add(true, error.subject(), error.message());
                 // Nothing shows that the content is gone.
                 let mut summary = wire::ErasureSummary::default();
-                summary.content_remains = true;
+                (summary.verdict, summary.content_remains) = (Verdict::Unknown.name().to_owned(), true);
                 let summary = only(|report| report.summary = Some(summary));
                 return Ok(Box::new(findings.0.into_iter().chain(summary)));
             }
             plan => plan?,
         };
         plan.authorize(&self.principal, &self.home)?;
+        if plan.searched.is_none() {
+            let what = "release 0.5 signed it, and gave no verdict: it did not search former paths, the other copies of an original, the \
+                        logs and hidden rows of tables, the output of hooks, or workers that had left. Erase again for a verdict";
+            findings.add(false, "receipt", what);
+            plan.count_notes_on_tables();
+        }
         self.check_records(request.id, &plan, &mut findings).await?;
         let left = self.check_files(&plan, &mut findings).await?;
         plan.remnants.retain(|remnant| !remnant.is_leftover());
@@ -53,7 +61,9 @@ impl Work {
         if !erasure.receipt_hash.is_empty() {
             self.service.drop_vanished(&mut plan.remnants).await;
         }
-        self.drop_purged_workers(&mut plan.remnants).await;
+        if plan.remnants.iter().any(Remnant::is_worker) {
+            self.service.purge_workers(&mut plan.remnants).await;
+        }
         let summary = of_summary(&plan, false);
         Ok(Box::new(findings.0.into_iter().chain(plan.remnants.into_iter().map(of_remnant)).chain([summary])))
     }
@@ -149,19 +159,5 @@ impl Work {
             self.progress.fetch_add(batch.keys.len() as u64, Ordering::Relaxed);
         }
         Ok(left)
-    }
-
-    async fn drop_purged_workers(&self, remnants: &mut Vec<Remnant>) {
-        let Some(cluster) = &self.service.cluster else { return };
-        let workers = cluster.data_workers();
-        if remnants.iter().any(Remnant::is_worker) {
-            let silent = workers.purge_erased().await;
-            let present = workers.names();
-            remnants.retain(|remnant| {
-                !remnant.is_worker()
-                    || silent.contains(&remnant.subject)
-                    || !present.contains(&remnant.subject)
-            });
-        }
     }
 }

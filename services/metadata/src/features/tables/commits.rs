@@ -178,11 +178,12 @@ impl Service {
     /// Writes the version after `previous`, if the caller may name its new files. Returns its entry.
     async fn write_version(
         &self,
-        (caller, repository, branch, name): Owner<'_>,
+        owner: Owner<'_>,
         folder: &TableFolder,
         previous: Option<(&Entry, &Metadata)>,
         next: &mut Metadata,
     ) -> Result<Entry> {
+        let (caller, repository, branch, name) = owner;
         let (namespace, (entry, current)) = (&*repository.storage_namespace, previous.unzip());
         if let Metadata::Table(next) = next {
             let loaded = entry.map(|entry| whole_address(namespace, &entry.address));
@@ -192,6 +193,7 @@ impl Service {
             self.admit_table_files(caller, &reach, current.and_then(Metadata::table).unwrap_or(&empty), next)
                 .await?;
         }
+        self.refuse_erased_need(owner, current, next).await?;
         self.tables().write_metadata((namespace, folder), next, entry).await
     }
 

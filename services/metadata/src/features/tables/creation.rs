@@ -61,6 +61,7 @@ impl Service {
                 metadata
             }
         };
+        self.refuse_erased_need((caller, &repository, &branch, &name), None, &metadata).await?;
         let entry = match &existing {
             None if !is_prepared => {
                 Some(self.tables().write_metadata((namespace, &folder), &metadata, None).await?)

@@ -75,10 +75,8 @@ impl TableFiles {
 
     #[boxed]
     async fn size_in(&self, namespace: &str, manifest: &str, uri: &str) -> Result<Option<u64>> {
-        let files = self.read(namespace, manifest).await.and_then(|file| iceberg::sized_data_files(&file));
+        let files = self.read(namespace, manifest).await.and_then(|file| iceberg::manifest_entries(&file));
         let mut files = unless_unreadable(files)?.into_iter().flatten();
-        Ok(files
-            .find(|(named, _)| spellings(named).iter().any(|address| address == uri))
-            .map(|(_, size)| size))
+        Ok(files.find(|file| spellings(&file.uri).iter().any(|address| address == uri)).map(|file| file.size))
     }
 }

@@ -1,23 +1,28 @@
-//! Which files of tables an erasure may take: those that the current snapshot of no branch needs.
+//! Which files of tables an erasure may take, and what it leaves.
+//!
+//! It takes a file only on proof that a published version had it, and that no branch needs it. Neither a name nor the silence of a
+//! log is proof. Every other file stays, as a remnant.
 
 mod branches;
 mod catalog_tables;
+mod delta_logs;
+mod delta_selection;
 mod directories;
 mod history;
+mod iceberg_selection;
+mod owners;
 mod places;
 
-use std::collections::BTreeSet;
-
 use braid_boxed::boxed;
-use braid_catalog::{DataVersion, DirectoryFormat, RepositoryRecord};
+use braid_catalog::{DataVersion, DirectoryFormat};
 use braid_tables::delta::table_name;
 use braid_tables::{ENTRIES, TableName};
-use braid_types::{BranchName, Code, Error, Result};
+use braid_types::{Code, Error, Result};
 
-use self::branches::Branches;
+pub(crate) use self::branches::Branches;
+pub(crate) use self::places::is_table_file;
 use super::contents::is_table;
-use crate::service::Service;
-use crate::service::blocking::may_block;
+use crate::features::erasure::Remnant;
 
 /// A table whose history an erasure selects.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -30,10 +35,10 @@ pub(crate) enum ErasableTable {
 
 /// What an erasure can take of a table.
 pub(crate) struct HistoricFiles {
-    /// The files that no branch needs.
+    /// The files that are proved to be history.
     pub(crate) files: Vec<DataVersion>,
-    /// For each file that stays although the default branch does not need it, one branch that does.
-    pub(crate) other_branches: BTreeSet<BranchName>,
+    /// What stays, apart from the visible rows of the default branch.
+    pub(crate) kept: Vec<Remnant>,
 }
 
 fn not_a_table(name: &str) -> Error {
@@ -60,17 +65,12 @@ fn table_named(name: &str) -> Result<ErasableTable> {
 }
 
 #[boxed]
-impl Service {
+impl Branches<'_> {
     /// Returns the table that a user names. It may have been dropped.
-    pub(crate) async fn erasable_table(
-        &self,
-        repository: &RepositoryRecord,
-        name: &str,
-    ) -> Result<ErasableTable> {
+    pub(crate) async fn erasable_table(&self, name: &str) -> Result<ErasableTable> {
         let table = table_named(name)?;
         let ErasableTable::Iceberg(path) = &table else { return Ok(table) };
-        let branches = Branches::new(self, repository);
-        let Some(branch) = branches.open(&repository.default_branch).await? else { return Ok(table) };
+        let Some(branch) = self.open(&self.repository.default_branch).await? else { return Ok(table) };
         // The name of a directory can have a dot too.
         let directory = format!("{name}/");
         if !branch
@@ -90,39 +90,45 @@ impl Service {
         Ok(ErasableTable::Delta(directory))
     }
 
-    /// Returns the data files of a table that no branch's current snapshot needs, given all `versions` that were ever in its
-    /// directory or at its path. A file of an Iceberg table has no checksum, and the path of each table that has it.
-    pub(crate) async fn historic_table_files(
+    /// Divides the data files of a table, given all `versions` that were ever in its directory or at its path. A file of an Iceberg
+    /// table has no checksum, and the path of its table.
+    pub(crate) async fn historic_files(
         &self,
-        repository: &RepositoryRecord,
         table: &ErasableTable,
         versions: Vec<DataVersion>,
     ) -> Result<HistoricFiles> {
-        let branches = Branches::new(self, repository);
         match table {
-            ErasableTable::Delta(directory) => {
-                may_block(branches.historic_delta_files(directory, versions)).await
-            }
-            ErasableTable::Iceberg(path) => may_block(branches.historic_iceberg_files(path, &versions)).await,
+            ErasableTable::Delta(directory) => self.historic_delta_files(directory, versions).await,
+            ErasableTable::Iceberg(path) => self.historic_iceberg_files(path, &versions).await,
         }
     }
 
-    /// Refuses a plan with a file that a table needs. `on_branches` has the indexes of the versions that each branch has now.
-    /// Returns whether any version belongs to a table.
-    pub(crate) async fn refuse_needed_files(
-        &self,
-        repository: &RepositoryRecord,
-        planned: &[DataVersion],
-        on_branches: &[(BranchName, Vec<usize>)],
-    ) -> Result<bool> {
-        let branches = Branches::new(self, repository);
-        let in_catalog = may_block(branches.refuse_needed_by_catalog(planned)).await?;
-        let in_directories = may_block(branches.refuse_needed_in_directories(planned, on_branches)).await?;
-        // A reset, a merge or a new branch makes the last commit current again.
-        let heads = Branches { only_committed: true, ..branches };
-        may_block(heads.refuse_needed_by_catalog(planned)).await?;
-        may_block(heads.refuse_needed_in_all_directories(planned)).await?;
-        Ok(in_catalog || in_directories)
+    /// Refuses a plan with a file that a table needs or may need.
+    pub(crate) async fn refuse_needed_files(&self, planned: &[DataVersion]) -> Result<()> {
+        for state in self.with_and_without_changes() {
+            state.refuse_needed_by_catalog(planned).await?;
+            state.refuse_needed_in_directories(planned).await?;
+        }
+        self.refuse_broken_tables(planned).await
+    }
+
+    /// Refuses a plan with files of a table that needs an erased file. What that table does not name may be all that is left of its rows.
+    pub(crate) async fn refuse_broken_tables(&self, planned: &[DataVersion]) -> Result<()> {
+        if self.service.namespaces.erased().concerns(self.namespace()) {
+            for state in self.with_and_without_changes() {
+                state.refuse_broken_in_catalog(planned).await?;
+                state.refuse_broken_in_directories(planned).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns what the metadata of tables keeps of the planned files.
+    pub(crate) async fn remnants_in_metadata(&self, planned: &[DataVersion]) -> Result<Vec<Remnant>> {
+        let mut remnants = self.remnants_in_logs(planned).await?;
+        remnants.extend(self.remnants_in_manifests(planned).await?);
+        remnants.extend(self.broken_tags(planned).await?);
+        Ok(remnants)
     }
 }
 

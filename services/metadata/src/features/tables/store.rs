@@ -3,11 +3,15 @@
 //! Parsing manifests and checkpoints takes long, so merges leave the async threads here. A collection does so as a whole.
 
 use braid_boxed::boxed;
-use braid_catalog::{Folder, TableFile, TableFileKind, TableGarbage, TableMerge, TableOutcome, TableStore};
+use braid_catalog::{
+    CommitFiles, Folder, TableFile, TableFileKind, TableGarbage, TableMerge, TableOutcome, TableStore,
+};
 use braid_objects::{ObjectError, PutOptions};
 use braid_tables::delta::table_name;
 use braid_tables::iceberg::{self, Metadata};
 use braid_tables::{Kind, Stamp, is_in_files, is_out_of_memory};
+use braid_types::erasure::Tombstone;
+use braid_types::integrity::StorageHistory;
 use braid_types::{Code, Entry, Error, Result};
 use percent_encoding::percent_decode_str;
 use serde::{Deserialize, Serialize};
@@ -84,6 +88,15 @@ impl TableStore for TableFiles {
         may_block(Box::pin(Merging::new(self, merge).delta(directory)))
             .await
             .or_else(|error| refusal(table_name(directory), error).map(Some))
+    }
+
+    async fn new_erased_need(
+        &self,
+        table: &str,
+        trees: [&CommitFiles; 2],
+        history: StorageHistory,
+    ) -> Result<Option<(String, Tombstone)>> {
+        may_block(self.new_need(table, trees, history)).await
     }
 
     async fn references(&self, namespace: &str, file: &TableFile) -> Result<Option<Vec<TableFile>>> {

@@ -14,6 +14,7 @@ pub(super) struct Draft {
     pub(super) prefixes: String,
     pub(super) checksums: String,
     pub(super) tables: String,
+    pub(super) check_logs: bool,
     pub(super) reason: String,
 }
 
@@ -24,6 +25,7 @@ impl Draft {
             prefixes: form.get("prefixes").to_owned(),
             checksums: form.get("checksums").to_owned(),
             tables: form.get("tables").to_owned(),
+            check_logs: form.has("check_logs"),
             reason: form.text("reason"),
         }
     }
@@ -43,6 +45,7 @@ impl Draft {
         if selection == ErasureSelection::default() {
             return Err(invalid("nothing is selected: enter a path, a prefix, a checksum or a table"));
         }
+        selection.check_logs = self.check_logs;
         Ok(selection)
     }
 }

@@ -29,7 +29,7 @@ pub(super) struct Report {
     related: Excerpt<ErasureObject>,
     refs: Excerpt<ErasureRef>,
     /// By kind. Those with content come first.
-    remnants: BTreeMap<(Reverse<bool>, String), Excerpt<ErasureRemnant>>,
+    remnants: BTreeMap<(Reverse<bool>, bool, String), Excerpt<ErasureRemnant>>,
     pub(super) faults: Excerpt<ErasureFinding>,
     pub(super) notes: Excerpt<ErasureFinding>,
     pub(super) summary: ErasureSummary,
@@ -81,7 +81,7 @@ impl Report {
         }
         if let Some(remnant) = item.remnant {
             self.remnants
-                .entry((Reverse(remnant.has_content), remnant.kind.clone()))
+                .entry((Reverse(remnant.has_content), remnant.is_unknown, remnant.kind.clone()))
                 .or_default()
                 .push(remnant);
         }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use braid_tree::{Diff, Difference, EntryView, Record, Value};
 use braid_types::Result;
-use braid_types::erasure::{DataRef, ErasedData};
+use braid_types::erasure::{DataRef, ErasedData, Tombstone};
 use bytes::Bytes;
 
 use crate::context::Context;
@@ -25,9 +25,11 @@ pub(crate) struct ErasedRecords {
 
 impl ErasedRecords {
     pub(crate) fn of(context: &Context, repository: &RepositoryRecord) -> Self {
-        Self {
-            erased: context.parts.storage.erased_data(),
-            namespace: Arc::clone(&repository.storage_namespace),
+        let (erased, namespace) = (context.parts.storage.erased_data(), &repository.storage_namespace);
+        if erased.concerns(namespace) {
+            Self { erased, namespace: Arc::clone(namespace) }
+        } else {
+            Self::default()
         }
     }
 
@@ -61,10 +63,12 @@ impl ErasedRecords {
     }
 
     fn contains(&self, record: Option<&Record>) -> bool {
-        entry(record).is_some_and(|EntryView { address_type, address, size, checksum, .. }| {
-            let data = DataRef { namespace: &self.namespace, address_type, address, size, checksum };
-            self.erased.find(data).is_some()
-        })
+        self.find(record).is_some()
+    }
+
+    pub(crate) fn find(&self, record: Option<&Record>) -> Option<Tombstone> {
+        let EntryView { address_type, address, size, checksum, .. } = entry(record)?;
+        self.erased.find(DataRef { namespace: &self.namespace, address_type, address, size, checksum })
     }
 }
 

@@ -1,14 +1,16 @@
 //! The branches whose tables an erasure must keep readable, and the errors that name them.
 
 use std::collections::HashSet;
+use std::sync::atomic::AtomicU64;
 
 use braid_boxed::boxed;
 use braid_catalog::{DataVersion, Names, Object, ObjectLookup, PageRequest, RepositoryRecord};
 use braid_tables::delta::Tree;
-use braid_types::erasure::DataRef;
-use braid_types::{BranchName, Code, Entry, Error, ObjectPath, RefExpression, Result};
+use braid_types::erasure::{DataRef, Tombstone};
+use braid_types::{BranchName, Code, Entry, Error, ObjectPath, RefExpression, Result, ShellWord};
 use bytes::Bytes;
 
+use crate::features::erasure::Remnant;
 use crate::service::Service;
 
 /// Number of objects that are listed at once.
@@ -16,9 +18,11 @@ pub(super) const PAGE: usize = 1000;
 
 /// All branches of a repository.
 #[derive(Clone, Copy)]
-pub(super) struct Branches<'a> {
+pub(crate) struct Branches<'a> {
     pub(super) service: &'a Service,
     pub(super) repository: &'a RepositoryRecord,
+    /// The number of entries and files that were read.
+    pub(super) progress: &'a AtomicU64,
     /// Whether the branches are read without their uncommitted changes.
     pub(super) only_committed: bool,
 }
@@ -36,8 +40,17 @@ pub(super) fn refused(file: &str, reason: &str) -> Error {
 
 #[boxed]
 impl<'a> Branches<'a> {
-    pub(super) fn new(service: &'a Service, repository: &'a RepositoryRecord) -> Self {
-        Self { service, repository, only_committed: false }
+    pub(crate) fn new(
+        service: &'a Service,
+        repository: &'a RepositoryRecord,
+        progress: &'a AtomicU64,
+    ) -> Self {
+        Self { service, repository, progress, only_committed: false }
+    }
+
+    /// A reset, a merge or a new branch makes the last commit current again.
+    pub(super) fn with_and_without_changes(&self) -> [Self; 2] {
+        [false, true].map(|only_committed| Self { only_committed, ..*self })
     }
 
     pub(super) fn namespace(&self) -> &'a str {
@@ -99,6 +112,46 @@ impl<'a> Branches<'a> {
              delete files. Then run: braid erase {} --table '{table}'",
             self.repository.name
         )
+    }
+
+    /// Returns the command that erases a path.
+    pub(super) fn command_for(&self, path: &str) -> String {
+        format!("braid erase {} {}", self.repository.name, ShellWord(path))
+    }
+
+    /// Returns the remnant for a branch that needs files which another has given up, or never had.
+    pub(super) fn differing(&self, table: &str, branch: &BranchName, inner: Option<&str>) -> Remnant {
+        let inner = inner.map(|name| format!(", on its Iceberg branch '{name}',")).unwrap_or_default();
+        let what = format!(
+            "Table '{table}' on this branch{inner} needs files that another branch does not, so they stay and may have the deleted \
+             rows. Merge the deletion into it, or delete the branch. Then erase again."
+        );
+        Remnant::unknown("table_branch", branch.as_str(), &what)
+    }
+
+    pub(super) fn hidden_rows(&self, file: &str, table: &str, branch: &BranchName) -> Remnant {
+        let what = format!(
+            "The {} only hides deleted rows, by deletion vectors or delete files. Rewrite its data files and delete files with your \
+             engine, commit, and erase again.",
+            self.describe(table, branch)
+        );
+        Remnant::content("hidden_rows", file, &what)
+    }
+
+    /// Returns the error for a table that needs an erased file.
+    pub(super) fn broken(
+        &self,
+        table: &str,
+        branch: &BranchName,
+        (file, tombstone): (String, Tombstone),
+    ) -> Error {
+        let message = format!(
+            "the {} needs '{file}', which was erased (receipt {}), so its other files may be all that is left of its rows. Roll that \
+             branch back to a version that can be read, or delete the branch",
+            self.describe(table, branch),
+            tombstone.erasure
+        );
+        Error::new(Code::PreconditionFailed, table, message)
     }
 
     /// Returns the error for a current snapshot that cannot be read, and so may need any file.

@@ -1,41 +1,57 @@
-//! The data files that an Iceberg table has ever had. Caches are bypassed, so that all nodes make the same plan.
+//! The data files that the published versions of an Iceberg table have had. Caches are bypassed, so that all nodes make the same plan.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use braid_boxed::boxed;
 use braid_catalog::DataVersion;
-use braid_objects::ObjectError;
 use braid_tables::Kind;
-use braid_tables::iceberg::{self, Metadata, canonical_uri};
+use braid_tables::iceberg::{self, ManifestEntry, Metadata, canonical_uri};
 use braid_types::{Code, Error, Result};
 use bytes::Bytes;
 use futures::future::try_join_all;
 
 use super::branches::Branches;
-use super::catalog_tables::name_of;
-use super::places::{Places, folder_of};
-use super::{HistoricFiles, not_a_table};
+use super::catalog_tables::{addresses_of, name_of};
+use super::places::{Places, folder_of, is_in_metadata_directory};
+use crate::features::erasure::Remnant;
+use crate::features::tables::TableFolder;
 use crate::features::tables::erased_files::spellings;
-use crate::features::tables::named_files::{READ_AT_ONCE, Scope};
+use crate::features::tables::named_files::READ_AT_ONCE;
 use crate::storage::namespaces::{Location, whole_address};
 
 /// Maximum number of files of all kinds in a table's history.
 const FILES: usize = 1_000_000;
 
 /// What a manifest says about a data or delete file.
-struct NamedFile {
-    size: u64,
+pub(super) struct NamedFile {
+    pub(super) size: u64,
     /// Its address if its URI is percent-encoded, provided that this is in the table's places too.
-    decoded: Option<String>,
+    pub(super) decoded: Option<String>,
 }
 
 /// The walk through all versions of a table.
-struct History<'a> {
+pub(super) struct History<'a> {
     branches: Branches<'a>,
     /// Metadata files, manifest lists and manifests.
-    followed: HashSet<String>,
+    pub(super) followed: HashSet<String>,
     /// By URI.
-    files: BTreeMap<String, NamedFile>,
+    pub(super) files: BTreeMap<String, NamedFile>,
+    /// The addresses of files whose values are sought, the manifests that have some, and whether any is in a partition.
+    sought: BTreeSet<&'a str>,
+    with_values: BTreeSet<String>,
+    is_partitioned: bool,
+}
+
+/// Returns all addresses that some files may have.
+pub(super) fn addresses_in(files: &BTreeMap<String, NamedFile>) -> impl Iterator<Item = &str> {
+    files.iter().flat_map(|(uri, file)| [uri].into_iter().chain(&file.decoded)).map(String::as_str)
+}
+
+impl<'a> History<'a> {
+    pub(super) fn new(branches: Branches<'a>) -> Self {
+        let (followed, files, sought, with_values) = Default::default();
+        Self { branches, followed, files, sought, with_values, is_partitioned: false }
+    }
 }
 
 #[boxed]
@@ -57,8 +73,18 @@ impl History<'_> {
         }
     }
 
-    /// Follows metadata files and the earlier ones that they name, which may have had no commit or another path.
-    async fn add_versions(&mut self, mut pending: Vec<String>) -> Result<()> {
+    /// Follows metadata files of the table at `path`, and the earlier ones that they name, which may have had no commit or another path.
+    pub(super) async fn add_versions(&mut self, path: &str, uris: Vec<String>) -> Result<()> {
+        self.follow_versions(uris).await.map_err(|error| {
+            Error::new(
+                error.code(),
+                path,
+                format!("the history of table '{}' cannot be read: {error}", name_of(path)),
+            )
+        })
+    }
+
+    async fn follow_versions(&mut self, mut pending: Vec<String>) -> Result<()> {
         let namespace = self.branches.namespace();
         pending.retain(|uri| self.is_new(uri));
         while let Some(uri) = pending.pop() {
@@ -74,8 +100,11 @@ impl History<'_> {
                     .filter(|uri| places.has(uri) && self.is_new(uri))
                     .map(str::to_owned),
             );
-            let lists: Vec<_> =
-                table.manifest_lists().filter(|uri| places.has(uri) && self.is_new(uri)).collect();
+            let staged: HashSet<_> = table.staged_manifest_lists().collect();
+            let lists: Vec<_> = table
+                .manifest_lists()
+                .filter(|uri| !staged.contains(uri) && places.has(uri) && self.is_new(uri))
+                .collect();
             for list in lists {
                 self.add_snapshot(&places, list).await?;
             }
@@ -92,15 +121,41 @@ impl History<'_> {
         manifests.retain(|uri| places.has(uri) && self.is_new(uri));
         for group in manifests.chunks(READ_AT_ONCE) {
             let reads: Vec<_> = group.iter().map(|uri| self.fetch(uri)).collect();
-            let manifests = try_join_all(reads).await?;
-            for manifest in manifests.iter().flatten() {
-                for (uri, size) in iceberg::sized_data_files(manifest)? {
+            let files = try_join_all(reads).await?;
+            for (manifest, file) in group.iter().zip(files) {
+                let Some(file) = file else { continue };
+                for entry in iceberg::manifest_entries(&file)? {
+                    self.note_values(manifest, &entry);
                     let mut addresses =
-                        spellings(&uri).into_iter().take_while(|address| places.has_data_file(address));
+                        spellings(&entry.uri).into_iter().take_while(|address| places.has_data_file(address));
                     if let Some(uri) = addresses.next() {
-                        self.files.insert(uri, NamedFile { size, decoded: addresses.next() });
+                        self.files.insert(uri, NamedFile { size: entry.size, decoded: addresses.next() });
                     }
                 }
+            }
+        }
+        Ok(())
+    }
+
+    fn note_values(&mut self, manifest: &str, entry: &ManifestEntry) {
+        if !self.sought.is_empty()
+            && spellings(&entry.uri).iter().any(|address| self.sought.contains(address.as_str()))
+        {
+            self.with_values.extend(entry.has_bounds.then(|| canonical_uri(manifest).into_owned()));
+            self.is_partitioned |= entry.has_partition;
+        }
+    }
+
+    /// Looks for values in the manifests that no published version names, as of staged snapshots and of commits that lost a race.
+    async fn search_other_manifests(&mut self, folder: &TableFolder) -> Result<()> {
+        let mut stored = self.branches.stored_in(folder).await?;
+        stored.retain(|uri| is_in_metadata_directory(uri) && uri.ends_with(".avro") && self.is_new(uri));
+        for group in stored.chunks(READ_AT_ONCE) {
+            let reads: Vec<_> = group.iter().map(|uri| self.fetch(uri)).collect();
+            let files = try_join_all(reads).await?;
+            for (uri, file) in group.iter().zip(files) {
+                let Some(manifest) = file.filter(|file| iceberg::manifests(file).is_err()) else { continue };
+                iceberg::manifest_entries(&manifest)?.iter().for_each(|entry| self.note_values(uri, entry));
             }
         }
         Ok(())
@@ -109,97 +164,36 @@ impl History<'_> {
 
 #[boxed]
 impl Branches<'_> {
-    pub(super) async fn historic_iceberg_files(
-        &self,
-        path: &str,
-        versions: &[DataVersion],
-    ) -> Result<HistoricFiles> {
-        let namespace = self.namespace();
-        let named = self.files_ever_named(path, versions).await?;
-        let mut unneeded: BTreeSet<&str> = named
-            .iter()
-            .flat_map(|(uri, file)| [uri].into_iter().chain(&file.decoded))
-            .map(String::as_str)
-            .collect();
-        let tables = self.tables_reaching(&unneeded).await?;
-        let mut followed = HashSet::new();
-        let mut other_branches = BTreeSet::new();
-        for table in &tables {
-            let count = unneeded.len();
-            self.for_each_needed(table, &mut followed, &mut |address, _| _ = unneeded.remove(address))
-                .await?;
-            if unneeded.len() < count && table.branch != self.repository.default_branch {
-                other_branches.insert(table.branch.clone());
-            }
-        }
-        let historic: Vec<_> = named.iter().filter(|(uri, _)| unneeded.contains(uri.as_str())).collect();
-        let mut files = Vec::new();
-        for group in historic.chunks(READ_AT_ONCE) {
-            let lookups: Vec<_> = group.iter().map(|(uri, file)| self.stored(path, uri, file)).collect();
-            files.extend(try_join_all(lookups).await?);
-        }
-        // A copy of the table loses its old snapshots too, so the plan must show it and obey its legal hold.
-        let mut shared = BTreeSet::new();
-        for table in &tables {
-            let other = table.object.path.as_str();
-            if other != path {
-                let version = whole_address(namespace, &table.object.entry.address);
-                let theirs = self.service.tables().named(namespace, &version, Scope::All).await?;
-                shared.extend(
-                    (0..files.len()).filter(|at| theirs.contains(historic[*at].0)).map(|at| (other, at)),
-                );
-            }
-        }
-        for (other, at) in shared {
-            files.push(file_at(other, &files[at].address, files[at].size));
-        }
-        files.retain(|file| unneeded.contains(file.address.as_str()));
-        Ok(HistoricFiles { files, other_branches })
+    /// Returns the addresses of the files in a table's folder that are not empty.
+    pub(super) async fn stored_in(&self, folder: &TableFolder) -> Result<Vec<String>> {
+        let prefix = folder.uri(self.namespace()) + "/";
+        let Location { store, key } = self.service.tables().locate(self.namespace(), &prefix)?;
+        let stored = store.list_all(&key).await.map_err(|error| error.about(&prefix))?;
+        Ok(stored
+            .into_iter()
+            .filter(|file| file.size > 0)
+            .map(|file| whole_address(self.namespace(), &file.key))
+            .collect())
     }
 
-    async fn files_ever_named(
-        &self,
-        path: &str,
-        versions: &[DataVersion],
-    ) -> Result<BTreeMap<String, NamedFile>> {
-        let mut uris: Vec<_> = versions.iter().map(|version| version.address.clone()).collect();
-        uris.retain(|uri| folder_of(self.namespace(), uri).is_some());
-        if uris.is_empty() {
-            return Err(not_a_table(&name_of(path)));
+    /// Returns what the tables of the catalog keep of the planned files.
+    pub(super) async fn remnants_in_manifests(&self, planned: &[DataVersion]) -> Result<Vec<Remnant>> {
+        let (sought, mut remnants) = (addresses_of(planned), Vec::new());
+        for table in self.tables_ever_reaching(&sought).await? {
+            let path = table.paths().next().unwrap_or_default();
+            let mut history = History { sought: sought.clone(), ..History::new(*self) };
+            history.add_versions(path, table.metadata_files()).await?;
+            history.search_other_manifests(&table.folder).await?;
+            let what = format!(
+                "This manifest of table '{}' has the smallest and the largest values of an erased file. Rewrite the table's manifests, \
+                 expire its snapshots, and let GC delete the commits that have them. Then run `braid erase verify`.",
+                name_of(path)
+            );
+            remnants.extend(
+                history.with_values.iter().map(|uri| Remnant::content("table_statistics", uri, &what)),
+            );
+            remnants.extend(history.is_partitioned.then(|| Remnant::partitions(&name_of(path))));
         }
-        let mut history = History { branches: *self, followed: HashSet::new(), files: BTreeMap::new() };
-        history.add_versions(uris).await.map_err(|error| {
-            Error::new(
-                error.code(),
-                path,
-                format!("the history of table '{}' cannot be read: {error}", name_of(path)),
-            )
-        })?;
-        Ok(history.files)
+        Ok(remnants)
     }
-
-    /// Returns a file under the key that it really has.
-    async fn stored(&self, path: &str, uri: &str, file: &NamedFile) -> Result<DataVersion> {
-        let literal = file_at(path, uri, file.size);
-        let Some(decoded) = &file.decoded else { return Ok(literal) };
-        let decoded = file_at(path, decoded, file.size);
-        Ok(if self.was_written(&literal).await? || !self.was_written(&decoded).await? {
-            literal
-        } else {
-            decoded
-        })
-    }
-
-    async fn was_written(&self, file: &DataVersion) -> Result<bool> {
-        let Location { store, key } = self.service.tables().locate(self.namespace(), &file.address)?;
-        match store.head(&key).await {
-            Ok(_) | Err(ObjectError::Damaged { .. }) => Ok(true),
-            Err(ObjectError::NotFound { .. }) => Ok(self.is_erased(file)),
-            Err(error) => Err(error.about(&file.address)),
-        }
-    }
-}
-
-fn file_at(path: &str, address: &str, size: u64) -> DataVersion {
-    DataVersion { path: path.to_owned(), address: address.to_owned(), size, checksum: String::new() }
 }

@@ -1,6 +1,7 @@
 //! What an address tells about a file of an Iceberg table. Writers choose the URIs in manifests, so none is trusted.
 
 use braid_catalog::{DataVersion, Folder};
+use braid_tables::ENTRIES;
 use braid_tables::iceberg::canonical_uri;
 
 use crate::features::tables::TableFolder;
@@ -14,7 +15,12 @@ pub(super) fn folder_of(namespace: &str, address: &str) -> Option<TableFolder> {
     TableFolder::of_key(address.strip_prefix(&whole_address(namespace, ""))?)
 }
 
-fn is_in_metadata_directory(address: &str) -> bool {
+/// Returns whether a version is a file of an Iceberg table, whose path is that of the table.
+pub(crate) fn is_table_file(version: &DataVersion) -> bool {
+    version.path.starts_with(ENTRIES) && version.checksum.is_empty()
+}
+
+pub(super) fn is_in_metadata_directory(address: &str) -> bool {
     address.split_once(Folder::Tables.key()).is_some_and(|(_, key)| key.split('/').nth(1) == Some("metadata"))
 }
 

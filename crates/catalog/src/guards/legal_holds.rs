@@ -1,0 +1,36 @@
+//! Legal holds, as those see them who delete without knowing paths.
+//!
+//! GC counts references to addresses, and a file may have had any path. So one hold stops all of GC in its repository.
+
+use braid_types::{Code, Error, Reason, Result};
+use bytes::Bytes;
+
+use crate::record::RepositoryRecord;
+use crate::record::erasure::ErasureRules;
+use crate::record::setting::{self, Setting};
+use crate::transaction::load::load_row;
+use crate::view::Reads;
+
+pub(crate) fn rules_key(repository: &RepositoryRecord) -> Bytes {
+    setting::key(&repository.id, Setting::ErasureRules)
+}
+
+pub(crate) async fn load_rules(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<ErasureRules> {
+    Ok(load_row(reads, &rules_key(repository)).await?.unwrap_or_default())
+}
+
+pub(crate) async fn is_held(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<bool> {
+    Ok(!load_rules(reads, repository).await?.holds.is_empty())
+}
+
+/// Refuses a deletion in a repository with a hold. The error leaves out the hold, which not every such caller may see.
+pub(crate) async fn refuse_held(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<()> {
+    if !is_held(reads, repository).await? {
+        return Ok(());
+    }
+    let name = repository.name.as_str();
+    let message = format!(
+        "repository '{name}' has a legal hold, so it cannot be deleted and GC cannot run: see `braid erase hold list {name}`"
+    );
+    Err(Error::new(Code::PreconditionFailed, name, message).with_reason(Reason::LegalHold))
+}

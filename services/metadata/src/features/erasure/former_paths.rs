@@ -1,0 +1,107 @@
+//! Other versions at the paths to or from which selected data was moved or copied.
+//!
+//! They may be earlier versions of the same document, or have nothing to do with it. So they are named, and not erased.
+
+use std::collections::{BTreeSet, HashMap};
+
+use braid_boxed::boxed;
+use braid_catalog::{AffectedRepository, DataVersion, ListRequest, RepositoryRecord, Sharing, WantedData};
+use braid_types::{PathPrefix, RefExpression, Result, ShellWord};
+
+use super::planning::Planner;
+use super::remnants::Remnant;
+use super::selection::{Selected, Selection};
+use crate::features::tables::is_table_file;
+
+/// Returns the directory that `prefix` would have been, if its file `path` was at `other` then.
+fn former_directory<'a>(prefix: &str, path: &str, other: &'a str) -> Option<&'a str> {
+    other.strip_suffix(path.strip_prefix(prefix)?).filter(|directory| directory.ends_with('/'))
+}
+
+#[boxed]
+impl Planner<'_> {
+    pub(super) async fn former_paths(
+        &self,
+        selection: &Selection,
+        (selected, sharing): (&Selected, &Sharing),
+    ) -> Result<Vec<Remnant>> {
+        // A checksum selects one content on purpose.
+        let prefixes: Vec<_> = selection.prefixes.iter().chain(&selected.directories).collect();
+        let is_named = |path: &str| {
+            selection.paths.contains(path) || prefixes.iter().any(|prefix| path.starts_with(*prefix))
+        };
+        let named = selected.versions.iter().filter(|version| is_named(&version.path));
+        let named: HashMap<_, _> =
+            named.map(|version| (version.data(&self.home.storage_namespace).id(), &version.path)).collect();
+        let (erased, mut remnants) = (self.service.namespaces.erased(), Vec::new());
+        for AffectedRepository { repository, objects, .. } in &sharing.repositories {
+            let (namespace, is_home) = (&*repository.storage_namespace, repository.id == self.home.id);
+            let (mut wanted, mut directories) = (WantedData::default(), BTreeSet::new());
+            for other in objects.iter().filter(|other| {
+                !(other.path.is_empty() || is_table_file(other) || is_home && is_named(&other.path))
+            }) {
+                let Some(path) = named.get(&other.data(namespace).id()) else { continue };
+                wanted.paths.insert(other.path.clone());
+                directories
+                    .extend(prefixes.iter().filter_map(|prefix| former_directory(prefix, path, &other.path)));
+            }
+            if wanted.paths.is_empty() {
+                continue;
+            }
+            for directory in directories {
+                // One that is still in use was not moved.
+                if self.is_empty_now(repository, directory).await? {
+                    wanted.directories.insert(directory.to_owned());
+                }
+            }
+            let mut paths = BTreeSet::new();
+            let mut visit = |version: DataVersion| {
+                let id = version.data(namespace).id();
+                if !(sharing.data.contains_key(&id)
+                    || selected.of_tables.contains(&id)
+                    || erased.get(id).is_some())
+                {
+                    paths.insert(version.path);
+                }
+                Ok(())
+            };
+            self.service.catalog.visit_versions(repository, &wanted, self.progress, &mut visit).await?;
+            for path in paths {
+                let what = format!(
+                    "Selected data was moved or copied from or to this place, which has had other content too. If that must go as well, \
+                     run: braid erase {} {}",
+                    repository.name,
+                    ShellWord(&path)
+                );
+                remnants.push(Remnant::unknown("former_path", &path, &what));
+            }
+        }
+        Ok(remnants)
+    }
+
+    async fn is_empty_now(&self, repository: &RepositoryRecord, directory: &str) -> Result<bool> {
+        let list = ListRequest { prefix: PathPrefix::new(directory)?, ..ListRequest::default() };
+        let branch = RefExpression::parse(repository.default_branch.as_str())?;
+        Ok(self
+            .service
+            .catalog
+            .object_cursor(&repository.name, &branch, &list)
+            .await?
+            .next_items(1)
+            .await?
+            .is_empty())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_directory_was_elsewhere_if_its_file_had_the_same_name_there() {
+        assert_eq!(former_directory("new/", "new/x/a", "very/old/x/a"), Some("very/old/"));
+        for other in ["old/x/b", "old/ax/a", "x/a"] {
+            assert_eq!(former_directory("new/", "new/x/a", other), None, "{other}");
+        }
+    }
+}
