@@ -13,5 +13,6 @@ pub(crate) mod namespaces;
 pub(crate) mod own_objects;
 mod owners;
 pub(crate) mod refs_manifest;
+pub(crate) mod remnant;
 pub(crate) mod store_error;
 pub(crate) mod store_time;

@@ -441,3 +441,44 @@ def test_a_delta_file_is_erased_whatever_its_name(lake):
     lake.commit("main")
     (erased,) = receipt_of(lake, "--table", "events/")["plan"]["objects"]
     assert (erased["path"], read_delta(lake)) == ("events/20261230_00007_k3x9d", [1, 2])
+
+
+def test_a_delta_file_that_is_written_again_with_the_same_bytes_stays(lake):
+    append_delta(lake, "main", 1)
+    (first,) = (uri.removeprefix(f"s3://{lake.name}/") for uri in delta(lake).file_uris())
+    append_delta(lake, "main", 2)
+    delta(lake).delete("n > 0")
+    put(lake, first, data := get(lake, first))
+    lake.commit("main")
+    assert len(erase(lake, "--table", "events/", leaves=["table_file", *LOG])) == 1
+    assert get(lake, first) == data
+
+
+def test_an_unfinished_file_of_a_log_counts_and_a_later_erasure_completes_the_first(lake):
+    append_delta(lake, "main", 1, SECRET)
+    logs = [f"events/_delta_log/{name}" for name in (f"{0:020}.json", f"{1:020}.json", "_commit_1.json.tmp")]
+    put(lake, f"main/{logs[2]}", get(lake, f"main/{logs[0]}") + b"\n{")
+    delta(lake).delete(f"n = {SECRET}")
+    append_delta(lake, "main", 2)
+    first = receipt_of(lake, "--table", "events/")
+    assert remaining(first) == {"table_log": set(logs)}
+    delta(lake).create_checkpoint()
+    for path in logs:
+        lake.run("rm", lake.address(f"main/{path}"))
+    lake.commit("main")
+    erase(lake, *logs)
+    assert "verdict: complete" in lake.run("erase", "verify", lake.name, first["id"])
+
+
+def test_a_file_that_was_vacuumed_before_its_table_moved_is_named(lake):
+    append_delta(lake, "main", SECRET)
+    (first,) = (uri.removeprefix(f"s3://{lake.name}/main/") for uri in delta(lake).file_uris())
+    delta(lake).delete(f"n = {SECRET}")
+    lake.run("rm", lake.address(f"main/{first}"))
+    lake.run("mv", lake.address("main/events/"), lake.address("main/outer/inner/"))
+    lake.commit("main")
+    for directory in ("outer", "outer/inner", "outer/inner"):
+        uri = f"s3://{lake.name}/main/{directory}"
+        write_deltalake(uri, rows(1), mode="overwrite", storage_options=delta_options(lake))
+    lake.commit("main")
+    assert remaining(receipt_of(lake, "--table", "outer/inner/"))["former_path"] == {first}

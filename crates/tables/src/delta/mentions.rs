@@ -43,7 +43,7 @@ pub fn for_each_mention(
             .iter()
             .for_each(|path| each(Mention { path, has_values, has_partition }));
     };
-    if path.ends_with(".parquet") {
+    if path.ends_with(".parquet") || file.starts_with(b"PAR1") {
         // Parsed statistics are not read, but the footer names their columns.
         let has_parsed_bounds = file.windows(SMALLEST.len()).any(|bytes| bytes == SMALLEST.as_bytes());
         return read_checkpoint(file, &ON_FILES[..2], &mut |name, action| {

@@ -59,7 +59,10 @@ impl From<Error> for ApiError {
     fn from(error: Error) -> Self {
         let (status, prefix) = match (error.reason(), error.code()) {
             (Some(Reason::MissingPermission), _) => (StatusCode::UNAUTHORIZED, "insufficient permissions"),
-            (Some(Reason::CheckFailed), code) => return Self::new(status(code), error.message()),
+            (Some(Reason::CheckFailed | Reason::LegalHold), code)
+            | (Some(Reason::Erased), code @ Code::PreconditionFailed) => {
+                return Self::new(status(code), error.message());
+            }
             (Some(Reason::UnexpectedState), _) => (StatusCode::PRECONDITION_FAILED, "precondition failed"),
             (Some(Reason::LastAdministrator), _) => (StatusCode::CONFLICT, "last administrator"),
             (Some(Reason::RateLimited), _) => (StatusCode::TOO_MANY_REQUESTS, "too many requests"),

@@ -28,7 +28,6 @@ use braid_shares::{Capacity, Slot, Slots, Tenant};
 use braid_types::{ErasureId, Result, Time};
 use parking_lot::Mutex;
 
-pub(crate) use self::remnants::Remnant;
 use crate::service::Service;
 use crate::service::outcome::stopping;
 

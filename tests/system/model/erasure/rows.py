@@ -65,7 +65,7 @@ class People:
 
     def delete_person(self) -> str:
         """Rewrites both tables twice, so that there is history even if a branch needs the first files."""
-        self._overwrite("second", [self.person, *self.others], [self._removal("first")])
+        self._overwrite("second", [self.person, *reversed(self.others)], [self._removal("first")])
         self.commit()
         self._overwrite("third", self.others, [self._removal("second")])
         if "unfinished write" in self.leaks:

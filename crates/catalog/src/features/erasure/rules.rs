@@ -40,11 +40,13 @@ impl ErasureRules {
         }
     }
 
-    /// A hold covers a directory even if its path lacks the slash, and a table of the catalog also by its name.
+    /// A hold covers a directory even if its path lacks the slash, and a table of the catalog also by its name or its namespace.
     fn hold_on(&self, path: &str) -> Option<(&String, &LegalHold)> {
         let around = directories(path).flat_map(|directory| [directory, directory.trim_end_matches('/')]);
-        let name = path.strip_prefix(TABLE_ENTRIES).map(|name| name.replace('/', "."));
-        around.chain([path]).chain(name.as_deref()).find_map(|held| self.holds.get_key_value(held))
+        let table = path.strip_prefix(TABLE_ENTRIES).unwrap_or_default().replace('/', ".");
+        let mut namespaces = table.match_indices('.').map(|(dot, _)| &table[..dot]);
+        let hold = |held: &str| self.holds.get_key_value(held);
+        around.chain([path]).find_map(hold).or_else(|| hold(&table)).or_else(|| namespaces.find_map(hold))
     }
 
     fn check(&self, erased: &ErasedPaths<'_>) -> Result<()> {
@@ -124,11 +126,17 @@ mod tests {
 
     #[test]
     fn a_hold_covers_its_path_and_all_below_it() {
-        let holds = ["a/b", "c/", "db.t"].map(|path| (path.to_owned(), LegalHold::default()));
+        let holds = ["a/b", "c/", "db.t", "x"].map(|path| (path.to_owned(), LegalHold::default()));
         let rules = ErasureRules { holds: holds.into(), ..ErasureRules::default() };
-        assert!(["a/b", "a/b/c", "c/d/e", "_tables/db/t"].iter().all(|path| rules.hold_on(path).is_some()));
         assert!(
-            ["", "a", "a/bc", "c", "cd/e", "_tables/db/u"].iter().all(|path| rules.hold_on(path).is_none())
+            ["a/b", "a/b/c", "c/d/e", "_tables/db/t", "_tables/x/y/z"]
+                .iter()
+                .all(|path| rules.hold_on(path).is_some())
+        );
+        assert!(
+            ["", "x.csv", "a", "a/bc", "c", "cd/e", "_tables/db/u"]
+                .iter()
+                .all(|path| rules.hold_on(path).is_none())
         );
     }
 

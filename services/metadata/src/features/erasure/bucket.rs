@@ -125,9 +125,9 @@ impl Service {
 
     /// Drops the remnants whose files are certainly gone, for example an imported original that its owner has deleted.
     pub(super) async fn drop_vanished(&self, remnants: &mut Vec<Remnant>) {
-        let foreign = remnants.iter().filter(|remnant| remnant.is_foreign_file());
-        let mut files: Vec<_> = foreign
-            .map(|remnant| StoredFile { namespace: String::new(), address: remnant.subject.clone() })
+        let addresses = remnants.iter().filter_map(Remnant::file);
+        let mut files: Vec<_> = addresses
+            .map(|address| StoredFile { namespace: String::new(), address: address.to_owned() })
             .collect();
         files.sort_unstable();
         files.dedup();
@@ -139,6 +139,6 @@ impl Service {
                 gone.remove(&remnant.subject);
             }
         }
-        remnants.retain(|remnant| !(remnant.is_foreign_file() && gone.contains(&remnant.subject)));
+        remnants.retain(|remnant| remnant.file().is_none_or(|address| !gone.contains(address)));
     }
 }

@@ -45,7 +45,9 @@ impl Planner<'_> {
                 directories
                     .extend(prefixes.iter().filter_map(|prefix| former_directory(prefix, path, &other.path)));
             }
-            if wanted.paths.is_empty() {
+            let of_tables = if is_home { self.former_directories(selected).await? } else { BTreeSet::new() };
+            directories.extend(of_tables.iter().map(String::as_str));
+            if wanted.paths.is_empty() && directories.is_empty() {
                 continue;
             }
             for directory in directories {
@@ -77,6 +79,27 @@ impl Planner<'_> {
             }
         }
         Ok(remnants)
+    }
+
+    /// Returns the other directories that have had the logs of the selected Delta tables.
+    async fn former_directories(&self, selected: &Selected) -> Result<BTreeSet<String>> {
+        let mut directories = BTreeSet::new();
+        if selected.oldest_logs.is_empty() {
+            return Ok(directories);
+        }
+        let id = |version: &DataVersion| version.data(&self.home.storage_namespace).id();
+        let logs: HashMap<_, _> = selected.oldest_logs.iter().map(|log| (id(log), &log.path)).collect();
+        let checksums = selected.oldest_logs.iter().map(|log| log.checksum.clone()).collect();
+        let wanted = WantedData { checksums, ..WantedData::default() };
+        for other in self.service.catalog.data_versions(self.home, &wanted, self.progress).await? {
+            let Some(path) = logs.get(&id(&other)).filter(|path| ***path != other.path) else { continue };
+            let former = selected
+                .directories
+                .iter()
+                .filter_map(|directory| former_directory(directory, path, &other.path));
+            directories.extend(former.map(str::to_owned));
+        }
+        Ok(directories)
     }
 
     async fn is_empty_now(&self, repository: &RepositoryRecord, directory: &str) -> Result<bool> {

@@ -1,48 +1,16 @@
-//! What an erasure does not remove, in words for the reader of its receipt.
+//! The remnants that an erasure finds in buckets, and which ones can go away later.
 
 use std::collections::BTreeMap;
 
 use braid_objects::{Leftover, split_address};
 use braid_types::Error;
-use serde::{Deserialize, Serialize};
+
+pub(super) use crate::storage::remnant::Remnant;
 
 /// Number of remnants of one kind that a search of tables or paths lists.
 const LISTED: usize = 1000;
 
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) struct Remnant {
-    pub(super) kind: String,
-    pub(super) subject: String,
-    pub(super) what: String,
-    /// Whether erased content is there, or may be.
-    pub(super) has_content: bool,
-    /// Whether Braid cannot tell if it is.
-    #[serde(default)]
-    pub(super) is_unknown: bool,
-}
-
 impl Remnant {
-    /// Returns one that makes the verdict "incomplete".
-    pub(crate) fn content(kind: &str, subject: &str, what: &str) -> Self {
-        Self { has_content: true, ..Self::note(kind, subject, what) }
-    }
-
-    /// Returns one that keeps the verdict from being "complete".
-    pub(crate) fn unknown(kind: &str, subject: &str, what: &str) -> Self {
-        Self { is_unknown: true, ..Self::content(kind, subject, what) }
-    }
-
-    /// Returns one that does not change the verdict.
-    pub(crate) fn note(kind: &str, subject: &str, what: &str) -> Self {
-        let [kind, subject, what] = [kind, subject, what].map(str::to_owned);
-        Self { kind, subject, what, has_content: false, is_unknown: false }
-    }
-
-    pub(crate) fn partitions(table: &str) -> Self {
-        let what = "The partition values of the erased files stay in their paths, and in the table's metadata. No command removes them.";
-        Self::content("table_partitions", table, what)
-    }
-
     pub(super) fn leftover(address: &str, leftover: &Leftover) -> Self {
         match leftover.is_certain {
             true => Self::content("locked", address, &leftover.what),
@@ -66,11 +34,12 @@ impl Remnant {
         Self::unknown("unchecked", "", &what)
     }
 
-    /// Returns whether its subject is a file that someone else, or GC, may delete.
-    pub(super) fn is_foreign_file(&self) -> bool {
+    /// Returns the address of its file, if someone else, GC or a later erasure may delete that.
+    pub(super) fn file(&self) -> Option<&str> {
         let kinds =
             ["imported", "original", "sibling", "duplicate", "unplanned", "table_statistics", "table_upload"];
-        kinds.contains(&&*self.kind) && split_address(&self.subject).is_some()
+        let is_file = kinds.contains(&&*self.kind) && split_address(&self.subject).is_some();
+        self.address.as_deref().or(is_file.then_some(&self.subject))
     }
 
     /// Returns whether its subject is an upload that the erasure has tried to delete.
@@ -96,7 +65,7 @@ pub(super) fn shortened(mut remnants: Vec<Remnant>) -> Vec<Remnant> {
             "There are {} more of this kind. Erase again to list them, once the others are gone.",
             count - LISTED
         );
-        remnants.push(Remnant { subject: String::new(), what, ..first });
+        remnants.push(Remnant { subject: String::new(), what, address: None, ..first });
     }
     remnants
 }
@@ -112,6 +81,6 @@ mod tests {
         let list = shortened(many.chain([Remnant::unknown("table_file", "a", "")]).collect());
         let rest = list.last().unwrap();
         assert_eq!((list.len(), &*list[LISTED].kind), (LISTED + 2, "table_file"));
-        assert!(rest.has_content && !rest.is_foreign_file() && rest.what.contains("2 more"));
+        assert!(rest.has_content && rest.file().is_none() && rest.what.contains("2 more"));
     }
 }

@@ -4,6 +4,7 @@ use std::collections::{BTreeSet, HashSet};
 
 use braid_boxed::boxed;
 use braid_catalog::{DataVersion, WantedData};
+use braid_tables::delta::LOG;
 use braid_types::erasure::DataId;
 use braid_types::{Code, Error, Result, limits};
 use braid_wire as wire;
@@ -13,6 +14,7 @@ use super::planning::Planner;
 use super::remnants::Remnant;
 use crate::features::tables::ErasableTable;
 
+const OLDEST_LOGS: usize = 16;
 const COLLECTED: &str = "GC has collected all its versions, and forgotten their addresses. Erase moved or copied objects by their own \
                          paths or their checksum. What GC has deleted can stay in the noncurrent versions of a bucket, and in the free \
                          space of a local store";
@@ -35,6 +37,8 @@ pub(super) struct Selected {
     /// The directories of the selected Delta tables, and all data that they have had.
     pub(super) directories: Vec<String>,
     pub(super) of_tables: HashSet<DataId>,
+    /// The oldest files of their logs, which show where the tables have been.
+    pub(super) oldest_logs: Vec<DataVersion>,
     /// What stays of the selected tables.
     pub(super) kept: Vec<Remnant>,
     /// The first table that has nothing to erase, and why.
@@ -128,7 +132,9 @@ impl Selection {
 /// Returns why a table has nothing to erase.
 fn why_all_is_kept(kept: &[Remnant]) -> String {
     let Some(Remnant { kind, subject, what, .. }) = kept.first() else {
-        return "a branch needs each file of the table; delete the rows with your engine on every branch first".to_owned();
+        return "a branch needs each file of the table; delete the rows with your engine on every branch first. If its directory was \
+                moved, erase the files that it had lost by then under their former paths"
+            .to_owned();
     };
     format!(
         "no file is proved to be history. Remnants: {}. The first is {kind} '{subject}': {what}",
@@ -176,6 +182,14 @@ impl Planner<'_> {
             let versions = self.versions(&wanted, &mut selected.collected).await?;
             if let ErasableTable::Delta(directory) = &table {
                 selected.directories.push(directory.clone());
+                let log = [directory, LOG].concat();
+                selected.oldest_logs.extend(
+                    versions
+                        .iter()
+                        .filter(|version| version.path.starts_with(&log))
+                        .take(OLDEST_LOGS)
+                        .cloned(),
+                );
                 selected
                     .of_tables
                     .extend(versions.iter().map(|version| version.data(&self.home.storage_namespace).id()));

@@ -48,7 +48,7 @@ impl Survey<'_> {
                 }
             }
         }
-        let metadata = "Paths, sizes, checksums and attributes stay in trees, packs, the change feed, the audit log, backups and this receipt.";
+        let metadata = "Paths, sizes, checksums, attributes and the messages of commits stay in trees, packs, the logs of tables, the change feed, the audit log, backups and this receipt.";
         let clients = "Downloads, working copies, the caches of mounts, and whatever clients or hooks have written elsewhere are out of reach. \
                        A separate upload of the same bytes is noticed only in this repository, and only if it has the same checksum.";
         remnants

@@ -22,7 +22,7 @@ use braid_types::{Code, Error, Result};
 pub(crate) use self::branches::Branches;
 pub(crate) use self::places::is_table_file;
 use super::contents::is_table;
-use crate::features::erasure::Remnant;
+use crate::storage::remnant::Remnant;
 
 /// A table whose history an erasure selects.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -105,11 +105,12 @@ impl Branches<'_> {
 
     /// Refuses a plan with a file that a table needs or may need.
     pub(crate) async fn refuse_needed_files(&self, planned: &[DataVersion]) -> Result<()> {
+        self.refuse_broken_tables(planned).await?;
         for state in self.with_and_without_changes() {
             state.refuse_needed_by_catalog(planned).await?;
             state.refuse_needed_in_directories(planned).await?;
         }
-        self.refuse_broken_tables(planned).await
+        Ok(())
     }
 
     /// Refuses a plan with files of a table that needs an erased file. What that table does not name may be all that is left of its rows.

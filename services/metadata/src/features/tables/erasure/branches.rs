@@ -10,8 +10,8 @@ use braid_types::erasure::{DataRef, Tombstone};
 use braid_types::{BranchName, Code, Entry, Error, ObjectPath, RefExpression, Result, ShellWord};
 use bytes::Bytes;
 
-use crate::features::erasure::Remnant;
 use crate::service::Service;
+use crate::storage::remnant::Remnant;
 
 /// Number of objects that are listed at once.
 pub(super) const PAGE: usize = 1000;
@@ -146,8 +146,8 @@ impl<'a> Branches<'a> {
         (file, tombstone): (String, Tombstone),
     ) -> Error {
         let message = format!(
-            "the {} needs '{file}', which was erased (receipt {}), so its other files may be all that is left of its rows. Roll that \
-             branch back to a version that can be read, or delete the branch",
+            "the {} needs '{file}', which was erased (receipt {}), so its other files may be all that is left of its rows. Reset that \
+             branch or roll it back to a version that can be read, or delete the branch",
             self.describe(table, branch),
             tombstone.erasure
         );

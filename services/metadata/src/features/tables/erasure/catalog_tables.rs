@@ -12,10 +12,10 @@ use futures::future::try_join_all;
 
 use super::branches::{Branches, PAGE, refused};
 use super::places::{folder_of, is_foreign, is_metadata, is_table_file};
-use crate::features::erasure::Remnant;
 use crate::features::tables::erased_files::spellings;
 use crate::features::tables::kind_of;
 use crate::features::tables::named_files::{MANIFESTS, READ_AT_ONCE};
+use crate::storage::remnant::Remnant;
 
 /// A version of a table, and one of the branches that have it now.
 pub(super) struct Current {

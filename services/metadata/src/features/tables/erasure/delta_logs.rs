@@ -11,8 +11,8 @@ use bytes::Bytes;
 use futures::future::join_all;
 
 use super::branches::Branches;
-use crate::features::erasure::Remnant;
 use crate::features::tables::named_files::READ_AT_ONCE;
+use crate::storage::remnant::Remnant;
 
 /// The most bytes of logs that one search reads.
 const SEARCHED_BYTES: u64 = 4 << 30;
@@ -38,16 +38,22 @@ fn directories_around(path: &str) -> impl Iterator<Item = &str> {
 
 impl LogFindings {
     fn add(&mut self, log: &DataVersion, directory: &str, file: Bytes, paths: &BTreeSet<&str>) -> Result<()> {
-        let mut has_any_values = false;
-        for_each_mention(directory, &log.path, file, &mut |Mention { path, has_values, has_partition }| {
-            if paths.contains(path) {
-                self.published.insert(path.to_owned());
-                self.partitioned.extend(has_partition.then(|| directory.to_owned()));
-                has_any_values |= has_values;
-            }
-        })?;
+        // Any other file, such as one that a writer has left unfinished, proves nothing. But it may have values.
+        let (is_published, mut has_any_values) = (may_have_actions(&log.path), false);
+        let read = for_each_mention(
+            directory,
+            &log.path,
+            file,
+            &mut |Mention { path, has_values, has_partition }| {
+                if paths.contains(path) {
+                    self.published.extend(is_published.then(|| path.to_owned()));
+                    self.partitioned.extend(has_partition.then(|| directory.to_owned()));
+                    has_any_values |= has_values;
+                }
+            },
+        );
         self.with_values.extend(has_any_values.then(|| log.clone()));
-        Ok(())
+        if is_published { read } else { Ok(()) }
     }
 }
 
@@ -62,7 +68,7 @@ impl Branches<'_> {
         let directories = directories.into_iter().map(|directory| [directory, LOG].concat()).collect();
         let (wanted, mut files) = (WantedData { directories, ..WantedData::default() }, BTreeSet::new());
         let mut visit = |file: DataVersion| {
-            if may_have_actions(&file.path) && !file.address.is_empty() && !self.is_erased(&file) {
+            if !file.address.is_empty() && !self.is_erased(&file) {
                 files.insert((file.size, file));
             }
             Ok(())
@@ -115,13 +121,13 @@ impl Branches<'_> {
         let ids: HashSet<_> = planned.iter().map(|version| self.data_of(version).id()).collect();
         let staying = findings.with_values.iter().filter(|log| !ids.contains(&self.data_of(log).id()));
         let mut remnants = Vec::new();
-        for path in staying.map(|log| &log.path).collect::<BTreeSet<_>>() {
+        for DataVersion { path, address, .. } in staying.collect::<BTreeSet<_>>() {
             let what = format!(
                 "This file of a Delta log has values of the erased rows, as statistics or in a predicate. Write a checkpoint, let the \
                  engine clean up the log on each branch, and commit. Then run: {}",
                 self.command_for(path)
             );
-            remnants.push(Remnant::content("table_log", path, &what));
+            remnants.push(Remnant::content("table_log", path, &what).in_file(address));
         }
         remnants
             .extend(findings.partitioned.iter().map(|directory| Remnant::partitions(table_name(directory))));

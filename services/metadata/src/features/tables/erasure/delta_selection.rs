@@ -11,7 +11,7 @@ use braid_types::{BranchName, Result};
 use super::branches::{Branch, Branches};
 use super::directories::reused_paths;
 use super::{HistoricFiles, not_a_table};
-use crate::features::erasure::Remnant;
+use crate::storage::remnant::Remnant;
 
 const UNPUBLISHED: &str =
     "No version of the table has had it, so it may be a plain file or part of a write in progress";
@@ -62,8 +62,16 @@ impl Branches<'_> {
             uses.differing.insert(self.repository.default_branch.clone());
         }
         let (mut historic, mut unproved) = (Vec::new(), Vec::new());
-        for file in versions.iter().filter(|file| !uses.needed.contains(&self.data_of(file).id())) {
-            let doubt = uses.doubts.get(&self.data_of(file).id()).map(String::as_str);
+        // An erasure takes equal uploads at one path together, so they stay together.
+        let content = |file: &'_ DataVersion| (file.path.clone(), file.size, file.checksum.clone());
+        let (mut needed, mut doubts) = (HashSet::new(), HashMap::new());
+        for file in &versions {
+            let id = self.data_of(file).id();
+            needed.extend(uses.needed.contains(&id).then(|| content(file)));
+            doubts.extend(uses.doubts.get(&id).map(|why| (content(file), why.as_str())));
+        }
+        for file in versions.iter().filter(|file| !needed.contains(&content(file))) {
+            let doubt = doubts.get(&content(file)).copied();
             match doubt.or((!published.contains(&file.path)).then_some(UNPUBLISHED)) {
                 Some(why) if !self.is_erased(file) => unproved.push((file, why)),
                 _ => historic.push(file.clone()),
@@ -71,16 +79,15 @@ impl Branches<'_> {
         }
         let taken: HashSet<_> = historic.iter().map(|file| self.data_of(file).id()).collect();
         unproved.retain(|(file, _)| !taken.contains(&self.data_of(file).id()));
-        unproved.dedup_by_key(|(file, _)| &file.path);
         let mut kept: Vec<_> =
             uses.partly_hidden.iter().map(|(path, branch)| self.hidden_rows(path, table, branch)).collect();
         kept.extend(uses.differing.iter().map(|branch| self.differing(table, branch, None)));
-        for (DataVersion { path, .. }, why) in unproved {
+        for (DataVersion { path, address, .. }, why) in unproved {
             let what = format!(
                 "{why}. If it has the rows, remove it from each branch, commit, and run: {}",
                 self.command_for(path)
             );
-            kept.push(Remnant::unknown("table_file", path, &what));
+            kept.push(Remnant::unknown("table_file", path, &what).in_file(address));
         }
         Ok(HistoricFiles { files: historic, kept })
     }
@@ -130,7 +137,8 @@ impl Branches<'_> {
             } else if reused.contains(path) {
                 uses.doubts.insert(
                     id,
-                    "Its path has had other content, so it may be part of a write in progress".to_owned(),
+                    "Its path was written more than once, so it may be part of a write in progress"
+                        .to_owned(),
                 );
             }
         }

@@ -6,20 +6,21 @@ use braid_boxed::boxed;
 use braid_catalog::{DataVersion, DirectoryFormat};
 use braid_tables::delta::{FileUse, LOG, Log, table_name};
 use braid_types::erasure::{DataId, DataRef};
-use braid_types::{BranchName, Error, Result};
+use braid_types::{BranchName, Error, Result, inline};
 
 use super::branches::{Branch, Branches, PAGE, refused};
 
-/// Returns the paths that have had several contents. A log names a file by its path, so it proves nothing about one of those.
+/// Returns the paths that were written more than once. A log names a file by its path, so it proves nothing about one of those.
 pub(super) fn reused_paths(versions: &[DataVersion]) -> HashSet<&str> {
-    let mut contents = HashMap::new();
-    let mut reused = HashSet::new();
-    for DataVersion { path, size, checksum, .. } in versions {
-        if *contents.entry(path).or_insert((size, checksum)) != (size, checksum) {
-            reused.insert(path.as_str());
-        }
-    }
-    reused
+    // Inline data has no address of its own.
+    let file = |version: &'_ DataVersion| {
+        (version.address.clone(), (version.address == inline::PREFIX).then(|| version.checksum.clone()))
+    };
+    let mut first = HashMap::new();
+    let reused = versions
+        .iter()
+        .filter(|version| *first.entry(&version.path).or_insert_with(|| file(version)) != file(version));
+    reused.map(|version| version.path.as_str()).collect()
 }
 
 fn sorted_paths<'a>(versions: impl Iterator<Item = &'a DataVersion>) -> Vec<&'a str> {
@@ -42,7 +43,8 @@ impl Branches<'_> {
         let mut unnamed: BTreeMap<String, BTreeMap<String, BranchName>> = BTreeMap::new();
         for name in self.names().await? {
             let Some(branch) = self.open(&name).await? else { continue };
-            for (directory, format) in branch.lookup.tables_around(&paths).await? {
+            let tables = branch.lookup.tables_around(&paths).await?;
+            for (directory, format) in tables.iter().cloned() {
                 let mut present =
                     self.present(&branch, under(&paths, &directory).iter().copied().collect()).await?;
                 present.retain(|(_, id)| ids.contains(id));
@@ -50,6 +52,13 @@ impl Branches<'_> {
                 for (path, usage) in
                     paths.iter().zip(self.refuse_needed_in(&branch, &directory, format, &paths).await?)
                 {
+                    // The innermost table must prove it.
+                    if tables
+                        .iter()
+                        .any(|(inner, _)| inner.len() > directory.len() && path.starts_with(inner))
+                    {
+                        continue;
+                    }
                     if reused.contains(path) {
                         return Err(self.unproved(path, &directory, &name));
                     }
@@ -100,8 +109,10 @@ impl Branches<'_> {
         }
         let way_out = self.way_out(table_name(directory));
         if let Some(path) = under(paths, &[directory, LOG].concat()).first() {
-            let reason =
-                format!("it is in the log of the {table}, which must first clean it away. {way_out}");
+            let reason = format!(
+                "it is in the log of the {table}. Write a checkpoint, let the engine clean up the log, remove older files that it has \
+                 left there, and commit"
+            );
             return Err(refused(path, &reason));
         }
         let uses = self.uses(branch, directory, paths).await?.unwrap_or_default();

@@ -13,11 +13,11 @@ use futures::future::try_join_all;
 use super::branches::Branches;
 use super::catalog_tables::{addresses_of, name_of};
 use super::places::{Places, folder_of, is_in_metadata_directory};
-use crate::features::erasure::Remnant;
 use crate::features::tables::TableFolder;
 use crate::features::tables::erased_files::spellings;
 use crate::features::tables::named_files::READ_AT_ONCE;
 use crate::storage::namespaces::{Location, whole_address};
+use crate::storage::remnant::Remnant;
 
 /// Maximum number of files of all kinds in a table's history.
 const FILES: usize = 1_000_000;

@@ -14,9 +14,9 @@ use super::catalog_tables::{Current, addresses_of, name_of, protects};
 use super::history::{History, NamedFile, addresses_in};
 use super::places::{folder_of, is_in_metadata_directory};
 use super::{HistoricFiles, not_a_table};
-use crate::features::erasure::Remnant;
 use crate::features::tables::named_files::{READ_AT_ONCE, Scope};
 use crate::storage::namespaces::{Location, whole_address};
+use crate::storage::remnant::Remnant;
 
 #[boxed]
 impl Branches<'_> {
@@ -67,8 +67,10 @@ impl Branches<'_> {
         unneeded: &mut BTreeSet<&str>,
     ) -> Result<Vec<Remnant>> {
         let default = &self.repository.default_branch;
-        let is_main = |table: &Current| table.branch == *default && table.object.path.as_str() == path;
-        tables.sort_by_key(|table| !is_main(table));
+        tables.sort_by_key(|table| (table.branch != *default, table.object.path.as_str() != path));
+        // After a rename, it has another path.
+        let main = tables.first().map(|table| table.object.path.clone());
+        let is_main = |table: &Current| table.branch == *default && main.as_ref() == Some(&table.object.path);
         let (mut followed, mut current, mut kept) = (HashSet::new(), Vec::new(), BTreeSet::new());
         for table in &tables {
             let (name, branch) = (name_of(table.object.path.as_str()), &table.branch);
