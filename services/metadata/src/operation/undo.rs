@@ -2,6 +2,7 @@
 
 use std::collections::HashSet;
 
+use braid_boxed::boxed;
 use braid_catalog::{Page, PageRequest, ReflogEntry, ReflogFilter, RequestContext, is_transaction};
 use braid_policy::{Action, EVERY_REF, Resource, Rights};
 use braid_types::{BranchName, Error, RefKind, RepositoryName, TagName};
@@ -10,6 +11,7 @@ use futures::future::try_join_all;
 
 use crate::call::{Reply, call};
 use crate::convert;
+use crate::permissions::Sight;
 use crate::service::Service;
 use crate::service::caller::Caller;
 
@@ -110,6 +112,29 @@ impl Service {
         let filter = ReflogFilter { name: Some(branch), accepts: &is_of_branch };
         let newest = PageRequest { size: 1, unpinned: true, ..PageRequest::default() };
         Ok(self.catalog.reflog(repository, filter, &newest).await?.items.pop())
+    }
+
+    /// Warns if a table on a new or restored branch needs an erased file.
+    #[boxed]
+    pub(super) async fn warn_of_erased_needs(
+        &self,
+        caller: &Caller,
+        repository: &RepositoryName,
+        branch: &BranchName,
+    ) {
+        match self.catalog.erased_needs(repository, branch).await {
+            Ok(needs) => {
+                let sight = Sight::new(&caller.principal.rights, repository, &[branch.as_str()], "");
+                let Some(need) = needs.first() else { return };
+                caller.warnings.add(&format!(
+                    "on branch '{branch}', {}, so it cannot be read or merged: `braid fsck {repository}` lists all such tables",
+                    need.describe(&sight.visible)
+                ));
+            }
+            Err(error) => {
+                tracing::warn!(%repository, %branch, %error, "cannot tell whether a table needs erased files");
+            }
+        }
     }
 }
 

@@ -69,7 +69,7 @@ class People:
         self.commit()
         self._overwrite("third", self.others, [self._removal("second")])
         if "unfinished write" in self.leaks:
-            self.put("t/unfinished", self.person)
+            self.put("t/unfinished", f"{self.person} in a write")
         return self.commit()
 
     def rows(self, ref: str) -> list[list[str]]:

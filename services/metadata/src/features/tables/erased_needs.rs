@@ -10,16 +10,14 @@ use braid_tables::iceberg::{self, Metadata, TableMetadata};
 use braid_tables::{Kind, is_out_of_memory};
 use braid_types::erasure::{DataRef, Tombstone};
 use braid_types::integrity::StorageHistory;
-use braid_types::{BranchName, Entry, Reason, RepositoryName, Result};
+use braid_types::{BranchName, Entry, Reason, Result};
 use futures::future::try_join_all;
 
 use super::commit_tree::CommitTree;
 use super::files::{TableFiles, kind_of};
 use super::folder::Owner;
 use super::named_files::READ_AT_ONCE;
-use crate::permissions::Sight;
 use crate::service::Service;
-use crate::service::caller::Caller;
 
 /// Number of objects that are listed at once.
 const PAGE: usize = 1000;
@@ -213,27 +211,5 @@ impl Service {
         let need = self.tables().new_iceberg_need(namespace, before.and_then(Metadata::table), after).await?;
         let Some((file, tombstone)) = need else { return Ok(()) };
         Err(ErasedNeed { table: name.path().to_string(), file, tombstone }.refusal(branch, &PathFilter::ALL))
-    }
-
-    /// Warns if a table on a new or restored branch needs an erased file.
-    pub(crate) async fn warn_of_erased_needs(
-        &self,
-        caller: &Caller,
-        repository: &RepositoryName,
-        branch: &BranchName,
-    ) {
-        match self.catalog.erased_needs(repository, branch).await {
-            Ok(needs) => {
-                let sight = Sight::new(&caller.principal.rights, repository, &[branch.as_str()], "");
-                let Some(need) = needs.first() else { return };
-                caller.warnings.add(&format!(
-                    "on branch '{branch}', {}, so it cannot be read or merged: `braid fsck {repository}` lists all such tables",
-                    need.describe(&sight.visible)
-                ));
-            }
-            Err(error) => {
-                tracing::warn!(%repository, %branch, %error, "cannot tell whether a table needs erased files");
-            }
-        }
     }
 }
