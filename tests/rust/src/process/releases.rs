@@ -88,6 +88,9 @@ async fn answers_as_before(upgraded: &Upgraded) {
             Some(path) => upgraded.request(Method::GET, path).await,
             None => upgraded.run(line).ok(),
         };
+        // The receipt of an earlier release has a further note, which has a test of its own.
+        let found: String =
+            found.split_inclusive('\n').filter(|line| !line.contains("it did not search")).collect();
         assert_eq!(found.lines().count(), old.lines().count(), "{line}: {found}");
         for (found, old) in found.lines().zip(old.lines()) {
             let parse = |text: &str| serde_json::from_str(text).unwrap_or_else(|_| Value::from(text));

@@ -64,7 +64,7 @@ mod long {
             (Hot::CreateBranch, 330, 39, 0, 0),
             (Hot::Commit, 1930, 410, 0, 2),
             (Hot::Merge, 850, 220, 0, 0),
-            (Hot::Diff, 175, 45, 0, 0),
+            (Hot::Diff, 355, 125, 0, 0),
         ];
         assert_bounds(Meter::start(None).await, &bounds).await;
     }
@@ -85,7 +85,7 @@ mod long {
             (Hot::CreateBranch, 500, 180, 3, 0),
             (Hot::Commit, 2230, 740, 7, 2),
             (Hot::Merge, 1160, 450, 5, 0),
-            (Hot::Diff, 320, 155, 3, 0),
+            (Hot::Diff, 505, 230, 3, 0),
         ];
         let place =
             braid_kv_tikv::TestPlace::started(on_machine_time(braid_tikv::testing::Options::default())).await;

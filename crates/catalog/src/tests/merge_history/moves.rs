@@ -259,7 +259,7 @@ async fn each_file_ends_as_the_side_that_changed_it_has_it() {
         };
         let is_conflict = base.keys().any(is_disputed);
         let listed = lake.conflicting_paths("job", "main").await;
-        assert_eq!(!listed.is_empty(), is_conflict, "seed {seed}");
+        assert_eq!(!listed.is_empty(), is_conflict, "seed {seed}: {listed:?} {ours:?} {theirs:?}");
         assert_eq!(lake.preview("job", "main").await.0, listed, "seed {seed}");
         let mut merged = lake.try_merge("job", "main", Strategy::Refuse).await;
         assert_eq!(merged.is_err(), is_conflict, "seed {seed}: {merged:?}");
