@@ -11,6 +11,7 @@ from braid._records import Change, Commit, commit_of
 from braid._ref import Ref
 from braid.errors import InvalidArgumentError, PermissionDeniedError
 from braid.v1 import commit_pb2, publish_pb2, pull_pb2, ref_pb2, undo_pb2
+from braid.v1.publish_pb2 import PromoteRequest
 
 _COMMIT_ID = re.compile("[0-9a-f]{7,64}")
 _FULL = re.compile("[0-9a-f]{64}")
@@ -34,7 +35,7 @@ Request = (
     | commit_pb2.CherryPickRequest
     | undo_pb2.RollbackRequest
     | pull_pb2.MergePullRequestRequest
-    | publish_pb2.PromoteRequest
+    | PromoteRequest
 )
 
 
@@ -65,7 +66,7 @@ def publish(
 ) -> Commit:
     """Makes a change. One that expects nothing uses the calls that every server knows."""
     # Only `Publish` returns the commit of a pull request's merge, and makes a promotion.
-    has_own_call = not isinstance(request, pull_pb2.MergePullRequestRequest | publish_pb2.PromoteRequest)
+    has_own_call = not isinstance(request, pull_pb2.MergePullRequestRequest | PromoteRequest)
     if has_own_call and head is None and source is None and changes is None:
         return commit_of(place.connection.rpc.call(request, commit_pb2.Commit))
     if changes is not None and not (isinstance(changes, str) and _FULL.fullmatch(changes)):
