@@ -15,7 +15,8 @@ def test_an_ordinary_file_is_complete_beside_a_hook_that_reads_nothing(lake):
     lake.put("_lakefs_actions/a.yaml", hook('print("fine")'))
     lake.run("commit @ -m Hook")
     erasure = lake.json(ERASE)
-    assert (erasure["verdict"], erasure["plan"]["verdict"], erasure["content_remains"]) == ("complete", "complete", False)
+    assert erasure["verdict"] == erasure["plan"]["verdict"] == "complete"
+    assert erasure["content_remains"] is False
     receipt = json.loads(lake.run(f"erase receipt lake {erasure['id']}"))["receipt"]
     assert (receipt["format"], receipt["verdict"], len(receipt["plan"]["searched"])) == (2, "complete", 9)
 
@@ -50,6 +51,7 @@ def test_the_other_copies_of_a_deleted_original_are_named(lake):
         gateway.send("PUT", f"{name}/main/copy", headers={"x-amz-copy-source": "landing/main/a"})
     lake.run("repo delete landing --data --yes")
     checksum = lake.json("stat @/copy")["checksum"]
-    lake.fails("erase lake copy --reason Asked --yes", 3, f"sibling .*braid erase pond --checksum {checksum}.*incomplete")
+    hint = f"braid erase pond --checksum {checksum}"
+    lake.fails("erase lake copy --reason Asked --yes", 3, f"sibling .*{hint}.*incomplete")
     lake.run(f"erase pond --checksum {checksum} --reason Asked --yes")
     lake.run(f"erase verify lake {lake.json('erase list lake')['id']}")

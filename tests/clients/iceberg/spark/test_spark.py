@@ -220,7 +220,8 @@ def test_merge_on_read_deletes_are_reverted_and_merged(lake, sql, commit, versio
 
 def test_history_is_erased_while_spark_writes_and_hidden_rows_count(lake, sql):
     properties = "'write.delete.mode' = 'merge-on-read', 'write.metadata.metrics.default' = 'counts'"
-    sql("main", f"CREATE TABLE db.t USING iceberg TBLPROPERTIES ({properties}) AS SELECT id AS n FROM range(0, 3, 1, 1)")
+    rows = "SELECT id AS n FROM range(0, 3, 1, 1)"
+    sql("main", f"CREATE TABLE db.t USING iceberg TBLPROPERTIES ({properties}) AS {rows}")
     with erasing_meanwhile(lake, "db.t"):
         for _ in range(5):
             sql("main", "UPDATE db.t SET n = n + 10")

@@ -88,7 +88,8 @@ async fn answers_as_before(upgraded: &Upgraded) {
             Some(path) => upgraded.request(Method::GET, path).await,
             None => upgraded.run(line).ok(),
         };
-        // The receipt of an earlier release has a further note, which has a test of its own.
+        // The receipt of an earlier release has a further note, which has a test of its own, and proves less than it said.
+        let old = old.replace("and no content remains", "and lists no content that remains");
         let found: String =
             found.split_inclusive('\n').filter(|line| !line.contains("it did not search")).collect();
         assert_eq!(found.lines().count(), old.lines().count(), "{line}: {found}");

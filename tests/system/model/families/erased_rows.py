@@ -19,7 +19,9 @@ def places_named(people: People, erasure: Erasure) -> set[str]:
     named = set()
     for remnant in erasure.receipt["plan"]["remnants"]:
         if remnant["kind"] == "table_branch":
-            named |= {*people.addresses["t/first"], people.iceberg_file}
+            # The branch has the first version of both tables, with its statistics.
+            named |= {*people.addresses["t/first"], *people.addresses[f"t/_delta_log/{0:020}.json"]}
+            named |= {people.iceberg_file, people.iceberg_file.removesuffix(".data") + "-manifest.avro"}
         elif remnant["has_content"]:
             named.update(people.addresses.get(remnant["subject"], [remnant["subject"]]))
     return named
@@ -50,7 +52,8 @@ def check_no_way_back(people: People, loaded: str, deletion: str) -> None:
         with must_fail(f"{method} to erased files", "erased"):
             people.call(method, **fields)
     if "forgotten branch" not in people.leaks:
-        faults = [event.fault for event in people.world.node().items("Fsck", people.repository) if event.HasField("fault")]
+        events = people.world.node().items("Fsck", people.repository)
+        faults = [event.fault for event in events if event.HasField("fault")]
         expect_equal("the branches whose tables fsck names", [fault.subject for fault in faults], ["deleted"] * 2)
         people.call("CreateBranch", name="empty", source=f"{loaded}~{3 if 'former path' in people.leaks else 1}")
         with must_fail("a merge of erased files", "erased"):

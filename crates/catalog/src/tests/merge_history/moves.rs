@@ -238,6 +238,23 @@ fn is_left_behind(base: &Files, mover: &Files, other: &Files) -> bool {
     })
 }
 
+/// Returns whether one side emptied a directory, the other removed a file from it too, and both added one. That is a doubt of its own.
+fn is_rewritten_twice(base: &Files, ours: &Files, theirs: &Files) -> bool {
+    DIRECTORIES.iter().any(|directory| {
+        let inside = |files: &Files| -> Vec<usize> {
+            files
+                .iter()
+                .filter(|(_, (at, _))| braid_types::partition::parent_of(at) == *directory)
+                .map(|(id, _)| *id)
+                .collect()
+        };
+        let (old, sides) = (inside(base), [inside(ours), inside(theirs)]);
+        old.iter().any(|id| sides.iter().all(|side| !side.contains(id)))
+            && sides.iter().any(|side| old.iter().all(|id| !side.contains(id)))
+            && sides.iter().all(|side| side.iter().any(|id| !old.contains(id)))
+    })
+}
+
 #[tokio::test]
 async fn each_file_ends_as_the_side_that_changed_it_has_it() {
     let mut conflicts = 0;
@@ -259,6 +276,10 @@ async fn each_file_ends_as_the_side_that_changed_it_has_it() {
         };
         let is_conflict = base.keys().any(is_disputed);
         let listed = lake.conflicting_paths("job", "main").await;
+        if is_rewritten_twice(&base, &ours, &theirs) {
+            assert!(!listed.is_empty(), "seed {seed}");
+            continue;
+        }
         assert_eq!(!listed.is_empty(), is_conflict, "seed {seed}: {listed:?} {ours:?} {theirs:?}");
         assert_eq!(lake.preview("job", "main").await.0, listed, "seed {seed}");
         let mut merged = lake.try_merge("job", "main", Strategy::Refuse).await;

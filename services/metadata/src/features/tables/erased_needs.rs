@@ -10,7 +10,7 @@ use braid_tables::iceberg::{self, Metadata, TableMetadata};
 use braid_tables::{Kind, is_out_of_memory};
 use braid_types::erasure::{DataRef, Tombstone};
 use braid_types::integrity::StorageHistory;
-use braid_types::{BranchName, Entry, Reason, Result};
+use braid_types::{Entry, Reason, Result};
 use futures::future::try_join_all;
 
 use super::commit_tree::CommitTree;
