@@ -159,7 +159,7 @@ impl Keys {
     /// Returns the grants that name a repository, also by a pattern. While no permission changes, it reads only the revision.
     #[boxed]
     pub async fn grants_on(&self, repository: &RepositoryName) -> Result<Vec<(Subject, Grant)>, AuthError> {
-        let (now, txn) = (self.clock.now(), self.reads().await?);
+        let (now, txn) = (self.moment(), self.reads().await?);
         let revision = StoredRevision::decode_value(txn.get(record::REVISION).await?.as_deref())?.number;
         let all = match self.cache.grants(revision, now) {
             Some(cached) => cached,

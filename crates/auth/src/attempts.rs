@@ -7,10 +7,11 @@ use std::collections::HashMap;
 use std::net::IpAddr;
 use std::time::Duration;
 
-use braid_types::{Code, Error, Reason, Time};
+use braid_types::{Code, Error, Reason};
 use parking_lot::Mutex;
 
 use crate::Keys;
+use crate::moment::Moment;
 
 const WINDOW: Duration = Duration::from_secs(60);
 const FAILURES: u32 = 100;
@@ -20,7 +21,7 @@ const CAPACITY: usize = 100_000;
 const ID_BYTES: usize = 20;
 
 /// The start of the window and its number of failures.
-type Counter = (Time, u32);
+type Counter = (Moment, u32);
 
 #[derive(Default)]
 pub(crate) struct Attempts(Mutex<HashMap<(Option<IpAddr>, String), Counter>>);
@@ -34,7 +35,7 @@ impl Keys {
         }
         let key = (address, id.to_owned());
         match counters.get(&key) {
-            Some((start, _)) if self.clock.now().since(*start) >= WINDOW => drop(counters.remove(&key)),
+            Some((start, _)) if !start.is_within(WINDOW, self.moment()) => drop(counters.remove(&key)),
             Some((_, FAILURES..)) => {
                 let message = format!("{FAILURES} attempts to sign in have failed: wait a minute");
                 return Err(Error::new(Code::Unauthenticated, "authorization", message)
@@ -50,9 +51,9 @@ impl Keys {
         if id.len() > ID_BYTES {
             return;
         }
-        let (mut counters, now) = (self.attempts.0.lock(), self.clock.now());
+        let (mut counters, now) = (self.attempts.0.lock(), self.moment());
         if counters.len() >= CAPACITY {
-            counters.retain(|_, (start, count)| *count >= FAILURES && now.since(*start) < WINDOW);
+            counters.retain(|_, (start, count)| *count >= FAILURES && start.is_within(WINDOW, now));
         }
         counters.entry((address, id.to_owned())).or_insert((now, 0)).1 += 1;
     }

@@ -186,7 +186,7 @@ impl Keys {
     }
 
     async fn opened(&self, id: &str, freshness: Freshness) -> Result<Option<Arc<OpenedKey>>, AuthError> {
-        let now = self.clock.now();
+        let now = self.moment();
         if let Some(key) = self.cache.get(id, now).filter(|_| freshness == Freshness::Cached) {
             return Ok(Some(key));
         }
@@ -209,7 +209,7 @@ impl Keys {
         user: &str,
         freshness: Freshness,
     ) -> Result<Option<Arc<Account>>, AuthError> {
-        let now = self.clock.now();
+        let now = self.moment();
         let known = self.cache.revision(now).filter(|_| freshness == Freshness::Cached);
         if let Some(account) = known.and_then(|revision| self.cache.account(user, revision)) {
             return Ok(Some(account));

@@ -13,6 +13,7 @@ use braid_policy::{Grant, Rights, Rules};
 use braid_types::Time;
 use parking_lot::Mutex;
 
+use crate::moment::Moment;
 use crate::record::StoredRevocations;
 use crate::{AuthError, Secret, Subject};
 
@@ -72,32 +73,32 @@ impl Account {
 
 #[derive(Debug, Default)]
 pub(crate) struct Cache {
-    keys: Mutex<HashMap<String, (Time, Arc<OpenedKey>)>>,
+    keys: Mutex<HashMap<String, (Moment, Arc<OpenedKey>)>>,
     /// The highest revision seen, and when the revision was last read.
-    revision: Mutex<(u64, Option<Time>)>,
+    revision: Mutex<(u64, Option<Moment>)>,
     accounts: Mutex<HashMap<String, Arc<Account>>>,
     /// By the digest of what a caller presents: its user, and a revision at which its sign-in changed nothing.
     sign_ins: Mutex<HashMap<String, (String, u64)>>,
     /// By name: the JSON and the rules of policies that are the same for all users.
     policies: Mutex<HashMap<String, (String, Arc<Rules>)>>,
     /// With the revision and the time at which they were read.
-    grants: Mutex<Option<(u64, Time, Grants)>>,
+    grants: Mutex<Option<(u64, Moment, Grants)>>,
 }
 
 impl Cache {
     /// Returns the key if it was read at most [`TIME_TO_LIVE`] before `now`.
-    pub(crate) fn get(&self, id: &str, now: Time) -> Option<Arc<OpenedKey>> {
+    pub(crate) fn get(&self, id: &str, now: Moment) -> Option<Arc<OpenedKey>> {
         let keys = self.keys.lock();
         let (read, key) = keys.get(id)?;
-        is_fresh(*read, now).then(|| Arc::clone(key))
+        read.is_within(TIME_TO_LIVE, now).then(|| Arc::clone(key))
     }
 
     /// Caches a key that was read at `now`. A full cache first evicts its stale entries, or all entries if
     /// none is stale.
-    pub(crate) fn insert(&self, id: &str, key: Arc<OpenedKey>, now: Time) {
+    pub(crate) fn insert(&self, id: &str, key: Arc<OpenedKey>, now: Moment) {
         let mut keys = self.keys.lock();
         if keys.len() >= CAPACITY {
-            keys.retain(|_, (read, _)| is_fresh(*read, now));
+            keys.retain(|_, (read, _)| read.is_within(TIME_TO_LIVE, now));
         }
         insert(&mut keys, id, (now, key));
     }
@@ -108,9 +109,9 @@ impl Cache {
     }
 
     /// Returns the revision if it was read at most [`TIME_TO_LIVE`] before `now`.
-    pub(crate) fn revision(&self, now: Time) -> Option<u64> {
+    pub(crate) fn revision(&self, now: Moment) -> Option<u64> {
         let (number, read) = *self.revision.lock();
-        read.is_some_and(|read| is_fresh(read, now)).then_some(number)
+        read.is_some_and(|read| read.is_within(TIME_TO_LIVE, now)).then_some(number)
     }
 
     /// Returns the highest revision seen, however long ago.
@@ -119,7 +120,7 @@ impl Cache {
     }
 
     /// Notes a revision that was the latest at `read` or after it.
-    pub(crate) fn note_revision(&self, number: u64, read: Time) {
+    pub(crate) fn note_revision(&self, number: u64, read: Moment) {
         let mut known = self.revision.lock();
         *known = (known.0.max(number), Some(read));
     }
@@ -140,12 +141,12 @@ impl Cache {
         insert(&mut self.sign_ins.lock(), digest, (user.to_owned(), revision));
     }
 
-    pub(crate) fn grants(&self, revision: u64, now: Time) -> Option<Grants> {
+    pub(crate) fn grants(&self, revision: u64, now: Moment) -> Option<Grants> {
         let (known, read, grants) = self.grants.lock().clone()?;
-        (known == revision && (read..read.plus(GRANTS_TIME_TO_LIVE)).contains(&now)).then_some(grants)
+        (known == revision && read.is_within(GRANTS_TIME_TO_LIVE, now)).then_some(grants)
     }
 
-    pub(crate) fn insert_grants(&self, revision: u64, now: Time, grants: &Grants) {
+    pub(crate) fn insert_grants(&self, revision: u64, now: Moment, grants: &Grants) {
         *self.grants.lock() = (grants.len() <= GRANTS).then(|| (revision, now, Arc::clone(grants)));
     }
 
@@ -169,11 +170,6 @@ fn insert<V>(map: &mut HashMap<String, V>, name: &str, value: V) {
     map.insert(name.to_owned(), value);
 }
 
-/// Returns whether an entry is still valid. An entry from the future (the clock was set back) is not.
-fn is_fresh(read: Time, now: Time) -> bool {
-    read <= now && now.since(read) < TIME_TO_LIVE
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -191,20 +187,20 @@ mod tests {
     fn keys_grow_stale() {
         let cache = Cache::default();
         let read = Time::from_seconds(100);
-        cache.insert("a", key(), read);
-        assert!(cache.get("a", read).is_some());
-        assert!(cache.get("b", read).is_none());
-        assert!(cache.get("a", read.plus(TIME_TO_LIVE)).is_none());
-        assert!(cache.get("a", Time::from_seconds(99)).is_none());
+        cache.insert("a", key(), Moment::at(read));
+        assert!(cache.get("a", Moment::at(read)).is_some());
+        assert!(cache.get("b", Moment::at(read)).is_none());
+        assert!(cache.get("a", Moment::at(read.plus(TIME_TO_LIVE))).is_none());
+        assert!(cache.get("a", Moment::at(Time::from_seconds(99))).is_none());
     }
 
     #[test]
     fn the_cache_is_bounded() {
         let cache = Cache::default();
         for index in 0..=CAPACITY {
-            cache.insert(&index.to_string(), key(), Time::from_seconds(1));
+            cache.insert(&index.to_string(), key(), Moment::at(Time::from_seconds(1)));
         }
         assert!(cache.keys.lock().len() <= CAPACITY);
-        assert!(cache.get(&CAPACITY.to_string(), Time::from_seconds(1)).is_some());
+        assert!(cache.get(&CAPACITY.to_string(), Moment::at(Time::from_seconds(1))).is_some());
     }
 }

@@ -148,6 +148,11 @@ impl crate::Keys {
         Ok(record.map_or(DataFormat::NEWEST, |record| record.data_format))
     }
 
+    /// Returns whether the installation comes from a release that wrote only full backups, on which its scripts may rely.
+    pub async fn had_full_backups(&self) -> Result<bool, Error> {
+        Ok(self.kv.snapshot().await?.get(record::HAD_FULL_BACKUPS).await?.is_some())
+    }
+
     /// Raises the data format to the newest, which keeps all older versions from serving.
     pub async fn upgrade_data_format(&self) -> Result<(), Error> {
         self.raise_format(DataFormat::NEWEST).await
@@ -173,6 +178,9 @@ pub(crate) async fn enable(txn: &mut dyn Transaction, capability: Capability) ->
 async fn raise_format(txn: &mut dyn Transaction, data_format: DataFormat) -> Result<(), AuthError> {
     let record = Installation::of_row(txn.get(KEY).await?)?;
     if let Some(record) = record.filter(|record| record.data_format < data_format) {
+        if !record.data_format.allows(Capability::IncrementalBackups) {
+            txn.put(Bytes::from_static(record::HAD_FULL_BACKUPS), Bytes::from_static(record::NOTHING));
+        }
         txn.put(Bytes::from_static(KEY), Installation { data_format, ..record }.encode());
         // A running process of an earlier release would only become unready, and still answer those who reach it.
         if let Some(format) = record::revision_format(data_format) {

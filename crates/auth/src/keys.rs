@@ -76,6 +76,11 @@ impl Keys {
         self.clock.now()
     }
 
+    /// Returns for how long that clock has stood still, if it does.
+    pub fn store_time_standing_for(&self) -> Option<std::time::Duration> {
+        self.clock.standing_for()
+    }
+
     /// Returns the name of the installation. It is the same on all nodes and survives a rotation of the
     /// master key.
     pub fn installation(&self) -> &str {

@@ -18,6 +18,7 @@ mod keys;
 mod last_use;
 mod loader;
 mod master_key;
+mod moment;
 mod principal;
 mod record;
 mod repository_secrets;

@@ -18,6 +18,7 @@
 //! | `a h <repository> 00 <repository id> <name>` | a secret of that repository, sealed, with who set it and when |
 //! | `a w` | the server's variables and hosts that are bound, each with its repositories |
 //! | `a d` | nothing: new users get no implicit full access |
+//! | `a z` | nothing: backups are full unless the operator chooses otherwise |
 //! | `a r` | the number of changes of rights, the latest of them, and the name of an administrator |
 //! | `a o <user> 00 <access key id>` | when that key of the user's was made |
 //! | `a c` | a known text, sealed: tells a wrong master key at start-up |
@@ -89,6 +90,9 @@ pub(crate) const FIRST_ISSUER: &[u8] = b"as";
 
 /// The key of the marker which records that roles are required.
 pub(crate) const ROLES_REQUIRED: &[u8] = b"ad";
+
+/// The key of the marker which records that the installation was upgraded from a release without incremental backups.
+pub(crate) const HAD_FULL_BACKUPS: &[u8] = b"az";
 
 /// The origin of a user that signs in with a certificate.
 pub(crate) const CERTIFICATE: &str = "a client certificate";

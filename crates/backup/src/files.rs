@@ -13,6 +13,8 @@ pub(crate) const SHARED: &str = "_parts/";
 pub(crate) const INDEX: &str = "parts/index-";
 /// In a backup's folder, the manifest of what is written so far.
 pub(crate) const PROGRESS: &str = "parts/progress.json";
+/// In a backup's folder, the note for those who copy it. Earlier releases delete it too, as all files below `parts/`.
+pub(crate) const NOTE: &str = "parts/README.txt";
 /// In a backup's folder, the mark of a deletion that has not ended.
 pub(crate) const DELETING: &str = "parts/deleting";
 

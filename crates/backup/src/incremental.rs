@@ -19,7 +19,7 @@ use tokio::task::{JoinError, JoinSet};
 use self::base::Base;
 pub(crate) use self::cutting::Sizes;
 use self::lane::{Lane, Stored};
-use crate::files::{PROGRESS, exists, optional, put};
+use crate::files::{NOTE, PROGRESS, SHARED, exists, optional, put};
 use crate::manifest::{self, INCREMENTAL, IndexRef, Manifest, Origin};
 
 /// The memory to reserve for a lane: the rows of a part, its earlier files, and the file that it writes.
@@ -112,6 +112,12 @@ impl IncrementalWriter {
         if exists(&*self.plan.place, &self.plan.key(manifest::KEY)).await? {
             return Ok(());
         }
+        let note = format!(
+            "This backup is incremental, and its folder alone cannot be restored. A copy also needs the folder {SHARED} beside it, and \
+             both must keep their names.\nCheck a copy with `braid backup verify`. Servers with --backup-full write backups that need no \
+             other folder.\n"
+        );
+        put(&*self.plan.place, &self.plan.key(NOTE), note.into()).await?;
         self.save(manifest::KEY).await
     }
 

@@ -187,7 +187,8 @@ impl FastCopy {
         self.ask(key, SILENCE, self.store.head(key)).await.map(drop)
     }
 
-    /// Deletes files. After a failure it begins no further deletion, but waits for those in flight.
+    /// Deletes files. After a failure it begins no further deletion, but waits for those in flight. It also fails if a
+    /// request may still arrive.
     #[expect(clippy::disallowed_methods, reason = "its caller needs a permit")]
     pub(crate) async fn delete(&self, keys: &[String]) -> Result<(), ObjectError> {
         let has_failed = &AtomicBool::new(false);
@@ -195,7 +196,14 @@ impl FastCopy {
             if has_failed.load(Ordering::Relaxed) {
                 return Ok(());
             }
-            let deleted = self.ask(key, SILENCE, self.store.delete(key)).await;
+            let deletion = Box::pin(async {
+                let deletions = self.store.delete_many(std::slice::from_ref(key)).await?;
+                match deletions.is_unsettled && deletions.failed.is_empty() {
+                    true => Err(ObjectError::Timeout { key: key.clone() }),
+                    false => deletions.all_gone(),
+                }
+            });
+            let deleted = self.ask(key, SILENCE, deletion).await;
             deleted.inspect_err(|_| has_failed.store(true, Ordering::Relaxed))
         });
         let deletions: Vec<_> = deletions.collect();

@@ -262,6 +262,9 @@ impl Default for Settings {
     }
 }
 
+/// The fence and the end of each lease, and since when this process has seen them while the store's clock stands still.
+type SeenLeases = std::collections::HashMap<Bytes, (u64, Time, tokio::time::Instant)>;
+
 /// Shared state of all operations, and the operations that need no queue. Cheap to clone.
 #[derive(Clone)]
 pub struct Context {
@@ -291,6 +294,7 @@ pub struct Context {
     pub(crate) reservations: Reservations,
     /// The last time that the object store confirmed.
     pub(crate) confirmed_time: Arc<Mutex<Option<Time>>>,
+    pub(crate) seen_leases: Arc<Mutex<SeenLeases>>,
     pub(crate) role_lease: Arc<RoleLease>,
     pub(crate) namespace_leases: NamespaceLeases,
     /// The highest data format that the store is known to have.
@@ -351,6 +355,7 @@ impl Context {
             results: Arc::new(RequestResults::new(Arc::clone(&parts.kv))),
             reservations: Reservations::default(),
             confirmed_time: Arc::default(),
+            seen_leases: Arc::default(),
             role_lease: Arc::new(RoleLease::new(
                 Arc::clone(&parts.kv),
                 Arc::clone(&parts.storage),
@@ -452,6 +457,10 @@ impl Context {
     /// Returns the time of the key-value store.
     pub(crate) fn now(&self) -> Time {
         self.clock.now()
+    }
+
+    pub(crate) fn is_clock_standing(&self) -> bool {
+        self.clock.standing_for().is_some()
     }
 
     pub(crate) fn random(&self) -> &dyn Random {

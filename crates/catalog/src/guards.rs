@@ -14,3 +14,4 @@ pub(crate) mod ref_names;
 pub(crate) mod refs;
 pub(crate) mod reuse;
 pub(crate) mod script_authors;
+pub(crate) mod used_branches;

@@ -3,8 +3,10 @@
 mod beginnings;
 mod callers;
 pub(crate) mod deleting;
+pub(crate) mod failures;
 pub(crate) mod lease;
 pub(crate) mod retries;
 pub(crate) mod shared_tasks;
+pub(crate) mod standing_clock;
 pub(crate) mod tasks;
 pub(crate) mod visits;

@@ -11,6 +11,7 @@ pub(crate) mod page;
 pub(crate) mod path_log;
 pub(crate) mod reflog;
 pub(crate) mod resolve;
+mod rows;
 pub(crate) mod stagers;
 pub(crate) mod stream_snapshot;
 pub(crate) mod whole_fence;

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use braid_boxed::boxed;
+use braid_types::Deletions;
 use bytes::Bytes;
 use futures::future::join_all;
 
@@ -61,16 +62,22 @@ pub trait ObjectStore: Transfers + Send + Sync + std::fmt::Debug + 'static {
     /// [`ObjectError::NotFound`].
     async fn head(&self, key: &str) -> Result<ObjectMeta, ObjectError>;
 
-    /// Deletes the object if it exists.
+    /// Deletes the object if it exists. An earlier attempt may still arrive, which only [`delete_many`](Self::delete_many) tells.
     async fn delete(&self, key: &str) -> Result<(), ObjectError>;
 
-    /// Deletes objects, in as few requests as the store allows. Returns [`ObjectError::Denied`] for each key that the store
-    /// refuses to delete, for example by a policy. All others are gone.
+    /// Deletes objects, in as few requests as the store allows. One that cannot be deleted does not stop the others.
     ///
     /// # Errors
-    /// Any other failure. Each of the objects may or may not have been deleted.
-    async fn delete_many(&self, keys: &[String]) -> Result<Vec<ObjectError>, ObjectError> {
-        delete_each(self, keys).await
+    /// If the whole store fails. Each of the objects may or may not have been deleted, or may still be.
+    async fn delete_many(&self, keys: &[String]) -> Result<Deletions<ObjectError>, ObjectError> {
+        delete_each(keys, |key| async move {
+            let failed = self.delete(key).await.err();
+            Deletions {
+                is_unsettled: failed.as_ref().is_some_and(ObjectError::may_have_happened),
+                failed: Vec::from_iter(failed),
+            }
+        })
+        .await
     }
 
     /// Removes all that the store has of exactly these keys: objects, noncurrent versions, delete markers and unfinished
@@ -164,21 +171,21 @@ pub trait ObjectStore: Transfers + Send + Sync + std::fmt::Debug + 'static {
 }
 
 /// Does the work of [`ObjectStore::delete_many`] with a request for each key. None is left in flight after a failure.
-pub(crate) async fn delete_each(
-    store: &(impl ObjectStore + ?Sized),
-    keys: &[String],
-) -> Result<Vec<ObjectError>, ObjectError> {
-    let mut refused = Vec::new();
+pub(crate) async fn delete_each<'k, F: Future<Output = Deletions<ObjectError>>>(
+    keys: &'k [String],
+    delete: impl Fn(&'k str) -> F,
+) -> Result<Deletions<ObjectError>, ObjectError> {
+    let mut all = Deletions::default();
     for keys in keys.chunks(DELETED_AT_ONCE) {
-        let deletions: Vec<_> = keys.iter().map(|key| store.delete(key)).collect();
-        for deleted in join_all(deletions).await {
-            match deleted {
-                Err(error @ ObjectError::Denied { .. }) => refused.push(error),
-                deleted => deleted?,
-            }
+        let earlier = all.failed.len();
+        let deletions: Vec<_> = keys.iter().map(|key| delete(key)).collect();
+        join_all(deletions).await.into_iter().for_each(|one| all.add(one));
+        // So many transient failures in a row are the store's, and not those of some keys.
+        if all.failed[earlier..].iter().filter(|error| error.is_retryable()).count() == DELETED_AT_ONCE {
+            return Err(all.failed.swap_remove(earlier));
         }
     }
-    Ok(refused)
+    Ok(all)
 }
 
 /// What a bucket does differently from a plain one. Its owner can change that at any time.

@@ -10,6 +10,11 @@ use crate::Time;
 pub trait Clock: Send + Sync + Debug + 'static {
     /// Returns the current time.
     fn now(&self) -> Time;
+
+    /// Returns for how long this process has seen the clock stand still, if it does. Only a cluster's clock can tell.
+    fn standing_for(&self) -> Option<Duration> {
+        None
+    }
 }
 
 /// The machine's wall clock.

@@ -5,6 +5,7 @@ mod clock;
 mod commit;
 pub mod content_type;
 mod data_format;
+mod deletions;
 mod diff;
 mod duration;
 mod entry;
@@ -50,6 +51,7 @@ pub use attribute::{Attribute, AttributeEdit, AttributeType, S3_METADATA_PREFIX,
 pub use clock::{Clock, ManualClock, SystemClock};
 pub use commit::{COMBINED_KEY, COMMIT_VERSION, Commit, TABLES_KEY};
 pub use data_format::{Capability, DataFormat};
+pub use deletions::Deletions;
 pub use diff::{DiffMode, PrefixChanges};
 pub use duration::{parse_duration, parse_duration_in};
 pub use entry::{AddressType, Entry, check_metadata};

@@ -56,6 +56,10 @@ pub(crate) struct OperationOptions {
     #[arg(long, env = "BRAID_BACKUP_FULL", value_parser = switch)]
     backup_full: bool,
 
+    /// Write incremental backups even though the installation was upgraded from 0.4 or earlier; a copy of one needs `_parts/` too
+    #[arg(long, env = "BRAID_BACKUP_INCREMENTAL", value_parser = switch)]
+    backup_incremental: bool,
+
     /// Collect the garbage of each repository that has retention rules this often, such as 7d [default: only by `braid gc run`]
     #[arg(long, value_name = "DURATION", env = "BRAID_GC_INTERVAL", value_parser = interval)]
     gc_interval: Option<Duration>,
@@ -116,6 +120,7 @@ impl OperationOptions {
                 backup_interval,
                 backup_keep: backup_keep.get() as usize,
                 backup_full: self.backup_full,
+                backup_incremental: self.backup_incremental,
                 gc_interval,
             },
         }

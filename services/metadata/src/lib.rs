@@ -47,7 +47,7 @@ pub use service::file_requests::{EditFile, FileAddress, ReadVersion, ReopenFile,
 pub use service::requests::{
     BeginUpload, CopyData, FindIntent, FinishBrowserLogin, GetOwnUser, GetServerInfo, ListCoordinators,
     ListDownloads, ListGrants, ListUnrestrictedUsers, ListWorkers, LogIn, PartSource, ReadTreeFile,
-    ResetPaths, StartBrowserLogin, UploadedPart, UploadedParts, WhoAmI, WithChecksums,
+    ResetPaths, StartBackup, StartBrowserLogin, TakeOver, UploadedPart, UploadedParts, WhoAmI, WithChecksums,
 };
 pub use service::{Metadata, Service};
 pub use settings::{AuditSettings, LoadSettings, PeerSettings, Schedule, Settings};

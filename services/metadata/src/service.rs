@@ -111,6 +111,7 @@ pub(crate) struct Shutdown {
 }
 
 /// The metadata service. Nodes with the same dependencies are interchangeable.
+#[derive(Clone)]
 pub struct Metadata {
     pub(crate) service: Arc<Service>,
 }

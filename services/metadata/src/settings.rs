@@ -177,6 +177,8 @@ pub struct Schedule {
     pub backup_keep: usize,
     /// Whether each backup has all of its files in its own folder.
     pub backup_full: bool,
+    /// Whether backups share files even in an installation that comes from a release without such backups.
+    pub backup_incremental: bool,
     /// Time between two collections of a repository that has retention rules.
     pub gc_interval: Option<Duration>,
 }
@@ -188,6 +190,7 @@ impl Default for Schedule {
             backup_interval: None,
             backup_keep: 7,
             backup_full: false,
+            backup_incremental: false,
             gc_interval: None,
         }
     }

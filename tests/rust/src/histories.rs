@@ -9,6 +9,7 @@ mod files;
 mod flawed;
 mod hot_branch;
 mod importing;
+mod jobs;
 mod network;
 mod owners;
 mod paging;

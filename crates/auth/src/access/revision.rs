@@ -67,7 +67,7 @@ impl Keys {
     /// Applies an edit once. It holds in this process at once. `record` names it in errors.
     pub(crate) async fn revise<E: Edit>(&self, record: &str, edit: &E) -> Result<E::Outcome, AuthError> {
         loop {
-            let (now, id) = (self.clock.now(), self.new_id());
+            let (now, id) = (self.moment(), self.new_id());
             let revise = Revise { keys: self, edit, id, outcome: Mutex::new(None) };
             let revision = carry_out(&self.kv, record, &revise).await?;
             self.cache.note_revision(revision, now);

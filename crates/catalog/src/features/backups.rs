@@ -21,7 +21,7 @@ use crate::record::gc::{Expiry, GcKey, GcRecord};
 use crate::record::gc_run::{self, DeletionState, GcRun};
 use crate::record::pending_copy::{self, PendingCopy};
 use crate::record::{RepositoryRecord, Row};
-use crate::transaction::attempt::{Attempt, finish, repeatable, retry};
+use crate::transaction::attempt::{Attempt, finish, retry};
 use crate::transaction::clock::{CLOCK_SKEW, is_waiting};
 use crate::transaction::load::{copy_queue, load_repositories, load_row};
 use crate::view::scan_all;
@@ -95,19 +95,25 @@ impl Context {
             ));
         }
         // A date in the future would let GC delete what the backup needs.
-        self.check_time(now).await?;
+        let earlier = self.earlier_time_of_bucket(now).await?;
+        let date = earlier.unwrap_or(now);
+        if interval
+            .is_some_and(|interval| backups.iter().any(|backup| delays_next(backup, interval, date.seconds)))
+        {
+            return Ok(Attempt::Done(None));
+        }
         // A collection dates what it finds by its start.
         let runs = scan_all(&txn, gc_run::range(), |_, row| GcRun::from_row(row)).await?;
         let pin =
             runs.iter().filter(|run| !run.deletes_all()).map(|run| run.started).fold(now.seconds, i64::min)
                 - CLOCK_SKEW;
-        let time = now.whole_seconds().to_string().replace(['-', ':'], "");
+        let time = date.whole_seconds().to_string().replace(['-', ':'], "");
         let name = format!("{time}-{:04x}", u16::from_be_bytes(self.random().bytes()));
         let mut backup = BackupRecord {
             location: format!("{}/{name}", prefix.trim_end_matches('/')),
             name,
-            started: now.seconds,
-            pin,
+            started: date.seconds,
+            pin: if earlier.is_some() { BackupRecord::UNDATED } else { pin },
             is_scheduled: interval.is_some(),
             ..BackupRecord::default()
         };
@@ -198,25 +204,8 @@ impl Context {
             deletion.set_deletion_state(DeletionState::Stopped);
             changes.push((gc_run::deletion_key(id), Some(deletion.to_row())));
         }
-        self.write_rows(changes).await
-    }
-
-    /// Writes rows, or deletes those without a value.
-    pub(super) async fn write_rows(&self, rows: Vec<(Bytes, Option<Bytes>)>) -> Result<()> {
-        for rows in rows.chunks(1000) {
-            let write = || async {
-                let mut txn = self.begin().await?;
-                for (key, row) in rows.iter().cloned() {
-                    match row {
-                        Some(row) => txn.put(key, row),
-                        None => txn.delete(key),
-                    }
-                }
-                repeatable(finish(txn, SUBJECT).await)
-            };
-            retry(self, write).await?;
-        }
-        Ok(())
+        self.write_rows(changes).await?;
+        self.release_files(repository).await
     }
 }
 

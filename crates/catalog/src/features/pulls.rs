@@ -22,11 +22,11 @@ pub use merge::MergePull;
 
 use self::record::{PullRecord, PullState};
 use crate::context::Context;
+use crate::guards::used_branches::note_use_of_branches;
 use crate::model::request_context::RequestContext;
 use crate::operation::heads::merge::refuse_same_branch;
-use crate::record::gc::{GcKey, PullsRevision};
+use crate::record::RepositoryRecord;
 use crate::record::request::Answer;
-use crate::record::{RepositoryRecord, Row, repository};
 use crate::transaction::attempt::{Attempt, retry};
 use crate::transaction::load::{load_branch, load_repository};
 use crate::transaction::page::{Names, Page, PageRequest, PageStart};
@@ -206,9 +206,7 @@ impl Context {
         request: &Request<'_>,
         answer: Answer,
     ) -> Result<Attempt<()>> {
-        txn.lock(repository::key(&repository.name));
-        let revision = PullsRevision { stamp: txn.timestamp().into() };
-        txn.put(GcKey::PullsRevision.key(&repository.id, &[]), revision.to_row());
+        note_use_of_branches(&mut *txn, repository);
         request.finish(self, txn, answer, repository.name.as_str()).await
     }
 }

@@ -80,7 +80,8 @@ impl Hold {
         let is_misdated = backup.started > now.seconds + 2 * CLOCK_SKEW;
         // Until the take-over, two installations shared the files. What was garbage in one may be in a backup of the other.
         let cutoff = if is_misdated || backup.pin < owner_since { i64::MIN } else { backup.pin };
-        Self { backup: backup.name, started: backup.started, cutoff }
+        let started = if backup.pin == BackupRecord::UNDATED { i64::MAX } else { backup.started };
+        Self { backup: backup.name, started, cutoff }
     }
 
     fn keeps(&self, usage: FileUsage) -> bool {

@@ -256,8 +256,7 @@ impl Context {
             if deleted_by.is_none_or(|time| time > now.seconds) {
                 return Ok(());
             }
-            // A deletion that is known to have ended has the deadline 0.
-            if deleted_by != Some(0) {
+            if deleted_by != Some(Condemnation::ENDED) {
                 self.check_time(now).await?;
             }
             txn.delete(key);

@@ -32,6 +32,11 @@ impl JobRow for GcRun {
         self.holder = unique;
         self.runs += 1;
         self.note = None;
+        self.waits_for = None;
+    }
+
+    fn runs_since_progress(&self) -> u64 {
+        self.runs.saturating_sub(self.runs_before_progress)
     }
 
     fn leased_until(&self) -> Time {

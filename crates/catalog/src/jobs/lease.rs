@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_kv::{KeyRange, Transaction};
-use braid_types::{Code, Error, RepositoryId, Result, Time};
+use braid_types::{Code, Deletions, Error, RepositoryId, Result, Time};
 use bytes::Bytes;
 use parking_lot::Mutex;
 use tokio::time::{Instant, sleep, timeout};
@@ -44,6 +44,11 @@ pub(crate) trait JobRow: JobBytes + Clone + Send + Sync + 'static {
     /// Changes the fence for a new run by `holder`. No other run has the number `unique`.
     fn begin_run(&mut self, holder: Holder, unique: u64);
 
+    /// Returns the number of runs since one has stored progress, that one included. It [limits retries](super::retries).
+    fn runs_since_progress(&self) -> u64 {
+        0
+    }
+
     fn leased_until(&self) -> Time;
 
     fn set_leased_until(&mut self, until: Time, now: Time);
@@ -53,8 +58,11 @@ pub(crate) trait JobRow: JobBytes + Clone + Send + Sync + 'static {
 
     /// Returns whether the job needs a run, and has none.
     fn is_free(&self, key: &[u8], context: &Context) -> bool {
-        self.is_open()
-            && !is_before(self.leased_until(), context.now(), Self::lifetime(key, &context.settings))
+        let (until, now) = (self.leased_until(), context.now());
+        // Deletions may be in flight until the lease has ended by the store's clock, which writers go by too.
+        let is_outwaited =
+            || !Self::DELETES && context.has_outwaited(key, self.fence(), until, until.since(now));
+        self.is_open() && (!is_before(until, now, Self::lifetime(key, &context.settings)) || is_outwaited())
     }
 }
 
@@ -90,21 +98,29 @@ struct Term {
     /// A moment before its transaction began.
     asked: Instant,
     until: Time,
-    /// Whether a deletion was sent, and has not succeeded.
-    is_deleting: bool,
+    runs_since_progress: u64,
+    /// The time until which a deletion of this run may reach the bucket.
+    unsettled_until: Option<Instant>,
 }
 
 impl<R: JobRow> Lease<R> {
     /// Returns the lease that a row gives to its latest run.
     pub(crate) fn of(key: Bytes, row: &R) -> Self {
-        let term = Term { asked: Instant::now(), until: row.leased_until(), is_deleting: false };
+        let term = Term {
+            asked: Instant::now(),
+            until: row.leased_until(),
+            runs_since_progress: row.runs_since_progress(),
+            unsettled_until: None,
+        };
         Self { key, fence: row.fence(), term: Arc::new(Mutex::new(term)), row: PhantomData }
     }
 
     /// Gives a row to a new run, from the commit of `txn` on. The row must be new or [free](JobRow::is_free).
     pub(crate) fn grant(context: &Context, txn: &mut dyn Transaction, key: Bytes, row: &mut R) -> Self {
+        let (fence, until) = (row.fence(), row.leased_until());
         row.begin_run(context.holder(), txn.timestamp().into());
-        store(context, txn, &key, row, R::lifetime(&key, &context.settings));
+        assert_ne!(row.fence(), fence, "only a new fence keeps the earlier run from committing");
+        store(context, txn, &key, row, until, R::lifetime(&key, &context.settings));
         Self::of(key, row)
     }
 
@@ -129,12 +145,33 @@ impl<R: JobRow> Lease<R> {
     /// Notes that a transaction which began after `asked` has stored this renewal.
     pub(crate) fn note_renewal(&self, asked: Instant, row: &R) {
         let mut term = self.term.lock();
-        *term = Term { asked, until: row.leased_until(), ..*term };
+        *term = Term {
+            asked,
+            until: row.leased_until(),
+            runs_since_progress: row.runs_since_progress(),
+            ..*term
+        };
     }
 
     /// Returns whether a deletion of this run may still reach the bucket.
     pub(crate) fn is_deleting(&self) -> bool {
-        self.term.lock().is_deleting
+        !self.time_to_settle().is_zero()
+    }
+
+    fn time_to_settle(&self) -> Duration {
+        self.term
+            .lock()
+            .unsettled_until
+            .map_or(Duration::ZERO, |until| until.saturating_duration_since(Instant::now()))
+    }
+
+    pub(crate) fn runs_since_progress(&self) -> u64 {
+        self.term.lock().runs_since_progress
+    }
+
+    /// Returns whether a renewal is due although the store's clock does not show it, because that stands still.
+    pub(crate) fn is_due_by_timer(&self, context: &Context, interval: Duration) -> bool {
+        context.is_clock_standing() && self.term.lock().asked.elapsed() >= interval
     }
 
     pub(crate) fn lifetime(&self, context: &Context) -> Duration {
@@ -166,15 +203,16 @@ impl<R: JobRow> Lease<R> {
         }
     }
 
-    /// Deletes within the first half of the lease, so that no request is left in flight when another run begins.
-    pub(crate) async fn delete<T>(
+    /// Deletes within the first half of the lease. A request without an answer has the other half to arrive, so none is left in
+    /// flight when another run begins. This run must [settle](Self::settle) before it lets anyone write the same names.
+    pub(crate) async fn delete(
         &self,
         context: &Context,
         repository: RepositoryId,
-        deletion: impl Future<Output = Result<T>>,
-    ) -> Result<T> {
+        deletion: impl Future<Output = Result<Deletions<Error>>>,
+    ) -> Result<Deletions<Error>> {
         let lifetime = self.lifetime(context);
-        let Term { asked, until, .. } = *self.term.lock();
+        let Term { asked, until, unsettled_until: earlier, .. } = *self.term.lock();
         let rest = lifetime.saturating_sub(asked.elapsed()).min(until.since(context.now()));
         let left = rest.saturating_sub(lifetime / 2);
         let late = || Error::new(Code::DeadlineExceeded, DELETING, "a batch of deletions took too long");
@@ -182,10 +220,28 @@ impl<R: JobRow> Lease<R> {
             return Err(late());
         }
         let _reserved = context.reservations.reserve(DELETING, Resource::Repository(repository));
-        self.term.lock().is_deleting = true;
-        let outcome = timeout(left, deletion).await.map_err(|_| late())??;
-        self.term.lock().is_deleting = false;
-        Ok(outcome)
+        // This holds if the future is dropped.
+        self.term.lock().unsettled_until = Some(Instant::now() + rest);
+        let outcome = timeout(left, deletion).await.unwrap_or_else(|_| Err(late()));
+        let is_settled = outcome.as_ref().is_ok_and(|deletions| !deletions.is_unsettled);
+        self.term.lock().unsettled_until =
+            if is_settled { earlier } else { Some(Instant::now() + lifetime / 2) };
+        outcome
+    }
+
+    /// Waits until no deletion of this run can reach the bucket any more, and calls `renew` meanwhile.
+    pub(crate) async fn settle<F: Future<Output = Result<()>>>(
+        &self,
+        context: &Context,
+        repository: RepositoryId,
+        renew: impl Fn() -> F,
+    ) -> Result<()> {
+        let _reserved = context.reservations.reserve(DELETING, Resource::Repository(repository));
+        while self.is_deleting() {
+            renew().await?;
+            sleep(self.time_to_settle().min(self.lifetime(context) / 10)).await;
+        }
+        Ok(())
     }
 }
 
@@ -222,8 +278,9 @@ impl<R: JobRow> Lease<R> {
         change: &(dyn for<'c> Fn(&'c mut dyn Transaction, &'c mut R) -> Result<()> + Sync),
     ) -> Result<Option<R>> {
         let Some(mut row) = self.held(txn.get(&self.key).await?)? else { return Ok(None) };
+        let until = row.leased_until();
         change(txn, &mut row)?;
-        store(context, txn, &self.key, &mut row, time);
+        store(context, txn, &self.key, &mut row, until, time);
         Ok(Some(row))
     }
 
@@ -272,16 +329,22 @@ impl<R: JobRow> Lease<R> {
 
     /// Renews the lease if less than half of its lifetime is left. Fails if this run has lost the job.
     pub(crate) async fn keep(&self, context: &Context) -> Result<()> {
-        let until = self.term.lock().until;
-        let is_held =
-            until.since(context.now()) > self.lifetime(context) / 2 || self.save(context, &|_| {}).await?;
+        let (until, half) = (self.term.lock().until, self.lifetime(context) / 2);
+        let is_due = until.since(context.now()) <= half || self.is_due_by_timer(context, half);
+        let is_held = !is_due || self.save(context, &|_| {}).await?;
         if is_held { Ok(()) } else { Err(self.lost()) }
     }
 }
 
-fn store<R: JobRow>(context: &Context, txn: &mut dyn Transaction, key: &Bytes, row: &mut R, time: Duration) {
-    let now = context.now();
-    row.set_leased_until(now.plus(time), now);
+fn store<R: JobRow>(
+    context: &Context,
+    txn: &mut dyn Transaction,
+    key: &Bytes,
+    row: &mut R,
+    former: Time,
+    time: Duration,
+) {
+    row.set_leased_until(context.end_of_lease(former, time), context.now());
     txn.put(key.clone(), row.write());
 }
 

@@ -1,7 +1,7 @@
 //! The one rule by which a job goes on after a run has failed.
 //!
 //! After a transient error, any process may begin the next run once a pause has passed. It goes on from what earlier runs have
-//! stored. Any other error ends the job, and so does the last run. A backup and a fold have their finished parts only in their
+//! stored. Any other error ends the job, and so does the tenth run in a row without progress. A backup and a fold have their finished parts only in their
 //! process, so they pause and go on there.
 
 use std::time::Duration;
@@ -11,7 +11,7 @@ use braid_types::{Code, Error, Result};
 use super::lease::{JobRow, Lease};
 use crate::context::Context;
 
-/// Maximum number of runs of a job. It also keeps a job that ends its node from ending one node after another.
+/// Maximum number of runs of a job that store no progress. It also keeps a job that ends its node from ending one node after another.
 const RUNS: u64 = 10;
 /// Pauses double from the first to the longest.
 const FIRST_PAUSE: Duration = Duration::from_secs(1);
@@ -43,15 +43,11 @@ impl<R: JobRow> Lease<R> {
     pub(crate) async fn postpone(
         &self,
         context: &Context,
-        run: u64,
         error: &Error,
         trouble: &(dyn for<'c> Fn(&'c mut R) + Sync),
     ) -> Result<bool> {
-        let pause = match self.is_deleting() && is_transient(error) {
-            true => Some(self.lifetime(context)),
-            false => pause_after(run, error),
-        };
-        let Some(pause) = pause else { return Ok(false) };
+        let Some(pause) = pause_after(self.runs_since_progress(), error) else { return Ok(false) };
+        let pause = if self.is_deleting() { self.lifetime(context) } else { pause };
         self.save_for(context, pause, trouble).await.map(|_| true)
     }
 }

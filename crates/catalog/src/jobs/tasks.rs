@@ -111,7 +111,14 @@ impl Context {
         let stands_by = self.part_workers().is_some_and(|workers| workers.have_task(&name));
         let now = self.now();
         let mut record = found.unwrap_or(LeaseRecord { holder: self.holder(), fence: 0, expires: now });
-        let lease = match next_turn(found, self.holder(), now, lifetime, stands_by) {
+        let wait = record.expires.since(now) + if stands_by { lifetime } else { Duration::ZERO };
+        let is_outwaited =
+            record != LeaseRecord::DIVIDED && self.has_outwaited(&key, record.fence, record.expires, wait);
+        let turn = match next_turn(found, self.holder(), now, lifetime, stands_by) {
+            Turn::Wait if is_outwaited => Turn::Take,
+            turn => turn,
+        };
+        let lease = match turn {
             Turn::Wait => return Ok(None),
             Turn::GiveBack => {
                 txn.put(key, LeaseRecord { expires: now, ..record }.encode());

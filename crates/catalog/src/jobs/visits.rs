@@ -91,11 +91,11 @@ impl Context {
     }
 
     /// Returns the next repositories in a task's round of those that have checks.
-    pub(crate) async fn next_checked(&self, task: &str) -> Result<Vec<CheckedRepository>> {
+    pub(crate) async fn next_checked(&self, task: &str) -> Result<Vec<(Bytes, CheckedRepository)>> {
         let mut txn = self.begin().await?;
         let next = advance_round(&mut txn, task, check::checked_range(), CHECKED_ROUND).await?;
         let _ = finish(txn, task).await?;
-        next.iter().map(|(_, row)| CheckedRepository::from_row(row)).collect()
+        next.into_iter().map(|(key, row)| Ok((key, CheckedRepository::from_row(&row)?))).collect()
     }
 
     /// Returns the next repositories in a task's round of all whose rows can be read.

@@ -1,7 +1,7 @@
 //! The catalog's interface to the objects that a repository owns.
 
 use braid_boxed::boxed;
-use braid_types::{Error, Result};
+use braid_types::{Deletions, Error, Result};
 
 /// An object that a repository owns in its storage namespace.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -32,8 +32,8 @@ pub trait DataStore: Send + Sync + 'static {
 
     /// Deletes the objects with these keys. Missing ones are ignored. Returns an error for each key that the store refuses to
     /// delete, with that key as its subject.
-    async fn delete(&self, namespace: &str, keys: Vec<String>) -> Result<Vec<Error>>;
+    async fn delete(&self, namespace: &str, keys: Vec<String>) -> Result<Deletions<Error>>;
 
     /// Releases a namespace that is now empty.
-    async fn release(&self, namespace: &str) -> Result<()>;
+    async fn release(&self, namespace: &str) -> Result<Deletions<Error>>;
 }

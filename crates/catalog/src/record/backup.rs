@@ -57,6 +57,9 @@ pub struct BackupRecord {
     /// The timestamp of its state, if it is incremental. Only then can another run go on with it.
     #[prost(uint64, optional, tag = "15")]
     pub timestamp: Option<u64>,
+    /// The number of runs before the last one that has written rows.
+    #[prost(uint64, tag = "16")]
+    pub runs_before_progress: u64,
 }
 
 impl Row for BackupRecord {
@@ -64,6 +67,10 @@ impl Row for BackupRecord {
 }
 
 impl BackupRecord {
+    /// The pin of a backup that is dated by the object store, because the key-value store's clock was far ahead. Its date cannot be
+    /// compared with those of files, so it keeps them all.
+    pub(crate) const UNDATED: i64 = 0;
+
     /// Returns the key ranges that an incremental backup leaves out: the results of requests. They are most rows of a busy
     /// store, are all replaced within days, and only serve retries, which seldom outlast a restore.
     pub fn omitted_ranges() -> Vec<KeyRange> {

@@ -104,6 +104,11 @@ pub(crate) struct Condemnation {
     pub(crate) deleted_by: Option<i64>,
 }
 
+impl Condemnation {
+    /// The deadline of a deletion that is known to have ended. Writers need not wait for it, nor trust a clock.
+    pub(crate) const ENDED: i64 = 0;
+}
+
 #[derive(Clone, Copy, PartialEq, Message)]
 pub(crate) struct Deadline {
     #[prost(int64, tag = "1")]

@@ -90,6 +90,12 @@ pub(crate) struct GcRun {
     pub(crate) deleting_until: i64,
     #[prost(enumeration = "DeletionState", tag = "24")]
     pub(crate) deletion_state: i32,
+    /// The number of runs before the last one that has deleted something.
+    #[prost(uint64, tag = "25")]
+    pub(crate) runs_before_progress: u64,
+    /// What the current run waits for, in words for people.
+    #[prost(string, optional, tag = "26")]
+    pub(crate) waits_for: Option<String>,
 }
 
 impl Row for GcRun {
@@ -100,6 +106,10 @@ impl GcRun {
     /// Returns whether it is the deletion of all of a repository's data.
     pub(crate) fn deletes_all(&self) -> bool {
         self.is_irrevocable.is_some()
+    }
+
+    pub(crate) fn note_progress(&mut self) {
+        self.runs_before_progress = self.runs.saturating_sub(1);
     }
 }
 

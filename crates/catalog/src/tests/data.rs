@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_types::{AddressType, Code, Entry, Result};
+use braid_types::{AddressType, Code, Deletions, Entry, Result};
 use futures::{StreamExt, TryStreamExt};
 use parking_lot::Mutex;
 use tokio::sync::oneshot;
@@ -46,16 +46,16 @@ impl DataStore for Objects {
         Ok(keys.filter(|object| after.is_none_or(|after| *object.key > *after)).take(2).collect())
     }
 
-    async fn delete(&self, namespace: &str, keys: Vec<String>) -> Result<Vec<braid_types::Error>> {
+    async fn delete(&self, namespace: &str, keys: Vec<String>) -> Result<Deletions<braid_types::Error>> {
         let mut objects = self.0.lock();
         for key in keys {
             objects.remove(&format!("{namespace}/{key}"));
         }
-        Ok(Vec::new())
+        Ok(Deletions::default())
     }
 
-    async fn release(&self, _namespace: &str) -> Result<()> {
-        Ok(())
+    async fn release(&self, _namespace: &str) -> Result<Deletions<braid_types::Error>> {
+        Ok(Deletions::default())
     }
 }
 

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use braid_boxed::boxed;
 use braid_types::erasure::DataRef;
-use braid_types::{AddressType, Code, DataFormat, Entry, Error, Result, xid};
+use braid_types::{AddressType, Code, DataFormat, Deletions, Entry, Error, Result, xid};
 
 use super::lake::{Lake, entry, path, put, repo};
 use crate::{
@@ -33,11 +33,11 @@ impl DataStore for Places {
         unreachable!("a plan lists no data")
     }
 
-    async fn delete(&self, _: &str, _: Vec<String>) -> Result<Vec<Error>> {
+    async fn delete(&self, _: &str, _: Vec<String>) -> Result<Deletions<Error>> {
         unreachable!("a plan deletes nothing")
     }
 
-    async fn release(&self, _: &str) -> Result<()> {
+    async fn release(&self, _: &str) -> Result<Deletions<Error>> {
         unreachable!("a plan deletes nothing")
     }
 }

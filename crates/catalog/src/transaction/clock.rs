@@ -47,16 +47,31 @@ impl Context {
     /// [`Code::PreconditionFailed`] if the object store has another time, and the store's error if it tells none.
     #[boxed]
     pub async fn check_time(&self, time: Time) -> Result<()> {
-        let Some(namespace) = &self.settings.clock_namespace else { return Ok(()) };
+        self.compare_time(time, self.time_to_compare(time).await?)
+    }
+
+    /// Returns the object store's time if that of a cluster is too far ahead of it. A cluster's time cannot be set back, so what
+    /// destroys nothing must go on. Otherwise it [checks](Self::check_time) the time.
+    #[boxed]
+    pub(crate) async fn earlier_time_of_bucket(&self, time: Time) -> Result<Option<Time>> {
+        let of_store = self.time_to_compare(time).await?;
+        match self.compare_time(time, of_store) {
+            Err(_) if self.parts.kv.is_remote() && of_store < Some(time) => Ok(of_store),
+            checked => checked.map(|()| None),
+        }
+    }
+
+    /// Returns the object store's time; `None` if `time` needs no check.
+    async fn time_to_compare(&self, time: Time) -> Result<Option<Time>> {
+        let Some(namespace) = &self.settings.clock_namespace else { return Ok(None) };
         let confirmed = *self.confirmed_time.lock();
         if confirmed.is_some_and(|confirmed| confirmed.seconds.abs_diff(time.seconds) <= CONFIRMED_SECONDS) {
-            return Ok(());
+            return Ok(None);
         }
-        let of_store = match self.parts.storage.now(namespace, self.random()).await {
-            Ok(of_store) => of_store,
-            Err(error) => self.time_of_repositories(error).await?,
-        };
-        self.compare_time(time, of_store)
+        match self.parts.storage.now(namespace, self.random()).await {
+            Err(error) => self.time_of_repositories(error).await,
+            of_store => of_store,
+        }
     }
 
     /// Checks a time against the store of one namespace, even if it was confirmed before.
@@ -87,8 +102,12 @@ impl Context {
             return Ok(());
         }
         let owner = if self.parts.kv.is_remote() { "the key-value store" } else { "this server" };
+        let advice = match self.is_clock_standing() {
+            true => "the former stands still until then, so wait, or restore a backup into a new cluster",
+            false => "set the wrong one",
+        };
         let message = format!(
-            "the clock of {owner} says {}, that of the object store {of_store}: set the wrong one",
+            "the clock of {owner} says {}, that of the object store {of_store}: {advice}",
             time.whole_seconds()
         );
         Err(Error::new(Code::PreconditionFailed, "clock", message))

@@ -14,6 +14,10 @@ const SLACK: Duration = Duration::from_secs(1);
 /// time for which permissions are cached, and the pauses between the background tasks that fetch timestamps.
 const LONGEST_ESTIMATE: Duration = Duration::from_secs(15);
 
+/// Time without an advance of the timestamps after which they count as standing still. They never go back, so they stand after PD's
+/// machine was ahead, until the right time has caught up.
+const STANDING: Duration = Duration::from_secs(5);
+
 /// The time since its creation, as a clock that nobody can set.
 #[derive(Debug)]
 pub(super) struct SteadyClock(Instant);
@@ -44,6 +48,10 @@ struct Reading {
     /// One moment by both clocks.
     cluster: Time,
     steady: Time,
+    /// The time of the last timestamp that showed an advance, and its arrival by the steady clock.
+    advanced: (Time, Time),
+    /// The time from that arrival to the newest.
+    without_advance: Duration,
 }
 
 impl Reading {
@@ -64,7 +72,20 @@ impl ClusterClock {
         let steady = self.steady.now();
         reading.newest = cluster;
         if !(cluster..cluster.plus(SLACK)).contains(&reading.cluster_time_at(steady)) {
-            *reading = Reading { newest: cluster, cluster, steady };
+            (reading.cluster, reading.steady) = (cluster, steady);
+        }
+        // PD adds a millisecond when it runs out of numbers, which is no advance.
+        if cluster >= reading.advanced.0.plus(SLACK) {
+            reading.advanced = (cluster, steady);
+        }
+        let before = reading.without_advance;
+        reading.without_advance = steady.since(reading.advanced.1);
+        if before < STANDING && reading.without_advance >= STANDING {
+            tracing::warn!(
+                time = %cluster.whole_seconds(),
+                "PD's clock stands still, probably because its machine was ahead. It runs again at this time. If that is far off, \
+                 restore a backup into a new cluster"
+            );
         }
     }
 }
@@ -72,6 +93,10 @@ impl ClusterClock {
 impl Clock for ClusterClock {
     fn now(&self) -> Time {
         self.reading.lock().cluster_time_at(self.steady.now())
+    }
+
+    fn standing_for(&self) -> Option<Duration> {
+        Some(self.reading.lock().without_advance).filter(|time| *time >= STANDING)
     }
 }
 
@@ -95,5 +120,9 @@ mod tests {
         assert_eq!(after(0, Some(2_000_000)), 2_000_000, "this process was suspended");
         assert_eq!(after(80_000, None), 2_015_000, "its own timer counts only for a while");
         assert_eq!(after(0, Some(2_000_001)), 2_000_001, "the cluster has the last word");
+        assert_eq!(clock.standing_for(), Some(Duration::from_secs(80)));
+        after(9_000, Some(2_009_000));
+        after(60_000, None);
+        assert_eq!(clock.standing_for(), None, "without timestamps, nothing is known");
     }
 }

@@ -9,7 +9,7 @@ use aws_sdk_s3::operation::put_object::builders::PutObjectFluentBuilder;
 use aws_sdk_s3::primitives::ByteStream as SdkStream;
 use aws_sdk_s3::types::ServerSideEncryption;
 use braid_boxed::boxed;
-use braid_types::{Clock, Random};
+use braid_types::{Clock, Deletions, Random};
 use bytes::Bytes;
 
 use super::config::{S3Config, S3Encryption, S3Timeouts};
@@ -195,7 +195,7 @@ impl ObjectStore for S3Bucket {
         }
     }
 
-    async fn delete_many(&self, keys: &[String]) -> Result<Vec<ObjectError>, ObjectError> {
+    async fn delete_many(&self, keys: &[String]) -> Result<Deletions<ObjectError>, ObjectError> {
         self.delete_in_batches(keys).await
     }
 

@@ -70,8 +70,9 @@ pub(super) struct Pool {
 }
 
 impl Pool {
-    pub(super) fn new(timeouts: S3Timeouts) -> Self {
-        Self { timeouts, connector: Arc::default() }
+    pub(super) fn new(config: &S3Config) -> Self {
+        let connector = config.connector.clone().map(OnceLock::from).unwrap_or_default();
+        Self { timeouts: config.timeouts, connector: Arc::new(connector) }
     }
 
     pub(super) fn connector(&self) -> &SharedHttpConnector {

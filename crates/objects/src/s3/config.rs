@@ -6,6 +6,7 @@ use std::time::Duration;
 use aws_credential_types::Credentials;
 use aws_credential_types::provider::{ProvideCredentials, SharedCredentialsProvider, future};
 use aws_sdk_s3::types::ServerSideEncryption;
+use aws_smithy_runtime_api::client::http::SharedHttpConnector;
 
 /// Enough for 8,000 requests a second at 30 ms each.
 const DEFAULT_CONCURRENCY: usize = 256;
@@ -41,6 +42,8 @@ pub struct S3Config {
     pub concurrency: usize,
     /// Timeouts and retry settings.
     pub timeouts: S3Timeouts,
+    /// What carries the requests in place of the network, as in a simulation.
+    pub connector: Option<SharedHttpConnector>,
 }
 
 impl S3Config {
@@ -60,6 +63,7 @@ impl S3Config {
             credentials: SharedCredentialsProvider::new(credentials),
             concurrency: DEFAULT_CONCURRENCY,
             timeouts: S3Timeouts::default(),
+            connector: None,
         }
     }
 }

@@ -2,18 +2,23 @@
 //!
 //! `DeleteObjects` has the status 200 even if every key failed, so a key counts as deleted only if the response says so. Each
 //! other key gets a request of its own, which retries a transient failure and names a lasting one. That also serves the stores
-//! that lack the operation.
+//! that lack the operation, and those that fail a whole request for one key.
+//!
+//! The SDK retries none of these requests, because it would not tell that an attempt without an answer may still arrive.
 
 use std::collections::HashMap;
 
+use aws_sdk_s3::config::retry::RetryConfig;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use braid_types::Deletions;
 use md5::{Digest, Md5};
 use quick_xml::escape::escape;
 use tracing::Instrument;
 
 use super::attempts::Backoff;
 use super::bucket::S3Bucket;
+use super::request_error;
 use super::response::into_bytes;
 use super::sender::operation_span;
 use super::xml::Scanner;
@@ -26,22 +31,64 @@ type Deleted = HashMap<String, Vec<String>>;
 
 impl S3Bucket {
     /// Does the work of [`ObjectStore::delete_many`](crate::ObjectStore::delete_many).
-    pub(super) async fn delete_in_batches(&self, keys: &[String]) -> Result<Vec<ObjectError>, ObjectError> {
-        let mut refused = Vec::new();
+    pub(super) async fn delete_in_batches(
+        &self,
+        keys: &[String],
+    ) -> Result<Deletions<ObjectError>, ObjectError> {
+        let mut all = Deletions::default();
         for batch in keys.chunks(MAX_DELETIONS) {
             let plain: Vec<_> =
                 batch.iter().filter(|key| is_plain(key)).map(|key| (key.as_str(), None)).collect();
-            let deleted = if plain.len() > 1 { self.delete_together(&plain).await? } else { Deleted::new() };
+            let deleted = match plain.len() {
+                0 | 1 => Deleted::new(),
+                _ => match self.delete_together(&plain, &mut all.is_unsettled).await {
+                    Err(ObjectError::Unknown { .. }) => Deleted::new(),
+                    deleted => deleted?,
+                },
+            };
             let left: Vec<String> = batch.iter().filter(|key| !deleted.contains_key(*key)).cloned().collect();
-            refused.extend(delete_each(self, &left).await?);
+            all.add(delete_each(&left, |key| self.delete_alone(key)).await?);
         }
-        Ok(refused)
+        Ok(all)
+    }
+
+    async fn delete_alone(&self, key: &str) -> Deletions<ObjectError> {
+        let mut outcome = Deletions::default();
+        let traffic = &self.route().await.traffic;
+        let mut backoff = Backoff::new(self.timeouts.attempts, self.timeouts.first_pause, key);
+        while let Err(error) = self.send_single_deletion(key).await {
+            outcome.is_unsettled |= error.may_have_happened();
+            // Further timeouts would use up the time that the caller has for all keys.
+            if matches!(error, ObjectError::Timeout { .. }) || !backoff.wait(&error, || traffic.retry()).await
+            {
+                outcome.failed.push(error);
+                break;
+            }
+        }
+        outcome
+    }
+
+    async fn send_single_deletion(&self, key: &str) -> Result<(), ObjectError> {
+        check_key(key)?;
+        let once = aws_sdk_s3::Config::builder().retry_config(RetryConfig::disabled());
+        let request = self.client().await.delete_object().bucket(&self.bucket).key(key);
+        match request
+            .customize()
+            .config_override(once)
+            .send()
+            .await
+            .map_err(|error| request_error(key, error))
+        {
+            Ok(_) | Err(ObjectError::NotFound { .. }) => Ok(()),
+            Err(error) => Err(error),
+        }
     }
 
     /// Deletes objects, or their versions with these ids. Returns what is gone, which is nothing if the store refuses the request.
     pub(super) async fn delete_together(
         &self,
         keys: &[(&str, Option<&str>)],
+        is_unsettled: &mut bool,
     ) -> Result<Deleted, ObjectError> {
         let payload = Payload::Signed(request_body(keys).into());
         let traffic = &self.route().await.traffic;
@@ -53,9 +100,9 @@ impl S3Bucket {
                 Err(error) if !error.is_retryable() => return Ok(Deleted::new()),
                 Err(error) => error.renamed(keys[0].0),
             };
-            // The store may still be at work. After a successful retry, it could delete a key that was written again.
-            let may_be_running = matches!(error, ObjectError::Timeout { .. });
-            if may_be_running || !backoff.wait(&error, || traffic.retry()).await {
+            *is_unsettled |= error.may_have_happened();
+            if matches!(error, ObjectError::Timeout { .. }) || !backoff.wait(&error, || traffic.retry()).await
+            {
                 return Err(error);
             }
         }

@@ -110,7 +110,7 @@ impl S3Bucket {
             entries.into_iter().partition(|held| kind != HeldKind::Uploads && is_plain(&held.key));
         for batch in together.chunks(MAX_DELETIONS) {
             let named: Vec<_> = batch.iter().map(|held| (held.key.as_str(), held.id.as_deref())).collect();
-            let deleted = self.delete_together(&named).await?;
+            let deleted = self.delete_together(&named, &mut false).await?;
             let is_deleted = |held: &Held| {
                 deleted.get(&held.key).is_some_and(|ids| held.id.as_ref().is_none_or(|id| ids.contains(id)))
             };

@@ -75,7 +75,7 @@ impl Regions {
     /// credentials, which last longer.
     pub(super) fn to_directory(&self, bucket: &str) -> Route {
         let traffic = Traffic::new(bucket, self.config.concurrency);
-        let pool = Pool::new(self.config.timeouts);
+        let pool = Pool::new(&self.config);
         let region = self.others.as_ref().and_then(|_| region_of_directory(bucket));
         let region = region.unwrap_or_else(|| self.config.region.clone());
         let settings = settings(&self.config, &traffic, &pool).region(Region::new(region.clone()));
@@ -112,7 +112,7 @@ impl Regions {
 
 fn ordinary(config: &S3Config, region: &str, presigner: Presigner) -> Route {
     let traffic = Traffic::new(region, config.concurrency);
-    let pool = Pool::new(config.timeouts);
+    let pool = Pool::new(config);
     let mut settings = settings(config, &traffic, &pool).region(Region::new(region.to_owned()));
     if config.requester_pays {
         settings = settings.interceptor(RequesterPays);

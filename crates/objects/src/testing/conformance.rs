@@ -191,8 +191,8 @@ pub(crate) mod suite {
         }
         let absent = (1..MAX_DELETIONS).map(|number| format!("many/{number}"));
         let keys: Vec<_> = absent.chain(deleted.map(str::to_owned)).collect();
-        assert_eq!(store.delete_many(&keys).await, Ok(vec![]));
-        assert_eq!(store.delete_many(&[]).await, Ok(vec![]));
+        assert_eq!(store.delete_many(&keys).await, Ok(braid_types::Deletions::default()));
+        assert_eq!(store.delete_many(&[]).await, Ok(braid_types::Deletions::default()));
         let left: BTreeSet<_> =
             store.list_all("").await.unwrap().into_iter().map(|object| object.key).collect();
         assert_eq!(left, kept.map(str::to_owned).into());

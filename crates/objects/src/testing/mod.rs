@@ -6,6 +6,7 @@ mod conformance;
 mod conformance_erasure;
 #[cfg(test)]
 mod conformance_transfers;
+pub mod in_memory;
 mod lossy;
 mod served;
 #[cfg(test)]

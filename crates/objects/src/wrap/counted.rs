@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use braid_boxed::boxed;
+use braid_types::Deletions;
 use bytes::Bytes;
 use futures::TryStreamExt;
 
@@ -159,11 +160,11 @@ impl ObjectStore for Counted {
         self.checked(self.inner.delete(key).await)
     }
 
-    async fn delete_many(&self, keys: &[String]) -> Result<Vec<ObjectError>, ObjectError> {
+    async fn delete_many(&self, keys: &[String]) -> Result<Deletions<ObjectError>, ObjectError> {
         add(&self.counters.deletes, keys.len().div_ceil(MAX_DELETIONS) as u64);
-        let refused = self.checked(self.inner.delete_many(keys).await)?;
-        add(&self.counters.failures, u64::from(!refused.is_empty()));
-        Ok(refused)
+        let deletions = self.checked(self.inner.delete_many(keys).await)?;
+        add(&self.counters.failures, u64::from(!deletions.failed.is_empty()));
+        Ok(deletions)
     }
 
     async fn erase(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {

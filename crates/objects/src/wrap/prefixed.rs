@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_boxed::boxed;
+use braid_types::Deletions;
 use bytes::Bytes;
 use futures::TryStreamExt;
 
@@ -87,10 +88,10 @@ impl ObjectStore for Prefixed {
         self.inner.delete(&self.full(key)?).await.map_err(|error| error.renamed(key))
     }
 
-    async fn delete_many(&self, keys: &[String]) -> Result<Vec<ObjectError>, ObjectError> {
+    async fn delete_many(&self, keys: &[String]) -> Result<Deletions<ObjectError>, ObjectError> {
         let full = self.all_full(keys)?;
         let bare = |error| self.bare_error(error);
-        Ok(self.inner.delete_many(&full).await.map_err(bare)?.into_iter().map(bare).collect())
+        Ok(self.inner.delete_many(&full).await.map_err(bare)?.map(bare))
     }
 
     async fn erase(&self, keys: &[String]) -> Result<Vec<Leftover>, ObjectError> {

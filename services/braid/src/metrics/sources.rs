@@ -46,6 +46,11 @@ impl Source for Keys {
         let store = self.store_time();
         let skew = machine.since(store).as_secs_f64() - store.since(machine).as_secs_f64();
         samples.add("braid_clock_skew_seconds", &[], skew);
+        samples.add(
+            "braid_clock_standing_seconds",
+            &[],
+            self.store_time_standing_for().unwrap_or_default().as_secs_f64(),
+        );
     }
 }
 

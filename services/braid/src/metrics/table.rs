@@ -131,6 +131,8 @@ pub const METRICS: &[Metric] = &[
         "Branches that were folded in the background, by result: folded, needless, failed"),
     Metric::new("braid_background_runs_total", Counter, Count, &["task", "result"],
         "Runs of background tasks, by result: done, elsewhere (another process does the task), failed"),
+    Metric::new("braid_failed_deletions_total", Counter, Count, &[],
+        "Objects that GC or the deletion of a repository could not delete; the job's error names some"),
 
     // The key-value store.
     Metric::new("braid_transactions_retried_total", Counter, Count, &[],
@@ -261,6 +263,8 @@ pub const METRICS: &[Metric] = &[
         "Backups that have ended, by result: finished, failed, abandoned (their process was killed)"),
     Metric::new("braid_clock_skew_seconds", Gauge, Seconds, &[],
         "Seconds by which this machine's clock is ahead of the key-value store's; negative if it is behind"),
+    Metric::new("braid_clock_standing_seconds", Gauge, Seconds, &[],
+        "Seconds for which this process has seen PD's clock stand still; 0 while it runs"),
     Metric::new("braid_installation_standby", Gauge, Count, &[],
         "1 while a restored installation is on standby, else 0"),
     Metric::new("braid_installation_replaced", Gauge, Count, &[],

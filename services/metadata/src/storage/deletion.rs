@@ -19,8 +19,10 @@ pub(crate) async fn delete_backup_files(
     keys: &[String],
 ) -> Result<(), Error> {
     let failed = |code, error: &ObjectError| Error::new(code, error.key(), error.to_string());
-    let refused = store.delete_many(keys).await.map_err(|error| failed(Code::Unavailable, &error))?;
-    refused.first().map_or(Ok(()), |error| Err(failed(Code::PreconditionFailed, error)))
+    let deletions = store.delete_many(keys).await.map_err(|error| failed(Code::Unavailable, &error))?;
+    let code =
+        |error: &ObjectError| if error.is_retryable() { Code::Unavailable } else { Code::PreconditionFailed };
+    deletions.all_gone().map_err(|error| failed(code(&error), &error))
 }
 
 /// Deletes erased files with all their versions and parts, and returns what is left of them.

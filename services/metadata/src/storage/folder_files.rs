@@ -59,8 +59,7 @@ impl FileStore for FolderFiles {
     #[expect(clippy::disallowed_methods, reason = "the catalog calls this only with a permit")]
     async fn delete(&self, names: &[String]) -> Result<()> {
         let keys: Vec<_> = names.iter().map(|name| self.key(name)).collect();
-        let failed = |error: &ObjectError| store_error(error, error.key());
-        let refused = self.store.delete_many(&keys).await.map_err(|error| failed(&error))?;
-        refused.first().map_or(Ok(()), |error| Err(failed(error)))
+        let failed = |error: ObjectError| store_error(&error, error.key());
+        self.store.delete_many(&keys).await.map_err(failed)?.all_gone().map_err(failed)
     }
 }

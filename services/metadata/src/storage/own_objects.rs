@@ -7,7 +7,7 @@ use braid_boxed::boxed;
 use braid_catalog::{DataStore, StoredObject, UploadAddress};
 use braid_objects::{MAX_PAGE, ObjectError, ObjectMeta, ObjectStore};
 use braid_tree::FileId;
-use braid_types::{Code, Error, Result};
+use braid_types::{Code, Deletions, Error, Result};
 
 use crate::storage::namespaces::{Location, MARKER, Namespace, Namespaces, whole_address};
 use crate::storage::store_error::store_error;
@@ -49,12 +49,14 @@ impl DataStore for Namespaces {
     }
 
     #[expect(clippy::disallowed_methods, reason = "the catalog calls this only with a permit")]
-    async fn delete(&self, namespace: &str, keys: Vec<String>) -> Result<Vec<Error>> {
+    async fn delete(&self, namespace: &str, keys: Vec<String>) -> Result<Deletions<Error>> {
         let opened = self.open(namespace)?;
+        let mut all = Deletions::default();
         let is_copied = |key: &&String| key.starts_with(TREES) || key.starts_with(FileId::PAGES_FOLDER);
         let copied: Vec<String> = keys.iter().filter(is_copied).cloned().collect();
         if let Err(error) = opened.ranges.delete_copies(&copied).await {
             tracing::warn!(namespace, %error, "copies of deleted trees are left in the directory bucket");
+            all.is_unsettled = error.may_have_happened();
         }
         let mut places = BTreeMap::new();
         for address in &keys {
@@ -63,18 +65,17 @@ impl DataStore for Namespaces {
             let (_, keys) = places.entry(place).or_insert_with(|| (store, Vec::new()));
             keys.push(key);
         }
-        let mut refusals = Vec::new();
         for (place, (store, keys)) in places {
-            let refused = store.delete_many(&keys).await.map_err(|error| store_error(&error, namespace))?;
-            refusals.extend(refused.iter().map(|error| store_error(error, &[place, error.key()].concat())));
+            let deletions = store.delete_many(&keys).await.map_err(|error| store_error(&error, namespace))?;
+            all.add(deletions.map(|error| store_error(&error, &[place, error.key()].concat())));
         }
-        Ok(refusals)
+        Ok(all)
     }
 
     #[expect(clippy::disallowed_methods, reason = "the catalog calls this only with a permit")]
-    async fn release(&self, namespace: &str) -> Result<()> {
+    async fn release(&self, namespace: &str) -> Result<Deletions<Error>> {
         DataStore::check_holder(self, namespace).await?;
-        DataStore::delete(self, namespace, vec![MARKER.to_owned()]).await?.pop().map_or(Ok(()), Err)
+        DataStore::delete(self, namespace, vec![MARKER.to_owned()]).await
     }
 }
 

@@ -227,7 +227,7 @@ impl World {
 }
 
 /// Returns client settings with short timeouts, so that a run covers many events.
-fn hasty(client: braid_tikv::Settings, seed: u64) -> braid_tikv::Settings {
+pub(super) fn hasty(client: braid_tikv::Settings, seed: u64) -> braid_tikv::Settings {
     braid_tikv::Settings {
         backoff_base: Duration::from_millis(1),
         backoff_cap: Duration::from_millis(8),
@@ -246,8 +246,8 @@ fn hasty(client: braid_tikv::Settings, seed: u64) -> braid_tikv::Settings {
 
 /// A wall clock driven by the runtime's clock.
 #[derive(Debug)]
-struct PausedClock {
-    begun: Instant,
+pub(super) struct PausedClock {
+    pub(super) begun: Instant,
 }
 
 impl Clock for PausedClock {

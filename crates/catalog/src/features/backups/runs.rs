@@ -47,6 +47,10 @@ impl JobRow for BackupRecord {
         self.runs += 1;
     }
 
+    fn runs_since_progress(&self) -> u64 {
+        self.runs.saturating_sub(self.runs_before_progress)
+    }
+
     fn leased_until(&self) -> Time {
         Time::from_seconds(self.leased_until)
     }
@@ -80,7 +84,12 @@ impl Context {
         let lifetime = lease.lifetime(self);
         let save = |_: &mut dyn Transaction, stored: &mut BackupRecord| {
             let is_valid = self.is_safely_leased(stored) || (stored.is_finished && backup.is_finished);
-            stored.clone_from(backup);
+            let runs_before_progress = if backup.rows > stored.rows {
+                backup.runs.saturating_sub(1)
+            } else {
+                stored.runs_before_progress
+            };
+            *stored = BackupRecord { runs_before_progress, ..backup.clone() };
             if is_valid { Ok(()) } else { Err(lease.lost()) }
         };
         lease.hold_for(self, lifetime, &save).await?.map(drop).ok_or_else(|| lease.lost())
@@ -124,7 +133,7 @@ impl Context {
             if abandoned.is_empty() {
                 return Ok(Attempt::Done(names));
             }
-            self.checked_now().await?;
+            self.earlier_time_of_bucket(self.now()).await?;
             for mut backup in abandoned {
                 backup.failure = Some("its server has stopped".to_owned());
                 txn.put(backup::key(&backup.name), backup.to_row());
@@ -166,7 +175,7 @@ impl Context {
     /// If it had too many runs. The first read fails with [`Code::SnapshotExpired`] if the store's GC has passed the state.
     #[boxed]
     pub async fn resumed_snapshot(&self, backup: &BackupRecord) -> Result<Arc<dyn Snapshot>> {
-        check_run(backup.runs, SUBJECT)?;
+        check_run(backup.runs_since_progress(), SUBJECT)?;
         let timestamp = backup.timestamp.expect("only a backup with a timestamp is resumed");
         Ok(self.parts.kv.held_snapshot_at(timestamp.into()).await?)
     }
@@ -216,6 +225,10 @@ impl Context {
     }
 
     fn is_silent(&self, backup: &BackupRecord) -> bool {
-        backup.heartbeat.is_some_and(|heartbeat| self.now().seconds >= heartbeat + SILENCE)
+        let silence = Duration::from_secs(SILENCE.unsigned_abs());
+        backup.heartbeat.is_some_and(|heartbeat| {
+            self.now().seconds >= heartbeat + SILENCE
+                || self.has_outwaited(&backup::key(&backup.name), backup.runs, backup.leased_until(), silence)
+        })
     }
 }

@@ -64,8 +64,8 @@ impl Context {
     #[boxed]
     pub async fn repositories_with_hooks(&self) -> Result<Vec<RepositoryName>> {
         let all = self.next_checked("hooks").await?;
-        let idle = all.into_iter().filter(|checked| checked.runs_hooks && checked.is_free(&[], self));
-        idle.map(|checked| RepositoryName::new(checked.name)).collect()
+        let idle = all.into_iter().filter(|(key, checked)| checked.runs_hooks && checked.is_free(key, self));
+        idle.map(|(_, checked)| RepositoryName::new(checked.name)).collect()
     }
 
     /// Runs the hooks that are due after the changes so far. Returns `false` if another process is running them.

@@ -54,12 +54,14 @@ use self::record::{ImportRecord, ImportState};
 pub use self::store::{ImportStore, Importable, InventoryFile, InventoryManifest, InventoryStore};
 use crate::catalog::Catalog;
 use crate::context::Context;
+use crate::guards::used_branches::note_use_of_branches;
 use crate::model::commit_text::CommitText;
 use crate::model::import_source::ImportSource;
 use crate::model::protection::DirectChange;
 use crate::model::request_context::RequestContext;
 use crate::operation::structure::move_objects::check_directory;
 use crate::record::request::Answer;
+use crate::record::setting::{self, Setting};
 use crate::transaction::attempt::{Attempt, repeatable, retry};
 use crate::transaction::load::{load_branch, load_repository};
 use crate::transaction::page::{Page, PageRequest, PageStart};
@@ -115,6 +117,10 @@ impl Context {
                     let (inventories, _) = inventory::open(store, &import.sources)?;
                     inventories.check_manifest(&repository.storage_namespace, manifest)?;
                 }
+                // Without rules for idle branches, concurrent starts need not conflict.
+                if txn.get(&setting::key(&repository.id, Setting::BranchExpiry)).await?.is_some() {
+                    note_use_of_branches(&mut **txn, &repository);
+                }
                 txn.put(record::key(&repository.id, &id), self.new_import(id, import, by).encode());
                 Ok(Answer::Done)
             })
@@ -136,6 +142,8 @@ impl Context {
             updated: self.now(),
             objects: 0,
             trouble: None,
+            waits_for: None,
+            runs_before_progress: 0,
             state: ImportState::Running,
             lease: None,
             credentials: self.credentials.clone(),

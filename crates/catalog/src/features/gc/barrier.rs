@@ -6,8 +6,10 @@ use bytes::Bytes;
 use futures::future::try_join_all;
 
 use super::job::Job;
+use crate::context::Context;
 use crate::record::{self, BranchRecord, RepositoryRecord};
 use crate::transaction::attempt::{Attempt, finish, repeatable, retry};
+use crate::transaction::load::reload_repository;
 use crate::transaction::whole_fence::whole_fence;
 use crate::view::scan_all;
 
@@ -29,21 +31,8 @@ impl Job<'_> {
         Ok(())
     }
 
-    /// Aborts planned commits and in-flight creations of branches and tags.
     pub(super) async fn next_epoch(&self, is_deleting_files: bool) -> Result<()> {
-        let (name, wait) = (&self.repository.name, self.context.settings.lock_wait);
-        retry(self.context, || async {
-            let (mut txn, key) = (self.context.begin_exclusive().await?, record::repository::key(name));
-            txn.lock_for_update(&key, wait).await?;
-            self.repository.fence().exclusive(&mut *txn, wait).await?.keep_open(&mut *txn);
-            let current = self.join(&mut txn).await?;
-            txn.put(
-                key,
-                RepositoryRecord { gc_epoch: current.gc_epoch + 1, is_deleting_files, ..current }.encode(),
-            );
-            repeatable(finish(txn, name.as_str()).await)
-        })
-        .await
+        next_epoch(self.context, &self.repository, Some(self), is_deleting_files).await
     }
 
     /// Aborts the transactions that are staging on a branch or moving its head.
@@ -52,7 +41,33 @@ impl Job<'_> {
         let Some(row) = txn.lock_for_update(key, wait).await? else { return Ok(Attempt::Done(())) };
         let open = BranchRecord::decode(&row)?.open;
         whole_fence(&mut *txn, key.clone(), open).lock(wait).await?.keep_open(&mut *txn);
+        // The lock alone only makes others wait. A write also aborts those that have read the row before, and commit later.
         txn.put(key.clone(), row);
         repeatable(finish(txn, self.repository.name.as_str()).await)
     }
+}
+
+/// Aborts planned commits and in-flight creations of branches and tags. With a `job`, it checks that one's lease.
+pub(super) async fn next_epoch(
+    context: &Context,
+    repository: &RepositoryRecord,
+    job: Option<&Job<'_>>,
+    is_deleting_files: bool,
+) -> Result<()> {
+    let (name, wait) = (&repository.name, context.settings.lock_wait);
+    retry(context, || async {
+        let (mut txn, key) = (context.begin_exclusive().await?, record::repository::key(name));
+        txn.lock_for_update(&key, wait).await?;
+        repository.fence().exclusive(&mut *txn, wait).await?.keep_open(&mut *txn);
+        let current = match job {
+            Some(job) => job.join(&mut txn).await?,
+            None => reload_repository(&txn, repository).await?,
+        };
+        txn.put(
+            key,
+            RepositoryRecord { gc_epoch: current.gc_epoch + 1, is_deleting_files, ..current }.encode(),
+        );
+        repeatable(finish(txn, name.as_str()).await)
+    })
+    .await
 }

@@ -122,7 +122,11 @@ impl Context {
         let quarantined = Garbage { commits: record.quarantined, ..record.ledger.condemned() };
         Ok(GcStatus {
             state,
-            note: run.full_note(),
+            note: run
+                .waits_for
+                .as_ref()
+                .map(|what| format!("it waits for {what}"))
+                .or_else(|| run.full_note()),
             started_at,
             files_read: run.files_read,
             deleted,

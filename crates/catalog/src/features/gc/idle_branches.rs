@@ -15,8 +15,10 @@ use parking_lot::Mutex;
 
 use super::job::Job;
 use crate::context::Context;
+use crate::features::exchange::import::{self, record::ImportRecord};
 use crate::features::pulls::record::{self as pulls, PullRecord, PullState};
 use crate::guards::legal_holds::is_held;
+use crate::jobs::lease::JobBytes;
 use crate::model::branch_expiry::BranchExpiry;
 use crate::model::request_context::RequestContext;
 use crate::operation::refs::branches::ExpiryCondition;
@@ -58,12 +60,12 @@ struct Judge {
     expiry: BranchExpiry,
     /// The time from which all moves of branches are known.
     recorded_since: Time,
-    pulls: Arc<OpenPulls>,
+    used: Arc<UsedBranches>,
     now: Time,
 }
 
-/// The sources and destinations of open pull requests.
-struct OpenPulls {
+/// The sources and destinations of open pull requests, and the branches of running imports.
+struct UsedBranches {
     revision: Option<Bytes>,
     branches: HashSet<BranchName>,
 }
@@ -72,16 +74,16 @@ struct OpenPulls {
 struct StillIdle<'a> {
     context: &'a Context,
     /// As they were in the previous transaction.
-    pulls: Mutex<Option<Arc<OpenPulls>>>,
+    used: Mutex<Option<Arc<UsedBranches>>>,
 }
 
 impl Judge {
-    /// Returns `None` if no branch can expire. `known` spares reading the pull requests, unless they have changed.
+    /// Returns `None` if no branch can expire. `known` spares reading pull requests and imports, unless they have changed.
     async fn load(
         context: &Context,
         reads: &dyn Reads,
         repository: &RepositoryRecord,
-        known: Option<Arc<OpenPulls>>,
+        known: Option<Arc<UsedBranches>>,
     ) -> Result<Option<Self>> {
         let expiry = load_expiry(reads, repository).await?;
         if expiry.rules.is_empty() || is_held(reads, repository).await? {
@@ -90,13 +92,11 @@ impl Judge {
         let repository = load_writable(context, reads, &repository.name).await?;
         let Some(recorded_since) = load_reflog_start(reads, &repository).await? else { return Ok(None) };
         let revision = reads.get(&GcKey::PullsRevision.key(&repository.id, &[])).await?;
-        let pulls = match known.filter(|known| known.revision == revision) {
+        let used = match known.filter(|known| known.revision == revision) {
             Some(known) => known,
-            None => {
-                Arc::new(OpenPulls { revision, branches: branches_of_open_pulls(reads, &repository).await? })
-            }
+            None => Arc::new(UsedBranches { revision, branches: used_branches(reads, &repository).await? }),
         };
-        Ok(Some(Self { repository, expiry, recorded_since, pulls, now: context.now() }))
+        Ok(Some(Self { repository, expiry, recorded_since, used, now: context.now() }))
     }
 
     /// Returns the branch if it expires, provided that it has no uncommitted changes.
@@ -104,7 +104,7 @@ impl Judge {
         let idle_since = branch.moved_at().unwrap_or(self.recorded_since);
         let is_exempt = *name == self.repository.default_branch
             || self.repository.protection.covers(name)
-            || self.pulls.branches.contains(name);
+            || self.used.branches.contains(name);
         let is_due = !is_exempt && self.expiry.is_due(name, idle_since, self.now);
         is_due.then(|| IdleBranch { name: name.clone(), head: branch.head, idle_since })
     }
@@ -115,10 +115,7 @@ async fn load_expiry(reads: &dyn Reads, repository: &RepositoryRecord) -> Result
     row.map_or_else(|| Ok(BranchExpiry::default()), |row| setting::decode_branch_expiry(&row))
 }
 
-async fn branches_of_open_pulls(
-    reads: &dyn Reads,
-    repository: &RepositoryRecord,
-) -> Result<HashSet<BranchName>> {
+async fn used_branches(reads: &dyn Reads, repository: &RepositoryRecord) -> Result<HashSet<BranchName>> {
     let mut rows = scan_rows(reads, pulls::range(&repository.id, ""));
     let mut branches = HashSet::new();
     while let Some((key, row)) = rows.try_next().await? {
@@ -126,6 +123,11 @@ async fn branches_of_open_pulls(
         if pull.state == PullState::Open {
             branches.extend([pull.source, pull.destination]);
         }
+    }
+    let mut rows = scan_rows(reads, import::record::range(Some(&repository.id)));
+    while let Some((key, row)) = rows.try_next().await? {
+        let import = ImportRecord::read(&key, &row)?;
+        branches.extend(import.is_running().then_some(import.branch));
     }
     Ok(branches)
 }
@@ -139,13 +141,13 @@ impl ExpiryCondition for StillIdle<'_> {
         name: &BranchName,
         branch: &BranchRecord,
     ) -> Result<()> {
-        // Every change of a pull request, of the protection, of the legal holds or of the rules locks or writes this row.
+        // Every start of an import, and every change of a pull request, of the protection, of the legal holds or of the rules locks or writes this row.
         let key = record::repository::key(&repository.name);
         txn.lock_for_update(&key, self.context.settings.lock_wait).await?;
         txn.lock(key);
-        let known = self.pulls.lock().clone();
+        let known = self.used.lock().clone();
         let judge = Judge::load(self.context, &*txn, repository, known).await?;
-        *self.pulls.lock() = judge.as_ref().map(|judge| Arc::clone(&judge.pulls));
+        *self.used.lock() = judge.as_ref().map(|judge| Arc::clone(&judge.used));
         match judge.and_then(|judge| judge.idle(name, branch)) {
             Some(_) => Ok(()),
             None => Err(not_idle(name)),
@@ -232,7 +234,7 @@ impl Job<'_> {
     #[boxed]
     pub(super) async fn expire_idle_branches(&self, on_expiry: OnExpiry<'_>) -> Result<()> {
         let Job { context, repository, .. } = self;
-        let condition = StillIdle { context, pulls: Mutex::default() };
+        let condition = StillIdle { context, used: Mutex::default() };
         for idle in context.idle_branches(repository).await? {
             self.step(0).await?;
             let request = RequestId::new(format!("expire-{}", hex::encode(context.random().bytes::<16>())))?;

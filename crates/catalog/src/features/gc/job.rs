@@ -1,5 +1,7 @@
 //! A process's lease of a collection. Each transaction of the run checks it, renews it, and stores the progress.
 
+use std::time::Duration;
+
 use braid_boxed::boxed;
 use braid_gc::Progress;
 use braid_kv::Transaction;
@@ -9,6 +11,7 @@ use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use crate::context::Context;
+use crate::jobs::failures::FailedDeletions;
 use crate::jobs::lease::Lease;
 use crate::ports::callers::JobAction;
 use crate::record::gc::{GcKey, GcRecord};
@@ -25,6 +28,7 @@ pub(super) struct Job<'a> {
     pub(super) repository: RepositoryRecord,
     pub(super) lease: Lease<GcRun>,
     pub(super) run: Mutex<GcRun>,
+    pub(super) failures: Mutex<FailedDeletions>,
 }
 
 impl<'a> Job<'a> {
@@ -35,7 +39,13 @@ impl<'a> Job<'a> {
             return Ok(None);
         }
         let taken = Lease::take(context, gc_run::key(&repository.id)).await?;
-        Ok(taken.map(|(lease, run)| Self { context, repository, lease, run: Mutex::new(run) }))
+        Ok(taken.map(|(lease, run)| Self {
+            context,
+            repository,
+            lease,
+            run: Mutex::new(run),
+            failures: Mutex::default(),
+        }))
     }
 
     /// Makes a transaction conditional on this process holding the lease. Returns the current repository
@@ -142,7 +152,10 @@ impl Progress for Job<'_> {
     /// Stores the progress once a second, and stops the work if it is paused.
     async fn step(&self, files_read: u64) -> Result<()> {
         self.run.lock().files_read += files_read;
-        if self.run.lock().leased_until < self.context.now().plus(self.lease.lifetime(self.context)).seconds {
+        let renewed_until = self.context.now().plus(self.lease.lifetime(self.context)).seconds;
+        if self.run.lock().leased_until < renewed_until
+            || self.lease.is_due_by_timer(self.context, Duration::from_secs(1))
+        {
             self.save_progress().await?;
         }
         if self.is_paused() {

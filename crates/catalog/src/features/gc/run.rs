@@ -23,6 +23,7 @@ use crate::ports::storage::Folder;
 use crate::record::gc::{Expiry, GcKey};
 use crate::record::gc_run::{GcRun, Phase};
 use crate::record::{Row, packs};
+use crate::transaction::load::reload_repository;
 
 impl Context {
     /// Runs the collection that was started for a repository, unless another process is running it. Returns
@@ -53,9 +54,19 @@ impl Context {
                 let run = job.run.lock().clone();
                 let trouble = |stored: &mut GcRun| {
                     let note = Some(format!("it will be tried again: {error}"));
-                    *stored = GcRun { note, is_pause_requested: stored.is_pause_requested, ..run.clone() };
+                    // What a sweep has deleted counts only together with the ledger.
+                    let GcRun { is_pause_requested, deleted_objects, deleted_files, deleted_bytes, .. } =
+                        *stored;
+                    *stored = GcRun {
+                        note,
+                        is_pause_requested,
+                        deleted_objects,
+                        deleted_files,
+                        deleted_bytes,
+                        ..run.clone()
+                    };
                 };
-                if job.lease.postpone(self, run.runs, &error, &trouble).await? {
+                if job.lease.postpone(self, &error, &trouble).await? {
                     return Err(error);
                 }
                 if job.is_paused() {
@@ -66,7 +77,7 @@ impl Context {
                 }
             }
         };
-        job.end_deletion_of_files().await?;
+        job.release_files().await?;
         job.end(phase).await.map(|()| true)
     }
 }
@@ -82,11 +93,11 @@ fn failure_note(error: &Error) -> String {
 }
 
 async fn collect(job: &Job<'_>, store: &dyn GcStore, on_expiry: OnExpiry<'_>) -> Result<()> {
-    check_run(job.run.lock().runs, "garbage collection")?;
+    check_run(job.lease.runs_since_progress(), "garbage collection")?;
     job.confirm_caller().await?;
     job.run.lock().set_phase(Phase::Marking);
     job.context.check_owner(&job.repository.storage_namespace).await?;
-    job.end_deletion_of_files().await?;
+    job.release_files().await?;
     refuse_held(&job.context.snapshot().await?, &job.repository).await?;
     let (marker, ledger) = Marker::open(job.context, &job.repository, store, job).await?;
     marker.check_clock().await?;
@@ -111,7 +122,11 @@ async fn collect(job: &Job<'_>, store: &dyn GcStore, on_expiry: OnExpiry<'_>) ->
     if full || collection.marker.is_first_run || collection.ledger.is_worth_listing() {
         collection.delete_unused_files().await?;
     }
-    job.context.delete_retired_files(&job.repository).await
+    job.context.delete_retired_files(&job.repository).await?;
+    if !job.failures.lock().is_empty() {
+        job.save_progress().await?;
+    }
+    job.report_failures()
 }
 
 struct Collection<'a> {
@@ -167,6 +182,7 @@ impl Collection<'_> {
             self.job.pack_after_restore().await?;
             return Ok(roots);
         }
+        // In epoch 0, readers and writers spare themselves the look at expiry rows.
         if self.job.repository.gc_epoch == 0 {
             self.job.next_epoch(false).await?;
         }
@@ -195,10 +211,19 @@ impl Collection<'_> {
         let expired = roots.expire(&retained, self.marker.now).into_iter().filter(|id| commits.contains(id));
         let rows = expired.map(|id| self.expiry_row(&id, Some(roots.expired[&id]))).collect();
         drop((roots, retained));
-        self.job.write(rows).await?;
+        self.write_expiries(rows).await?;
         // A ref to one of them may have been created meanwhile.
         self.job.barrier(false).await?;
         Ok(self.read_roots().await?.0)
+    }
+
+    async fn write_expiries(&self, rows: Vec<(Bytes, Option<Bytes>)>) -> Result<()> {
+        let Job { context, repository, .. } = self.job;
+        if repository.gc_epoch == 0 {
+            let epoch = reload_repository(&context.snapshot().await?, repository).await?.gc_epoch;
+            assert!(epoch > 0, "nobody would see the expiry of a commit in epoch 0");
+        }
+        self.job.write(rows).await
     }
 
     /// Returns the commits that were quarantined by `cutoff` and whose trees lack a file.
@@ -242,6 +267,8 @@ impl Collection<'_> {
         let job = self.job;
         job.run.lock().places = self.marker.places.to_vec();
         job.run.lock().set_phase(Phase::Deleting);
+        // A writer may publish a tree that has a garbage file, since equal content has the same name. One that commits before the
+        // barrier is seen by the second mark. One that commits after it finds the condemnation, and takes it back or waits.
         job.condemn(&self.ledger.due_files(self.cutoff).await?).await?;
         job.barrier(true).await?;
         let (mut roots, _) = self.read_roots().await?;

@@ -7,12 +7,14 @@ use std::time::Duration;
 use braid_gc::{Address, Condemned, DuePosition, Ledger, Progress};
 use braid_search::Index;
 use braid_tree::FileId;
-use braid_types::{Code, Error, Result};
+use braid_types::{Deletions, Error, Result};
 use bytes::Bytes;
 use futures::future::join_all;
+use tokio::time::Instant;
 
 use super::GcStore;
 use super::job::Job;
+use super::kept_files::KeptFiles;
 use super::roots::load_pending;
 use crate::guards::deletion::{DeletionGuard, FileUsage, Permit};
 use crate::guards::imports::ImportedAddresses;
@@ -20,15 +22,13 @@ use crate::guards::paged_trees::is_paged;
 use crate::ports::storage::Folder;
 use crate::record::Row;
 use crate::record::gc::{Condemnation, GcKey};
-use crate::transaction::load::reload_repository;
-use crate::view::scan_all;
 
 /// Number of keys that an object store deletes in one request.
 pub(super) const BATCH: usize = 1_000;
 /// Number of batches of objects that are sent together, after one check of the lease and of the guard.
 const BATCHES_AT_ONCE: usize = 4;
-/// Number of refused objects at which a run gives up. Each costs a request, and the server may lack the permission for all.
-const MOST_REFUSALS: usize = 10_000;
+/// Storing what is gone rewrites parts of the ledger. It is done once a second, but takes at most this part of the time.
+const SAVING_SHARE: u32 = 10;
 
 impl Job<'_> {
     pub(super) fn guard(&self) -> DeletionGuard<'_> {
@@ -43,43 +43,39 @@ impl Job<'_> {
         self.run.lock().deletes_per_second.map_or(deletions, |rate| deletions.min(rate as usize))
     }
 
-    /// Deletes one batch, on behalf of the collection's caller and within its lease.
+    /// Deletes one batch, on behalf of the collection's caller and within its lease. The run fails at its end if an object is left.
     pub(super) async fn delete(
         &self,
         permit: &Permit<'_>,
         store: &dyn GcStore,
         keys: Vec<String>,
-        bytes: u64,
-    ) -> Result<()> {
-        if let Some(refusal) = self.send_deletions(permit, store, keys).await?.pop() {
-            return Err(refusal);
-        }
-        self.run.lock().deleted_bytes += bytes;
-        Ok(())
-    }
-
-    /// Returns the store's refusals.
-    async fn send_deletions(
-        &self,
-        permit: &Permit<'_>,
-        store: &dyn GcStore,
-        keys: Vec<String>,
-    ) -> Result<Vec<Error>> {
+    ) -> Result<Deletions<Error>> {
         self.confirm_caller().await?;
-        let Job { context, repository, lease, run } = self;
+        let Job { context, repository, lease, run, failures } = self;
         let deletes_per_second = run.lock().deletes_per_second;
         let pace =
             deletes_per_second.map(|rate| tokio::time::sleep(Duration::from_secs(keys.len() as u64) / rate));
-        let batches: Vec<_> = keys
-            .chunks(BATCH)
-            .map(|keys| permit.delete_objects_unless_refused(store, keys.to_vec()))
-            .collect();
-        let deletion = async { join_all(batches).await.into_iter().collect::<Result<Vec<_>>>() };
-        let refused = lease.delete(context, repository.id, deletion).await?;
+        let batches: Vec<_> =
+            keys.chunks(BATCH).map(|keys| permit.delete_objects(store, keys.to_vec())).collect();
+        let deletion = async {
+            let mut all = Deletions::default();
+            for deletions in join_all(batches).await {
+                all.add(deletions?);
+            }
+            Ok(all)
+        };
+        let deletions = lease.delete(context, repository.id, deletion).await?;
         if let Some(pace) = pace {
             pace.await;
         }
-        Ok(refused.concat())
+        if !failures.lock().add(&deletions.failed) {
+            self.report_failures()?;
+        }
+        Ok(deletions)
+    }
+
+    pub(super) fn report_failures(&self) -> Result<()> {
+        self.failures.lock().report(self.lease.runs_since_progress(), "run GC again")
     }
 
     fn condemnation(&self, file: FileId) -> Bytes {
@@ -108,22 +104,6 @@ impl Job<'_> {
         })
         .await
     }
-
-    /// Removes all condemnations. The epoch advances first, to stop writers that wrote a file before it was
-    /// deleted.
-    pub(super) async fn end_deletion_of_files(&self) -> Result<()> {
-        let snapshot = self.context.snapshot().await?;
-        if reload_repository(&snapshot, &self.repository).await?.is_deleting_files {
-            self.next_epoch(false).await?;
-        }
-        self.write(
-            scan_all(&snapshot, GcKey::Condemnation.range(&self.repository.id), |key, _| {
-                Ok((key.clone(), None))
-            })
-            .await?,
-        )
-        .await
-    }
 }
 
 pub(super) struct Sweep<'a> {
@@ -138,27 +118,37 @@ pub(super) struct Sweep<'a> {
     pub(super) imported: &'a ImportedAddresses,
 }
 
+/// What is deleted, but still in the ledger. It is counted when it leaves that, so that a later run cannot count it again.
+#[derive(Default)]
+struct Gone {
+    files: Vec<FileId>,
+    file_bytes: u64,
+    objects: Vec<Address>,
+    object_bytes: u64,
+}
+
 impl Sweep<'_> {
     pub(super) async fn run(mut self, places: &[String]) -> Result<()> {
-        self.delete_files().await?;
-        self.job.end_deletion_of_files().await?;
+        let (mut gone, mut kept) = (Gone::default(), KeptFiles::default());
+        let ended = self.delete_files(&mut gone, &mut kept).await;
+        ended.and(self.forget(gone).await)?;
+        self.job.release_files().await?;
         let _memory = self.job.context.wait_for_gc_memory(self.job).await?;
-        let mut refusals = Vec::new();
         let mut position = Some(DuePosition::default());
         while let Some(from) = position {
             let (mut due, next) = self.ledger.due_objects(&from, self.cutoff, places).await?;
-            due.retain(|object| !self.imported.contains(&object.id));
-            let mut deleted = Vec::new();
-            let ended = self.delete_objects(&due, &mut deleted, &mut refusals).await;
+            due.retain(|object| !self.imported.contains(&object.id) && !kept.has_object(&object.id));
+            let mut gone = Gone::default();
+            let ended = self.delete_objects(&due, &mut gone).await;
             drop(due);
-            ended.and(self.forget(&deleted).await)?;
+            ended.and(self.forget(gone).await)?;
             position = next;
         }
-        report_refusals(&refusals)
+        Ok(())
     }
 
-    async fn delete_files(&mut self) -> Result<()> {
-        let (job, mut deleted, mut bytes) = (self.job, Vec::new(), 0);
+    async fn delete_files(&self, gone: &mut Gone, kept: &mut KeptFiles) -> Result<()> {
+        let job = self.job;
         let pending = load_pending(&job.context.snapshot().await?, &job.repository.id).await?;
         let mut due = self.ledger.due_files(self.cutoff).await?;
         due.retain(|file| !pending.contains(&file.id) && !self.pinned.contains(&file.id));
@@ -168,74 +158,79 @@ impl Sweep<'_> {
             if job.is_paused() {
                 break;
             }
-            let files = job.set_deadline(files, || job.run.lock().leased_until).await?;
-            self.delete(files.iter().flat_map(|file| keys_of(file.id)).collect(), &files).await?;
-            job.run.lock().deleted_files += files.len() as u64;
-            job.set_deadline(&files, || 0).await?;
-            deleted.extend(files.iter().map(|file| file.id));
-            bytes += files.iter().map(|file| file.bytes).sum::<u64>();
-        }
-        self.ledger.forget_files(&deleted).await?;
-        job.change_record(|_, record| record.freed_tree_bytes += bytes).await?;
-        self.save().await
-    }
-
-    /// Deletes objects, and adds them to `deleted`. One that the store refuses stays condemned, and does not hold up the others.
-    async fn delete_objects(
-        &self,
-        due: &[Condemned<String>],
-        deleted: &mut Vec<Address>,
-        refusals: &mut Vec<Error>,
-    ) -> Result<()> {
-        let job = self.job;
-        for objects in due.chunks(job.within_rate(BATCHES_AT_ONCE * BATCH)) {
-            job.save_progress().await?;
-            if job.is_paused() {
-                break;
+            let (mut left, files): (Vec<_>, Vec<_>) =
+                files.iter().cloned().partition(|file| kept.has_file(&file.id));
+            // The same transaction renews the lease. Deletions are sent only in its first half, and arrive within the second.
+            let files = job.set_deadline(&files, || job.run.lock().leased_until).await?;
+            let deletions = self.delete(files.iter().flat_map(|file| keys_of(file.id)).collect()).await?;
+            let failed: HashSet<&str> = deletions.failed.iter().map(Error::subject).collect();
+            for file in &files {
+                if keys_of(file.id).iter().any(|key| failed.contains(key.as_str())) {
+                    left.push(file.clone());
+                } else {
+                    gone.files.push(file.id);
+                    gone.file_bytes += file.bytes;
+                }
             }
-            let permit = self.guard.permit(FileUsage::garbage_since(self.cutoff)).await?;
-            let keys = objects.iter().map(|object| object.id.clone()).collect();
-            let refused = job.send_deletions(&permit, self.store, keys).await?;
-            let kept: HashSet<&str> = refused.iter().map(Error::subject).collect();
-            for object in objects.iter().filter(|object| !kept.contains(object.id.as_str())) {
-                let mut run = job.run.lock();
-                run.deleted_objects += 1;
-                run.deleted_bytes += object.bytes;
-                deleted.extend(Address::parse(&object.id).map(|(_, address)| address));
+            if !deletions.is_unsettled {
+                job.set_deadline(&files, || Condemnation::ENDED).await?;
             }
-            refusals.extend(refused);
-            if refusals.len() >= MOST_REFUSALS {
-                return report_refusals(refusals);
+            for file in left {
+                kept.add_contents(job, file.id).await?;
             }
         }
         Ok(())
     }
 
-    async fn forget(&mut self, deleted: &[Address]) -> Result<()> {
-        self.ledger.forget_objects(deleted).await?;
-        self.save().await
+    async fn delete_objects(&mut self, due: &[Condemned<String>], gone: &mut Gone) -> Result<()> {
+        let job = self.job;
+        let mut save_at = Instant::now() + Duration::from_secs(1);
+        for objects in due.chunks(job.within_rate(BATCHES_AT_ONCE * BATCH)) {
+            if let Some(begun) = Some(Instant::now()).filter(|now| *now >= save_at) {
+                self.forget(std::mem::take(gone)).await?;
+                save_at = begun + Duration::from_secs(1).max(SAVING_SHARE * begun.elapsed());
+            }
+            job.save_progress().await?;
+            if job.is_paused() {
+                break;
+            }
+            let deletions = self.delete(objects.iter().map(|object| object.id.clone()).collect()).await?;
+            let failed: HashSet<&str> = deletions.failed.iter().map(Error::subject).collect();
+            for object in objects.iter().filter(|object| !failed.contains(object.id.as_str())) {
+                gone.objects.extend(Address::parse(&object.id).map(|(_, address)| address));
+                gone.object_bytes += object.bytes;
+            }
+        }
+        Ok(())
     }
 
-    async fn save(&self) -> Result<()> {
-        self.job.change_record(|_, record| record.ledger = self.ledger.manifest.clone()).await?;
-        self.job.step(0).await
+    /// Stores the ledger without what is gone, and the counts with it.
+    async fn forget(&mut self, gone: Gone) -> Result<()> {
+        let job = self.job;
+        self.ledger.forget_files(&gone.files).await?;
+        self.ledger.forget_objects(&gone.objects).await?;
+        if !gone.files.is_empty() || !gone.objects.is_empty() {
+            let mut run = job.run.lock();
+            run.deleted_files += gone.files.len() as u64;
+            run.deleted_objects += gone.objects.len() as u64;
+            run.deleted_bytes += gone.file_bytes + gone.object_bytes;
+            run.note_progress();
+        }
+        job.change_record(|_, record| {
+            // The change may be applied twice.
+            if record.ledger != self.ledger.manifest {
+                record.freed_tree_bytes += gone.file_bytes;
+                record.ledger = self.ledger.manifest.clone();
+            }
+        })
+        .await?;
+        job.step(0).await
     }
 
-    async fn delete<T>(&self, keys: Vec<String>, garbage: &[Condemned<T>]) -> Result<()> {
+    async fn delete(&self, keys: Vec<String>) -> Result<Deletions<Error>> {
         let permit = self.guard.permit(FileUsage::garbage_since(self.cutoff)).await?;
-        self.job.delete(&permit, self.store, keys, garbage.iter().map(|one| one.bytes).sum()).await
+        self.job.delete(&permit, self.store, keys).await
     }
-}
-
-/// Fails a run in which the store has refused to delete objects.
-fn report_refusals(refusals: &[Error]) -> Result<()> {
-    let Some(error) = refusals.first() else { return Ok(()) };
-    let address = error.subject();
-    let message = format!(
-        "{} of the due objects could not be deleted, such as '{address}' ({error}): check the bucket's policy and locks, and run GC again",
-        refusals.len()
-    );
-    Err(Error::new(Code::PreconditionFailed, address, message))
 }
 
 /// Returns the keys of the objects that belong to a file.

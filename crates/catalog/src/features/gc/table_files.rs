@@ -240,16 +240,22 @@ impl Job<'_> {
             let is_revived =
                 |folder: &str| revived_now.get(folder.as_bytes()) != revived.get(folder.as_bytes());
             files.retain(|file| reach.is_garbage(&file.key) && !folder_of(&file.key).is_some_and(is_revived));
+            let mut deleted = HashSet::new();
             for files in files.chunks(self.batch()) {
                 self.save_progress().await?;
                 self.step(0).await?;
                 let permit = guard.permit(FileUsage::garbage_since(cutoff)).await?;
-                let (keys, bytes) =
-                    (files.iter().map(|file| file.key.clone()), files.iter().map(|file| file.size));
-                self.delete(&permit, marker.store, keys.collect(), bytes.sum()).await?;
-                self.run.lock().deleted_objects += files.len() as u64;
+                let keys = files.iter().map(|file| file.key.clone()).collect();
+                let failed = self.delete(&permit, marker.store, keys).await?.failed;
+                let failed: HashSet<_> = failed.iter().map(braid_types::Error::subject).collect();
+                let mut run = self.run.lock();
+                for file in files.iter().filter(|file| !failed.contains(file.key.as_str())) {
+                    run.deleted_objects += 1;
+                    run.deleted_bytes += file.size;
+                    run.note_progress();
+                    deleted.insert(&file.key);
+                }
             }
-            let deleted: HashSet<_> = files.iter().map(|file| &file.key).collect();
             garbage.retain(|key, _| reach.is_garbage(key) && !deleted.contains(key));
             self.guard()
                 .permit(FileUsage::Unreferenced)

@@ -3,7 +3,7 @@
 #![expect(clippy::disallowed_methods, reason = "only the deletion guard creates a permit")]
 
 use braid_boxed::boxed;
-use braid_types::{Error, Result};
+use braid_types::{Deletions, Error, Result};
 
 use crate::context::Context;
 use crate::model::refs_dump::RefsManifest;
@@ -28,22 +28,17 @@ impl<'a> Permit<'a> {
         self.context.parts.storage.files(self.namespace, folder)?.delete(names).await
     }
 
-    /// Deletes objects by their keys or addresses, and the fast copies of the trees among them.
-    pub(crate) async fn delete_objects(&self, store: &dyn DataStore, keys: Vec<String>) -> Result<()> {
-        self.delete_objects_unless_refused(store, keys).await?.into_iter().next().map_or(Ok(()), Err)
-    }
-
-    /// Like [`delete_objects`](Self::delete_objects), but returns the store's refusals, each with its key as the subject.
-    pub(crate) async fn delete_objects_unless_refused(
+    /// Deletes objects by their keys or addresses, and the fast copies of the trees among them. A failure has its key as the subject.
+    pub(crate) async fn delete_objects(
         &self,
         store: &dyn DataStore,
         keys: Vec<String>,
-    ) -> Result<Vec<Error>> {
+    ) -> Result<Deletions<Error>> {
         store.delete(self.namespace, keys).await
     }
 
     /// Deletes the files that say whose namespace this is.
-    pub(crate) async fn release(&self, store: &dyn DataStore) -> Result<()> {
+    pub(crate) async fn release(&self, store: &dyn DataStore) -> Result<Deletions<Error>> {
         store.release(self.namespace).await
     }
 

@@ -28,8 +28,8 @@ type Expired<'a> = dyn Fn(Bytes, Bytes) -> BoxFuture<'a, Result<Vec<Bytes>>> + S
 impl Context {
     pub(super) async fn expire_checks(&self) -> Result<()> {
         let (all, now, mut result) = (self.next_checked("checks").await?, self.now(), Ok(()));
-        for checked in
-            all.into_iter().filter(|checked| !is_waiting(checked.next_clean_up, now.seconds, INTERVAL))
+        for (_, checked) in
+            all.into_iter().filter(|(_, checked)| !is_waiting(checked.next_clean_up, now.seconds, INTERVAL))
         {
             let name = RepositoryName::new(checked.name)?;
             result = result.and(match load_repository(&self.snapshot().await?, &name).await {

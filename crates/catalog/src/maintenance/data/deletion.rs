@@ -15,6 +15,7 @@ use super::mark::Mark;
 use super::references::Search;
 use crate::context::Context;
 use crate::guards::deletion::FileUsage;
+use crate::jobs::failures::FailedDeletions;
 use crate::jobs::lease::Lease;
 use crate::jobs::retries::check_run;
 use crate::model::request_context::RequestContext;
@@ -139,6 +140,9 @@ impl<'a> Deletion<'a> {
 
     fn note_progress(&self, run: &mut GcRun) {
         let progress = self.progress.lock();
+        if progress.objects > run.deleted_objects {
+            run.note_progress();
+        }
         run.deleted_objects = progress.objects;
         run.deleted_bytes = progress.bytes;
     }
@@ -189,7 +193,7 @@ impl Deletion<'_> {
             Err(error) => error,
         };
         let trouble = |run: &mut GcRun| run.note = Some(format!("it will be tried again: {error}"));
-        if !lease.postpone(context, mark.run.runs, &error, &trouble).await? {
+        if !lease.postpone(context, &error, &trouble).await? {
             end(context, lease, DeletionState::Stopped, Some(&error)).await?;
             return Err(error);
         }
@@ -203,7 +207,7 @@ impl Deletion<'_> {
 
     async fn delete(&self, mark: &Mark<'_>, mut search: Search) -> Result<()> {
         let Self { context, repository, store, .. } = *self;
-        check_run(mark.run.runs, "deletion")?;
+        check_run(mark.lease.runs_since_progress(), "deletion")?;
         if mark.run.runs > 1 {
             store.check_holder(&repository.storage_namespace).await?;
         }
@@ -224,7 +228,10 @@ impl Deletion<'_> {
         context.read_leases.wait_out().await;
         // Any later backup has the mark, so its restore never reads the data.
         let guard = context.deletion_guard(&repository.storage_namespace);
-        let mut after: Option<String> = None;
+        let (mut after, mut failures) = (None::<String>, FailedDeletions::default());
+        let report = |failures: &FailedDeletions| {
+            failures.report(mark.lease.runs_since_progress(), "repeat the deletion")
+        };
         loop {
             let page = store.own_objects(&repository.storage_namespace, after.as_deref()).await?;
             if page.is_empty() && after.is_none() {
@@ -236,14 +243,29 @@ impl Deletion<'_> {
                 let keys = batch.iter().map(|object| object.key.clone()).collect();
                 let permit = guard.permit(FileUsage::Unreferenced).await?;
                 self.confirm(mark).await?;
-                mark.lease.delete(context, repository.id, permit.delete_objects(store, keys)).await?;
-                self.progress.lock().add(batch);
+                let failed = mark
+                    .lease
+                    .delete(context, repository.id, permit.delete_objects(store, keys))
+                    .await?
+                    .failed;
+                let mut gone = batch.to_vec();
+                gone.retain(|object| failed.iter().all(|error| error.subject() != object.key));
+                self.progress.lock().add(&gone);
                 self.report().await;
+                if !failures.add(&failed) {
+                    return report(&failures);
+                }
+            }
+            if after.is_none() && !failures.is_empty() {
+                self.confirm(mark).await?;
+                return report(&failures);
             }
         }
         let permit = guard.permit(FileUsage::Unreferenced).await?;
         self.confirm(mark).await?;
-        mark.lease.delete(context, repository.id, permit.release(store)).await
+        mark.lease.delete(context, repository.id, permit.release(store)).await?.all_gone()?;
+        // The next repository in the namespace could write the same names. The heartbeats renew the lease meanwhile.
+        mark.lease.settle(context, repository.id, || async { Ok(()) }).await
     }
 
     /// Stores the progress. Fails if the run has lost the job, or its caller a permission.

@@ -121,7 +121,16 @@ fn collection(id: JobId, state: JobState, run: GcRun, error: Option<String>) -> 
         counted(run.files_read, "tree file"),
         counted(run.deleted_objects, "object")
     );
-    with_run(Job { error, ..new(id, state, progress) }, run)
+    let job = Job { error, ..new(id, state, progress) };
+    waiting(run.waits_for.clone(), with_run(job, run))
+}
+
+/// Adds what a running job waits for.
+fn waiting(waits_for: Option<String>, job: Job) -> Job {
+    match waits_for.filter(|_| job.state == JobState::Running) {
+        Some(what) => Job { progress: format!("{}; it waits for {what}", job.progress), ..job },
+        None => job,
+    }
 }
 
 fn erasure(id: JobId, (record, is_free): (ErasureRecord, bool)) -> Job {
@@ -174,7 +183,7 @@ fn import(id: JobId, (record, is_free): (ImportRecord, bool)) -> Job {
         ImportState::Failed(error) => (JobState::Failed, Some(error)),
         ImportState::Cancelled => (JobState::Cancelled, None),
     };
-    Job {
+    let job = Job {
         branch: Some(record.branch.clone()),
         user: Some(record.by.principal.clone()),
         user_id: record.creator().id,
@@ -182,7 +191,8 @@ fn import(id: JobId, (record, is_free): (ImportRecord, bool)) -> Job {
         runs: Some(record.fence()),
         error: error.map(|error| error.message().to_owned()),
         ..new(id, state, format!("{} for branch '{}'", counted(record.objects, "object"), record.branch))
-    }
+    };
+    waiting(record.waits_for, job)
 }
 
 fn fold(id: JobId, (record, is_free): (JobRecord, bool)) -> Result<Job> {

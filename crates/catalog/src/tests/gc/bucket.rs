@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_tree::FileId;
-use braid_types::{Code, Error, GcOptions, GcState, GcStatus, MetarangeId, Result, Time, xid};
+use braid_types::{Code, Deletions, Error, GcOptions, GcState, GcStatus, MetarangeId, Result, Time, xid};
 use futures::TryStreamExt;
 use parking_lot::Mutex;
 
@@ -155,7 +155,7 @@ impl DataStore for Bucket {
         unreachable!("a collection lists by prefix")
     }
 
-    async fn delete(&self, _: &str, keys: Vec<String>) -> Result<Vec<Error>> {
+    async fn delete(&self, _: &str, keys: Vec<String>) -> Result<Deletions<Error>> {
         let mut refused = Vec::new();
         self.batches.lock().push(keys.len());
         for key in keys {
@@ -177,10 +177,10 @@ impl DataStore for Bucket {
                 self.lake.world.ranges.remove(id.as_bytes());
             }
         }
-        Ok(refused)
+        Ok(Deletions { failed: refused, is_unsettled: false })
     }
 
-    async fn release(&self, _: &str) -> Result<()> {
+    async fn release(&self, _: &str) -> Result<Deletions<Error>> {
         unreachable!("a collection keeps the namespace")
     }
 }

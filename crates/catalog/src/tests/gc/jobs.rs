@@ -44,12 +44,11 @@ async fn a_jump_of_the_clock_does_not_end_a_deletion_that_this_process_is_waitin
         world.clock.advance(DAY);
         assert!(!is_released().await);
         assert!(!Box::pin(catalog.run_gc(&repo(), &*bucket, &|_, _| {})).await.unwrap());
-        Ok(())
+        Ok(braid_types::Deletions::default())
     };
     lease.delete(catalog, repository.id, deletion).await.unwrap();
     assert!(is_released().await);
-    let late =
-        lease.delete::<()>(catalog, repository.id, async { unreachable!("the lease has ended") }).await;
+    let late = lease.delete(catalog, repository.id, async { unreachable!("the lease has ended") }).await;
     assert_eq!(late.unwrap_err().code(), Code::DeadlineExceeded);
 }
 
@@ -62,12 +61,12 @@ async fn the_next_run_waits_out_the_lease_only_if_a_deletion_may_be_in_flight() 
     let take =
         async || Lease::<GcRun>::take(catalog, gc_run::key(&id)).await.unwrap().map(|(lease, _)| lease);
     let transient = Error::new(Code::Unavailable, "bucket", "it does not answer");
-    assert!(take().await.unwrap().postpone(catalog, 1, &transient, &|_| {}).await.unwrap());
+    assert!(take().await.unwrap().postpone(catalog, &transient, &|_| {}).await.unwrap());
     assert!(take().await.is_none());
     world.clock.advance(Duration::from_secs(1));
     let second = take().await.unwrap();
-    second.delete::<()>(catalog, id, async { Err(transient.clone()) }).await.unwrap_err();
-    assert!(second.postpone(catalog, 2, &transient, &|_| {}).await.unwrap());
+    second.delete(catalog, id, async { Err(transient.clone()) }).await.unwrap_err();
+    assert!(second.postpone(catalog, &transient, &|_| {}).await.unwrap());
     world.clock.advance(catalog.settings.lease_lifetime - Duration::from_secs(1));
     assert!(take().await.is_none());
     world.clock.advance(Duration::from_secs(1));

@@ -1,6 +1,7 @@
 //! Deletion in batches, and stores that fail or refuse parts of it.
 
 use super::*;
+use braid_types::Deletions;
 
 type Requests = Arc<Mutex<Vec<String>>>;
 
@@ -38,7 +39,7 @@ async fn a_thousand_keys_take_one_request() {
     });
     let served = serve_behind(clock(), |router| router.layer(count)).await;
     let keys: Vec<_> = (0..2002).map(|number| format!("data/<{number}> & ü")).collect();
-    assert_eq!(served.over_s3(clock()).delete_many(&keys).await, Ok(vec![]));
+    assert_eq!(served.over_s3(clock()).delete_many(&keys).await, Ok(Deletions::default()));
     assert_eq!(*requests.lock(), ["POST"; 3]);
 }
 
@@ -49,7 +50,7 @@ async fn a_key_that_failed_or_is_not_mentioned_is_tried_alone_and_a_refusal_is_n
         <Error><Key>unlucky</Key><Code>InternalError</Code></Error></DeleteResult>";
     let (served, requests) = serving(&[(200, PARTLY)]).await;
     let refused = served.over_s3(clock()).delete_many(&keys(&["gone", "locked", "omitted", "unlucky"])).await;
-    assert!(matches!(&refused.unwrap()[..], [ObjectError::Denied { key, .. }] if key == "locked"));
+    assert!(matches!(&refused.unwrap().failed[..], [ObjectError::Denied { key, .. }] if key == "locked"));
     assert_eq!(*requests.lock(), ["DELETE locked", "DELETE omitted", "DELETE unlucky", "POST"]);
 }
 
@@ -62,7 +63,7 @@ async fn a_store_that_lacks_batches_or_garbles_its_response_deletes_one_by_one()
         &[(200, "<DeleteResult><Deleted><Key>a</Key>")],
     ] {
         let (served, requests) = serving(response).await;
-        assert_eq!(served.over_s3(clock()).delete_many(&keys(&["a", "b"])).await, Ok(vec![]));
+        assert_eq!(served.over_s3(clock()).delete_many(&keys(&["a", "b"])).await, Ok(Deletions::default()));
         assert_eq!(*requests.lock(), ["DELETE a", "DELETE b", "POST"], "{response:?}");
     }
 }
@@ -72,9 +73,18 @@ async fn overload_is_retried_and_is_never_a_refusal() {
     const SLOW_DOWN: (u16, &str) = (503, "<Error><Code>SlowDown</Code></Error>");
     let (served, requests) =
         serving(&[SLOW_DOWN, (200, "<DeleteResult><Deleted><Key>a</Key></Deleted></DeleteResult>")]).await;
-    let error = served.over_s3(clock()).delete_many(&keys(&["a", "busy"])).await.unwrap_err();
+    let deletions = served.over_s3(clock()).delete_many(&keys(&["a", "busy"])).await.unwrap();
+    assert!(!deletions.is_unsettled);
+    let error = deletions.all_gone().unwrap_err();
     assert!(error.is_retryable() && error.key() == "busy", "{error}");
     assert!(requests.lock().ends_with(&keys(&["DELETE busy", "POST", "POST"])));
+}
+
+#[tokio::test]
+async fn a_batch_behind_a_gateway_error_may_still_arrive_although_its_retry_succeeded() {
+    let (served, _) = serving(&[(504, ""), (200, "<DeleteResult/>")]).await;
+    let deletions = served.over_s3(clock()).delete_many(&keys(&["a", "b"])).await;
+    assert_eq!(deletions, Ok(Deletions { failed: Vec::new(), is_unsettled: true }));
 }
 
 #[tokio::test]
@@ -89,7 +99,10 @@ async fn a_batch_that_timed_out_is_not_sent_again() {
 async fn keys_that_a_store_may_misread_are_in_no_batch() {
     for odd in ["a\rb", " a", "a//b", "a/../b", "/a"] {
         let (served, requests) = serving(&[(500, "")]).await;
-        assert_eq!(served.over_s3(clock()).delete_many(&keys(&["plain", odd])).await, Ok(vec![]));
+        assert_eq!(
+            served.over_s3(clock()).delete_many(&keys(&["plain", odd])).await,
+            Ok(Deletions::default())
+        );
         assert_eq!(requests.lock().len(), 2, "{odd:?}");
     }
 }

@@ -36,8 +36,10 @@ impl Service {
         self.keys.enable(Capability::Backups).await?;
         self.fail_abandoned_backups().await?;
         let key_check = self.keys.key_check().await?;
-        let is_incremental = !self.settings.schedule.backup_full
-            && self.data_format().await?.allows(Capability::IncrementalBackups);
+        let schedule = &self.settings.schedule;
+        let is_incremental = !schedule.backup_full
+            && self.data_format().await?.allows(Capability::IncrementalBackups)
+            && (schedule.backup_incremental || !self.keys.had_full_backups().await?);
         let Some((backup, snapshot)) = self.catalog.begin_backup(&prefix, interval).await? else {
             return Ok(None);
         };

@@ -133,3 +133,20 @@ async fn a_backup_is_full_on_request_and_while_earlier_releases_may_run() {
         assert!(files(&stores, "_backups/").await.is_empty());
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn an_upgraded_installation_keeps_its_full_backups_until_its_operator_chooses() {
+    let (stores, _) = installation().await;
+    stores.set_data_format(4).await;
+    for (backup_incremental, format) in [(false, 1), (true, 2)] {
+        let node = node(&stores, Schedule { backup_incremental, ..Schedule::default() }).await;
+        node.keys.upgrade_data_format().await.unwrap();
+        tokio::time::sleep(Duration::from_secs(11)).await;
+        let backup = back_up(&node).await;
+        assert_eq!(manifest(&stores, &backup).await["format"], format);
+        assert_eq!(
+            files(&stores, "_backups/").await.iter().any(|file| file.ends_with("README.txt")),
+            backup_incremental
+        );
+    }
+}

@@ -40,7 +40,7 @@ impl Model {
             ..GcOptions::default()
         };
         self.client.start_gc(StartGc { repository: repository(name), options }).await.unwrap();
-        let mut has_stopped = false;
+        let (mut has_stopped, mut has_waited) = (false, false);
         loop {
             let status =
                 self.client.get_gc_status(GetGcStatus { repository: repository(name) }).await.unwrap();
@@ -53,7 +53,13 @@ impl Model {
                 self.note("deleted objects", status.deleted.objects);
                 return status;
             }
-            if status.note.is_some() && !std::mem::replace(&mut has_stopped, true) {
+            // A run waits for a lost deletion by its own timer, and the next one by the clock.
+            let is_waiting = status.note.as_ref().is_some_and(|note| note.starts_with("it waits for"))
+                && !std::mem::replace(&mut has_waited, true);
+            if is_waiting {
+                self.restart().await;
+            }
+            if status.note.is_some() && (!std::mem::replace(&mut has_stopped, true) || is_waiting) {
                 self.faulty.heal();
                 self.node.installation.clock.advance(Duration::from_secs(600));
             }

@@ -17,7 +17,7 @@ use super::fragment::Fragment;
 use super::record::ImportRecord;
 use crate::context::Context;
 use crate::guards::reuse::note_uncommitted_trees;
-use crate::jobs::lease::Lease;
+use crate::jobs::lease::{JobRow, Lease};
 use crate::record::Row;
 use crate::record::key::{self, Table};
 use crate::transaction::attempt::{finish, repeatable, retry};
@@ -110,7 +110,10 @@ impl Progress<'_> {
         context.note_pages(repository, tree.as_slice()).await?;
         let held = self
             .lease
-            .hold_for(context, self.lease.lifetime(context), &|txn, _| {
+            .hold_for(context, self.lease.lifetime(context), &|txn, import| {
+                if built.is_some() {
+                    import.runs_before_progress = import.fence() - 1;
+                }
                 note_uncommitted_trees(txn, &repository.id, tree.as_slice());
                 match built {
                     Some(built) => txn.put(key.clone(), built.to_row()),

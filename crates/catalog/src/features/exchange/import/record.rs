@@ -83,6 +83,10 @@ pub struct ImportRecord {
     pub(crate) lease: Option<LeaseRecord>,
     /// The [credentials](crate::JobCaller::credentials) of that request.
     pub(crate) credentials: Bytes,
+    /// What the current run waits for, in words for people.
+    pub(crate) waits_for: Option<String>,
+    /// The number of runs before the last one that has stored a result.
+    pub(crate) runs_before_progress: u64,
 }
 
 impl ImportRecord {
@@ -179,6 +183,8 @@ mod tests {
                     updated: Time::from_seconds(8),
                     objects,
                     trouble: (state == 0).then(|| Error::new(Code::Unavailable, text.clone(), text.clone())),
+                    waits_for: (state == 0).then(|| text.clone()),
+                    runs_before_progress: seed / 2,
                     state: states(tree, text)[state].clone(),
                     lease: Some(LeaseRecord { holder, fence: seed, expires: Time::from_seconds(9) }),
                     credentials: Bytes::from(text_bytes),

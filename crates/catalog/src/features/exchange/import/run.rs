@@ -30,9 +30,9 @@ use crate::jobs::lease::{JobBytes, JobRow, Lease};
 use crate::jobs::retries::check_run;
 use crate::operation::heads::queue::BranchQueues;
 use crate::ports::callers::JobAction;
-use crate::record::RepositoryRecord;
 use crate::record::job_caller::JobCaller;
 use crate::record::lease::{Holder, LeaseRecord};
+use crate::record::{RepositoryRecord, gc_run};
 use crate::transaction::attempt::finish;
 use crate::transaction::load::{load_repositories, load_repository, load_writable, no_repository};
 
@@ -66,6 +66,11 @@ impl JobRow for ImportRecord {
     fn begin_run(&mut self, holder: Holder, _: u64) {
         self.lease = Some(LeaseRecord { holder, fence: self.fence() + 1, expires: Time::default() });
         self.trouble = None;
+        self.waits_for = None;
+    }
+
+    fn runs_since_progress(&self) -> u64 {
+        self.fence().saturating_sub(self.runs_before_progress)
     }
 
     fn leased_until(&self) -> Time {
@@ -155,7 +160,7 @@ impl Context {
         let objects = found.load(Ordering::Relaxed);
         let trouble =
             |record: &mut ImportRecord| (record.objects, record.trouble) = (objects, Some(error.clone()));
-        if claim.lease.postpone(self, claim.lease.fence(), &error, &trouble).await? {
+        if claim.lease.postpone(self, &error, &trouble).await? {
             return Err(error);
         }
         let fail = |record: &mut ImportRecord| {
@@ -217,8 +222,8 @@ impl Context {
         store: &Arc<dyn ImportStore>,
         found: &AtomicU64,
     ) -> Result<()> {
-        check_run(claim.lease.fence(), "import")?;
-        self.wait_for_collections(repository, record).await?;
+        check_run(claim.lease.runs_since_progress(), "import")?;
+        self.wait_for_collections(repository, record, claim).await?;
         let listed = self.gather_import(repository, record, claim, store, found).await?;
         if !self.import_heartbeat(repository, record, claim, found).await? {
             return Err(claim.lease.lost());
@@ -230,18 +235,35 @@ impl Context {
 
     /// Waits while a garbage collection deletes anything that the import may list or write. A later
     /// collection sees the running import.
-    async fn wait_for_collections(&self, repository: &RepositoryRecord, record: &ImportRecord) -> Result<()> {
+    async fn wait_for_collections(
+        &self,
+        repository: &RepositoryRecord,
+        record: &ImportRecord,
+        claim: &Claim,
+    ) -> Result<()> {
         let prefixes = record.collectable_sources();
         self.note_borrowed(repository, &prefixes).await?;
+        let mut shown = None;
         loop {
             let snapshot = self.snapshot().await?;
             // Reject a read-only repository before listing anything.
-            let is_deleting_files = load_writable(self, &snapshot, &repository.name).await?.is_deleting_files;
-            match refuse_deleted_places(&snapshot, &prefixes).await {
-                Ok(()) if !is_deleting_files => return Ok(()),
-                Err(error) if error.code() != Code::Busy => return Err(error),
-                _ => tokio::time::sleep(self.settings.import_beat).await,
+            let is_deleting_files = load_writable(self, &snapshot, &repository.name).await?.is_deleting_files
+                // A restore by an earlier release may have left the flag without its collection.
+                && snapshot.get(&gc_run::key(&repository.id)).await?.is_some();
+            let collected = match refuse_deleted_places(&snapshot, &prefixes).await {
+                Ok(()) => is_deleting_files.then(|| repository.name.to_string()),
+                Err(error) if error.code() == Code::Busy => Some(error.subject().to_owned()),
+                Err(error) => return Err(error),
+            };
+            let waits_for = collected.map(|name| format!("the job gc:{name}"));
+            if waits_for != shown {
+                claim.lease.save(self, &|record| record.waits_for.clone_from(&waits_for)).await?;
+                shown = waits_for;
             }
+            if shown.is_none() {
+                return Ok(());
+            }
+            tokio::time::sleep(self.settings.import_beat).await;
         }
     }
 

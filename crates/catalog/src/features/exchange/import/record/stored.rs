@@ -59,6 +59,10 @@ struct StoredImport {
     credentials: Bytes,
     #[prost(string, optional, tag = "23")]
     inventory: Option<String>,
+    #[prost(uint64, tag = "24")]
+    runs_before_progress: u64,
+    #[prost(string, optional, tag = "25")]
+    waits_for: Option<String>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, prost::Enumeration)]
@@ -115,6 +119,8 @@ impl ImportRecord {
             inventory: self.inventory.clone(),
             lease: self.lease.map(|lease| lease.encode().to_vec()).unwrap_or_default(),
             credentials: self.credentials.clone(),
+            runs_before_progress: self.runs_before_progress,
+            waits_for: self.waits_for.clone(),
             ..StoredImport::default()
         };
         if let Some(trouble) = &self.trouble {
@@ -156,6 +162,8 @@ impl ImportRecord {
             state,
             lease,
             credentials: stored.credentials,
+            runs_before_progress: stored.runs_before_progress,
+            waits_for: stored.waits_for,
         })
     }
 }

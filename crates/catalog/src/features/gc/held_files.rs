@@ -1,0 +1,54 @@
+//! What a collection holds: the condemnations of tree files, and the repository's flag that makes writers look at them.
+//!
+//! One function releases both. A collection calls it when it begins, ends, fails or is cancelled, and a restore calls it for a
+//! collection that was running when the backup was made.
+
+use braid_types::Result;
+
+use super::barrier::next_epoch;
+use super::job::Job;
+use crate::context::Context;
+use crate::record::gc::GcKey;
+use crate::record::{RepositoryRecord, RepositoryState};
+use crate::transaction::load::reload_repository;
+use crate::view::scan_all;
+
+const LATE_DELETION: &str = "a deletion that got no answer, and may still reach the bucket";
+
+/// The epoch advances first, to stop writers that wrote a file before it was deleted.
+async fn release(context: &Context, repository: &RepositoryRecord, job: Option<&Job<'_>>) -> Result<()> {
+    let snapshot = context.snapshot().await?;
+    if reload_repository(&snapshot, repository).await?.is_deleting_files {
+        next_epoch(context, repository, job, false).await?;
+    }
+    let rows =
+        scan_all(&snapshot, GcKey::Condemnation.range(&repository.id), |key, _| Ok((key.clone(), None)))
+            .await?;
+    match job {
+        Some(job) => job.write(rows).await,
+        None => context.write_rows(rows).await,
+    }
+}
+
+impl Job<'_> {
+    /// Waits for the deletions of this run first, since a file that is written again has the same name.
+    pub(super) async fn release_files(&self) -> Result<()> {
+        if self.lease.is_deleting() {
+            self.run.lock().waits_for = Some(LATE_DELETION.to_owned());
+            let settled = self.lease.settle(self.context, self.repository.id, || self.save_progress()).await;
+            self.run.lock().waits_for = None;
+            settled?;
+        }
+        release(self.context, &self.repository, Some(self)).await
+    }
+}
+
+impl Context {
+    /// Releases what a collection has held whose row is gone.
+    pub(crate) async fn release_files(&self, repository: &RepositoryRecord) -> Result<()> {
+        match repository.state {
+            RepositoryState::Deleting => Ok(()),
+            _ => release(self, repository, None).await,
+        }
+    }
+}

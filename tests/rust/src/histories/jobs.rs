@@ -1,0 +1,77 @@
+//! Whole services and their jobs under faults, with the real S3 adapter over a bucket in memory.
+//!
+//! A user works one step after another, and repeats each request until it has an answer, so a model knows what was acknowledged.
+//! Meanwhile the schedulers of the nodes run the jobs. In the end the faults stop: then every job must finish, all that was
+//! acknowledged must be readable without a cache, and the garbage must go.
+
+mod bucket;
+mod checks;
+mod faults;
+mod installation;
+mod steps;
+
+use std::collections::BTreeMap;
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use parking_lot::Mutex;
+
+use self::faults::Log;
+use self::installation::Installation;
+use self::steps::User;
+
+/// Steps of the user in one run.
+const STEPS: usize = 12;
+
+async fn run(seed: u64, log: Arc<Log>) {
+    let installation = Installation::new(seed, log).await;
+    let mut user = User::new(Arc::clone(&installation), seed).await;
+    installation.set_faults(true);
+    let striking = tokio::spawn(Arc::clone(&installation).strike_nodes());
+    for _ in 0..STEPS {
+        user.step().await;
+    }
+    striking.abort();
+    installation.set_faults(false);
+    user.check_end().await;
+}
+
+/// Returns the history of a seed, and why it has failed.
+fn run_alone(seed: u64) -> (Arc<Log>, Option<String>) {
+    // The SDK of S3 draws the pauses between its retries from this.
+    fastrand::seed(seed);
+    let mut runtime = tokio::runtime::Builder::new_current_thread();
+    let runtime = runtime.enable_all().start_paused(true).build().expect("a runtime can be had");
+    let log = Arc::new(runtime.block_on(async { Log::new() }));
+    let failure = catch_unwind(AssertUnwindSafe(|| runtime.block_on(run(seed, Arc::clone(&log))))).err();
+    (log, failure.map(|panic| panic.downcast_ref::<String>().cloned().unwrap_or_default()))
+}
+
+/// `SEEDS` sets the number of seeds and `FIRST_SEED` the first one.
+#[test]
+#[ignore = "a seed does not always repeat its timing, so only `make soak` runs it"]
+fn jobs_finish_and_lose_nothing() {
+    let first = braid_test_inputs::number("FIRST_SEED", 0);
+    let end = first + braid_test_inputs::number("SEEDS", 16);
+    let (next, failed, faults) =
+        (AtomicU64::new(first), Mutex::new(BTreeMap::new()), Mutex::new(BTreeMap::new()));
+    let work = || {
+        while let Some(seed) = Some(next.fetch_add(1, Ordering::Relaxed)).filter(|seed| *seed < end) {
+            let (log, failure) = run_alone(seed);
+            log.faults
+                .lock()
+                .iter()
+                .for_each(|(kind, count)| *faults.lock().entry(*kind).or_insert(0) += count);
+            if let Some(failure) = failure {
+                println!("seed {seed}: the history\n{}", log.lines.lock().join("\n"));
+                failed.lock().insert(seed, failure);
+            }
+        }
+    };
+    let threads = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
+    std::thread::scope(|scope| (0..threads).for_each(|_| _ = scope.spawn(work)));
+    println!("faults: {:?}", faults.into_inner());
+    let failed = failed.into_inner();
+    assert!(failed.is_empty(), "SEEDS=1 FIRST_SEED= runs one of these again: {failed:#?}");
+}

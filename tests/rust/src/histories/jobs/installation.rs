@@ -1,0 +1,269 @@
+//! Nodes with their schedulers, over one TiKV cluster and one object store. They can be killed, cut off and restored.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use braid_auth::installation::{Restore, claim};
+use braid_auth::{Keys, MasterKey};
+use braid_cache::{CacheOptions, RangeMemory};
+use braid_kv::Kv;
+use braid_kv_tikv::{TestPlace, TikvSettings};
+use braid_metadata::{CatalogSettings, Metadata, Parts, Settings};
+use braid_objects::testing::in_memory::answered_by;
+use braid_objects::{S3Buckets, S3Config, S3Timeouts, StoreSet, Stores};
+use braid_tikv::testing::{Effect, Filter, Lifeline, Options, TestCluster};
+use braid_types::{Error, Result, SeededRandom};
+use parking_lot::Mutex;
+use rand::rngs::StdRng;
+use rand::{RngExt, SeedableRng};
+use tokio::time::{Instant, sleep, sleep_until};
+use tokio_util::sync::CancellationToken;
+
+use super::faults::{LATEST, Log, Store};
+use crate::histories::world::{NODES, PausedClock, hasty};
+
+const HOME: &str = "the simulation";
+const BACKUPS: &str = "s3://lake/_backups";
+
+pub(super) struct Installation {
+    seed: u64,
+    place: TestPlace,
+    pub(super) store: Arc<Store>,
+    master: MasterKey,
+    started: AtomicU64,
+    nodes: [tokio::sync::Mutex<Option<Arc<Node>>>; NODES],
+    /// By how much PD's timestamps were ahead when its clock was set right.
+    pub(super) lead: Mutex<Duration>,
+}
+
+pub(super) struct Node {
+    pub(super) metadata: Metadata,
+    pub(super) keys: Arc<Keys>,
+    pub(super) dead: CancellationToken,
+    kv: Arc<dyn Kv>,
+    stores: Arc<dyn Stores>,
+    lifeline: Lifeline,
+    /// Until then, its requests to the bucket wait.
+    cut_off_until: Arc<Mutex<Instant>>,
+}
+
+impl Node {
+    fn kill(&self) {
+        self.dead.cancel();
+        self.lifeline.cut();
+    }
+}
+
+/// Leases and pauses are short, so that a run covers many of them.
+fn settings() -> Settings {
+    let (often, rarely) = (Duration::from_secs(20), Duration::from_secs(120));
+    let lease_lifetime = 2 * LATEST + Duration::from_secs(10);
+    Settings {
+        default_storage_prefix: "s3://lake/".to_owned(),
+        storage_kind: "s3".to_owned(),
+        clean_up_interval: often,
+        import_interval: often,
+        pack_interval: rarely,
+        event_interval: rarely,
+        copy_interval: rarely,
+        webhook_interval: 10 * rarely,
+        hooks: None,
+        catalog: CatalogSettings {
+            compute_threads: 0,
+            lease_lifetime,
+            import_beat: often / 4,
+            ..CatalogSettings::default()
+        },
+        ..Settings::default()
+    }
+}
+
+impl Installation {
+    pub(super) async fn new(seed: u64, log: Arc<Log>) -> Arc<Self> {
+        let store = Arc::new(Store::new(seed, log));
+        let place =
+            TestPlace::started(Options { stores: 1, seed, in_memory: true, ..Options::default() }).await;
+        let (started, nodes, lead) = Default::default();
+        Arc::new(Self {
+            seed,
+            place,
+            store,
+            master: MasterKey::generate(&SeededRandom::new(seed)),
+            started,
+            nodes,
+            lead,
+        })
+    }
+
+    fn cluster(&self) -> &TestCluster {
+        self.place.server().expect("the place is a server of this process")
+    }
+
+    /// Returns the live node in this slot, and starts one if the last was killed.
+    pub(super) async fn node(&self, slot: usize) -> Arc<Node> {
+        let mut node = self.nodes[slot].lock().await;
+        while node.as_ref().is_none_or(|node| node.dead.is_cancelled()) {
+            match self.open().await {
+                Ok(started) => {
+                    tokio::spawn(
+                        started.metadata.clone().run_background_tasks(started.dead.clone().cancelled_owned()),
+                    );
+                    *node = Some(Arc::new(started));
+                }
+                Err(error) => {
+                    assert!(
+                        error.is_retryable() || error.may_have_happened(),
+                        "a node cannot start: {error}"
+                    );
+                    sleep(Duration::from_secs(1)).await;
+                }
+            }
+        }
+        Arc::clone(node.as_ref().unwrap())
+    }
+
+    async fn open(&self) -> Result<Node> {
+        let seed = (self.seed << 16) + self.started.fetch_add(1, Ordering::Relaxed);
+        let (steady, random) =
+            (Arc::new(PausedClock { begun: Instant::now() }), Arc::new(SeededRandom::new(seed)));
+        let (kv, lifeline) = self
+            .place
+            .open_mortal(TikvSettings::default(), |client| hasty(client, seed), steady, seed)
+            .await?;
+        let kv: Arc<dyn Kv> = Arc::new(kv);
+        claim(&*kv, HOME)
+            .await
+            .map_err(|error| Error::new(braid_types::Code::Unavailable, HOME, error.to_string()))?;
+        let keys = Arc::new(Keys::open(Arc::clone(&kv), &self.master, random.clone()).await?);
+        let (dead, cut_off_until) = (CancellationToken::new(), Arc::new(Mutex::new(Instant::now())));
+        let way = (Arc::clone(&self.store), dead.clone(), Arc::clone(&cut_off_until));
+        let config = answered_by(move |request| {
+            let (store, dead, until) = (Arc::clone(&way.0), way.1.clone(), *way.2.lock());
+            Box::pin(async move {
+                sleep_until(until).await;
+                if dead.is_cancelled() { std::future::pending().await } else { store.send(request).await }
+            })
+        });
+        let timeouts = S3Timeouts {
+            attempt: Duration::from_secs(3),
+            request: Duration::from_secs(12),
+            ..S3Timeouts::default()
+        };
+        let buckets = S3Buckets::new(&S3Config { timeouts, ..config }, self.store.clone(), random.clone());
+        let stores: Arc<dyn Stores> = Arc::new(StoreSet::new(None, Some(Arc::new(buckets))));
+        let parts = Parts {
+            kv: Arc::clone(&kv),
+            stores: Arc::clone(&stores),
+            range_memory: Arc::new(RangeMemory::new(CacheOptions::default())),
+            workers: None,
+            cluster: None,
+            keys: Arc::clone(&keys),
+            intent_key: self.master.derive_all("upload intents"),
+            random,
+        };
+        Ok(Node {
+            metadata: Metadata::new(parts, settings())?,
+            keys,
+            dead,
+            kv,
+            stores,
+            lifeline,
+            cut_off_until,
+        })
+    }
+
+    pub(super) fn set_faults(&self, has_faults: bool) {
+        self.store.has_faults.store(has_faults, Ordering::Relaxed);
+        self.cluster().withdraw_all();
+        for effect in [Effect::LoseReply, Effect::LoseRequest].into_iter().filter(|_| has_faults) {
+            self.cluster().inject(Filter::any().with_chance(0.003), effect);
+        }
+    }
+
+    pub(super) async fn kill(&self, slot: usize) {
+        if let Some(node) = self.nodes[slot].lock().await.take() {
+            self.store.log.note(format_args!("node {slot} is killed"));
+            self.store.log.count("kill");
+            node.kill();
+        }
+    }
+
+    /// Replaces all nodes by new ones, which have nothing cached.
+    pub(super) async fn restart_all(&self) {
+        for slot in 0..NODES {
+            self.kill(slot).await;
+            self.node(slot).await;
+        }
+    }
+
+    /// Keeps killing nodes, and cutting them off from the bucket.
+    pub(super) async fn strike_nodes(self: Arc<Self>) {
+        let mut random = StdRng::seed_from_u64(!self.seed);
+        loop {
+            sleep(Duration::from_secs(random.random_range(10..200))).await;
+            let (slot, time) =
+                (random.random_range(0..NODES), Duration::from_secs(random.random_range(1..40)));
+            if random.random() {
+                self.kill(slot).await;
+                sleep(time).await;
+                self.node(slot).await;
+            } else {
+                self.store.log.note(format_args!("node {slot} cannot reach the bucket for {time:?}"));
+                self.store.log.count("cut off");
+                let node = self.node(slot).await;
+                *node.cut_off_until.lock() = Instant::now() + time;
+            }
+        }
+    }
+
+    /// Puts PD's clock ahead for a moment. The time in its timestamps then stands still.
+    pub(super) async fn make_clock_stand(&self, lead: Duration) {
+        self.cluster().advance(lead);
+        while self.node(0).await.kv.snapshot().await.is_err() {}
+        self.cluster().set_clock_back(lead);
+        *self.lead.lock() = lead;
+        self.store.log.count("standing clock");
+    }
+
+    /// Lets time pass on all clocks but the timers, and at least so much that PD's runs again.
+    pub(super) async fn skip(&self, time: Duration) {
+        let time = time + std::mem::take(&mut *self.lead.lock());
+        self.cluster().advance(time);
+        *self.store.skipped.lock() += time;
+        for slot in 0..NODES {
+            while self.node(slot).await.kv.snapshot().await.is_err() {}
+        }
+    }
+
+    /// Loses all nodes and rows, and restores a backup. The installation is then on standby.
+    pub(super) async fn restore(&self, name: &str) -> Result<()> {
+        let mut slots = Vec::new();
+        for slot in &self.nodes {
+            let mut node = slot.lock().await;
+            node.take().iter().for_each(|node| node.kill());
+            slots.push(node);
+        }
+        self.set_faults(false);
+        self.store.log.count("restore");
+        self.store.drain().await;
+        let Node { kv, stores, .. } = &self.open().await?;
+        let open = |uri: &str| stores.open(&uri.parse().unwrap()).unwrap();
+        let mut reader =
+            braid_backup::Reader::open(open(&format!("{BACKUPS}/{name}")), open(BACKUPS)).await?;
+        let restore = Restore::begin(&**kv, name, &SeededRandom::new(self.seed)).await?;
+        restore.clear(&**kv).await?;
+        while let Some(rows) = reader.read_part().await? {
+            restore.write(&**kv, rows).await?;
+        }
+        restore.finish(&**kv, HOME).await?;
+        self.open()
+            .await?
+            .metadata
+            .catalog()
+            .adopt_backup(name, reader.manifest().rows, reader.manifest().bytes)
+            .await?;
+        self.set_faults(true);
+        Ok(())
+    }
+}
