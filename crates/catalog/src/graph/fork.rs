@@ -1,6 +1,6 @@
 //! Where the two sides of a merge have parted: all of their merge bases, and the cherry-picks that they share.
 //!
-//! A squash counts as a merge of the commit that it [links](Link) to, until it is [undone](super::links). Its generation may be lower than that
+//! A squash counts as a merge of the commit that it links to, until it is [undone](super::links). Its generation may be lower than that
 //! commit's, so the link cannot be followed as a parent is. The target becomes a further tip of its side, and the walk is repeated.
 //! A squash whose source is unknown gives no base. The fork lists it, so that the merge can dispute its paths.
 
