@@ -209,9 +209,9 @@ test('a deleted branch is restored, and a branch is browsed as of a time and rol
   server.run('repo create undo');
   await server.put('undo/main', { 'good.txt': 'x' }, 'Good');
   server.run('tag create braid://undo/v1 main');
-  // The field for the time has whole seconds.
+  // The field for the time has whole seconds, and means the end of one.
   const then = new Date((Math.floor(Date.now() / 1000) + 1) * 1000);
-  await setTimeout(then - Date.now() + 10);
+  await setTimeout(then - Date.now() + 1010);
   await server.put('undo/main', { 'bad.txt': 'x' }, 'Bad');
   server.run('branch create braid://undo/gone');
   server.run('branch delete braid://undo/gone --yes');
