@@ -106,6 +106,8 @@ backup:
   interval: ""
   # -- Number of scheduled backups to keep
   keep: 7
+  # -- Write [incremental backups](../../docs/operations/backups.md) even though the installation was upgraded from 0.4 or earlier
+  incremental: false
   # -- Where backups are written: `s3://BUCKET/PREFIX`; by default `_backups/` under `storage.uri`. Nodes, gateways and workers need access to it
   storage: ""
 

@@ -31,6 +31,11 @@ pub struct SigningKey {
     pub secret: Secret,
 }
 
+fn expired(what: &str, end: Time) -> AuthError {
+    let error = Error::new(Code::Unauthenticated, "authorization", format!("{what} expired at {end}"));
+    error.with_reason(Reason::CredentialsExpired).into()
+}
+
 impl Keys {
     /// Verifies an access key that a caller presents from `address`.
     ///
@@ -136,6 +141,8 @@ impl Keys {
         freshness: Freshness,
     ) -> Result<Principal, AuthError> {
         self.check_expiry("the credentials", claimed.expires)?;
+        self.passed_by_machine(claimed.machine_expiry)
+            .map_or(Ok(()), |end| Err(expired("the credentials", end)))?;
         claimed.proof.as_ref().map(|proof| proof.confirm()).transpose()?;
         let mut freshness = freshness;
         if !claimed.key_id.is_empty() {
@@ -179,10 +186,7 @@ impl Keys {
     }
 
     fn check_expiry(&self, what: &str, expires: Option<Time>) -> Result<(), AuthError> {
-        let Some(expired) = expires.filter(|expires| *expires <= self.clock.now()) else { return Ok(()) };
-        let error =
-            Error::new(Code::Unauthenticated, "authorization", format!("{what} expired at {expired}"));
-        Err(error.with_reason(Reason::CredentialsExpired).into())
+        expires.filter(|end| *end <= self.clock.now()).map_or(Ok(()), |end| Err(expired(what, end)))
     }
 
     async fn opened(&self, id: &str, freshness: Freshness) -> Result<Option<Arc<OpenedKey>>, AuthError> {

@@ -36,6 +36,7 @@ pub struct Keys {
     pub(crate) ring: KeyRing,
     pub(crate) tokens: Tokens,
     pub(crate) clock: Arc<dyn Clock>,
+    pub(crate) machine_clock: Option<Arc<dyn Clock>>,
     pub(crate) random: Arc<dyn Random>,
     pub(crate) cache: Cache,
     pub(crate) attempts: Attempts,
@@ -68,7 +69,18 @@ impl Keys {
         let tokens = Tokens::new(&master.derive_all("sessions"), &master.derive_all("temporary keys"));
         let clock = kv.clock();
         let (cache, attempts, uses) = Default::default();
-        Ok(Self { kv, ring, tokens, clock, random, cache, attempts, uses, no_rights: Rights::new([]) })
+        Ok(Self {
+            kv,
+            ring,
+            tokens,
+            clock,
+            machine_clock: None,
+            random,
+            cache,
+            attempts,
+            uses,
+            no_rights: Rights::new([]),
+        })
     }
 
     /// Returns the time of the key-value store, by which keys and tokens expire.

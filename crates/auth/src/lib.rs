@@ -17,6 +17,7 @@ mod key_ring;
 mod keys;
 mod last_use;
 mod loader;
+mod machine_expiry;
 mod master_key;
 mod moment;
 mod principal;

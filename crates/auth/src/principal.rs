@@ -23,6 +23,7 @@ pub struct Principal {
     pub(crate) user_id: Option<u64>,
     pub(crate) user_created: Time,
     pub(crate) key_expires: Option<Time>,
+    pub(crate) machine_expiry: Option<crate::machine_expiry::MachineExpiry>,
     pub(crate) scopes: Vec<Grant>,
     pub(crate) proof: Option<Arc<dyn Proof>>,
     /// The ids of the tokens that its own was made from, and then that of its own. Empty if it has none.
@@ -61,6 +62,7 @@ impl Principal {
             user_id: None,
             user_created: Time::default(),
             key_expires: None,
+            machine_expiry: None,
             scopes: Vec::new(),
             proof: None,
             tokens: Vec::new(),

@@ -29,6 +29,7 @@ use sha2::Sha256;
 
 pub use self::issued::TokenInfo;
 pub(crate) use self::revocation::end_all_tokens;
+use crate::machine_expiry::MachineExpiry;
 use crate::{AuthError, DerivedKeys, Freshness, Keys, NewKey, Principal, Secret, record};
 
 const ISSUER: &str = "auth";
@@ -94,6 +95,8 @@ struct Claims {
     ids: Vec<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     epoch: Option<u64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    machine: Option<MachineExpiry>,
 }
 
 impl Claims {
@@ -254,12 +257,13 @@ impl Keys {
 
     /// Signs text that a browser is to bring back within ten minutes. The browser can read it.
     pub fn sign_state(&self, state: String) -> String {
-        let exp = self.clock.now().plus(STATE_LIFETIME).seconds;
+        let expires = self.clock.now().plus(STATE_LIFETIME);
         self.tokens.sign(&Claims {
             sub: state,
             aud: STATE.to_owned(),
             iss: ISSUER.to_owned(),
-            exp,
+            exp: expires.seconds,
+            machine: self.machine_expiry(expires, None),
             ..Claims::default()
         })
     }
@@ -267,7 +271,8 @@ impl Keys {
     /// Returns the text of [`Self::sign_state`]; `None` if it is forged or expired.
     pub fn verify_state(&self, token: &str) -> Option<String> {
         let claims = self.tokens.verify(token, &[STATE])?;
-        (self.clock.now().seconds < claims.exp).then_some(claims.sub)
+        (self.clock.now().seconds < claims.exp && self.passed_by_machine(claims.machine).is_none())
+            .then_some(claims.sub)
     }
 
     fn claims(&self, principal: &Principal, audience: &str, expires: Time) -> Claims {
@@ -283,6 +288,7 @@ impl Keys {
             sid: String::new(),
             ids: principal.tokens.clone(),
             epoch: Some(principal.epoch).filter(|epoch| *epoch != 0),
+            machine: self.machine_expiry(expires, principal.machine_expiry),
         }
     }
 
@@ -296,6 +302,7 @@ impl Keys {
             tokens,
             epoch: claims.epoch.unwrap_or_default(),
             expires: Some(Time::from_seconds(claims.exp)),
+            machine_expiry: claims.machine,
             scopes: read_scopes(&claims.scopes)?,
             ..Principal::in_process(&claims.sub, self.no_rights.clone())
         };

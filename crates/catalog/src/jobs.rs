@@ -3,6 +3,7 @@
 mod beginnings;
 mod callers;
 pub(crate) mod deleting;
+mod deletion_notice;
 pub(crate) mod failures;
 pub(crate) mod lease;
 pub(crate) mod retries;

@@ -7,6 +7,8 @@ pub struct Leftover {
     pub key: String,
     /// Whether content was seen. If not, the store did not allow looking for it.
     pub is_certain: bool,
+    /// Whether its removal has met an error that may be transient.
+    pub may_pass: bool,
     /// What remains and why, with the way to remove it.
     pub what: String,
 }
@@ -19,7 +21,7 @@ impl Leftover {
             (false, true) => "an unfinished upload is in the bucket; erase it again",
             (false, false) => return None,
         };
-        Some(Self { key: key.to_owned(), is_certain: true, what: what.to_owned() })
+        Some(Self { key: key.to_owned(), is_certain: true, may_pass: false, what: what.to_owned() })
     }
 }
 

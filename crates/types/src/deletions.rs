@@ -1,5 +1,9 @@
 //! The outcome of deleting several objects from a bucket.
 
+use std::collections::HashSet;
+
+use crate::Error;
+
 /// What has become of a batch of deletions. Each object without a failure is gone.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Deletions<E> {
@@ -30,5 +34,12 @@ impl<E> Deletions<E> {
     /// Returns the first failure. It serves callers whose names are never written again, so that a late request does no harm.
     pub fn all_gone(self) -> Result<(), E> {
         self.failed.into_iter().next().map_or(Ok(()), Err)
+    }
+}
+
+impl Deletions<Error> {
+    /// Returns the keys of the objects that may be left.
+    pub fn failed_keys(&self) -> HashSet<&str> {
+        self.failed.iter().map(Error::subject).collect()
     }
 }

@@ -42,7 +42,7 @@
 {{- $backup := .Values.backup | default dict }}
 {{- $overload := .Values.overload | default dict }}
 {{- $set := dict }}
-{{- range $variable, $text := dict "BRAID_BACKUP_INTERVAL" $backup.interval "BRAID_BACKUP_STORAGE" $backup.storage "BRAID_GC_INTERVAL" (.Values.gc).interval }}
+{{- range $variable, $text := dict "BRAID_BACKUP_INTERVAL" $backup.interval "BRAID_BACKUP_STORAGE" $backup.storage "BRAID_BACKUP_INCREMENTAL" (and $backup.incremental "true") "BRAID_GC_INTERVAL" (.Values.gc).interval }}
 {{- if $text }}{{ $_ := set $set $variable $text }}{{ end }}
 {{- end }}
 {{- range $variable, $number := dict "BRAID_BACKUP_KEEP" (and $backup.interval $backup.keep) "BRAID_MAX_REQUESTS" $overload.maxRequests

@@ -136,7 +136,8 @@ impl Bootstrap {
 
     /// Opens the access keys in `kv` with the master key.
     pub(crate) async fn keys(&self, kv: &Arc<dyn Kv>) -> anyhow::Result<Keys> {
-        Ok(Keys::open(Arc::clone(kv), &self.master, Arc::clone(&self.random)).await?)
+        let keys = Keys::open(Arc::clone(kv), &self.master, Arc::clone(&self.random)).await?;
+        Ok(if kv.is_remote() { keys.with_machine_clock(Arc::new(SystemClock)) } else { keys })
     }
 
     /// Records a change in the audit log that a command has made directly in the store.

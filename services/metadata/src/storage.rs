@@ -5,6 +5,7 @@ pub(crate) mod audit_files;
 mod backups;
 pub(crate) mod behaviour;
 pub(crate) mod deletion;
+mod deletion_notice;
 pub(crate) mod folder_files;
 pub(crate) mod importable;
 pub(crate) mod inline_copies;

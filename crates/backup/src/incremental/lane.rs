@@ -7,6 +7,7 @@ use braid_kv::{KeyRange, ScanOptions};
 use braid_types::Result;
 use bytes::Bytes;
 use sha2::{Digest, Sha256};
+use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::task::spawn_blocking;
 
 use super::base::Base;
@@ -137,7 +138,11 @@ impl Lane {
             let content = (!changes.is_empty()).then(|| changes.to_file());
             (kept, content.map(|content| (Sha256::digest(&content).to_vec(), content)))
         };
-        let (kept, new) = spawn_blocking(compare).await.map_err(|error| aborted(&error))?;
+        // A runtime of one thread uses no other, so that a simulation repeats exactly.
+        let (kept, new) = match Handle::current().runtime_flavor() {
+            RuntimeFlavor::CurrentThread => compare(),
+            _ => spawn_blocking(compare).await.map_err(|error| aborted(&error))?,
+        };
         let mut files = earlier.files;
         files.truncate(kept);
         if let Some((checksum, content)) = new {

@@ -248,18 +248,22 @@ impl Context {
         if condemnations.is_empty() || self.is_deleting_here(repository.id) {
             return Ok(());
         }
-        let mut txn = self.begin().await?;
+        let (mut txn, mut is_settled) = (self.begin().await?, true);
         for (row, key) in txn.get_many(&condemnations).await?.into_iter().zip(condemnations) {
             let deleted_by =
                 row.map(|row| Condemnation::from_row(&row)).transpose()?.and_then(|row| row.deleted_by);
-            let now = self.now();
-            if deleted_by.is_none_or(|time| time > now.seconds) {
+            if deleted_by.is_none_or(|time| time > self.now().seconds) {
                 return Ok(());
             }
-            if deleted_by != Some(Condemnation::ENDED) {
-                self.check_time(now).await?;
-            }
+            is_settled &= deleted_by == Some(Condemnation::ENDED);
             txn.delete(key);
+        }
+        if !is_settled {
+            // The deadline may have passed only because the clock has jumped.
+            self.checked_now().await?;
+            if !self.rest_of_notice(repository, self.settings.lease_lifetime).await?.is_zero() {
+                return Ok(());
+            }
         }
         let mut current = reload_repository(&txn, repository).await?;
         current.gc_epoch += 1;

@@ -17,8 +17,8 @@ use tokio::time::{Instant, sleep, timeout};
 
 use crate::context::reservations::Resource;
 use crate::context::{Context, Settings};
-use crate::record::Row;
 use crate::record::lease::{Holder, LeaseRecord};
+use crate::record::{RepositoryRecord, Row};
 use crate::transaction::attempt::{Attempt, finish, repeatable, retry};
 use crate::transaction::clock::is_before;
 use crate::view::scan_all;
@@ -88,19 +88,21 @@ impl<R: Row> JobBytes for R {
 pub(crate) struct Lease<R = LeaseRecord> {
     key: Bytes,
     fence: u64,
-    term: Arc<Mutex<Term>>,
+    pub(super) term: Arc<Mutex<Term>>,
     row: PhantomData<R>,
 }
 
 /// The last renewal that is known to be stored.
 #[derive(Debug, Clone, Copy)]
-struct Term {
+pub(super) struct Term {
     /// A moment before its transaction began.
     asked: Instant,
     until: Time,
     runs_since_progress: u64,
     /// The time until which a deletion of this run may reach the bucket.
-    unsettled_until: Option<Instant>,
+    pub(super) unsettled_until: Option<Instant>,
+    /// A moment before this run last wrote its [notice](super::deletion_notice).
+    pub(super) noticed: Option<Instant>,
 }
 
 impl<R: JobRow> Lease<R> {
@@ -111,6 +113,7 @@ impl<R: JobRow> Lease<R> {
             until: row.leased_until(),
             runs_since_progress: row.runs_since_progress(),
             unsettled_until: None,
+            noticed: None,
         };
         Self { key, fence: row.fence(), term: Arc::new(Mutex::new(term)), row: PhantomData }
     }
@@ -212,8 +215,9 @@ impl<R: JobRow> Lease<R> {
         deletion: impl Future<Output = Result<Deletions<Error>>>,
     ) -> Result<Deletions<Error>> {
         let lifetime = self.lifetime(context);
-        let Term { asked, until, unsettled_until: earlier, .. } = *self.term.lock();
-        let rest = lifetime.saturating_sub(asked.elapsed()).min(until.since(context.now()));
+        let Term { asked, until, unsettled_until: earlier, noticed, .. } = *self.term.lock();
+        let covered_since = noticed.map_or(asked, |noticed| noticed.min(asked));
+        let rest = lifetime.saturating_sub(covered_since.elapsed()).min(until.since(context.now()));
         let left = rest.saturating_sub(lifetime / 2);
         let late = || Error::new(Code::DeadlineExceeded, DELETING, "a batch of deletions took too long");
         if left.is_zero() {
@@ -221,11 +225,11 @@ impl<R: JobRow> Lease<R> {
         }
         let _reserved = context.reservations.reserve(DELETING, Resource::Repository(repository));
         // This holds if the future is dropped.
-        self.term.lock().unsettled_until = Some(Instant::now() + rest);
+        self.term.lock().unsettled_until = earlier.max(Some(Instant::now() + rest));
         let outcome = timeout(left, deletion).await.unwrap_or_else(|_| Err(late()));
         let is_settled = outcome.as_ref().is_ok_and(|deletions| !deletions.is_unsettled);
         self.term.lock().unsettled_until =
-            if is_settled { earlier } else { Some(Instant::now() + lifetime / 2) };
+            if is_settled { earlier } else { earlier.max(Some(Instant::now() + lifetime / 2)) };
         outcome
     }
 
@@ -233,14 +237,15 @@ impl<R: JobRow> Lease<R> {
     pub(crate) async fn settle<F: Future<Output = Result<()>>>(
         &self,
         context: &Context,
-        repository: RepositoryId,
+        repository: &RepositoryRecord,
         renew: impl Fn() -> F,
     ) -> Result<()> {
-        let _reserved = context.reservations.reserve(DELETING, Resource::Repository(repository));
+        let _reserved = context.reservations.reserve(DELETING, Resource::Repository(repository.id));
         while self.is_deleting() {
             renew().await?;
             sleep(self.time_to_settle().min(self.lifetime(context) / 10)).await;
         }
+        self.withdraw_notice(context, repository).await;
         Ok(())
     }
 }

@@ -27,7 +27,7 @@ pub trait DataStore: Send + Sync + 'static {
     fn own_places(&self, namespace: &str) -> Result<Vec<String>>;
 
     /// Lists a page of the repository's own objects after `after`, in key order; empty at the end. The marker
-    /// of the namespace's holder is excluded.
+    /// of the namespace's holder and the notice of the deletion are excluded.
     async fn own_objects(&self, namespace: &str, after: Option<&str>) -> Result<Vec<StoredObject>>;
 
     /// Deletes the objects with these keys. Missing ones are ignored. Returns an error for each key that the store refuses to

@@ -1,6 +1,7 @@
 //! The catalog's interface to the store of committed data.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_files::FileStore;
@@ -106,6 +107,18 @@ pub trait Storage: Send + Sync + 'static {
 
     /// Returns the time by the clock of a namespace's store; `None` if it has none.
     async fn now(&self, namespace: &str, random: &dyn Random) -> Result<Option<Time>> {
+        let _ = (namespace, random);
+        Ok(None)
+    }
+
+    /// Writes or removes the notice that a job is deleting in a namespace. A store that no request can reach late needs none.
+    async fn set_deletion_notice(&self, namespace: &str, is_set: bool) -> Result<()> {
+        let _ = (namespace, is_set);
+        Ok(())
+    }
+
+    /// Returns the age of that notice by the clock of the namespace's store; `None` if there is none.
+    async fn age_of_deletion_notice(&self, namespace: &str, random: &dyn Random) -> Result<Option<Duration>> {
         let _ = (namespace, random);
         Ok(None)
     }

@@ -13,7 +13,12 @@ use super::request_error;
 use crate::{Leftover, MAX_DELETIONS, ObjectError, Transfers, check_key, is_local_bucket};
 
 /// The store's reason, for each key of which it refused to remove something.
-type Refusals = BTreeMap<String, String>;
+type Refusals = BTreeMap<String, Refusal>;
+
+struct Refusal {
+    reason: String,
+    may_pass: bool,
+}
 
 /// What is known to remain of some keys.
 #[derive(Default)]
@@ -23,6 +28,8 @@ struct Findings {
     /// What could not be looked for. It applies to all keys.
     unchecked: Vec<String>,
     has_mfa_delete: bool,
+    /// The keys whose removal has met a transient error.
+    may_pass: BTreeSet<String>,
 }
 
 /// Whether what is found is removed.
@@ -119,7 +126,12 @@ impl S3Bucket {
         let mut refusals = Refusals::new();
         for batch in alone.chunks(AT_ONCE) {
             let requests: Vec<_> = batch.iter().map(|held| self.remove_one(kind, held)).collect();
-            for removed in join_all(requests).await {
+            let results = join_all(requests).await;
+            // So many transient failures are the store's, and not those of some keys.
+            let is_transient =
+                |result: &&Result<(), ObjectError>| result.as_ref().is_err_and(ObjectError::is_retryable);
+            let is_store_failing = results.iter().filter(is_transient).count() == AT_ONCE;
+            for (held, removed) in batch.iter().zip(results) {
                 match removed {
                     Ok(()) | Err(ObjectError::NotFound { .. }) => {}
                     Err(ObjectError::InvalidRequest { rule, .. }) if rule.starts_with("NoSuchVersion") => {}
@@ -128,7 +140,11 @@ impl S3Bucket {
                         ObjectError::Denied { key, reason }
                         | ObjectError::InvalidRequest { key, rule: reason }
                         | ObjectError::Unsupported { key, what: reason },
-                    ) => drop(refusals.insert(key, reason)),
+                    ) => drop(refusals.insert(key, Refusal { reason, may_pass: false })),
+                    Err(error) if error.is_retryable() && !is_store_failing => {
+                        refusals
+                            .insert(held.key.clone(), Refusal { reason: error.to_string(), may_pass: true });
+                    }
                     Err(error) => return Err(error),
                 }
             }
@@ -171,7 +187,11 @@ impl Findings {
             found.iter().filter(|held| !held.is_marker).map(|held| &held.key).collect();
         for key in keys {
             let description = match refusals.get(key) {
-                Some(reason) => {
+                Some(Refusal { reason, may_pass: true }) => {
+                    self.may_pass.insert(key.clone());
+                    format!("the store fails to delete {what} ({reason}); erase it again")
+                }
+                Some(Refusal { reason, .. }) => {
                     format!("the store refuses to delete {what} ({reason}); {way_out}, and erase it again")
                 }
                 None => format!("{what} is in the bucket; erase it again"),
@@ -187,6 +207,7 @@ impl Findings {
         (!descriptions.is_empty()).then(|| Leftover {
             key: key.to_owned(),
             is_certain,
+            may_pass: self.may_pass.contains(key),
             what: descriptions.join("; "),
         })
     }

@@ -9,7 +9,6 @@ use std::time::Duration;
 use braid_boxed::boxed;
 use bytes::Bytes;
 use parking_lot::Mutex;
-use tokio_util::sync::CancellationToken;
 
 use super::call::{Call, Counts};
 use super::fault::{Effect, Filter};
@@ -137,11 +136,11 @@ impl TestCluster {
     /// Same as [`Client::connect`].
     #[boxed]
     pub async fn mortal_client(&self, settings: Settings, seed: u64) -> Result<(Client, Lifeline), Error> {
-        let lifeline = Lifeline(CancellationToken::new());
+        let lifeline = Lifeline::default();
         let channels = match &self.shared.wires {
             None => Channels::new(&settings),
             Some(wires) => {
-                let reach = Reach { wires: Arc::clone(wires), cut: lifeline.0.clone() };
+                let reach = Reach { wires: Arc::clone(wires), lifeline: lifeline.clone() };
                 Channels::over(&settings, Dialer::new(reach))
             }
         };

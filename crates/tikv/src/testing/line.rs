@@ -1,10 +1,13 @@
-//! A connection that can be cut.
+//! A connection that can be cut or stalled.
 
 use std::io;
 use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::sync::Arc;
+use std::task::{Context, Poll, ready};
 
+use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::time::{Instant, Sleep, sleep_until};
 use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 use tonic::transport::server::Connected;
 
@@ -13,10 +16,15 @@ trait Pipe: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<P: AsyncRead + AsyncWrite + Send + Unpin> Pipe for P {}
 
+/// The time until which some connections carry nothing.
+pub(super) type Stall = Arc<Mutex<Option<Instant>>>;
+
 /// A connection that breaks, from its owner's side, when a token is cancelled.
 pub(crate) struct Line {
     stream: Box<dyn Pipe>,
     cut: Pin<Box<WaitForCancellationFutureOwned>>,
+    stall: Stall,
+    stalled: Option<Pin<Box<Sleep>>>,
 }
 
 impl Line {
@@ -24,15 +32,27 @@ impl Line {
         stream: impl AsyncRead + AsyncWrite + Send + Unpin + 'static,
         cut: CancellationToken,
     ) -> Self {
-        Self { stream: Box::new(stream), cut: Box::pin(cut.cancelled_owned()) }
+        Self {
+            stream: Box::new(stream),
+            cut: Box::pin(cut.cancelled_owned()),
+            stall: Stall::default(),
+            stalled: None,
+        }
     }
 
-    /// Fails if the connection was cut; otherwise registers the task to be woken when it is.
-    fn check(&mut self, context: &mut Context<'_>) -> io::Result<()> {
-        match self.cut.as_mut().poll(context) {
-            Poll::Ready(()) => Err(io::ErrorKind::ConnectionReset.into()),
-            Poll::Pending => Ok(()),
+    pub(super) fn stalled_by(self, stall: Stall) -> Self {
+        Self { stall, ..self }
+    }
+
+    /// Fails if the connection was cut, and waits while it is stalled. The task is woken when it is cut.
+    fn check(&mut self, context: &mut Context<'_>) -> Poll<io::Result<()>> {
+        if self.cut.as_mut().poll(context).is_ready() {
+            return Poll::Ready(Err(io::ErrorKind::ConnectionReset.into()));
         }
+        if let Some(end) = self.stall.lock().filter(|end| *end > Instant::now()) {
+            ready!(self.stalled.insert(Box::pin(sleep_until(end))).as_mut().poll(context));
+        }
+        Poll::Ready(Ok(()))
     }
 }
 
@@ -42,7 +62,7 @@ impl AsyncRead for Line {
         context: &mut Context<'_>,
         into: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        self.check(context)?;
+        ready!(self.check(context))?;
         Pin::new(&mut self.stream).poll_read(context, into)
     }
 }
@@ -53,12 +73,12 @@ impl AsyncWrite for Line {
         context: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        self.check(context)?;
+        ready!(self.check(context))?;
         Pin::new(&mut self.stream).poll_write(context, bytes)
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.check(context)?;
+        ready!(self.check(context))?;
         Pin::new(&mut self.stream).poll_flush(context)
     }
 

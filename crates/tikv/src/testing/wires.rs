@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::time::Duration;
 
 use parking_lot::Mutex;
 use tokio::io::DuplexStream;
@@ -11,7 +12,7 @@ use tokio::sync::mpsc;
 use tokio_stream::wrappers::UnboundedReceiverStream;
 use tokio_util::sync::CancellationToken;
 
-use super::line::Line;
+use super::line::{Line, Stall};
 use crate::net::Dial;
 
 /// Maximum bytes in flight in each direction of a connection.
@@ -55,25 +56,34 @@ impl Wires {
 #[derive(Debug)]
 pub(super) struct Reach {
     pub(super) wires: Arc<Wires>,
-    pub(super) cut: CancellationToken,
+    pub(super) lifeline: Lifeline,
 }
 
 impl Dial for Reach {
     fn dial(&self, address: &str) -> io::Result<Line> {
-        if self.cut.is_cancelled() {
+        let Lifeline { cut, stall } = self.lifeline.clone();
+        if cut.is_cancelled() {
             return Err(io::ErrorKind::NetworkUnreachable.into());
         }
-        Ok(Line::new(self.wires.connect(address)?, self.cut.clone()))
+        Ok(Line::new(self.wires.connect(address)?, cut).stalled_by(stall))
     }
 }
 
 /// A handle that can disconnect a client.
-#[derive(Debug)]
-pub struct Lifeline(pub(super) CancellationToken);
+#[derive(Debug, Clone, Default)]
+pub struct Lifeline {
+    cut: CancellationToken,
+    stall: Stall,
+}
 
 impl Lifeline {
     /// Breaks all connections of the client and prevents new ones, so that it appears dead to the cluster.
     pub fn cut(&self) {
-        self.0.cancel();
+        self.cut.cancel();
+    }
+
+    /// Holds back all that the client sends and receives for a while, as if it were paused.
+    pub fn stall(&self, time: Duration) {
+        *self.stall.lock() = Some(tokio::time::Instant::now() + time);
     }
 }

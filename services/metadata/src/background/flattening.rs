@@ -41,11 +41,12 @@ where
     let mut is_due_again = HashMap::new();
     loop {
         let at = tokio::select! {
-            at = next(), if folds.len() < at_once => at,
+            biased;
             Some(ended) = folds.next() => match is_due_again.remove(&ended) {
                 Some(true) => ended,
                 _ => continue,
             },
+            at = next(), if folds.len() < at_once => at,
         };
         if !*is_due_again.entry(at.clone()).and_modify(|again| *again = true).or_insert(false) {
             folds.push(start(at));

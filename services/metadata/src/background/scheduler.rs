@@ -138,6 +138,7 @@ impl Task {
             let pause =
                 jittered((self.interval)(&service.settings), u16::from_be_bytes(service.random.bytes()));
             tokio::select! {
+                biased;
                 Some(()) = runs.next() => {}
                 () = tokio::time::sleep(pause), if runs.len() < most => runs.push(may_block(Box::pin(self.run(service)))),
             }

@@ -1,6 +1,7 @@
 //! Storage namespaces: their ownership, object stores and ranges.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_cache::{CopyState, RangeCache, RangeMemory, Workers};
@@ -15,6 +16,7 @@ use parking_lot::RwLock;
 
 use crate::storage::audit_files::refuse_audit_log;
 use crate::storage::behaviour::{KnownBuckets, Prober, check_conditions};
+use crate::storage::deletion_notice;
 use crate::storage::folder_files::FolderFiles;
 use crate::storage::refs_manifest::{MANIFEST, decode_manifest, encode_manifest};
 use crate::storage::store_error::store_error;
@@ -282,6 +284,19 @@ impl Storage for Namespaces {
     async fn now(&self, namespace: &str, random: &dyn Random) -> Result<Option<Time>> {
         let store = Arc::clone(&self.open(namespace)?.store);
         store_time(&*store, random).await.map(Some).map_err(|error| store_error(&error, namespace))
+    }
+
+    async fn set_deletion_notice(&self, namespace: &str, is_set: bool) -> Result<()> {
+        if parse(namespace)?.is_local() {
+            return Ok(());
+        }
+        let set = deletion_notice::set(&*self.open(namespace)?.store, is_set).await;
+        set.map_err(|error| store_error(&error, namespace))
+    }
+
+    async fn age_of_deletion_notice(&self, namespace: &str, random: &dyn Random) -> Result<Option<Duration>> {
+        let age = deletion_notice::age(&*self.open(namespace)?.store, random).await;
+        age.map_err(|error| store_error(&error, namespace))
     }
 
     async fn backups(&self, place: &str) -> Result<Option<Vec<BackupRecord>>> {

@@ -129,7 +129,10 @@ impl Folder {
 fn is_own(key: &str) -> bool {
     match key.starts_with(DATA) {
         true => UploadAddress::parse(key).is_some_and(|(place, _)| place.is_empty()),
-        false => key != MARKER && !key.starts_with(braid_catalog::Folder::Erasures.key()),
+        false => {
+            ![MARKER, super::deletion_notice::KEY].contains(&key)
+                && !key.starts_with(braid_catalog::Folder::Erasures.key())
+        }
     }
 }
 

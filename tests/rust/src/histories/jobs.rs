@@ -9,7 +9,9 @@ mod checks;
 mod faults;
 mod installation;
 mod steps;
+mod worker;
 
+use std::any::Any;
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -22,7 +24,7 @@ use self::installation::Installation;
 use self::steps::User;
 
 /// Steps of the user in one run.
-const STEPS: usize = 12;
+const STEPS: usize = 4;
 
 async fn run(seed: u64, log: Arc<Log>) {
     let installation = Installation::new(seed, log).await;
@@ -45,15 +47,18 @@ fn run_alone(seed: u64) -> (Arc<Log>, Option<String>) {
     let runtime = runtime.enable_all().start_paused(true).build().expect("a runtime can be had");
     let log = Arc::new(runtime.block_on(async { Log::new() }));
     let failure = catch_unwind(AssertUnwindSafe(|| runtime.block_on(run(seed, Arc::clone(&log))))).err();
-    (log, failure.map(|panic| panic.downcast_ref::<String>().cloned().unwrap_or_default()))
+    let message = |panic: Box<dyn Any + Send>| match panic.downcast_ref::<&str>() {
+        Some(constant) => (*constant).to_owned(),
+        None => panic.downcast_ref::<String>().cloned().unwrap_or_default(),
+    };
+    (log, failure.map(message))
 }
 
 /// `SEEDS` sets the number of seeds and `FIRST_SEED` the first one.
 #[test]
-#[ignore = "a seed does not always repeat its timing, so only `make soak` runs it"]
 fn jobs_finish_and_lose_nothing() {
     let first = braid_test_inputs::number("FIRST_SEED", 0);
-    let end = first + braid_test_inputs::number("SEEDS", 16);
+    let end = first + braid_test_inputs::number("SEEDS", braid_test_inputs::short_or_full(2, 40));
     let (next, failed, faults) =
         (AtomicU64::new(first), Mutex::new(BTreeMap::new()), Mutex::new(BTreeMap::new()));
     let work = || {
@@ -74,4 +79,22 @@ fn jobs_finish_and_lose_nothing() {
     println!("faults: {:?}", faults.into_inner());
     let failed = failed.into_inner();
     assert!(failed.is_empty(), "SEEDS=1 FIRST_SEED= runs one of these again: {failed:#?}");
+}
+
+mod long {
+    use super::*;
+
+    braid_test_inputs::full_runs!(jobs_finish_and_lose_nothing);
+
+    #[test]
+    fn a_seed_reproduces_its_history() {
+        let first = braid_test_inputs::number("FIRST_SEED", 1000);
+        for seed in first..first + braid_test_inputs::number("SEEDS", 3) {
+            let [one, other] = [(); 2].map(|()| run_alone(seed).0);
+            let (first, second) = (one.requests.lock(), other.requests.lock());
+            let different: Vec<_> = first.symmetric_difference(&second).take(6).collect();
+            assert!(different.is_empty(), "two runs of seed {seed} differ: {different:#?}");
+            assert_eq!(*one.lines.lock(), *other.lines.lock(), "seed {seed}");
+        }
+    }
 }

@@ -1,14 +1,14 @@
 //! How a restored installation replaces its original, and how the original undoes that.
 //!
 //! A take-over first stops the writes of the previous primary, then writes the owner file of each storage namespace and
-//! backup, and leaves standby last. It can be repeated after a failure at any step.
+//! backup, and leaves standby once no deletion of the previous primary can arrive. It can be repeated after a failure at any step.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use braid_boxed::boxed;
 use braid_types::{Code, Error, Result};
-use futures::{StreamExt, stream};
+use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::context::Context;
 use crate::guards::ownership::load_ownership;
@@ -63,7 +63,13 @@ impl Context {
         let mut warnings = Vec::new();
         if let Some(store) = self.parts.storage.owners() {
             warnings = self.stop_previous_primary(store, &own).await?;
-            warnings.extend(claim_all(store, &locations, &self.as_owner(&own)).await);
+            let unclaimed = claim_all(store, &locations, &self.as_owner(&own)).await;
+            warnings.extend(
+                unclaimed.iter().map(|(location, error)| format!("'{location}' was not taken over: {error}")),
+            );
+            if !is_primary {
+                self.refuse_late_deletions(&repositories, &unclaimed).await?;
+            }
         }
         self.become_primary(&own, &repositories).await?;
         if self.role().await? != InstallationRole::Primary {
@@ -71,6 +77,17 @@ impl Context {
         }
         warnings.extend(self.retire_all_foreign_segments(&repositories).await);
         Ok(warnings)
+    }
+
+    /// A deletion by the previous primary could take a file that this one writes again.
+    async fn refuse_late_deletions(
+        &self,
+        repositories: &[RepositoryRecord],
+        unclaimed: &Unclaimed<'_>,
+    ) -> Result<()> {
+        let claimed = repositories.iter().filter(|found| !unclaimed.contains_key(&*found.storage_namespace));
+        let each: Vec<_> = claimed.map(|found| in_time(self.refuse_announced_deletions(found))).collect();
+        stream::iter(each).buffered(LOCATIONS_AT_ONCE).try_collect().await
     }
 
     /// Returns a warning for each repository that fails.
@@ -176,13 +193,18 @@ fn add_storage(own: &mut Ownership, location: &str) {
     }
 }
 
-/// Writes the owner file of each location, and returns a warning for each that fails.
-async fn claim_all(store: &dyn OwnerStore, locations: &[String], owner: &Owner) -> Vec<String> {
+/// The locations whose owner files could not be written.
+type Unclaimed<'a> = BTreeMap<&'a str, Error>;
+
+/// Writes the owner file of each location.
+async fn claim_all<'a>(store: &dyn OwnerStore, locations: &'a [String], owner: &Owner) -> Unclaimed<'a> {
     let claims: Vec<_> = locations.iter().map(|location| in_time(claim(store, location, owner))).collect();
     let results: Vec<_> = stream::iter(claims).buffered(LOCATIONS_AT_ONCE).collect().await;
-    let failed =
-        locations.iter().zip(results).filter_map(|(location, result)| Some((location, result.err()?)));
-    failed.map(|(location, error)| format!("'{location}' was not taken over: {error}")).collect()
+    locations
+        .iter()
+        .zip(results)
+        .filter_map(|(location, result)| Some((location.as_str(), result.err()?)))
+        .collect()
 }
 
 async fn claim(store: &dyn OwnerStore, location: &str, owner: &Owner) -> Result<()> {

@@ -15,6 +15,7 @@ use futures::future::BoxFuture;
 use super::rules::ErasedPaths;
 use crate::context::{Context, Settings};
 use crate::guards::legal_holds::rules_key;
+use crate::jobs::failures::FailedDeletions;
 use crate::jobs::lease::{JobRow, Lease, taken_over};
 use crate::jobs::retries::pause_after;
 use crate::model::request_context::RequestContext;
@@ -284,6 +285,18 @@ pub struct ErasureRun {
     repository: RepositoryId,
     context: Context,
     lease: Lease<ErasureRecord>,
+}
+
+impl ErasureRun {
+    /// Counts the files that the store has kept. Fails if another run should try them again before the receipt names them.
+    pub fn retry_transient(&self, failed: &[Error]) -> Result<()> {
+        let mut failures = FailedDeletions::default();
+        failures.add(failed);
+        match failures.report(self.record.runs, "erase them again") {
+            Err(error) if error.is_retryable() => Err(error),
+            _ => Ok(()),
+        }
+    }
 }
 
 #[boxed]

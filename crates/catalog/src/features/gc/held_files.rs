@@ -33,12 +33,10 @@ async fn release(context: &Context, repository: &RepositoryRecord, job: Option<&
 impl Job<'_> {
     /// Waits for the deletions of this run first, since a file that is written again has the same name.
     pub(super) async fn release_files(&self) -> Result<()> {
-        if self.lease.is_deleting() {
-            self.run.lock().waits_for = Some(LATE_DELETION.to_owned());
-            let settled = self.lease.settle(self.context, self.repository.id, || self.save_progress()).await;
-            self.run.lock().waits_for = None;
-            settled?;
-        }
+        self.run.lock().waits_for = self.lease.is_deleting().then(|| LATE_DELETION.to_owned());
+        let settled = self.lease.settle(self.context, &self.repository, || self.save_progress()).await;
+        self.run.lock().waits_for = None;
+        settled?;
         release(self.context, &self.repository, Some(self)).await
     }
 }

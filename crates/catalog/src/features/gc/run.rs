@@ -40,6 +40,9 @@ impl Context {
         on_expiry: &(dyn for<'e> Fn(&'e IdleBranch, &'e RequestContext) + Sync),
     ) -> Result<bool> {
         let Some(job) = Job::claim(self, name).await? else { return Ok(false) };
+        if job.repository.is_deleting_files {
+            job.lease.inherit_deletions(self, &job.repository).await?;
+        }
         let mut ended = Box::pin(collect(&job, store, on_expiry)).await;
         if let Err(error) = &ended
             && is_damage(error)

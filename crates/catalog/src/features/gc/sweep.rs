@@ -131,6 +131,7 @@ impl Sweep<'_> {
     pub(super) async fn run(mut self, places: &[String]) -> Result<()> {
         let (mut gone, mut kept) = (Gone::default(), KeptFiles::default());
         let ended = self.delete_files(&mut gone, &mut kept).await;
+        self.job.lease.withdraw_notice(self.job.context, &self.job.repository).await;
         ended.and(self.forget(gone).await)?;
         self.job.release_files().await?;
         let _memory = self.job.context.wait_for_gc_memory(self.job).await?;
@@ -152,7 +153,7 @@ impl Sweep<'_> {
         let pending = load_pending(&job.context.snapshot().await?, &job.repository.id).await?;
         let mut due = self.ledger.due_files(self.cutoff).await?;
         due.retain(|file| !pending.contains(&file.id) && !self.pinned.contains(&file.id));
-        due.sort_by_key(|file| Reverse(file.id.kind()));
+        due.sort_unstable_by_key(|file| (Reverse(file.id.kind()), *file.id.as_bytes()));
         let levels = due.chunk_by(|left, right| left.id.kind() == right.id.kind());
         for files in levels.flat_map(|level| level.chunks(job.batch())).collect::<Vec<_>>() {
             if job.is_paused() {
@@ -160,10 +161,11 @@ impl Sweep<'_> {
             }
             let (mut left, files): (Vec<_>, Vec<_>) =
                 files.iter().cloned().partition(|file| kept.has_file(&file.id));
+            job.lease.announce_deletion(job.context, &job.repository).await?;
             // The same transaction renews the lease. Deletions are sent only in its first half, and arrive within the second.
             let files = job.set_deadline(&files, || job.run.lock().leased_until).await?;
             let deletions = self.delete(files.iter().flat_map(|file| keys_of(file.id)).collect()).await?;
-            let failed: HashSet<&str> = deletions.failed.iter().map(Error::subject).collect();
+            let failed = deletions.failed_keys();
             for file in &files {
                 if keys_of(file.id).iter().any(|key| failed.contains(key.as_str())) {
                     left.push(file.clone());
@@ -195,7 +197,7 @@ impl Sweep<'_> {
                 break;
             }
             let deletions = self.delete(objects.iter().map(|object| object.id.clone()).collect()).await?;
-            let failed: HashSet<&str> = deletions.failed.iter().map(Error::subject).collect();
+            let failed = deletions.failed_keys();
             for object in objects.iter().filter(|object| !failed.contains(object.id.as_str())) {
                 gone.objects.extend(Address::parse(&object.id).map(|(_, address)| address));
                 gone.object_bytes += object.bytes;

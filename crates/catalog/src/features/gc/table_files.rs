@@ -246,8 +246,8 @@ impl Job<'_> {
                 self.step(0).await?;
                 let permit = guard.permit(FileUsage::garbage_since(cutoff)).await?;
                 let keys = files.iter().map(|file| file.key.clone()).collect();
-                let failed = self.delete(&permit, marker.store, keys).await?.failed;
-                let failed: HashSet<_> = failed.iter().map(braid_types::Error::subject).collect();
+                let deletions = self.delete(&permit, marker.store, keys).await?;
+                let failed = deletions.failed_keys();
                 let mut run = self.run.lock();
                 for file in files.iter().filter(|file| !failed.contains(file.key.as_str())) {
                     run.deleted_objects += 1;

@@ -14,7 +14,7 @@ use super::DataProgress;
 use super::mark::Mark;
 use super::references::Search;
 use crate::context::Context;
-use crate::guards::deletion::FileUsage;
+use crate::guards::deletion::{DeletionGuard, FileUsage, Permit};
 use crate::jobs::failures::FailedDeletions;
 use crate::jobs::lease::Lease;
 use crate::jobs::retries::check_run;
@@ -192,6 +192,7 @@ impl Deletion<'_> {
             Ok(None) => return Err(lease.lost()),
             Err(error) => error,
         };
+        lease.withdraw_notice(context, self.repository).await;
         let trouble = |run: &mut GcRun| run.note = Some(format!("it will be tried again: {error}"));
         if !lease.postpone(context, &error, &trouble).await? {
             end(context, lease, DeletionState::Stopped, Some(&error)).await?;
@@ -211,6 +212,7 @@ impl Deletion<'_> {
         if mark.run.runs > 1 {
             store.check_holder(&repository.storage_namespace).await?;
         }
+        mark.lease.inherit_deletions(context, repository).await?;
         let is_revocable = mark.run.is_irrevocable == Some(false);
         if is_revocable {
             search.include_links();
@@ -241,18 +243,14 @@ impl Deletion<'_> {
             after = page.last().map(|last| last.key.clone());
             for batch in page.chunks(BATCH) {
                 let keys = batch.iter().map(|object| object.key.clone()).collect();
-                let permit = guard.permit(FileUsage::Unreferenced).await?;
-                self.confirm(mark).await?;
-                let failed = mark
-                    .lease
-                    .delete(context, repository.id, permit.delete_objects(store, keys))
-                    .await?
-                    .failed;
-                let mut gone = batch.to_vec();
-                gone.retain(|object| failed.iter().all(|error| error.subject() != object.key));
+                let permit = self.permit(mark, &guard).await?;
+                let deletions =
+                    mark.lease.delete(context, repository.id, permit.delete_objects(store, keys)).await?;
+                let (failed, mut gone) = (deletions.failed_keys(), batch.to_vec());
+                gone.retain(|object| !failed.contains(object.key.as_str()));
                 self.progress.lock().add(&gone);
                 self.report().await;
-                if !failures.add(&failed) {
+                if !failures.add(&deletions.failed) {
                     return report(&failures);
                 }
             }
@@ -261,11 +259,16 @@ impl Deletion<'_> {
                 return report(&failures);
             }
         }
-        let permit = guard.permit(FileUsage::Unreferenced).await?;
-        self.confirm(mark).await?;
+        let permit = self.permit(mark, &guard).await?;
         mark.lease.delete(context, repository.id, permit.release(store)).await?.all_gone()?;
         // The next repository in the namespace could write the same names. The heartbeats renew the lease meanwhile.
-        mark.lease.settle(context, repository.id, || async { Ok(()) }).await
+        mark.lease.settle(context, repository, || async { Ok(()) }).await
+    }
+
+    async fn permit<'g>(&self, mark: &Mark<'_>, guard: &DeletionGuard<'g>) -> Result<Permit<'g>> {
+        mark.lease.announce_deletion(self.context, self.repository).await?;
+        let permit = guard.permit(FileUsage::Unreferenced).await?;
+        self.confirm(mark).await.map(|()| permit)
     }
 
     /// Stores the progress. Fails if the run has lost the job, or its caller a permission.

@@ -133,7 +133,8 @@ async fn a_deletion_counts_only_if_the_second_look_confirms_it() {
 }
 
 #[tokio::test]
-async fn overload_is_an_error_and_no_leftover() {
+async fn overload_leaves_a_key_for_another_attempt() {
     let (served, _) = unchanging((StatusCode::SERVICE_UNAVAILABLE, "")).await;
-    assert!(served.over_s3(clock()).erase(&["a".to_owned()]).await.unwrap_err().is_retryable());
+    let left = served.over_s3(clock()).erase(&["a".to_owned()]).await.unwrap();
+    assert!(matches!(&left[..], [crate::Leftover { is_certain: true, may_pass: true, .. }]), "{left:?}");
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use braid_catalog::{FileUsage, Folder};
 use braid_objects::{Leftover, ObjectError, ObjectStore};
-use braid_types::Result;
+use braid_types::{Code, Error, Result};
 
 use super::documents::Plan;
 use super::remnants::Remnant;
@@ -65,10 +65,15 @@ pub(super) fn batches<'a>(service: &'a Service, files: &'a [StoredFile]) -> Resu
 }
 
 impl Batch<'_> {
-    /// Deletes the files, and returns what is left of them.
-    pub(super) async fn erase(&self) -> Result<Vec<Remnant>> {
+    /// Deletes the files, and returns what is left of them. It adds an error to `failed` for each that the store has kept.
+    pub(super) async fn erase(&self, failed: &mut Vec<Error>) -> Result<Vec<Remnant>> {
         let permit = self.service.catalog.deletion_guard(self.namespace).permit(FileUsage::Erased).await?;
-        self.described(erase_files(&permit, &*self.store()?, &self.keys).await)
+        let leftovers = erase_files(&permit, &*self.store()?, &self.keys).await;
+        for left in leftovers.iter().flatten().filter(|left| left.is_certain) {
+            let code = if left.may_pass { Code::Unavailable } else { Code::PreconditionFailed };
+            failed.push(Error::new(code, self.address_of(&left.key), left.what.clone()));
+        }
+        self.described(leftovers)
     }
 
     /// Returns what is left of the files.

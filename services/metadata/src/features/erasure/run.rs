@@ -171,9 +171,9 @@ impl Eraser<'_> {
         let uploads = plan.uploads();
         let mut gone = self.run.record.uploads_gone;
         let mut done = gone;
-        let mut left = Vec::new();
+        let (mut left, mut failed) = (Vec::new(), Vec::new());
         for batch in batches(self.service, &uploads[gone as usize..])? {
-            left.extend(batch.erase().await?);
+            left.extend(batch.erase(&mut failed).await?);
             done += batch.keys.len() as u64;
             if left.is_empty() {
                 gone = done;
@@ -182,8 +182,9 @@ impl Eraser<'_> {
         }
         let copies = self.service.inline_copies_of(plan).await?;
         for batch in batches(self.service, &copies)? {
-            left.extend(batch.erase().await?);
+            left.extend(batch.erase(&mut failed).await?);
         }
+        self.run.retry_transient(&failed)?;
         Ok(left)
     }
 

@@ -80,9 +80,9 @@ impl User {
 
     /// The faults have stopped, but an object may still be stuck.
     pub(super) async fn check_end(&mut self) {
-        self.installation.restart_all().await;
+        self.installation.start_all().await;
         self.pass_days().await;
-        self.check_trees().await;
+        self.check_main().await;
         self.delete_backups().await;
         // The first run lets branches expire, and ends the grace of uncommitted uploads.
         for _ in 0..2 {

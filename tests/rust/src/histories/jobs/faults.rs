@@ -1,6 +1,7 @@
 //! The way to the bucket, on which requests fail, are lost or arrive late, and the history of a run.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -27,11 +28,18 @@ pub(super) struct Log {
     begun: Instant,
     pub(super) lines: Mutex<Vec<String>>,
     pub(super) faults: Mutex<BTreeMap<&'static str, u64>>,
+    /// Each request that has reached the bucket, with its time.
+    pub(super) requests: Mutex<BTreeSet<(Duration, String)>>,
 }
 
 impl Log {
     pub(super) fn new() -> Self {
-        Self { begun: Instant::now(), lines: Mutex::default(), faults: Mutex::default() }
+        Self {
+            begun: Instant::now(),
+            lines: Mutex::default(),
+            faults: Mutex::default(),
+            requests: Mutex::default(),
+        }
     }
 
     pub(super) fn note(&self, what: impl std::fmt::Display) {
@@ -50,10 +58,11 @@ pub(super) struct Store {
     /// The time that has passed in jumps.
     pub(super) skipped: Mutex<Duration>,
     pub(super) has_faults: AtomicBool,
-    random: Mutex<StdRng>,
+    seed: u64,
     /// The folder whose first deleted object gets stuck, and the status of its answers.
     pub(super) sticks: Mutex<Option<(&'static str, u16)>>,
-    pub(super) sticks_with_500: bool,
+    /// If it is set, the store is so overloaded that each run of GC can delete one upload. It says whether this run has.
+    pub(super) has_spent_ration: Mutex<Option<bool>>,
     /// Until when the source of imports is overloaded.
     pub(super) source_is_busy: Mutex<Instant>,
     /// When the last late request arrives.
@@ -86,9 +95,9 @@ impl Store {
             clock: PausedClock { begun: now },
             skipped: Mutex::default(),
             has_faults: AtomicBool::new(false),
-            random: Mutex::new(StdRng::seed_from_u64(seed)),
+            seed,
             sticks: Mutex::new(sticks),
-            sticks_with_500: sticks.is_some_and(|(_, status)| status == 500),
+            has_spent_ration: Mutex::default(),
             source_is_busy: Mutex::new(now),
             last_arrival: Mutex::new(now),
             deleting: Notify::new(),
@@ -103,7 +112,23 @@ impl Store {
         }
     }
 
+    /// Each run of GC begins with a look at the clock of its repository's store.
+    fn exceeds_ration(&self, request: &Request<Bytes>) -> bool {
+        let mut ration = self.has_spent_ration.lock();
+        let Some(is_spent) = ration.as_mut() else { return false };
+        *is_spent &= !target_of(request).starts_with("lake/sales/_braid/clock-");
+        let uploads = deleted_by(request).iter().filter(|name| name.contains("/data/")).count();
+        uploads > 1 || (uploads == 1 && std::mem::replace(is_spent, true))
+    }
+
     fn serve(&self, request: &Request<Bytes>) -> Response<Bytes> {
+        let described = format!("{} {} {:?}", request.method(), request.uri(), deleted_by(request));
+        self.log.requests.lock().insert((self.log.begun.elapsed(), described));
+        if self.exceeds_ration(request) {
+            self.log.count("overload");
+            // After a refused batch, each object gets a request of its own.
+            return error(if request.method() == "POST" { 403 } else { 503 });
+        }
         let mut buckets = self.buckets.lock();
         for name in deleted_by(request) {
             if let Some((_, status)) = self
@@ -130,9 +155,12 @@ impl Store {
             return Ok(error(503));
         }
         let (is_struck, kind, delay) = {
-            let mut random = self.random.lock();
+            // Requests of one moment come in any order, for example that of a hash table, so none draws after another.
+            let mut hasher = DefaultHasher::new();
+            (self.seed, self.log.begun.elapsed(), request.method(), request.uri()).hash(&mut hasher);
+            let mut random = StdRng::seed_from_u64(hasher.finish());
             (
-                random.random_bool(if deletes_trees { 0.3 } else { 0.03 }),
+                random.random_bool(if deletes_trees { 0.4 } else { 0.04 }),
                 random.random_range(0..6),
                 LATEST.mul_f64(random.random()),
             )

@@ -1,12 +1,12 @@
-//! Nodes with their schedulers, over one TiKV cluster and one object store. They can be killed, cut off and restored.
+//! Nodes with their schedulers, over one TiKV cluster and one object store. They and their worker can be killed, paused and restored.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use braid_auth::installation::{Restore, claim};
 use braid_auth::{Keys, MasterKey};
-use braid_cache::{CacheOptions, RangeMemory};
+use braid_cache::{CacheOptions, RangeMemory, Worker, Workers};
 use braid_kv::Kv;
 use braid_kv_tikv::{TestPlace, TikvSettings};
 use braid_metadata::{CatalogSettings, Metadata, Parts, Settings};
@@ -21,20 +21,26 @@ use tokio::time::{Instant, sleep, sleep_until};
 use tokio_util::sync::CancellationToken;
 
 use super::faults::{LATEST, Log, Store};
+use super::worker::RemoteWorker;
 use crate::histories::world::{NODES, PausedClock, hasty};
 
 const HOME: &str = "the simulation";
+/// The slot of the worker, which runs no scheduler.
+pub(super) const WORKER: usize = NODES;
 const BACKUPS: &str = "s3://lake/_backups";
 
 pub(super) struct Installation {
+    this: Weak<Self>,
     seed: u64,
     place: TestPlace,
     pub(super) store: Arc<Store>,
     master: MasterKey,
     started: AtomicU64,
-    nodes: [tokio::sync::Mutex<Option<Arc<Node>>>; NODES],
+    nodes: [tokio::sync::Mutex<Option<Arc<Node>>>; NODES + 1],
     /// By how much PD's timestamps were ahead when its clock was set right.
     pub(super) lead: Mutex<Duration>,
+    /// By how much PD's clock is ahead, and runs.
+    jumped: Mutex<Duration>,
 }
 
 pub(super) struct Node {
@@ -84,8 +90,10 @@ impl Installation {
         let store = Arc::new(Store::new(seed, log));
         let place =
             TestPlace::started(Options { stores: 1, seed, in_memory: true, ..Options::default() }).await;
-        let (started, nodes, lead) = Default::default();
-        Arc::new(Self {
+        let (started, nodes, lead, jumped) = Default::default();
+        Arc::new_cyclic(|this| Self {
+            this: this.clone(),
+            jumped,
             seed,
             place,
             store,
@@ -100,15 +108,24 @@ impl Installation {
         self.place.server().expect("the place is a server of this process")
     }
 
+    pub(super) fn running(&self, slot: usize) -> Option<Arc<Node>> {
+        self.nodes[slot].try_lock().ok()?.clone()
+    }
+
     /// Returns the live node in this slot, and starts one if the last was killed.
     pub(super) async fn node(&self, slot: usize) -> Arc<Node> {
         let mut node = self.nodes[slot].lock().await;
         while node.as_ref().is_none_or(|node| node.dead.is_cancelled()) {
             match self.open().await {
                 Ok(started) => {
-                    tokio::spawn(
-                        started.metadata.clone().run_background_tasks(started.dead.clone().cancelled_owned()),
-                    );
+                    if slot != WORKER {
+                        tokio::spawn(
+                            started
+                                .metadata
+                                .clone()
+                                .run_background_tasks(started.dead.clone().cancelled_owned()),
+                        );
+                    }
                     *node = Some(Arc::new(started));
                 }
                 Err(error) => {
@@ -129,13 +146,23 @@ impl Installation {
             (Arc::new(PausedClock { begun: Instant::now() }), Arc::new(SeededRandom::new(seed)));
         let (kv, lifeline) = self
             .place
-            .open_mortal(TikvSettings::default(), |client| hasty(client, seed), steady, seed)
+            .open_mortal(
+                TikvSettings::default(),
+                |client| braid_tikv::Settings {
+                    batch_commands: !self.seed.is_multiple_of(7),
+                    ..hasty(client, seed)
+                },
+                steady,
+                seed,
+            )
             .await?;
         let kv: Arc<dyn Kv> = Arc::new(kv);
         claim(&*kv, HOME)
             .await
             .map_err(|error| Error::new(braid_types::Code::Unavailable, HOME, error.to_string()))?;
-        let keys = Arc::new(Keys::open(Arc::clone(&kv), &self.master, random.clone()).await?);
+        let keys = Keys::open(Arc::clone(&kv), &self.master, random.clone()).await?;
+        let keys = Arc::new(keys.with_machine_clock(self.store.clone()));
+        let worker: Arc<dyn Worker> = Arc::new(RemoteWorker(self.this.clone()));
         let (dead, cut_off_until) = (CancellationToken::new(), Arc::new(Mutex::new(Instant::now())));
         let way = (Arc::clone(&self.store), dead.clone(), Arc::clone(&cut_off_until));
         let config = answered_by(move |request| {
@@ -156,7 +183,10 @@ impl Installation {
             kv: Arc::clone(&kv),
             stores: Arc::clone(&stores),
             range_memory: Arc::new(RangeMemory::new(CacheOptions::default())),
-            workers: None,
+            workers: self
+                .seed
+                .is_multiple_of(2)
+                .then(|| Arc::new(Workers::new([("worker".to_owned(), worker)]))),
             cluster: None,
             keys: Arc::clone(&keys),
             intent_key: self.master.derive_all("upload intents"),
@@ -189,6 +219,12 @@ impl Installation {
         }
     }
 
+    pub(super) async fn start_all(&self) {
+        for slot in 0..=WORKER {
+            self.node(slot).await;
+        }
+    }
+
     /// Replaces all nodes by new ones, which have nothing cached.
     pub(super) async fn restart_all(&self) {
         for slot in 0..NODES {
@@ -197,23 +233,43 @@ impl Installation {
         }
     }
 
-    /// Keeps killing nodes, and cutting them off from the bucket.
+    /// Keeps killing and pausing processes, and cutting them off from the bucket.
     pub(super) async fn strike_nodes(self: Arc<Self>) {
         let mut random = StdRng::seed_from_u64(!self.seed);
         loop {
-            sleep(Duration::from_secs(random.random_range(10..200))).await;
-            let (slot, time) =
-                (random.random_range(0..NODES), Duration::from_secs(random.random_range(1..40)));
-            if random.random() {
-                self.kill(slot).await;
-                sleep(time).await;
-                self.node(slot).await;
-            } else {
-                self.store.log.note(format_args!("node {slot} cannot reach the bucket for {time:?}"));
-                self.store.log.count("cut off");
-                let node = self.node(slot).await;
-                *node.cut_off_until.lock() = Instant::now() + time;
+            sleep(Duration::from_secs(random.random_range(3..60))).await;
+            if !self.store.has_faults.load(Ordering::Relaxed) {
+                continue;
             }
+            let (slot, time) =
+                (random.random_range(0..=WORKER), Duration::from_secs(random.random_range(1..80)));
+            let (kind, log) = (random.random_range(0..4), &self.store.log);
+            if kind < 2 {
+                self.kill(slot).await;
+                sleep(time / 2).await;
+                self.node(slot).await;
+                continue;
+            }
+            let node = self.node(slot).await;
+            *node.cut_off_until.lock() = Instant::now() + time;
+            if kind == 2 {
+                node.lifeline.stall(time);
+            }
+            let fault = if kind == 2 { "pause" } else { "cut from the bucket" };
+            log.note(format_args!("node {slot} has a {fault} for {time:?}"));
+            log.count(fault);
+            sleep(time).await;
+        }
+    }
+
+    /// Puts PD's clock ahead by less than Braid would notice, so that all leases end early.
+    pub(super) fn jump(&self, time: Duration) {
+        let mut jumped = self.jumped.lock();
+        if jumped.is_zero() && self.lead.lock().is_zero() {
+            self.store.log.note(format_args!("PD's clock jumps ahead by {time:?}"));
+            self.store.log.count("jumping clock");
+            self.cluster().advance(time);
+            *jumped = time;
         }
     }
 
@@ -230,7 +286,7 @@ impl Installation {
     pub(super) async fn skip(&self, time: Duration) {
         let time = time + std::mem::take(&mut *self.lead.lock());
         self.cluster().advance(time);
-        *self.store.skipped.lock() += time;
+        *self.store.skipped.lock() += time + std::mem::take(&mut *self.jumped.lock());
         for slot in 0..NODES {
             while self.node(slot).await.kv.snapshot().await.is_err() {}
         }
@@ -246,7 +302,6 @@ impl Installation {
         }
         self.set_faults(false);
         self.store.log.count("restore");
-        self.store.drain().await;
         let Node { kv, stores, .. } = &self.open().await?;
         let open = |uri: &str| stores.open(&uri.parse().unwrap()).unwrap();
         let mut reader =

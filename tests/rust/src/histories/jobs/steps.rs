@@ -10,10 +10,11 @@ use braid_catalog::{
     ImportRequest, ImportSource, MergeRequest, RequestContext, RetentionRules, StagedOperation,
 };
 use braid_metadata::{Caller, StartBackup, TakeOver};
+use braid_policy::Grant;
 use braid_tree::Strategy;
 use braid_types::{
-    AddressType, BranchName, Clock, Code, Entry, GcOptions, ImportId, ObjectPath, PathPrefix, RefExpression,
-    RepositoryName, RequestId, Result, xid,
+    AddressType, BranchName, Clock, Code, Entry, GcOptions, GcState, ImportId, ObjectPath, PathPrefix,
+    RefExpression, RepositoryName, RequestId, Result, xid,
 };
 use braid_wire as wire;
 use futures::TryStreamExt;
@@ -94,7 +95,7 @@ impl User {
         let (key, catalog) = (node.keys.new_key(), node.metadata.catalog());
         node.keys.create_user("ada", None).await.unwrap();
         node.keys.add_key("ada", &key, None).await.unwrap();
-        installation.node(1).await;
+        installation.start_all().await;
         for number in 0..IMPORTED {
             installation.store.buckets.lock().put(
                 &format!("source/in/{number}"),
@@ -146,7 +147,7 @@ impl User {
     }
 
     pub(super) async fn step(&mut self) {
-        match self.random.random_range(0..14) {
+        match self.random.random_range(0..15) {
             0 | 1 => {
                 let path = ["a", "b"][self.random.random_range(0..2)];
                 self.write(MAIN, path).await;
@@ -160,6 +161,7 @@ impl User {
             10 => self.stop_clock().await,
             11 => self.revoke_key().await,
             12 => self.pass_days().await,
+            13 => self.collect_slowly().await,
             _ => {
                 let slot = self.random.random_range(0..NODES);
                 self.import(false).await;
@@ -287,10 +289,38 @@ impl User {
     /// Returning to an earlier tree writes files of the same names as those that GC deletes.
     async fn come_back_during_gc(&mut self) {
         self.collect_earlier_tree().await;
-        sleep(Duration::from_secs(self.random.random_range(0..12))).await;
+        sleep(Duration::from_secs(self.random.random_range(0..6))).await;
+        if self.random.random_bool(0.4) {
+            self.installation.jump(Duration::from_secs(self.random.random_range(60..600)));
+        }
+        self.come_back().await;
+    }
+
+    async fn come_back(&mut self) {
         self.remove("extra").await;
         self.installation.store.drain().await;
         self.check_main().await;
+    }
+
+    /// Each run of GC fails after it has deleted one of several abandoned uploads. The job must not give up.
+    async fn collect_slowly(&mut self) {
+        let store = Arc::clone(&self.installation.store);
+        if store.sticks.lock().is_some() || store.buckets.lock().stuck.is_some() {
+            return;
+        }
+        for _ in 0..4 {
+            self.upload(MAIN, "a").await;
+        }
+        self.write(MAIN, "a").await;
+        self.pass_days().await;
+        self.installation.set_faults(false);
+        *store.has_spent_ration.lock() = Some(false);
+        self.start_gc().await;
+        self.wait_for_jobs(&["gc"]).await;
+        let status = insist!(self, |node, _by| node.metadata.catalog().gc_status(&lake()).await).unwrap();
+        assert_eq!(status.state, GcState::Finished, "a collection that advances: {status:?}");
+        *store.has_spent_ration.lock() = None;
+        self.installation.set_faults(true);
     }
 
     /// The import waits for its source for a while. With `is_idle`, its branch would expire meanwhile.
@@ -328,8 +358,8 @@ impl User {
     }
 
     async fn erase(&mut self) {
-        // An erasure is refused while PD's clock is far ahead, and retries for as long as the store answers 500 for its file.
-        if *self.installation.lead.lock() > DAY || self.installation.store.sticks_with_500 {
+        // An erasure is refused while PD's clock is far ahead.
+        if *self.installation.lead.lock() > DAY {
             return;
         }
         let path = format!("secret-{}", self.numbers);
@@ -376,9 +406,11 @@ impl User {
         self.collect_earlier_tree().await;
         let saved = self.model.clone();
         if let Some(name) = self.back_up().await {
-            self.write(MAIN, "lost").await;
-            self.start_gc().await;
-            sleep(Duration::from_secs(self.random.random_range(0..40))).await;
+            if self.random.random() {
+                self.write(MAIN, "lost").await;
+                self.start_gc().await;
+                sleep(Duration::from_secs(self.random.random_range(0..40))).await;
+            }
             self.note("the backup is restored");
             self.installation.restore(&name).await.unwrap();
             self.model = saved;
@@ -391,10 +423,12 @@ impl User {
             // Each node learns of the take-over within its lease.
             self.installation.restart_all().await;
             self.check_main().await;
+            self.come_back().await;
             self.import(false).await;
             self.wait_for_jobs(&["import"]).await;
+        } else {
+            self.come_back().await;
         }
-        self.remove("extra").await;
         self.delete_backups().await;
     }
 
@@ -412,14 +446,32 @@ impl User {
     }
 
     async fn stop_clock(&mut self) {
-        // A lead within the tolerance of clocks ends leases early, so no deletion may be on its way then.
         self.pass_days().await;
         let lead = [Duration::from_secs(600), 365 * DAY][self.random.random_range(0..2)];
         self.note(format_args!("PD's clock was {lead:?} ahead, and stands"));
         self.installation.make_clock_stand(lead).await;
         self.revoke_key().await;
+        self.outlive_token().await;
         self.back_up().await;
         self.delete_backups().await;
+    }
+
+    async fn outlive_token(&mut self) {
+        let (key, lifetime) = (self.key.clone(), Duration::from_secs(10));
+        let token = insist!(self, |node, _by| {
+            // A process notices a standing clock after some timestamps.
+            while node.keys.store_time_standing_for().is_none() {
+                node.metadata.catalog().repository(&lake()).await.ok();
+                sleep(Duration::from_secs(2)).await;
+            }
+            let ada = node.keys.authenticate(&key.id, key.secret.expose(), None).await?;
+            node.keys.temporary_credentials(&ada, Grant::new("reader", "sales", "", "")?, Some(lifetime))
+        });
+        sleep(lifetime).await;
+        let node = self.any_node().await;
+        node.metadata.catalog().repository(&lake()).await.ok();
+        let holder = node.keys.bearer(&token.unwrap().bearer.token).await;
+        assert!(holder.is_err(), "a token works after its end");
     }
 
     async fn revoke_key(&mut self) {
@@ -433,7 +485,7 @@ impl User {
                 sleep(Duration::from_secs(1)).await;
                 busy.metadata.catalog().repository(&lake()).await.ok();
             }
-            assert!(!works().await, "{} works after 11 seconds", "a deleted key");
+            assert!(!works().await, "a deleted key works after 11 seconds");
         }
     }
 

@@ -63,6 +63,7 @@ impl Imports {
         self.spawned.lock().insert(id);
         tokio::spawn(async move {
             tokio::select! {
+                biased;
                 () = stop.cancelled() => {}
                 () = tenant.scope(imports.run(&catalog, &repository, id)) => {}
             }
