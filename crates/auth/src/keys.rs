@@ -6,7 +6,7 @@ mod tests;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_kv::{Kv, Transaction};
+use braid_kv::{KeyRange, Kv, ScanOptions, Transaction};
 use braid_policy::Rights;
 use braid_types::{Capability, Clock, Random, Time};
 use bytes::Bytes;
@@ -153,6 +153,25 @@ impl Keys {
     #[boxed]
     pub async fn is_set_up(&self) -> Result<bool, AuthError> {
         Ok(self.kv.snapshot().await?.get(record::FIRST_ADMIN).await?.is_some())
+    }
+
+    /// Returns the time of creation, the id and the user of each access key, oldest first.
+    #[boxed]
+    pub async fn all_keys(&self) -> Result<Vec<(Time, String, String)>, AuthError> {
+        let (snapshot, mut all) = (self.kv.snapshot().await?, Vec::new());
+        let mut rest = KeyRange::prefix(&record::key(""));
+        while let page = snapshot.scan(&rest, ScanOptions::first(1000)).await?
+            && let Some((last, _)) = page.last()
+        {
+            rest = rest.after(last);
+            for (key, value) in &page {
+                let id = record::parse_key(key)?;
+                let stored = StoredKey::decode_value(&id, value)?;
+                all.push((stored.created(), id.to_string(), stored.user));
+            }
+        }
+        all.sort_unstable();
+        Ok(all)
     }
 
     async fn put_new(&self, user: &str, key: &NewKey, marker: Marker) -> Result<bool, AuthError> {

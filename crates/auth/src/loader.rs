@@ -168,8 +168,13 @@ impl Loader {
             return Ok(Rights::full());
         }
         let (given, mut sources) = (self.given(txn, user).await?, Vec::new());
-        for grant in &given.grants {
-            sources.push(Arc::new(grant.grant().map_err(|error| unreadable(name, &error))?.rules(name)));
+        for stored in &given.grants {
+            let grant = stored.grant().map_err(|error| unreadable(name, &error))?;
+            sources.push(Arc::new(if stored.is_delegated {
+                grant.delegated_rules()
+            } else {
+                grant.rules(name)
+            }));
         }
         for (link, policy) in self.policies.follow(txn, &given.policies).await? {
             sources.push(rules(cache, &link.name, &policy.json, name)?);

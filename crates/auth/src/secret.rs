@@ -37,7 +37,7 @@ impl Secret {
 
     /// Returns whether `given` equals this secret. The running time reveals only whether the lengths are
     /// equal.
-    pub(crate) fn is(&self, given: &str) -> bool {
+    pub fn is(&self, given: &str) -> bool {
         self.0.as_bytes().ct_eq(given.as_bytes()).into()
     }
 }

@@ -12,6 +12,7 @@ pub(crate) mod packed;
 pub(crate) mod paged_trees;
 pub(crate) mod ref_names;
 pub(crate) mod refs;
+pub(crate) mod resolution;
 pub(crate) mod reuse;
 pub(crate) mod script_authors;
 pub(crate) mod used_branches;

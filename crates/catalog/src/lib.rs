@@ -52,6 +52,7 @@ pub use features::search::SearchRequest;
 pub use guards::deletion::{DeletionGuard, FileUsage, Permit};
 pub use guards::hook_files::{HOOK_FILES_WARNING, noting_hook_files};
 pub use guards::refs::RefSelection;
+pub use guards::resolution::resolving_for;
 pub use guards::script_authors::{is_script_path, script_data_id};
 pub use maintenance::clean_up::CleanUpReport;
 pub use maintenance::copies::{CopyBacklog, CopyReport};

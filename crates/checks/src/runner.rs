@@ -60,7 +60,7 @@ impl fmt::Debug for HookSettings {
     }
 }
 
-/// How a hook has ended. Its secrets and the values of variables are masked.
+/// How a hook has ended. Its secrets and the values of its variables are masked.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Outcome {
     /// Why it failed.
@@ -142,14 +142,10 @@ impl Runner {
                 .await
             }
         };
-        let values = self.settings.variables.values().chain(job.variables.0.values());
-        let masked = |text: String| job.secrets.mask(&text, values.clone());
-        let mut outcome = Outcome { failure: ended.err().map(masked), log: masked(job.log.finish()) };
-        if let Some(failure) = &mut outcome.failure {
-            failure.truncate(failure.floor_char_boundary(FAILURE_BYTES));
-            outcome.log += &format!("Error: {failure}\n");
-        }
-        outcome
+        let failure = ended.err().map(|failure| job.secrets.mask_start(&failure, FAILURE_BYTES));
+        let mut log = job.log.masked(&job.secrets);
+        log.extend(failure.iter().map(|failure| format!("Error: {failure}\n")));
+        Outcome { failure, log }
     }
 }
 
@@ -161,6 +157,7 @@ impl Job<'_> {
             return Ok(());
         }
         self.variables = Variables(self.host.variables(&names).await?);
+        self.secrets = Secrets::of(self.variables.0.values().cloned());
         for name in names.iter().filter(|name| !self.variables.0.contains_key(*name)) {
             self.log.line(format_args!(
                 "ENV.{name} is empty, because it is no secret of the repository and does not begin with {VARIABLE_PREFIX}"

@@ -7,33 +7,45 @@ const SHORTEST: usize = 4;
 /// Maximum number of secrets that one hook adds, and the size of each.
 const MOST: usize = 256;
 const SECRET_BYTES: usize = 8 << 10;
+/// How much must be kept beyond the end of a text until it is masked, so that a secret which is cut there is still found. It is
+/// the longest variable that Linux allows, encoded for a URL.
+pub(crate) const OVERHANG_BYTES: usize = 3 * (128 << 10);
 
-/// The passwords and keys that a hook has used.
+/// The values that a hook was given, and the passwords and keys that it has used. Masking any other would confirm a guess at it.
 #[derive(Default)]
-pub(crate) struct Secrets(BTreeSet<String>);
+pub(crate) struct Secrets {
+    given: Vec<String>,
+    used: BTreeSet<String>,
+}
 
 impl Secrets {
+    pub(crate) fn of(given: impl IntoIterator<Item = String>) -> Self {
+        Self { given: given.into_iter().collect(), used: BTreeSet::new() }
+    }
+
     pub(crate) fn add(&mut self, secret: &str) -> Result<(), String> {
-        if secret.len() > SECRET_BYTES || self.0.len() == MOST && !self.0.contains(secret) {
+        if secret.len() > SECRET_BYTES || self.used.len() == MOST && !self.used.contains(secret) {
             return Err(format!(
                 "a hook can use {MOST} passwords and keys, each of up to {SECRET_BYTES} bytes"
             ));
         }
-        self.0.insert(secret.to_owned());
+        self.used.insert(secret.to_owned());
         Ok(())
     }
 
-    /// Masks these secrets and `others`, also where they overlap or are encoded for a URL.
-    pub(crate) fn mask<'a>(&'a self, text: &str, others: impl Iterator<Item = &'a String>) -> String {
+    /// Returns the first bytes of a text with the secrets masked, also where they overlap, are encoded for a URL or reach beyond
+    /// those bytes. Nothing else may shorten what a hook has produced, unless it keeps [`OVERHANG_BYTES`] more.
+    pub(crate) fn mask_start(&self, text: &str, bytes: usize) -> String {
+        let text = &text[..text.floor_char_boundary(bytes + OVERHANG_BYTES)];
         let mut is_secret = vec![false; text.len()];
-        for secret in self.0.iter().chain(others).filter(|secret| secret.len() >= SHORTEST) {
+        for secret in self.used.iter().chain(&self.given).filter(|secret| secret.len() >= SHORTEST) {
             let encoded: String = form_urlencoded::byte_serialize(secret.as_bytes()).collect();
             for (start, found) in text.match_indices(secret).chain(text.match_indices(&encoded)) {
                 is_secret[start..start + found.len()].fill(true);
             }
         }
         let mut masked = String::new();
-        for (at, character) in text.char_indices() {
+        for (at, character) in text[..text.floor_char_boundary(bytes)].char_indices() {
             if !is_secret[at] {
                 masked.push(character);
             } else if at == 0 || !is_secret[at - 1] {
@@ -50,12 +62,21 @@ mod tests {
 
     #[test]
     fn one_secret_does_not_uncover_a_part_of_another() {
-        let mut secrets = Secrets::default();
+        let mut secrets = Secrets::of(["a long/key".to_owned()]);
         for secret in ["****", "long", "é"] {
             secrets.add(secret).unwrap();
         }
-        let masked = secrets.mask("é a long/key, a+long%2Fkey.", ["a long/key".to_owned()].iter());
+        let masked = secrets.mask_start("é a long/key, a+long%2Fkey.", 100);
         assert_eq!(masked, "é *******, *******.");
+    }
+
+    #[test]
+    fn no_cut_shows_a_part_of_a_secret_or_confirms_one() {
+        let secrets = Secrets::of(["QWERTY".to_owned()]);
+        for bytes in 4..=9 {
+            assert_eq!(secrets.mask_start("is QWERTY.", bytes), "is *******");
+            assert_eq!(secrets.mask_start("is QWERTZ.", bytes), "is QWERTZ."[..bytes]);
+        }
     }
 
     #[test]

@@ -10,10 +10,9 @@ use serde_json::{Value, json};
 use crate::hook::{Airflow, Webhook};
 use crate::host::Request;
 use crate::http::{self, Redirects};
+use crate::log::KEPT_BYTES;
 use crate::runner::Job;
 
-/// Number of bytes of a response that are read as its text.
-const KEPT_BYTES: usize = 256 << 10;
 /// Number of those that a failure quotes.
 const QUOTED_BYTES: usize = 300;
 /// Bounds of the pause between two questions for the state of a DAG's run.
@@ -46,6 +45,7 @@ pub(crate) async fn call_webhook(job: &mut Job<'_>, webhook: &Webhook) -> Result
 pub(crate) async fn run_dag(job: &mut Job<'_>, airflow: &Airflow) -> Result<(), String> {
     let runs = format!("{}/api/v1/dags/{}/dagRuns", airflow.url.trim_end_matches('/'), segment(&airflow.dag));
     let login = STANDARD.encode(format!("{}:{}", airflow.user, job.variables.expand(&airflow.password)));
+    job.secrets.add(&login)?;
     let headers = vec![("Authorization".to_owned(), format!("Basic {login}"))];
     // Airflow refuses an id that the DAG has had before.
     let suffix = match job.host.count_dag_run(&airflow.dag, job.names[1]) {
@@ -96,7 +96,7 @@ async fn exchange(
     job.log.line(format_args!("Response:\n{status}"));
     let text = String::from_utf8_lossy(&response.start_of_body(KEPT_BYTES).await?).into_owned();
     job.log.line(&text);
-    match (is_good(response.status), text[..text.floor_char_boundary(QUOTED_BYTES)].trim()) {
+    match (is_good(response.status), job.secrets.mask_start(&text, QUOTED_BYTES).trim()) {
         (true, _) => Ok(text),
         _ if (301..=303).contains(&response.status) => Err(format!(
             "the endpoint answered {status}, and only 307 and 308 are followed: give the hook the final URL"

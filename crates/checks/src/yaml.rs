@@ -11,6 +11,13 @@ use serde_saphyr::{Error, NonFiniteFloatPolicy, Spanned, UserMessageFormatter};
 pub(crate) use self::node::Node;
 use self::node::Parsed;
 
+/// Maximum number of keys, values, lists and mappings of a document, and the size of their text. Those that aliases repeat count too.
+const NODES: usize = 50_000;
+const TEXT_BYTES: usize = 4 << 20;
+/// Maximum number of them that all aliases repeat.
+const REPEATED_NODES: usize = 10_000;
+const DEPTH: usize = 64;
+
 /// Decodes UTF-8, or UTF-16 with a byte-order mark.
 pub(crate) fn text(content: &[u8]) -> Result<String, String> {
     let utf16 = |rest: &[u8], unit: fn([u8; 2]) -> u16| {
@@ -42,7 +49,7 @@ pub(crate) fn parse(content: &[u8]) -> Result<Node, String> {
     Ok(parsed.map(|parsed| Node::new(parsed, &source)).unwrap_or_default())
 }
 
-/// The library leaves out empty documents, and bounds depth and aliases.
+/// The library leaves out empty documents.
 fn only_document<T: DeserializeOwned>(
     source: &str,
     non_finite: NonFiniteFloatPolicy,
@@ -50,8 +57,14 @@ fn only_document<T: DeserializeOwned>(
     // In YAML 1.1, the key `on` would be `true`.
     let mut options = serde_saphyr::options! { strict_booleans: true, with_snippet: false };
     (options.null_as_string, options.non_finite_float_policy) = (true, non_finite);
-    let mut documents: Vec<T> = serde_saphyr::from_multiple_with_options(source, options)
-        .map_err(|error| format!("it is not valid YAML: {}", describe(&error)))?;
+    options.alias_limits.max_total_replayed_events = REPEATED_NODES;
+    let budget = options.budget.get_or_insert_default();
+    (budget.max_nodes, budget.max_total_scalar_bytes, budget.max_depth) = (NODES, TEXT_BYTES, DEPTH);
+    (budget.max_recorded_anchor_events, budget.max_recorded_anchor_bytes) = (2 * NODES, TEXT_BYTES);
+    // It would refuse a hundred hooks that share their defaults.
+    budget.enforce_alias_anchor_ratio = false;
+    let mut documents: Vec<T> =
+        serde_saphyr::from_multiple_with_options(source, options).map_err(|error| describe(&error))?;
     if documents.len() > 1 {
         return Err("it has several YAML documents: give each a file".to_owned());
     }
@@ -60,13 +73,22 @@ fn only_document<T: DeserializeOwned>(
 
 /// The library's default messages advise programmers on its options.
 fn describe(error: &Error) -> String {
-    match error.without_snippet() {
+    let fault = match error.without_snippet() {
+        Error::AliasError { error, .. } => return describe(error),
+        Error::Budget { .. } | Error::AliasReplayLimitExceeded { .. } => {
+            return format!(
+                "it is too large: YAML can have {NODES} values in {DEPTH} levels with {} MiB of text, of which aliases can repeat \
+                 {REPEATED_NODES} values",
+                TEXT_BYTES >> 20
+            );
+        }
         Error::DuplicateMappingKey { key, location } => {
             let key = key.as_ref().map_or_else(|| "a key".to_owned(), |key| format!("the key '{key}'"));
             format!("{key} comes a second time in line {}: remove one of the two", location.line())
         }
         other => other.render_with_formatter(&UserMessageFormatter),
-    }
+    };
+    format!("it is not valid YAML: {fault}")
 }
 
 /// A mapping whose keys are taken one by one. A key that may be left out counts as left out if its value is `null` or `~`.
@@ -145,5 +167,29 @@ impl Fields {
     /// Refuses keys that were not taken.
     pub(crate) fn end(self) -> Result<(), String> {
         self.0.keys().next().map_or(Ok(()), |key| Err(format!("'{key}' is not a key that it can have")))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn aliases_cannot_multiply_a_document() {
+        let level = |number: usize| {
+            format!("a{number}: &a{number} [{}]\n", vec![format!("*a{}", number - 1); 9].join(","))
+        };
+        let many = (1..12).map(level).fold("a0: &a0 [x]\n".to_owned(), |all, line| all + &line);
+        let long = format!("a: &a {}\nb: [{}]", "x".repeat(500_000), ["*a"; 20].join(","));
+        // Without the limits on repeats and on values, the library would take these.
+        let repeated = format!("a: &a [{}]\nb: [{}]", ["x"; 100].join(","), ["*a"; 110].join(","));
+        let flat = format!("[{}]", vec!["x"; NODES].join(","));
+        for text in [many, long, repeated, flat] {
+            let refusal = parse(text.as_bytes()).map(drop).unwrap_err();
+            assert!(refusal.contains("too large") && refusal.contains("10000"), "{refusal}");
+        }
+        let hooks =
+            format!("d: &d {{type: webhook, timeout: 1m}}\nhooks:\n{}", "- {<<: *d, id: a}\n".repeat(100));
+        assert!(parse(hooks.as_bytes()).is_ok());
     }
 }

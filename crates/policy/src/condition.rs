@@ -4,6 +4,8 @@ use std::net::IpAddr;
 
 use ipnet::IpNet;
 
+use braid_types::CommitId;
+
 use crate::glob::{Coverage, Glob};
 use crate::resource::{EVERY_REF, Query};
 
@@ -22,6 +24,15 @@ pub(crate) enum Field {
     OwnBranch,
     /// A field of lakeFS's Iceberg catalog, which no request has.
     Absent,
+}
+
+/// Returns whether a name is a commit's id, and the pattern means neither that commit nor all. `a*` is meant for branches, but
+/// would match one commit in sixteen.
+fn matches_by_chance(pattern: &Glob, name: &str) -> bool {
+    let is_id = name.len() == 2 * size_of::<CommitId>() && name.parse::<CommitId>().is_ok();
+    is_id
+        && pattern.head() != name
+        && !["0", "f"].iter().all(|digit| pattern.matches(&digit.repeat(name.len())))
 }
 
 impl Condition {
@@ -44,7 +55,9 @@ impl Condition {
                     if patterns.iter().any(Glob::matches_everything) { Coverage::All } else { Coverage::Some }
                 }
                 (Field::Ref(patterns), Some(name), _) => {
-                    Coverage::of(patterns.iter().any(|pattern| pattern.matches(name)))
+                    let would_allow = self.is_negated == is_deny;
+                    let counts = |pattern: &&Glob| !(would_allow && matches_by_chance(pattern, name));
+                    Coverage::of(patterns.iter().filter(counts).any(|pattern| pattern.matches(name)))
                 }
             };
         if self.is_negated { matching.inverse() } else { matching }

@@ -179,7 +179,7 @@ impl Grant {
 
     /// Returns all that it allows in the one repository that it names, as if it were not limited by ref.
     pub fn permissions(&self) -> Vec<Permission<'_>> {
-        let (given, repository) = (Rights::new([Arc::new(self.rules(""))]), self.repository.as_str());
+        let (given, repository) = (Rights::new([Arc::new(self.delegated_rules())]), self.repository.as_str());
         let resources = [
             Resource::Prefix(repository, EVERY_REF, &self.path),
             Resource::Ref(repository, EVERY_REF),
@@ -189,14 +189,21 @@ impl Grant {
         all.filter(|permission| given.coverage(permission) != Coverage::None).collect()
     }
 
-    /// Returns the rules of a user who has the grant. A writer reads on every ref: a new branch can start anywhere.
+    /// Returns the rules of a user who has the grant, who may also manage its own account.
     pub fn rules(&self, user: &str) -> Rules {
+        let mut all = self.delegated_rules();
+        all.rules.push(on_user(OWN_ACCOUNT, user));
+        all
+    }
+
+    /// Returns its rules if the admin of its repository gave it: they allow nothing elsewhere. A writer reads on every ref,
+    /// because a new branch can start anywhere.
+    pub fn delegated_rules(&self) -> Rules {
         let mut rules = self.role_rules(self.role == Role::Reader, true);
         if self.role == Role::Reader {
             let repositories = Some(Glob::parse(&self.repository));
             rules.push(Rule { repositories, ..Rule::allow(Actions::of(TAKE_PART), vec![Glob::parse("")]) });
         }
-        rules.push(on_user(OWN_ACCOUNT, user));
         Rules { label: format!("role {self}"), rules }
     }
 

@@ -10,6 +10,9 @@
 {{- $env = append $env (dict "name" (printf "BRAID_FIRST_%s" .) "valueFrom" $source) }}
 {{- end }}
 {{- end }}
+{{- if and (or ($auth.firstKey).secretName (eq .role "single")) (not (hasKey .root.Values.settings "BRAID_SETUP_ROUTE")) }}
+{{- $env = append $env (dict "name" "BRAID_SETUP_ROUTE" "value" "closed") }}
+{{- end }}
 {{- if $auth.requireRoles }}
 {{- $env = append $env (dict "name" "BRAID_REQUIRE_ROLES" "value" "true") }}
 {{- end }}

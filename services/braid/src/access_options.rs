@@ -28,6 +28,10 @@ pub(crate) struct AccessOptions {
     #[arg(long, env = "BRAID_REQUIRE_ROLES", value_parser = switch)]
     require_roles: bool,
 
+    /// Whether anyone may create the first access key by lakeFS's `POST /api/v1/setup_lakefs`
+    #[arg(long, value_name = "STATE", env = "BRAID_SETUP_ROUTE", default_value = "open")]
+    setup_route: SetupRoute,
+
     /// OIDC issuers whose users may sign in, such as `https://id.example?name=corp&client-id=braid&groups-claim=groups`
     #[arg(long, value_name = "URL,…", env = "BRAID_OIDC_ISSUERS", value_delimiter = ',')]
     oidc_issuers: Vec<String>,
@@ -67,6 +71,14 @@ enum DefaultRole {
     Admin,
     /// No permissions
     None,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum SetupRoute {
+    /// Until the installation has its first key
+    Open,
+    /// Never
+    Closed,
 }
 
 /// Interval for writing audit records, which a crash can lose.
@@ -109,8 +121,10 @@ impl AccessOptions {
                 )
             })
         };
+        let mut setup = Setup::new(self.require_roles, |name| std::env::var(name).ok())?;
+        setup.is_route_closed = self.setup_route == SetupRoute::Closed;
         Ok(AccessConfig {
-            setup: Setup::new(self.require_roles, |name| std::env::var(name).ok())?,
+            setup,
             default_full_access: self.default_role == DefaultRole::Admin,
             issuers: listed(&self.oidc_issuers).iter().map(issuer).collect::<Result<_, _>>()?,
             session_lifetime: self.session_lifetime,

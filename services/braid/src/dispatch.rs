@@ -30,6 +30,8 @@ pub(crate) use self::front_door::FrontDoor;
 use crate::http::{HEALTH_PATH, READY_PATH};
 use crate::{http_span, metrics};
 
+const METRICS_PATH: &str = "/metrics";
+
 /// A response, to be awaited.
 type Answer<T = Response<Body>> = BoxFuture<'static, T>;
 
@@ -246,6 +248,12 @@ impl Service<Request<Body>> for Dispatch {
     }
 }
 
+/// Returns all operations of the HTTP port but those of S3, each as a method, a space and a path with `{parameters}`.
+pub fn http_operations() -> Vec<String> {
+    let own = [HEALTH_PATH, READY_PATH, METRICS_PATH].map(|path| format!("GET {path}"));
+    [own.to_vec(), braid_gateway::operations(), braid_pages::operations()].concat()
+}
+
 fn overloaded(destination: Destination, uri: &Uri) -> Response<Body> {
     ::metrics::counter!("braid_requests_shed_total", "api" => "http", "reason" => "queue_full").increment(1);
     slow_down(destination, uri, "the server is overloaded: try again later")
@@ -295,7 +303,7 @@ fn destination(
         None if by_host() => Destination::S3,
         None if serves_path(uri.path()) => Destination::Api,
         None if has_gateway && braid_pages::serves(uri, headers) => Destination::Pages,
-        None if uri.path() == "/metrics" => Destination::Meters,
+        None if uri.path() == METRICS_PATH => Destination::Meters,
         None => Destination::Store,
     }
 }

@@ -15,6 +15,7 @@ use crate::bootstrap::Bootstrap;
 use crate::config::KvConfig;
 use crate::data_folder::{DataFolder, DataFolderError};
 use crate::options::MasterKeyOptions;
+use crate::setup::describe_keys;
 use crate::{logging, server};
 
 /// Works with access keys without a server: creates the first of a cluster, or reseals all under a new master key.
@@ -109,7 +110,11 @@ async fn create_key(create: &Create) -> anyhow::Result<NewKey> {
         ..Target::default()
     };
     with_store(&create.store, ("key.create", target), async |bootstrap, kv| {
-        Ok(bootstrap.keys(kv).await?.create(&create.user).await?)
+        let keys = bootstrap.keys(kv).await?;
+        let earlier = describe_keys(&keys).await?;
+        let key = keys.create(&create.user).await?;
+        earlier.iter().for_each(|earlier| eprintln!("{earlier}"));
+        Ok(key)
     })
     .await
 }

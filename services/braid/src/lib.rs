@@ -56,6 +56,7 @@ mod worker_jobs;
 pub use command::{Braid, Command, run};
 pub use config::{AccessConfig, HttpConfig, KvConfig, OperationConfig, ServerConfig};
 pub use data_folder::{DataFolder, DataFolderError};
+pub use dispatch::http_operations;
 pub use forwarding::ForwardingConfig;
 pub use metrics::{Kind, METRICS, Metric, Unit};
 pub use server::Server;

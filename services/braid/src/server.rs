@@ -124,6 +124,9 @@ impl Server {
             let (peers, peer_port) = Box::pin(forwarding::open(&config, &bootstrap.master)).await?;
             let keys = Arc::new(bootstrap.keys(&kv).await?);
             let first_key = Box::pin(config.access.setup.apply(&keys, config.first_key)).await?;
+            if config.gateway && first_key.is_none() {
+                config.access.setup.warn_of_open_route(&keys).await?;
+            }
             let local_cluster =
                 Box::pin(LocalCluster::start(&mut config, &bootstrap, stores.clone())).await?;
             let cluster = ring::cluster(&config, &bootstrap.master, &stop)?;
@@ -350,6 +353,7 @@ fn over(metadata: &Metadata, parts: Parts, settings: Settings, config: &ServerCo
         s3_domain: config.s3_domain.clone(),
         encrypts: config.storage.encrypts(),
         uploads_need_headers: parts.stores.uploads_need_headers(),
+        allows_setup: !config.access.setup.is_route_closed,
         zone: config.zone.clone(),
     };
     let Parts { keys, kv, random, .. } = parts;

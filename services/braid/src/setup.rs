@@ -6,12 +6,16 @@ use braid_auth::{AuthError, FIRST_ADMIN_USER, Keys, NewKey, Secret};
 /// They are no options, because a secret must not appear on a command line.
 const ID: &str = "BRAID_FIRST_ACCESS_KEY_ID";
 const SECRET: &str = "BRAID_FIRST_SECRET_ACCESS_KEY";
+/// Number of earlier keys that are named.
+const NAMED_KEYS: usize = 5;
 
 /// What the operator has asked for.
 #[derive(Debug, Clone, Default)]
 pub struct Setup {
     first_key: Option<NewKey>,
     requires_roles: bool,
+    /// Whether lakeFS's setup route creates no key.
+    pub is_route_closed: bool,
 }
 
 impl Setup {
@@ -28,7 +32,7 @@ impl Setup {
             }
             _ => bail!("set both {ID} and {SECRET} to a value, or neither"),
         };
-        Ok(Self { first_key, requires_roles })
+        Ok(Self { first_key, requires_roles, is_route_closed: false })
     }
 
     /// Sets up what is missing. With `generates_key`, an installation without a key gets a random one, which is returned.
@@ -36,7 +40,8 @@ impl Setup {
         let mut generated = None;
         if let Some(key) = &self.first_key {
             match keys.set_up(FIRST_ADMIN_USER, Some(key.clone())).await {
-                Ok(_) | Err(AuthError::AlreadySetUp) => {}
+                Ok(_) => {}
+                Err(AuthError::AlreadySetUp) => warn_if_ignored(keys, key).await?,
                 Err(error) => {
                     return Err(error).context(format!("cannot create the key of {ID} and {SECRET}"));
                 }
@@ -49,6 +54,48 @@ impl Setup {
         }
         Ok(generated)
     }
+
+    /// Warns if anyone who reaches the REST API can become its administrator.
+    pub(crate) async fn warn_of_open_route(&self, keys: &Keys) -> anyhow::Result<()> {
+        if !self.is_route_closed && !keys.is_set_up().await? {
+            tracing::warn!(
+                "there is no access key yet, so whoever first calls POST /api/v1/setup_lakefs becomes the administrator: run \
+                 `braid key create`, or start with --setup-route closed"
+            );
+        }
+        Ok(())
+    }
+}
+
+async fn warn_if_ignored(keys: &Keys, configured: &NewKey) -> anyhow::Result<()> {
+    match keys.signing_key(&configured.id).await {
+        Ok(stored) if stored.secret.is(configured.secret.expose()) => {}
+        Ok(_) => tracing::warn!(
+            "{SECRET} is ignored, because the key {} exists with another secret",
+            configured.id
+        ),
+        Err(AuthError::Unauthenticated) => tracing::warn!(
+            "{ID} is ignored, because the installation was set up before. Unless you have deleted that key, check who did it. {}",
+            describe_keys(keys).await?.unwrap_or_default()
+        ),
+        Err(error) => return Err(error.into()),
+    }
+    Ok(())
+}
+
+/// Returns a sentence that names the oldest access keys; `None` if there are none.
+pub(crate) async fn describe_keys(keys: &Keys) -> anyhow::Result<Option<String>> {
+    let all = keys.all_keys().await?;
+    let named: Vec<_> = all
+        .iter()
+        .take(NAMED_KEYS)
+        .map(|(created, id, user)| {
+            format!("{id} of '{}' since {}", user.escape_debug(), created.whole_seconds())
+        })
+        .collect();
+    let more = all.len() - named.len();
+    let more = if more == 0 { String::new() } else { format!(", and {more} newer ones") };
+    Ok((!all.is_empty()).then(|| format!("These access keys exist already: {}{more}.", named.join(", "))))
 }
 
 async fn require_roles(keys: &Keys) -> anyhow::Result<()> {

@@ -21,6 +21,11 @@ pub fn serves_path(path: &str) -> bool {
     PROTOCOLS.iter().any(|protocol| protocol.serves(path))
 }
 
+/// Returns the operations of those routes, such as `GET /api/v1/repositories/{repository}`.
+pub fn operations() -> Vec<String> {
+    PROTOCOLS.iter().flat_map(|protocol| (protocol.operations)()).collect()
+}
+
 /// Returns the response for a request to `path` that cannot be served now, in the form of its protocol.
 pub fn unavailable(path: &str, message: &str) -> Response {
     if webhdfs::PROTOCOL.serves(path) {

@@ -36,6 +36,8 @@ pub(crate) struct Protocol {
     pub(crate) prefixes: &'static [&'static str],
     /// Builds its routes, each behind a [`Front`].
     pub(crate) router: fn(&App) -> Router<App>,
+    /// Lists its operations, each as a method, a space and a path with `{parameters}`.
+    pub(crate) operations: fn() -> Vec<String>,
 }
 
 /// The middleware of one protocol.

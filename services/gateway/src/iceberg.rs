@@ -31,7 +31,11 @@ use crate::bound_service::BoundService;
 use crate::http::{App, BODY_BYTES, Front, Protocol};
 use crate::origin::Origin;
 
-pub(crate) const PROTOCOL: Protocol = Protocol { prefixes: &[ROOT], router };
+pub(crate) const PROTOCOL: Protocol = Protocol {
+    prefixes: &[ROOT],
+    router,
+    operations: || ROUTES.iter().map(|(method, path, ..)| format!("{method} {ROOT}{path}")).collect(),
+};
 
 const ROOT: &str = "/iceberg/v1";
 

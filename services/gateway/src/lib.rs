@@ -26,7 +26,7 @@ mod installation;
 mod tests;
 
 pub use bound_service::BoundService;
-pub use gateway::{Gateway, serves_path, unavailable};
+pub use gateway::{Gateway, operations, serves_path, unavailable};
 pub use origin::{Entrance, FORWARDED_HOST, Origin};
 pub use s3::{OPERATIONS as S3_OPERATIONS, S3Gateway, presigned_by, signer};
 pub use samples::add_samples;

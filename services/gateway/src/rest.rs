@@ -56,7 +56,16 @@ use error::ApiError;
 const ROOT: &str = "/api/v1";
 
 /// Everything under [`ROOT`], and related paths that lakeFS's clients use.
-pub(crate) const PROTOCOL: Protocol = Protocol { prefixes: &[ROOT, "/_health", "/openapi.json"], router };
+pub(crate) const PROTOCOL: Protocol =
+    Protocol { prefixes: &[ROOT, "/_health", "/openapi.json"], router, operations };
+
+fn operations() -> Vec<String> {
+    let mut all: Vec<_> = PROTOCOL.prefixes[1..].iter().map(|path| format!("GET {path}")).collect();
+    for (path, item) in &mut open().merge(closed()).split_for_parts().1.paths.paths {
+        all.extend(openapi::operations(item).map(|(method, _)| format!("{method} {ROOT}{path}")));
+    }
+    all
+}
 
 fn router(app: &App) -> Router<App> {
     let (open, described_open) = open().split_for_parts();

@@ -14,7 +14,7 @@ use crate::bound_service::BoundService;
 use crate::http::{Access, App, Front, Protocol};
 use crate::installation::{gateway, send};
 
-const SIZES: Protocol = Protocol { prefixes: &["/sizes"], router };
+const SIZES: Protocol = Protocol { prefixes: &["/sizes"], router, operations: Vec::new };
 
 fn router(app: &App) -> Router<App> {
     let routes = Router::new().route("/sizes/{repository}/{ref}/{*path}", get(stat));

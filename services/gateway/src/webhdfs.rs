@@ -39,7 +39,7 @@ use crate::bound_service::BoundService;
 use crate::http::{App, Front, Protocol};
 use crate::origin::Origin;
 
-pub(crate) const PROTOCOL: Protocol = Protocol { prefixes: &[ROOT], router };
+pub(crate) const PROTOCOL: Protocol = Protocol { prefixes: &[ROOT], router, operations };
 
 const ROOT: &str = "/webhdfs/v1";
 
@@ -107,6 +107,11 @@ struct Call {
     /// Set if the client is fsspec's.
     fsspec: Option<Fsspec>,
     checksums: Checksums,
+}
+
+fn operations() -> Vec<String> {
+    let each = OPERATIONS.iter().flat_map(|(method, names)| names.iter().map(move |name| (method, name)));
+    each.map(|(method, name)| format!("{method} {ROOT}/{{path}}?op={name}")).collect()
 }
 
 fn router(app: &App) -> Router<App> {

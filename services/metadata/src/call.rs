@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use braid_auth::{Freshness, Principal};
-use braid_catalog::RequestContext;
+use braid_catalog::{RequestContext, resolving_for};
 use braid_policy::{OwnedPermission, Permission};
 use braid_shares::{Slot, Tenant};
 use braid_types::{Error, RepositoryName, RequestId};
@@ -488,7 +488,7 @@ impl Service {
             }
             result
         };
-        tenant.scope(work.instrument(span)).boxed()
+        tenant.scope(resolving_for(Some(&caller.principal.rights), work.instrument(span))).boxed()
     }
 
     /// Waits until a request may begin.
@@ -573,6 +573,7 @@ impl Service {
             span: call.span.clone(),
             entry: Arc::default(),
             recheck: None,
+            rights: Some(caller.principal.rights.clone()),
             scan: None,
             memory: None,
         };

@@ -25,3 +25,4 @@ mod visit;
 
 pub use front::{Pages, Parts, serves, unavailable};
 pub use link::ROOT;
+pub use routes::operations;

@@ -157,6 +157,15 @@ impl Route {
     }
 }
 
+/// Returns all that is served below the root, such as `GET /ui/r/{repository}/object`.
+pub fn operations() -> Vec<String> {
+    let of_route = |Route { scope, method, name, .. }: &Route| {
+        let repository = if *scope == Scope::Repository { "r/{repository}/" } else { "" };
+        format!("{method} {}{repository}{name}", crate::ROOT)
+    };
+    ALL.iter().map(of_route).chain(["GET /ui/assets/{version}/{asset}".to_owned()]).collect()
+}
+
 /// Returns the route for a path below the root, and the repository that it names.
 pub(crate) fn find<'a>(method: &Method, path: &'a str) -> (&'static Route, Option<&'a str>) {
     let method = if method == Method::HEAD { "GET" } else { method.as_str() };

@@ -2,6 +2,11 @@
 
 /// Returns a client that uses no proxy. Installs the process's TLS provider unless another test already has.
 pub(crate) fn client() -> reqwest::Client {
+    builder().build().unwrap()
+}
+
+/// The same, for further settings.
+pub(crate) fn builder() -> reqwest::ClientBuilder {
     let _ = rustls::crypto::ring::default_provider().install_default();
-    reqwest::Client::builder().no_proxy().build().unwrap()
+    reqwest::Client::builder().no_proxy()
 }

@@ -27,6 +27,7 @@ mod kills;
 mod lifecycle;
 mod load;
 mod metrics;
+mod open_routes;
 mod overload;
 mod refusals;
 mod releases;

@@ -292,6 +292,16 @@ class Rendered(unittest.TestCase):
         self.assertNotIn("localhost", certificate["dnsNames"])
         self.assertNotIn("ipAddresses", certificate)
 
+    def test_the_setup_route_is_closed_if_the_chart_makes_the_first_key(self):
+        for release, roles in (
+            (Release("alb"), {"metadata", "gateway"}),
+            (Release("smallest", SINGLE), {"single"}),
+            (Release("smallest"), set()),
+        ):
+            self.assertEqual(release.having("BRAID_SETUP_ROUTE"), roles)
+            for role in roles:
+                self.assertEqual(release.env(role)["BRAID_SETUP_ROUTE"], "closed")
+
     def test_only_pods_that_serve_clients_get_the_first_key_and_require_roles(self):
         for values, roles in ("", {"metadata", "gateway"}), (SINGLE, {"single"}):
             release, without = Release("alb", values), Release("smallest", values)

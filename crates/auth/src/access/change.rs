@@ -46,7 +46,7 @@ pub enum AccessChange {
     Detach(Subject, String),
     /// Adds a grant.
     Grant(Subject, Grant),
-    /// Adds a grant for the admin of a repository, who cannot end a user's implicit full access.
+    /// Adds a grant for the admin of a repository, who can change nothing outside of it.
     DelegatedGrant(Subject, Grant),
     /// Removes a grant.
     Revoke(Subject, Grant),
@@ -117,9 +117,12 @@ impl Edit for AccessChange {
                     check_restricted(txn, name).await?;
                 }
                 let (is_given, what) = (!matches!(self, Self::Revoke(..)), format!("role {grant}"));
-                let grant = StoredGrant::new(grant);
-                edit_rights(txn, subject, |rights| set(&mut rights.grants, grant, is_given, subject, &what))
-                    .await
+                let mut grant = StoredGrant::new(grant);
+                grant.is_delegated = matches!(self, Self::DelegatedGrant(..));
+                edit_rights(txn, subject, |rights| {
+                    set_grant(&mut rights.grants, grant, is_given, subject, &what)
+                })
+                .await
             }
         }
     }
@@ -167,6 +170,27 @@ async fn check_restricted(txn: &dyn Transaction, name: &str) -> Result<(), AuthE
          installation must give it its first role"
     );
     Err(Error::new(Code::PreconditionFailed, name, message).into())
+}
+
+/// Adds a grant or removes it. The admins of each repository have a limit of their own, so that they use up nobody else's.
+fn set_grant(
+    all: &mut Vec<StoredGrant>,
+    grant: StoredGrant,
+    is_given: bool,
+    subject: &Subject,
+    what: &str,
+) -> Result<(), Error> {
+    if let Some(index) = all.iter().position(|known| known.is_same(&grant)) {
+        match is_given {
+            true => all[index].is_delegated &= grant.is_delegated,
+            false => drop(all.remove(index)),
+        }
+        return Ok(());
+    }
+    let mut counted: Vec<_> = all.iter().filter(|known| known.counted_for() == grant.counted_for()).collect();
+    set(&mut counted, &grant, is_given, subject, what)?;
+    all.push(grant);
+    Ok(())
 }
 
 /// Adds an item to a list, or removes it.
@@ -276,4 +300,22 @@ pub(crate) async fn restrict_keys(txn: &mut dyn Transaction, name: &str) -> Resu
         txn.put(record::key(&id), key.encode_value());
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_admins_of_one_repository_use_up_no_other_grants() {
+        let (mut all, group) = (Vec::new(), Subject::Group("finance".to_owned()));
+        let mut give = |repository: &str, number: usize, is_delegated: bool| {
+            let mut grant =
+                StoredGrant::new(&Grant::new("reader", repository, "", &format!("{number}/")).unwrap());
+            grant.is_delegated = is_delegated;
+            set_grant(&mut all, grant, true, &group, "role").is_ok()
+        };
+        assert_eq!((0..=MOST_LINKS).filter(|number| give("sandbox", *number, true)).count(), MOST_LINKS);
+        assert!(give("ledger", 0, true) && give("sandbox", MOST_LINKS, false));
+    }
 }

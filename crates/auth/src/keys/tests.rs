@@ -192,11 +192,7 @@ impl KvRead for ForgetfulTransaction {
         self.inner.get_many(keys).await
     }
 
-    async fn scan(
-        &self,
-        range: &KeyRange,
-        options: braid_kv::ScanOptions,
-    ) -> Result<Vec<(Bytes, Bytes)>, KvError> {
+    async fn scan(&self, range: &KeyRange, options: ScanOptions) -> Result<Vec<(Bytes, Bytes)>, KvError> {
         self.inner.scan(range, options).await
     }
 }

@@ -56,12 +56,26 @@ pub(crate) struct StoredGrant {
     reference: String,
     #[prost(string, tag = "4")]
     path: String,
+    /// Whether the admin of the repository gave it.
+    #[prost(bool, tag = "5")]
+    pub(crate) is_delegated: bool,
 }
 
 impl StoredGrant {
     pub(crate) fn new(grant: &Grant) -> Self {
         let Grant { role, repository, reference, path, .. } = grant.clone();
-        Self { role: role.name().to_owned(), repository, reference, path }
+        Self { role: role.name().to_owned(), repository, reference, path, is_delegated: false }
+    }
+
+    /// Returns whether both give the same role with the same limits, whoever gave them.
+    pub(crate) fn is_same(&self, other: &Self) -> bool {
+        [&self.role, &self.repository, &self.reference, &self.path]
+            == [&other.role, &other.repository, &other.reference, &other.path]
+    }
+
+    /// Returns the repository against whose limit it counts; `None` if an administrator of the installation gave it.
+    pub(crate) fn counted_for(&self) -> Option<&str> {
+        self.is_delegated.then_some(&self.repository)
     }
 
     pub(crate) fn grant(&self) -> Result<Grant, Error> {

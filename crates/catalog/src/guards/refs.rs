@@ -14,7 +14,7 @@ use crate::model::branch_address::is_transaction;
 use crate::model::restriction::{ChangeCheck, ChangeGuard};
 use crate::record::{self, BranchOrigin, BranchRecord, RepositoryRecord};
 use crate::transaction::load::load_repository;
-use crate::transaction::resolve::Resolved;
+use crate::transaction::resolve::{Resolved, may_be_shortened_id};
 use crate::view::Reads;
 
 /// Maximum number of branches, and of tags, with one prefix whose heads are compared with a commit.
@@ -22,14 +22,18 @@ const COMPARED_REFS: usize = 10_000;
 /// Maximum number of refs whose history is searched for a commit.
 const SEARCHED_REFS: usize = 100;
 
-/// Returns whether the names alone show that [`RefGuard::check_source`] has nothing to refuse.
+/// Returns whether the names alone show that neither [`RefGuard::check_source`] nor resolving the source refuses anything.
 pub(crate) fn is_safe_source(
     guard: &dyn ChangeGuard,
     repository: &RepositoryName,
     source: &RefExpression,
     target: &BranchName,
 ) -> bool {
-    !is_transaction(target.as_str()) && guard.check_source(repository, source.base(), target.as_str()).is_ok()
+    // These may name a commit that their base does not have.
+    let is_indirect = !source.is_plain() || may_be_shortened_id(source.base());
+    !is_indirect
+        && !is_transaction(target.as_str())
+        && guard.check_source(repository, source.base(), target.as_str()).is_ok()
 }
 
 /// The refs among which a commit is looked for.
@@ -58,7 +62,7 @@ impl Context {
         self.find_ref_with(&snapshot, &repository, commit, selection).await
     }
 
-    async fn find_ref_with(
+    pub(super) async fn find_ref_with(
         &self,
         reads: &dyn Reads,
         repository: &RepositoryRecord,

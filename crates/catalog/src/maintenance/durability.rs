@@ -11,10 +11,10 @@ use braid_tree::{FileId, TreeId, Unshared};
 use braid_types::{Code, CommitId, RefExpression, RepositoryName, Result};
 
 use crate::context::Context;
+use crate::guards::resolution::resolve;
 use crate::record::RepositoryRecord;
 use crate::record::pending_copy::PendingCopy;
 use crate::transaction::load::{load_pending_copies, load_repository};
-use crate::transaction::resolve::resolve;
 use crate::view::Reads;
 
 impl Context {

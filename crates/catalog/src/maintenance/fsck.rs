@@ -28,9 +28,9 @@ pub use self::tables::CommitTables;
 use self::tables::TablesMet;
 use self::trees::Trees;
 use crate::context::Context;
+use crate::guards::resolution::resolve;
 use crate::ports::storage::Folder;
 use crate::transaction::load::load_repository;
-use crate::transaction::resolve::resolve;
 use crate::view::commit_files::CommitFiles;
 
 /// Number of commits checked between two progress reports.

@@ -7,7 +7,7 @@ pub(crate) use braid_packs::STRATEGY_KEY;
 use braid_tree::TreeId;
 use braid_types::{COMMIT_VERSION, Commit, CommitId, IdentityHasher, Result, Time};
 
-use crate::model::writers::WRITERS_KEY;
+use crate::model::writers::{WRITERS_KEY, Writers};
 
 /// Metadata key for the origin of a cherry-picked commit, as in lakeFS.
 pub(crate) const ORIGIN_KEY: &str = LinkKind::Pick.key();
@@ -55,10 +55,22 @@ impl CommitText {
 
     /// Builds the commit of `tree` with this text. Its generation is one more than the largest of its
     /// parents'. It gets none of the keys by which a commit claims to have merged or undone another, or to have other writers, even if the text was copied from one.
-    pub(crate) fn commit(mut self, now: Time, parents: &[(CommitId, u32)], tree: TreeId) -> Commit {
+    ///
+    /// `writers` are the users whose content it takes without having their commits as ancestors. Their approvals do not count for it.
+    pub(crate) fn commit(
+        mut self,
+        now: Time,
+        parents: &[(CommitId, u32)],
+        tree: TreeId,
+        mut writers: Writers,
+    ) -> Commit {
         let links = [LinkKind::Squash, LinkKind::Revert, LinkKind::Rollback].map(LinkKind::key);
         for key in links.into_iter().chain([LINKS_KEY, WRITERS_KEY]) {
             self.metadata.remove(key);
+        }
+        writers.remove(&self.committer);
+        if !writers.is_empty() {
+            self.metadata.insert(WRITERS_KEY.to_owned(), serde_json::Value::from_iter(writers).to_string());
         }
         let largest = parents.iter().map(|(_, generation)| *generation).max().unwrap_or(0);
         Commit {

@@ -3,7 +3,7 @@
 use std::fmt::Debug;
 
 use braid_boxed::boxed;
-use braid_policy::{Coverage, PathFilter, PathScan, Verdict};
+use braid_policy::{Coverage, PathFilter, PathScan, Rights, Verdict};
 use braid_tree::{Cursor, Diff, Record, TreeError, Wanted, prefix_end};
 use braid_types::{BranchName, Error, RepositoryName, Result};
 use bytes::Bytes;
@@ -12,6 +12,9 @@ use bytes::Bytes;
 pub trait ChangeGuard: Debug + Send + Sync {
     /// Returns the id of the caller's user; `None` if it is not a stored user.
     fn user_id(&self) -> Option<u64>;
+
+    /// Returns the caller's permissions.
+    fn rights(&self) -> &Rights;
 
     /// Returns whether a token limits the caller to a part of its user's permissions.
     fn is_scoped(&self) -> bool;

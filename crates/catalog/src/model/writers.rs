@@ -7,18 +7,13 @@ use braid_types::Commit;
 /// The metadata key with the writers beside the committer, as a JSON array of names. Only the catalog sets it.
 pub const WRITERS_KEY: &str = ".braid.writers";
 
-/// Returns the committer, and whoever staged a commit's changes or wrote the commits that it squashes or picks.
+/// The names of users.
+pub(crate) type Writers = BTreeSet<String>;
+
+/// Returns the committer, and whoever staged a commit's changes or wrote the commits whose content it takes.
 pub fn writers_of(commit: &Commit) -> BTreeSet<String> {
     let noted = commit.metadata.get(WRITERS_KEY).and_then(|names| serde_json::from_str(names).ok());
     let mut writers: BTreeSet<String> = noted.unwrap_or_default();
     writers.insert(commit.committer.clone());
     writers
-}
-
-/// Records the writers of a new commit.
-pub(crate) fn note_writers(commit: &mut Commit, writers: impl IntoIterator<Item = String>) {
-    let others: BTreeSet<String> = writers.into_iter().filter(|user| *user != commit.committer).collect();
-    if !others.is_empty() {
-        commit.metadata.insert(WRITERS_KEY.to_owned(), serde_json::Value::from_iter(others).to_string());
-    }
 }

@@ -20,5 +20,6 @@ pub(crate) mod queue;
 mod relocations;
 pub(crate) mod rollback;
 pub(crate) mod tags;
+mod taken_content;
 pub(crate) mod tree_files;
 pub(crate) mod unwritable;

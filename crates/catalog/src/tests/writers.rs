@@ -109,3 +109,35 @@ async fn a_commit_of_some_paths_names_the_writer_of_what_was_moved_there() {
     let made = lake.catalog.commit_paths(&repo(), &some, &lake.by()).await.unwrap();
     assert_eq!(lake.other_writers(made).await, ["bo"]);
 }
+
+#[tokio::test]
+async fn rollbacks_reverts_and_trees_name_the_writers_of_what_they_bring() {
+    let lake = Lake::new().await;
+    for name in ["draft", "rolled", "reverted", "tree"] {
+        lake.branch(name, "main").await;
+    }
+    lake.put_as("bo", "draft", "b").await;
+    let written = lake.commit("draft").await;
+    lake.delete("draft", "b").await;
+    lake.commit("draft").await;
+    let text = CommitText::new("tester", "m");
+
+    let rollback = |on| RollbackRequest {
+        branch: branch(on),
+        target: expr(&written.to_hex()),
+        text: text.clone(),
+        strategy: Strategy::Refuse,
+    };
+    let rolled = lake.catalog.rollback(&repo(), &rollback("rolled"), &lake.by()).await.unwrap();
+    let reverted =
+        lake.catalog.revert(&repo(), &lake.pick_request("reverted", "draft"), &lake.by()).await.unwrap();
+    lake.guard().await;
+    let tree = lake.catalog.created_commit(&repo(), written).await.unwrap().metarange.unwrap();
+    let tree = CommitTree { branch: branch("tree"), tree, text: text.clone() };
+    let tree = lake.catalog.commit_tree(&repo(), &tree, &lake.by()).await.unwrap();
+    for (kind, made) in [("rollback", rolled), ("revert", reverted), ("tree", tree)] {
+        assert_eq!(lake.other_writers(made).await, ["bo"], "{kind}");
+    }
+    let in_history = lake.catalog.rollback(&repo(), &rollback("draft"), &lake.by()).await.unwrap();
+    assert!(lake.other_writers(in_history).await.is_empty(), "its own commit names the writer");
+}

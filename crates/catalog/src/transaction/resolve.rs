@@ -27,6 +27,8 @@ pub struct Resolved {
     pub(crate) branch: Option<(BranchName, BranchRecord)>,
     /// Whether the base is a commit that was prepared for checks.
     pub(crate) is_prepared: bool,
+    /// The name that reaches the commit directly, if the base does not: it had a time, was a shortened id, or a part of a tag's name.
+    pub(crate) direct_name: Option<String>,
 }
 
 impl Resolved {
@@ -60,14 +62,15 @@ impl Resolved {
 
 /// Resolves an expression in one snapshot. Tries a commit id, a branch, a tag and a unique commit id prefix,
 /// in that order. A tag name may contain characters that look like modifiers, so the whole expression is
-/// tried as a tag last.
-pub(crate) async fn resolve(
+/// tried as a tag last. It does not ask who wants to know, so operations use `guards::resolution`.
+pub(crate) async fn look_up(
     context: &Context,
     reads: &dyn Reads,
     repository: &RepositoryRecord,
     expression: &RefExpression,
 ) -> Result<Resolved> {
-    let mut base = match expression.as_of()? {
+    let as_of = expression.as_of()?;
+    let mut base = match as_of {
         Some(time) => {
             let (kind, commit) =
                 Box::pin(as_of::resolve_as_of(context, reads, repository, expression, time)).await?;
@@ -96,12 +99,20 @@ pub(crate) async fn resolve(
         commit = step(&commits, commit, *modifier, expression).await?;
     }
     let branch = branch.filter(|_| expression.modifiers().is_empty());
-    Ok(Resolved { commit, kind, view: expression.view(), branch, is_prepared })
+    let is_shortened = kind == RefKind::Commit && full_commit_id(expression.base()).is_none();
+    let direct_name = (as_of.is_some() || is_shortened).then(|| commit.to_hex());
+    Ok(Resolved { commit, kind, view: expression.view(), branch, is_prepared, direct_name })
 }
 
 /// Returns the id that the base of an expression spells out in full.
 pub(crate) fn full_commit_id(base: &str) -> Option<CommitId> {
     if base.len() == 2 * size_of::<CommitId>() { base.parse().ok() } else { None }
+}
+
+/// Returns whether the base of an expression has the form of a shortened id.
+pub(crate) fn may_be_shortened_id(base: &str) -> bool {
+    (COMMIT_PREFIX_CHARS..2 * size_of::<CommitId>()).contains(&base.len())
+        && base.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
 type Base = (RefKind, CommitId, Option<(BranchName, BranchRecord)>);
@@ -181,6 +192,7 @@ async fn whole_tag(
             view: RefView::Unspecified,
             branch: None,
             is_prepared: false,
+            direct_name: Some(expression.text().to_owned()),
         });
     }
     let (missing, base) = (no_ref(repository, expression), expression.base());

@@ -120,7 +120,7 @@ pub(super) fn reason(error: &Error, memory: usize) -> String {
         other => other.to_string(),
     };
     let (message, traceback) = text.split_once("\nstack traceback:").unwrap_or((&text, ""));
-    let message = &message[..message.floor_char_boundary(1 << 16)];
+    let message = &message[..message.floor_char_boundary(crate::log::KEPT_BYTES)];
     // An error within `lakefs.lua` has neither a place nor a name, so it gets the script's line.
     let line = traceback.split_once("\n\tlua:").and_then(|(_, rest)| rest.split(':').next());
     match line.filter(|_| ["bad argument", "attempt to", "?:"].iter().any(|start| message.starts_with(start)))

@@ -195,7 +195,11 @@ impl Check {
             Action::Report { at, name, state, description } => {
                 let mut request = ReportStatus::new(at.repository, at.reference, name, state);
                 request.description = description;
-                for line in StatusLine::all(session.client.report_status(request).await?) {
+                let statuses = session.client.report_status(request).await?;
+                session
+                    .console
+                    .note(format_args!("Commit {} has these statuses:", statuses.commit_id.to_hex()));
+                for line in StatusLine::all(statuses) {
                     session.console.report(&line).await?;
                 }
             }

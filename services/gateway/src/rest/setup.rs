@@ -4,7 +4,8 @@ use axum::Json;
 use axum::extract::State;
 use braid_auth::{AuthError, NewKey, Secret};
 use braid_types::Error;
-use http::StatusCode;
+use http::header::ORIGIN;
+use http::{HeaderMap, StatusCode};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use utoipa::ToSchema;
@@ -80,13 +81,25 @@ pub(super) struct Key {
 /// Create the first user and key.
 #[utoipa::path(
     post, path = "/setup_lakefs", operation_id = "setup",
-    request_body = SetUp, responses((status = 200, body = NewKeyView), (status = 400), (status = 409)),
+    request_body = SetUp, responses((status = 200, body = NewKeyView), (status = 400), (status = 403), (status = 409)),
 )]
 async fn set_up(
     State(app): State<App>,
     Anonymous { service, .. }: Anonymous,
+    headers: HeaderMap,
     JsonBody(asked): JsonBody<SetUp>,
 ) -> Result<Json<NewKeyView>, ApiError> {
+    // No page of Braid's calls this. One that seems to be of this origin may have pointed its own host name here.
+    if headers.contains_key(ORIGIN) || headers.contains_key("sec-fetch-site") {
+        return Err(ApiError::new(
+            StatusCode::FORBIDDEN,
+            "a web page cannot create the first key: run `braid key create`",
+        ));
+    }
+    if !app.settings.allows_setup && !is_set_up(&app).await? {
+        let message = "the server has --setup-route closed: create the first key with `braid key create`";
+        return Err(ApiError::new(StatusCode::FORBIDDEN, message));
+    }
     let given =
         asked.key.map(|key| NewKey { id: key.access_key_id, secret: Secret::new(key.secret_access_key) });
     let made = app.parts.keys.set_up(&asked.username, given).await.map_err(|error| match error {

@@ -71,6 +71,10 @@ impl ChangeGuard for Changer {
         self.0.id()
     }
 
+    fn rights(&self) -> &Rights {
+        &self.0.rights
+    }
+
     fn is_scoped(&self) -> bool {
         self.0.is_scoped()
     }

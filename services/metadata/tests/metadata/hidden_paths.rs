@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
@@ -11,7 +12,7 @@ use braid_client::{
     MoveDirectory, UploadOptions,
 };
 use braid_policy::{Grant, Rights};
-use braid_types::{Random, SeededRandom};
+use braid_types::{Clock, Random, SeededRandom};
 use prost::encoding::{string, uint64};
 use prost_types::FieldDescriptorProto;
 use prost_types::field_descriptor_proto::{Label, Type};
@@ -21,9 +22,9 @@ use super::support::*;
 use braid_metadata::{Metadata, Settings};
 
 /// In the names of hidden paths.
-const NAME: &str = "HIDDENNAME";
+pub(super) const NAME: &str = "HIDDENNAME";
 /// In the data of hidden paths.
-const CONTENT: &str = "HIDDENCONTENT";
+pub(super) const CONTENT: &str = "HIDDENCONTENT";
 
 const BRANCHES: [&str; 3] = ["main", "dev", "side"];
 const OPEN: [&str; 4] = ["open/a", "open/b", "open/d/a", "open/e/a"];
@@ -38,7 +39,7 @@ const HIDDEN: [&str; 6] = [
 /// Hidden by a pattern, between open ones.
 const AMONG_OPEN: [&str; 3] = ["open/aHIDDENNAME", "open/d/HIDDENNAME", "open/HIDDENNAME/a"];
 
-struct Dice(SeededRandom);
+pub(super) struct Dice(pub(super) SeededRandom);
 
 impl Dice {
     fn below(&self, count: usize) -> usize {
@@ -133,9 +134,31 @@ async fn history(client: &Client, dice: &Dice, hidden: &[&str]) -> String {
     client.create_pull_request(pull).await.unwrap().id.to_string()
 }
 
+/// What requests name.
+pub(super) struct Names {
+    pub(super) pull: String,
+    pub(super) branches: Vec<String>,
+    pub(super) refs: Vec<String>,
+}
+
+/// Returns every other way to name the commit of a branch: its id, a beginning of that, and the present time.
+pub(super) async fn other_forms(client: &Client, installation: &Installation, name: &str) -> Vec<String> {
+    let id = client.resolve_ref(&lake(), &reference(name)).await.unwrap().commit_id.to_hex();
+    let now = installation.clock.now();
+    installation.clock.advance(Duration::from_secs(2));
+    let compact = now.whole_seconds().to_string().replace(['-', ':'], "");
+    vec![
+        format!("{name}@{{{now}}}"),
+        format!("{name}@..{compact}^0"),
+        id[..4].to_owned(),
+        format!("{}~0", &id[..12]),
+        id,
+    ]
+}
+
 fn fill(
     dice: &Dice,
-    pull: &str,
+    Names { pull, branches, refs }: &Names,
     message: &str,
     field: &FieldDescriptorProto,
     encoded: &mut Vec<u8>,
@@ -160,9 +183,9 @@ fn fill(
         (Type::String, "source" | "destination") if is_of_paths => {
             dice.pick(&["open/a", "open/c", "open/d/", "open/f/", "open/", "other/"])
         }
-        (Type::String, "branch" | "destination" | "name") => dice.pick(&BRANCHES),
-        (Type::String, "reference" | "source" | "left" | "right") => {
-            dice.pick(&["main", "dev", "side", "main~1", "side~2", "dev@", "v1"])
+        (Type::String, "branch" | "destination" | "name") => &branches[dice.below(branches.len())],
+        (Type::String, "reference" | "source" | "left" | "right" | "stop_at" | "commit" | "refs") => {
+            &refs[dice.below(refs.len())]
         }
         (Type::String, "prefix" | "prefixes" | "after") => {
             dice.pick(&["", "", "", "open", "open/", "open/d/", "other/", "H", "z/"])
@@ -187,20 +210,44 @@ fn reveals(response: &[u8], text: &str) -> bool {
     [text.to_owned(), hex, base64(2), base64(3), base64(4)].iter().any(|form| response.contains(form))
 }
 
-/// Calls all methods in a random order. Returns those that revealed one of the texts, and the number that succeeded.
+pub(super) async fn connect(installation: &Installation) -> (Metadata, Client) {
+    let metadata = metadata(installation, Settings::default()).await;
+    let (random, clock) = (installation.random.clone(), installation.clock.clone());
+    let client = Client::over(metadata.in_process(), &ClientConfig::new(""), random, clock).unwrap();
+    (metadata, client.with_extension(ada()))
+}
+
+/// Builds a history with these hidden paths, and then [calls all methods](call_all).
 async fn revealing(
     seed: u64,
     caller: &Principal,
     hidden: &[&str],
     texts: &[&str],
 ) -> (BTreeSet<String>, usize) {
-    let (installation, contract, dice) =
-        (Installation::new(), Contract::new(), Dice(SeededRandom::new(seed)));
-    let metadata: Metadata = metadata(&installation, Settings::default()).await;
-    let client =
-        Client::over(metadata.in_process(), &ClientConfig::new(""), installation.random, installation.clock)
-            .unwrap();
-    let pull = Box::pin(history(&client.with_extension(ada()), &dice, hidden)).await;
+    let (installation, dice) = (Installation::new(), Dice(SeededRandom::new(seed)));
+    let (metadata, client) = connect(&installation).await;
+    let pull = Box::pin(history(&client, &dice, hidden)).await;
+    let mut refs = ["main", "dev", "side", "main~1", "side~2", "side^", "dev@", "dev$", "v1"]
+        .map(str::to_owned)
+        .to_vec();
+    refs.extend(other_forms(&client, &installation, "side").await);
+    // A branch whose name begins the id of another commit.
+    let lookalike = refs[refs.len() - 1][..8].to_owned();
+    branch_from(&client, &lookalike, "dev").await;
+    refs.push(lookalike);
+    let names = Names { pull, branches: BRANCHES.map(str::to_owned).into(), refs };
+    call_all(&metadata, &dice, &names, caller, texts).await
+}
+
+/// Calls all methods in a random order. Returns those that revealed one of the texts, and the number that succeeded.
+pub(super) async fn call_all(
+    metadata: &Metadata,
+    dice: &Dice,
+    names: &Names,
+    caller: &Principal,
+    texts: &[&str],
+) -> (BTreeSet<String>, usize) {
+    let contract = Contract::new();
     let methods: Vec<_> = contract
         .methods
         .iter()
@@ -210,7 +257,7 @@ async fn revealing(
     for _ in 0..methods.len() * 20 {
         let method = methods[dice.below(methods.len())];
         let request = contract.encode(&method.request, &mut |message, field, encoded| {
-            fill(&dice, &pull, message, field, encoded)
+            fill(dice, names, message, field, encoded)
         });
         let (response, error) = send(&metadata.in_process(), method, Some(caller.clone()), &request).await;
         if texts.iter().any(|text| reveals(&response, text)) {
@@ -221,7 +268,7 @@ async fn revealing(
     (found, succeeded.len())
 }
 
-fn seeds() -> std::ops::Range<u64> {
+pub(super) fn seeds() -> std::ops::Range<u64> {
     0..braid_test_inputs::number("SEEDS", braid_test_inputs::short_or_full(1, 3))
 }
 

@@ -172,6 +172,21 @@ async fn the_admin_of_a_repository_changes_grants_there_and_nothing_beyond() {
 }
 
 #[tokio::test]
+async fn a_role_from_the_admin_of_a_repository_lets_nobody_create_keys() {
+    let (node, client) = Node::with_lake().await;
+    let bo = bo(&node, role("admin", "lake")).await;
+    client.create_user_with_grants(CreateUserWithGrants::new("cy", Vec::new())).await.unwrap();
+    let key = client.create_access_key("cy").await.unwrap();
+    let cy = node.client_as(&key.key.id, &key.secret);
+    // The grant of an administrator of the installation replaces the other, but not the reverse.
+    for (giver, may_create) in [(&bo, false), (&client, true), (&bo, true)] {
+        giver.add_grant(AddGrant::new(user("cy"), role("reader", "lake"))).await.unwrap();
+        cy.get_repository(&lake()).await.unwrap();
+        assert_eq!(cy.create_access_key("cy").await.is_ok(), may_create);
+    }
+}
+
+#[tokio::test]
 async fn no_deny_is_got_round_by_the_admin_of_a_repository() {
     for (action, resource, is_part_given) in [
         ("fs:ReadObject", "arn:lakefs:fs:::repository/lake/object/hr/*", true),

@@ -1,13 +1,13 @@
 //! Forwarding to the owner of a busy branch: what it saves, and what it must not change.
 
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use braid_catalog::{
     Catalog, ChangeGuard, Expected, FileChange, FileGuard, FileOperation, PathLimits, RequestContext,
 };
 use braid_history_checker::{Answer, Ask, MARKER, Of};
-use braid_policy::{Action, PathFilter};
+use braid_policy::{Action, PathFilter, Rights};
 use braid_tikv::testing::{Call, Effect, Filter};
 use braid_types::{
     BranchName, Code, CommitId, DataFormat, Error, FilePath, RenameMode, RepositoryName, RequestId, Result,
@@ -109,6 +109,11 @@ fn denied() -> Error {
 impl ChangeGuard for Limited {
     fn user_id(&self) -> Option<u64> {
         None
+    }
+
+    fn rights(&self) -> &Rights {
+        static ALL: LazyLock<Rights> = LazyLock::new(Rights::full);
+        &ALL
     }
 
     fn is_scoped(&self) -> bool {

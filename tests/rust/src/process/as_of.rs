@@ -90,6 +90,16 @@ async fn every_protocol_reads_a_branch_as_of_a_time_with_the_permissions_of_that
     let past = Past::new().await;
     let reader = past.reader_of("dev").await;
     let stranger = past.reader_of("main").await;
+    let [withdrawn, _] = past.spellings();
+    assert!(past.get_by_s3(&reader, &withdrawn).await.unwrap_err().contains("AccessDenied"));
+    for (path, expected) in http_reads(&withdrawn) {
+        let (status, body) = past.get(&reader, &path).await;
+        assert!(status.is_client_error() && !body.contains(expected), "{path}: {status} {body}");
+    }
+    // This brings the commit into the present history of the branch.
+    past.key
+        .run(&past.server, &["merge", &format!("braid://lake/{withdrawn}"), "dev", "--strategy", "dest-wins"])
+        .ok();
     for at in past.spellings() {
         let cat = ["cat", &format!("braid://lake/{at}/a")];
         assert_eq!(read(&reader.client(&past.server), &at, "a").await, OLD);

@@ -45,6 +45,7 @@ async fn the_first_key_and_required_roles_can_come_from_the_environment() {
         created.ok();
         let (_, printed, logged) = server.terminate().await;
         assert!(!printed.contains("ACCESS_KEY") && !logged.contains(&key.secret), "{printed}");
+        assert_eq!(logged.contains("is ignored"), secret.starts_with("a-later"), "{logged}");
     }
 }
 

@@ -90,7 +90,7 @@ def below_the_head(world, owner, stranger, branch):
 
 
 def rewritten_by_the_lead(world, owner, stranger, branch):
-    """The stranger's commit is squashed or picked, and so is not in the branch's history."""
+    """The stranger's commit is squashed, picked or rolled back to, and so is not in the branch's history."""
     repository = workplace(world)
     lead = staff(world).keys[LEAD]
     side = add_branch(world, repository, "side", branch.head)
@@ -99,6 +99,7 @@ def rewritten_by_the_lead(world, owner, stranger, branch):
     requests = {
         "Merge": {"source": side.name, "destination": branch.name, "squash": True},
         "CherryPick": {"reference": side.name, "branch": branch.name},
+        "Rollback": {"reference": side.name, "branch": branch.name},
     }
     method = world.choose(requests)
     world.touch(repository, branch)

@@ -192,7 +192,9 @@ def look_around(world, login, repository):
     if not login.obstacles():
         listed = [item.object.path for item in visitor.items("StreamObjects", repository, reference=ref)]
         expect_equal(f"what {login} sees of {ref}", listed, sorted(filter(login.covers, branch.tree)))
+    ref = world.sampling.choice([ref, ref, f"{ref}@", f"{ref}~0", branch.head.id, branch.head.id[:12]])
     questions = [
+        partial(visitor.call, "ListReflog", repository),
         partial(visitor.items, "Diff", repository, left=repository.commits[0].id, right=ref),
         partial(visitor.items, "ListMergeConflicts", repository, source=ref, destination="drafts"),
         partial(visitor.items, "Blame", repository, reference=ref),

@@ -9,8 +9,8 @@ use braid_types::{
 use futures::{StreamExt, TryStreamExt, future, stream};
 
 use crate::context::Context;
+use crate::guards::resolution::resolve;
 use crate::transaction::load::load_repository;
-use crate::transaction::resolve::resolve;
 
 /// Maximum number of former heads in which the path is looked up.
 const FORMER_HEADS: usize = 4_096;

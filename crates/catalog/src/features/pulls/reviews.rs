@@ -8,6 +8,7 @@ use bytes::Bytes;
 use super::record::{self, PullState};
 use crate::context::Context;
 use crate::features::pulls::{load_pull, not_open};
+use crate::guards::resolution::{Annotation, resolve_annotated};
 use crate::model::expected::told_apart;
 use crate::model::request_context::RequestContext;
 use crate::ports::checker::Reviews;
@@ -15,7 +16,6 @@ use crate::record::Row;
 use crate::record::check::{Approval, CheckKey, CommitStatus};
 use crate::record::request::Answer;
 use crate::transaction::load::{load_branch, load_repository};
-use crate::transaction::resolve::resolve;
 use crate::view::{Reads, scan_all};
 
 /// Maximum number of approvals or comments of a pull request, and of statuses of a commit.
@@ -122,7 +122,10 @@ impl Context {
         let request = by.of("report status", &[name.as_str(), reference.text(), status, state, description]);
         self.write(&request, name, status, &|txn, _, repository| {
             Box::pin(async move {
-                let commit = resolve(self, txn, &repository, reference).await?.published(reference)?.commit;
+                let commit = resolve_annotated(self, txn, &repository, reference, Annotation::Status)
+                    .await?
+                    .published(reference)?
+                    .commit;
                 let fields = [commit.as_bytes(), status.as_bytes(), &[0], by.principal.as_bytes()];
                 let key = CheckKey::Status.key(&repository.id, &fields);
                 check_room(txn, CheckKey::Status.range(&repository.id, &fields[..1]), &key).await?;

@@ -16,7 +16,6 @@ use super::plan::{Plan, ReaderView, StepContext};
 use crate::model::commit_text::CommitText;
 use crate::model::path_set::PathSet;
 use crate::model::protection::DirectChange;
-use crate::model::writers::note_writers;
 use crate::operation::layers::flatten::whole;
 use crate::operation::merge::take_paths::Addresses;
 use crate::ports::checker::ChangeKind;
@@ -117,13 +116,13 @@ impl CommitRequest {
         if let Some(expected) = step.expected.take().and_then(|expected| expected.changes.as_deref()) {
             Box::pin(plan.check_digest(step, name, [branch.base, asked], expected)).await?;
         }
-        let mut made = self.text.clone().commit(context.now(), &[(branch.head, head.generation)], tree);
         let limits = step.guard.filter(|_| !is_whole).map(|guard| guard.limits(&repository.name, name));
         let may_be_taken = |stager: &&Stager| {
             selection.may_have_changes_of(stager, &stagers)
                 && limits.as_ref().is_none_or(|limits| limits.coverage(&stager.directory) != Coverage::None)
         };
-        note_writers(&mut made, stagers.iter().filter(may_be_taken).map(|stager| stager.user.clone()));
+        let writers = stagers.iter().filter(may_be_taken).map(|stager| stager.user.clone()).collect();
+        let made = self.text.clone().commit(context.now(), &[(branch.head, head.generation)], tree, writers);
         let made = plan.advance(step, name, made, ReaderView::Unchanged).await?;
         if !is_whole {
             let stagers = selection.remaining(stagers);

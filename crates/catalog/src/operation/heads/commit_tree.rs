@@ -62,7 +62,8 @@ impl HeadUpdate for CommitTree {
         }
         plan.context.note_pages(repository, &[tree]).await?;
         let parents = [(branch.head, head.generation)];
-        let made = self.text.clone().commit(plan.context.now(), &parents, Some(self.tree));
+        let writers = plan.writers_of_tree(repository, branch.head, tree).await?;
+        let made = self.text.clone().commit(plan.context.now(), &parents, Some(self.tree), writers);
         plan.advance(step, &self.branch, made, ReaderView::Changed).await
     }
 

@@ -10,13 +10,13 @@ use super::head_update::HeadUpdate;
 use super::merge::MergeRequest;
 use super::pick::{PickRequest, sides};
 use crate::context::Context;
+use crate::guards::resolution::resolve;
 use crate::model::choices::Choices;
 use crate::operation::history::merge_base::MergeBase;
 use crate::operation::merge::Merger;
 use crate::operation::merge::conflicts::MergeConflicts;
 use crate::operation::merge::sides::{Direction, Rules};
 use crate::transaction::load::{load_branch, load_repository};
-use crate::transaction::resolve::resolve;
 
 impl Context {
     /// Lists the conflicts of merging `source` into `destination`.

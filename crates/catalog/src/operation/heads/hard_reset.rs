@@ -5,9 +5,9 @@ use braid_types::{BranchName, CommitId, IdentityHasher, RefExpression, Repositor
 
 use super::head_update::HeadUpdate;
 use super::plan::{Plan, ReaderView, StepContext};
+use crate::guards::resolution::resolve_source;
 use crate::model::protection::DirectChange;
 use crate::ports::checker::ChangeKind;
-use crate::transaction::resolve::resolve;
 
 /// A branch and the commit that it moves to.
 #[derive(Debug)]
@@ -32,7 +32,7 @@ impl HeadUpdate for HardReset {
         let repository = step.repository;
         repository.protection.check(&repository.name, &self.branch, DirectChange::Write)?;
         plan.clean_branch(repository, &self.branch).await?;
-        let found = resolve(plan.context, &plan.draft, repository, &self.to).await?;
+        let found = resolve_source(plan.context, &plan.draft, repository, &self.to).await?;
         let head = found.published(&self.to)?.commit;
         let tree = plan.context.live_tree(&plan.draft, repository, &head).await?;
         plan.check_changes(step, &self.branch, tree, ReaderView::Changed).await?;

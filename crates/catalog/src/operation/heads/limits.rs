@@ -8,12 +8,12 @@ use braid_types::{BranchName, Code, Error, Reason, Result};
 use super::head_update::HeadUpdate;
 use super::plan::{Plan, ReaderView, StepContext};
 use crate::guards::refs::{RefGuard, is_safe_source};
+use crate::guards::resolution::resolve;
 use crate::model::expected::{ChangeDigest, Expected, check_unmoved};
 use crate::model::restriction::ChangeCheck;
 use crate::operation::merge::disputes::erased_data::ErasedRecords;
 use crate::operation::merge::sides::Landing;
 use crate::record;
-use crate::transaction::resolve::resolve;
 
 impl Plan<'_> {
     pub(crate) fn ref_guard<'a>(&'a self, step: StepContext<'a>) -> Option<RefGuard<'a>> {

@@ -14,10 +14,10 @@ use super::plan::{Plan, ReaderView, StepContext};
 use crate::context::Context;
 use crate::graph::Commits;
 use crate::guards::gc::refuse_expired;
+use crate::guards::resolution::{resolve, resolve_source};
 use crate::model::choices::Choices;
 use crate::model::commit_text::{CommitText, LINKS_KEY, STRATEGY_KEY};
 use crate::model::table::{asks_to_combine, check_table_options};
-use crate::model::writers::note_writers;
 use crate::operation::history::merge_base::{BaseBuilder, MergeBase, no_base};
 use crate::operation::merge::Merger;
 use crate::operation::merge::sides::{Rules, Sides};
@@ -25,7 +25,6 @@ use crate::operation::merge::warnings::Warnings;
 use crate::ports::checker::ChangeKind;
 use crate::record::RepositoryRecord;
 use crate::transaction::load::load_writable;
-use crate::transaction::resolve::resolve;
 use crate::view::Reads;
 
 /// The memory of the files that are read ahead for one source.
@@ -98,7 +97,7 @@ impl HeadUpdate for MergeRequest {
     /// Merges a commit into a clean branch.
     async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
         let branch = plan.clean_branch(step.repository, &self.destination).await?;
-        let source = resolve(plan.context, &plan.draft, step.repository, &self.source).await?;
+        let source = resolve_source(plan.context, &plan.draft, step.repository, &self.source).await?;
         let source = source.published(&self.source)?;
         // A branch's base has the content of its head, and the addresses of repairs since.
         let (repaired, source) = (source.staged_branch().map(|branch| branch.base), source.commit);
@@ -136,8 +135,7 @@ impl HeadUpdate for MergeRequest {
         if !self.squash {
             parents.push((source, merged.generation));
         }
-        let mut made = text.commit(plan.context.now(), &parents, tree);
-        note_writers(&mut made, squashed_writers);
+        let mut made = text.commit(plan.context.now(), &parents, tree, squashed_writers);
         if self.squash && upload_branch::is_one(self.source.text()) {
             Link::mark_working_copy(&mut made);
         } else if self.squash {

@@ -15,15 +15,14 @@ use super::plan::{Plan, ReaderView, StepContext};
 use crate::context::Context;
 use crate::graph::Commits;
 use crate::guards::gc::refuse_expired;
+use crate::guards::resolution::resolve_source;
 use crate::model::choices::Choices;
 use crate::model::commit_text::{CommitText, ORIGIN_KEY};
 use crate::model::table::{asks_to_combine, check_table_options};
-use crate::model::writers::note_writers;
 use crate::operation::merge::sides::{Direction, Rules, Sides};
 use crate::ports::checker::ChangeKind;
 use crate::ports::table_merge::Trees;
 use crate::record::RepositoryRecord;
-use crate::transaction::resolve::resolve;
 use crate::view::Reads;
 
 /// Metadata key for the committer of a cherry-picked commit, as in lakeFS.
@@ -72,7 +71,7 @@ impl Pick {
             return Ok(*commit);
         }
         let expression = &self.request.commit;
-        let found = resolve(plan.context, &plan.draft, step.repository, expression).await?;
+        let found = resolve_source(plan.context, &plan.draft, step.repository, expression).await?;
         let commit = found.committed(expression)?.commit;
         Ok(*self.commit.get_or_init(|| commit))
     }
@@ -131,14 +130,20 @@ impl HeadUpdate for Pick {
             let message = format!("'{}' changes nothing on branch '{}'", pick.commit, pick.branch);
             return Err(Error::new(Code::NothingToCommit, pick.commit.text(), message));
         }
-        let mut made = text.commit(plan.context.now(), &[(branch.head, head.generation)], tree);
+        let writers = match (direction, parent_of(picked, &commit, pick.parent_number)?) {
+            (Direction::CherryPick, parent) => {
+                plan.writers_between(step.repository, parent.as_slice(), picked).await?
+            }
+            // A revert brings back what the parent had.
+            (Direction::Revert, Some(parent)) => {
+                plan.writers_beyond(step.repository, branch.head, parent).await?
+            }
+            (Direction::Revert, None) => [].into(),
+        };
+        let mut made = text.commit(plan.context.now(), &[(branch.head, head.generation)], tree, writers);
         let undoes_links = Link::of(&commit).is_some() || commit.parents.len() > 1 && pick.parent_number == 1;
         if direction == Direction::Revert && undoes_links {
             Link { kind: LinkKind::Revert, target: picked }.add_to(&mut made);
-        }
-        if direction == Direction::CherryPick {
-            let parent = parent_of(picked, &commit, pick.parent_number)?;
-            note_writers(&mut made, plan.writers_between(step.repository, parent.as_slice(), picked).await?);
         }
         plan.advance(step, &pick.branch, made, ReaderView::Changed).await
     }

@@ -9,10 +9,9 @@
 //! A failed step leaves the plan unchanged. Trees are written during planning ([`Uploads`]), so publishing
 //! writes only records.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use braid_boxed::boxed;
 use braid_kv::Snapshot;
 use braid_tree::{RangeStore, TreeId};
 use braid_types::{BranchName, Commit, CommitId, RepositoryId, RepositoryName, Result, TagName};
@@ -21,11 +20,10 @@ use bytes::Bytes;
 use super::commit_job::AwaitedJob;
 use super::tree_files::Uploads;
 use crate::context::Context;
-use crate::graph::{Commits, Fork, KnownAncestors, between};
+use crate::graph::{Commits, Fork, KnownAncestors};
 use crate::model::expected::Expected;
 use crate::model::request_context::RequestContext;
 use crate::model::restriction::ChangeGuard;
-use crate::model::writers::writers_of;
 use crate::operation::layers::deferred_seal::DeferredSeal;
 use crate::operation::layers::seal_all::Cut;
 use crate::ports::checker::{ChangeKind, Reviews, Rows};
@@ -252,18 +250,6 @@ impl<'a> Plan<'a> {
     /// Returns the commits of a repository, including those of this plan.
     pub(crate) fn commits_of(&self, repository: &RepositoryRecord) -> RepositoryCommits<'_> {
         RepositoryCommits::new(self.context, &self.draft, repository.id)
-    }
-
-    /// Returns the writers of the commits that `head` reaches and no base does.
-    #[boxed]
-    pub(crate) async fn writers_between(
-        &self,
-        repository: &RepositoryRecord,
-        bases: &[CommitId],
-        head: CommitId,
-    ) -> Result<BTreeSet<String>> {
-        let commits = between(&self.commits_of(repository), bases, head, usize::MAX).await?;
-        Ok(commits.iter().flat_map(|(_, commit)| writers_of(commit)).collect())
     }
 
     /// Returns the fork of the branch's head and `commit`.

@@ -18,18 +18,17 @@ use super::merge::{refuse_same_branch, strategy_name};
 use super::plan::{Plan, ReaderView, StepContext};
 use crate::graph::Commits;
 use crate::guards::gc::refuse_expired;
+use crate::guards::resolution::resolve_source;
 use crate::model::choices::Choices;
 use crate::model::commit_text::{CommitText, STRATEGY_KEY};
 use crate::model::path_set::PathSet;
 use crate::model::table::DELTA_LOG;
 use crate::model::unit::{UNIT_FORMATS, UnitPatterns, directories_around};
-use crate::model::writers::note_writers;
 use crate::operation::merge::sides::{Direction, Rules, Sides};
 use crate::operation::merge::take_paths::Addresses;
 use crate::ports::checker::ChangeKind;
 use crate::ports::table_merge::Trees;
 use crate::transaction::load::load_metadata;
-use crate::transaction::resolve::resolve;
 
 /// Metadata key for the commit that a directory was taken from.
 const SOURCE_KEY: &str = ".braid.merge.promoted";
@@ -75,7 +74,7 @@ impl HeadUpdate for PromoteRequest {
         let repository = step.repository;
         self.refuse_hidden_path(&step.landing(&self.destination).visible())?;
         let branch = plan.clean_branch(repository, &self.destination).await?;
-        let source = resolve(plan.context, &plan.draft, repository, &self.source).await?;
+        let source = resolve_source(plan.context, &plan.draft, repository, &self.source).await?;
         let source = source.published(&self.source)?;
         let (repaired, source) = (source.staged_branch().map(|branch| branch.base), source.commit);
         refuse_expired(&plan.draft, repository, &source).await?;
@@ -104,8 +103,8 @@ impl HeadUpdate for PromoteRequest {
             );
             return Err(Error::new(Code::NothingToMerge, self.source.text(), message));
         }
-        let mut made = text.commit(plan.context.now(), &[(branch.head, head.generation)], tree);
-        note_writers(&mut made, plan.writers_between(repository, &fork.bases, source).await?);
+        let writers = plan.writers_between(repository, &fork.bases, source).await?;
+        let made = text.commit(plan.context.now(), &[(branch.head, head.generation)], tree, writers);
         let made = plan.advance(step, &self.destination, made, ReaderView::Changed).await?;
         let logged = plan.log.last_mut().expect("the commit was planned");
         logged.merged = Some(source);

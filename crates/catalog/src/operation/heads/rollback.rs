@@ -14,6 +14,7 @@ use super::head_update::HeadUpdate;
 use super::merge::strategy_name;
 use super::plan::{Plan, ReaderView, StepContext};
 use crate::graph::Commits;
+use crate::guards::resolution::resolve_source;
 use crate::model::choices::Choices;
 use crate::model::commit_text::CommitText;
 use crate::operation::merge::sides::Direction;
@@ -21,7 +22,6 @@ use crate::operation::merge::sides::{Rules, Sides};
 use crate::ports::checker::ChangeKind;
 use crate::ports::table_merge::Trees;
 use crate::record::BranchRecord;
-use crate::transaction::resolve::resolve;
 
 /// A request to give a branch the content of another ref.
 #[derive(Debug, Clone)]
@@ -54,7 +54,7 @@ impl Rollback {
             return Ok(*commit);
         }
         let expression = &self.request.target;
-        let found = resolve(plan.context, &plan.draft, step.repository, expression).await?;
+        let found = resolve_source(plan.context, &plan.draft, step.repository, expression).await?;
         let commit = found.published(expression)?.commit;
         Ok(*self.target.get_or_init(|| commit))
     }
@@ -109,7 +109,8 @@ impl HeadUpdate for Rollback {
             return Err(nothing_to_roll_back(request));
         }
         let head = plan.commits_of(step.repository).commit(&branch.head).await?;
-        let mut made = text.commit(plan.context.now(), &[(branch.head, head.generation)], tree);
+        let writers = plan.writers_beyond(step.repository, branch.head, target).await?;
+        let mut made = text.commit(plan.context.now(), &[(branch.head, head.generation)], tree, writers);
         Link { kind: LinkKind::Rollback, target }.add_to(&mut made);
         plan.advance(step, &request.branch, made, ReaderView::Changed).await
     }

@@ -13,6 +13,7 @@ use crate::context::Context;
 use crate::guards::checks::RefGate;
 use crate::guards::gc::refuse_expired;
 use crate::guards::ref_names::{name_taken, refuse_commit_id};
+use crate::guards::resolution::resolve_source;
 use crate::model::request_context::RequestContext;
 use crate::ports::checker::ChangeKind;
 use crate::record::ref_change::{RefEvent, RefMove};
@@ -23,7 +24,6 @@ use crate::transaction::attempt::{Attempt, lost_race};
 use crate::transaction::load::load_repository;
 use crate::transaction::page::{Names, Page, PageRequest, PageStart, page_of};
 use crate::transaction::reflog::{LoggedMove, load_newest_date};
-use crate::transaction::resolve::resolve;
 use crate::transaction::write::{Opened, Request};
 use crate::view::Reads;
 
@@ -71,7 +71,7 @@ impl Context {
             return Ok(Attempt::LostRace(lost_race(repository.name.as_str())));
         }
         repository.fence().shared(&mut *txn, lane.lane()).await?;
-        let commit = resolve(self, &txn, &repository, target).await?.published(target)?.commit;
+        let commit = resolve_source(self, &txn, &repository, target).await?.published(target)?.commit;
         let commit = gate.passed_commit().unwrap_or(commit);
         if let Some(guard) = self.ref_guard(&txn, &repository) {
             Box::pin(guard.check_source(target, commit, name.as_str())).await?;
@@ -192,7 +192,7 @@ impl HeadUpdate for NewTag {
     }
 
     async fn plan(&self, plan: &mut Plan<'_>, step: StepContext<'_>) -> Result<CommitId> {
-        let found = resolve(plan.context, &plan.draft, step.repository, &self.reference).await?;
+        let found = resolve_source(plan.context, &plan.draft, step.repository, &self.reference).await?;
         let commit = found.published(&self.reference)?.commit;
         if let Some(guard) = plan.ref_guard(step) {
             Box::pin(guard.check_source(&self.reference, commit, self.name.as_str())).await?;

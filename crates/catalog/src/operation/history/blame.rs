@@ -14,10 +14,10 @@ use futures::Stream;
 
 use crate::context::Context;
 use crate::graph::{Ancestry, Walk, rank};
+use crate::guards::resolution::resolve;
 use crate::record::RepositoryRecord;
 use crate::transaction::commits::RepositoryCommits;
 use crate::transaction::load::load_repository;
-use crate::transaction::resolve::resolve;
 
 /// Number of objects that share one pass over history.
 const BATCH: usize = 50_000;

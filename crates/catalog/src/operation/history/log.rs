@@ -12,10 +12,10 @@ use braid_types::{Commit, CommitId, ObjectPath, PathPrefix, RefExpression, Repos
 use self::candidates::{Candidates, Verdict};
 use crate::context::Context;
 use crate::graph::{Walk, between};
+use crate::guards::resolution::resolve;
 use crate::record::RepositoryRecord;
 use crate::transaction::commits::RepositoryCommits;
 use crate::transaction::load::load_repository;
-use crate::transaction::resolve::resolve;
 
 /// A request for a commit log.
 #[derive(Debug, Clone)]

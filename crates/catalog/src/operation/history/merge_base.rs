@@ -10,9 +10,9 @@ use braid_types::{Code, CommitId, Error, RefExpression, RepositoryName, Result};
 pub(crate) use self::virtual_base::{BaseBuilder, BaseRules, MergeBase, Settlement, is_disputed};
 use crate::context::Context;
 use crate::graph::Fork;
+use crate::guards::resolution::resolve;
 use crate::record::{RepositoryRecord, RepositoryState};
 use crate::transaction::load::load_repository;
-use crate::transaction::resolve::resolve;
 use crate::view::Reads;
 
 impl Context {

@@ -15,12 +15,13 @@ use super::differences::{ChangeSummary, Changed, DiffItem, DiffQuery, Difference
 use super::open::OpenRef;
 use super::stat::ObjectLookup;
 use crate::context::Context;
+use crate::guards::resolution::resolve;
 use crate::operation::history::merge_base::BaseBuilder;
 use crate::operation::merge::Merger;
 use crate::record::RepositoryRecord;
 use crate::transaction::load::{load_branch, load_repository};
 use crate::transaction::page::{Page, PageRequest, PageStart};
-use crate::transaction::resolve::{Resolved, resolve};
+use crate::transaction::resolve::Resolved;
 use crate::view::{Reads, Stack, View};
 
 /// A request to compare two refs.

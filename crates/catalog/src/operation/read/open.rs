@@ -18,11 +18,12 @@ use tokio::time::Instant;
 use crate::context::Context;
 use crate::context::opened_refs::{OpenedRef, RecordingReads};
 use crate::context::read_lease::{KnownRef, Moment, ReadLeases, Target};
+use crate::guards::resolution::resolve;
 use crate::record::gc::GcKey;
 use crate::record::{self, RepositoryRecord, RepositoryState};
 use crate::transaction::attempt::finish;
 use crate::transaction::load::{load_repository, reload_repository};
-use crate::transaction::resolve::{Resolved, full_commit_id, resolve};
+use crate::transaction::resolve::{Resolved, full_commit_id};
 use crate::view::{Reads, View};
 
 /// A ref, and what will be read there first.
@@ -83,11 +84,12 @@ impl Context {
         let reads = RecordingReads::new(reads);
         let repository = Arc::new(load_repository(&reads, read.repository).await?);
         let (opened, resolved) = self.open_at(&reads, repository, read.reference, None).await?;
-        let depends_on_time = resolved.is_prepared || read.reference.as_of()?.is_some();
+        // These depend on the time, or on the caller.
+        let must_resolve_again = resolved.is_prepared || resolved.direct_name.is_some();
         // Each read of such a branch asks for its fold.
         let awaits_fold =
             resolved.branch.is_some_and(|(_, branch)| branch.has_many_layers(self.settings.fold_layers));
-        if let Some(rows) = reads.into_rows().filter(|_| !depends_on_time && !awaits_fold) {
+        if let Some(rows) = reads.into_rows().filter(|_| !must_resolve_again && !awaits_fold) {
             self.opened_refs.keep(read.reference.text(), rows, opened.clone());
         }
         Ok(opened)

@@ -11,9 +11,10 @@ use futures::{StreamExt, TryStreamExt, stream};
 
 use super::open::{OpenRef, RefRead};
 use crate::context::Context;
+use crate::guards::resolution::resolve;
 use crate::record::RepositoryRecord;
 use crate::transaction::load::load_repository;
-use crate::transaction::resolve::{Resolved, resolve};
+use crate::transaction::resolve::Resolved;
 use crate::view::{Object, View};
 
 /// Maximum number of ranges read concurrently for one call.

@@ -10,6 +10,7 @@ use braid_types::{
 use bytes::Bytes;
 
 use crate::context::Context;
+use crate::guards::resolution::{Annotation, resolve, resolve_annotated};
 use crate::model::request_context::RequestContext;
 use crate::record::attributes::{self, AttributesRecord};
 use crate::record::ref_change::{RefEvent, RefMove};
@@ -17,7 +18,7 @@ use crate::record::request::Answer;
 use crate::record::{RepositoryRecord, Row};
 use crate::transaction::attempt::{Attempt, retry};
 use crate::transaction::load::{load_repository, load_row};
-use crate::transaction::resolve::resolve;
+use crate::transaction::resolve::Resolved;
 use crate::transaction::write::Opened;
 use crate::view::Reads;
 
@@ -38,11 +39,9 @@ impl Context {
         reference: &RefExpression,
     ) -> Result<BTreeMap<String, String>> {
         let snapshot = self.snapshot().await?;
-        Ok(self
-            .subject(&snapshot, &load_repository(&snapshot, repository).await?, reference)
-            .await?
-            .change
-            .attributes)
+        let repository = load_repository(&snapshot, repository).await?;
+        let resolved = resolve(self, &snapshot, &repository, reference).await?;
+        Ok(self.subject(&snapshot, &repository, &resolved).await?.change.attributes)
     }
 
     /// Edits the attributes of a branch or commit, and returns all of them.
@@ -66,7 +65,9 @@ impl Context {
             let Opened::Writable(repository) = request.open(self, &txn, repository).await? else {
                 return self.ref_attributes(repository, reference).await.map(Attempt::Done);
             };
-            let Subject { key, mut change } = self.subject(&txn, &repository, reference).await?;
+            let resolved =
+                resolve_annotated(self, &txn, &repository, reference, Annotation::Attributes).await?;
+            let Subject { key, mut change } = self.subject(&txn, &repository, &resolved).await?;
             edit.apply(&mut change.attributes);
             check_metadata(reference.text(), &change.attributes)?;
             let record = AttributesRecord { values: change.attributes.clone() };
@@ -82,9 +83,9 @@ impl Context {
         &self,
         reads: &dyn Reads,
         repository: &RepositoryRecord,
-        reference: &RefExpression,
+        resolved: &Resolved,
     ) -> Result<Subject> {
-        let (id, resolved) = (&repository.id, resolve(self, reads, repository, reference).await?);
+        let id = &repository.id;
         let (key, event, name) = match &resolved.branch {
             Some((name, _)) if resolved.view != View::Committed => {
                 (attributes::branch_key(id, name), RefEvent::BranchAttributesChanged, name.as_str())

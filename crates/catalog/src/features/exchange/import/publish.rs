@@ -224,7 +224,8 @@ impl HeadUpdate for ImportStep {
             Some(inserted) => inserted.tree,
             None => compared.gathered.fold_into(plan, repository, &self.branch, branch).await?,
         };
-        let made = self.text.clone().commit(context.now(), &[parent], tree);
+        // No user of this repository is known to have written what comes from a bucket.
+        let made = self.text.clone().commit(context.now(), &[parent], tree, [].into());
         let commit = plan.advance(step, &self.branch, made, ReaderView::Changed).await?;
         let state = finished(&compared, Some(commit), true);
         let (claim, context) = (self.claim.clone(), context.clone());

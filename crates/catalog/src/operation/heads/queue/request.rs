@@ -10,6 +10,7 @@ use tokio::time::Instant;
 use tracing::Span;
 
 use crate::context::Context;
+use crate::guards::resolution::resolving_for;
 use crate::model::branch_address::BranchAddress;
 use crate::model::commit_text::CommitText;
 use crate::model::expected::Expected;
@@ -241,10 +242,14 @@ impl Step {
     ) -> Result<CommitId> {
         let repository = plan.repository(&self.repository).await?;
         let step = StepContext { repository: &repository, by, kind: self.update.kind(), guard, expected };
-        if guard.is_some() || expected.is_some() {
-            Box::pin(plan.check_refs(step, &*self.update)).await?;
-        }
-        self.update.plan(plan, step).await
+        // The task that plans a batch is not that of each request.
+        resolving_for(guard.map(ChangeGuard::rights), async {
+            if guard.is_some() || expected.is_some() {
+                Box::pin(plan.check_refs(step, &*self.update)).await?;
+            }
+            self.update.plan(plan, step).await
+        })
+        .await
     }
 
     fn observed<'a>(&'a self, by: &'a RequestContext) -> Option<Observed<'a>> {

@@ -14,6 +14,7 @@ use super::BranchInfo;
 use crate::context::Context;
 use crate::guards::checks::RefGate;
 use crate::guards::ref_names::{name_taken, refuse_commit_id};
+use crate::guards::resolution::resolve_source;
 use crate::model::request_context::RequestContext;
 use crate::ports::checker::ChangeKind;
 use crate::record::attributes::AttributesRecord;
@@ -24,7 +25,6 @@ use crate::record::{self, BranchOrigin, BranchRecord, RepositoryRecord, Row};
 use crate::transaction::attempt::{Attempt, lost_race};
 use crate::transaction::load::load_repository;
 use crate::transaction::reflog::{LoggedMove, load_newest_date, newest_entry_scan};
-use crate::transaction::resolve::resolve;
 use crate::transaction::write::{Opened, Request};
 use crate::view::{Reads, scan_rows};
 
@@ -137,7 +137,7 @@ impl Context {
         // The commit needs no lock: deleting it, or its data, requires the fence.
         let Inheritance { action, head, hidden, origin, attributes } = match source {
             Source::Ref { reference, hidden } => {
-                let found = resolve(self, &txn, &repository, reference).await?.published(reference)?;
+                let found = resolve_source(self, &txn, &repository, reference).await?.published(reference)?;
                 let head = gate.passed_commit().unwrap_or(found.commit);
                 if let Some((name, record)) = &found.branch {
                     self.hints().note(&repository, name, record);
@@ -152,7 +152,12 @@ impl Context {
             }
             Source::Deleted => {
                 refuse_taken_name(&txn, &repository, name).await?;
-                Box::pin(Inheritance::of_deleted(&txn, &repository, name)).await?
+                let deleted = Box::pin(Inheritance::of_deleted(&txn, &repository, name)).await?;
+                if let Some(guard) = self.ref_guard(&txn, &repository) {
+                    let id = RefExpression::parse(&deleted.head.to_hex())?;
+                    Box::pin(guard.check_source(&id, deleted.head, name.as_str())).await?;
+                }
+                deleted
             }
         };
         // A concurrent creation of a tag of this name locks the branch's key, so one of the two conflicts.

@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, HashMap};
 
 use braid_tree::Value;
-use braid_types::{BranchName, Code, Error, ObjectPath, RefExpression, RefKind, Result, TagName, limits};
+use braid_types::{
+    BranchName, Code, CommitId, Error, ObjectPath, RefExpression, RefKind, Result, TagName, limits,
+};
 use bytes::Bytes;
 use futures::{StreamExt, stream};
 
@@ -11,11 +13,12 @@ use super::StagedOperation;
 use super::job::Job;
 use super::staging::Staging;
 use crate::context::Context;
+use crate::guards::resolution::resolve;
 use crate::model::branch_address::BranchAddress;
 use crate::record::{self, RepositoryRecord};
 use crate::transaction::attempt::lost_race;
 use crate::transaction::load::load_repository;
-use crate::transaction::resolve::{Resolved, resolve};
+use crate::transaction::resolve::{Resolved, look_up};
 use crate::view::View;
 
 /// Maximum number of ranges read concurrently for the copies of one job.
@@ -77,8 +80,11 @@ impl Context {
                 resolve(self, &snapshot, &repository, &RefExpression::parse(&text)?).await
             };
             let source = match resolved.await {
+                Ok(resolved) if resolved.direct_name.is_some() => pin(job, &copies, resolved.commit)?,
                 Ok(resolved) => place(job, &at, &resolved)?,
-                Err(error) if error.is_retryable() => return Err(error),
+                Err(error) if error.is_retryable() || error.code() == Code::PermissionDenied => {
+                    return Err(error);
+                }
                 Err(_) => Source::Committed,
             };
             job.sources.extend(copies.into_iter().map(|index| (index, source)));
@@ -107,6 +113,19 @@ fn reference(operation: &StagedOperation) -> Option<(&RefExpression, &ObjectPath
         }
         _ => None,
     }
+}
+
+/// Makes copies name their commit by its id. The transaction is shared, so it cannot ask whether the caller may have another.
+fn pin(job: &mut Job, copies: &[usize], commit: CommitId) -> Result<Source> {
+    let id = RefExpression::parse(&commit.to_hex())?;
+    for index in copies {
+        if let StagedOperation::Copy { source, .. } | StagedOperation::CopyData { source, .. } =
+            &mut job.operations[*index].what
+        {
+            source.reference = Some(id.clone());
+        }
+    }
+    Ok(Source::Committed)
 }
 
 /// Returns the source location for a ref, and adds its branch, if any, to the job.
@@ -163,9 +182,9 @@ async fn commit_at(context: &Context, staging: &Staging, repository: &Repository
     let mut refs = Vec::new();
     let view = async {
         let reference = RefExpression::parse(text)?;
-        let resolved = resolve(context, &staging.txn, repository, &reference).await?;
-        if resolved.staged_branch().is_some() {
-            // A branch of that name was created meanwhile. The next attempt takes one of its lanes.
+        let resolved = look_up(context, &staging.txn, repository, &reference).await?;
+        if resolved.staged_branch().is_some() || resolved.direct_name.is_some() {
+            // The name has changed its meaning. The next attempt takes a lane of its branch, or pins its commit.
             return Err(lost_race(text));
         }
         refs = relied_on(repository, &reference, resolved.kind);
@@ -183,8 +202,7 @@ fn relied_on(repository: &RepositoryRecord, reference: &RefExpression, kind: Ref
     let tag = |name: &str| TagName::new(name).ok().map(|name| record::tag::key(&repository.id, &name));
     match kind {
         RefKind::Branch => branch(reference.base()).into_iter().collect(),
-        // A tag name may contain characters that look like modifiers.
-        RefKind::Tag => [tag(reference.base()), tag(reference.text())].into_iter().flatten().collect(),
+        RefKind::Tag => tag(reference.base()).into_iter().collect(),
         RefKind::Commit => Vec::new(),
     }
 }

@@ -1,0 +1,172 @@
+//! Resolving a ref for a caller. Permissions are asked for by a ref's name, so they must also hold for what the name turns out to mean.
+
+use braid_boxed::boxed;
+use braid_kv::ScanOptions;
+use braid_policy::{Action, Resource, Rights};
+use braid_types::{Code, Error, Reason, RefExpression, RefKind, Result, View};
+
+use super::refs::RefSelection;
+use crate::context::Context;
+use crate::record::{self, RepositoryRecord};
+use crate::transaction::resolve::{Resolved, look_up, resolve_name};
+use crate::view::Reads;
+
+/// The fewest digits at which a ref's name is suspected of standing for a commit. Shorter names, such as the number of a ticket,
+/// begin some commit's id by chance.
+const SUSPECT_DIGITS: usize = 7;
+
+tokio::task_local! {
+    /// The permissions of the running request's caller; `None` if it has all.
+    static CALLER: Option<Rights>;
+}
+
+/// Runs `work` for a caller with these permissions. Whatever resolves a name that a user gave must run in this, or in a
+/// [guarded](crate::Catalog::guarded) catalog. Work for another task must name the resolved commit.
+pub fn resolving_for<F: Future>(
+    rights: Option<&Rights>,
+    work: F,
+) -> impl Future<Output = F::Output> + use<F> {
+    CALLER.scope(rights.filter(|rights| !rights.is_full()).cloned(), work)
+}
+
+/// Resolves an expression that is only read.
+pub(crate) async fn resolve(
+    context: &Context,
+    reads: &dyn Reads,
+    repository: &RepositoryRecord,
+    expression: &RefExpression,
+) -> Result<Resolved> {
+    let found = look_up(context, reads, repository, expression).await?;
+    if found.direct_name.is_some() {
+        Resolution { context, reads, repository, expression, found: &found }.check_caller(None).await?;
+    }
+    Ok(found)
+}
+
+/// Resolves an expression whose commit the caller puts on a ref.
+#[boxed]
+pub(crate) async fn resolve_source(
+    context: &Context,
+    reads: &dyn Reads,
+    repository: &RepositoryRecord,
+    expression: &RefExpression,
+) -> Result<Resolved> {
+    let found = resolve(context, reads, repository, expression).await?;
+    Resolution { context, reads, repository, expression, found: &found }
+        .refuse_ambiguous(SUSPECT_DIGITS)
+        .await?;
+    Ok(found)
+}
+
+/// What a caller says of a commit or a branch.
+#[derive(Clone, Copy)]
+pub(crate) enum Annotation {
+    /// It lets a commit land, so no name of it may be in doubt.
+    Status,
+    Attributes,
+}
+
+/// Resolves an expression that gets an annotation.
+#[boxed]
+pub(crate) async fn resolve_annotated(
+    context: &Context,
+    reads: &dyn Reads,
+    repository: &RepositoryRecord,
+    expression: &RefExpression,
+    annotation: Annotation,
+) -> Result<Resolved> {
+    let found = look_up(context, reads, repository, expression).await?;
+    let resolution = Resolution { context, reads, repository, expression, found: &found };
+    resolution.check_caller(Some(Action::WriteRefAttributes)).await?;
+    let digits = match annotation {
+        Annotation::Status => braid_types::limits::COMMIT_PREFIX_CHARS,
+        Annotation::Attributes => SUSPECT_DIGITS,
+    };
+    resolution.refuse_ambiguous(digits).await.map(|()| found)
+}
+
+#[derive(Clone, Copy)]
+struct Resolution<'a> {
+    context: &'a Context,
+    reads: &'a dyn Reads,
+    repository: &'a RepositoryRecord,
+    expression: &'a RefExpression,
+    found: &'a Resolved,
+}
+
+#[boxed]
+impl Resolution<'_> {
+    /// Refuses a commit that the caller reaches only through the spelling of the name, and neither by its id nor in the present
+    /// history of a ref. `also` is what the caller does to it besides reading.
+    async fn check_caller(&self, also: Option<Action>) -> Result<()> {
+        let Self { context, reads, repository, expression, found } = *self;
+        let of_guard = |_| context.guard.as_deref().map(|guard| guard.rights().clone());
+        let rights = CALLER.try_with(Option::clone).unwrap_or_else(of_guard);
+        let Some((rights, direct_name)) = rights.zip(found.direct_name.as_deref()) else { return Ok(()) };
+        let (name, base) = (repository.name.as_str(), expression.base());
+        let gives_as_much = |other: &str| withheld(&rights, name, [base, other], also).is_none();
+        let Some(action) = withheld(&rights, name, [base, direct_name], also) else { return Ok(()) };
+        let mut prefixes = vec![base.to_owned()];
+        prefixes.extend(rights.ref_prefixes(action).into_iter().filter(|prefix| prefix != base));
+        let selection = RefSelection { prefixes: &prefixes, accepts: &gives_as_much };
+        if context.find_ref_with(reads, repository, found.commit, selection).await?.is_some() {
+            return Ok(());
+        }
+        let action = action.name();
+        let message = format!(
+            "'{expression}' names a commit that is in the history of no ref on which the user has the permission {action}: \
+             that needs it on all refs of '{name}'"
+        );
+        Err(Error::new(Code::PermissionDenied, action, message).with_reason(Reason::MissingPermission))
+    }
+
+    /// Refuses a ref whose name also begins the id of another commit. Whoever created it would decide what the caller meant.
+    async fn refuse_ambiguous(&self, digits: usize) -> Result<()> {
+        let Self { reads, repository, expression, found, .. } = *self;
+        // Only a ref can have a time, '@' or '$'.
+        let may_be_id =
+            found.kind != RefKind::Commit && found.direct_name.is_none() && found.view == View::Unspecified;
+        let base = expression.base();
+        let range =
+            record::commit::prefix_range(&repository.id, base).filter(|_| may_be_id && base.len() >= digits);
+        let Some(range) = range else { return Ok(()) };
+        let own = resolve_name(reads, repository, base).await?.map(|(_, commit, _)| commit);
+        for (key, _) in reads.scan(&range, ScanOptions::first(2).keys_only()).await? {
+            let other = record::commit::parse_key(&repository.id, &key)?;
+            if Some(other) != own {
+                let (kind, way) = match found.kind {
+                    RefKind::Branch => ("branch", format!(", or '{base}@' for the branch")),
+                    _ => ("tag", String::new()),
+                };
+                let message = format!(
+                    "'{base}' is both a {kind} and the beginning of commit {}: give a commit's full id{way}",
+                    other.to_hex()
+                );
+                return Err(Error::new(Code::AmbiguousRef, base, message));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Returns an action of which the caller has more on the ref `named` than on `other`.
+fn withheld(
+    rights: &Rights,
+    repository: &str,
+    [named, other]: [&str; 2],
+    also: Option<Action>,
+) -> Option<Action> {
+    let paths = |action, name| rights.paths(action, repository, name, "");
+    let allows = |action: Action, name| rights.allows(&action.on(Resource::Ref(repository, name)));
+    // Each of these shows what a commit says.
+    let of_commits = |name| {
+        [Action::ReadCommit, Action::ListCommits, Action::ReadBranch]
+            .into_iter()
+            .find(|action| allows(*action, name))
+    };
+    [Action::ReadObject, Action::ListObjects]
+        .into_iter()
+        .find(|action| !paths(*action, named).is_within(&paths(*action, other)))
+        .or_else(|| of_commits(named).filter(|_| of_commits(other).is_none()))
+        .or_else(|| also.filter(|action| allows(*action, named) && !allows(*action, other)))
+}
