@@ -36,7 +36,7 @@ pub struct Keys {
     pub(crate) ring: KeyRing,
     pub(crate) tokens: Tokens,
     pub(crate) clock: Arc<dyn Clock>,
-    pub(crate) machine_clock: Option<Arc<dyn Clock>>,
+    pub(crate) machine_clock: Option<crate::machine_expiry::MachineClock>,
     pub(crate) random: Arc<dyn Random>,
     pub(crate) cache: Cache,
     pub(crate) attempts: Attempts,

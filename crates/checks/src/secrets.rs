@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use crate::web::segment;
+
 /// Shorter texts are not masked.
 const SHORTEST: usize = 4;
 /// Maximum number of secrets that one hook adds, and the size of each.
@@ -33,14 +35,13 @@ impl Secrets {
         Ok(())
     }
 
-    /// Returns the first bytes of a text with the secrets masked, also where they overlap, are encoded for a URL or reach beyond
+    /// Returns the first bytes of a text with the secrets masked, also where they overlap, are encoded for a URL or JSON, or reach beyond
     /// those bytes. Nothing else may shorten what a hook has produced, unless it keeps [`OVERHANG_BYTES`] more.
     pub(crate) fn mask_start(&self, text: &str, bytes: usize) -> String {
         let text = &text[..text.floor_char_boundary(bytes + OVERHANG_BYTES)];
         let mut is_secret = vec![false; text.len()];
-        for secret in self.used.iter().chain(&self.given).filter(|secret| secret.len() >= SHORTEST) {
-            let encoded: String = form_urlencoded::byte_serialize(secret.as_bytes()).collect();
-            for (start, found) in text.match_indices(secret).chain(text.match_indices(&encoded)) {
+        for secret in self.all() {
+            for (start, found) in spellings(secret).iter().flat_map(|spelling| text.match_indices(spelling)) {
                 is_secret[start..start + found.len()].fill(true);
             }
         }
@@ -54,6 +55,28 @@ impl Secrets {
         }
         masked
     }
+
+    /// Returns whether an `answer` could quote only a part of a secret that is in the `request`.
+    pub(crate) fn may_be_cut_in(&self, request: &str, answer: &str) -> bool {
+        self.all().any(|secret| {
+            let is_sent = request.contains(&segment(secret))
+                || spellings(secret).iter().any(|spelling| request.contains(spelling));
+            is_sent && !answer.contains(secret)
+        })
+    }
+
+    fn all(&self) -> impl Iterator<Item = &String> {
+        self.used.iter().chain(&self.given).filter(|secret| secret.len() >= SHORTEST)
+    }
+}
+
+/// Returns a text as it is, in a URL, in JSON, and in JSON as Go writes it.
+fn spellings(text: &str) -> BTreeSet<String> {
+    let quoted = serde_json::Value::from(text).to_string();
+    let json = &quoted[1..quoted.len() - 1];
+    let for_html = json.replace('&', "\\u0026").replace('<', "\\u003c").replace('>', "\\u003e");
+    [text.to_owned(), form_urlencoded::byte_serialize(text.as_bytes()).collect(), json.to_owned(), for_html]
+        .into()
 }
 
 #[cfg(test)]
@@ -68,6 +91,12 @@ mod tests {
         }
         let masked = secrets.mask_start("é a long/key, a+long%2Fkey.", 100);
         assert_eq!(masked, "é *******, *******.");
+    }
+
+    #[test]
+    fn a_secret_is_masked_in_json_too() {
+        let secrets = Secrets::of([r#"a"b&c"#.to_owned()]);
+        assert_eq!(secrets.mask_start(r#"a\"b&c a\"b\u0026c"#, 100), "******* *******");
     }
 
     #[test]

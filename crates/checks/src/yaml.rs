@@ -15,7 +15,7 @@ use self::node::Parsed;
 const NODES: usize = 50_000;
 const TEXT_BYTES: usize = 4 << 20;
 /// Maximum number of them that all aliases repeat.
-const REPEATED_NODES: usize = 10_000;
+pub(crate) const REPEATED_NODES: usize = 10_000;
 const DEPTH: usize = 64;
 
 /// Decodes UTF-8, or UTF-16 with a byte-order mark.

@@ -77,6 +77,8 @@ pub(crate) fn hint(failure: &Failure, called: &Called) -> Option<String> {
             return Some("sign in again with `braid login`, or get a new key or token".into());
         }
         Some(_) if error.code() == Code::Unauthenticated => return None,
+        // A take-over that must wait has changed something, and says what to do.
+        None if error.code() == Code::Busy && error.subject() == "backup" => return None,
         Some(Reason::RightsChanged | Reason::CheckFailed) => return None,
         _ => {}
     }

@@ -101,7 +101,7 @@ def write_own(world, login, repository, branch, team):
     return write(world, login, repository, branch, world.choose([known_path(team)] * 2 + [f"{team}/{secret(team)}"]))
 
 
-def record(world, login, repository, branch, tree, *other_parents, helpers=()):
+def record(world, login, repository, branch, tree, *other_parents, helpers=(), runs_hooks=True):
     """Enters the commit that a login has made from the work of `helpers`, and checks what its hooks could do."""
     before, made = branch.head, world.node().call("GetCommit", repository, reference=branch.name)
     record_commit(world, repository, branch, made, tree, *other_parents)
@@ -112,7 +112,8 @@ def record(world, login, repository, branch, tree, *other_parents, helpers=()):
         named = {made.committer, *json.loads(made.metadata.get(".braid.writers", "[]"))}
         writers = {work.writers[tree[path]] for path in changed_paths(before.tree, tree)}
         expect(writers <= named <= work.hands[made.id], f"{branch.head} is by {writers}, but names {named}")
-    check_hooks(world, login, repository, before.tree, check_runs(world, repository, reference=made.id))
+    if runs_hooks:
+        check_hooks(world, login, repository, before.tree, check_runs(world, repository, reference=made.id))
 
 
 def record_own_changes(world, login, repository, branch):

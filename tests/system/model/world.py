@@ -184,6 +184,8 @@ class World:
             # A node that has just started may set its timers only after the first jump.
             if time.monotonic() >= next_jump:
                 self.clock.advance_timers(13 * MINUTE)
+                # Otherwise nodes would conclude that PD's clock stands still.
+                self.clock.advance(2)
                 next_jump = time.monotonic() + 15
             return all(now > then for now, then in zip(runs(server), before[server], strict=True))
 

@@ -1,4 +1,7 @@
+use std::sync::Arc;
+
 use braid_policy::{Action, Resource};
+use braid_types::{Clock, ManualClock};
 
 use super::*;
 use crate::cache::TIME_TO_LIVE;
@@ -283,4 +286,17 @@ async fn a_job_keeps_the_scope_of_its_token_and_outlasts_it_unless_it_is_revoked
     recall(&scoped).await.unwrap_err();
     recall(&by_key).await.unwrap();
     keys.caller_of_job("ada", ada.id().map(|id| id ^ 1), &[]).await.unwrap_err();
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_new_process_heeds_its_own_clock_until_it_can_trust_that_of_the_store() {
+    let (installation, keys, key) = Installation::with_users().await;
+    let machine = Arc::new(ManualClock::at(Time::from_seconds(1000)));
+    let keys = keys.with_machine_clock(machine.clone());
+    let session = keys.begin_session(&owner(&keys, &key).await.unwrap());
+    machine.advance(LOGIN_LIFETIME);
+    assert!(installation.clock.now() > machine.now());
+    assert_eq!(reason(keys.bearer(&session.token).await), Some(Reason::CredentialsExpired));
+    tokio::time::advance(Duration::from_secs(15)).await;
+    keys.bearer(&session.token).await.unwrap();
 }

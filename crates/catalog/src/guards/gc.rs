@@ -218,6 +218,9 @@ impl Context {
         if current.is_some_and(|current| current.gc_epoch != planned.gc_epoch) {
             return Ok(Admission::Outdated(Vec::new()));
         }
+        if self.role_lease.is_standby().await? {
+            self.refuse_announced_deletions(planned).await?;
+        }
         self.note_pages(planned, trees).await?;
         if !planned.is_deleting_files {
             return Ok(Admission::Granted);

@@ -3,7 +3,7 @@
 use braid_boxed::boxed;
 use braid_kv::ScanOptions;
 use braid_policy::{Action, Resource, Rights};
-use braid_types::{Code, Error, Reason, RefExpression, RefKind, Result, View};
+use braid_types::{BranchName, Code, CommitId, Error, Reason, RefExpression, RefKind, Result, View};
 
 use super::refs::RefSelection;
 use crate::context::Context;
@@ -37,8 +37,8 @@ pub(crate) async fn resolve(
     expression: &RefExpression,
 ) -> Result<Resolved> {
     let found = look_up(context, reads, repository, expression).await?;
-    if found.direct_name.is_some() {
-        Resolution { context, reads, repository, expression, found: &found }.check_caller(None).await?;
+    if let Some(name) = &found.direct_name {
+        Resolution { context, reads, repository, expression }.check_caller(found.commit, name, None).await?;
     }
     Ok(found)
 }
@@ -52,9 +52,7 @@ pub(crate) async fn resolve_source(
     expression: &RefExpression,
 ) -> Result<Resolved> {
     let found = resolve(context, reads, repository, expression).await?;
-    Resolution { context, reads, repository, expression, found: &found }
-        .refuse_ambiguous(SUSPECT_DIGITS)
-        .await?;
+    Resolution { context, reads, repository, expression }.refuse_ambiguous(&found, SUSPECT_DIGITS).await?;
     Ok(found)
 }
 
@@ -76,13 +74,31 @@ pub(crate) async fn resolve_annotated(
     annotation: Annotation,
 ) -> Result<Resolved> {
     let found = look_up(context, reads, repository, expression).await?;
-    let resolution = Resolution { context, reads, repository, expression, found: &found };
-    resolution.check_caller(Some(Action::WriteRefAttributes)).await?;
+    let resolution = Resolution { context, reads, repository, expression };
+    if let Some(name) = &found.direct_name {
+        resolution.check_caller(found.commit, name, Some(Action::WriteRefAttributes)).await?;
+    }
     let digits = match annotation {
         Annotation::Status => braid_types::limits::COMMIT_PREFIX_CHARS,
         Annotation::Attributes => SUSPECT_DIGITS,
     };
-    resolution.refuse_ambiguous(digits).await.map(|()| found)
+    resolution.refuse_ambiguous(&found, digits).await.map(|()| found)
+}
+
+impl Context {
+    /// Refuses a commit that a record names as a former head of a branch, unless the caller could read it by a time too.
+    #[boxed]
+    pub async fn check_former_head(
+        &self,
+        repository: &RepositoryRecord,
+        branch: &BranchName,
+        commit: CommitId,
+    ) -> Result<()> {
+        let (reads, expression) = (&self.snapshot().await?, &RefExpression::parse(branch.as_str())?);
+        Resolution { context: self, reads, repository, expression }
+            .check_caller(commit, &commit.to_hex(), None)
+            .await
+    }
 }
 
 #[derive(Clone, Copy)]
@@ -91,38 +107,36 @@ struct Resolution<'a> {
     reads: &'a dyn Reads,
     repository: &'a RepositoryRecord,
     expression: &'a RefExpression,
-    found: &'a Resolved,
 }
 
 #[boxed]
 impl Resolution<'_> {
-    /// Refuses a commit that the caller reaches only through the spelling of the name, and neither by its id nor in the present
-    /// history of a ref. `also` is what the caller does to it besides reading.
-    async fn check_caller(&self, also: Option<Action>) -> Result<()> {
-        let Self { context, reads, repository, expression, found } = *self;
+    /// Refuses a commit that the caller reaches only through the spelling of the name, and neither by its `direct_name` nor in the
+    /// present history of a ref. `also` is what the caller does to it besides reading.
+    async fn check_caller(&self, commit: CommitId, direct_name: &str, also: Option<Action>) -> Result<()> {
+        let Self { context, reads, repository, expression } = *self;
         let of_guard = |_| context.guard.as_deref().map(|guard| guard.rights().clone());
-        let rights = CALLER.try_with(Option::clone).unwrap_or_else(of_guard);
-        let Some((rights, direct_name)) = rights.zip(found.direct_name.as_deref()) else { return Ok(()) };
+        let Some(rights) = CALLER.try_with(Option::clone).unwrap_or_else(of_guard) else { return Ok(()) };
         let (name, base) = (repository.name.as_str(), expression.base());
         let gives_as_much = |other: &str| withheld(&rights, name, [base, other], also).is_none();
         let Some(action) = withheld(&rights, name, [base, direct_name], also) else { return Ok(()) };
         let mut prefixes = vec![base.to_owned()];
         prefixes.extend(rights.ref_prefixes(action).into_iter().filter(|prefix| prefix != base));
         let selection = RefSelection { prefixes: &prefixes, accepts: &gives_as_much };
-        if context.find_ref_with(reads, repository, found.commit, selection).await?.is_some() {
+        if context.find_ref_with(reads, repository, commit, selection).await?.is_some() {
             return Ok(());
         }
         let action = action.name();
         let message = format!(
-            "'{expression}' names a commit that is in the history of no ref on which the user has the permission {action}: \
+            "'{expression}' leads to a commit that is in the history of no ref on which the user has the permission {action}: \
              that needs it on all refs of '{name}'"
         );
         Err(Error::new(Code::PermissionDenied, action, message).with_reason(Reason::MissingPermission))
     }
 
     /// Refuses a ref whose name also begins the id of another commit. Whoever created it would decide what the caller meant.
-    async fn refuse_ambiguous(&self, digits: usize) -> Result<()> {
-        let Self { reads, repository, expression, found, .. } = *self;
+    async fn refuse_ambiguous(&self, found: &Resolved, digits: usize) -> Result<()> {
+        let Self { reads, repository, expression, .. } = *self;
         // Only a ref can have a time, '@' or '$'.
         let may_be_id =
             found.kind != RefKind::Commit && found.direct_name.is_none() && found.view == View::Unspecified;

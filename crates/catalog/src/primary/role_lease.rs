@@ -75,6 +75,15 @@ impl RoleLease {
         Ok(self.location.is_some() && !self.is_valid() && self.renew().await? == InstallationRole::Replaced)
     }
 
+    /// Returns whether the installation is on standby. Sends no request while the lease is valid.
+    pub(crate) async fn is_standby(&self) -> Result<bool> {
+        let role = match self.lease.younger_than(self.lifetime, &*self.clock) {
+            None if self.location.is_some() => Some(self.renew().await?),
+            known => known,
+        };
+        Ok(role == Some(InstallationRole::Standby))
+    }
+
     fn is_valid(&self) -> bool {
         let role = self.lease.younger_than(self.lifetime, &*self.clock);
         role.is_some_and(|role| role != InstallationRole::Replaced)

@@ -141,3 +141,22 @@ async fn rollbacks_reverts_and_trees_name_the_writers_of_what_they_bring() {
     let in_history = lake.catalog.rollback(&repo(), &rollback("draft"), &lake.by()).await.unwrap();
     assert!(lake.other_writers(in_history).await.is_empty(), "its own commit names the writer");
 }
+
+#[tokio::test]
+async fn a_cherry_pick_names_the_writer_of_content_that_its_commit_only_brought_back() {
+    let lake = Lake::new().await;
+    lake.guard().await;
+    for name in ["draft", "picked"] {
+        lake.branch(name, "main").await;
+    }
+    for (user, at) in [("cy", "other"), ("bo", "b")] {
+        lake.put_as(user, "draft", at).await;
+        lake.commit("draft").await;
+    }
+    for _ in 0..2 {
+        lake.catalog.revert(&repo(), &lake.pick_request("draft", "draft"), &lake.by()).await.unwrap();
+    }
+    let picked =
+        lake.catalog.cherry_pick(&repo(), &lake.pick_request("picked", "draft"), &lake.by()).await.unwrap();
+    assert_eq!(lake.other_writers(picked).await, ["bo"]);
+}

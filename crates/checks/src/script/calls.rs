@@ -12,11 +12,14 @@ use super::time;
 use crate::event::Event;
 use crate::host::Request;
 use crate::http::{self, Redirects};
+use crate::log::KEPT_BYTES;
 use crate::runner::Job;
 use crate::web::segment;
 
 /// The directory of the files that describe tables.
 const DESCRIPTORS: &str = "_lakefs_tables/";
+const WITHHELD: &str =
+    "the request was refused; the reason is not shown, because it may quote a part of a secret";
 
 pub(super) type Body = BoxStream<'static, Result<Bytes, String>>;
 
@@ -63,16 +66,11 @@ pub(super) async fn call(
                 let refusal = json!({"message": "a trial changes nothing"});
                 return Ok((vec![Returned::Value(403.into()), Returned::Value(refusal)], no_body()));
             }
-            let response = match read_descriptors(name, arguments) {
-                Some(prefix) => host.look_up(request, &prefix).await?,
-                None => host.call_api(request).await?,
-            };
-            return Ok((vec![Returned::Value(response.status.into()), returned], response.body));
+            return call_api(job, request, returned, read_descriptors(name, arguments)).await;
         }
         ("exports", "diff_table") => {
             let (request, returned) = api_request(event, "diff_refs", arguments)?;
-            let response = host.look_up(request, &arguments.text(4)?).await?;
-            return Ok((vec![Returned::Value(response.status.into()), returned], response.body));
+            return call_api(job, request, returned, Some(arguments.text(4)?)).await;
         }
         ("net/http", _) => return request(job, dialect, arguments, body).await,
         ("aws", name) => return Box::pin(aws::call(job, name, arguments, body.into())).await,
@@ -83,6 +81,34 @@ pub(super) async fn call(
         _ => return Err("there is no such function".to_owned()),
     };
     Ok((vec![Returned::Value(value)], no_body()))
+}
+
+/// Calls the REST API, as a look-up if there is a `prefix`. Its refusals shorten a name that is too long, and a shortened secret
+/// could not be masked, so they are withheld then.
+async fn call_api(
+    job: &Job<'_>,
+    request: Request,
+    returned: Returned,
+    prefix: Option<String>,
+) -> Result<(Vec<Returned>, Body), String> {
+    let sent = format!("{} {}", request.url, String::from_utf8_lossy(&request.body));
+    let withheld = |refusal: String| {
+        if job.secrets.may_be_cut_in(&sent, &refusal) { WITHHELD.to_owned() } else { refusal }
+    };
+    let response = match prefix {
+        Some(prefix) => job.host.look_up(request, &prefix).await,
+        None => job.host.call_api(request).await,
+    };
+    let mut response = response.map_err(withheld)?;
+    if response.status == 400 {
+        let refusal = response.start_of_body(KEPT_BYTES).await?;
+        let refusal = match job.secrets.may_be_cut_in(&sent, &String::from_utf8_lossy(&refusal)) {
+            true => json!({"message": WITHHELD}).to_string().into_bytes(),
+            false => refusal,
+        };
+        response.body = Box::pin(stream::iter([Ok(refusal.into())]));
+    }
+    Ok((vec![Returned::Value(response.status.into()), returned], response.body))
 }
 
 /// Returns the path or the prefix that a function of the module `lakefs` reads, if only descriptors of tables are there.

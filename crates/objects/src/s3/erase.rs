@@ -1,6 +1,6 @@
 //! Erasing keys: look, remove what was found, and look again. Only the second look says what remains.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use braid_boxed::boxed;
 use futures::future::join_all;
@@ -117,7 +117,10 @@ impl S3Bucket {
             entries.into_iter().partition(|held| kind != HeldKind::Uploads && is_plain(&held.key));
         for batch in together.chunks(MAX_DELETIONS) {
             let named: Vec<_> = batch.iter().map(|held| (held.key.as_str(), held.id.as_deref())).collect();
-            let deleted = self.delete_together(&named, &mut false).await?;
+            let deleted = match self.delete_together(&named, &mut false).await {
+                Err(ObjectError::Unknown { .. }) => HashMap::new(),
+                deleted => deleted?,
+            };
             let is_deleted = |held: &Held| {
                 deleted.get(&held.key).is_some_and(|ids| held.id.as_ref().is_none_or(|id| ids.contains(id)))
             };

@@ -2,7 +2,10 @@
 
 use std::time::Duration;
 
-use braid_client::{Client, CreateBranch, CreateTag, ReportStatus, RestoreBranch};
+use braid_client::{
+    Client, CreateBranch, CreatePullRequest, CreateTag, ListPullRequestCommits, PullRequestStatus,
+    ReportStatus, RestoreBranch, UpdatePullRequest,
+};
 use braid_types::{Clock, Code, CommitId, Error};
 use serde_json::json;
 
@@ -115,4 +118,36 @@ async fn no_change_of_a_ref_brings_back_a_commit_that_its_user_may_not_read() {
     assert_eq!(code(restore("share-b").await), Code::PermissionDenied);
     assert_eq!(code(partner.merge(merge(&during, "share-a")).await), Code::PermissionDenied);
     restore("share-c").await.unwrap();
+}
+
+#[tokio::test]
+async fn a_closed_pull_request_shows_a_limited_reader_no_withdrawn_commit() {
+    let (node, client) = Node::with_lake().await;
+    let reader = user(&node, "bo", &[["reader", "share-*", ""]]).await;
+    let [source, destination] =
+        [branch_from(&client, "share-a", "main").await, branch_from(&client, "share-b", "main").await];
+    change(&node, &client, "share-a", "private").await;
+    let pull = CreatePullRequest {
+        repository: lake(),
+        title: "t".into(),
+        description: String::new(),
+        source,
+        destination,
+    };
+    let id = client.create_pull_request(pull).await.unwrap().id;
+    let status = Some(PullRequestStatus::Closed);
+    client
+        .update_pull_request(UpdatePullRequest {
+            repository: lake(),
+            id,
+            title: None,
+            description: None,
+            status,
+        })
+        .await
+        .unwrap();
+    let commits = || reader.list_pull_request_commits(ListPullRequestCommits::new(lake(), id));
+    assert_eq!(commits().await.unwrap().commits.len(), 1);
+    reset(&client, "share-a", "main").await.unwrap();
+    assert_eq!(code(commits().await), Code::PermissionDenied);
 }

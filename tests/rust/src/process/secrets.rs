@@ -43,8 +43,9 @@ async fn the_output_of_a_hook_shows_no_part_of_its_secret_and_confirms_no_other(
     let key = server.key().await;
     let client = key.client(&server);
     create_lake(&client).await;
-    // Both the log and the reason are cut within the secret.
-    let script = "print('right-guess') print(string.rep('.', 65536 - 24) .. args.own) error(string.rep('.', 988) .. args.own, 0)";
+    // The refusal of the ref, the log and the reason are all cut within the secret.
+    let script = "local _, refusal = require('lakefs').get_object('lake', string.rep('x', 40) .. args.own .. string.rep('x', 1100), 'a') \
+        local line = 'right-guess ' .. refusal print(line) print(string.rep('.', 65536 - 13 - #line) .. args.own) error(string.rep('.', 988) .. args.own, 0)";
     let hook = serde_json::json!({"id": "print", "type": "lua", "properties": {"script": script, "args": {"own": "{{ ENV.LAKEFSACTION_OWN }}"}}});
     let action = serde_json::json!({"name": "print", "on": {"pre-commit": null}, "hooks": [hook]});
     write(&client, "main", "_lakefs_actions/a.yaml", &action.to_string()).await;

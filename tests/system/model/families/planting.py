@@ -104,7 +104,8 @@ def rewritten_by_the_lead(world, owner, stranger, branch):
     method = world.choose(requests)
     world.touch(repository, branch)
     Visitor(world, lead).call(method, repository, message=world.unique("rewritten"), **requests[method])
-    record(world, lead, repository, branch, side.tree, helpers=repository.part(Work).hands[side.head.id])
+    hands = repository.part(Work).hands[side.head.id]
+    record(world, lead, repository, branch, side.tree, helpers=hands, runs_hooks=method != "Rollback")
     remove_branch(world, repository, side.name)
     # No other step may build on this commit.
     repository.expirable.add(side.head)

@@ -87,7 +87,10 @@ impl Context {
     ) -> Result<()> {
         let claimed = repositories.iter().filter(|found| !unclaimed.contains_key(&*found.storage_namespace));
         let each: Vec<_> = claimed.map(|found| in_time(self.refuse_announced_deletions(found))).collect();
-        stream::iter(each).buffered(LOCATIONS_AT_ONCE).try_collect().await
+        let checked: Result<()> = stream::iter(each).buffered(LOCATIONS_AT_ONCE).try_collect().await;
+        checked.map_err(|error| {
+            Error::new(error.code(), SUBJECT, format!("the previous primary is read-only now, but {error}"))
+        })
     }
 
     /// Returns a warning for each repository that fails.

@@ -132,7 +132,7 @@ impl HeadUpdate for Pick {
         }
         let writers = match (direction, parent_of(picked, &commit, pick.parent_number)?) {
             (Direction::CherryPick, parent) => {
-                plan.writers_between(step.repository, parent.as_slice(), picked).await?
+                plan.writers_of_pick(step.repository, branch.head, picked, parent).await?
             }
             // A revert brings back what the parent had.
             (Direction::Revert, Some(parent)) => {

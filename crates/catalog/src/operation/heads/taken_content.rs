@@ -1,7 +1,10 @@
 //! Who has written the content that a new commit takes from others.
 
+use std::collections::HashSet;
+
 use braid_boxed::boxed;
-use braid_types::{CommitId, MetarangeId, Result};
+use braid_tree::Diff;
+use braid_types::{Code, CommitId, MetarangeId, Result};
 use futures::TryStreamExt;
 
 use super::plan::Plan;
@@ -9,6 +12,9 @@ use crate::graph::between;
 use crate::model::writers::{Writers, writers_of};
 use crate::record::{self, RepositoryRecord};
 use crate::view::scan_rows;
+
+/// Maximum number of changes of one commit whose checksums are compared. A larger commit counts as related.
+const COMPARED_CHANGES: usize = 100_000;
 
 #[boxed]
 impl Plan<'_> {
@@ -34,7 +40,63 @@ impl Plan<'_> {
         self.writers_between(repository, base.as_slice(), taken).await
     }
 
-    /// The same for a tree that comes without its commit. No index leads there, so this reads all commits, and only where
+    /// Returns the writers of a cherry-pick of `picked` against its `parent`, onto a branch with this `head`.
+    ///
+    /// A revert, a move or an edit of attributes shows content that an ancestor has added. Where checks can ask for approvals, those
+    /// ancestors are found by the checksums of their objects.
+    pub(crate) async fn writers_of_pick(
+        &self,
+        repository: &RepositoryRecord,
+        head: CommitId,
+        picked: CommitId,
+        parent: Option<CommitId>,
+    ) -> Result<Writers> {
+        let mut writers = self.writers_between(repository, parent.as_slice(), picked).await?;
+        let Some(parent) = parent.filter(|_| repository.checks.revision > 0) else { return Ok(writers) };
+        let base = self.context.find_merge_base(&self.draft, repository, head, parent).await?;
+        let mut ancestors =
+            between(&self.commits_of(repository), base.as_slice(), parent, usize::MAX).await?;
+        ancestors.retain(|(_, commit)| !writers_of(commit).is_subset(&writers));
+        if ancestors.is_empty() {
+            return Ok(writers);
+        }
+        let brought = self.added_checksums(repository, Some(parent), picked).await?;
+        for (id, commit) in ancestors {
+            let added = self.added_checksums(repository, commit.parents.first().copied(), id).await?;
+            if brought.as_ref().zip(added).is_none_or(|(brought, added)| !brought.is_disjoint(&added)) {
+                writers.extend(writers_of(&commit));
+            }
+        }
+        Ok(writers)
+    }
+
+    /// Returns the checksums of the objects that a commit adds or changes; `None` if they are too many, or have expired.
+    async fn added_checksums(
+        &self,
+        repository: &RepositoryRecord,
+        parent: Option<CommitId>,
+        commit: CommitId,
+    ) -> Result<Option<HashSet<String>>> {
+        let mut trees = [None; 2];
+        for (tree, id) in trees.iter_mut().zip([parent, Some(commit)]) {
+            let Some(id) = id else { continue };
+            *tree = match self.context.live_tree(&self.draft, repository, &id).await {
+                Err(expired) if expired.code() == Code::DataNotFound => return Ok(None),
+                found => found?,
+            };
+        }
+        let mut diff = Diff::new(self.ranges(repository).await?, self.context.pool(), trees[0], trees[1]);
+        let mut checksums = HashSet::new();
+        for _ in 0..COMPARED_CHANGES {
+            let Some(difference) = Box::pin(diff.next()).await? else { return Ok(Some(checksums)) };
+            checksums.extend(
+                difference.right.map(|record| record.entry()).transpose()?.map(|entry| entry.checksum),
+            );
+        }
+        Ok(None)
+    }
+
+    /// Like [`writers_beyond`](Self::writers_beyond), for a tree that comes without its commit. No index leads there, so this reads all commits, and only where
     /// checks can ask for approvals.
     pub(crate) async fn writers_of_tree(
         &self,

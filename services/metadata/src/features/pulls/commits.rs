@@ -36,6 +36,10 @@ impl Service {
         authorize_branches(caller, Action::ReadBranch, name, &pull)?;
         let repository = self.catalog.repository(name).await?;
         let [onto, newest] = self.heads_of_pull(name, &pull).await?;
+        if pull.state != PullState::Open {
+            self.catalog.check_former_head(&repository, &pull.destination, onto).await?;
+            self.catalog.check_former_head(&repository, &pull.source, newest).await?;
+        }
         let head = request.commit_id.unwrap_or(newest);
         // The caller's permission is for the history of the source.
         if head != newest && !self.catalog.is_ancestor(&repository, head, newest).await? {

@@ -72,10 +72,7 @@ impl Scope {
         let whole = page.with("head", pinned.commit);
         let part = whole.with("since", "approval");
         let (sides, root, other) = match earlier.filter(|_| is_shown) {
-            Some(earlier) => {
-                visit.read_like(earlier, source.base());
-                (pinned.sides(earlier, DiffMode::TwoDot), part, whole)
-            }
+            Some(earlier) => (pinned.sides(earlier, DiffMode::TwoDot), part, whole),
             None => (pinned.sides(onto, DiffMode::ThreeDot), whole, part),
         };
         let since = earlier.map(|id| SinceApproval { approved: short(&id), is_shown, is_linear, other });

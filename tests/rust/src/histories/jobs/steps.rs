@@ -414,6 +414,10 @@ impl User {
             self.note("the backup is restored");
             self.installation.restore(&name).await.unwrap();
             self.model = saved;
+            let writes_on_standby = self.random.random_bool(0.3);
+            if writes_on_standby {
+                self.come_back().await;
+            }
             insist!(self, |node, by| node
                 .metadata
                 .service()
@@ -423,7 +427,9 @@ impl User {
             // Each node learns of the take-over within its lease.
             self.installation.restart_all().await;
             self.check_main().await;
-            self.come_back().await;
+            if !writes_on_standby {
+                self.come_back().await;
+            }
             self.import(false).await;
             self.wait_for_jobs(&["import"]).await;
         } else {

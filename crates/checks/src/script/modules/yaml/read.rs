@@ -11,17 +11,21 @@ use serde_saphyr::granit_parser::{Event, Parser, ScalarStyle, StrInput};
 
 use super::scalar::resolve;
 use crate::script::values::{deeper, list};
+use crate::yaml::REPEATED_NODES;
 
 struct Reader<'a> {
     lua: &'a Lua,
     parser: Parser<'a, StrInput<'a>>,
     anchors: HashMap<usize, Value>,
+    /// The number of values that aliases have repeated.
+    repeated: usize,
     /// The line of the latest event.
     line: usize,
 }
 
 pub(super) fn document(lua: &Lua, text: &str) -> Result<Value> {
-    let mut reader = Reader { lua, parser: Parser::new_from_str(text), anchors: HashMap::new(), line: 1 };
+    let mut reader =
+        Reader { lua, parser: Parser::new_from_str(text), anchors: HashMap::new(), repeated: 0, line: 1 };
     Ok(reader.next_value(0)?.unwrap_or(Value::Nil))
 }
 
@@ -62,7 +66,12 @@ impl<'a> Reader<'a> {
             Event::MappingStart { .. } => Value::Table(self.mapping(deeper(depth)?)?),
             alias => {
                 let anchored = alias.alias_id().and_then(|id| self.anchors.get(&id));
-                return copy(lua, anchored.ok_or_else(|| invalid("an anchor contains itself"))?, depth);
+                return copy(
+                    lua,
+                    anchored.ok_or_else(|| invalid("an anchor contains itself"))?,
+                    depth,
+                    &mut self.repeated,
+                );
             }
         };
         self.anchors.extend(event.anchor_id().map(|id| (id, value.clone())));
@@ -119,11 +128,32 @@ fn merge(table: &Table, from: &Value, own: &HashSet<String>) -> Result<()> {
     })
 }
 
-/// The script's memory bounds what aliases can expand to.
-fn copy(lua: &Lua, value: &Value, depth: usize) -> Result<Value> {
+fn copy(lua: &Lua, value: &Value, depth: usize, repeated: &mut usize) -> Result<Value> {
+    *repeated += 1;
+    if *repeated > REPEATED_NODES {
+        return Err(Error::runtime(format!(
+            "it is too large: the aliases of YAML can repeat {REPEATED_NODES} values"
+        )));
+    }
     let Value::Table(original) = value else { return Ok(value.clone()) };
     let table = lua.create_table()?;
-    original.for_each(|key: Value, value: Value| table.raw_set(key, copy(lua, &value, deeper(depth)?)?))?;
+    original.for_each(|key: Value, value: Value| {
+        table.raw_set(key, copy(lua, &value, deeper(depth)?, repeated)?)
+    })?;
     table.set_metatable(original.metatable())?;
     Ok(Value::Table(table))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn aliases_repeat_no_more_than_in_the_file_of_a_hook() {
+        let repeating =
+            |times| format!("a: &a [{}]\nb: [{}]", ["x"; 99].join(","), vec!["*a"; times].join(","));
+        let lua = Lua::new();
+        assert!(document(&lua, &repeating(100)).is_ok());
+        assert!(document(&lua, &repeating(101)).unwrap_err().to_string().contains("can repeat 10000 values"));
+    }
 }
