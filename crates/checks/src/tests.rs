@@ -311,7 +311,7 @@ mod long {
             (format!("{ACTION}    if: always()\n"), "'if: always()'"),
             (format!("{ACTION}name: twice\n"), "not valid YAML: the key 'name' comes a second time in line"),
             (format!("{ACTION}---\n{ACTION}"), "several YAML documents"),
-            (format!("{ACTION}a0: &a0 x\n{aliases}"), "not valid YAML"),
+            (format!("{ACTION}a0: &a0 x\n{aliases}"), "aliases can repeat 10000 values"),
             (format!("{ACTION}1: a\n'1': b\n"), "the key '1' comes a second time in line"),
             (format!("{ACTION}deep: {}", "[".repeat(100_000)), "not valid YAML"),
         ] {

@@ -291,11 +291,11 @@ async fn a_job_keeps_the_scope_of_its_token_and_outlasts_it_unless_it_is_revoked
 #[tokio::test(start_paused = true)]
 async fn a_new_process_heeds_its_own_clock_until_it_can_trust_that_of_the_store() {
     let (installation, keys, key) = Installation::with_users().await;
-    let machine = Arc::new(ManualClock::at(Time::from_seconds(1000)));
+    let machine = Arc::new(ManualClock::at(installation.clock.now()));
+    installation.clock.advance(2 * LOGIN_LIFETIME);
     let keys = keys.with_machine_clock(machine.clone());
     let session = keys.begin_session(&owner(&keys, &key).await.unwrap());
     machine.advance(LOGIN_LIFETIME);
-    assert!(installation.clock.now() > machine.now());
     assert_eq!(reason(keys.bearer(&session.token).await), Some(Reason::CredentialsExpired));
     tokio::time::advance(Duration::from_secs(15)).await;
     keys.bearer(&session.token).await.unwrap();

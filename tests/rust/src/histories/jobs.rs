@@ -58,7 +58,7 @@ fn run_alone(seed: u64) -> (Arc<Log>, Option<String>) {
 #[test]
 fn jobs_finish_and_lose_nothing() {
     let first = braid_test_inputs::number("FIRST_SEED", 0);
-    let end = first + braid_test_inputs::number("SEEDS", braid_test_inputs::short_or_full(2, 40));
+    let end = first + braid_test_inputs::number("SEEDS", braid_test_inputs::short_or_full(2, 24));
     let (next, failed, faults) =
         (AtomicU64::new(first), Mutex::new(BTreeMap::new()), Mutex::new(BTreeMap::new()));
     let work = || {

@@ -240,6 +240,10 @@ mod long {
             sleep(Duration::from_millis(100)).await;
             assert_eq!(ANSWERED.take(), 2, "a turn begins and ends");
         }
+        // The owner could not tell whether the caller may have the commit that such a name leads to.
+        try_merge(&origin.catalog.guarded(Arc::new(Limited)), &format!("{TRUNK}~0")).await.unwrap_err();
+        sleep(Duration::from_millis(100)).await;
+        assert_eq!(ANSWERED.take(), 2, "a turn begins and ends");
         let begun = Instant::now();
         try_merge(&origin.catalog, &name(0, 10)).await.unwrap();
         assert!(begun.elapsed() < Duration::from_secs(1), "the owner's queue goes on");

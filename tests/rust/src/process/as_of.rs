@@ -1,6 +1,6 @@
 //! Reading a branch as of a time, on every protocol.
 
-use braid_client::{CreateUserWithGrants, Grant};
+use braid_client::{CreateTag, CreateUserWithGrants, Grant};
 use braid_types::{Clock, SystemClock, Time};
 use reqwest::StatusCode;
 use reqwest::header::CONTENT_TYPE;
@@ -114,6 +114,17 @@ async fn every_protocol_reads_a_branch_as_of_a_time_with_the_permissions_of_that
             assert!(status.is_client_error() && !body.contains(expected), "{path}: {status} {body}");
         }
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn what_a_name_meant_for_one_user_is_not_remembered_for_another() {
+    let past = Past::new().await;
+    let tag =
+        CreateTag { repository: lake(), name: "v1@".parse().unwrap(), reference: "dev".parse().unwrap() };
+    past.key.client(&past.server).create_tag(tag).await.unwrap();
+    let cat = ["cat", "braid://lake/v1@/a"];
+    assert_eq!(past.key.run(&past.server, &cat).ok(), "new");
+    past.reader_of("v1").await.run(&past.server, &cat).refused(1, &["fs:ReadObject"]);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
