@@ -5,6 +5,7 @@ mod encountered_lock;
 mod finishing;
 mod outcomes;
 mod resolver;
+mod sightings;
 mod state;
 
 pub(crate) use encountered_lock::EncounteredLock;

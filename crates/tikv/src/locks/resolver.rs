@@ -9,6 +9,7 @@ use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt};
 
 use super::outcomes::Outcomes;
+use super::sightings::Sightings;
 use super::state::{self, State};
 use super::{EncounteredLock, async_commit};
 use crate::failure::Failure;
@@ -57,12 +58,19 @@ pub(crate) struct Resolver {
     pd: Arc<Pd>,
     sender: Arc<Sender>,
     outcomes: Outcomes,
+    sightings: Sightings,
     concurrency: usize,
 }
 
 impl Resolver {
     pub(crate) fn new(pd: Arc<Pd>, sender: Arc<Sender>, settings: &Settings) -> Self {
-        Self { pd, sender, outcomes: Outcomes::default(), concurrency: settings.concurrency }
+        Self {
+            pd,
+            sender,
+            outcomes: Outcomes::default(),
+            sightings: Sightings::default(),
+            concurrency: settings.concurrency,
+        }
     }
 
     /// Resolves those of `locks` whose transactions have ended.
@@ -98,13 +106,19 @@ impl Resolver {
     async fn resolve_one(
         &self,
         mut locks: Vec<EncounteredLock>,
-        seeker: ResolverRole,
+        mut seeker: ResolverRole,
         now: Timestamp,
         mut budget: RetryBudget,
     ) -> Result<Left, Error> {
         // A prewrite lock has more information than a pessimistic one.
         let lock = &locks.iter().find(|lock| !lock.pessimistic).unwrap_or(&locks[0]).clone();
-        let commit = match self.look(lock, seeker, now, &mut budget).await? {
+        let mut state = self.look(lock, seeker, now, &mut budget).await?;
+        if matches!(state, State::Alive { left, .. } if self.sightings.is_overdue(lock.start, now, left)) {
+            // A later time than `now` would raise the store's newest timestamp, which a sweeper's does not.
+            seeker = ResolverRole::Sweeper;
+            state = self.look(lock, seeker, now, &mut budget).await?;
+        }
+        let commit = match state {
             State::Committed(commit) => Some(commit),
             State::RolledBack => None,
             State::Alive { left, floor } => {

@@ -86,6 +86,12 @@ mod long {
 
     braid_test_inputs::full_runs!(jobs_finish_and_lose_nothing);
 
+    /// In this seed, a node dies with a lock while PD's clock stands.
+    #[test]
+    fn the_lock_of_a_dead_node_expires_while_the_clock_stands() {
+        assert_eq!(run_alone(7535).1, None);
+    }
+
     #[test]
     fn a_seed_reproduces_its_history() {
         let first = braid_test_inputs::number("FIRST_SEED", 1000);
