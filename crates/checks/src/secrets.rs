@@ -25,6 +25,11 @@ impl Secrets {
         Self { given: given.into_iter().collect(), used: BTreeSet::new() }
     }
 
+    /// Adds another form of a given value. A hook cannot choose it, so it has no limit.
+    pub(crate) fn add_given(&mut self, value: String) {
+        self.given.push(value);
+    }
+
     pub(crate) fn add(&mut self, secret: &str) -> Result<(), String> {
         if secret.len() > SECRET_BYTES || self.used.len() == MOST && !self.used.contains(secret) {
             return Err(format!(

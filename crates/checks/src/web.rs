@@ -45,7 +45,7 @@ pub(crate) async fn call_webhook(job: &mut Job<'_>, webhook: &Webhook) -> Result
 pub(crate) async fn run_dag(job: &mut Job<'_>, airflow: &Airflow) -> Result<(), String> {
     let runs = format!("{}/api/v1/dags/{}/dagRuns", airflow.url.trim_end_matches('/'), segment(&airflow.dag));
     let login = STANDARD.encode(format!("{}:{}", airflow.user, job.variables.expand(&airflow.password)));
-    job.secrets.add(&login)?;
+    job.secrets.add_given(login.clone());
     let headers = vec![("Authorization".to_owned(), format!("Basic {login}"))];
     // Airflow refuses an id that the DAG has had before.
     let suffix = match job.host.count_dag_run(&airflow.dag, job.names[1]) {

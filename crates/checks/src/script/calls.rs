@@ -91,10 +91,11 @@ async fn call_api(
     returned: Returned,
     prefix: Option<String>,
 ) -> Result<(Vec<Returned>, Body), String> {
-    let sent = format!("{} {}", request.url, String::from_utf8_lossy(&request.body));
-    let withheld = |refusal: String| {
-        if job.secrets.may_be_cut_in(&sent, &refusal) { WITHHELD.to_owned() } else { refusal }
+    let (url, body) = (request.url.clone(), request.body.clone());
+    let may_quote_secret = |refusal: &str| {
+        job.secrets.may_be_cut_in(&format!("{url} {}", String::from_utf8_lossy(&body)), refusal)
     };
+    let withheld = |refusal: String| if may_quote_secret(&refusal) { WITHHELD.to_owned() } else { refusal };
     let response = match prefix {
         Some(prefix) => job.host.look_up(request, &prefix).await,
         None => job.host.call_api(request).await,
@@ -102,7 +103,7 @@ async fn call_api(
     let mut response = response.map_err(withheld)?;
     if response.status == 400 {
         let refusal = response.start_of_body(KEPT_BYTES).await?;
-        let refusal = match job.secrets.may_be_cut_in(&sent, &String::from_utf8_lossy(&refusal)) {
+        let refusal = match may_quote_secret(&String::from_utf8_lossy(&refusal)) {
             true => json!({"message": WITHHELD}).to_string().into_bytes(),
             false => refusal,
         };
