@@ -64,9 +64,11 @@ impl Backend {
         let config = match self {
             Self::Embedded => config,
             // Old versions are not collected, since a real cluster may be shared.
-            Self::Tikv(cluster) => {
-                ServerConfig { kv: KvConfig::Cluster(cluster.served.clone()), mvcc_retention: None, ..config }
-            }
+            Self::Tikv(cluster) => ServerConfig {
+                kv: KvConfig::Cluster(cluster.served.clone().into()),
+                mvcc_retention: None,
+                ..config
+            },
         };
         Box::pin(Server::start(config)).await
     }

@@ -5,6 +5,7 @@
 //! `record format (1) | data format (4, big endian) | home (UTF-8)`.
 
 mod layout;
+mod relocation;
 mod restore;
 
 use braid_boxed::boxed;
@@ -13,6 +14,7 @@ use braid_types::{Capability, Code, DataFormat, Error};
 use bytes::{BufMut, Bytes, BytesMut};
 
 pub use self::layout::{check_layout, create_spread};
+pub use self::relocation::Move;
 pub use self::restore::{Restore, StoreContents, needs_other_key};
 use crate::AuthError;
 use crate::record::{self, StoredRevision};
@@ -63,6 +65,32 @@ pub enum InstallationError {
         /// A description of the restore.
         restore: String,
     },
+    /// The installation is being moved to another store, or that has failed.
+    #[error(
+        "{home} is being moved to {to}: wait for that, run `braid kv move` again, or undo it with `braid kv move --cancel`"
+    )]
+    Leaving {
+        /// The store.
+        home: String,
+        /// The address of the other store.
+        to: String,
+    },
+    /// The installation is in another store now.
+    #[error("the installation in {home} has moved to {to}: start the servers there")]
+    Moved {
+        /// The store.
+        home: String,
+        /// The address of the other store.
+        to: String,
+    },
+    /// An installation is being moved into the store, or that has failed.
+    #[error("{home} holds an unfinished move from {from}: wait for it, or run `braid kv move` again")]
+    Arriving {
+        /// The store.
+        home: String,
+        /// The address of the other store.
+        from: String,
+    },
     /// The store has another layout than the one that was asked for.
     #[error(
         "{home} already holds an installation {} spread keys: remove 'spread' from the TiKV URL, or restore a backup into a new store",
@@ -95,6 +123,14 @@ impl InstallationError {
     /// Returns whether a retry may succeed.
     pub fn may_pass(&self) -> bool {
         matches!(self, Self::Kv(error) if error.is_retryable())
+    }
+
+    /// Returns whether a restore or a move has taken the store, so that its servers must stop.
+    pub fn is_taken(&self) -> bool {
+        matches!(
+            self,
+            Self::Restoring { .. } | Self::Leaving { .. } | Self::Moved { .. } | Self::Arriving { .. }
+        )
     }
 }
 
@@ -205,6 +241,9 @@ impl Installation {
         }
         if self.home.starts_with(UNFINISHED_RESTORE) {
             return Err(InstallationError::Restoring { home: home.to_owned(), restore: self.home.clone() });
+        }
+        if let Some(mark) = relocation::Mark::parse(&self.home) {
+            return Err(mark.refusal(home));
         }
         if self.home != home {
             let (here, recorded) = (home.to_owned(), self.home.clone());

@@ -6,7 +6,7 @@ mod tests;
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_kv::{KeyRange, Kv, ScanOptions, Transaction};
+use braid_kv::{KeyRange, Kv, Transaction, scan_all};
 use braid_policy::Rights;
 use braid_types::{Capability, Clock, Random, Time};
 use bytes::Bytes;
@@ -93,6 +93,11 @@ impl Keys {
         self.clock.standing_for()
     }
 
+    /// Returns a sentence for each setting of the key-value store that can lose acknowledged changes.
+    pub fn store_warnings(&self) -> Vec<String> {
+        self.kv.warnings()
+    }
+
     /// Returns the name of the installation. It is the same on all nodes and survives a rotation of the
     /// master key.
     pub fn installation(&self) -> &str {
@@ -158,17 +163,11 @@ impl Keys {
     /// Returns the time of creation, the id and the user of each access key, oldest first.
     #[boxed]
     pub async fn all_keys(&self) -> Result<Vec<(Time, String, String)>, AuthError> {
-        let (snapshot, mut all) = (self.kv.snapshot().await?, Vec::new());
-        let mut rest = KeyRange::prefix(&record::key(""));
-        while let page = snapshot.scan(&rest, ScanOptions::first(1000)).await?
-            && let Some((last, _)) = page.last()
-        {
-            rest = rest.after(last);
-            for (key, value) in &page {
-                let id = record::parse_key(key)?;
-                let stored = StoredKey::decode_value(&id, value)?;
-                all.push((stored.created(), id.to_string(), stored.user));
-            }
+        let mut all = Vec::new();
+        for (key, value) in scan_all(&*self.kv.snapshot().await?, KeyRange::prefix(&record::key(""))).await? {
+            let id = record::parse_key(&key)?;
+            let stored = StoredKey::decode_value(&id, &value)?;
+            all.push((stored.created(), id.to_string(), stored.user));
         }
         all.sort_unstable();
         Ok(all)

@@ -4,8 +4,6 @@
 //! snapshot age, the limit of open transactions, and the conversion of errors and outcomes. As on every
 //! store, a fence's stripes are in the key range of the token that they guard.
 
-mod age;
-mod clock;
 mod convert;
 mod hold;
 mod keys;
@@ -24,12 +22,11 @@ pub use settings::TikvSettings;
 pub use testing::TestPlace;
 pub use uri::{InvalidTikvUri, TikvTls, TikvUri};
 
-use age::Ages;
 use braid_boxed::boxed;
+use braid_kv::backend::{Ages, SteadyClock};
 use braid_kv::{KeyRange, Kv, KvError, Mode, Snapshot, Timestamp, Transaction};
 use braid_tikv::Client;
 use braid_types::{Clock, Random};
-use clock::SteadyClock;
 use shared::Shared;
 use snapshot::{Lifetime, TikvSnapshot};
 use std::{fmt, sync::Arc, time::Duration};
@@ -56,7 +53,7 @@ impl Tikv {
         settings: TikvSettings,
         random: &dyn Random,
     ) -> Result<Self, KvError> {
-        Self::connect_as(uri, settings.client(uri), settings, Arc::new(SteadyClock::new()), random).await
+        Self::connect_as(uri, settings.client(uri), settings, Arc::new(SteadyClock::start()), random).await
     }
 
     /// Opens the store with custom client settings. `clock` only measures how much time passes.
@@ -84,7 +81,7 @@ impl Tikv {
             |what, name: Option<&str>| name.map_or_else(String::new, |name| format!("{what} '{name}' of "));
         let (prefix, keyspace) = (part("prefix", uri.prefix()), part("keyspace", uri.keyspace()));
         let home = format!("{prefix}{keyspace}TiKV cluster {}", client.cluster());
-        let ages = Ages::new(settings.max_snapshot_age, settings.pins, clock);
+        let ages = Ages::new("PD", settings.max_snapshot_age, settings.pins, clock);
         let shared = Arc::new(Shared::new(client, settings::keys(uri), ages, settings.limits));
         shared.now().await?;
         Ok(Self { shared, lanes: settings.lanes, home: home.into() })

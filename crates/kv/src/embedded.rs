@@ -34,7 +34,7 @@ mod tests;
 use crate::{
     KeyRange, Kv, KvError, Limits, Mode, Outcome, Snapshot, Timestamp, Transaction,
     locks::Owner,
-    transaction::{BufferedTransaction, Engine},
+    transaction::{BufferedTransaction, Engine, Wait},
     writes::Writes,
 };
 use backlog::Backlog;
@@ -275,7 +275,12 @@ impl Engine for Inner {
         self.shared.limits()
     }
 
-    async fn settled(self: Arc<Self>, keys: &[Bytes]) -> Result<Arc<dyn Snapshot>, KvError> {
+    async fn settled(
+        self: Arc<Self>,
+        keys: &[Bytes],
+        _: &mut Self::Open,
+        _: Wait,
+    ) -> Result<Arc<dyn Snapshot>, KvError> {
         self.shared.settled(keys).await
     }
 

@@ -1,5 +1,6 @@
 //! The transactional key-value port of Braid, its embedded backend, and fences over it.
 
+mod ages;
 mod ahead;
 #[cfg(any(test, feature = "testing"))]
 pub mod conformance;
@@ -17,6 +18,14 @@ mod scan;
 mod spread;
 mod transaction;
 mod writes;
+
+/// The parts from which other crates build a backend.
+pub mod backend {
+    pub use crate::ages::{Age, Ages, SteadyClock};
+    pub use crate::locks::{LockTable, Owner};
+    pub use crate::transaction::{BufferedTransaction, Engine, Wait};
+    pub use crate::writes::{Change, Write, Writes};
+}
 
 pub use ahead::Prefetch;
 pub use embedded::{Embedded, EmbeddedSettings};

@@ -22,11 +22,11 @@ pub(crate) type OwnerId = u64;
 
 /// The table. Clones share it.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct LockTable(Arc<Mutex<State>>);
+pub struct LockTable(Arc<Mutex<State>>);
 
 /// A transaction's handle to the table. Dropping it releases its keys.
 #[derive(Debug)]
-pub(crate) struct Owner {
+pub struct Owner {
     id: OwnerId,
     table: LockTable,
 }
@@ -55,7 +55,7 @@ enum Attempt {
 
 impl LockTable {
     /// Creates an owner that holds nothing.
-    pub(crate) fn owner(&self) -> Owner {
+    pub fn owner(&self) -> Owner {
         let mut state = self.0.lock();
         state.last_owner += 1;
         Owner { id: state.last_owner, table: self.clone() }

@@ -8,7 +8,7 @@ use crate::{
     Timestamp, Transaction,
     locks::{LockTable, Owner},
     pins::{Pin, Pins},
-    transaction::{BufferedTransaction, Engine},
+    transaction::{BufferedTransaction, Engine, Wait},
     writes::{Change, Write, Writes},
 };
 use braid_boxed::boxed;
@@ -163,7 +163,12 @@ impl Engine for Shared {
         &self.settings.limits
     }
 
-    async fn settled(self: Arc<Self>, _keys: &[Bytes]) -> Result<Arc<dyn Snapshot>, KvError> {
+    async fn settled(
+        self: Arc<Self>,
+        _: &[Bytes],
+        _: &mut Self::Open,
+        _: Wait,
+    ) -> Result<Arc<dyn Snapshot>, KvError> {
         self.newest()
     }
 

@@ -156,6 +156,11 @@ pub trait Kv: Send + Sync + 'static {
         Ok(())
     }
 
+    /// Returns a sentence for each setting of the store that can lose acknowledged commits. Needs no round trip.
+    fn warnings(&self) -> Vec<String> {
+        Vec::new()
+    }
+
     /// Returns the number of lanes that a new [`Fence`](crate::Fence) should have on this store.
     fn lanes(&self) -> u16;
 

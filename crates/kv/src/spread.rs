@@ -156,6 +156,10 @@ impl Kv for Spread<Arc<dyn Kv>> {
         self.inner.clock()
     }
 
+    fn warnings(&self) -> Vec<String> {
+        self.inner.warnings()
+    }
+
     fn lanes(&self) -> u16 {
         self.inner.lanes()
     }

@@ -18,17 +18,32 @@ const COMMITS: &str = "braid_kv_commits_total";
 /// Duration of commits, in seconds.
 const COMMIT_SECONDS: &str = "braid_kv_commit_seconds";
 
+/// The time that a call may wait for its keys.
+#[derive(Clone, Copy, Debug)]
+pub struct Wait {
+    /// When the call began.
+    pub begun: Instant,
+    /// How long it may wait in all.
+    pub limit: Duration,
+}
+
 /// The backend-specific part of a transaction.
 #[boxed]
-pub(crate) trait Engine: Send + Sync + 'static {
+pub trait Engine: Send + Sync + 'static {
     /// Backend state of a transaction, held from its start until its commit is decided.
     type Open: Send + Sync + 'static;
 
     /// Returns the transaction limits.
     fn limits(&self) -> &Limits;
 
-    /// Returns the newest state once no commit of any of `keys` is in progress. The caller holds the keys.
-    async fn settled(self: Arc<Self>, keys: &[Bytes]) -> Result<Arc<dyn Snapshot>, KvError>;
+    /// Returns the newest state once no commit of any of `keys` is in progress. The caller holds the keys in this
+    /// process. A store that has other processes also takes them from those, and notes that in `open`.
+    async fn settled(
+        self: Arc<Self>,
+        keys: &[Bytes],
+        open: &mut Self::Open,
+        wait: Wait,
+    ) -> Result<Arc<dyn Snapshot>, KvError>;
 
     /// Applies the writes unless they conflict, then drops `owner` and `open`. Runs to completion if dropped
     /// after its first poll.
@@ -36,23 +51,19 @@ pub(crate) trait Engine: Send + Sync + 'static {
 }
 
 /// A transaction of a backend whose lock table is in this process.
-pub(crate) struct BufferedTransaction<E: Engine> {
+pub struct BufferedTransaction<E: Engine> {
     engine: Arc<E>,
     mode: Mode,
     state: Arc<dyn Snapshot>,
     writes: Writes,
-    owner: Owner,
+    /// It is dropped first, so that the store lets go of the keys before the next owner asks it for them.
     open: E::Open,
+    owner: Owner,
 }
 
 impl<E: Engine> BufferedTransaction<E> {
-    pub(crate) fn new(
-        engine: Arc<E>,
-        mode: Mode,
-        state: Arc<dyn Snapshot>,
-        owner: Owner,
-        open: E::Open,
-    ) -> Self {
+    /// Begins a transaction that reads `state`.
+    pub fn new(engine: Arc<E>, mode: Mode, state: Arc<dyn Snapshot>, owner: Owner, open: E::Open) -> Self {
         Self { engine, mode, state, writes: Writes::default(), owner, open }
     }
 
@@ -124,8 +135,10 @@ impl<E: Engine> Transaction for BufferedTransaction<E> {
         wait: Duration,
     ) -> Result<Vec<Option<Bytes>>, KvError> {
         assert_eq!(self.mode, Mode::Pessimistic, "only a pessimistic transaction locks for update");
+        let begun = Instant::now();
         self.owner.hold_all(keys, wait).await?;
-        self.state = Arc::clone(&self.engine).settled(keys).await?;
+        self.state =
+            Arc::clone(&self.engine).settled(keys, &mut self.open, Wait { begun, limit: wait }).await?;
         self.state.get_many(keys).await
     }
 

@@ -6,8 +6,10 @@ use std::collections::BTreeMap;
 
 /// The change to a key.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Change {
+pub enum Change {
+    /// The key gets this value.
     Put(Bytes),
+    /// The key is removed.
     Delete,
     /// The key stays as it is.
     Lock,
@@ -15,17 +17,18 @@ pub(crate) enum Change {
 
 /// One key of a transaction.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Write {
-    pub(crate) change: Change,
+pub struct Write {
+    /// What happens to it.
+    pub change: Change,
     /// The key must not exist at commit.
-    pub(crate) insert: bool,
+    pub insert: bool,
     /// The read timestamp when the key was first written. Any later write by another transaction conflicts.
-    pub(crate) since: Timestamp,
+    pub since: Timestamp,
 }
 
 /// The buffered writes of one transaction.
 #[derive(Debug, Default)]
-pub(crate) struct Writes {
+pub struct Writes {
     keys: BTreeMap<Bytes, Write>,
 }
 
@@ -74,7 +77,8 @@ impl Writes {
         self.keys.is_empty()
     }
 
-    pub(crate) fn iter(&self) -> impl Iterator<Item = (&Bytes, &Write)> {
+    /// Returns the keys in order.
+    pub fn iter(&self) -> impl Iterator<Item = (&Bytes, &Write)> {
         self.keys.iter()
     }
 

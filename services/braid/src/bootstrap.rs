@@ -1,36 +1,41 @@
 //! The parts that every server process opens first: data folder, master key, key-value store.
 
+mod home_lease;
 #[cfg(test)]
 mod tests;
 
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::Context;
 use braid_audit::{AuditLog, Priority, Record, Target};
 use braid_auth::installation::{self, InstallationError};
 use braid_auth::{Keys, MasterKey};
-use braid_kv::{Embedded, EmbeddedSettings, Kv};
-use braid_kv_tikv::{Tikv, TikvSettings, TikvUri};
+use braid_kv::{Embedded, EmbeddedSettings, Kv, Timestamp};
+use braid_kv_postgres::{Postgres, PostgresSettings};
+use braid_kv_tikv::{Tikv, TikvSettings};
 use braid_memory_budget::{CacheKind, budget};
 use braid_metadata::spread_layout;
 use braid_objects::LocalStore;
 use braid_types::{Clock, Random, SystemClock, SystemRandom};
 use tokio_util::sync::CancellationToken;
 
+use self::home_lease::HomeLease;
+pub(crate) use self::home_lease::LEASES_END;
 use crate::config::KvConfig;
 use crate::data_folder::DataFolder;
+use crate::kv_uri::KvUri;
 use crate::storage::{LocalEndpoint, internal_key};
 
-/// How often a process of a cluster checks whether a restore has taken its store.
-pub(crate) const RESTORE_POLL: Duration = Duration::from_secs(2);
+/// Longest wait for the clock of a store to pass the time of another.
+const CLOCK_WAIT: Duration = Duration::from_secs(30);
 
 /// Data folder, master key and address of the key-value store of a server process.
 pub(crate) struct Bootstrap {
     folder: Option<DataFolder>,
     kv: KvPlace,
-    cluster: TikvSettings,
+    retention: Option<Duration>,
     pub(crate) master: MasterKey,
     pub(crate) clock: Arc<dyn Clock>,
     pub(crate) random: Arc<dyn Random>,
@@ -38,7 +43,7 @@ pub(crate) struct Bootstrap {
 
 enum KvPlace {
     File(PathBuf),
-    Cluster(TikvUri),
+    Cluster(KvUri),
 }
 
 /// An open key-value store.
@@ -46,6 +51,20 @@ pub(crate) struct OpenKv {
     pub(crate) kv: Arc<dyn Kv>,
     /// Human-readable identity of the store.
     pub(crate) home: String,
+    lease: Option<Arc<HomeLease>>,
+}
+
+impl OpenKv {
+    fn new(kv: Arc<dyn Kv>, home: &str) -> Self {
+        Self { kv, home: home.to_owned(), lease: None }
+    }
+
+    /// Stops this process if a restore or a move takes its store. Its background tasks would act on a part of the rows, or on old ones.
+    pub(crate) fn stop_when_taken(&self, stop: &CancellationToken) {
+        if let Some(lease) = &self.lease {
+            lease.watch(stop.clone());
+        }
+    }
 }
 
 impl Bootstrap {
@@ -66,13 +85,13 @@ impl Bootstrap {
             (None, Some(folder)) => folder.master_key(&*random)?,
             (None, None) => anyhow::bail!("a server without a data folder must be given its master key"),
         };
-        let cluster = TikvSettings::default();
-        Ok(Self { folder, kv, cluster, master, clock: Arc::new(SystemClock), random })
+        let retention = TikvSettings::default().retention;
+        Ok(Self { folder, kv, retention, master, clock: Arc::new(SystemClock), random })
     }
 
     /// Sets how long a cluster keeps old versions; `None` leaves garbage collection to another process.
     pub(crate) fn retaining(mut self, retention: Option<Duration>) -> Self {
-        self.cluster.retention = retention;
+        self.retention = retention;
         self
     }
 
@@ -92,7 +111,12 @@ impl Bootstrap {
         }
         // Until the record exists, another process may still choose the layout.
         installation::claim(&*raw.kv, &raw.home).await?;
-        self.apply_layout(&raw).await
+        let opened = self.apply_layout(&raw).await?;
+        if !opened.kv.is_remote() {
+            return Ok(opened);
+        }
+        let lease = HomeLease::take(opened.kv, &opened.home).await?;
+        Ok(OpenKv { kv: lease.guarded(), home: opened.home, lease: Some(lease) })
     }
 
     /// Opens the key-value store, which need not have an installation.
@@ -113,7 +137,7 @@ impl Bootstrap {
         if let Some(wants_spread) = self.wants_spread() {
             installation::check_layout(&*raw.kv.snapshot().await?, &raw.home, wants_spread).await?;
         }
-        Ok(OpenKv { kv: braid_kv::open_spread(Arc::clone(&raw.kv)).await?, home: raw.home.clone() })
+        Ok(OpenKv::new(braid_kv::open_spread(Arc::clone(&raw.kv)).await?, &raw.home))
     }
 
     /// Opens the key-value store without applying its layout, so that all copies of spread rows are visible.
@@ -124,12 +148,19 @@ impl Bootstrap {
                 let settings = EmbeddedSettings { cache_bytes, ..EmbeddedSettings::default() };
                 let kv = Embedded::open(path, settings, Arc::clone(&self.clock), &*self.random)?;
                 let home = format!("the embedded store {}", hex::encode(kv.store_id()));
-                OpenKv { kv: Arc::new(kv), home }
+                OpenKv::new(Arc::new(kv), &home)
             }
-            KvPlace::Cluster(uri) => {
-                let kv = Tikv::connect(uri, self.cluster, &*self.random).await?;
-                let home = kv.home().to_owned();
-                OpenKv { kv: Arc::new(kv), home }
+            KvPlace::Cluster(KvUri::Tikv(uri)) => {
+                let settings = TikvSettings { retention: self.retention, ..TikvSettings::default() };
+                let kv = Tikv::connect(uri, settings, &*self.random).await?;
+                OpenKv::new(Arc::new(kv.clone()), kv.home())
+            }
+            KvPlace::Cluster(KvUri::Postgres(uri)) => {
+                let defaults = PostgresSettings::default();
+                let settings =
+                    PostgresSettings { retention: self.retention.unwrap_or(defaults.retention), ..defaults };
+                let kv = Postgres::connect(uri, settings, &*self.random).await?;
+                OpenKv::new(Arc::new(kv.clone()), kv.home())
             }
         })
     }
@@ -170,23 +201,16 @@ impl Bootstrap {
     }
 }
 
-/// Stops this process if a restore begins in its cluster. Its background tasks would act on a part of the backup's rows.
-pub(crate) fn stop_on_restore(kv: &Arc<dyn Kv>, home: &str, stop: &CancellationToken) {
-    if !kv.is_remote() {
-        return;
+/// Waits until new timestamps of a store are later than all in the rows of `origin`, whose newest is `timestamp`.
+pub(crate) async fn pass_time(kv: &dyn Kv, timestamp: Timestamp, origin: &str) -> anyhow::Result<()> {
+    let begun = Instant::now();
+    kv.skip_past(timestamp);
+    while kv.is_remote() && kv.snapshot().await?.timestamp() <= timestamp {
+        anyhow::ensure!(
+            begun.elapsed() < CLOCK_WAIT,
+            "the clock of the key-value store is behind that of {origin}: correct it, and run this again"
+        );
+        tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    let (kv, home, stop) = (Arc::downgrade(kv), home.to_owned(), stop.clone());
-    tokio::spawn(async move {
-        while stop.run_until_cancelled(tokio::time::sleep(RESTORE_POLL)).await.is_some()
-            && let Some(kv) = kv.upgrade()
-        {
-            if let Ok(snapshot) = kv.snapshot().await
-                && let Err(error @ InstallationError::Restoring { .. }) =
-                    installation::check(&*snapshot, &home).await
-            {
-                tracing::error!(%error, "stopping, because the key-value store is being restored");
-                stop.cancel();
-            }
-        }
-    });
+    Ok(())
 }

@@ -54,13 +54,13 @@ pub enum Command {
     /// Check that a bucket has what a server needs
     #[command(after_help = "This tries a bucket that exists. `braid store` starts an object store.")]
     Storage(storage_check::Storage),
-    /// Check a key-value store, or raise its data format
+    /// Check a key-value store, raise its data format, or move to another one
     Kv(kv_check::KvCommand),
     /// Check whether a server is running
     Health(health::Health),
     /// Create an access key without a server: a cluster's first, or a new one after a loss
     #[command(
-        after_help = "These commands open the data folder or TiKV themselves. `braid user key` manages keys through a running server."
+        after_help = "These commands open the data folder or the cluster's key-value store themselves. `braid user key` manages keys through a running server."
     )]
     Key(key::Key),
     /// Back up the whole installation, or restore it

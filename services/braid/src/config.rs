@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use braid_auth::MasterKey;
 use braid_cache::FileCacheOptions;
-use braid_kv_tikv::TikvUri;
 use braid_metadata::{AuditSettings, LoadSettings, Schedule, Settings};
 use braid_oidc::IssuerConfig;
 use braid_peers::PeerTls;
@@ -14,6 +13,7 @@ use braid_tls::ServerTls;
 use ipnet::IpNet;
 
 use crate::forwarding::ForwardingConfig;
+use crate::kv_uri::KvUri;
 use crate::storage::StorageConfig;
 
 /// Configuration of a server.
@@ -129,7 +129,7 @@ pub enum KvConfig {
     /// In the data folder.
     Embedded,
     /// In a cluster, which any number of servers share.
-    Cluster(TikvUri),
+    Cluster(KvUri),
 }
 
 impl ServerConfig {
@@ -164,8 +164,8 @@ impl ServerConfig {
     }
 
     /// Returns the configuration of a stateless node that listens on free loopback ports.
-    pub fn in_cluster(kv: TikvUri, master_key: MasterKey, storage: StorageConfig) -> Self {
-        let (kv, master_key) = (KvConfig::Cluster(kv), Some(master_key));
+    pub fn in_cluster(kv: impl Into<KvUri>, master_key: MasterKey, storage: StorageConfig) -> Self {
+        let (kv, master_key) = (KvConfig::Cluster(kv.into()), Some(master_key));
         Self { data: None, kv, master_key, first_key: false, gateway: false, storage, ..Self::in_folder("") }
     }
 }

@@ -8,6 +8,7 @@ use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, Command, Subcommand};
 
 use crate::config_file::{ConfigFile, SERVERS, complete};
+use crate::kv_uri::without_password;
 use crate::{Braid, unbound_check};
 
 /// Checks the configuration file of servers, or shows the effective options.
@@ -71,7 +72,7 @@ fn show(root: &Command, server: &str, config: Option<&Path>) -> anyhow::Result<(
         let Some(values) = matches.try_get_raw(id).ok().flatten() else {
             continue;
         };
-        let values: Vec<_> = values.map(|value| value.to_string_lossy()).collect();
+        let values: Vec<_> = values.map(|value| without_password(&value.to_string_lossy())).collect();
         let from = match matches.value_source(id) {
             Some(ValueSource::EnvVariable) => {
                 option.get_env().unwrap_or_default().to_string_lossy().into_owned()

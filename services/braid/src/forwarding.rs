@@ -3,13 +3,13 @@
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use braid_auth::MasterKey;
-use braid_kv_tikv::TikvUri;
 use braid_metadata::PeerSettings;
 use clap::Args;
 use tokio::net::{TcpListener, UdpSocket, lookup_host};
 
 use crate::config::{KvConfig, ServerConfig};
 use crate::http;
+use crate::kv_uri::KvUri;
 use crate::ring::installation_key;
 
 /// The purpose for deriving the key of these calls from the master key.
@@ -23,7 +23,7 @@ pub struct ForwardingConfig {
     #[arg(long, value_name = "ADDR", env = "BRAID_FORWARD_LISTEN")]
     pub forward_listen: Option<SocketAddr>,
 
-    /// Address by which they reach that port [default: --forward-listen, or for 0.0.0.0 the IP address from which PD is reached]
+    /// Address by which they reach that port [default: --forward-listen, or for 0.0.0.0 the IP address from which the key-value store is reached]
     #[arg(long, value_name = "HOST:PORT", env = "BRAID_FORWARD_ADVERTISE", requires = "forward_listen", value_parser = address)]
     pub forward_advertise: Option<String>,
 }
@@ -40,14 +40,14 @@ pub(crate) async fn open(
     let KvConfig::Cluster(kv) = &config.kv else {
         anyhow::ensure!(
             config.forwarding.forward_listen.is_none(),
-            "--forward-listen needs --kv tikv://...: a server with the embedded store has no other nodes"
+            "--forward-listen needs --kv: a server with the embedded store has no other nodes"
         );
         return Ok((None, None));
     };
-    // Whoever has the key of these calls can change branches, just like one who reaches TiKV.
-    if kv.tls().is_some() && config.cluster_tls.is_none() {
+    // Whoever has the key of these calls can change branches, just like one who reaches the key-value store.
+    if kv.requires_tls() && config.cluster_tls.is_none() {
         tracing::warn!(
-            "TiKV has TLS, so changes of busy branches are forwarded only with --cluster-tls-cert"
+            "the key-value store has TLS, so changes of busy branches are forwarded only with --cluster-tls-cert"
         );
         return Ok((None, None));
     }
@@ -84,9 +84,9 @@ fn reachable_ip(listener: IpAddr, towards_cluster: Option<IpAddr>) -> Option<IpA
     }
 }
 
-/// Returns the address from which this machine reaches PD, and on which `listener` can listen. It is a loopback address only if all
-/// members of PD are on this machine.
-async fn ip_towards(kv: &TikvUri, listener: IpAddr) -> Option<IpAddr> {
+/// Returns the address from which this machine reaches the key-value store, and on which `listener` can listen. It is a loopback address only if all
+/// its servers are on this machine.
+async fn ip_towards(kv: &KvUri, listener: IpAddr) -> Option<IpAddr> {
     let mut found = Vec::new();
     for endpoint in kv.endpoints() {
         let members = lookup_host(endpoint.as_str()).await.into_iter().flatten();

@@ -15,7 +15,7 @@ use crate::{logging, serve};
 /// Starts a gateway of a cluster, which serves lakeFS's REST API, the S3 API, WebHDFS, the Iceberg catalog and the web UI.
 /// Gateways are stateless: run any number of them.
 ///
-/// All nodes share the TiKV cluster, the storage and the master key. A gateway includes the metadata service.
+/// All nodes share PostgreSQL or TiKV, the storage and the master key. A gateway includes the metadata service.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  braid gateway --kv tikv://pd1:2379,pd2:2379?keyspace=lake \
                         --storage s3://bucket/prefix --master-key-file master.key --http 0.0.0.0:8000")]

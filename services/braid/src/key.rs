@@ -6,7 +6,6 @@ use std::sync::Arc;
 use braid_audit::Target;
 use braid_auth::NewKey;
 use braid_kv::Kv;
-use braid_kv_tikv::TikvUri;
 use braid_metadata::{Metadata, Settings};
 use braid_objects::StoreSet;
 use clap::{Args, Subcommand};
@@ -14,6 +13,7 @@ use clap::{Args, Subcommand};
 use crate::bootstrap::Bootstrap;
 use crate::config::KvConfig;
 use crate::data_folder::{DataFolder, DataFolderError};
+use crate::kv_uri::KvUri;
 use crate::options::MasterKeyOptions;
 use crate::setup::describe_keys;
 use crate::{logging, server};
@@ -58,9 +58,9 @@ pub(crate) struct Store {
     #[arg(long, value_name = "DIR", default_value = "braid-data", env = "BRAID_DATA")]
     pub(crate) data: PathBuf,
 
-    /// TiKV cluster, instead of a data folder; its servers may be running
+    /// PostgreSQL or TiKV, instead of a data folder; its servers may be running
     #[arg(long, value_name = "URI", env = "BRAID_KV")]
-    pub(crate) kv: Option<TikvUri>,
+    pub(crate) kv: Option<KvUri>,
 
     #[command(flatten)]
     pub(crate) master_key: MasterKeyOptions,

@@ -1,15 +1,17 @@
-//! `braid kv`: a check that this version can use a cluster's records, to run before an upgrade, and the step that ends one.
+//! `braid kv`: a check that this version can use a cluster's records, to run before an upgrade, the step that ends one,
+//! and the move to another store.
 
 use braid_audit::Target;
 use braid_auth::MasterKey;
 use braid_auth::installation::{self, InstallationError};
-use braid_kv_tikv::TikvUri;
 use braid_types::DataFormat;
 use clap::{Args, Subcommand};
 
 use crate::bootstrap::{Bootstrap, OpenKv};
 use crate::config::KvConfig;
 use crate::key::{Store, with_store};
+use crate::kv_move::MoveCommand;
+use crate::kv_uri::KvUri;
 use crate::logging;
 use crate::options::MasterKeyOptions;
 
@@ -31,6 +33,8 @@ enum Action {
         This cannot be undone: releases with an older data format refuse the store afterwards."
     )]
     Upgrade(Store),
+    /// Move the installation to another key-value store: a data folder, PostgreSQL or TiKV
+    Move(MoveCommand),
 }
 
 /// Compares the records of a cluster with what this version knows. Nothing is changed, and servers may be running.
@@ -40,9 +44,9 @@ enum Action {
                         The exit code is 0 if this version can serve the cluster, else 1."
 )]
 struct Check {
-    /// TiKV cluster
+    /// PostgreSQL or TiKV
     #[arg(long, value_name = "URI", env = "BRAID_KV")]
-    kv: TikvUri,
+    kv: KvUri,
 
     #[command(flatten)]
     master_key: MasterKeyOptions,
@@ -60,6 +64,7 @@ impl KvCommand {
                 }
             }
             Action::Upgrade(store) => upgrade(&store).await?,
+            Action::Move(command) => command.run().await?,
         }
         Ok(())
     }
@@ -80,9 +85,9 @@ async fn upgrade(store: &Store) -> anyhow::Result<()> {
 }
 
 /// Returns whether the cluster has records. Fails if this version cannot use them with this key.
-async fn has_records(kv: &TikvUri, master_key: MasterKey) -> anyhow::Result<bool> {
+async fn has_records(kv: &KvUri, master_key: MasterKey) -> anyhow::Result<bool> {
     let bootstrap = Bootstrap::open(None, &KvConfig::Cluster(kv.clone()), Some(master_key))?;
-    let OpenKv { kv, home } = bootstrap.connect_kv().await?;
+    let OpenKv { kv, home, .. } = bootstrap.connect_kv().await?;
     let checked = installation::check(&*kv.snapshot().await?, &home).await;
     if matches!(checked, Err(InstallationError::Absent { .. })) {
         return Ok(false);
@@ -108,7 +113,7 @@ mod tests {
 
     /// Opens the cluster as a server does.
     async fn served(place: &TestPlace) -> std::sync::Arc<dyn Kv> {
-        let place = KvConfig::Cluster(place.uri().clone());
+        let place = KvConfig::Cluster(place.uri().clone().into());
         let bootstrap = Bootstrap::open(None, &place, Some(key("5"))).unwrap();
         let kv = bootstrap.open_kv().await.unwrap().kv;
         bootstrap.keys(&kv).await.unwrap();
@@ -122,7 +127,7 @@ mod tests {
         let open =
             || Bootstrap::open(Some(DataFolder::open(&path).unwrap()), &KvConfig::Embedded, None).unwrap();
         {
-            let OpenKv { kv, home } = open().connect_kv().await.unwrap();
+            let OpenKv { kv, home, .. } = open().connect_kv().await.unwrap();
             let mut txn = kv.begin(Mode::Optimistic).await.unwrap();
             txn.put("v".into(), format!("\x01\0\0\0\x03{home}").into());
             assert!(matches!(txn.commit().await, Outcome::Committed(_)));
@@ -139,17 +144,17 @@ mod tests {
     async fn a_cluster_is_checked_and_left_as_it_is() {
         let place = TestPlace::shared();
         for _ in 0..2 {
-            assert!(!has_records(place.uri(), key("6")).await.unwrap());
+            assert!(!has_records(&place.uri().clone().into(), key("6")).await.unwrap());
         }
         let kv = served(&place).await;
-        assert!(has_records(place.uri(), key("5")).await.unwrap());
-        let error = has_records(place.uri(), key("6")).await.unwrap_err();
+        assert!(has_records(&place.uri().clone().into(), key("5")).await.unwrap());
+        let error = has_records(&place.uri().clone().into(), key("6")).await.unwrap_err();
         assert!(error.to_string().contains("the master key does not match the one"), "{error}");
 
         let mut txn = kv.begin(Mode::Optimistic).await.unwrap();
         txn.put(Bytes::from_static(b"v"), Bytes::from_static(b"\x01\0\0\0\x06whatever"));
         assert!(matches!(txn.commit().await, Outcome::Committed(_)));
-        let error = has_records(place.uri(), key("5")).await.unwrap_err();
+        let error = has_records(&place.uri().clone().into(), key("5")).await.unwrap_err();
         assert!(error.to_string().contains("have format 6"), "{error}");
     }
 }

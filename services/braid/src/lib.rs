@@ -24,6 +24,8 @@ mod http;
 mod http_span;
 mod key;
 mod kv_check;
+mod kv_move;
+mod kv_uri;
 mod local_cluster;
 mod logging;
 mod memory_options;
@@ -58,6 +60,7 @@ pub use config::{AccessConfig, HttpConfig, KvConfig, OperationConfig, ServerConf
 pub use data_folder::{DataFolder, DataFolderError};
 pub use dispatch::http_operations;
 pub use forwarding::ForwardingConfig;
+pub use kv_uri::KvUri;
 pub use metrics::{Kind, METRICS, Metric, Unit};
 pub use server::Server;
 pub use storage::StorageConfig;

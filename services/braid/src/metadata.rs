@@ -10,12 +10,12 @@ use crate::{logging, serve};
 
 /// Starts a metadata node of a cluster. Nodes are stateless: run any number of them.
 ///
-/// All nodes share the TiKV cluster, the storage and the master key. Create the first access key with `braid key create --kv`.
+/// All nodes share PostgreSQL or TiKV, the storage and the master key. Create the first access key with `braid key create --kv`.
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Example:\n  openssl rand -hex 32 > master.key\n  braid metadata --kv tikv://pd1:2379,pd2:2379?keyspace=lake \
+    after_help = "Example:\n  openssl rand -hex 32 > master.key\n  braid metadata --kv postgres://braid@db/lake?password-file=db.password \
                         --storage s3://bucket/prefix --master-key-file master.key\n  \
-                        braid key create --kv tikv://pd1:2379,pd2:2379?keyspace=lake --master-key-file master.key"
+                        braid key create --kv postgres://braid@db/lake?password-file=db.password --master-key-file master.key"
 )]
 pub struct MetadataNode {
     #[command(flatten)]

@@ -1,19 +1,17 @@
 //! The options and the configuration that metadata nodes and gateways share.
 
-use braid_kv_tikv::TikvUri;
 use braid_objects::StorageUri;
 use clap::Args;
 
 use crate::config::ServerConfig;
+use crate::kv_uri::{FORMS, KvUri};
 use crate::options::{ClusterOptions, MasterKeyOptions, S3Options, WebhookOptions, WorkerOptions, listed};
 
 /// The stores that all nodes of a cluster use.
 #[derive(Debug, Args)]
 pub(crate) struct NodeOptions {
-    /// TiKV cluster: tikv://PD:PORT,PD:PORT…?keyspace=NAME&prefix=NAME&async-commit=on|off&batch-commands=on|off&spread=on|off&ca=FILE&cert=FILE&key=FILE&server-name=NAME. The
-    /// port (2379) and everything after the question mark are optional
-    #[arg(long, value_name = "URI", env = "BRAID_KV")]
-    kv: TikvUri,
+    #[arg(long, value_name = "URI", env = "BRAID_KV", help = FORMS)]
+    kv: KvUri,
 
     /// Where to store data and committed trees: s3://bucket/prefix. Credentials are found as
     /// AWS's tools find them: variables, profile, role
@@ -38,7 +36,7 @@ impl NodeOptions {
     ) -> anyhow::Result<ServerConfig> {
         let (master_key, storage) = (master_key.required()?, s3.storage(&self.storage).await?);
         Ok(ServerConfig {
-            mvcc_retention: cluster.retention(),
+            mvcc_retention: cluster.retention(Some(&self.kv))?,
             webhook_hosts: listed(&webhooks.webhook_hosts),
             workers: listed(&workers.workers),
             cluster_tls: workers.cluster.tls.given()?,

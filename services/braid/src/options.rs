@@ -7,6 +7,8 @@ use std::time::Duration;
 use anyhow::{Context, bail};
 use braid_auth::MasterKey;
 use braid_cli::to_utf8;
+use braid_kv_postgres::PostgresSettings;
+use braid_kv_tikv::TikvSettings;
 use braid_objects::{
     Durability, FastCopies, InvalidStorageUri, S3Config, S3Encryption, StorageUri, is_directory_bucket,
 };
@@ -14,6 +16,7 @@ use braid_tls::{Clients, Protocol, ServerTls};
 use braid_types::{parse_duration_in, parse_switch};
 use clap::{ArgAction, Args, ValueEnum};
 
+use crate::kv_uri::KvUri;
 use crate::metrics;
 use crate::storage::StorageConfig;
 use crate::tls_options::{ClusterTls, load};
@@ -120,13 +123,13 @@ impl MasterKeyOptions {
     }
 }
 
-/// Options of a TiKV cluster.
+/// Options of a key-value store that several servers share.
 #[derive(Debug, Args)]
 pub(crate) struct ClusterOptions {
-    /// How long TiKV keeps old versions, in hours or such as 7d; applies to the whole TiKV cluster. 'off' leaves them to another garbage
-    /// collector; TiDB's is noticed without it
-    #[arg(long, value_name = "HOURS|off", default_value = DEFAULT_RETENTION, env = "BRAID_MVCC_RETENTION", value_parser = retention)]
-    mvcc_retention: Retention,
+    /// How long the key-value store keeps old versions, in hours or such as 7d. In TiKV it applies to the whole cluster, and 'off' leaves
+    /// them to another garbage collector; TiDB's is noticed without it [default: 24 in TiKV, 20 minutes in PostgreSQL]
+    #[arg(long, value_name = "HOURS|off", env = "BRAID_MVCC_RETENTION", value_parser = retention)]
+    mvcc_retention: Option<Retention>,
 }
 
 /// Allowed destinations of webhooks.
@@ -186,7 +189,6 @@ struct Retention(Option<u64>);
 
 /// Longest retention, in hours.
 const MAX_RETENTION: u64 = 24 * 365;
-const DEFAULT_RETENTION: &str = "24";
 
 fn retention(text: &str) -> Result<Retention, String> {
     match parse_duration_in(text, Duration::from_secs(3600)) {
@@ -198,13 +200,22 @@ fn retention(text: &str) -> Result<Retention, String> {
 
 impl ClusterOptions {
     /// Returns how long a cluster keeps old versions; `None` leaves garbage collection to another process.
-    pub(crate) fn retention(&self) -> Option<Duration> {
-        self.mvcc_retention.0.map(|hours| Duration::from_secs(3600 * hours))
+    pub(crate) fn retention(&self, kv: Option<&KvUri>) -> anyhow::Result<Option<Duration>> {
+        Ok(match (self.mvcc_retention, kv) {
+            (Some(Retention(None)), Some(KvUri::Postgres(_))) => {
+                anyhow::bail!(
+                    "--mvcc-retention cannot be 'off' with PostgreSQL, where only Braid removes its old versions"
+                )
+            }
+            (Some(Retention(hours)), _) => hours.map(|hours| Duration::from_secs(3600 * hours)),
+            (None, Some(KvUri::Postgres(_))) => Some(PostgresSettings::default().retention),
+            (None, _) => TikvSettings::default().retention,
+        })
     }
 
     /// Returns whether the options are those that hold by default.
     pub(crate) fn are_default(&self) -> bool {
-        retention(DEFAULT_RETENTION) == Ok(self.mvcc_retention)
+        self.mvcc_retention.is_none_or(|given| given == Retention(Some(24)))
     }
 }
 

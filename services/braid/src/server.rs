@@ -18,7 +18,7 @@ use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
-use crate::bootstrap::{Bootstrap, OpenKv, stop_on_restore};
+use crate::bootstrap::{Bootstrap, OpenKv};
 use crate::config::{AccessConfig, ServerConfig};
 use crate::data_folder::DataFolder;
 use crate::dispatch::{Dispatch, FrontDoor, GatewaySlot};
@@ -50,8 +50,7 @@ pub struct Server {
     http_stop: CancellationToken,
     tasks: Tasks,
     keys: Arc<Keys>,
-    kv: Arc<dyn Kv>,
-    kv_home: String,
+    store: OpenKv,
     _script_api: Arc<dyn RestApi>,
     _bootstrap: Bootstrap,
 }
@@ -118,7 +117,8 @@ impl Server {
         let place = bootstrap.kv_place();
         readiness.kv_is_missing(format!("being opened: {place}"));
         let opened = wait_for_kv(&bootstrap, |missing| readiness.kv_is_missing(missing)).await;
-        let OpenKv { kv, home } = opened?;
+        let store = opened?;
+        let kv = Arc::clone(&store.kv);
         let services = async {
             // A failure here must not come after the first key, which is printed only once.
             let (peers, peer_port) = Box::pin(forwarding::open(&config, &bootstrap.master)).await?;
@@ -168,7 +168,7 @@ impl Server {
         let service = metadata.service();
         readiness.service_is(&service);
         // Only now can the gateway answer.
-        readiness.kv_is(Arc::clone(&kv), &home);
+        readiness.kv_is(kv, &store.home);
         let tasks = Tasks { metadata: spawn_metadata(metadata, grpc, stop.clone()), http, local_cluster };
         on_failure.disarm();
         Ok(Self {
@@ -181,8 +181,7 @@ impl Server {
             http_stop,
             tasks,
             keys,
-            kv,
-            kv_home: home,
+            store,
             _script_api: script_api,
             _bootstrap: bootstrap,
         })
@@ -223,7 +222,7 @@ impl Server {
 
     /// Makes the server [fail](Self::failed) when a restore begins in its key-value store.
     pub(crate) fn fail_on_restore(&self) {
-        stop_on_restore(&self.kv, &self.kv_home, &self.stop);
+        self.store.stop_when_taken(&self.stop);
     }
 
     /// Completes when a part of the server fails.
@@ -248,7 +247,7 @@ impl Server {
             Some(cluster) => cluster.stop().await,
             None => Ok(()),
         };
-        self.kv.close().await;
+        self.store.kv.close().await;
         metadata.and(http).and(local_cluster)
     }
 }

@@ -2,12 +2,12 @@
 
 use std::path::PathBuf;
 
-use braid_kv_tikv::TikvUri;
 use braid_objects::StorageUri;
 use clap::Args;
 
 use crate::cache_options::CacheOptions;
 use crate::config::{KvConfig, ServerConfig};
+use crate::kv_uri::{FORMS, KvUri};
 use crate::options::{
     ClusterOptions, GatewayOptions, Listen, MasterKeyOptions, S3Options, WebhookOptions, listed,
 };
@@ -24,6 +24,7 @@ use crate::{logging, serve};
 #[command(
     after_help = "Examples:\n  braid up\n  braid up --data /srv/braid --grpc 0.0.0.0:8001 --http 0.0.0.0:8000 \
                         --public-url http://lake.example:8000\n  braid up --storage s3://bucket/prefix --s3-region eu-north-1\n  \
+                        braid up --kv postgres://braid@localhost/lake?password-file=db.password\n  \
                         braid up --kv tikv://pd1:2379,pd2:2379?keyspace=lake"
 )]
 pub struct Up {
@@ -31,11 +32,8 @@ pub struct Up {
     #[arg(long, value_name = "DIR", default_value = "braid-data", env = "BRAID_DATA")]
     data: PathBuf,
 
-    /// Keep refs and uncommitted changes in this TiKV cluster instead of the data folder:
-    /// tikv://PD:PORT,PD:PORT…?keyspace=NAME&prefix=NAME&async-commit=on|off&batch-commands=on|off&spread=on|off&ca=FILE&cert=FILE&key=FILE&server-name=NAME. The
-    /// port (2379) and everything after the question mark are optional
-    #[arg(long, value_name = "URI", env = "BRAID_KV")]
-    kv: Option<TikvUri>,
+    #[arg(long, value_name = "URI", env = "BRAID_KV", help = format!("Keep refs and uncommitted changes outside of the data folder, in {FORMS}"))]
+    kv: Option<KvUri>,
 
     #[command(flatten)]
     cluster: ClusterOptions,
@@ -105,7 +103,7 @@ impl Up {
         }
         let base = ServerConfig {
             local_worker,
-            mvcc_retention: self.cluster.retention(),
+            mvcc_retention: self.cluster.retention(self.kv.as_ref())?,
             webhook_hosts: listed(&self.webhooks.webhook_hosts),
             kv: self.kv.map_or(KvConfig::Embedded, KvConfig::Cluster),
             master_key: self.master_key.given()?,

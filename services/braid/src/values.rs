@@ -17,6 +17,10 @@ pub(crate) fn with_common_rules(command: Command) -> Command {
     command.mut_subcommands(with_common_rules).mut_args(|mut option| {
         let Some(variable) = option.get_env() else { return option };
         let is_empty = std::env::var_os(variable).is_some_and(|value| value.is_empty());
+        // An address of a database may have a password.
+        if variable == "BRAID_KV" {
+            option = option.hide_env_values(true);
+        }
         if is_empty && option.get_value_delimiter().is_none() {
             option = option.env(None);
         }
@@ -33,7 +37,7 @@ pub(crate) fn is_switch(option: &Arg) -> bool {
 }
 
 /// Refuses `~` and does not expand it, since a folder of that name may hold an installation.
-fn path(path: PathBuf) -> Result<PathBuf, &'static str> {
+pub(crate) fn path(path: PathBuf) -> Result<PathBuf, &'static str> {
     match path.starts_with("~") {
         true => Err(
             "only a shell expands '~': give the whole path, or begin with './~' for a folder of that name",

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use anyhow::Context;
 use braid_auth::MasterKey;
 use braid_coordinator::{Coordinators, ProcessId, Worker};
-use braid_kv_tikv::TikvUri;
 use braid_objects::{StorageUri, Stores};
 use braid_peers::PeerTls;
 use braid_tls::Clients;
@@ -21,6 +20,7 @@ use crate::config::ServerConfig;
 use crate::data_cache_options::{DataOptions, Surroundings};
 use crate::dispatch::Dispatch;
 use crate::http::Ports;
+use crate::kv_uri::KvUri;
 use crate::memory_options::{MemoryOptions, log_budget};
 use crate::options::{
     ClusterOptions, MasterKeyOptions, MetricOptions, RingOptions, S3Options, advertised, listed,
@@ -30,6 +30,8 @@ use crate::storage::StorageConfig;
 use crate::tls_options::HttpOptions;
 use crate::worker_jobs::WorkerJobs;
 use crate::{http, logging, metrics, ring, shutdown};
+
+type JobsTask = JoinHandle<anyhow::Result<()>>;
 
 /// Starts a worker of a cluster, which keeps committed trees in memory and on a local disk, and computes large ones, for all nodes.
 ///
@@ -50,10 +52,10 @@ pub struct WorkerNode {
     #[arg(long, value_name = "URI", env = "BRAID_STORAGE")]
     storage: StorageUri,
 
-    /// TiKV cluster, the same as for the nodes. With it, the worker also computes parts of large commits and
+    /// PostgreSQL or TiKV, the same as for the nodes. With it, the worker also computes parts of large commits and
     /// merges, and runs background tasks
     #[arg(long, value_name = "URI", env = "BRAID_KV")]
-    kv: Option<TikvUri>,
+    kv: Option<KvUri>,
 
     #[command(flatten)]
     cluster: ClusterOptions,
@@ -156,7 +158,7 @@ impl WorkerNode {
             }
         };
         let key = ring::installation_key(&master, ring::WORKERS, tls.clone());
-        let jobs = self.jobs(&master, tls, name, storage, &stores, &stop);
+        let jobs = self.jobs(&master, tls, name, storage, &stores, &stop)?;
         let (computer, working) = jobs.unzip();
         let computer = computer.map(|jobs| jobs as Arc<dyn Computer>);
         let server = WorkerServer::new(stores, cache, key, computer);
@@ -180,16 +182,17 @@ impl WorkerNode {
         storage: StorageConfig,
         stores: &Arc<dyn Stores>,
         stop: &CancellationToken,
-    ) -> Option<(Arc<WorkerJobs>, JoinHandle<anyhow::Result<()>>)> {
+    ) -> anyhow::Result<Option<(Arc<WorkerJobs>, JobsTask)>> {
+        let Some(kv) = &self.kv else { return Ok(None) };
         let config = ServerConfig {
-            mvcc_retention: self.cluster.retention(),
+            mvcc_retention: self.cluster.retention(Some(kv))?,
             coordinators: listed(&self.ring.coordinators),
             zone: self.ring.zone.clone(),
             worker_name: name,
             cluster_tls,
-            ..ServerConfig::in_cluster(self.kv.clone()?, master.clone(), storage)
+            ..ServerConfig::in_cluster(kv.clone(), master.clone(), storage)
         };
-        Some(WorkerJobs::start(config, Arc::clone(stores), stop.clone()))
+        Ok(Some(WorkerJobs::start(config, Arc::clone(stores), stop.clone())))
     }
 
     /// Returns the coordinators to register with, and the worker's record.

@@ -12,7 +12,7 @@ use bytes::Bytes;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
-use crate::bootstrap::{Bootstrap, OpenKv, stop_on_restore};
+use crate::bootstrap::Bootstrap;
 use crate::config::ServerConfig;
 use crate::ring;
 use crate::server::{parts, settings, wait_for_kv, watch};
@@ -59,8 +59,9 @@ impl WorkerJobs {
         let bootstrap =
             Bootstrap::open(None, &config.kv, config.master_key.clone())?.retaining(config.mvcc_retention);
         let opened = stop.run_until_cancelled(wait_for_kv(&bootstrap, |_| {})).await;
-        let Some(OpenKv { kv, home }) = opened.transpose()? else { return Ok(()) };
-        stop_on_restore(&kv, &home, &stop);
+        let Some(opened) = opened.transpose()? else { return Ok(()) };
+        opened.stop_when_taken(&stop);
+        let kv = opened.kv;
         let keys = Arc::new(bootstrap.keys(&kv).await?);
         let cluster = ring::cluster(&config, &bootstrap.master, &stop)?;
         let workers = cluster.map(|cluster| Arc::clone(&cluster.workers));

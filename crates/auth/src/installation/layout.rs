@@ -37,6 +37,8 @@ pub async fn check_layout(
 ) -> Result<(), InstallationError> {
     match check(snapshot, home).await {
         Err(InstallationError::Absent { .. }) => return Ok(()),
+        // A move must be able to go on.
+        Err(InstallationError::Leaving { .. } | InstallationError::Moved { .. }) => {}
         checked => checked?,
     }
     let is_spread = is_spread(snapshot).await?;

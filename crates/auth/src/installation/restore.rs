@@ -8,6 +8,7 @@ use braid_kv::{KeyRange, Kv, Mode, ScanOptions, Snapshot, Transaction};
 use braid_types::{Code, DataFormat, Error, Random, Result};
 use bytes::Bytes;
 
+use super::relocation::{Mark, Stage};
 use super::{Installation, KEY, UNFINISHED_RESTORE, written};
 use crate::{MasterKey, record};
 
@@ -17,7 +18,7 @@ const DELETED_ROWS: usize = 10_000;
 /// What a store holds, apart from repositories.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum StoreContents {
-    /// No rows, or those of a restore that did not finish.
+    /// No rows, or those of a restore or a move that did not finish.
     Nothing,
     /// An installation with no more than the user and the access key that a first start creates.
     FirstStart,
@@ -37,7 +38,9 @@ impl StoreContents {
         let Some(found) = snapshot.get(KEY).await?.and_then(|value| supported(&value)) else {
             return Ok(Self::Unknown);
         };
-        if found.home.starts_with(UNFINISHED_RESTORE) {
+        if found.home.starts_with(UNFINISHED_RESTORE)
+            || Mark::parse(&found.home).is_some_and(|mark| mark.stage == Stage::Arriving)
+        {
             return Ok(Self::Nothing);
         }
         for (prefix, most) in [
@@ -73,7 +76,12 @@ pub struct Restore {
 impl Restore {
     /// Takes a store for a restore, whatever it holds.
     pub async fn begin(kv: &dyn Kv, backup: &str, random: &dyn Random) -> Result<Self> {
-        let home = format!("{UNFINISHED_RESTORE}{backup} (run {})", hex::encode(random.bytes::<4>()));
+        Self::begin_as(kv, format!("{UNFINISHED_RESTORE}{backup} (run {})", hex::encode(random.bytes::<4>())))
+            .await
+    }
+
+    /// Takes a store under a home that no other run has.
+    pub(super) async fn begin_as(kv: &dyn Kv, home: String) -> Result<Self> {
         let record = Installation { data_format: DataFormat::NEWEST, home }.encode();
         let mut txn = kv.begin(Mode::Optimistic).await?;
         txn.put(Bytes::from_static(KEY), record.clone());
@@ -133,11 +141,12 @@ impl Restore {
 
     /// Ends the restore, so that servers open the store.
     pub async fn finish(&self, kv: &dyn Kv, home: &str) -> Result<()> {
+        self.finish_in(kv, home, DataFormat::NEWEST).await
+    }
+
+    pub(super) async fn finish_in(&self, kv: &dyn Kv, home: &str, data_format: DataFormat) -> Result<()> {
         let mut txn = self.transaction(kv).await?;
-        txn.put(
-            Bytes::from_static(KEY),
-            Installation { data_format: DataFormat::NEWEST, home: home.to_owned() }.encode(),
-        );
+        txn.put(Bytes::from_static(KEY), Installation { data_format, home: home.to_owned() }.encode());
         written(txn).await
     }
 
@@ -159,7 +168,7 @@ impl Restore {
             return Err(Error::new(
                 Code::Conflict,
                 "restore",
-                "another restore into the same store has begun",
+                "another restore or move into the same store has begun",
             ));
         }
         txn.lock(Bytes::from_static(KEY));

@@ -1,6 +1,6 @@
 use std::time::Duration;
 
-use braid_kv::{KeyRange, KvError, KvRead, Mode, Outcome, Snapshot, Timestamp};
+use braid_kv::{KeyRange, KvError, KvRead, Mode, Outcome, ScanOptions, Snapshot, Timestamp};
 use braid_types::{Code, Error};
 use futures::future::join_all;
 use parking_lot::Mutex;

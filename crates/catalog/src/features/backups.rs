@@ -164,10 +164,7 @@ impl Context {
     #[boxed]
     pub async fn adopt_backup(&self, name: &str, rows: u64, bytes: u64) -> Result<()> {
         let snapshot = self.snapshot().await?;
-        let mut changes = Vec::new();
-        for range in backup::of_processes() {
-            changes.extend(scan_all(&snapshot, range, |key, _| Ok((key.clone(), None))).await?);
-        }
+        let mut changes = self.without_processes().await?;
         let own: Option<BackupRecord> = load_row(&snapshot, &backup::key(name)).await?;
         changes.extend(own.map(|own| {
             (backup::key(name), Some(BackupRecord { is_finished: true, rows, bytes, ..own }.to_row()))
@@ -178,6 +175,15 @@ impl Context {
             self.forget_collections(&repository).await?;
         }
         Ok(())
+    }
+
+    /// Returns the deletions of the leases that the processes of another store have held.
+    async fn without_processes(&self) -> Result<Vec<(Bytes, Option<Bytes>)>> {
+        let (snapshot, mut changes) = (self.snapshot().await?, Vec::new());
+        for range in backup::of_processes() {
+            changes.extend(scan_all(&snapshot, range, |key, _| Ok((key.clone(), None))).await?);
+        }
+        Ok(changes)
     }
 
     /// The original may since have deleted the ledger's files, and what was in quarantine. The next collection counts anew, and

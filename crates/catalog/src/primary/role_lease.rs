@@ -137,12 +137,9 @@ impl RoleLease {
         Ok(())
     }
 
-    /// Returns the number that distinguishes this installation's page tokens. Only a restore changes it.
+    /// Returns the number that distinguishes this installation's page tokens. Only a restore or a move changes it.
     #[boxed]
     pub(crate) async fn token_salt(&self) -> Result<u64> {
-        if self.location.is_none() {
-            return Ok(0);
-        }
         let read = || async {
             let row = self.kv.snapshot().await?.get(&ownership::key()).await?;
             decode(row.as_ref()).map(|own| own.token_salt)

@@ -1,10 +1,7 @@
 //! State shared by a store, its snapshots and its transactions.
 
-use super::{
-    age::{Age, Ages},
-    convert,
-    keys::Keys,
-};
+use super::{convert, keys::Keys};
+use braid_kv::backend::{Age, Ages};
 use braid_kv::{KeyRange, KvError, Limits};
 use braid_tikv::{Client, Timestamp};
 use std::{

@@ -1,7 +1,8 @@
 //! Snapshots of a TiKV store.
 
-use super::{age::Age, convert, hold::Hold, shared::Shared};
+use super::{convert, hold::Hold, shared::Shared};
 use braid_boxed::boxed;
+use braid_kv::backend::Age;
 use braid_kv::{KeyRange, KvError, KvRead, ScanOptions, Snapshot, Timestamp};
 use bytes::Bytes;
 use std::sync::Arc;

@@ -1,7 +1,8 @@
 //! Transactions of a TiKV store.
 
-use super::{age::Age, convert, shared::Shared};
+use super::{convert, shared::Shared};
 use braid_boxed::boxed;
+use braid_kv::backend::Age;
 use braid_kv::{KeyRange, KvError, KvRead, Outcome, ScanOptions, Timestamp, Transaction};
 use bytes::Bytes;
 use std::{sync::Arc, time::Duration};

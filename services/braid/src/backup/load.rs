@@ -1,23 +1,19 @@
 //! Writing the rows of a backup into a key-value store.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 
 use anyhow::{Context, ensure};
 use braid_auth::installation::{Restore, needs_other_key};
 use braid_boxed::boxed;
-use braid_kv::{Kv, Timestamp};
+use braid_kv::Kv;
 use braid_metadata::{Metadata, Settings};
 use tempfile::TempDir;
 
 use super::source::Source;
-use crate::bootstrap::Bootstrap;
+use crate::bootstrap::{Bootstrap, pass_time};
 use crate::config::KvConfig;
 use crate::data_folder::DataFolder;
 use crate::{server, storage_map};
-
-/// Longest wait for the clock of a store to pass the time of the backup.
-const CLOCK_WAIT: Duration = Duration::from_secs(30);
 
 /// A store that a restore has taken and cleared.
 pub(super) struct Target<'a> {
@@ -31,7 +27,7 @@ impl Target<'_> {
     /// Writes all rows, and the storage map. With `keeps_secrets`, stops as soon as the master key proves to be the wrong one.
     pub(super) async fn fill(&self, source: &mut Source, keeps_secrets: bool) -> anyhow::Result<()> {
         let (kv, total, mut written) = (&**self.kv, source.reader.manifest().rows, 0);
-        pass_time_of(source, kv).await?;
+        pass_time(kv, source.reader.manifest().timestamp.into(), "the backup").await?;
         while let Some(rows) = source.reader.read_part().await? {
             ensure!(
                 !(keeps_secrets && needs_other_key(&rows, &self.bootstrap.master)),
@@ -115,20 +111,6 @@ pub(super) async fn begin(bootstrap: &Bootstrap, kv: &dyn Kv, source: &Source) -
     // The embedded store's time jumps with the next commit.
     kv.skip_past(source.reader.manifest().timestamp.into());
     Ok(Restore::begin(kv, source.name(), &*bootstrap.random).await?)
-}
-
-/// Waits until new timestamps of a store are later than all that the backup's rows hold.
-pub(super) async fn pass_time_of(source: &Source, kv: &dyn Kv) -> anyhow::Result<()> {
-    let (timestamp, begun) = (Timestamp::from(source.reader.manifest().timestamp), Instant::now());
-    kv.skip_past(timestamp);
-    while kv.is_remote() && kv.snapshot().await?.timestamp() <= timestamp {
-        ensure!(
-            begun.elapsed() < CLOCK_WAIT,
-            "the clock of the key-value store is behind that of the backup: correct it, and run this again"
-        );
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
-    Ok(())
 }
 
 /// Opens the service on a store, without starting any of its tasks.

@@ -9,10 +9,10 @@ use braid_boxed::boxed;
 use braid_metadata::Metadata;
 use braid_types::RepositoryName;
 
-use super::load::{Scratch, open_metadata, pass_time_of};
+use super::load::{Scratch, open_metadata};
 use super::restore::Restore;
 use super::source::Source;
-use crate::bootstrap::{Bootstrap, OpenKv};
+use crate::bootstrap::{Bootstrap, OpenKv, pass_time};
 
 #[boxed]
 impl Restore {
@@ -28,7 +28,7 @@ impl Restore {
             .await
             .context("--repository needs an existing installation")?;
         let installation = open_metadata(bootstrap, &kv, source).await?;
-        pass_time_of(source, &*kv).await?;
+        pass_time(&*kv, source.reader.manifest().timestamp.into(), "the backup").await?;
         let scratch = Scratch::load(source, Some(Arc::clone(&kv))).await?;
         let copied = self.copy_repository(&scratch.metadata, &installation, source, name).await;
         scratch.close().await;

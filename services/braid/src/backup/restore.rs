@@ -8,7 +8,6 @@ use braid_auth::installation::StoreContents;
 use braid_boxed::boxed;
 use braid_cli::{Exit, OutputFormat};
 use braid_kv::{Kv, open_spread, store_layout};
-use braid_kv_tikv::TikvUri;
 use braid_metadata::{Metadata, StoreUsage, spread_layout};
 use braid_types::RepositoryName;
 use clap::Args;
@@ -16,9 +15,10 @@ use clap::Args;
 use super::check::{CheckLevel, check};
 use super::load::{Target, begin};
 use super::source::{Source, SourceOptions};
-use crate::bootstrap::{Bootstrap, OpenKv, RESTORE_POLL};
+use crate::bootstrap::{Bootstrap, LEASES_END, OpenKv};
 use crate::config::KvConfig;
 use crate::data_folder::DataFolder;
+use crate::kv_uri::KvUri;
 use crate::options::MasterKeyOptions;
 
 #[derive(Debug, Args)]
@@ -33,9 +33,9 @@ pub(super) struct Restore {
     #[arg(long, value_name = "DIR", conflicts_with = "kv")]
     data: Option<PathBuf>,
 
-    /// TiKV cluster, keyspace or prefix to restore into
+    /// PostgreSQL schema, or TiKV cluster, keyspace or prefix, to restore into
     #[arg(long, value_name = "URI", required_unless_present = "data")]
-    kv: Option<TikvUri>,
+    kv: Option<KvUri>,
 
     /// Spread the hot keys of each repository over 8 key ranges, for dozens of nodes on one repository
     #[arg(long, conflicts_with = "data")]
@@ -108,6 +108,9 @@ impl Restore {
         if self.spread && bootstrap.wants_spread() == Some(false) {
             bail!("--spread contradicts spread=off in the TiKV URL: remove one of them");
         }
+        if self.spread && matches!(self.kv, Some(KvUri::Postgres(_))) {
+            bail!("--spread is for TiKV, and would only slow PostgreSQL down: remove it");
+        }
         let place = bootstrap.kv_place();
         let contents = self.refuse_used_store(&*raw.kv, &place).await?;
         let restore = begin(bootstrap, &*raw.kv, source).await?;
@@ -115,7 +118,7 @@ impl Restore {
             eprintln!("Erasing the installation in {place}.");
             if raw.kv.is_remote() {
                 // Nodes that still run must stop before they can see the backup's rows.
-                tokio::time::sleep(3 * RESTORE_POLL).await;
+                tokio::time::sleep(LEASES_END).await;
             }
         }
         restore.clear(&*raw.kv).await?;

@@ -9,13 +9,14 @@ use crate::service::caller::Caller;
 use crate::service::requests::{GetServerInfo, WhoAmI};
 
 impl Service {
-    /// Returns the server's version and limits.
+    /// Returns the server's version and limits, and warns of a key-value store that can lose changes.
     pub fn get_server_info<'a>(
         &'a self,
         caller: &'a Caller,
         request: GetServerInfo,
     ) -> Reply<'a, wire::ServerInfo> {
         let handle = move |_| async move {
+            self.keys.store_warnings().iter().for_each(|warning| caller.warnings.add(warning));
             Ok(wire::ServerInfo {
                 version: self.settings.version.clone(),
                 storage_kind: self.settings.storage_kind.clone(),

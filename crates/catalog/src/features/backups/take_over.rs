@@ -44,6 +44,18 @@ impl Context {
         .await
     }
 
+    /// Prepares rows that were just moved here from another key-value store. Page tokens and unfinished backups name states of
+    /// that store, which would read as a part of the rows here.
+    #[boxed]
+    pub async fn adopt_move(&self) -> Result<()> {
+        for backup in self.backup_records().await? {
+            self.stop_backup(&backup.name, "the installation has moved to another key-value store").await?;
+        }
+        let token_salt = u64::from_be_bytes(self.random().bytes()).max(1);
+        self.edit_ownership(&|own| own.token_salt = token_salt).await?;
+        self.write_rows(self.without_processes().await?).await
+    }
+
     /// Makes this installation the primary. Returns a warning for each location that could not be taken over.
     ///
     /// # Errors

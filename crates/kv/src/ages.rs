@@ -1,19 +1,30 @@
-//! Snapshot ages. TiKV does not report that a state was garbage collected, so this process enforces expiry
-//! itself.
+//! The ages of snapshots in a store that several processes share, and whose timestamps contain its time. Each process enforces
+//! expiry itself: TiKV does not even report that a state was garbage collected.
 //!
 //! A snapshot's age is the time that has passed in this process, and before that in the cluster. It is never less than the
 //! distance between its timestamp and the newest one, because the cluster collects garbage by those.
 
-use super::clock::ClusterClock;
-use braid_kv::{KvError, Pin, Pins};
-use braid_tikv::Timestamp;
+mod clock;
+
+pub use clock::SteadyClock;
+
+use crate::{KvError, Pin, Pins, Timestamp};
 use braid_types::{Clock, Time};
+use clock::ClusterClock;
 use parking_lot::Mutex;
 use std::{sync::Arc, time::Duration};
 
+/// The bits of a timestamp below its milliseconds since 1970.
+const LOGICAL_BITS: u32 = 18;
+
+/// Returns the milliseconds since 1970 of a timestamp.
+fn milliseconds(timestamp: Timestamp) -> u64 {
+    u64::from(timestamp) >> LOGICAL_BITS
+}
+
 /// The age of a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Age {
+pub struct Age {
     /// Time at which this process first saw the snapshot.
     since: Time,
     /// Its age at that time.
@@ -22,7 +33,7 @@ pub(super) struct Age {
 
 /// The ages of snapshots.
 #[derive(Debug)]
-pub(super) struct Ages {
+pub struct Ages {
     max: Duration,
     /// Only its differences count.
     clock: Arc<dyn Clock>,
@@ -33,59 +44,73 @@ pub(super) struct Ages {
 }
 
 impl Ages {
-    pub(super) fn new(max: Duration, pins: usize, clock: Arc<dyn Clock>) -> Self {
-        let cluster_clock = Arc::new(ClusterClock::new(Arc::clone(&clock)));
+    /// Begins without any timestamp. `source` names the program that issues them, and `clock` only measures how much time passes.
+    pub fn new(source: &'static str, max: Duration, pins: usize, clock: Arc<dyn Clock>) -> Self {
+        let cluster_clock = Arc::new(ClusterClock::new(source, Arc::clone(&clock)));
         Self { max, clock, cluster_clock, newest: Mutex::default(), pins: Pins::new(pins, max) }
     }
 
     /// Returns the clock that follows the [noted](Self::note) timestamps.
-    pub(super) fn cluster_clock(&self) -> Arc<dyn Clock> {
+    pub fn cluster_clock(&self) -> Arc<dyn Clock> {
         self.cluster_clock.clone()
     }
 
     /// Returns the maximum age of a snapshot.
-    pub(super) fn max(&self) -> Duration {
+    pub fn max(&self) -> Duration {
         self.max
     }
 
     /// Returns the age of a snapshot requested now.
-    pub(super) fn young(&self) -> Age {
+    pub fn young(&self) -> Age {
         Age { since: self.clock.now(), before: Duration::ZERO }
     }
 
     /// Records a timestamp that the cluster issued after `age` began.
-    pub(super) fn note(&self, timestamp: Timestamp, age: Age) {
+    pub fn note(&self, timestamp: impl Into<u64>, age: Age) {
+        let timestamp = Timestamp::from(timestamp.into());
         let mut newest = self.newest.lock();
         if newest.is_none_or(|(known, _)| known < timestamp) {
             *newest = Some((timestamp, age.since));
-            self.cluster_clock.set(timestamp);
+            self.cluster_clock.set(milliseconds(timestamp));
         }
     }
 
+    /// Records the time of a store that tells it apart from its timestamps, in milliseconds since 1970.
+    pub fn note_time(&self, milliseconds: u64) {
+        self.cluster_clock.set(milliseconds);
+    }
+
+    /// Returns the greatest timestamp that was noted.
+    pub fn newest(&self) -> Timestamp {
+        self.newest.lock().map(|(newest, _)| newest).unwrap_or_default()
+    }
+
     /// Remembers a snapshot taken here.
-    pub(super) fn pin(&self, timestamp: Timestamp, age: Age) {
+    pub fn pin(&self, timestamp: impl Into<u64>, age: Age) {
         if age.before.is_zero() {
-            self.pins.add(Pin { timestamp: u64::from(timestamp).into(), taken: age.since, state: () });
+            self.pins.add(Pin { timestamp: timestamp.into().into(), taken: age.since, state: () });
         }
     }
 
     /// Returns the age of the state at `timestamp`; `None` if the cluster is not known to have issued it yet.
-    pub(super) fn of(&self, timestamp: Timestamp) -> Option<Age> {
-        if let Some(pin) = self.pins.find(u64::from(timestamp).into()) {
+    pub fn of(&self, timestamp: impl Into<u64>) -> Option<Age> {
+        let timestamp = Timestamp::from(timestamp.into());
+        if let Some(pin) = self.pins.find(timestamp) {
             return Some(Age { since: pin.taken, before: Duration::ZERO });
         }
         let (newest, since) = (*self.newest.lock())?;
-        let before = newest.physical().saturating_sub(timestamp.physical());
+        let before = milliseconds(newest).saturating_sub(milliseconds(timestamp));
         (timestamp <= newest).then_some(Age { since, before: Duration::from_millis(before) })
     }
 
     /// Fails if the snapshot has expired.
-    pub(super) fn check(&self, timestamp: Timestamp, age: Age) -> Result<(), KvError> {
+    pub fn check(&self, timestamp: impl Into<u64>, age: Age) -> Result<(), KvError> {
+        let timestamp = Timestamp::from(timestamp.into());
         let here = self.clock.now().since(age.since) + age.before;
-        let newest = self.newest.lock().map_or(0, |(newest, _)| newest.physical());
-        let in_cluster = Duration::from_millis(newest.saturating_sub(timestamp.physical()));
+        let in_cluster =
+            Duration::from_millis(milliseconds(self.newest()).saturating_sub(milliseconds(timestamp)));
         if here.max(in_cluster) > self.max {
-            return Err(KvError::SnapshotExpired { timestamp: u64::from(timestamp).into() });
+            return Err(KvError::SnapshotExpired { timestamp });
         }
         Ok(())
     }
@@ -105,7 +130,7 @@ mod tests {
 
     fn ages() -> (Ages, Arc<ManualClock>) {
         let clock = Arc::new(ManualClock::at(Time::from_seconds(5)));
-        (Ages::new(MAX, 9, clock.clone()), clock)
+        (Ages::new("PD", MAX, 9, clock.clone()), clock)
     }
 
     #[test]
@@ -116,7 +141,7 @@ mod tests {
         assert_eq!(ages.of(at(1_000_001)), None);
         let (young, old) = (ages.of(at(999_500)).unwrap(), ages.of(at(999_399)).unwrap());
         assert_eq!(ages.check(at(999_500), young), Ok(()));
-        let expired = KvError::SnapshotExpired { timestamp: u64::from(at(999_399)).into() };
+        let expired = KvError::SnapshotExpired { timestamp: at(999_399) };
         assert_eq!(ages.check(at(999_399), old), Err(expired));
         clock.advance(Duration::from_secs(100));
         assert_eq!(ages.check(at(999_500), young), Ok(()));

@@ -1,6 +1,5 @@
-//! The cluster's time, which PD's timestamps contain. The wall clock of this process plays no part in it.
+//! The cluster's time, which its timestamps contain. The wall clock of this process plays no part in it.
 
-use braid_tikv::Timestamp;
 use braid_types::{Clock, Time};
 use parking_lot::Mutex;
 use std::{sync::Arc, time::Duration};
@@ -14,16 +13,17 @@ const SLACK: Duration = Duration::from_secs(1);
 /// time for which permissions are cached, and the pauses between the background tasks that fetch timestamps.
 const LONGEST_ESTIMATE: Duration = Duration::from_secs(15);
 
-/// Time without an advance of the timestamps after which they count as standing still. They never go back, so they stand after PD's
+/// Time without an advance of the timestamps after which they count as standing still. They never go back, so they stand after their
 /// machine was ahead, until the right time has caught up.
 const STANDING: Duration = Duration::from_secs(5);
 
 /// The time since its creation, as a clock that nobody can set.
 #[derive(Debug)]
-pub(super) struct SteadyClock(Instant);
+pub struct SteadyClock(Instant);
 
 impl SteadyClock {
-    pub(super) fn new() -> Self {
+    /// Starts the clock.
+    pub fn start() -> Self {
         Self(Instant::now())
     }
 }
@@ -37,6 +37,7 @@ impl Clock for SteadyClock {
 /// The time of the newest timestamp, plus what has passed since it arrived.
 #[derive(Debug)]
 pub(super) struct ClusterClock {
+    source: &'static str,
     steady: Arc<dyn Clock>,
     reading: Mutex<Reading>,
 }
@@ -61,14 +62,14 @@ impl Reading {
 }
 
 impl ClusterClock {
-    pub(super) fn new(steady: Arc<dyn Clock>) -> Self {
-        Self { steady, reading: Mutex::default() }
+    pub(super) fn new(source: &'static str, steady: Arc<dyn Clock>) -> Self {
+        Self { source, steady, reading: Mutex::default() }
     }
 
-    /// Takes a timestamp that has just arrived, and is newer than all before.
-    pub(super) fn set(&self, timestamp: Timestamp) {
-        let cluster = Time::default().plus(Duration::from_millis(timestamp.physical()));
+    /// Takes a time that has just arrived, in milliseconds since 1970. One that has gone back counts as standing still.
+    pub(super) fn set(&self, milliseconds: u64) {
         let mut reading = self.reading.lock();
+        let cluster = Time::default().plus(Duration::from_millis(milliseconds)).max(reading.newest);
         let steady = self.steady.now();
         reading.newest = cluster;
         if !(cluster..cluster.plus(SLACK)).contains(&reading.cluster_time_at(steady)) {
@@ -83,8 +84,9 @@ impl ClusterClock {
         if before < STANDING && reading.without_advance >= STANDING {
             tracing::warn!(
                 time = %cluster.whole_seconds(),
-                "PD's clock stands still, probably because its machine was ahead. It runs again at this time. If that is far off, \
-                 restore a backup into a new cluster"
+                "{}'s clock stands still, probably because its machine was ahead. It runs again at this time. If that is far off, \
+                 restore a backup into a new cluster",
+                self.source
             );
         }
     }
@@ -108,10 +110,10 @@ mod tests {
     #[test]
     fn it_follows_the_timestamps_and_runs_on_between_them() {
         let steady = Arc::new(ManualClock::at(Time::from_seconds(5)));
-        let clock = ClusterClock::new(steady.clone());
+        let clock = ClusterClock::new("PD", steady.clone());
         let after = |passed: u64, timestamp: Option<u64>| {
             steady.advance(Duration::from_millis(passed));
-            timestamp.into_iter().for_each(|millis| clock.set((millis << 18).into()));
+            timestamp.into_iter().for_each(|millis| clock.set(millis));
             clock.now().since(Time::default()).as_millis()
         };
         assert_eq!(after(0, Some(1_000_000)), 1_000_000);
@@ -121,6 +123,7 @@ mod tests {
         assert_eq!(after(80_000, None), 2_015_000, "its own timer counts only for a while");
         assert_eq!(after(0, Some(2_000_001)), 2_000_001, "the cluster has the last word");
         assert_eq!(clock.standing_for(), Some(Duration::from_secs(80)));
+        assert_eq!(after(0, Some(1_500_000)), 2_000_001, "it does not follow a clock that was set back");
         after(9_000, Some(2_009_000));
         after(60_000, None);
         assert_eq!(clock.standing_for(), None, "without timestamps, nothing is known");

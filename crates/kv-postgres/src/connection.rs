@@ -1,0 +1,224 @@
+//! One connection to one server.
+
+use crate::{
+    failure::{self, Failure},
+    tls,
+    uri::{Password, PostgresUri, Server, SslMode},
+};
+use braid_kv::KvError;
+use parking_lot::Mutex;
+use std::{future::poll_fn, sync::Arc, time::Duration};
+use tokio::{task::AbortHandle, time::timeout};
+use tokio_postgres::{
+    AsyncMessage, Client, Config, Row, SimpleQueryMessage, SimpleQueryRow, config,
+    error::{Severity, SqlState},
+    types::{ToSql, Type},
+};
+
+/// The longest wait for an answer. A statement is never cancelled: PostgreSQL would then show a commit that no standby has.
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// The time after which the kernel gives up a connection whose packets get no answer.
+const SILENCE: Duration = Duration::from_secs(5);
+
+/// What every write begins with, so that the defaults of the database do not matter. A writer must see the commit before its own,
+/// and hear of a commit that was not replicated.
+const WRITE_SETTINGS: &str = "set transaction isolation level read committed; set local synchronous_commit = on; \
+    set local client_min_messages = warning; set local statement_timeout = 0; set local lock_timeout = '5s'; ";
+
+/// Counts round trips, by `kind`.
+const STATEMENTS: &str = "braid_postgres_statements_total";
+/// Counts the statements and connections that failed.
+const ERRORS: &str = "braid_postgres_errors_total";
+
+/// The parameters of a read.
+pub(crate) type Parameters<'a> = [(&'a (dyn ToSql + Sync), Type)];
+
+/// A connection that runs one statement at a time. Dropping it closes it.
+pub(crate) struct Connection {
+    client: Client,
+    server: String,
+    /// The last warning that the server has sent.
+    warning: Arc<Mutex<Option<String>>>,
+    task: AbortHandle,
+}
+
+impl Connection {
+    /// Connects to a server, which must not be a standby.
+    pub(crate) async fn open(uri: &PostgresUri, server: &Server) -> Result<Self, KvError> {
+        let opening = async {
+            let connection = Self::log_in(uri, server).await?;
+            let rows = connection
+                .read("upkeep", "select pg_is_in_recovery()", &[])
+                .await
+                .map_err(|failure| failure.error)?;
+            if rows.first().is_none_or(|row| row.try_get(0).unwrap_or(true)) {
+                return Err(connection.standby().error);
+            }
+            Ok(connection)
+        };
+        let opened = timeout(uri.connect_timeout, opening).await.unwrap_or_else(|_| {
+            let cause = format!("PostgreSQL at {server}: no connection within {:?}", uri.connect_timeout);
+            Err(KvError::Unavailable { cause })
+        });
+        opened.inspect_err(|_| metrics::counter!(ERRORS).increment(1))
+    }
+
+    async fn log_in(uri: &PostgresUri, server: &Server) -> Result<Self, KvError> {
+        let (mode, name) = (uri.ssl_mode(server), server.to_string());
+        let connector = tls::connector(&uri.tls, mode).map_err(|cause| KvError::Cluster { cause })?;
+        let mut config = config_of(uri, server).await?;
+        let mut connected = config.connect(connector.clone()).await;
+        let is_turned_away = |error: &tokio_postgres::Error| {
+            error.code() == Some(&SqlState::INVALID_AUTHORIZATION_SPECIFICATION)
+        };
+        if mode == SslMode::Allow && connected.as_ref().is_err_and(is_turned_away) {
+            connected = config.ssl_mode(config::SslMode::Prefer).connect(connector).await;
+        }
+        let (client, mut messages) = connected.map_err(|error| failure::of_connecting(&name, &error))?;
+        let warning = Arc::<Mutex<Option<String>>>::default();
+        let noted = Arc::clone(&warning);
+        // A warning is noted here before the client gets the rest of its statement's answer.
+        let task = tokio::spawn(async move {
+            while let Some(Ok(message)) = poll_fn(|context| messages.poll_message(context)).await {
+                if let AsyncMessage::Notice(notice) = message
+                    && notice.parsed_severity() == Some(Severity::Warning)
+                {
+                    *noted.lock() = Some(notice.message().to_owned());
+                }
+            }
+        });
+        Ok(Self { client, server: name, warning, task: task.abort_handle() })
+    }
+
+    pub(crate) fn is_closed(&self) -> bool {
+        self.client.is_closed()
+    }
+
+    pub(crate) fn server(&self) -> &str {
+        &self.server
+    }
+
+    /// Returns the failure for a server that has turned out to be a standby, whose state may be old.
+    pub(crate) fn standby(&self) -> Failure {
+        Failure::lost(format!(
+            "PostgreSQL at {} is a read-only standby: give the address of the primary too",
+            self.server
+        ))
+    }
+
+    /// Runs a statement that changes nothing. It is not prepared, because a pooler may pass the next one to another session.
+    pub(crate) async fn read(
+        &self,
+        kind: &'static str,
+        statement: &str,
+        parameters: &Parameters<'_>,
+    ) -> Result<Vec<Row>, Failure> {
+        self.answer(kind, self.client.query_typed(statement, parameters)).await
+    }
+
+    /// Runs statements as one transaction, and returns the last row of their results.
+    ///
+    /// They go as text in a single message, which the server commits without waiting for another. With parameters, it would keep its
+    /// locks until a further message arrives, and a link that is cut at that moment would stop all writers.
+    pub(crate) async fn write(&self, kind: &'static str, statements: &str) -> Result<Values, Failure> {
+        self.run(kind, &[WRITE_SETTINGS, statements].concat()).await
+    }
+
+    /// Begins a transaction of several messages. If this process is lost, the server ends it before the process's holds.
+    pub(crate) async fn begin(&self) -> Result<(), Failure> {
+        self.run(
+            "write",
+            &format!("begin; {WRITE_SETTINGS} set local idle_in_transaction_session_timeout = '3s'"),
+        )
+        .await
+        .map(drop)
+    }
+
+    /// Sends statements in one message, and returns the last row of their results.
+    pub(crate) async fn run(&self, kind: &'static str, statements: &str) -> Result<Values, Failure> {
+        self.warning.lock().take();
+        let messages = self.answer(kind, self.client.simple_query(statements)).await?;
+        // If someone cancels the wait for a synchronous standby, the server reports success, with only a warning.
+        if let Some(warning) = self.warning.lock().take() {
+            return Err(Failure::lost(format!("PostgreSQL at {} warned: {warning}", self.server)));
+        }
+        Ok(Values(messages.into_iter().rev().find_map(|message| match message {
+            SimpleQueryMessage::Row(row) => Some(row),
+            _ => None,
+        })))
+    }
+
+    async fn answer<T>(
+        &self,
+        kind: &'static str,
+        answer: impl Future<Output = Result<T, tokio_postgres::Error>>,
+    ) -> Result<T, Failure> {
+        metrics::counter!(STATEMENTS, "kind" => kind).increment(1);
+        let answered = match timeout(ANSWER_TIMEOUT, answer).await {
+            Ok(answered) => answered.map_err(|error| Failure::of(&self.server, &error)),
+            Err(_) => Err(Failure::lost(format!(
+                "PostgreSQL at {} did not answer within {ANSWER_TIMEOUT:?}",
+                self.server
+            ))),
+        };
+        answered.inspect_err(|_| metrics::counter!(ERRORS).increment(1))
+    }
+}
+
+impl Drop for Connection {
+    fn drop(&mut self) {
+        // The task says goodbye to the server once the client is gone, but would wait for ever for an answer that is outstanding.
+        let task = self.task.clone();
+        if let Ok(runtime) = tokio::runtime::Handle::try_current() {
+            runtime.spawn(async move {
+                tokio::time::sleep(Duration::from_secs(1)).await;
+                task.abort();
+            });
+        }
+    }
+}
+
+/// The row that a write has returned, as text.
+pub(crate) struct Values(Option<SimpleQueryRow>);
+
+impl Values {
+    pub(crate) fn text(&self, column: usize) -> Option<&str> {
+        self.0.as_ref()?.try_get(column).ok().flatten()
+    }
+
+    pub(crate) fn number(&self, column: usize) -> Option<u64> {
+        self.text(column)?.parse().ok()
+    }
+}
+
+async fn config_of(uri: &PostgresUri, server: &Server) -> Result<Config, KvError> {
+    let mut config = Config::new();
+    config
+        .host(&server.host)
+        .port(server.port)
+        .user(&uri.user)
+        .dbname(&uri.database)
+        .application_name(&uri.application_name);
+    config.tcp_user_timeout(SILENCE).keepalives_idle(SILENCE).keepalives_interval(Duration::from_secs(1));
+    config.channel_binding(uri.tls.channel_binding.unwrap_or(config::ChannelBinding::Prefer));
+    config.ssl_mode(match uri.ssl_mode(server) {
+        SslMode::Disable | SslMode::Allow => config::SslMode::Disable,
+        SslMode::Prefer => config::SslMode::Prefer,
+        SslMode::Require | SslMode::VerifyCa | SslMode::VerifyFull => config::SslMode::Require,
+    });
+    match &uri.password {
+        Some(Password::Given(password)) => config.password(password),
+        // It is read for each connection, so that it can be rotated.
+        Some(Password::File(path)) => match tokio::fs::read_to_string(path).await {
+            Ok(text) => config.password(text.trim_start_matches('\u{feff}').trim_end_matches(['\r', '\n'])),
+            Err(error) => {
+                return Err(KvError::Cluster {
+                    cause: format!("cannot read the password-file '{}': {error}", path.display()),
+                });
+            }
+        },
+        None => &mut config,
+    };
+    Ok(config)
+}

@@ -1,0 +1,195 @@
+//! The store, and what its snapshots and transactions share.
+
+use crate::{
+    PostgresSettings, PostgresUri,
+    database::Database,
+    reads::Reads,
+    schema,
+    snapshot::{Lifetime, PostgresSnapshot},
+    transaction::Open,
+    upkeep,
+    writer::Writer,
+};
+use braid_boxed::boxed;
+use braid_kv::{
+    KeyRange, Kv, KvError, Mode, Snapshot, Timestamp, Transaction,
+    backend::{Ages, BufferedTransaction, LockTable, SteadyClock},
+};
+use braid_types::{Clock, Random};
+use std::{
+    fmt,
+    sync::{
+        Arc,
+        atomic::{AtomicI64, Ordering},
+    },
+    time::Duration,
+};
+use tokio::{
+    sync::{Mutex, Semaphore},
+    time::Instant,
+};
+
+/// The age at which the function `is_late` refuses a transaction, as a difference of timestamps.
+const TRANSACTION_LIFE: u64 = 120_000 << 18;
+
+/// More than the commits that can be in progress.
+const COMMITS: u32 = 1 << 24;
+
+/// A store in a schema of a database. Clones share it.
+#[derive(Clone)]
+pub struct Postgres {
+    store: Arc<Store>,
+    home: Arc<str>,
+}
+
+pub(crate) struct Store {
+    pub(crate) database: Arc<Database>,
+    pub(crate) settings: PostgresSettings,
+    /// Each commit in progress has a permit, so that closing can wait for the large ones.
+    pub(crate) commits: Arc<Semaphore>,
+    reads: Reads,
+    writer: Writer,
+    locks: LockTable,
+    slots: Arc<Semaphore>,
+    /// It begins at random, so that the owners of different processes differ.
+    next_owner: AtomicI64,
+}
+
+impl Postgres {
+    /// Opens the store, and creates its schema on first use. Needs a Tokio runtime that outlives the store.
+    ///
+    /// # Errors
+    /// [`KvError::Unavailable`] if no primary can be reached, [`KvError::Cluster`] if it turns this process away, is not
+    /// trusted, or has a schema that this version cannot use.
+    #[boxed]
+    pub async fn connect(
+        uri: &PostgresUri,
+        settings: PostgresSettings,
+        random: &dyn Random,
+    ) -> Result<Self, KvError> {
+        let ages =
+            Ages::new("PostgreSQL", settings.max_snapshot_age, settings.pins, Arc::new(SteadyClock::start()));
+        let database = Arc::new(Database::new(uri, ages));
+        let connection = database.connect().await?;
+        let id = schema::open(&database, &connection, random).await?;
+        let store = Store {
+            reads: Reads::new(Arc::clone(&database)),
+            writer: Writer::start(Arc::clone(&database), connection).await,
+            database,
+            settings,
+            commits: Arc::new(Semaphore::new(COMMITS as usize)),
+            locks: LockTable::default(),
+            slots: Arc::new(Semaphore::new(settings.limits.transactions)),
+            next_owner: AtomicI64::new(i64::from_be_bytes(random.bytes())),
+        };
+        store.reads.head().await?;
+        Ok(Self { store: Arc::new(store), home: format!("the PostgreSQL store {id}").into() })
+    }
+
+    /// Returns the store's identity, for display and comparison. It stays the same after a fail-over, and in a dump.
+    pub fn home(&self) -> &str {
+        &self.home
+    }
+}
+
+impl fmt::Debug for Postgres {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Postgres").field("home", &self.home).finish_non_exhaustive()
+    }
+}
+
+impl Store {
+    pub(crate) fn at(&self, timestamp: Timestamp, lifetime: Lifetime) -> Arc<dyn Snapshot> {
+        Arc::new(PostgresSnapshot {
+            database: Arc::clone(&self.database),
+            reads: self.reads.clone(),
+            timestamp,
+            lifetime,
+        })
+    }
+
+    pub(crate) async fn newest(&self) -> Result<Arc<dyn Snapshot>, KvError> {
+        let head = self.reads.head().await?;
+        Ok(self.at(head.newest, Lifetime::Limited(head.age)))
+    }
+}
+
+#[boxed]
+impl Kv for Postgres {
+    async fn snapshot(&self) -> Result<Arc<dyn Snapshot>, KvError> {
+        self.store.newest().await
+    }
+
+    async fn snapshot_at(&self, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>, KvError> {
+        let Store { database, reads, .. } = &*self.store;
+        database.not_closed()?;
+        if timestamp > database.ages.newest() {
+            // Another process may have committed it.
+            reads.head().await?;
+        }
+        let age = database.ages.of(timestamp).ok_or(KvError::SnapshotExpired { timestamp })?;
+        database.ages.check(timestamp, age)?;
+        Ok(self.store.at(timestamp, Lifetime::Limited(age)))
+    }
+
+    async fn snapshot_since(&self, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>, KvError> {
+        self.snapshot_at(timestamp).await
+    }
+
+    async fn begin(&self, mode: Mode) -> Result<Box<dyn Transaction>, KvError> {
+        let (store, limit) = (&self.store, self.store.settings.limits.transactions);
+        let slot = Arc::clone(&store.slots).try_acquire_owned().map_err(|_| KvError::Busy { limit })?;
+        let state = store.newest().await?;
+        let owner = store.next_owner.fetch_add(1, Ordering::Relaxed);
+        let open = Open::new(store.writer.clone(), owner, state.timestamp(), slot);
+        Ok(Box::new(BufferedTransaction::new(Arc::clone(store), mode, state, store.locks.owner(), open)))
+    }
+
+    async fn destroy(&self, range: KeyRange) -> Result<(), KvError> {
+        self.store.database.not_closed()?;
+        upkeep::destroy(&self.store.database, &range).await
+    }
+
+    async fn collect_garbage(&self) -> Result<(), KvError> {
+        let PostgresSettings { retention, max_snapshot_age, .. } = self.store.settings;
+        // A transaction that can still commit needs the marks of all that was deleted since it began.
+        let least = (2 * max_snapshot_age).max(Duration::from_millis(TRANSACTION_LIFE >> 18));
+        upkeep::collect_garbage(&self.store.database, retention.max(least)).await
+    }
+
+    async fn held_snapshot(&self) -> Result<Arc<dyn Snapshot>, KvError> {
+        self.held_snapshot_at(self.store.reads.head().await?.newest).await
+    }
+
+    async fn held_snapshot_at(&self, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>, KvError> {
+        upkeep::keep(&self.store.database, timestamp).await?;
+        Ok(self.store.at(timestamp, Lifetime::Held(Mutex::new(Instant::now()))))
+    }
+
+    fn settled(&self, timestamp: Timestamp) -> Timestamp {
+        u64::from(timestamp).saturating_sub(TRANSACTION_LIFE).into()
+    }
+
+    fn clock(&self) -> Arc<dyn Clock> {
+        self.store.database.ages.cluster_clock()
+    }
+
+    fn warnings(&self) -> Vec<String> {
+        self.store.writer.warnings()
+    }
+
+    fn lanes(&self) -> u16 {
+        self.store.settings.lanes
+    }
+
+    fn max_snapshot_age(&self) -> Duration {
+        self.store.database.ages.max()
+    }
+
+    async fn close(&self) {
+        let _no_commits = self.store.commits.acquire_many(COMMITS).await;
+        self.store.commits.close();
+        self.store.writer.close().await;
+        self.store.database.close();
+    }
+}
