@@ -1,4 +1,5 @@
 # A whole cluster on one machine, to try it: ./start. All of it listens on loopback, and its data ends with `docker compose down`.
+# With POSTGRES, `start` adds postgres.yaml, which replaces TiKV by your PostgreSQL and keeps the data.
 
 name: braid
 

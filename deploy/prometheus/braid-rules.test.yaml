@@ -184,3 +184,29 @@ tests:
             exp_annotations: {summary: The clock of ahead is off by 10m 0s, runbook_url: "docs/operations/alerts.md#braidclockskew"}
           - exp_labels: {severity: warning, instance: behind}
             exp_annotations: {summary: The clock of behind is off by 31s, runbook_url: "docs/operations/alerts.md#braidclockskew"}
+
+  - name: a commit to PostgreSQL with an unknown outcome alerts, also if it is the first
+    interval: 1m
+    input_series:
+      - {series: 'braid_kv_commits_total{instance="a", outcome="unknown"}', values: _x20 1x30}
+      - {series: 'braid_kv_commits_total{instance="b", outcome="unknown"}', values: 1x50}
+    alert_rule_test:
+      - alertname: BraidCommitUnknown
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, outcome: unknown}
+            exp_annotations: {summary: a does not know whether a transaction was committed, runbook_url: "docs/operations/alerts.md#braidcommitunknown"}
+
+  - name: a node that sends nothing because it cannot connect to PostgreSQL alerts; one with a few errors does not
+    interval: 1m
+    input_series:
+      - {series: 'braid_postgres_statements_total{instance="a", kind="read"}', values: 100x20}
+      - {series: 'braid_postgres_errors_total{instance="a"}', values: 0+60x20}
+      - {series: 'braid_postgres_statements_total{instance="b", kind="read"}', values: 0+600x20}
+      - {series: 'braid_postgres_errors_total{instance="b"}', values: 0+6x20}
+    alert_rule_test:
+      - alertname: BraidPostgresFails
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations: {summary: More than 5% of the statements of a to PostgreSQL fail, runbook_url: "docs/operations/alerts.md#braidpostgresfails"}

@@ -1,4 +1,4 @@
-# -- `cluster`: nodes, gateways and workers over TiKV and S3. `single`: one pod that keeps everything on one volume, to try Braid
+# -- `cluster`: nodes, gateways and workers over PostgreSQL or TiKV, and S3. `single`: one pod that keeps everything on one volume, to try Braid
 mode: cluster
 
 image:
@@ -20,7 +20,28 @@ masterKey:
   key: master.key
 
 kv:
-  # -- Members of TiKV's PD, `HOST:PORT` each. Required in a cluster
+  postgres:
+    # -- Servers of [PostgreSQL](../../docs/operations/postgresql.md), `HOST` or `HOST:PORT` each. Braid uses the first that is no standby. A cluster needs these or `kv.pd`
+    hosts: []
+    # -- The database
+    database: braid
+    # -- The user, who needs the privilege `CREATE` on the database, or owns an empty schema
+    user: braid
+    # -- The schema, if it is not `braid`. Several installations can share a database
+    schema: ""
+    # -- Secret with the user's password. New connections use a changed one without a restart
+    passwordSecretName: ""
+    # -- The key of the secret that holds it
+    passwordKey: password
+    # -- libpq's `sslmode`
+    sslMode: verify-full
+    # -- Secret with `ca.crt`, the CA of the server's certificate; by default the public CAs of the image
+    caSecretName: ""
+    # -- Secret with `tls.crt` and `tls.key`, if PostgreSQL asks for a client certificate
+    certificateSecretName: ""
+    # -- Most connections of a pod for reads. It opens one more for commits, and one for each large transaction
+    connections: 8
+  # -- Members of TiKV's PD, `HOST:PORT` each, instead of `kv.postgres`. The remaining values of `kv` are for TiKV
   pd: []
   # -- Keyspace of the TiKV cluster, if it has keyspaces
   keyspace: ""
@@ -343,9 +364,9 @@ networkPolicy:
   loadBalancers: []
   # -- Who may read metrics
   monitoring: []
-  # -- Where TiKV and PD are, as `to` of a NetworkPolicy; by default anywhere
+  # -- Where PostgreSQL is, or TiKV and PD are, as `to` of a NetworkPolicy; by default anywhere
   kv: []
-  # -- Ports of TiKV's stores; those of PD are known
+  # -- Ports of TiKV's stores; those of PD and PostgreSQL are known
   kvPorts: [20160]
   # -- Where the storage is; by default anywhere, as the addresses of S3 change
   storage: []

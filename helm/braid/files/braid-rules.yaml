@@ -59,6 +59,8 @@ groups:
         expr: |
           increase(braid_tikv_commits_total{outcome="unknown"}[15m]) > 0
             or (braid_tikv_commits_total{outcome="unknown"} unless braid_tikv_commits_total offset 15m)
+            or increase(braid_kv_commits_total{outcome="unknown"}[15m]) > 0
+            or (braid_kv_commits_total{outcome="unknown"} unless braid_kv_commits_total offset 15m)
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} does not know whether a transaction was committed"
@@ -73,6 +75,16 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the calls of {{ $labels.instance }} to TiKV fail"
           runbook_url: docs/operations/alerts.md#braidtikvfails
+
+      - alert: BraidPostgresFails
+        expr: |
+          sum by (instance) (rate(braid_postgres_errors_total[5m]))
+            > 0.05 * sum by (instance) (rate(braid_postgres_statements_total[5m]))
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "More than 5% of the statements of {{ $labels.instance }} to PostgreSQL fail"
+          runbook_url: docs/operations/alerts.md#braidpostgresfails
 
       - alert: BraidStorageFails
         expr: |

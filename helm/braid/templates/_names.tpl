@@ -58,7 +58,7 @@ helm.sh/chart: {{ .root.Chart.Name }}-{{ .root.Chart.Version }}
 {{- else if or (eq .role "metadata") $part.replicas }}true{{ end }}
 {{- end }}
 
-{{/* The field `replicas` of pods that use TiKV. A restore stops them, and an autoscaler sets the field itself. Takes root and part. */}}
+{{/* The field `replicas` of pods that use the key-value store. A restore stops them, and an autoscaler sets the field itself. Takes root and part. */}}
 {{- define "braid.replicas" -}}
 {{- if (.root.Values.restore).backup }}
   replicas: 0

@@ -173,6 +173,9 @@ securityContext:
 {{- if .Values.kv.tls.secretName }}
 - {name: kv, mountPath: /etc/braid/kv, readOnly: true}
 {{- end }}
+{{- range $name, $_ := include "braid.postgresSecrets" . | fromYaml }}
+- {name: {{ $name }}, mountPath: /etc/braid/{{ $name }}, readOnly: true}
+{{- end }}
 {{- with .Values.extraVolumeMounts }}
 {{ toYaml . }}
 {{- end }}
@@ -193,6 +196,10 @@ securityContext:
 {{- with .Values.kv.tls.secretName }}
 - name: kv
   secret: {secretName: {{ . }}, defaultMode: 0440}
+{{- end }}
+{{- range $name, $secret := include "braid.postgresSecrets" . | fromYaml }}
+- name: {{ $name }}
+  secret: {secretName: {{ quote $secret.secretName }}, defaultMode: 0440, items: {{ toJson $secret.items }}}
 {{- end }}
 {{- with .Values.extraVolumes }}
 {{ toYaml . }}

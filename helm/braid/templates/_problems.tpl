@@ -7,13 +7,14 @@
 {{- $problems = append $problems (printf "settings.%s is a secret, which values must not hold. Name the secret that holds it in %s" $variable $place) }}
 {{- end }}
 {{- end }}
+{{- if regexMatch "^postgres(ql)?://[^/@]*:[^/]*@" (get (.Values.settings | default dict) "BRAID_KV") }}
+{{- $problems = append $problems "settings.BRAID_KV has a password, which values must not hold. Use kv.postgres, and name the secret that holds it in kv.postgres.passwordSecretName" }}
+{{- end }}
 {{- if eq .Values.mode "cluster" }}
 {{- if not .Values.masterKey.secretName }}
 {{- $problems = append $problems (printf "masterKey.secretName is not set. Make a secret, keep a copy of the key, and name the secret here:\n    kubectl -n %s create secret generic braid-master-key --from-literal=master.key=\"$(openssl rand -hex 32)\"" .Release.Namespace) }}
 {{- end }}
-{{- if not .Values.kv.pd }}
-{{- $problems = append $problems "kv.pd is not set. Name the members of TiKV's PD, such as [basic-pd.tikv:2379]; or try Braid without TiKV: mode=single" }}
-{{- end }}
+{{- $problems = concat $problems (include "braid.kvProblems" . | splitList "\n" | compact) }}
 {{- if not .Values.storage.uri }}
 {{- $problems = append $problems "storage.uri is not set. Name the bucket: s3://BUCKET/PREFIX" }}
 {{- end }}
@@ -92,7 +93,7 @@
 {{- end }}
 {{- $volumes := list }}
 {{- range .Values.extraVolumes }}
-{{- if has .name (concat $volumes (list "tmp" "master-key" "kv" "tls" "clients" "oidc" "kubernetes" "data" "cache")) }}
+{{- if has .name (concat $volumes (list "tmp" "master-key" "kv" "tls" "clients" "oidc" "kubernetes" "data" "cache") (include "braid.postgresSecrets" $ | fromYaml | keys)) }}
 {{- $problems = append $problems (printf "extraVolumes has the name %s, which is in use. Choose another" .name) }}
 {{- end }}
 {{- $volumes = append $volumes .name }}

@@ -1,21 +1,8 @@
 {{/* Variables that all servers of a cluster share, as YAML. */}}
 {{- define "braid.settings" -}}
 {{- $name := include "braid.name" . }}
-{{- $set := dict }}
-{{- with .Values.kv }}
-{{- $query := list }}
-{{- with .keyspace }}{{ $query = append $query (printf "keyspace=%s" .) }}{{ end }}
-{{- with .prefix }}{{ $query = append $query (printf "prefix=%s" .) }}{{ end }}
-{{- if .spread }}{{ $query = append $query "spread=on" }}{{ end }}
-{{- if .batchCommands }}{{ $query = append $query "batch-commands=on" }}{{ end }}
-{{- if .tls.secretName }}
-{{- $query = append $query "ca=/etc/braid/kv/ca.crt" }}
-{{- if .tls.clientCertificate }}{{ $query = concat $query (list "cert=/etc/braid/kv/tls.crt" "key=/etc/braid/kv/tls.key") }}{{ end }}
-{{- with .tls.serverName }}{{ $query = append $query (printf "server-name=%s" .) }}{{ end }}
-{{- end }}
-{{- $_ := set $set "BRAID_KV" (printf "tikv://%s%s" (join "," .pd) (ternary "" (printf "?%s" (join "&" $query)) (empty $query))) }}
-{{- $_ := set $set "BRAID_MVCC_RETENTION" (toString .retention) }}
-{{- end }}
+{{- $set := dict "BRAID_KV" (include "braid.kvUrl" .) }}
+{{- if not (include "braid.postgres" .) }}{{ $_ := set $set "BRAID_MVCC_RETENTION" (toString .Values.kv.retention) }}{{ end }}
 {{- $_ := set $set "BRAID_MASTER_KEY_FILE" (printf "/etc/braid/master-key/%s" .Values.masterKey.key) }}
 {{- with .Values.storage }}
 {{- $_ := set $set "BRAID_STORAGE" .uri }}

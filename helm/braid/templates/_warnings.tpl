@@ -15,6 +15,14 @@ WARNING: settings.{{ $variable }} overrides the {{ $value }} of backup, gc or ov
 {{- end }}
 {{- end }}
 {{- end }}
+{{- with include "braid.postgres" . | fromYaml }}
+{{- if not (hasPrefix "verify-" .sslMode) }}
+WARNING: kv.postgres.sslMode={{ .sslMode }} does not ensure that the server is yours. Use verify-full, with its CA in kv.postgres.caSecretName.
+{{- end }}
+{{- if not (or .passwordSecretName .certificateSecretName) }}
+WARNING: PostgreSQL gets neither a password nor a certificate. Set kv.postgres.passwordSecretName.
+{{- end }}
+{{- end }}
 {{- if and (get (.Values.settings | default dict) "BRAID_WEBHOOK_HOSTS") .Values.networkPolicy.enabled (not .Values.networkPolicy.egress) }}
 WARNING: the network policies may block the hosts of settings.BRAID_WEBHOOK_HOSTS. Allow them in networkPolicy.egress.
 {{- end }}

@@ -1,7 +1,11 @@
 {{- if .Values.networkPolicy.enabled }}
 {{- $policy := .Values.networkPolicy }}
 {{- $callers := concat ($policy.clients | default list) ($policy.loadBalancers | default list) }}
-{{- $kvPorts := $policy.kvPorts }}
+{{- $postgres := include "braid.postgres" . | fromYaml }}
+{{- $kvPorts := ternary $policy.kvPorts (list) (empty $postgres) }}
+{{- range $postgres.hosts }}
+{{- $kvPorts = append $kvPorts (regexFind ":[0-9]+$" . | trimPrefix ":" | default "5432" | int) }}
+{{- end }}
 {{- range .Values.kv.pd }}
 {{- $kvPorts = append $kvPorts (regexFind ":[0-9]+$" . | trimPrefix ":" | default "2379" | int) }}
 {{- end }}

@@ -43,6 +43,17 @@ def test_tikv_is_slow_and_then_lost_during_a_commit(cluster):
     prometheus.assert_fires("BraidBackgroundTaskFails", task="imports")
 
 
+def test_postgres_is_lost(cluster):
+    database = cluster.postgres()
+    cluster.s3()
+    key = cluster.create_key()
+    user = User(cluster, cluster.node(), key)
+    prometheus = Prometheus(cluster, user.server)
+    database.stop()
+    with repeating(partial(user.braid, "branch", "list", "lake")):
+        prometheus.assert_fires("BraidPostgresFails", instance=user.server.http)
+
+
 def test_every_alert_is_tested():
     alerts = {rule["alert"] for group in yaml.safe_load(RULES)["groups"] for rule in group["rules"]}
     assert set(re.findall(r'assert_fires\("(\w+)"', Path(__file__).read_text())) == alerts

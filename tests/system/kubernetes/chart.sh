@@ -96,6 +96,21 @@ while IFS='|' read -r text options; do
 done <<'CASES'
 masterKey.secretName is not set|--set masterKey.secretName=
 kv.pd is not set|--set kv.pd=null
+kv.postgres.hosts is not set|--set kv.pd=null,kv.postgres.passwordSecretName=a
+kv.pd is for TiKV|--set kv.postgres.hosts={db}
+kv.spread is for TiKV|--set kv.pd=null,kv.postgres.hosts={db},kv.spread=true
+kv.prefix is for TiKV|--set kv.pd=null,kv.postgres.hosts={db},kv.prefix=a
+kv.retention is for TiKV|--set kv.pd=null,kv.postgres.hosts={db},kv.retention=off
+kv.tls.secretName is for TiKV|--set kv.pd=null,kv.postgres.hosts={db},kv.tls.secretName=a
+kv.postgres.sslMode=disable uses no certificates|--values helm/braid/ci/postgres.yaml --set kv.pd=null,kv.postgres.sslMode=disable
+kv.postgres.sslMode=verify-ca needs|--set kv.pd=null,kv.postgres.hosts={db},kv.postgres.sslMode=verify-ca
+extraVolumes has the name postgres-ca|--values helm/braid/ci/postgres.yaml --set kv.pd=null,extraVolumes[0].name=postgres-ca
+settings.BRAID_KV has a password|--set settings.BRAID_KV=postgres://braid:secret@db/braid
+'/kv/postgres/hosts/0'|--set kv.postgres.hosts={postgres://db}
+'/kv/postgres/schema'|--set kv.postgres.schema=a&b
+'/kv/postgres/sslMode'|--set kv.postgres.sslMode=on
+'/kv/postgres/connections'|--set kv.postgres.connections=0
+'password' not allowed|--set kv.postgres.password=secret
 storage.uri is not set|--set storage.uri=
 tls has no certificate|--set tls.secretName=
 tls.secretName and tls.certManager.issuer are both set|--set tls.certManager.issuer=lake
@@ -203,6 +218,9 @@ settings.BRAID_S3_CONCURENCY is not a variable|--set-string settings.BRAID_S3_CO
 |--set-string settings.BRAID_S3_CONCURRENCY=9,settings.AWS_PROFILE=a,settings.BRAID_DEFAULT_ROLE=none
 settings.BRAID_GC_INTERVAL overrides the 7d|--set gc.interval=7d,settings.BRAID_GC_INTERVAL=1d
 |--set-string settings.BRAID_BACKUP_INTERVAL=1d,settings.BRAID_BACKUP_KEEP=3
+|--values helm/braid/ci/postgres.yaml --set kv.pd=null
+kv.postgres.sslMode=require does not ensure|--values helm/braid/ci/postgres.yaml --set kv.pd=null,kv.postgres.sslMode=require
+PostgreSQL gets neither a password nor a certificate|--set kv.pd=null,kv.postgres.hosts={db}
 worker.cache.memory is above half|--set worker.cache.memory=2Gi
 |--set worker.cache.memory=1536Mi
 |--set worker.cache.memory=16Gi,worker.resources=null

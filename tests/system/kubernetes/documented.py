@@ -96,6 +96,14 @@ class Documented(unittest.TestCase):
             (balancer,) = yaml.safe_load(example)["networkPolicy"]["loadBalancers"]
             self.assertIn(balancer, chart["NetworkPolicy", f"{RELEASE}-metadata"]["ingress"][-1]["from"])
 
+    def test_the_steps_for_postgres_make_the_secrets_that_the_pods_read(self):
+        section = PAGE.split("\n## On PostgreSQL\n")[1].split("\n## ")[0]
+        kv = yaml.safe_load(re.search(r"```yaml\n(.*?)```", section, re.DOTALL)[1])["kv"]
+        chart = rendered(yaml.dump({"kv": {"pd": [], "tls": {"secretName": ""}} | kv}))
+        secrets = [each for each in found("secret", chart) if "postgres" in each["secretName"]]
+        read = {(each["secretName"], item["key"]) for each in secrets for item in each["items"]}
+        self.assertEqual(read, set(re.findall(r"create secret generic (\S+) --from-file=([\w.]+)", section)))
+
     def test_the_module_has_the_variables_of_the_steps(self):
         named = {*re.findall(r"-var (\w+)=", STEPS), *re.findall(r"^ +\| `(\w+)", STEPS, re.MULTILINE)}
         self.assertIn("other_storage", named)

@@ -183,6 +183,50 @@ class Rendered(unittest.TestCase):
             url = Release("external-tikv", values).of("ConfigMap")["settings"]["data"]["BRAID_KV"]
             self.assertEqual(url.partition("?")[2], f"keyspace=lake&prefix=one{end}")
 
+    def test_the_url_of_postgres_has_its_settings_and_not_the_retention_of_tikv(self):
+        values = "kv.postgres.user=a@b c,kv.postgres.database=d/e,kv.postgres.schema=lake,kv.postgres.connections=3"
+        settings = Release("postgres", values).of("ConfigMap")["settings"]["data"]
+        address, query = settings["BRAID_KV"].split("?")
+        self.assertEqual(address, "postgres://a%40b%20c@db1.example,db2.example:6432/d%2Fe")
+        self.assertEqual(query.split("&")[:3], ["sslmode=verify-full", "schema=lake", "connections=3"])
+        self.assertNotIn("BRAID_MVCC_RETENTION", settings)
+
+    def test_all_servers_and_jobs_have_the_files_that_the_url_of_postgres_names(self):
+        expected = {
+            "password-file": ("braid-postgres", "word"),
+            "sslrootcert": ("braid-postgres-ca", "ca.crt"),
+            "sslcert": ("client", "tls.crt"),
+            "sslkey": ("client", "tls.key"),
+        }
+        values = "kv.postgres.certificateSecretName=client,kv.postgres.passwordKey=word,worker.replicas=2"
+        for more in "", ",restore.backup=s3://lake/b":
+            release = Release("postgres", values + more)
+            url = release.of("ConfigMap")["settings"]["data"]["BRAID_KV"]
+            named = dict(setting.split("=") for setting in url.split("?")[1].split("&"))
+            workloads = release.of("Deployment", "StatefulSet", "Job")
+            self.assertIn(url, yaml.dump(workloads["job"]))
+            for workload in workloads.values():
+                pod = workload["spec"]["template"]["spec"]
+                folders = {mount["name"]: mount["mountPath"] for mount in pod["containers"][0]["volumeMounts"]}
+                files = {
+                    f"{folders[volume['name']]}/{item['path']}": (volume["secret"]["secretName"], item["key"])
+                    for volume in pod["volumes"]
+                    for item in volume.get("secret", {}).get("items", [])
+                }
+                self.assertEqual({setting: files[named[setting]] for setting in expected}, expected)
+
+    def test_the_network_policies_open_the_ports_of_postgres_and_not_those_of_tikv(self):
+        release = Release("postgres", "worker.replicas=2,networkPolicy.kv[0].ipBlock.cidr=10.0.0.0/16")
+        rule = {"ports": [{"port": 5432}, {"port": 6432}], "to": [{"ipBlock": {"cidr": "10.0.0.0/16"}}]}
+        for role, policy in release.of("NetworkPolicy").items():
+            self.assertEqual(rule in policy["spec"]["egress"], role != "coordinator")
+            self.assertNotIn(20160, release.ports(role, "egress"))
+
+    def test_reused_values_without_postgres_or_its_defaults_render_the_same(self):
+        self.assertEqual(Release("tls", "kv.postgres=null").objects, Release("tls").objects)
+        missing = ",".join(f"kv.postgres.{name}=null" for name in ("database", "user", "passwordKey", "sslMode"))
+        self.assertEqual(Release("postgres", missing).objects, Release("postgres").objects)
+
     def test_gateways_get_the_retention_of_the_nodes(self):
         release = Release("external-tikv")
         settings = release.of("ConfigMap")["settings"]
@@ -262,7 +306,7 @@ class Rendered(unittest.TestCase):
         for kind in "ServiceAccount", "NetworkPolicy", "Service":
             self.assertEqual(stopped.of(kind), running.of(kind))
 
-    def test_a_restore_stops_all_that_use_tikv_and_has_the_permissions_of_a_node(self):
+    def test_a_restore_stops_all_that_use_the_store_and_has_the_permissions_of_a_node(self):
         values = "restore.backup=s3://lake/b,metadata.autoscaling.enabled=true,metadata.nodeSelector.pool=lake"
         release = Release("smallest", values)
         replicas = {role: each["spec"]["replicas"] for role, each in release.of("Deployment", "StatefulSet").items()}

@@ -1,17 +1,19 @@
 """The chart's jobs, run as processes with the rendered arguments, variables and secrets, and with nothing else."""
 
 import json
+import re
 import secrets
 import subprocess
 
 import boto3
 import pytest
 import yaml
+from harness import Authority, Postgres
 
 S3_KEY = {"AWS_ACCESS_KEY_ID": "dev-s3", "AWS_SECRET_ACCESS_KEY": "dev-s3-secret"}
 
 
-def run_job(cluster, **restore):
+def run_job(cluster, postgres=None, **restore):
     """Runs the restore job, or without `restore` the upgrade check, on the cluster's current stores and master key."""
     values = {
         "kv": {"pd": [cluster.variables["BRAID_KV"].removeprefix("tikv://")]},
@@ -23,18 +25,27 @@ def run_job(cluster, **restore):
         "extraEnv": [{"name": "AWS_EC2_METADATA_DISABLED", "value": "true"}],
         "restore": restore,
     }
+    of_postgres = {}
+    if postgres:
+        own = {"hosts": [postgres.address], "schema": "restored", "passwordSecretName": "user", "caSecretName": "ca"}
+        values["kv"] = {"pd": [], "postgres": own}
+        of_postgres = {"user": {"password": postgres.password}, "ca": {"ca.crt": postgres.tls.authority.read_text()}}
     command = ["helm", "template", "braid", "helm/braid", "--values", "helm/braid/ci/smallest.yaml", "--values", "-"]
     objects = list(
         filter(None, yaml.safe_load_all(subprocess.check_output(command, input=json.dumps(values), text=True)))
     )
     data = {each["metadata"]["name"]: each["data"] for each in objects if each["kind"] == "ConfigMap"}
-    data |= {"s3": S3_KEY, "braid-master-key": {"master.key": cluster.variables["BRAID_MASTER_KEY"]}}
+    data |= of_postgres | {"s3": S3_KEY, "braid-master-key": {"master.key": cluster.variables["BRAID_MASTER_KEY"]}}
     (pod,) = [each["spec"]["template"]["spec"] for each in objects if each["kind"] == "Job"]
     (container,) = pod["containers"]
     files = mount_secrets(pod, data, cluster.folder / "pod")
-    variables = {name: files.get(value, value) for name, value in variables_of(container, data)}
+
+    def outside(text):
+        return re.sub(r"/etc/braid/[\w./-]+", lambda path: str(files[path[0]]), text)
+
+    variables = {name: outside(value) for name, value in variables_of(container, data)}
     return subprocess.run(
-        [cluster.braid, *container["args"]],
+        [cluster.braid, *map(outside, container["args"])],
         env={"HOME": str(cluster.folder), **variables},
         cwd=cluster.folder,
         capture_output=True,
@@ -99,6 +110,14 @@ def test_the_job_restores_after_a_node_has_started_but_never_overwrites_a_primar
     assert_serves_again(cluster, key)
     again = run_job(cluster, **restore)
     assert (again.returncode, "not empty" in again.stderr) == (1, True), again.stderr
+
+
+def test_the_jobs_reach_postgres_with_the_password_and_the_ca_of_secrets(cluster, key):
+    postgres = Postgres(cluster, tls=Authority(cluster.folder).issue("server", "127.0.0.1"))
+    assert_succeeds(run_job(cluster, postgres, backup="s3://lake/braid/_backups", latest=True))
+    assert_succeeds(run_job(cluster, postgres))
+    cluster.variables["BRAID_KV"] = postgres.url_with(schema="restored")
+    assert_serves_again(cluster, key)
 
 
 @pytest.mark.usefixtures("key")

@@ -1,0 +1,11 @@
+# The smallest cluster that survives a lost machine: two nodes and two gateways over a PostgreSQL with a synchronous standby.
+masterKey: {secretName: braid-master-key}
+auth: {firstKey: {secretName: braid-first-key}, requireRoles: true}
+kv:
+  postgres:
+    hosts: [db1.example, "db2.example:6432"]
+    passwordSecretName: braid-postgres
+    caSecretName: braid-postgres-ca
+storage: {uri: s3://lake/braid}
+tls: {secretName: braid-tls}
+worker: {replicas: 0}

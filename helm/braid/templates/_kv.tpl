@@ -1,0 +1,79 @@
+{{/* The values of PostgreSQL as YAML, or nothing unless a cluster uses it. `helm upgrade --reuse-values` may leave out their defaults. */}}
+{{- define "braid.postgres" -}}
+{{- if and (eq .Values.mode "cluster") (.Values.kv.postgres).hosts }}
+{{- toYaml (merge (dict) .Values.kv.postgres (dict "database" "braid" "user" "braid" "passwordKey" "password" "sslMode" "verify-full")) }}
+{{- end }}
+{{- end }}
+
+{{/* The URL of the key-value store. It names files, and holds no secret. */}}
+{{- define "braid.kvUrl" -}}
+{{- with include "braid.postgres" . | fromYaml }}
+{{- $query := list (printf "sslmode=%s" .sslMode) }}
+{{- with .schema }}{{ $query = append $query (printf "schema=%s" .) }}{{ end }}
+{{- with .connections }}{{ $query = append $query (printf "connections=%d" (int .)) }}{{ end }}
+{{- if .passwordSecretName }}{{ $query = append $query "password-file=/etc/braid/postgres-password/password" }}{{ end }}
+{{- if .caSecretName }}{{ $query = append $query "sslrootcert=/etc/braid/postgres-ca/ca.crt" }}{{ end }}
+{{- if .certificateSecretName }}
+{{- $query = concat $query (list "sslcert=/etc/braid/postgres-client/tls.crt" "sslkey=/etc/braid/postgres-client/tls.key") }}
+{{- end }}
+{{- $user := urlquery .user | replace "+" "%20" }}
+{{- $database := urlquery .database | replace "+" "%20" }}
+{{- printf "postgres://%s@%s/%s?%s" $user (join "," .hosts) $database (join "&" $query) }}
+{{- else }}
+{{- with .Values.kv }}
+{{- $query := list }}
+{{- with .keyspace }}{{ $query = append $query (printf "keyspace=%s" .) }}{{ end }}
+{{- with .prefix }}{{ $query = append $query (printf "prefix=%s" .) }}{{ end }}
+{{- if .spread }}{{ $query = append $query "spread=on" }}{{ end }}
+{{- if .batchCommands }}{{ $query = append $query "batch-commands=on" }}{{ end }}
+{{- if .tls.secretName }}
+{{- $query = append $query "ca=/etc/braid/kv/ca.crt" }}
+{{- if .tls.clientCertificate }}{{ $query = concat $query (list "cert=/etc/braid/kv/tls.crt" "key=/etc/braid/kv/tls.key") }}{{ end }}
+{{- with .tls.serverName }}{{ $query = append $query (printf "server-name=%s" .) }}{{ end }}
+{{- end }}
+{{- printf "tikv://%s%s" (join "," .pd) (ternary "" (printf "?%s" (join "&" $query)) (empty $query)) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/*
+The secrets of PostgreSQL as YAML, by the name of their volume and of their folder in /etc/braid. Only the named keys are mounted, because
+the secret of a CA may also hold its private key.
+*/}}
+{{- define "braid.postgresSecrets" -}}
+{{- with include "braid.postgres" . | fromYaml }}
+{{- if .passwordSecretName }}
+postgres-password: {secretName: {{ quote .passwordSecretName }}, items: [{key: {{ quote .passwordKey }}, path: password}]}
+{{- end }}
+{{- with .caSecretName }}
+postgres-ca: {secretName: {{ quote . }}, items: [{key: ca.crt, path: ca.crt}]}
+{{- end }}
+{{- with .certificateSecretName }}
+postgres-client: {secretName: {{ quote . }}, items: [{key: tls.crt, path: tls.crt}, {key: tls.key, path: tls.key}]}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* What is wrong with the values of a cluster's key-value store, one problem a line. */}}
+{{- define "braid.kvProblems" -}}
+{{- $kv := .Values.kv }}
+{{- with include "braid.postgres" . | fromYaml }}
+{{- $ofTikv := dict "pd" $kv.pd "keyspace" $kv.keyspace "prefix" $kv.prefix "spread" $kv.spread "batchCommands" $kv.batchCommands
+  "tls.secretName" $kv.tls.secretName "retention" (ne (toString ($kv.retention | default 24)) "24") }}
+{{- range $name, $isSet := $ofTikv }}
+{{- if $isSet }}
+kv.{{ $name }} is for TiKV, but kv.postgres.hosts is set. Remove one of them
+{{- end }}
+{{- end }}
+{{- if and (eq .sslMode "disable") (or .caSecretName .certificateSecretName) }}
+kv.postgres.sslMode=disable uses no certificates. Choose verify-full, or remove caSecretName and certificateSecretName
+{{- end }}
+{{- if and (eq .sslMode "verify-ca") (not .caSecretName) }}
+kv.postgres.sslMode=verify-ca needs the server's CA in kv.postgres.caSecretName
+{{- end }}
+{{- else }}
+{{- if not $kv.pd }}
+kv.postgres.hosts is not set, and kv.pd is not set. Name a PostgreSQL server, such as [db.example:5432], or the members of TiKV's PD, such as [basic-pd.tikv:2379]; or try Braid without either: mode=single
+{{- end }}
+{{- end }}
+{{- end }}
