@@ -46,12 +46,17 @@ jobs:
         run: |
           container=$(docker create "localhost/braid:${GITHUB_REF_NAME#v}")
           docker cp "$container:/usr/bin/braid" "$RUNNER_TEMP/braid"
-          make dist-archive PROGRAM="$RUNNER_TEMP/braid"
+          make dist-archive dist-wheel PROGRAM="$RUNNER_TEMP/braid"
       - name: Try the image and the archive
         run: |
           docker run --rm "localhost/braid:${GITHUB_REF_NAME#v}" --version
           tar --extract --file target/dist/braid-"${GITHUB_REF_NAME#v}"-linux-*.tar.gz --directory target --strip-components 1
           target/braid demo
+      - name: Try the wheel
+        run: |
+          python3 -m venv "$RUNNER_TEMP/venv"
+          "$RUNNER_TEMP/venv/bin/pip" install --no-index target/dist/braid_bin-*.whl
+          "$RUNNER_TEMP/venv/bin/braid" demo
       - uses: actions/upload-artifact@v5
         with:
           name: dist-${{ matrix.runner }}

@@ -1,6 +1,6 @@
 # The image, the chart and the files of a release. The Makefile at the root includes this one.
 
-.PHONY: image image-bench chart dist dist-archive dist-chart dist-image dist-check optimized
+.PHONY: image image-bench chart dist dist-archive dist-wheel dist-chart dist-image dist-check optimized
 
 VERSION = $(shell sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml)
 IMAGE ?= localhost/braid:$(VERSION)
@@ -28,12 +28,15 @@ ARCHIVE_FILE = braid-$(VERSION)-linux-$(shell uname -m).tar.gz
 IMAGE_FILE = braid-image-$(VERSION)-linux-$(shell uname -m).tar
 checksum = cd "$(DIST)" && sha256sum $(1) >$(1).sha256
 
-dist: dist-archive dist-chart ## the files of a release, with checksums, in the folder DIST
+dist: dist-archive dist-wheel dist-chart ## the files of a release, with checksums, in the folder DIST
 
 dist-archive: ## the binary and its licences; takes PROGRAM=FILE
 	mkdir -p "$(DIST)"
 	binary="$(or $(PROGRAM),$$(tools/binary --release braid))" && deploy/release/archive "$$binary" $(VERSION) "$(DIST)/$(ARCHIVE_FILE)"
 	$(call checksum,$(ARCHIVE_FILE))
+
+dist-wheel: dist-archive ## that archive, and its binary as a wheel for pip; takes PROGRAM=FILE
+	wheel=$$(deploy/release/wheel "$(DIST)/$(ARCHIVE_FILE)" $(VERSION) "$(DIST)") && $(call checksum,"$$wheel")
 
 dist-chart: ## the packaged Helm chart
 	@command -v helm >/dev/null || { echo "there is no helm: install it" >&2; exit 2; }
