@@ -1,28 +1,17 @@
 //! The S3 client of scripts. It signs only with the key that a script gives, and sends only through the [`Host`].
 
-mod account;
+mod call;
 mod xml;
 
-use std::time::Duration;
-
 use braid_retry::retry;
-use braid_types::RetryPolicy;
 use bytes::Bytes;
 use serde::de::DeserializeOwned;
 
-pub(crate) use self::account::Account;
-use self::account::Call;
+use self::call::Call;
 pub(crate) use self::xml::Listing;
+use crate::aws::{Account, ERROR_BYTES, RETRIES, is_busy};
 use crate::host::{Host, Response};
 use crate::http::header;
-
-const RETRIES: RetryPolicy = RetryPolicy {
-    attempts: 5,
-    first_delay: Duration::from_millis(125),
-    longest_delay: Duration::from_secs(1),
-};
-/// Number of bytes of an error that are read.
-const ERROR_BYTES: usize = 64 << 10;
 
 /// A bucket, as one account reaches it.
 pub(crate) struct Bucket<'a> {
@@ -127,9 +116,9 @@ impl Bucket<'_> {
 
     /// Repeats a request that gets no answer, or one that asks for a retry.
     async fn send(&self, call: &Call<'_>) -> Result<Response, String> {
-        let request = self.account.sign(&self.name, call, self.host.clock().now())?;
+        let request = call.sign(&self.account, &self.name, self.host.clock().now())?;
         let is_transient = |result: &Result<Response, String>| {
-            matches!(result, Err(_) | Ok(Response { status: 429 | 500 | 502..=504, .. }))
+            result.as_ref().ok().is_none_or(|response| is_busy(response.status))
         };
         retry(RETRIES, self.host.random(), is_transient, || self.host.send(request.clone())).await
     }

@@ -4,6 +4,7 @@ mod aws;
 mod bit32;
 mod encoding;
 mod exports;
+mod glue;
 mod json;
 mod lakefs;
 mod path;
@@ -48,6 +49,7 @@ const MODULES: &[(&str, Fill)] = &[
     ("lakefs/catalogexport/table_extractor", exports::table_extractor),
     ("lakefs/catalogexport/symlink_exporter", exports::symlink_exporter),
     ("lakefs/catalogexport/delta_exporter", exports::delta_exporter),
+    ("lakefs/catalogexport/glue_exporter", exports::glue_exporter),
 ];
 /// The libraries that are there without `require`.
 const GLOBAL: [&str; 4] = ["_G", "string", "table", "math"];

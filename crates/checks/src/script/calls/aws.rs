@@ -1,14 +1,21 @@
-//! The server's side of `aws.s3_client`. The first argument of each call is the list that the client was created with.
+//! The server's side of `aws.s3_client` and `aws.glue_client`. The first argument of each call is the list that the client was created with.
 
 use braid_types::erasure::Tombstone;
 use braid_types::{Time, inline};
 use bytes::Bytes;
+use futures::{StreamExt, stream};
 use serde_json::{Value, json};
 
 use super::{Arguments, Body, no_body};
+use crate::aws::Account;
+use crate::glue::{self, Failure};
 use crate::runner::Job;
-use crate::s3::{Account, Bucket, Listing};
+use crate::s3::{Bucket, Listing};
 use crate::script::frames::Returned;
+
+const GLUE_OPERATIONS: [&str; 6] =
+    ["GetTable", "CreateTable", "UpdateTable", "DeleteTable", "CreateDatabase", "DeleteDatabase"];
+const TRIAL: &str = "a trial changes nothing";
 
 pub(super) async fn call(
     job: &mut Job<'_>,
@@ -19,12 +26,16 @@ pub(super) async fn call(
     let [Value::Array(client), arguments @ ..] = arguments.0 else {
         return Err("the client is missing".to_owned());
     };
-    let (account, arguments) = (account(job, Arguments(client))?, Arguments(arguments));
-    if name == "s3_client" {
+    let default_endpoint = job.settings.s3_endpoint.clone().filter(|_| !name.starts_with("glue"));
+    let (account, arguments) = (account(job, Arguments(client), default_endpoint)?, Arguments(arguments));
+    if matches!(name, "s3_client" | "glue_client") {
         return Ok((Vec::new(), no_body()));
     }
+    if let Some(operation) = name.strip_prefix("glue.") {
+        return call_glue(job, &account, operation, arguments.optional(0), body).await;
+    }
     if job.event.is_trial && !matches!(name, "get_object" | "list_objects") {
-        return Err("a trial changes nothing".to_owned());
+        return Err(TRIAL.to_owned());
     }
     let bucket = Bucket { host: job.host, account, name: arguments.text(0)? };
     let ended = call_bucket(&bucket, name, arguments, body).await;
@@ -33,13 +44,39 @@ pub(super) async fn call(
     })
 }
 
-fn account(job: &mut Job<'_>, client: Arguments<'_>) -> Result<Account, String> {
+fn account(
+    job: &mut Job<'_>,
+    client: Arguments<'_>,
+    default_endpoint: Option<String>,
+) -> Result<Account, String> {
     let [id, secret, region, endpoint] =
         [0, 1, 2, 3].map(|at| client.optional(at).filter(|text| !text.is_empty()));
-    let (secret, endpoint) =
-        (secret.unwrap_or_default(), endpoint.or_else(|| job.settings.s3_endpoint.clone()));
+    let (secret, endpoint) = (secret.unwrap_or_default(), endpoint.or(default_endpoint));
     job.secrets.add(&secret)?;
     Account::new(&id.unwrap_or_default(), &secret, region.as_deref(), endpoint.as_deref())
+}
+
+/// Returns Glue's answer as the body, or nothing if it is an error with the code `expected`.
+async fn call_glue(
+    job: &Job<'_>,
+    account: &Account,
+    operation: &str,
+    expected: Option<String>,
+    input: Bytes,
+) -> Result<(Vec<Returned>, Body), String> {
+    if !GLUE_OPERATIONS.contains(&operation) {
+        return Err("there is no such function".to_owned());
+    }
+    if job.event.is_trial && glue::is_write(operation) {
+        return Err(TRIAL.to_owned());
+    }
+    match glue::call(job.host, account, operation, input).await {
+        Ok(answer) => Ok((vec![Returned::Body], stream::iter([Ok(Bytes::from(answer))]).boxed())),
+        Err(Failure::Refused(refusal)) if Some(&refusal.code) == expected.as_ref() => {
+            Ok((Vec::new(), no_body()))
+        }
+        Err(failure) => Err(failure.to_string()),
+    }
 }
 
 async fn call_bucket(

@@ -1,9 +1,9 @@
 //! The module `aws`. The server signs and sends its requests.
 
-use mlua::{Error, Lua, MultiValue, Result, Table, Variadic};
+use mlua::{Lua, MultiValue, Result, Table, Variadic};
 use serde_json::Value;
 
-use super::Module;
+use super::{Module, glue};
 use crate::script::child::call_server;
 use crate::script::frames::SENT_BYTES;
 use crate::script::values::{Text, to_json};
@@ -14,11 +14,8 @@ const PART_BYTES: usize = SENT_BYTES / 2;
 pub(super) fn open(module: &Module<'_>) -> Result<()> {
     module
         .add("s3_client", |lua, account: Variadic<Option<Text>>| s3_client(lua, texts(&account)?.into()))?;
-    module.add("glue_client", |_, ()| {
-        Err::<(), _>(Error::runtime(
-            "Braid has no aws.glue_client: register the exported table with a webhook",
-        ))
-    })
+    module
+        .add("glue_client", |lua, account: Variadic<Option<Text>>| glue::client(lua, texts(&account)?.into()))
 }
 
 fn texts(arguments: &[Option<Text>]) -> Result<Vec<Value>> {

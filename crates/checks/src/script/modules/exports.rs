@@ -43,6 +43,10 @@ pub(super) fn symlink_exporter(module: &Module<'_>) -> Result<()> {
     load(module, "=symlink_exporter", include_str!("exports/symlink_exporter.lua"), mlua::Nil)
 }
 
+pub(super) fn glue_exporter(module: &Module<'_>) -> Result<()> {
+    load(module, "=glue_exporter", include_str!("exports/glue_exporter.lua"), mlua::Nil)
+}
+
 pub(super) fn delta_exporter(module: &Module<'_>) -> Result<()> {
     let write_log = module.lua.create_function(|lua, export| delta::write_log(lua, &export))?;
     let diff_table = of_server(module, DIFF_TABLE)?;

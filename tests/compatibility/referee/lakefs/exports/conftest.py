@@ -2,6 +2,7 @@ from collections.abc import Iterator
 
 import pytest
 from echo import Echo
+from glue import Glue
 from harness import Cluster, LakeFs
 from scripted import ScriptedLake
 from servers import Server
@@ -20,8 +21,20 @@ def echo() -> Iterator[Echo]:
 
 
 @pytest.fixture(scope="session")
-def server(shared_cluster: Cluster, store: Store, echo: Echo) -> Iterator[Server]:
-    hosts = f"{shared_cluster.s3_address},{echo.address}"
+def shared_glue() -> Iterator[Glue]:
+    with Glue() as glue:
+        yield glue
+
+
+@pytest.fixture
+def glue(shared_glue: Glue) -> Glue:
+    shared_glue.reset()
+    return shared_glue
+
+
+@pytest.fixture(scope="session")
+def server(shared_cluster: Cluster, store: Store, echo: Echo, shared_glue: Glue) -> Iterator[Server]:
+    hosts = f"{shared_cluster.s3_address},{echo.address},{shared_glue.address}"
     with Server(shared_cluster, "--s3-endpoint", store.url, "--webhook-hosts", hosts) as server:
         yield server
 

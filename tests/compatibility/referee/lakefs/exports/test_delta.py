@@ -11,6 +11,7 @@ import pyarrow
 import pytest
 from deltalake import DeltaTable, QueryBuilder, write_deltalake
 from scripted import ScriptedLake, assert_same, example
+from servers import Refused
 from store import KEY, REGION, SECRET, Store
 
 
@@ -92,7 +93,9 @@ def test_erased_files_of_old_versions_do_not_stop_an_export(lake: ScriptedLake, 
         append(tmp_path, [number], day)
     DeltaTable(tmp_path).delete("day = 'a'")
     upload(lake, tmp_path)
-    lake.run("erase LAKE --prefix tables/t/day=a/ --reason leak --yes")
+    # The table's log keeps statistics of the erased files.
+    with pytest.raises(Refused, match="has finished, but content remains"):
+        lake.run("erase LAKE --prefix tables/t/day=a/ --reason leak --yes")
     lake.output(example("delta_lake_S3_export"), **arguments(lake))
     uri = f"{lake.export_uri()}sales"
     assert rows(store, uri) == [(2, "b")]

@@ -93,7 +93,5 @@ def test_a_dry_run_writes_nothing(lake: ScriptedLake, store: Store) -> None:
 
 
 def test_other_clouds_and_catalogs_are_refused_by_name(lake: ScriptedLake) -> None:
-    assert "no aws.glue_client" in lake.failure('require("aws").glue_client("id", "secret")')
-    exporters = [f"lakefs/catalogexport/{name}_exporter" for name in ["glue", "unity"]]
-    for name in ["azure", "gcloud", "databricks", *exporters]:
+    for name in ["azure", "gcloud", "databricks", "lakefs/catalogexport/unity_exporter"]:
         assert re.search(f"Braid .*'{name}'", lake.failure(f'require("{name}")'))
