@@ -29,6 +29,8 @@ const PAUSE: Duration = Duration::from_millis(100);
 pub(crate) struct Head {
     pub(crate) newest: Timestamp,
     pub(crate) floor: Timestamp,
+    /// By how much the newest timestamp was behind the database's clock.
+    pub(crate) lag: Duration,
     /// The age of the newest state.
     pub(crate) age: Age,
 }
@@ -181,5 +183,6 @@ fn head_of(connection: &Connection, row: Option<&Row>, age: Age) -> Result<(Head
     if row.is_some_and(|row| row.try_get("is_standby").unwrap_or(true)) {
         return Err(connection.standby());
     }
-    Ok((Head { newest: newest.into(), floor: floor.into(), age }, clock))
+    let lag = Duration::from_millis(clock.saturating_sub(newest >> 18));
+    Ok((Head { newest: newest.into(), floor: floor.into(), lag, age }, clock))
 }

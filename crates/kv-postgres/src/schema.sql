@@ -168,7 +168,7 @@ end $$;
 -- Runs a batch in one turn. A member that is too late has the verdict `l`. The holds of the owners in `released` end before it, and
 -- those in `ending` after it.
 --
--- Once a second, each process sends its living owners in `alive`. That also ends the holds of lost processes, and advances time.
+-- Once a second, each process sends its living owners in `alive`. That also ends the holds of lost processes. Any batch advances time.
 create function @.write(keys bytea[], tails bytea[], vals bytea[], actions "char"[], are_new bool[], sinces int8[], members int4[],
   owners int8[], began int8[], have_held bool[], released int8[], ending int8[], alive int8[],
   out verdicts "char"[], out culprits int4[], out base int8, out newest int8, out clock int8) language plpgsql
@@ -199,7 +199,7 @@ begin
   if ending <> '{}' then
     delete from @.holder where owner = any(ending);
   end if;
-  if applied.has_written or (alive is not null and base - newest >= 500::int8 << 18) then
+  if applied.has_written or base - newest >= 500::int8 << 18 then
     newest := base + cardinality(owners);
     update @.head set ts = newest;
   end if;

@@ -32,6 +32,9 @@ use tokio::{
 /// The age at which the function `is_late` refuses a transaction, as a difference of timestamps.
 const TRANSACTION_LIFE: u64 = 120_000 << 18;
 
+/// The time by which a new snapshot may be behind the clock, as long as the database takes writes.
+const LONGEST_LAG: Duration = Duration::from_secs(10);
+
 /// More than the commits that can be in progress.
 const COMMITS: u32 = 1 << 24;
 
@@ -108,8 +111,14 @@ impl Store {
         })
     }
 
+    /// After an outage or a jump of the clock, the next heartbeat would make a state expire that has only just been read.
     pub(crate) async fn newest(&self) -> Result<Arc<dyn Snapshot>, KvError> {
         let head = self.reads.head().await?;
+        if head.lag > LONGEST_LAG
+            && let Some((newest, age)) = Box::pin(self.writer.advance_time()).await
+        {
+            return Ok(self.at(newest, Lifetime::Limited(age)));
+        }
         Ok(self.at(head.newest, Lifetime::Limited(head.age)))
     }
 }
@@ -158,7 +167,7 @@ impl Kv for Postgres {
     }
 
     async fn held_snapshot(&self) -> Result<Arc<dyn Snapshot>, KvError> {
-        self.held_snapshot_at(self.store.reads.head().await?.newest).await
+        self.held_snapshot_at(self.store.newest().await?.timestamp()).await
     }
 
     async fn held_snapshot_at(&self, timestamp: Timestamp) -> Result<Arc<dyn Snapshot>, KvError> {

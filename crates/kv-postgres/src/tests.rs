@@ -334,3 +334,17 @@ async fn others_write_while_a_large_transaction_commits() {
     );
     assert_eq!(values(kv.snapshot().await.unwrap()).await, [Some("kept".into()), Some("other".into())]);
 }
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_transaction_that_begins_after_a_jump_of_the_clock_is_young() {
+    let place = Place::new();
+    let kv = place.open().await;
+    place
+        .sql("create or replace function @.clock() returns int8 language sql as $$ select (date_part('epoch', clock_timestamp()) * 1000)::int8 + 7200000 $$")
+        .await;
+    let txn = writing(&kv, Mode::Optimistic, "a", "1").await;
+    put(&kv, "b", "1").await;
+    assert_eq!(txn.get(b"b").await, Ok(None));
+    committed(txn).await;
+}

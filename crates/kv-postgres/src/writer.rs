@@ -52,6 +52,8 @@ struct Shared {
     /// The transactions whose holds are renewed.
     alive: Mutex<HashSet<i64>>,
     warnings: Mutex<Vec<String>>,
+    /// The start of the first batch since the last one that has succeeded.
+    unanswered_since: Mutex<Option<Instant>>,
 }
 
 /// The handle of the task, which ends with the last clone.
@@ -85,6 +87,23 @@ impl Writer {
     /// Queues a request. After the store was closed, its reply is dropped.
     pub(crate) fn submit(&self, request: Request<Reply>) {
         let _ = self.messages.send(Message::Request(request));
+    }
+
+    /// Returns a state whose timestamp is the present. While writes fail or hang, it returns `None` without a wait, so that reads go on.
+    pub(crate) async fn advance_time(&self) -> Option<(Timestamp, Age)> {
+        let since = self.shared.unanswered_since.lock().unwrap_or_else(Instant::now);
+        let (answer, answered) = oneshot::channel();
+        (since.elapsed() < HEARTBEAT).then(|| {
+            self.submit(Request {
+                owner: 0,
+                began: Timestamp::default(),
+                has_held: false,
+                steps: Vec::new(),
+                reply: Reply::Hold(answer),
+            });
+        })?;
+        let (_, newest, age) = timeout_at(since + HEARTBEAT, answered).await.ok()?.ok()?.ok()?;
+        Some((newest, age))
     }
 
     /// Renews the holds of a transaction from now on.
@@ -157,6 +176,7 @@ impl Task {
 
     /// Holds whose release is lost end by themselves.
     async fn send_next(&mut self) {
+        self.shared.unanswered_since.lock().get_or_insert_with(Instant::now);
         let released = std::mem::take(&mut self.released);
         let connection = match self.connected().await {
             Ok(connection) => connection,
@@ -181,6 +201,7 @@ impl Task {
             Ok(verdicts) => {
                 self.connection = Some(connection);
                 self.is_failing = false;
+                *self.shared.unanswered_since.lock() = None;
                 self.database.note(verdicts.newest, verdicts.clock, age);
                 for (request, verdict) in batch.into_iter().zip(verdicts.of_members) {
                     request.reply.send(Ok((verdict, verdicts.newest, age)));
