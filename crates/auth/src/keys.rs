@@ -129,6 +129,16 @@ impl Keys {
         Ok(key)
     }
 
+    /// Gives an existing user a key of another system. The installation then counts as set up.
+    ///
+    /// # Errors
+    /// [`AuthError::UserNotFound`], [`AuthError::Suspended`].
+    #[boxed]
+    pub async fn import_key(&self, user: &str, key: &NewKey) -> Result<(), AuthError> {
+        self.user(user).await?;
+        self.put_new(user, key, Marker::Mine).await.map(drop)
+    }
+
     /// Creates the key of the first administrator, unless a key was ever created before. Of concurrent
     /// callers on any number of nodes, only one receives a key.
     #[boxed]

@@ -109,6 +109,18 @@ impl Keys {
         Ok(User::new(name.to_owned(), &made))
     }
 
+    /// Creates a user of another system, without any permission. It keeps its age, and so stays the author of what it made there.
+    ///
+    /// # Errors
+    /// [`AuthError::UserExists`].
+    #[boxed]
+    pub async fn import_user(&self, name: &str, created: Time) -> Result<(), AuthError> {
+        check_user(name)?;
+        let mut user = StoredUser::new(created);
+        (user.id, user.rights) = (self.new_id(), Some(StoredRights::default()));
+        carry_out(&self.kv, name, &CreateUser(name, &user)).await.map(drop)
+    }
+
     /// Returns the user with this name.
     ///
     /// # Errors

@@ -40,7 +40,9 @@ pub use features::exchange::import::record::{ImportChanges, ImportRecord, Import
 pub use features::exchange::import::{
     ImportRequest, ImportStore, Importable, InventoryFile, InventoryManifest, InventoryStore,
 };
-pub use features::exchange::restore::{CreateOver, Restore, RestoreEvent, RestoreRequest, Restored};
+pub use features::exchange::restore::{
+    CreateOver, LakeFsRepository, Restore, RestoreEvent, RestoreRequest, Restored,
+};
 pub use features::feed::watch::WatchRequest;
 pub use features::feed::webhooks::{WebhookAuthor, WebhookHandle};
 pub use features::gc::{Abandoned, GcPlanOptions, GcPlanReport, GcStore, IdleBranch, RefShare};
@@ -125,7 +127,7 @@ pub use record::check::{
 pub use record::erasure::{ErasureRecord, ErasureRules, ErasureState, LegalHold};
 pub use record::job_caller::JobCaller;
 pub use record::reflog::{ReflogAction, ReflogEntry};
-pub use record::setting::RetentionRules;
+pub use record::setting::{Migration, RetentionRules};
 pub use record::{
     BackupRecord, BranchOrigin, BranchRecord, CompletedUpload, Layer, Moves, OpenLayer, RepositoryRecord,
     RepositoryState, SealedLayer, UploadPlace, UploadRecord,

@@ -91,6 +91,14 @@ impl Hook {
         matches!(self.kind, Kind::Lua { .. })
     }
 
+    /// Returns the URL that a webhook or an Airflow hook calls.
+    pub fn url(&self) -> Option<&str> {
+        match &self.kind {
+            Kind::Webhook(Webhook { url, .. }) | Kind::Airflow(Airflow { url, .. }) => Some(url),
+            Kind::Lua { .. } => None,
+        }
+    }
+
     /// Returns the script of a Lua hook.
     pub fn source(&mut self) -> Option<&mut Source> {
         match &mut self.kind {

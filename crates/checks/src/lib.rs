@@ -36,4 +36,4 @@ pub use required::{
     is_required_document, parse_required, parse_stored_required,
 };
 pub use runner::{HookSettings, Outcome, Runner, VARIABLE_PREFIX};
-pub use script::{Dialect, SCRIPT_ARGUMENT, missing_modules, script_warnings, serve_script, validate_script};
+pub use script::{Dialect, SCRIPT_ARGUMENT, script_warnings, serve_script, validate_script};

@@ -16,7 +16,7 @@ mod tokens;
 mod values;
 
 pub use child::serve_script;
-pub use lint::{missing_modules, script_warnings, validate_script};
+pub use lint::{script_warnings, validate_script};
 pub(crate) use parent::run;
 pub use runtime::Dialect;
 

@@ -235,6 +235,11 @@ impl Action {
         Self::ALL.iter().find(is_named).copied()
     }
 
+    /// Returns whether an action of a policy, which may have wildcards, matches this one's name.
+    pub fn is_named_by(self, pattern: &str) -> bool {
+        Glob::parse(pattern).matches(self.name())
+    }
+
     /// Returns the wider action that includes this one.
     pub fn part_of(self) -> Option<Self> {
         match self {

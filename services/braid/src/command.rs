@@ -10,7 +10,7 @@ use tracing::Instrument;
 use crate::backup;
 use crate::{
     config_command, config_file, coordinator, demo, dev_s3, gateway, health, help, key, kv_check, logging,
-    metadata, storage_check, store, traces, up, values, worker,
+    metadata, migrate, storage_check, store, traces, up, values, worker,
 };
 
 /// Versioned data lakes: repositories, branches and commits over objects in S3.
@@ -65,6 +65,8 @@ pub enum Command {
     Key(key::Key),
     /// Back up the whole installation, or restore it
     Backup(backup::Backup),
+    /// Take over a whole lakeFS installation, with its history, uncommitted changes, rules and keys
+    Migrate(migrate::Migrate),
     /// Show the main features on real files, on a temporary server
     Demo(demo::Demo),
     /// Start a local S3 for tests and benchmarks, with directory buckets, latency and faults
@@ -178,6 +180,7 @@ async fn run_command(braid: Braid) -> ExitCode {
         Command::Store(store) => store.run().await,
         Command::Key(key) => key.run().await,
         Command::Kv(command) => command.run().await,
+        Command::Migrate(migrate) => migrate.run(braid.options.output).await,
         Command::Health(health) => health.run().await,
         Command::DevS3(server) => server.run().await,
         Command::Demo(demo) => Box::pin(demo.run(braid.options)).await,

@@ -4,7 +4,7 @@ use clap::Command;
 
 const GROUPS: [(&str, &str); 9] = [
     ("Daily work", "ls put get cp rm diff commit log branch tag merge pr"),
-    ("Start", "demo up repo whoami info completion"),
+    ("Start", "demo up migrate repo whoami info completion"),
     ("More on objects", "cat stat find du attr mv apply import warm mount umount table"),
     ("More on versions", "show blame reflog contains merge-base revert cherry-pick commit-set check"),
     ("Working copies", "clone status pull checkout reset"),

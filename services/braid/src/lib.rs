@@ -31,6 +31,7 @@ mod logging;
 mod memory_options;
 mod metadata;
 mod metrics;
+mod migrate;
 mod node_options;
 mod operation_options;
 mod options;

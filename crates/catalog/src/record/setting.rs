@@ -21,6 +21,8 @@ pub(crate) enum Setting {
     Checks = b'c',
     /// The rules by which idle branches expire. They have their own row, so that no other setting can replace them.
     BranchExpiry = b'e',
+    /// Where a repository was migrated from, and whether that has finished.
+    Migration = b'l',
     /// User-defined keys and values.
     Metadata = b'm',
     /// Retention rules for commits.
@@ -36,6 +38,24 @@ pub struct RetentionRules {
     pub default_days: u32,
     /// The periods of individual branches, in days.
     pub branches: BTreeMap<BranchName, u32>,
+}
+
+/// What a repository has of its migration from lakeFS.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub struct Migration {
+    /// The URL of the lakeFS server.
+    #[prost(string, tag = "1")]
+    pub source: String,
+    /// A hash of all that was copied.
+    #[prost(bytes = "vec", tag = "2")]
+    pub digest: Vec<u8>,
+    /// Until it has finished, the repository is a read-only copy that the next pass may replace.
+    #[prost(bool, tag = "3")]
+    pub is_finished: bool,
+}
+
+impl super::Row for Migration {
+    const WHAT: &str = "migration of a repository";
 }
 
 #[derive(Clone, PartialEq, Message)]

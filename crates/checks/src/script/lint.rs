@@ -1,7 +1,5 @@
 //! What can be said of a script without running it.
 
-use std::collections::BTreeSet;
-
 use super::modules;
 use super::runtime::{self, Dialect, Settings};
 use super::tokens::{Kind, Token, tokens};
@@ -18,8 +16,6 @@ struct Finding {
     text: String,
     /// Whether it is an error that no condition and no `pcall` guards.
     is_fatal: bool,
-    /// The module or library that Braid lacks, if that is what was found.
-    missing: Option<String>,
 }
 
 /// Compiles a script, and returns its warnings. It is an error if it needs what Braid lacks, outside of any block.
@@ -35,13 +31,6 @@ pub fn validate_script(script: &[u8], dialect: Dialect) -> Result<Vec<String>, S
 /// Returns a sentence for each part that will fail, or may not mean what its author thinks. Nothing is compiled.
 pub fn script_warnings(script: &[u8], dialect: Dialect) -> Vec<String> {
     texts(findings(script, dialect))
-}
-
-/// Returns the names of the modules and libraries that a script uses and Braid lacks, also within a function or a condition.
-/// Nothing is compiled or run, so a computed name goes unnoticed. [`Hook::source`](crate::Hook::source) gives the script of an
-/// action's hook.
-pub fn missing_modules(script: &[u8]) -> BTreeSet<String> {
-    findings(script, Dialect::LakeFs).into_iter().filter_map(|found| found.missing).collect()
 }
 
 /// Returns whether a script names the function that reads the schema of a Parquet file.
@@ -62,10 +51,9 @@ fn findings(script: &[u8], dialect: Dialect) -> Vec<Finding> {
         let before = |count| at.checked_sub(count).map_or(&b""[..], |at| tokens[at].text);
         let (after, is_field) = (&tokens[at + 1..], matches!(before(1), b"." | b":"));
         let is_certain = blocks == 0 && !matches!(before(1), b"and" | b"or");
-        let mut tell = |text: Option<String>, is_fatal, missing: Option<&str>| {
-            let (text, missing) =
-                (text.map(|text| format!("line {}: {text}", token.line)), missing.map(str::to_owned));
-            findings.extend(text.map(|text| Finding { text, is_fatal, missing }));
+        let mut tell = |text: Option<String>, is_fatal| {
+            findings
+                .extend(text.map(|text| Finding { text: format!("line {}: {text}", token.line), is_fatal }));
         };
         match token.text {
             b"function" | b"do" | b"if" | b"repeat" => blocks += 1,
@@ -73,19 +61,14 @@ fn findings(script: &[u8], dialect: Dialect) -> Vec<Finding> {
             b"require" if !is_field => {
                 let name = arguments(after).first().and_then(|name| literal(name));
                 let missing = name.filter(|name| !modules::exists(name));
-                tell(
-                    missing.map(|name| format!("Braid has no Lua module '{name:.60}'")),
-                    is_certain,
-                    missing,
-                );
+                tell(missing.map(|name| format!("Braid has no Lua module '{name:.60}'")), is_certain);
             }
             b"debug" | b"package" if !is_field && after.first().is_some_and(|next| next.text == b".") => {
-                let name = token.text.escape_ascii().to_string();
-                tell(Some(format!("Braid has no Lua library '{name}'")), false, Some(&name));
+                tell(Some(format!("Braid has no Lua library '{}'", token.text.escape_ascii())), false);
             }
-            b"find" if before(1) == b":" => tell(doubt_of_find(&arguments(after), dialect), false, None),
+            b"find" if before(1) == b":" => tell(doubt_of_find(&arguments(after), dialect), false),
             b"find" if is_field && before(2) == b"string" => {
-                tell(doubt_of_find(arguments(after).get(1..).unwrap_or_default(), dialect), false, None);
+                tell(doubt_of_find(arguments(after).get(1..).unwrap_or_default(), dialect), false);
             }
             _ => {}
         }

@@ -10,7 +10,7 @@ use proptest::prelude::*;
 
 use super::footer::Download;
 use super::runtime::{self, Dialect, Settings};
-use super::{missing_modules, script_warnings, validate_script};
+use super::{script_warnings, validate_script};
 
 const MEMORY: usize = 8 << 20;
 
@@ -211,18 +211,8 @@ fn validation_names_missing_modules() {
     assert_eq!(validate("do end\nlocal a = require 'azure'"), Err(missing.clone()));
     assert_eq!(validate("if args.a then\nrequire([[azure]]) end"), Ok(vec![missing]));
     assert_eq!(validate("require('time') require('a' .. b) x = \"require 'a'\" -- require 'a'"), Ok(vec![]));
+    assert_eq!(validate("require('lakefs/catalogexport/glue_exporter')"), Ok(vec![]));
     assert_eq!(validate("xpcall(aws.glue_client, debug.traceback)").unwrap().len(), 1);
-}
-
-#[test]
-fn missing_modules_are_listed_once_wherever_they_are() {
-    let script =
-        b"require 'gcloud' if x then require('azure') require('azure') end debug.traceback() p:find('.')";
-    assert_eq!(Vec::from_iter(missing_modules(script)), ["azure", "debug", "gcloud"]);
-    assert!(
-        missing_modules(b"require('lakefs/catalogexport/glue_exporter') require('aws').glue_client()")
-            .is_empty()
-    );
 }
 
 #[test]

@@ -8,6 +8,7 @@
 mod empty;
 mod expired;
 mod from_backup;
+mod from_lakefs;
 mod graph;
 mod hidden;
 mod publish;
@@ -24,6 +25,7 @@ use braid_types::{
 };
 
 use self::empty::refuse_content;
+pub use self::from_lakefs::LakeFsRepository;
 use self::hidden::UnpublishedRepository;
 use self::source::Source;
 use super::supplement::Supplement;
@@ -67,6 +69,10 @@ pub struct Restored {
     pub repository: RepositoryRecord,
     /// The numbers of restored records.
     pub counts: RefsProgress,
+    /// Whether the dump has nothing but commits and refs, as those of lakeFS.
+    pub lacks_settings: bool,
+    /// Whether the default branch was chosen among several, only for its name.
+    pub has_guessed_default: bool,
 }
 
 /// An event of a running restore.
@@ -85,6 +91,8 @@ pub struct Restore {
     hidden: UnpublishedRepository,
     source: Source,
     supplement: Supplement,
+    /// The dump has no supplement.
+    lacks_settings: bool,
     /// The commits that branches and tags point at.
     targets: HashSet<CommitId>,
     /// The empty repository that the restored one replaces; `None` if there is none.
@@ -135,6 +143,7 @@ impl Context {
         let mut supplement =
             Supplement::read(&*self.parts.storage.files(&namespace, Folder::Dumps)?, &source.manifest)
                 .await?;
+        let lacks_settings = supplement.default_branch.is_none();
         if let Some(empty) = &replaces {
             supplement.prefer(Supplement::of(&self.snapshot().await?, empty).await?);
         }
@@ -144,19 +153,7 @@ impl Context {
         }
         let hidden = UnpublishedRepository { context: self.clone(), repository };
         hidden.begin().await?;
-        let progress = RefsProgress { commits_total: source.commits.count(), ..RefsProgress::default() };
-        let (by, stage) = (by.clone(), Stage::Commits);
-        Ok(Restore {
-            request,
-            by,
-            hidden,
-            source,
-            supplement,
-            targets: HashSet::new(),
-            replaces,
-            stage,
-            progress,
-        })
+        Ok(Restore { replaces, lacks_settings, ..Restore::new(request, by, hidden, source, supplement) })
     }
 
     /// Returns the restore that already completed under this request id.
@@ -165,9 +162,9 @@ impl Context {
         let source = Source::open(self, &repository.storage_namespace, request.manifest).await?;
         let progress = source.counts();
         let hidden = UnpublishedRepository { context: self.clone(), repository };
-        let (by, stage) = (by.clone(), Stage::Done);
-        let (supplement, targets) = Default::default();
-        Ok(Restore { request, by, hidden, source, supplement, targets, replaces: None, stage, progress })
+        let files = self.parts.storage.files(&hidden.repository.storage_namespace, Folder::Dumps)?;
+        let supplement = Supplement::read(&*files, &source.manifest).await?;
+        Ok(Restore { stage: Stage::Done, progress, ..Restore::new(request, by, hidden, source, supplement) })
     }
 
     async fn empty_repository(&self, name: &RepositoryName) -> Result<RepositoryRecord> {
@@ -206,6 +203,27 @@ impl Context {
 }
 
 impl Restore {
+    fn new(
+        request: RestoreRequest,
+        by: &RequestContext,
+        hidden: UnpublishedRepository,
+        source: Source,
+        supplement: Supplement,
+    ) -> Self {
+        Self {
+            progress: RefsProgress { commits_total: source.commits.count(), ..RefsProgress::default() },
+            lacks_settings: supplement.default_branch.is_none(),
+            request,
+            by: by.clone(),
+            hidden,
+            source,
+            supplement,
+            targets: HashSet::new(),
+            replaces: None,
+            stage: Stage::Commits,
+        }
+    }
+
     /// Returns the storage namespace of the repository.
     pub fn storage_namespace(&self) -> &str {
         &self.hidden.repository.storage_namespace
@@ -232,8 +250,14 @@ impl Restore {
         Ok(match stage {
             Stage::Ended => None,
             Stage::Done => {
-                let repository = self.hidden.repository.clone();
-                Some(RestoreEvent::Done(Restored { repository, counts: self.progress }))
+                let is_unnamed =
+                    self.request.create.as_ref().is_some_and(|create| create.default_branch.is_none());
+                Some(RestoreEvent::Done(Restored {
+                    repository: self.hidden.repository.clone(),
+                    counts: self.progress,
+                    lacks_settings: self.lacks_settings,
+                    has_guessed_default: self.lacks_settings && is_unnamed && self.progress.branches > 1,
+                }))
             }
             _ => Some(RestoreEvent::Progress(self.progress)),
         })

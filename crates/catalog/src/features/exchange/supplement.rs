@@ -91,6 +91,16 @@ impl Supplement {
         })
     }
 
+    /// Turns hooks on, under a random `revision`.
+    pub(super) fn turn_hooks_on(&mut self, revision: u64) {
+        (self.checks_revision, self.hooks) = (revision.max(1), HookMode::On.into());
+    }
+
+    /// Returns a supplement without any setting, for a repository that has never had hooks.
+    pub(super) fn without_hooks() -> Self {
+        Self { hooks: HookMode::Auto.into(), ..Self::default() }
+    }
+
     /// Lets the settings that a repository has made itself take the place of the dumped ones.
     pub(super) fn prefer(&mut self, own: Self) {
         self.settings.retain(|dumped| own.settings.iter().all(|row| row.key != dumped.key));

@@ -15,10 +15,10 @@ use crate::model::table::asks_to_combine;
 use crate::model::unit::UnitPatterns;
 use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::request::Answer;
-use crate::record::setting::{self, RetentionRules, Setting};
+use crate::record::setting::{self, Migration, RetentionRules, Setting};
 use crate::record::{self, RepositoryRecord, RepositoryState};
 use crate::transaction::attempt::{Attempt, retry};
-use crate::transaction::load::{load_metadata, load_repository};
+use crate::transaction::load::{load_metadata, load_repository, load_row};
 use crate::transaction::write::{Opened, Request, Write};
 
 impl Context {
@@ -30,6 +30,12 @@ impl Context {
         read_only: bool,
         by: &RequestContext,
     ) -> Result<RepositoryRecord> {
+        if !read_only && self.migration(name).await?.is_some_and(|migration| !migration.is_finished) {
+            let message = format!(
+                "repository '{name}' is a copy from lakeFS that the next pass replaces: finish with `braid migrate --last-pass`"
+            );
+            return Err(Error::new(Code::PreconditionFailed, name.as_str(), message));
+        }
         let state = if read_only { RepositoryState::ReadOnly } else { RepositoryState::Active };
         let request = by.of("set read only", &[name.as_str(), if read_only { "on" } else { "off" }]);
         self.change_repository(name, &request, &|record| {
@@ -37,6 +43,14 @@ impl Context {
             Ok(())
         })
         .await
+    }
+
+    /// Returns what a repository has of its migration from lakeFS, if it had one.
+    #[boxed]
+    pub async fn migration(&self, name: &RepositoryName) -> Result<Option<Migration>> {
+        let snapshot = self.snapshot().await?;
+        let repository = load_repository(&snapshot, name).await?;
+        load_row(&snapshot, &setting::key(&repository.id, Setting::Migration)).await
     }
 
     /// Gives a repository the latest format of trees. Each large tree is paged by the next commit that changes it.

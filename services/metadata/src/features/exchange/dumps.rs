@@ -1,6 +1,8 @@
 //! Dumping a repository's refs and commits, and restoring them.
 
-use braid_catalog::{CreateOver, DumpEvent, RefsManifest, RequestContext, RestoreEvent, RestoreRequest};
+use braid_catalog::{
+    CreateOver, DumpEvent, RefsManifest, RequestContext, RestoreEvent, RestoreRequest, Restored,
+};
 use braid_types::{Code, Error, Result};
 use braid_wire as wire;
 
@@ -71,7 +73,31 @@ fn restore_event(event: RestoreEvent) -> wire::RestoreEvent {
     }
 }
 
+/// Returns a warning for what a restore could not know.
+fn left_behind(restored: &Restored) -> impl Iterator<Item = String> {
+    let lacking = "this dump has only commits, branches and tags: uncommitted changes, hidden flags, protection and GC rules, metadata, \
+                   pull requests and users stay behind; `braid migrate` moves all of these from lakeFS";
+    let guessed = format!(
+        "the dump names no default branch, so '{}' was guessed: choose one with --default-branch, or change it with `braid repo set-default-branch`",
+        restored.repository.default_branch
+    );
+    [restored.lacks_settings.then(|| lacking.to_owned()), restored.has_guessed_default.then_some(guessed)]
+        .into_iter()
+        .flatten()
+}
+
 impl Service {
+    /// Returns a storage namespace in the form that is stored, and whether another installation of Braid holds it. Writes nothing.
+    ///
+    /// # Errors
+    /// If this installation cannot read there.
+    #[braid_boxed::boxed]
+    pub async fn inspect_namespace(&self, namespace: &str) -> Result<(String, bool)> {
+        let namespace = canonical(&parse(namespace)?);
+        let holder = self.namespaces.holder(&namespace).await?;
+        Ok((namespace, holder.is_some_and(|holder| holder != self.keys.installation())))
+    }
+
     /// Writes a repository's refs and commits to its storage.
     pub fn dump_refs<'a>(
         &'a self,
@@ -105,6 +131,7 @@ impl Service {
             Ok(items_of(state, async |(mut restore, service, warnings)| {
                 let event = restore.next().await?;
                 if let Some(RestoreEvent::Done(done)) = &event {
+                    left_behind(done).for_each(|warning| warnings.add(&warning));
                     service.adopt_erasures(&done.repository.storage_namespace).await?;
                     warnings.collect(service.catalog.note_restored_hook_files(&done.repository)).await;
                 }

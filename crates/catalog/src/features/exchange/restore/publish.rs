@@ -88,7 +88,7 @@ impl Restore {
     }
 
     /// Makes the reflog begin now, since a dump has none.
-    fn start_reflog(&self, txn: &mut Write) {
+    pub(super) fn start_reflog(&self, txn: &mut Write) {
         let (key, row) = start_row(&self.hidden.repository.id, self.hidden.context.now());
         txn.put(key, row);
     }

@@ -100,8 +100,13 @@ impl Restore {
 
     /// Writes the settings, and the attributes of refs.
     pub(super) async fn restore_settings(&self) -> Result<()> {
+        self.put_all(self.supplement.rows(&self.hidden.repository)).await
+    }
+
+    /// Writes any number of rows, in batches.
+    pub(super) async fn put_all(&self, all: Vec<(Bytes, Bytes)>) -> Result<()> {
         let (mut rows, mut bytes) = (Vec::new(), 0);
-        for row in self.supplement.rows(&self.hidden.repository) {
+        for row in all {
             bytes += row.1.len();
             rows.push(row);
             if rows.len() == BATCH_RECORDS || bytes >= BATCH_BYTES {

@@ -1,0 +1,235 @@
+//! Copying a repository of a lakeFS that may still be serving it: a restore of its dump, with all that the dump lacks.
+//!
+//! The copy is read-only and has a legal hold, and the storage namespace stays lakeFS's. Each pass of a migration replaces a copy
+//! that is out of date. Finishing takes the namespace and opens the copy for writes. The hold stays, because the way back to lakeFS
+//! needs every file.
+
+use std::collections::BTreeMap;
+
+use braid_boxed::boxed;
+use braid_kv::Mode;
+use braid_tree::Value;
+use braid_types::{
+    BranchName, Code, Entry, Error, ObjectPath, RefsProgress, RepositoryName, Result, StagingToken,
+};
+
+use super::hidden::UnpublishedRepository;
+use super::source::Source;
+use super::{CreateOver, Restore, RestoreRequest, Stage};
+use crate::context::Context;
+use crate::features::exchange::supplement::Supplement;
+use crate::features::pulls::record::{self as pull, PullRecord};
+use crate::guards::legal_holds::{load_rules, rules_key};
+use crate::model::protection::Protection;
+use crate::model::refs_dump::RefsManifest;
+use crate::model::request_context::RequestContext;
+use crate::operation::refs::repositories::check_namespace;
+use crate::record::branch::widest_fence;
+use crate::record::erasure::{ErasureRules, LegalHold};
+use crate::record::setting::{self, Migration, RetentionRules, Setting};
+use crate::record::{self, BranchRecord, Layer, RepositoryRecord, RepositoryState, Row, staged};
+use crate::transaction::attempt::{Attempt, finish, repeatable, retry};
+use crate::transaction::load::{load_repository, load_row};
+
+/// The user of the legal hold. No real one has brackets.
+const HOLDER: &str = "(migration)";
+const REASON: &str = "the repository can still go back to lakeFS; release this hold to give that up";
+
+/// All that lakeFS keeps of a repository.
+#[derive(Debug, Clone)]
+pub struct LakeFsRepository {
+    /// Its name.
+    pub name: RepositoryName,
+    /// Its storage namespace, in the form that Braid stores.
+    pub storage_namespace: String,
+    /// Its default branch.
+    pub default_branch: BranchName,
+    /// The dump of its commits and refs.
+    pub manifest: RefsManifest,
+    /// Its hidden branches.
+    pub hidden_branches: Vec<BranchName>,
+    /// The uncommitted changes of the branches that have any. A path without an entry is deleted.
+    pub changes: BTreeMap<BranchName, Vec<(ObjectPath, Option<Entry>)>>,
+    /// Its protected branches.
+    pub protection: Protection,
+    /// Its rules for GC.
+    pub retention: Option<RetentionRules>,
+    /// Its metadata.
+    pub metadata: BTreeMap<String, String>,
+    /// Whether a branch has action files.
+    pub has_hooks: bool,
+    /// Its pull requests.
+    pub pulls: Vec<PullRecord>,
+}
+
+#[boxed]
+impl Context {
+    /// Creates an unfinished copy of a repository, all at once or not at all.
+    ///
+    /// # Errors
+    /// Those of [`restore`](Self::restore).
+    pub async fn copy_from_lakefs(
+        &self,
+        original: &LakeFsRepository,
+        migration: &Migration,
+        by: &RequestContext,
+    ) -> Result<RefsProgress> {
+        let (name, namespace) = (&original.name, &original.storage_namespace);
+        check_namespace(namespace)?;
+        self.check_vacancy(name, namespace).await?;
+        let create =
+            CreateOver { storage_namespace: namespace.clone(), default_branch: None, take_over: false };
+        let request = RestoreRequest {
+            repository: name.clone(),
+            manifest: Some(original.manifest),
+            create: Some(create),
+        };
+        let (source, supplement) =
+            (Source::open(self, namespace, request.manifest).await?, self.supplement_of(original));
+        let repository = self.restored_repository(&request, None, &source, &supplement).await?;
+        let repository = RepositoryRecord { state: RepositoryState::ReadOnly, ..repository };
+        let hidden = UnpublishedRepository { context: self.clone(), repository };
+        hidden.begin().await?;
+        let mut restore = Restore::new(request, by, hidden, source, supplement);
+        if let Err(error) = restore.copy(original, migration).await {
+            // If this fails too, the clean-up finds the rows later.
+            let _ = restore.hidden.give_up().await;
+            return Err(error);
+        }
+        Ok(restore.progress)
+    }
+
+    /// Deletes an unfinished copy, and none of its files.
+    pub async fn discard_copy(&self, name: &RepositoryName, by: &RequestContext) -> Result<()> {
+        if self.migration(name).await?.is_none_or(|migration| migration.is_finished) {
+            return Err(not_a_copy(name));
+        }
+        self.change_erasure_rules(name, &|rules| {
+            rules.holds.retain(|_, hold| hold.user != HOLDER);
+            Ok(())
+        })
+        .await?;
+        self.delete_repository_if(name, false, by).await
+    }
+
+    /// Makes the copy with this digest the repository, which stays read-only if it was in lakeFS. If the storage namespace is held
+    /// by another installation of Braid, this waits until that has noticed.
+    pub async fn finish_copy(
+        &self,
+        name: &RepositoryName,
+        digest: &[u8],
+        state: RepositoryState,
+        is_held_by_braid: bool,
+    ) -> Result<()> {
+        let namespace = self.repository(name).await?.storage_namespace;
+        if is_held_by_braid {
+            self.take_over_namespace(&namespace).await?;
+        } else {
+            self.check_writable().await?;
+            self.parts.storage.take_over(&namespace).await?;
+        }
+        retry(self, || async {
+            let mut txn = self.begin_write(Mode::Optimistic).await?;
+            let repository = load_repository(&txn, name).await?;
+            let key = setting::key(&repository.id, Setting::Migration);
+            let migration = load_row::<Migration>(&txn, &key).await?.filter(|found| found.digest == digest);
+            let migration = migration.ok_or_else(|| not_a_copy(name))?;
+            if migration.is_finished {
+                return Ok(Attempt::Done(()));
+            }
+            let rules = self.with_hold(load_rules(&txn, &repository).await?);
+            txn.put(rules_key(&repository), rules.to_row());
+            txn.put(key, Migration { is_finished: true, ..migration }.to_row());
+            txn.put(record::repository::key(name), RepositoryRecord { state, ..repository }.encode());
+            repeatable(txn.finish(name.as_str()).await)
+        })
+        .await
+    }
+
+    fn supplement_of(&self, original: &LakeFsRepository) -> Supplement {
+        let mut supplement = Supplement::without_hooks();
+        supplement.default_branch = Some(original.default_branch.to_string());
+        supplement.protected = original.protection.patterns().to_vec();
+        supplement.hidden_branches = original.hidden_branches.iter().map(ToString::to_string).collect();
+        supplement.hidden_branches.sort_unstable();
+        if original.has_hooks {
+            supplement.turn_hooks_on(u64::from_be_bytes(self.random().bytes()));
+        }
+        supplement
+    }
+
+    fn with_hold(&self, mut rules: ErasureRules) -> ErasureRules {
+        let hold =
+            LegalHold { reason: REASON.to_owned(), user: HOLDER.to_owned(), created: self.now().seconds };
+        rules.holds.entry(String::new()).or_insert(hold);
+        rules
+    }
+}
+
+#[boxed]
+impl Restore {
+    async fn copy(&mut self, original: &LakeFsRepository, migration: &Migration) -> Result<()> {
+        while !matches!(self.stage, Stage::Publish) {
+            self.stage = self.step(self.stage).await?;
+        }
+        for (branch, changes) in &original.changes {
+            self.stage_changes(branch, changes).await?;
+        }
+        let UnpublishedRepository { context, repository } = &self.hidden;
+        let key = |setting| setting::key(&repository.id, setting);
+        let mut rows = vec![
+            (key(Setting::Migration), migration.to_row()),
+            (key(Setting::Metadata), setting::encode_metadata(&original.metadata)),
+            (rules_key(repository), context.with_hold(ErasureRules::default()).to_row()),
+        ];
+        rows.extend(original.retention.as_ref().map(|rules| (key(Setting::Retention), rules.encode())));
+        rows.extend(original.pulls.iter().map(|found| (pull::key(&repository.id, found.id), found.encode())));
+        self.put_all(rows).await?;
+        self.restore_settings().await?;
+        retry(context, || async {
+            let mut txn = context.begin_write(Mode::Optimistic).await?;
+            if load_repository(&txn, &repository.name).await.is_ok_and(|found| found.id == repository.id) {
+                return Ok(Attempt::Done(()));
+            }
+            self.hidden.insert(&mut txn).await?;
+            self.start_reflog(&mut txn);
+            repeatable(txn.finish(repository.name.as_str()).await)
+        })
+        .await
+    }
+
+    /// Gives a branch a sealed layer, which needs no change log, like one that a join has made.
+    async fn stage_changes(&self, name: &BranchName, changes: &[(ObjectPath, Option<Entry>)]) -> Result<()> {
+        let UnpublishedRepository { context, repository } = &self.hidden;
+        let key = record::branch::key(&repository.id, name);
+        // lakeFS may have made the branch after the dump. The next pass then finds a change.
+        let Some(row) = self.hidden.snapshot().await?.get(&key).await? else { return Ok(()) };
+        let (mut branch, token) = (BranchRecord::decode(&row)?, StagingToken::random(context.random()));
+        branch.sealed.push(context.new_layer(Layer::Staged(token)));
+        branch.last_layer += 1;
+        // The branch comes first, since the clean-up finds the tokens of an interrupted restore through it.
+        self.hidden.put(&[(key, branch.encode())]).await?;
+        let row = |entry: &Option<Entry>| {
+            entry
+                .as_ref()
+                .map_or_else(staged::encode_tombstone, |entry| staged::encode_put(&Value::of(entry)))
+        };
+        self.put_all(
+            changes.iter().map(|(path, entry)| (staged::key(&token, path.as_bytes()), row(entry))).collect(),
+        )
+        .await?;
+        retry(context, || async {
+            let mut txn = context.begin().await?;
+            // Folds take the size of a layer from its fence.
+            widest_fence(token).shared_many(&mut *txn, 0, changes.len() as u64).await?;
+            repeatable(finish(txn, name.as_str()).await)
+        })
+        .await
+    }
+}
+
+fn not_a_copy(name: &RepositoryName) -> Error {
+    let message =
+        format!("repository '{name}' is not the copy that this migration has made: is another one running?");
+    Error::new(Code::Conflict, name.as_str(), message)
+}

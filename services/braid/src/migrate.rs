@@ -1,0 +1,291 @@
+//! `braid migrate`: the options, questions and output of a migration from lakeFS.
+
+use std::io::{BufRead, IsTerminal, Write};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Instant;
+
+use anyhow::{Context, bail, ensure};
+use braid_audit::Target;
+use braid_auth::{NewKey, Secret};
+use braid_boxed::boxed;
+use braid_cli::{OutputFormat, Plain, to_utf8};
+use braid_metadata::{Metadata, Settings};
+use braid_migration::{Accounts, Destination, LakeFs, Migration, Options, Plan, Progress};
+use braid_objects::StorageUri;
+use braid_types::{DataFormat, RepositoryName};
+use clap::Args;
+
+use crate::bootstrap::Bootstrap;
+use crate::config::{KvConfig, ServerConfig};
+use crate::data_folder::{DataFolder, DataFolderError};
+use crate::kv_uri::KvUri;
+use crate::options::{MasterKeyOptions, S3Options};
+use crate::{logging, server};
+
+const SECRET_KEY: &str = "LAKEFS_AUTH_ENCRYPT_SECRET_KEY";
+const KEY_ID: &str = "LAKECTL_CREDENTIALS_ACCESS_KEY_ID";
+const KEY_SECRET: &str = "LAKECTL_CREDENTIALS_SECRET_ACCESS_KEY";
+
+/// Unlike a read-only database or role, the trigger leaves Braid alone if it shares them, and lets lakeFS start and dump.
+const HOW_TO_STOP: &str = "Stop lakeFS's writes now, but keep its server running:
+  1. Stop its garbage collection job.
+  2. On PostgreSQL, run this in lakeFS's database; `drop function frozen cascade` undoes it. On another database, stop all writers.
+       create function frozen() returns trigger language plpgsql as 'begin raise read_only_sql_transaction; end';
+       create trigger frozen before insert or update or delete on kv execute function frozen();
+  3. If users, keys or policies may have changed, run `lakefs kv dump` again.";
+
+#[derive(Debug, Args)]
+#[command(after_help = "Examples:\n  \
+    lakefs kv dump --output lakefs.json\n  \
+    braid migrate --from http://lakefs:8000 --kv-dump lakefs.json --secret-key-file secret --data lake --storage s3://bucket/braid\n\n\
+    It shows a plan, copies while lakeFS serves, asks you to stop lakeFS's writes, and then copies what has changed and verifies. No data \
+    is copied, and nothing in lakeFS's database changes. In scripts, run it with --first-pass and later with --last-pass. If it is \
+    interrupted, run it again.\n\n\
+    It signs in with LAKECTL_CREDENTIALS_ACCESS_KEY_ID and LAKECTL_CREDENTIALS_SECRET_ACCESS_KEY, or else with an administrator's key \
+    from the file.")]
+pub struct Migrate {
+    /// URL of the lakeFS server
+    #[arg(long, value_name = "URL")]
+    from: String,
+
+    /// File that `lakefs kv dump` has written, with the users, keys, groups and policies
+    #[arg(long, value_name = "FILE", required_unless_present = "no_users")]
+    kv_dump: Option<PathBuf>,
+
+    /// File with lakeFS's auth.encrypt.secret_key [default: the variable LAKEFS_AUTH_ENCRYPT_SECRET_KEY]
+    #[arg(long, value_name = "FILE", requires = "kv_dump")]
+    secret_key_file: Option<PathBuf>,
+
+    /// The part of that file with the users that lakeFS has now, if several parts have some
+    #[arg(long, value_name = "PARTITION", value_parser = braid_migration::PARTITIONS, requires = "kv_dump")]
+    users_from: Option<String>,
+
+    /// Leave users, keys, groups and policies behind
+    #[arg(long, conflicts_with = "kv_dump")]
+    no_users: bool,
+
+    /// Move only this repository (repeatable)
+    #[arg(long, value_name = "NAME", conflicts_with = "skip")]
+    repository: Vec<RepositoryName>,
+
+    /// Leave this repository behind (repeatable)
+    #[arg(long, value_name = "NAME")]
+    skip: Vec<RepositoryName>,
+
+    /// Show the plan, and copy nothing
+    #[arg(long, conflicts_with_all = ["first_pass", "last_pass"])]
+    dry_run: bool,
+
+    /// Only make or update read-only copies, while lakeFS serves
+    #[arg(long, conflicts_with = "last_pass")]
+    first_pass: bool,
+
+    /// lakeFS takes no more writes: copy what has changed, verify, and open the repositories
+    #[arg(long)]
+    last_pass: bool,
+
+    /// Accept the plan without a question
+    #[arg(long, short)]
+    yes: bool,
+
+    /// Take storage namespaces that another installation of Braid holds, for example after a rehearsal
+    #[arg(long)]
+    take_over: bool,
+
+    /// Accept this version of lakeFS, although Braid does not know it
+    #[arg(long, value_name = "VERSION")]
+    allow_version: Option<String>,
+
+    /// Braid's data folder; created if it does not exist; stop its server first
+    #[arg(long, value_name = "DIR", default_value = "braid-data", env = "BRAID_DATA")]
+    data: PathBuf,
+
+    /// PostgreSQL or TiKV, instead of a data folder; its servers may be running
+    #[arg(long, value_name = "URI", env = "BRAID_KV")]
+    kv: Option<KvUri>,
+
+    /// The --storage of Braid's servers: s3://bucket/prefix, on the same object store as lakeFS's repositories
+    #[arg(long, value_name = "URI", env = "BRAID_STORAGE")]
+    storage: StorageUri,
+
+    #[command(flatten)]
+    master_key: MasterKeyOptions,
+
+    #[command(flatten)]
+    s3: S3Options,
+}
+
+#[boxed]
+impl Migrate {
+    pub(crate) async fn run(self, output: OutputFormat) -> anyhow::Result<()> {
+        logging::start("braid", "warn");
+        let can_ask = std::io::stdin().is_terminal();
+        let has_step = self.dry_run || self.first_pass || self.last_pass;
+        ensure!(can_ask || has_step, "without a terminal, give --dry-run, --first-pass or --last-pass");
+        ensure!(
+            can_ask || self.yes || self.dry_run,
+            "without a terminal, accept the plan with --yes, after reading it with --dry-run"
+        );
+        let accounts = self.accounts()?;
+        let lakefs =
+            LakeFs::connect(&self.from, given_key()?, accounts.as_ref(), self.allow_version.as_deref())
+                .await?;
+        let storage = self.s3.storage(&self.storage).await?;
+        // A dry run leaves no data folder behind.
+        let scratch =
+            (self.dry_run && self.kv.is_none() && !self.data.exists()).then(tempfile::tempdir).transpose()?;
+        let bootstrap =
+            self.bootstrap(&scratch.as_ref().map_or(self.data.clone(), |folder| folder.path().join("data")))?;
+        let kv = bootstrap.open_kv().await?.kv;
+        let done = async {
+            let keys = Arc::new(bootstrap.keys(&kv).await?);
+            ensure!(
+                keys.data_format().await? == DataFormat::NEWEST,
+                "the installation has an older data format: run `braid kv upgrade` first"
+            );
+            let stores = storage.stores(None, Arc::clone(&bootstrap.clock), Arc::clone(&bootstrap.random));
+            let parts = server::parts(&bootstrap, &kv, stores, &keys).await?;
+            let (stores, random) = (Arc::clone(&parts.stores), Arc::clone(&parts.random));
+            let settings = server::settings(&ServerConfig { storage, ..ServerConfig::in_folder("") });
+            let metadata = Metadata::new(parts, Settings { hooks: None, ..settings })?;
+            let options = Options {
+                only: self.repository.clone(),
+                skip: self.skip.clone(),
+                takes_over: self.take_over,
+            };
+            let migration = Migration::new(lakefs, Destination { metadata, keys, stores, random }, options);
+            let is_finished = self.migrate(&migration, accounts, output).await?;
+            if !self.dry_run {
+                let other = format!(
+                    "{} pass from {}",
+                    if is_finished { "last" } else { "first" },
+                    migration.source()
+                );
+                bootstrap.audit(&kv, "migrate", Target { other, ..Target::default() }).await;
+            }
+            anyhow::Ok(())
+        };
+        let done = Box::pin(done).await;
+        kv.close().await;
+        done
+    }
+
+    /// Returns whether the last pass was made.
+    async fn migrate(
+        &self,
+        migration: &Migration,
+        mut accounts: Option<Accounts>,
+        output: OutputFormat,
+    ) -> anyhow::Result<bool> {
+        let mut plan = migration.plan(accounts.as_ref(), !self.last_pass).await?;
+        show(&plan, output)?;
+        if self.dry_run {
+            return Ok(false);
+        }
+        if !self.yes {
+            confirm("Migrate as planned?").await?;
+        }
+        if !self.last_pass {
+            let copied = migration.first_pass(&plan, &show_progress).await?;
+            eprintln!(
+                "The first pass is done, and Braid has a read-only copy of each repository.\n\n{HOW_TO_STOP}\n"
+            );
+            if matches!(output, OutputFormat::Json) {
+                println!("{}", serde_json::json!({ "copied": copied }));
+            }
+            if self.first_pass {
+                eprintln!("Then run this command again, with --last-pass in place of --first-pass.");
+                return Ok(false);
+            }
+            confirm("Have lakeFS's writes stopped?").await?;
+            accounts = self.accounts()?;
+            let earlier = std::mem::replace(&mut plan, migration.plan(accounts.as_ref(), false).await?);
+            if !plan.refusals.is_empty() || plan.notes.iter().any(|note| !earlier.notes.contains(note)) {
+                show(&plan, output)?;
+                if !self.yes {
+                    confirm("The plan has changed. Migrate as it says now?").await?;
+                }
+            }
+        }
+        let begun = Instant::now();
+        let summary = migration.last_pass(&plan, accounts.as_ref(), &show_progress).await?;
+        match output {
+            OutputFormat::Json => println!("{}", serde_json::to_string(&summary)?),
+            _ => println!("{summary}\nThe last pass took {:.1} s.", begun.elapsed().as_secs_f64()),
+        }
+        eprintln!(
+            "\nStart Braid's servers with the same store and --storage, and point lakeFS's address at them. Keep lakeFS read-only.\n\
+             GC waits, so that you can go back. To give that up, run `braid erase hold release REPOSITORY` for each repository."
+        );
+        Ok(true)
+    }
+
+    fn accounts(&self) -> anyhow::Result<Option<Accounts>> {
+        let Some(path) = &self.kv_dump else { return Ok(None) };
+        let secret = match &self.secret_key_file {
+            Some(file) => {
+                String::from_utf8(read(file)?).context("the file of --secret-key-file is not text")?
+            }
+            None => std::env::var(SECRET_KEY).with_context(|| {
+                format!("give lakeFS's auth.encrypt.secret_key with --secret-key-file or {SECRET_KEY}")
+            })?,
+        };
+        let accounts = Accounts::read(&read(path)?, &secret, self.users_from.as_deref());
+        Ok(Some(accounts.with_context(|| format!("cannot use '{}'", path.display()))?))
+    }
+
+    fn bootstrap(&self, data: &Path) -> anyhow::Result<Bootstrap> {
+        if let Some(uri) = &self.kv {
+            return Bootstrap::open(None, &KvConfig::Cluster(uri.clone()), Some(self.master_key.required()?));
+        }
+        match DataFolder::open(data) {
+            Err(DataFolderError::InUse { folder }) => {
+                bail!("the server of data folder '{}' is running: stop it first", folder.display())
+            }
+            folder => Bootstrap::open(Some(folder?), &KvConfig::Embedded, self.master_key.given()?),
+        }
+    }
+}
+
+fn given_key() -> anyhow::Result<Option<NewKey>> {
+    let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
+    match (variable(KEY_ID), variable(KEY_SECRET)) {
+        (Some(id), Some(secret)) => Ok(Some(NewKey { id, secret: Secret::new(secret) })),
+        (None, None) => Ok(None),
+        _ => bail!("set both {KEY_ID} and {KEY_SECRET}, or neither"),
+    }
+}
+
+fn read(path: &Path) -> anyhow::Result<Vec<u8>> {
+    std::fs::read(path).map(to_utf8).with_context(|| format!("cannot read '{}'", path.display()))
+}
+
+/// Prints a plan, and fails if it has refusals.
+fn show(plan: &Plan, output: OutputFormat) -> anyhow::Result<()> {
+    match output {
+        OutputFormat::Json => println!("{}", serde_json::to_string(plan)?),
+        // Names and messages come from lakeFS.
+        _ => plan.lines().iter().for_each(|line| println!("{}", Plain(line))),
+    }
+    ensure!(
+        plan.refusals.is_empty(),
+        "the plan has refusals, so nothing more was copied: resolve them, or leave repositories behind with --skip"
+    );
+    Ok(())
+}
+
+fn show_progress(progress: Progress<'_>) {
+    let Progress { done, total, repository, step } = progress;
+    eprintln!("[{done}/{total}] {repository}: {step}");
+}
+
+async fn confirm(question: &str) -> anyhow::Result<()> {
+    eprint!("{question} [y/N] ");
+    std::io::stderr().flush()?;
+    let answer = tokio::task::spawn_blocking(|| std::io::stdin().lock().lines().next()).await?.transpose()?;
+    let is_yes =
+        answer.is_some_and(|answer| ["y", "yes"].iter().any(|yes| answer.trim().eq_ignore_ascii_case(yes)));
+    ensure!(is_yes, "stopped: run the command again to go on");
+    Ok(())
+}

@@ -1,0 +1,347 @@
+//! Moving users, groups, policies and keys.
+//!
+//! A user begins without any permission and gets its keys last, so at no time can it do more than in lakeFS. What an interrupted
+//! run has made is recognised, and anything else under the same name is refused.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use braid_auth::{Access, AccessChange, FIRST_ADMIN_USER, Keys, NewKey, Span, Subject};
+use braid_boxed::boxed;
+use braid_policy::{BUILT_IN_GROUPS, Document, built_in_policy};
+use braid_types::{Code, Error, Result, Time};
+
+use crate::accounts::ADMINS;
+use crate::plan::Findings;
+use crate::{Accounts, LakeFs, policies, refusal};
+
+/// Goes before the name of a group or policy that differs from Braid's built-in one.
+const RENAMED: &str = "lakeFS-";
+const NAME_BYTES: usize = 255;
+
+/// What Braid must have, under its own names. Built-in groups and policies are only referred to.
+#[derive(Default)]
+pub(crate) struct Wanted {
+    pub(crate) policies: BTreeMap<String, Document>,
+    pub(crate) groups: BTreeMap<String, (String, BTreeSet<String>)>,
+    pub(crate) users: BTreeMap<String, WantedUser>,
+}
+
+pub(crate) struct WantedUser {
+    created: Time,
+    groups: BTreeSet<String>,
+    policies: BTreeSet<String>,
+    is_administrator: bool,
+    pub(crate) keys: Vec<NewKey>,
+    /// An administrator of Braid has this name, and only gets the keys.
+    is_merged: bool,
+}
+
+#[boxed]
+impl Wanted {
+    /// Decides what to create; `None` if an earlier migration has done that. `has_finished` says whether one has opened a repository.
+    pub(crate) async fn plan(
+        accounts: &Accounts,
+        lakefs: &LakeFs,
+        keys: &Keys,
+        has_finished: bool,
+        findings: &mut Findings,
+    ) -> Result<Option<Self>> {
+        for (name, user) in accounts.users.iter().filter(|_| has_finished) {
+            if found(keys.user(name).await)?.is_some_and(|present| present.created == user.created) {
+                findings.notes.push(
+                    "users, keys, groups and policies were moved before, and stay as they are in Braid"
+                        .to_owned(),
+                );
+                return Ok(None);
+            }
+        }
+        findings.notes.extend(accounts.notes.iter().cloned());
+        let mut wanted = Self::of(accounts, findings);
+        for (name, user) in &mut wanted.users {
+            for key in std::mem::take(&mut user.keys) {
+                match lakefs.accepts(&key).await? {
+                    true => user.keys.push(key),
+                    false => findings.notes.push(format!(
+                        "the key '{}' of user '{name}' stays behind, because lakeFS no longer accepts it",
+                        key.id
+                    )),
+                }
+            }
+        }
+        wanted.check_groups_and_policies(keys, findings).await?;
+        wanted.check_users(keys, findings).await?;
+        findings.notes.push(match wanted.can_require_roles(keys).await? {
+            true => "Braid will require roles, so that a new user has no permissions, as in lakeFS".to_owned(),
+            false => "Braid has users with full access by default, and a new user gets it too: see `braid user require-roles`".to_owned(),
+        });
+        Ok(Some(wanted))
+    }
+
+    fn of(accounts: &Accounts, findings: &mut Findings) -> Self {
+        let mut wanted = Self::default();
+        let is_admins = |name: &str| {
+            name == ADMINS
+                && accounts.groups.get(name).is_some_and(|group| accounts.administer(group.policies.iter()))
+        };
+        let attached = accounts
+            .groups
+            .iter()
+            .filter(|(name, _)| !is_admins(name))
+            .flat_map(|(_, group)| &group.policies);
+        let attached: BTreeSet<_> =
+            attached.chain(accounts.users.values().flat_map(|user| &user.policies)).collect();
+        // The built-in group of administrators needs no policy of lakeFS.
+        let is_replaced = |name: &String| {
+            is_admins(ADMINS) && accounts.groups[ADMINS].policies.contains(name) && !attached.contains(name)
+        };
+        let policies = accounts.policies.iter().filter(|(name, _)| !is_replaced(name));
+        let policy_names: BTreeMap<_, _> = policies
+            .filter_map(|(name, statements)| Some((name, wanted.add_policy(name, statements, findings)?)))
+            .collect();
+        let renamed = |names: &BTreeSet<String>| {
+            names.iter().filter_map(|name| policy_names.get(name).cloned()).collect()
+        };
+        let mut group_names = BTreeMap::new();
+        for (name, group) in &accounts.groups {
+            let own = if is_admins(name) {
+                name.clone()
+            } else {
+                wanted.add_group(name, &group.description, renamed(&group.policies), findings)
+            };
+            group_names.insert(name, own);
+        }
+        for (name, user) in &accounts.users {
+            let (groups, policies) =
+                (user.groups.iter().map(|name| group_names[name].clone()).collect(), renamed(&user.policies));
+            let (is_administrator, keys) = (accounts.is_administrator(user), user.keys.clone());
+            wanted.users.insert(
+                name.clone(),
+                WantedUser {
+                    created: user.created,
+                    groups,
+                    policies,
+                    is_administrator,
+                    keys,
+                    is_merged: false,
+                },
+            );
+        }
+        let names = wanted.users.keys().chain(wanted.groups.keys()).chain(wanted.policies.keys());
+        let unfit = names
+            .filter(|name| name.is_empty() || name.len() > NAME_BYTES || name.contains(char::is_control));
+        findings.refusals.extend(unfit.map(|name| {
+            format!("{name:?} cannot name a user, group or policy: Braid allows {NAME_BYTES} bytes of text")
+        }));
+        wanted
+    }
+
+    /// Returns the policy's name in Braid, unless nothing is left of it.
+    fn add_policy(
+        &mut self,
+        name: &str,
+        statements: &[policies::Statement],
+        findings: &mut Findings,
+    ) -> Option<String> {
+        let mut notes = Vec::new();
+        let statements = policies::translate(statements, &mut notes);
+        let document = (!statements.is_empty()).then(|| policies::document(&statements));
+        match &document {
+            Some(Ok(document)) => notes.extend(document.warnings()),
+            Some(Err(error)) => {
+                findings.refusals.push(format!("policy '{name}' cannot move: {}", error.message()))
+            }
+            None => notes.push("nothing is left of it, so it stays behind".to_owned()),
+        }
+        findings.notes.extend(notes.iter().map(|note| format!("policy '{name}': {note}")));
+        let document = document?.ok()?;
+        let own = match built_in_policy(name).and_then(|json| Document::parse(&json).ok()) {
+            Some(built_in) if policies::are_equal(&built_in, &document) => return Some(name.to_owned()),
+            Some(_) => rename("policy", name, findings),
+            None => name.to_owned(),
+        };
+        if self.policies.insert(own.clone(), document).is_some() {
+            findings
+                .refusals
+                .push(format!("two policies would be called '{own}': rename that one in lakeFS"));
+        }
+        Some(own)
+    }
+
+    /// Returns the group's name in Braid.
+    fn add_group(
+        &mut self,
+        name: &str,
+        description: &str,
+        policies: BTreeSet<String>,
+        findings: &mut Findings,
+    ) -> String {
+        // The policies for lakeFS's Iceberg catalog allow nothing here.
+        let counts = |policy: &&str| !(policy.starts_with("Catalog") && built_in_policy(policy).is_some());
+        let own = match BUILT_IN_GROUPS.iter().find(|(built_in, _)| *built_in == name) {
+            Some((_, built_in))
+                if built_in
+                    .iter()
+                    .copied()
+                    .filter(counts)
+                    .eq(policies.iter().map(String::as_str).filter(counts)) =>
+            {
+                return name.to_owned();
+            }
+            Some(_) => rename("group", name, findings),
+            None => name.to_owned(),
+        };
+        if self.groups.insert(own.clone(), (description.to_owned(), policies)).is_some() {
+            findings.refusals.push(format!("two groups would be called '{own}': rename that one in lakeFS"));
+        }
+        own
+    }
+
+    async fn check_groups_and_policies(&self, keys: &Keys, findings: &mut Findings) -> Result<()> {
+        for (name, document) in &self.policies {
+            if found(keys.policy(name).await)?.is_some_and(|present| present.json != document.to_json()) {
+                findings.refusals.push(taken("policy", name));
+            }
+        }
+        for (name, (_, policies)) in &self.groups {
+            let Some(present) = found(keys.access(&Subject::Group(name.clone()), false).await)? else {
+                continue;
+            };
+            let members =
+                keys.members(name, Span { limit: self.users.len() + 1, ..Span::default() }).await?.items;
+            let has_strangers = members
+                .iter()
+                .any(|member| self.users.get(&member.name).is_none_or(|user| !user.groups.contains(name)));
+            if has_strangers
+                || !is_within(&present, &BTreeSet::new(), policies)
+                || !keys.bindings(name).await?.is_empty()
+            {
+                findings.refusals.push(taken("group", name));
+            }
+        }
+        Ok(())
+    }
+
+    async fn check_users(&mut self, keys: &Keys, findings: &mut Findings) -> Result<()> {
+        let owners: BTreeMap<_, _> =
+            keys.all_keys().await?.into_iter().map(|(_, id, user)| (id, user)).collect();
+        for (name, user) in &mut self.users {
+            let foreign =
+                user.keys.iter().filter(|key| owners.get(&key.id).is_some_and(|owner| owner != name));
+            findings.refusals.extend(foreign.map(|key| taken("access key", &key.id)));
+            let Some(present) = found(keys.user(name).await)? else { continue };
+            let access = keys.access(&Subject::User(name.clone()), false).await?;
+            if present.created == user.created && is_within(&access, &user.groups, &user.policies) {
+                continue;
+            }
+            user.is_merged = user.is_administrator && is_administrator(name, &access);
+            match user.is_merged {
+                true => findings.notes.push(format!(
+                    "user '{name}' is an administrator in both systems, and keeps the keys of both"
+                )),
+                false => findings.refusals.push(taken("user", name)),
+            }
+        }
+        Ok(())
+    }
+
+    /// Requiring roles must neither take full access from a user of Braid, nor make one an administrator.
+    async fn can_require_roles(&self, keys: &Keys) -> Result<bool> {
+        let unrestricted = keys.unrestricted_users().await?;
+        Ok(unrestricted.names.iter().all(|name| self.users.get(name).is_some_and(|user| user.is_merged)))
+    }
+
+    /// Creates what is missing, and tries each key.
+    pub(crate) async fn create(&self, keys: &Keys) -> Result<()> {
+        let change = async |change| keys.change_access(&change).await;
+        for (name, document) in &self.policies {
+            if found(keys.policy(name).await)?.is_none() {
+                change(AccessChange::CreatePolicy(name.clone(), document.clone())).await?;
+            }
+        }
+        for (name, (description, policies)) in &self.groups {
+            if found(keys.group(name).await)?.is_none() {
+                change(AccessChange::CreateGroup(name.clone(), description.clone())).await?;
+            }
+            for policy in policies {
+                change(AccessChange::Attach(Subject::Group(name.clone()), policy.clone())).await?;
+            }
+        }
+        for (name, user) in self.users.iter().filter(|(_, user)| !user.is_merged) {
+            if found(keys.user(name).await)?.is_none() {
+                keys.import_user(name, user.created).await?;
+            }
+            for group in &user.groups {
+                change(AccessChange::AddMember(group.clone(), name.clone())).await?;
+            }
+            for policy in &user.policies {
+                change(AccessChange::Attach(Subject::User(name.clone()), policy.clone())).await?;
+            }
+        }
+        self.create_keys(keys).await?;
+        if self.can_require_roles(keys).await? {
+            keys.require_roles("", &keys.unrestricted_users().await?.names).await?;
+        }
+        Ok(())
+    }
+
+    async fn create_keys(&self, keys: &Keys) -> Result<()> {
+        for (name, user) in &self.users {
+            for key in &user.keys {
+                if found(keys.key_of(name, &key.id).await)?.is_none() {
+                    keys.import_key(name, key).await?;
+                }
+                if !keys
+                    .authenticate(&key.id, key.secret.expose(), None)
+                    .await
+                    .is_ok_and(|caller| caller.user == *name)
+                {
+                    return Err(refusal(format!(
+                        "the key '{}' of user '{name}' does not work in Braid, which may have another secret for it",
+                        key.id
+                    )));
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+fn is_administrator(name: &str, access: &Access) -> bool {
+    let is_granted = access
+        .grants
+        .iter()
+        .any(|grant| braid_policy::Grant::new("admin", "", "", "").is_ok_and(|admin| *grant == admin));
+    let is_admin = is_granted
+        || access.groups.iter().any(|group| group.name == ADMINS)
+        || (access.is_unrestricted && name == FIRST_ADMIN_USER);
+    is_admin && access.origin.is_empty() && !access.is_suspended
+}
+
+fn is_within(access: &Access, groups: &BTreeSet<String>, policies: &BTreeSet<String>) -> bool {
+    access.grants.is_empty()
+        && !access.is_unrestricted
+        && access.groups.iter().all(|group| groups.contains(&group.name))
+        && access.policies.iter().all(|policy| policies.contains(&policy.name))
+}
+
+fn rename(kind: &str, name: &str, findings: &mut Findings) -> String {
+    findings.notes.push(format!(
+        "{kind} '{name}' differs from Braid's built-in one, and will be called '{RENAMED}{name}'"
+    ));
+    format!("{RENAMED}{name}")
+}
+
+fn taken(kind: &str, name: &str) -> String {
+    format!("Braid already has another {kind} '{name}': delete one of the two, or give --no-users")
+}
+
+fn found<T>(result: std::result::Result<T, braid_auth::AuthError>) -> Result<Option<T>> {
+    match result.map_err(Error::from) {
+        Err(error)
+            if matches!(error.code(), Code::UserNotFound | Code::KeyNotFound | Code::SettingNotFound) =>
+        {
+            Ok(None)
+        }
+        result => result.map(Some),
+    }
+}

@@ -1,0 +1,79 @@
+//! Which of a repository's hooks Braid cannot run, and what the others need of its servers.
+
+use std::collections::{BTreeSet, HashMap};
+
+use braid_boxed::boxed;
+use braid_checks::{
+    ACTION_BYTES, ACTIONS_DIRECTORY, Action, Dialect, Source, VARIABLE_PREFIX, validate_script,
+};
+use braid_types::{CommitId, Result};
+use parking_lot::Mutex;
+use url::{Position, Url};
+
+use crate::LakeFs;
+use crate::lakefs::{Call, absent};
+use crate::repository::Listed;
+
+/// Whether one state has action files, and what the operator must know of them.
+#[derive(Clone, Default)]
+pub(crate) struct Hooks {
+    pub(crate) exist: bool,
+    pub(crate) notes: BTreeSet<String>,
+}
+
+/// The hooks of the commits that were looked at, so that a later pass need not look again.
+#[derive(Default)]
+pub(crate) struct KnownHooks(Mutex<HashMap<CommitId, Hooks>>);
+
+#[boxed]
+impl KnownHooks {
+    pub(crate) async fn at(&self, lakefs: &LakeFs, repository: &str, commit: CommitId) -> Result<Hooks> {
+        if let Some(known) = self.0.lock().get(&commit) {
+            return Ok(known.clone());
+        }
+        let hooks = read(lakefs, repository, &commit.to_hex()).await?;
+        self.0.lock().insert(commit, hooks.clone());
+        Ok(hooks)
+    }
+}
+
+#[boxed]
+async fn read(lakefs: &LakeFs, repository: &str, reference: &str) -> Result<Hooks> {
+    let path = ["repositories", repository, "refs", reference, "objects", "ls"];
+    let call = Call { path: &path, query: &[("prefix", ACTIONS_DIRECTORY), ("delimiter", "/")] };
+    let files: Vec<Listed> = absent(lakefs.list(call).await)?.unwrap_or_default();
+    let content =
+        async |path: &str| lakefs.object(repository, reference, path, ACTION_BYTES as u64 + 1).await;
+    let mut hooks = Hooks::default();
+    for Listed { path, .. } in
+        files.iter().filter(|file| file.path.ends_with(".yaml") || file.path.ends_with(".yml"))
+    {
+        hooks.exist = true;
+        let Some(text) = content(path).await? else { continue };
+        let mut note = |note: String| _ = hooks.notes.insert(format!("{path} {note}"));
+        if String::from_utf8_lossy(&text).contains(VARIABLE_PREFIX) {
+            note(format!("needs lakeFS's variables {VARIABLE_PREFIX}*: give them to Braid's servers too"));
+        }
+        let action = Action::parse(&text).map_err(|fault| note(format!("will fail every event: {fault}")));
+        for mut step in action.into_iter().flat_map(|action| action.hooks) {
+            if let Some(url) = step.hook.url() {
+                let host = Url::parse(url)
+                    .map_or(url.to_owned(), |url| url[Position::BeforeHost..Position::AfterPort].to_owned());
+                note(format!("calls {host}, and fails unless Braid's servers have that in --webhook-hosts"));
+            }
+            let script = match step.hook.source() {
+                Some(Source::Text(script)) => Some(script.clone().into()),
+                Some(Source::Path(path)) => content(path).await?,
+                None => continue,
+            };
+            match script.map(|script| validate_script(&script, Dialect::LakeFs)) {
+                Some(Ok(doubts)) => {
+                    doubts.iter().for_each(|doubt| note(format!("has the hook '{}': {doubt}", step.id)))
+                }
+                Some(Err(fault)) => note(format!("has the hook '{}', which will fail: {fault}", step.id)),
+                None => note(format!("has the hook '{}', whose script is missing", step.id)),
+            }
+        }
+    }
+    Ok(hooks)
+}

@@ -1,0 +1,168 @@
+//! Comparing a copy, as Braid's readers see it, with what lakeFS has answered.
+
+use std::collections::BTreeMap;
+
+use braid_boxed::boxed;
+use braid_catalog::{Catalog, ListRequest, Listing, Names, PageRequest};
+use braid_objects::{ByteRange, StorageUri, Stores, split_address};
+use braid_types::{Entry, ObjectPath, PathPrefix, RefExpression, RepositoryName, Result};
+
+use crate::refusal;
+use crate::repository::{Changes, Contents, PathSearch, Reader};
+
+/// The number of committed objects of the default branch whose entries are compared.
+const COMMITTED: usize = 100;
+/// Of these, and of the uncommitted ones, the contents of so many are compared, up to so many bytes.
+const SAMPLES: usize = 2;
+const SAMPLE_BYTES: u64 = 1 << 20;
+
+pub(crate) struct Verification<'a> {
+    pub(crate) reader: Reader<'a>,
+    pub(crate) catalog: &'a Catalog,
+    pub(crate) stores: &'a dyn Stores,
+    pub(crate) contents: &'a Contents,
+}
+
+#[boxed]
+impl Verification<'_> {
+    /// Compares every ref, every uncommitted change and a sample of contents. Returns the size of that sample.
+    pub(crate) async fn run(&self) -> Result<usize> {
+        let Contents { outline, repository, .. } = self.contents;
+        self.compare_refs().await?;
+        let mut uncommitted = Vec::new();
+        for (branch, changes) in &repository.changes {
+            self.compare_entries(branch.as_str(), changes).await?;
+            uncommitted.extend(changes.iter().map(|change| (branch.as_str(), change)));
+        }
+        let head = outline
+            .branches
+            .get(&repository.default_branch)
+            .ok_or_else(|| differs("the default branch"))?
+            .to_hex();
+        let committed = self.reader.first_objects(&head, COMMITTED).await?;
+        self.compare_entries(&head, &committed).await?;
+        let mut compared = 0;
+        for objects in [uncommitted, committed.iter().map(|change| (&*head, change)).collect()] {
+            let objects: Vec<_> = objects
+                .into_iter()
+                .filter_map(|(at, (path, entry))| {
+                    Some((at, path, entry.as_ref().filter(|entry| entry.size > 0)?))
+                })
+                .collect();
+            for (at, path, entry) in objects.iter().step_by(objects.len().div_ceil(SAMPLES).max(1)) {
+                compared += usize::from(self.compare_content(at, path, entry).await?);
+            }
+        }
+        Ok(compared)
+    }
+
+    async fn compare_refs(&self) -> Result<()> {
+        let (name, names) = (self.name(), Names { hidden: true, ..Names::from("") });
+        let (mut branches, mut tags) = (BTreeMap::new(), BTreeMap::new());
+        let mut page = Some(PageRequest::default());
+        while let Some(request) = page {
+            let found = self.catalog.list_branches(name, names, &request).await?;
+            branches.extend(found.items.into_iter().map(|branch| (branch.name, branch.head)));
+            page = following(found.next_token);
+        }
+        page = Some(PageRequest::default());
+        while let Some(request) = page {
+            let found = self.catalog.list_tags(name, names, &request).await?;
+            tags.extend(found.items.into_iter().map(|tag| (tag.name, tag.commit)));
+            page = following(found.next_token);
+        }
+        if branches == self.contents.outline.branches && tags == self.contents.outline.tags {
+            Ok(())
+        } else {
+            Err(differs("a branch or a tag"))
+        }
+    }
+
+    async fn compare_entries(&self, reference: &str, expected: &Changes) -> Result<()> {
+        let paths: Vec<&str> = expected.iter().map(|(path, _)| path.as_str()).collect();
+        let (mut search, mut found, at) =
+            (PathSearch::new(&paths), BTreeMap::new(), RefExpression::parse(reference)?);
+        while let Some((after, size)) = search.next_page() {
+            let list = ListRequest { prefix: PathPrefix::new("")?, delimiter: String::new(), after };
+            let page = self
+                .catalog
+                .list_objects(
+                    self.name(),
+                    &at,
+                    &list,
+                    &PageRequest { size, unpinned: true, ..PageRequest::default() },
+                )
+                .await?;
+            let objects: Vec<_> = page
+                .items
+                .into_iter()
+                .filter_map(|item| if let Listing::Object(object) = item { Some(object) } else { None })
+                .collect();
+            search.passed(
+                objects.last().filter(|_| !page.next_token.is_empty()).map(|last| last.path.as_str()),
+            );
+            let wanted =
+                objects.into_iter().filter(|object| paths.binary_search(&object.path.as_str()).is_ok());
+            found.extend(wanted.map(|object| (object.path, object.entry)));
+        }
+        // lakeFS shows a content type for an entry that has none, and times in seconds.
+        let facts = |entry: &Entry| {
+            (
+                self.address(entry),
+                entry.size,
+                entry.checksum.clone(),
+                entry.metadata.clone(),
+                entry.mtime.seconds,
+            )
+        };
+        match expected.iter().find(|(path, entry)| found.get(path).map(facts) != entry.as_ref().map(facts)) {
+            Some((path, _)) => Err(differs(&format!("{:?} in '{reference}'", path.as_str()))),
+            None => Ok(()),
+        }
+    }
+
+    /// Returns whether lakeFS has the content. It lacks what was deleted from its bucket.
+    async fn compare_content(&self, reference: &str, path: &ObjectPath, entry: &Entry) -> Result<bool> {
+        let bytes = entry.size.min(SAMPLE_BYTES);
+        let Some(expected) =
+            self.reader.lakefs.object(self.name().as_str(), reference, path.as_str(), bytes).await?
+        else {
+            return Ok(false);
+        };
+        let address = self.address(entry);
+        let unreadable = |cause: String| {
+            refusal(format!(
+                "Braid cannot read {:?} at '{address}', which lakeFS can: {cause}",
+                path.as_str()
+            ))
+        };
+        let (bucket, key) =
+            split_address(&address).ok_or_else(|| unreadable("it is not in S3".to_owned()))?;
+        let bucket = bucket.parse::<StorageUri>().map_err(|error| unreadable(error.to_string()))?;
+        let found = async { self.stores.open(&bucket)?.get(key, Some(ByteRange::Span(0, bytes))).await };
+        match found.await.map_err(|error| unreadable(error.to_string()))? == expected {
+            true => Ok(true),
+            false => Err(differs(&format!("the content of {:?} in '{reference}'", path.as_str()))),
+        }
+    }
+}
+
+impl Verification<'_> {
+    fn name(&self) -> &RepositoryName {
+        &self.contents.repository.name
+    }
+
+    fn address(&self, entry: &Entry) -> String {
+        entry.address_type.resolve(&self.contents.repository.storage_namespace, &entry.address).concat()
+    }
+}
+
+fn following(token: String) -> Option<PageRequest> {
+    (!token.is_empty()).then(|| PageRequest { token, ..PageRequest::default() })
+}
+
+fn differs(what: &str) -> braid_types::Error {
+    refusal(format!(
+        "{what} differs between lakeFS and Braid: stop lakeFS's writes, and run the last pass again"
+    ))
+}
