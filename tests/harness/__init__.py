@@ -5,17 +5,20 @@ then uses a `Cluster`, or the pytest fixtures in `fixtures.py`. Shell and JavaSc
 The names below need only the standard library. The modules `client` and `writers` also need grpcio-tools.
 """
 
+from .certificates import Authority
 from .cluster import BUCKET, EXPRESS_BUCKET, Cluster
 from .failures import START_SECONDS, Failure, run, wait_until
 from .figures import MIB, figure, quantile
 from .lakefs import LakeFs
 from .network import LOOPBACK, listens, request
 from .oidc import Issuer
+from .postgres import PgBouncer, Postgres
 from .processes import Key, Process, Server
 from .quota import CpuQuotas
 from .settings import counts, program, programs, setting
 
 __all__ = [
+    "Authority",
     "BUCKET",
     "Cluster",
     "CpuQuotas",
@@ -26,6 +29,8 @@ __all__ = [
     "LOOPBACK",
     "LakeFs",
     "MIB",
+    "PgBouncer",
+    "Postgres",
     "Process",
     "START_SECONDS",
     "Server",

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
+#include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -53,6 +54,15 @@ int clock_gettime(clockid_t clock, struct timespec *time) {
   if (!next) next = dlsym(RTLD_NEXT, "clock_gettime");
   int status = next(clock, time);
   if (status == 0) time->tv_sec += offset_of(clock);
+  return status;
+}
+
+// PostgreSQL reads the date in this way.
+int gettimeofday(struct timeval *restrict time, void *restrict zone) {
+  static int (*_Atomic next)(struct timeval *, void *);
+  if (!next) next = dlsym(RTLD_NEXT, "gettimeofday");
+  int status = next(time, zone);
+  if (status == 0) time->tv_sec += offset_of(CLOCK_REALTIME);
   return status;
 }
 

@@ -25,6 +25,9 @@ class Clock:
         library, offsets = cluster.folder / "clock.so", cluster.folder / "clock"
         cluster.execute(["cc", "-shared", "-fPIC", "-o", str(library), str(Path(__file__).with_suffix(".c")), "-ldl"])
         offsets.write_bytes(bytes(mmap.PAGESIZE))
+        # PostgreSQL may run as another user.
+        library.chmod(0o755)
+        offsets.chmod(0o644)
         with offsets.open("r+b") as file:
             self._offsets = memoryview(mmap.mmap(file.fileno(), 0)).cast("q")
         cluster.variables |= {"LD_PRELOAD": str(library), "SHIFTED_CLOCK_FILE": str(offsets)}

@@ -8,6 +8,7 @@
         cluster.command(node, key, "repo", "create", "lake")
 
 Variables:
+    KV                `postgres` makes `kv` start PostgreSQL, which needs POSTGRES_BIN, instead of TiKV
     TIKV_TEST_SERVER  TiKV's protocol server
     PD                HOST:PORT of a real TiKV to use instead. Each cluster has a prefix of its own, whose keys stay.
     KV_OPTIONS        more parameters for the address of TiKV, as `a=1&b=2`; not given to BEFORE
@@ -31,6 +32,7 @@ from types import TracebackType
 
 from .failures import Failure
 from .network import LOOPBACK, listens, request, reserve_port
+from .postgres import Postgres
 from .processes import Key, Process, Server
 from .settings import program, programs
 
@@ -40,14 +42,22 @@ S3_LOGIN = {"AWS_ACCESS_KEY_ID": "dev-s3", "AWS_SECRET_ACCESS_KEY": "dev-s3-secr
 
 
 def with_settings(url: str, settings: str) -> str:
-    """Adds settings to a TiKV URL."""
+    """Adds settings to the URL of a key-value store."""
     return f"{url}{'&' if '?' in url else '?'}{settings}"
+
+
+def shared_store(default: str = "tikv") -> str:
+    """Returns the kind of key-value store that the variable KV names."""
+    kind = os.environ.get("KV") or default
+    if kind not in ("tikv", "postgres"):
+        raise Failure(f"KV must be `tikv` or `postgres`, but is '{kind}'")
+    return kind
 
 
 class Cluster:
     """The processes of one installation, which end with the `with` block.
 
-    `variables` is the environment of each process that is started next; `tikv` and `s3` add their addresses to it.
+    `variables` is the environment of each process that is started next; the stores add their addresses to it.
     A `prefix` is a command that executes the rest in its own place, such as `ip netns exec a` or `taskset -c 0`.
     """
 
@@ -115,6 +125,20 @@ class Cluster:
             process = self.start("tikv", [*prefix, program("TIKV_TEST_SERVER"), "--listen", pd, *options], pd)
         self.variables["BRAID_KV"] = f"tikv://{pd}?{'&'.join(filter(None, parameters))}".rstrip("?")
         return process
+
+    def postgres(self, **settings: object) -> Postgres:
+        """Starts PostgreSQL with these settings of postgresql.conf. Servers that start later keep their rows there."""
+        server = Postgres(self, settings=settings)
+        self.variables["BRAID_KV"] = server.url
+        self.variables.pop("BRAID_MVCC_RETENTION", None)
+        return server
+
+    def kv(self) -> None:
+        """Starts the key-value store that the variable KV names: `tikv`, which is the default, or `postgres`."""
+        if shared_store() == "postgres":
+            self.postgres()
+        else:
+            self.tikv()
 
     def s3(
         self,
@@ -198,7 +222,7 @@ class Cluster:
         return store
 
     def node(self, *options: str, braid: str | None = None, like: Server | None = None, wait: bool = True) -> Server:
-        """Starts a metadata node, or `braid up` without TiKV. `like` is a stopped node whose place it takes."""
+        """Starts a metadata node, or `braid up` without BRAID_KV. `like` is a stopped node whose place it takes."""
         tuning = shlex.split(self._tuning("NODE_OPTIONS", braid or self.braid))
         role = "metadata" if "BRAID_KV" in self.variables else "up"
         name, grpc, http = (like.name, like.grpc, like.http) if like else (None, None, None)
@@ -225,7 +249,7 @@ class Cluster:
         return group
 
     def create_key(self, user: str = "admin") -> Key:
-        """Creates a key in TiKV, and its user with full access."""
+        """Creates a key in the shared key-value store, and its user with full access."""
         return Key.printed_in(self.execute([self.braid, "key", "create", "--user", user]))
 
     def command(self, node: Server, key: Key, *arguments: str, braid: str | None = None) -> str:

@@ -127,3 +127,44 @@ use_real_stores() {
   local packages=(minio-server=2025.01.20.14.49.07 seaweedfs=4.18)
   PATH+=:$(install_once stores "${packages[*]}" conda_install "${packages[@]}")/bin
 }
+
+# install_for_nobody NAME INPUTS FUNCTION [ARGUMENT…]: like install_once, for programs that refuse to run as root.
+# Root runs them as the user `nobody`. If that user cannot reach the usual folder, they go to /var/cache/braid-clients.
+install_for_nobody() (
+  umask 022
+  mkdir -p "$envs"
+  if [ "$(id -u)" = 0 ] && ! setpriv --reuid=65534 --regid=65534 --clear-groups test -x "$envs"; then
+    envs=/var/cache/braid-clients
+  fi
+  install_once "$@"
+)
+
+# Exports POSTGRES_BIN, the folder with PostgreSQL's programs. Version 18 is installed unless that variable is set.
+use_postgres() {
+  local package=postgresql=18.6 folder
+  if [ -z "${POSTGRES_BIN:-}" ]; then
+    folder=$(install_for_nobody postgres $package conda_install $package)
+    POSTGRES_BIN=$folder/bin
+  fi
+  export POSTGRES_BIN
+}
+
+# PgBouncer and its less common libraries are only unpacked, because installing its package would start a system service.
+unpack_pgbouncer() (
+  cd "$1" || exit
+  mapfile -t libraries < <(apt-cache depends pgbouncer | grep -oE 'lib(event|c-?ares)\S*')
+  apt-get download -qq pgbouncer "${libraries[@]}"
+  for package in ./*.deb; do dpkg --extract "$package" .; done
+  printf '#!/bin/sh\nLD_LIBRARY_PATH="%s" exec "%s" "$@"\n' "$(echo "$1"/usr/lib/*-linux-*)" "$1/usr/sbin/pgbouncer" >pgbouncer
+  chmod +x pgbouncer
+)
+
+# Exports PGBOUNCER: the program on the PATH, or else the distribution's. It is empty if there is neither.
+use_pgbouncer() {
+  PGBOUNCER=${PGBOUNCER:-$(command -v pgbouncer || true)}
+  if [ -z "$PGBOUNCER" ] && apt-cache show pgbouncer >/dev/null 2>&1; then
+    PGBOUNCER=$(install_for_nobody pgbouncer apt unpack_pgbouncer)/pgbouncer
+  fi
+  [ -n "$PGBOUNCER" ] || skip_tests "pgbouncer is missing"
+  export PGBOUNCER
+}

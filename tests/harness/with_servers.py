@@ -14,6 +14,9 @@ The command gets SERVERS_FOLDER, the temporary folder in which the servers run, 
     dev-s3  AWS_ENDPOINT_URL, AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION. The bucket is `lake`.
             Later servers keep their objects there.
     store   The same, from `braid store`. The bucket is `braid.local`.
+    postgres  POSTGRES_URL, the address of a PostgreSQL for --kv. Its options are settings, such as `fsync=off`.
+            It is installed, unless POSTGRES_BIN names the folder with its programs.
+    node    The variables of `up`, from a metadata node. It must follow `postgres`, and `dev-s3` or `store`.
     lakefs  The variables of lakectl, LAKEFS_PID, and LAKEFS_BLOCKS, where its objects are if there is no S3.
             Its options are settings, such as `logging.level=ERROR`. LAKEFS names the binary.
     oidc    ISSUER_URL. The next `up` accepts sign-ins from this issuer.
@@ -69,10 +72,26 @@ def start_store(cluster: Cluster, options: list[str]) -> Variables:
     return s3_variables(cluster)
 
 
-def start_lakefs(cluster: Cluster, options: list[str]) -> Variables:
+def settings_of(server: str, options: list[str]) -> dict[str, str]:
     if not all("=" in option for option in options):
-        raise Failure("each option of lakefs must be NAME=VALUE")
-    lakefs = LakeFs(cluster, dict(option.split("=", 1) for option in options))
+        raise Failure(f"each option of {server} must be NAME=VALUE")
+    return dict(option.split("=", 1) for option in options)
+
+
+def start_postgres(cluster: Cluster, options: list[str]) -> Variables:
+    return {"POSTGRES_URL": cluster.postgres(**settings_of("postgres", options)).url}
+
+
+def start_node(cluster: Cluster, options: list[str]) -> Variables:
+    if "BRAID_KV" not in cluster.variables or not cluster.s3_address:
+        raise Failure("node must follow postgres, and dev-s3 or store")
+    key = cluster.create_key().variables()
+    server = cluster.node(*options)
+    return key | {"BRAID_ENDPOINT": server.endpoint, "SERVER_URL": server.url, "SERVER_PID": str(server.pid)}
+
+
+def start_lakefs(cluster: Cluster, options: list[str]) -> Variables:
+    lakefs = LakeFs(cluster, settings_of("lakefs", options))
     return {
         "LAKECTL_SERVER_ENDPOINT_URL": f"{lakefs.url}/api/v1",
         "LAKECTL_CREDENTIALS_ACCESS_KEY_ID": lakefs.key.id,
@@ -104,6 +123,8 @@ SERVERS: dict[str, Callable[[Cluster, list[str]], Variables]] = {
     "demo": start_demo,
     "dev-s3": start_dev_s3,
     "store": start_store,
+    "postgres": start_postgres,
+    "node": start_node,
     "lakefs": start_lakefs,
     "oidc": start_oidc,
     "nginx": start_proxy,

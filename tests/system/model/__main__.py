@@ -2,6 +2,7 @@
 
 Variables:
     FIRST_SEED, SEEDS  the seeds to run. `layout.py` says which installation each one has.
+    KV                 `tikv` or `postgres`: even seeds run only on that store, and not on both
     KV_OPTIONS         settings of the TiKV URL. Without it, seeds 4, 10, 16… use spread=on&batch-commands=on.
     PD                 HOST:PORT of a real TiKV to use instead. It keeps its old versions.
     MOVE_PD_CLOCK      1 lets the model move the timestamps of that PD ahead for good, which it needs to pass time
@@ -17,6 +18,7 @@ import traceback
 
 from harness import Cluster, Failure, counts, program, run
 
+from .layout import Layout
 from .registry import Registry
 from .world import NotNow, World
 
@@ -58,8 +60,8 @@ def take_steps(world, count):
         postponed.add(step)
 
 
-def run_seed(seed, steps, registry):
-    with Cluster(program("BRAID")) as cluster, World(cluster, seed, registry) as world:
+def run_seed(seed, layout, steps, registry):
+    with Cluster(program("BRAID")) as cluster, World(cluster, seed, registry, layout) as world:
         try:
             world.history.append(f"     setup: {world.layout};")
             world.start()
@@ -86,14 +88,17 @@ def main():
     without = os.environ.get("WITHOUT", "")
     left_out = set(without.split()) | (NEED_LOCAL_S3 if os.environ.get("STORE") else set())
     registry, failed = Registry(left_out), []
-    for seed in range(first, first + seeds):
+    runs = [(seed, layout) for seed in range(first, first + seeds) for layout in Layout.all_of(seed)]
+    for seed, layout in runs:
         before = cpu_seconds()
         try:
-            totals = run_seed(seed, steps, registry)
+            totals = run_seed(seed, layout, steps, registry)
         except Exception:
             traceback.print_exc()
             failed.append(seed)
             command = f"FIRST_SEED={seed} SEEDS=1 STEPS={steps} WITHOUT='{without}' make test-model"
+            if layout.is_shared:
+                command = f"KV={'postgres' if layout.has_postgres else 'tikv'} {command}"
             for variable in ("KV_OPTIONS", "STORE"):
                 if value := os.environ.get(variable):
                     command = f"{variable}='{value}' {command}"

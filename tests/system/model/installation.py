@@ -23,8 +23,10 @@ def poll(what, result):
     return found
 
 
-def with_prefix(url, name):
-    """On a real TiKV, the URL already has the prefix of this run."""
+def part_of(url, name):
+    """Returns the URL of a schema or a prefix. On a real TiKV, the URL already has the prefix of this run."""
+    if url.startswith("postgres"):
+        return with_settings(url, f"schema={name.replace('-', '_')}")
     return url.replace("prefix=", f"prefix={name}-") if "prefix=" in url else with_settings(url, f"prefix={name}")
 
 
@@ -54,15 +56,15 @@ class Node:
 
 
 class Installation:
-    """A new, empty store: a prefix in the TiKV at `tikv`, or else a folder. `store` has its options.
+    """A new, empty store: a part of the store at the URL `kv`, or else a folder. `store` has its options.
 
     `servers` has its processes by the names of their machines, such as `node0`, each of which has its own clock.
     """
 
-    def __init__(self, cluster, clock, name, tikv):
+    def __init__(self, cluster, clock, name, kv):
         self.cluster, self.clock, self.name = cluster, clock, name
-        if tikv:
-            self.store = ["--kv", with_prefix(tikv, name)]
+        if kv:
+            self.store = ["--kv", part_of(kv, name)]
         else:
             self.store = ["--data", str(cluster.folder / name)]
         self.variables = Clock.SERVER | {"BRAID_AUDIT_RETENTION": "30d"}
@@ -125,7 +127,7 @@ class Installation:
 
     @contextmanager
     def extra_node(self, s3_endpoint):
-        """Yields one more node on TiKV, which reaches S3 at this URL. Its timers never jump."""
+        """Yields one more node on a shared store, which reaches S3 at this URL. Its timers never jump."""
         own = {"BRAID_S3_ENDPOINT": s3_endpoint, "SHIFTED_CLOCK_ROLE": None}
         server = self._server("extra", "up", *self.store, variables=own)
         with closing(Node(server, server, self.key, partial(self.clock.now, "extra"))) as node:

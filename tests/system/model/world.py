@@ -18,7 +18,6 @@ from harness.stores import start_store
 from . import trees
 from .erased import Erased
 from .installation import Installation, poll
-from .layout import Layout
 from .state import Branch, Repository, State
 
 # There are few paths, so that steps often meet at one.
@@ -33,9 +32,9 @@ class NotNow(Exception):
 
 
 class World:
-    def __init__(self, cluster, seed, registry, layout=None):
+    def __init__(self, cluster, seed, registry, layout):
         self.cluster, self.seed, self.registry = cluster, seed, registry
-        self.layout = layout or Layout.of(seed)
+        self.layout = layout
         # Checks draw from a generator of their own, because what they read can depend on timing.
         self.random, self.sampling = random.Random(f"steps {seed}"), random.Random(f"checks {seed}")
         self.state, self.history, self.totals = State(), [], Counter()
@@ -57,12 +56,14 @@ class World:
             cluster.variables["BRAID_TEST_TINY_TREES"] = "1"
         key = Key(S3_LOGIN["AWS_ACCESS_KEY_ID"], S3_LOGIN["AWS_SECRET_ACCESS_KEY"])
         self.bucket = S3(Connection(cluster.s3_address), key, self.clock.now)
-        self.node_count = 2 if self.layout.has_tikv else 1
+        self.node_count = 2 if self.layout.is_shared else 1
         if self.layout.has_tikv:
             cluster.tikv("--stores", "1")
-        self._tikv = cluster.variables.pop("BRAID_KV", None)
+        if self.layout.has_postgres:
+            cluster.postgres()
+        self._kv = cluster.variables.pop("BRAID_KV", None)
         if self.layout.has_spread_keys:
-            self._tikv = with_settings(self._tikv, "spread=on&batch-commands=on")
+            self._kv = with_settings(self._kv, "spread=on&batch-commands=on")
         self.live = self.new_installation("original")
 
     def __enter__(self):
@@ -89,7 +90,7 @@ class World:
         self.live.start(self.node_count, self.layout.has_workers)
 
     def new_installation(self, purpose):
-        return Installation(self.cluster, self.clock, self.unique(purpose), self._tikv)
+        return Installation(self.cluster, self.clock, self.unique(purpose), self._kv)
 
     def new_repository(self, name, namespace=""):
         """Creates a repository that no other step knows."""
@@ -184,7 +185,7 @@ class World:
             # A node that has just started may set its timers only after the first jump.
             if time.monotonic() >= next_jump:
                 self.clock.advance_timers(13 * MINUTE)
-                # Otherwise nodes would conclude that PD's clock stands still.
+                # Otherwise nodes would conclude that the store's clock stands still.
                 self.clock.advance(2)
                 next_jump = time.monotonic() + 15
             return all(now > then for now, then in zip(runs(server), before[server], strict=True))

@@ -6,6 +6,7 @@ Variables:
     BRAID, TIKV_TEST_SERVER, BRAID_HISTORY  the programs; `make test-zones` builds them
     BEFORE      an older program, which is checked first; what is wrong with it is only printed
     BEFORE_HISTORY  a braid-history with the client library of BEFORE (BRAID_HISTORY)
+    KV, PD      the key-value store, as in installation.py (tikv)
     PARTS       `traffic`, `loss`, or both (the default)
     DELAY_MS    delay of each packet between two sites (1)
     SEED        decides the clients' requests (1)
@@ -15,16 +16,18 @@ Variables:
 
 import contextlib
 import os
-import shutil
 import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from itertools import pairwise
 
 from harness import Cluster, Failure, counts, figure, program, programs, run, setting
-from history import KINDS, READER, Call, History, Load, judge
-from installation import Installation, name_buckets
+from harness.cluster import shared_store
+from harness.history import KINDS, Call, Load
+from installation import Installation, Places, name_buckets, require_namespaces
+from network import Network
 
+ZONES = ["a", "b", "c"]
 TREES = 36
 OBJECTS = 1000
 SERVICES = ["workers", "express", "coordinators", "nodes"]
@@ -111,42 +114,6 @@ def judge_waits(label: str, calls: list[Call], survivors: list[int], cut: int, e
     return wrong + [f"no {kind} succeeded after the cut" for kind in KINDS if not any(call.did(kind) for call in later)]
 
 
-def read_everything(installation: Installation, histories: list[History]) -> list[str]:
-    """Adds reads of all paths to the histories, from a node that has nothing cached. Returns what is wrong."""
-
-    def read(history: History) -> None:
-        client = installation.client(installation.network.outside, "lake")
-        for request in history.reads_of_everything():
-            history.record(READER, client, request)
-        client.kill()
-
-    installation.start_afresh()
-    with ThreadPoolExecutor(8) as pool:
-        list(pool.map(read, histories))
-    calls = (call for history in histories for call in history.calls if call.client == READER)
-    wrong = [f"{call.request} got {call.response}" for call in calls if not call.did("get")][:3]
-    try:
-        installation.command("fsck", "lake", "--history")
-    except Failure as failure:
-        wrong.append(str(failure))
-    return wrong
-
-
-def judge_histories(histories: list[History]) -> list[str]:
-    """All histories must be linearizable, and none that is falsified."""
-    verdicts = zip(histories, judge(histories), strict=True)
-    wrong = [f"the history of {one.branches} is {verdict}" for one, verdict in verdicts if verdict != "linearizable"]
-    print(f"{len(histories) - len(wrong)} of {len(histories)} histories are linearizable")
-    falsified = next(filter(None, map(History.falsified, histories)), None)
-    if not falsified:
-        return [*wrong, "no history has a put that was committed and merged"]
-    for kind, verdict in zip(falsified, judge(list(falsified.values())), strict=True):
-        print(f"falsified by the loss of a {kind}, a history is {verdict}")
-        if verdict != "impossible":
-            wrong.append(f"the checker did not find a lost {kind}")
-    return wrong
-
-
 def lose_zone(label: str, installation: Installation) -> list[str]:
     """Returns what is wrong."""
     doomed = installation.zones[0]
@@ -167,10 +134,10 @@ def lose_zone(label: str, installation: Installation) -> list[str]:
     print(f"zone {doomed.name} is lost", flush=True)
     time.sleep(LOST_SECONDS)
     end = time.monotonic_ns()
-    load.wait(LONGEST_WAIT_SECONDS + 1)
+    load.stop(LONGEST_WAIT_SECONDS + 1)
     installation.check_survivors()
     installation.close()
-    load.wait(5)
+    load.stop(5)
 
     calls = load.calls()
     for name, some in [
@@ -178,10 +145,8 @@ def lose_zone(label: str, installation: Installation) -> list[str]:
         ("after", [call for call in calls if call.called >= cut]),
     ]:
         figure(f"{label}.calls_served.{name}_cut", sum(call.was_served() for call in some), "calls")
-    survivors = [number for number, client in enumerate(clients) if client.site is not doomed]
-    wrong = judge_waits(label, calls, survivors, cut, end) + read_everything(installation, load.histories)
-    (installation.cluster.folder / "histories.jsonl").write_text("".join(one.line() for one in load.histories))
-    return wrong + judge_histories(load.histories)
+    survivors = [number for number, client in enumerate(clients) if client.prefix != doomed.prefix]
+    return judge_waits(label, calls, survivors, cut, end) + installation.judge(load.used())
 
 
 PARTS = {"traffic": count_traffic, "loss": lose_zone}
@@ -190,15 +155,15 @@ PARTS = {"traffic": count_traffic, "loss": lose_zone}
 def check(label: str, cluster: Cluster, client: str, parts: list[str]) -> list[str]:
     """Returns what is wrong."""
     cluster.variables["BRAID_DURABILITY"] = os.environ.get("DURABILITY") or "durable"
-    with contextlib.closing(Installation(cluster, client, setting("DELAY_MS", 1) / 1000)) as installation:
+    network = Network(ZONES, setting("DELAY_MS", 1) / 1000)
+    places = Places(nodes=ZONES, workers=ZONES, coordinators=ZONES, express=ZONES[0])
+    with contextlib.closing(Installation(cluster, client, network, places, shared_store())) as installation:
         installation.start_nodes(with_zone=True)
         return [fault for name, part in PARTS.items() if name in parts for fault in part(label, installation)]
 
 
 def main() -> None:
-    missing = [tool for tool in ("ip", "nsenter", "mount", "openssl") if not shutil.which(tool)]
-    if missing or os.geteuid() != 0:
-        raise Failure(f"this needs {', '.join(missing) or 'root'}")
+    require_namespaces()
     parts = os.environ.get("PARTS", "").split() or list(PARTS)
     if not set(parts) <= set(PARTS):
         raise Failure(f"PARTS must be `traffic`, `loss` or both, but is '{' '.join(parts)}'")

@@ -1,7 +1,7 @@
-"""Sites in network namespaces, and a router between them that delays, counts and drops their IP packets.
+"""Sites in network namespaces, and a router between them that delays, counts, loses and drops their IP packets.
 
-Each site has one TUN device, whose other end is the router. No site has a way to any other network. The namespaces
-have no names, and vanish with their last process.
+Each site has one TUN device, whose other end is the router. So the kernel needs neither netem nor a packet filter.
+Only a `relay` leads to any other network. The namespaces have no names, and vanish with their last process.
 """
 
 import asyncio
@@ -9,13 +9,14 @@ import contextlib
 import ctypes
 import fcntl
 import os
+import random
 import socket
 import struct
 import subprocess
 import tempfile
 import threading
 from collections import Counter, deque
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 CLONE_NEWNS = 0x0002_0000
 CLONE_NEWNET = 0x4000_0000
@@ -36,6 +37,22 @@ def checked(result: int) -> None:
 def namespace() -> int:
     """Opens the network namespace of this thread."""
     return os.open("/proc/thread-self/ns/net", os.O_RDONLY)
+
+
+# The namespace in which this process began.
+HOME = namespace()
+
+
+@contextlib.contextmanager
+def entered(other: int) -> Iterator[None]:
+    """Moves this thread into a namespace. Sockets and processes that it makes there stay there."""
+    own = namespace()
+    checked(libc.setns(other, CLONE_NEWNET))
+    try:
+        yield
+    finally:
+        checked(libc.setns(own, CLONE_NEWNET))
+        os.close(own)
 
 
 def host_of(number: int) -> str:
@@ -66,27 +83,25 @@ class Site:
         commands = f"link set lo up\naddress add {self.host}/24 dev uplink\nlink set uplink mtu {MTU} up\n"
         subprocess.run(["ip", "-batch", "-"], input=commands, text=True, check=True)
 
-    @contextlib.contextmanager
-    def entered(self) -> Iterator[None]:
-        """Moves this thread into the site. Sockets and processes that it makes there stay there."""
-        home = namespace()
-        checked(libc.setns(self.namespace, CLONE_NEWNET))
-        try:
-            yield
-        finally:
-            checked(libc.setns(home, CLONE_NEWNET))
-            os.close(home)
+
+# The direction from the first site to the second.
+Link = tuple[Site, Site]
 
 
 class Network:
-    """The zones, and a site outside of them, into which the calling thread moves."""
+    """The zones, and a site outside of them, into which the calling thread moves.
 
-    def __init__(self, zones: str, delay_seconds: float) -> None:
+    `loss` is the share of all packets that are lost at random. `lost` counts them, and `dropped` those on cut links.
+    """
+
+    def __init__(self, zones: Sequence[str], delay_seconds: float) -> None:
         self.zones = [Site(name, number) for number, name in enumerate(zones, 1)]
         self.outside = Site("outside", OUTSIDE)
         self._sites = {socket.inet_aton(site.host): site for site in [*self.zones, self.outside]}
         self._delay = delay_seconds
-        self._cut: Site | None = None
+        self.loss = 0.0
+        self.lost = self.dropped = 0
+        self._cut: frozenset[Link] = frozenset()
         self._crossed: Counter[int] = Counter()
         self._under_way: deque[tuple[Site, bytes]] = deque()
         self._loop = asyncio.new_event_loop()
@@ -94,38 +109,54 @@ class Network:
             self._loop.add_reader(site.device, self._receive, site)
         threading.Thread(target=self._loop.run_forever, daemon=True).start()
 
+    def site(self, name: str) -> Site:
+        return next(site for site in self._sites.values() if site.name == name)
+
+    def cut(self, links: Iterable[Link]) -> None:
+        """Drops all packets on these links. Nobody is told."""
+        self._cut |= set(links)
+
     def cut_off(self, site: Site) -> None:
-        """Drops all packets from and to a site. Nobody is told."""
-        self._cut = site
+        """Cuts all links from and to a site."""
+        self.cut(link for other in self._sites.values() for link in [(site, other), (other, site)])
+
+    def heal(self) -> None:
+        self._cut = frozenset()
 
     def take_counts(self) -> Counter[int]:
         """Returns the bytes of the packets between zones since the last call, by the lower of their two ports."""
         counts, self._crossed = self._crossed, Counter()
         return counts
 
-    def serve(self, site: Site, port: int, loopback_port: int) -> None:
-        """Lets the other sites reach a server that listens on a site's loopback."""
+    def relay(self, here: int, address: tuple[str, int], there: int, server: tuple[str, int]) -> None:
+        """Accepts connections at an address of one namespace, and passes them on to a server from within another."""
 
         async def relay(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-            with site.entered():
+            with entered(there):
                 inner = socket.socket(proto=socket.IPPROTO_TCP)
             with inner, contextlib.closing(writer), contextlib.suppress(OSError):
                 inner.setblocking(False)
-                await self._loop.sock_connect(inner, ("127.0.0.1", loopback_port))
+                await self._loop.sock_connect(inner, server)
                 inner_reader, inner_writer = await asyncio.open_connection(sock=inner)
                 await asyncio.gather(pipe(reader, inner_writer), pipe(inner_reader, writer))
 
-        with site.entered():
+        with entered(here):
             # asyncio turns Nagle's algorithm off only for sockets that name their protocol.
             listener = socket.socket(proto=socket.IPPROTO_TCP)
-        listener.bind((site.host, port))
+        listener.bind(address)
         asyncio.run_coroutine_threadsafe(asyncio.start_server(relay, sock=listener), self._loop).result()
 
     def _receive(self, source: Site) -> None:
         packet = os.read(source.device, MTU)
         is_tcp_in_ipv4 = packet[0] >> 4 == 4 and packet[9] == socket.IPPROTO_TCP
         target = self._sites.get(packet[16:20])
-        if not is_tcp_in_ipv4 or target is None or self._cut in (source, target):
+        if not is_tcp_in_ipv4 or target is None:
+            return
+        if (source, target) in self._cut:
+            self.dropped += 1
+            return
+        if random.random() < self.loss:
+            self.lost += 1
             return
         if self.outside not in (source, target):
             self._crossed[min(struct.unpack_from("!HH", packet, 4 * (packet[0] & 15)))] += len(packet)

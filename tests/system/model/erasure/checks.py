@@ -29,6 +29,9 @@ def expect_found(world: World, planted: Planted, search: Search) -> None:
 
 def expect_only_remnants(planted: Planted, found: dict[str, set[str]]) -> None:
     def may_stay(name: str, place: str) -> bool:
+        # The duplicate is not erased, so workers may keep it too.
+        if name == "duplicate" and name in planted.remnants and "-cache/data/" in place:
+            return True
         return any(part in place for part in METADATA) if name == "inline" else planted.remnants.get(name) == place
 
     left = {place: names for place, names in found.items() if not all(may_stay(name, place) for name in names)}

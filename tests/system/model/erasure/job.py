@@ -125,4 +125,4 @@ class Erasure:
             self.world.totals[f"kills at the {kill} of an erasure"] += 1
         else:
             # In rare cases, another node takes a new job first.
-            expect(self.world.layout.has_tikv, f"the erasure has finished without its {kill}")
+            expect(self.world.layout.is_shared, f"the erasure has finished without its {kill}")

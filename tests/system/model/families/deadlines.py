@@ -55,7 +55,7 @@ def node_with_slow_bucket(world, holds):
 @step(1)
 def commit_during_slow_deletion(world):
     """A commit brings back a tree while the request that deletes it is on its way to the bucket."""
-    if not world.layout.has_tikv:
+    if not world.layout.is_shared:
         raise NotNow
     with repository_with_garbage(world) as (repository, main):
         slow, fast = choose_skews(world)
@@ -103,12 +103,12 @@ def deleted_by_gc(world, node, repository, may_refuse=False):
 def collect_during_quarantine(world):
     """The embedded store has only the node's clock. It notices an hour by the bucket's, and then refuses GC."""
     with repository_with_garbage(world) as (repository, _):
-        slow, fast = choose_skews(world) if world.layout.has_tikv else (0, HOUR)
+        slow, fast = choose_skews(world) if world.layout.is_shared else (0, HOUR)
         node = world.live.nodes[0]
         with clocks_off_by(world, {"node0": slow}):
             early = deleted_by_gc(world, node, repository)
         with clocks_off_by(world, {"node0": fast}):
-            may_refuse = world.layout.has_wrong_clocks and not world.layout.has_tikv
+            may_refuse = world.layout.has_wrong_clocks and not world.layout.is_shared
             early += deleted_by_gc(world, node, repository, may_refuse)
         expect_equal("the files that GC has deleted during their quarantine", early, 0)
         world.pass_time(2 * HOUR)
@@ -120,7 +120,7 @@ def collect_during_quarantine(world):
 @step(1)
 def clean_up_during_slow_backup(world):
     """No server may take a backup for abandoned while its node is alive."""
-    if not world.layout.has_tikv:
+    if not world.layout.is_shared:
         raise NotNow
 
     def writes_backup(method, request):

@@ -55,7 +55,7 @@ def erase_planted_bytes(world: World) -> None:
     earlier = world.totals["planted persons"]
     if len(world.history) < earlier * STEPS_APART:
         raise NotNow
-    kills = kills_of(world.layout.has_tikv)
+    kills = kills_of(world.layout.is_shared)
     kill = kills[(world.seed // 2 + 3 * earlier + 2) % len(kills)]
     remnants = [kind for kind in REMNANTS if world.random.random() < 0.4]
     world.note(f"killed at the {kill}", *remnants)

@@ -17,7 +17,7 @@ SILENCE = 30
 @opening
 @step(1)
 def resume_backup_of_killed_node(world):
-    if not world.layout.has_tikv:
+    if not world.layout.is_shared:
         raise NotNow
     repository = world.choose(world.open_repositories())
     held = world.random.choice([b"/_backups/_parts/", b"/parts/index-", b"/manifest.json"])

@@ -144,7 +144,7 @@ def outlive_short_token(world):
     """A token lasts for its lifetime and no longer, whatever the clocks of the nodes say."""
     workplace(world)
     person = world.choose(person for person in staff(world).members() if person.is_active)
-    skew = world.random.choice(OFFSETS[2:]) if world.layout.has_tikv else 0
+    skew = world.random.choice(OFFSETS[2:]) if world.layout.is_shared else 0
     with clocks_off_by(world, {"node0": -skew, "node1": skew}):
         token = add_token(world, staff(world).keys[person.name], "reader", "", 5 * MINUTE)
         for node in world.live.nodes:

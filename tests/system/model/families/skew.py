@@ -55,7 +55,7 @@ def check_gauges(world):
 @step(3)
 def move_clocks(world):
     """One node is always off by 10 minutes or more. The embedded store has no other clock, so it is left out."""
-    if not (world.layout.has_wrong_clocks and world.layout.has_tikv):
+    if not (world.layout.has_wrong_clocks and world.layout.is_shared):
         raise NotNow
     sizes = {machine: world.random.choice(OFFSETS) for machine in world.live.servers}
     sizes[world.random.choice(["node0", "node1"])] = world.random.choice(OFFSETS[2:])
