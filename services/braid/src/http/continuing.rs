@@ -8,9 +8,10 @@ use std::io::{self, IoSlice};
 use std::net::SocketAddr;
 use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, ready};
 
-use axum::body::{Body, HttpBody};
+use axum::body::{Body, Bytes, HttpBody};
 use axum::extract::ConnectInfo;
 use axum::extract::connect_info::Connected;
 use axum::http::header::{CONNECTION, EXPECT};
@@ -18,6 +19,7 @@ use axum::http::{HeaderValue, Request, Response, Version};
 use axum::serve::{IncomingStream, Listener};
 use braid_tls::{Peer, ServerTls};
 use futures::future::BoxFuture;
+use http_body::{Frame, SizeHint};
 use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpListener;
@@ -54,7 +56,8 @@ struct State {
     is_writing: bool,
 }
 
-/// The HTTP port's service. After a request that expects `100 Continue` and may not have got it, the connection is closed.
+/// The HTTP port's service. After a request that may lack its `100 Continue`, or whose body is unread, it closes the connection and says so.
+/// A client would otherwise send its next request into a connection that the library is about to close.
 #[derive(Clone)]
 pub(super) struct Continuing(pub(super) Dispatch);
 
@@ -87,21 +90,57 @@ impl Service<Request<Body>> for Continuing {
             .headers()
             .get(EXPECT)
             .is_some_and(|value| value.as_bytes().eq_ignore_ascii_case(b"100-continue"));
-        if !expects || request.version() != Version::HTTP_11 {
+        let is_empty = request.body().size_hint().exact() == Some(0);
+        if (is_empty && !expects) || request.version() != Version::HTTP_11 {
             return self.0.call(request);
         }
-        let is_empty = request.body().size_hint().exact() == Some(0);
         let is_sent = is_empty && interim.is_some_and(|interim| interim.send());
-        let answer = self.0.call(request);
+        let is_read = Arc::<AtomicBool>::default();
+        let answer =
+            self.0.call(request.map(|body| Body::new(Watched { body, is_read: Arc::clone(&is_read) })));
         Box::pin(async move {
             let Ok(mut response) = answer.await;
             // A request may be refused before its body is read.
-            let has_continued = if is_empty { is_sent } else { response.status().is_success() };
-            if !has_continued {
+            let is_reusable = if is_empty {
+                is_sent
+            } else {
+                response.status().is_success() || is_read.load(Ordering::Relaxed)
+            };
+            if !is_reusable {
                 response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
             }
             Ok(response)
         })
+    }
+}
+
+/// A request's body that tells whether it was read to its end.
+struct Watched {
+    body: Body,
+    is_read: Arc<AtomicBool>,
+}
+
+impl HttpBody for Watched {
+    type Data = Bytes;
+    type Error = axum::Error;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        context: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, axum::Error>>> {
+        let frame = ready!(Pin::new(&mut self.body).poll_frame(context));
+        if frame.is_none() || self.body.is_end_stream() {
+            self.is_read.store(true, Ordering::Relaxed);
+        }
+        Poll::Ready(frame)
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.body.is_end_stream()
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        self.body.size_hint()
     }
 }
 

@@ -56,3 +56,27 @@ async fn an_empty_put_gets_its_100_continue() {
     );
     lake.server.stop().await.unwrap();
 }
+
+#[tokio::test]
+async fn a_refusal_announces_the_end_of_its_connection_only_if_the_body_is_unread() {
+    let lake = Lake::start().await;
+    let (address, key) = (lake.server.http_address(), lake.server.first_key().unwrap());
+    for (route, status, closes) in
+        [("none/branches/main/objects?path=a", 404, true), ("lake/branches", 409, false)]
+    {
+        let request = http()
+            .post(format!("http://{address}/api/v1/repositories/{route}"))
+            .basic_auth(&key.id, Some(key.secret.expose()));
+        let response = request
+            .header("content-type", "application/json")
+            .body(r#"{"name": "main", "source": "main"}"#)
+            .send()
+            .await
+            .unwrap();
+        assert_eq!(
+            (response.status().as_u16(), response.headers().contains_key("connection")),
+            (status, closes)
+        );
+    }
+    lake.server.stop().await.unwrap();
+}

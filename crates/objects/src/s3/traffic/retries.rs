@@ -19,11 +19,15 @@ impl ClassifyRetry for Retries {
     }
 
     fn classify_retry_v2(&self, context: &InterceptorContext, others: &RetryAction) -> RetryAction {
-        let is_skewed = is_skewed(context);
-        if (others.should_retry() || is_skewed) && !self.0.allows_retry() {
-            return RetryAction::RetryForbidden;
+        // That is no sign of overload, and all requests in flight meet it at once.
+        if is_skewed(context) {
+            return RetryAction::transient_error();
         }
-        if is_skewed { RetryAction::transient_error() } else { RetryAction::NoActionIndicated }
+        if others.should_retry() && !self.0.allows_retry() {
+            RetryAction::RetryForbidden
+        } else {
+            RetryAction::NoActionIndicated
+        }
     }
 
     fn name(&self) -> &'static str {
