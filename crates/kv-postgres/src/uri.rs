@@ -118,11 +118,11 @@ impl PostgresUri {
             "password-file" => self.password = Some(Password::File(value.into())),
             "connections" => self.connections = number(name, &value, 256)?,
             "connect_timeout" => {
-                self.connect_timeout = Duration::from_secs(number(name, &value, 600)? as u64)
+                self.connect_timeout = Duration::from_secs(number(name, &value, 600)? as u64);
             }
             "application_name" => self.application_name = value,
             "host" if self.servers.is_empty() => {
-                self.servers = vec![Server { host: value, port: DEFAULT_PORT }]
+                self.servers = vec![Server { host: value, port: DEFAULT_PORT }];
             }
             "host" => return invalid("the address has a host and the setting 'host': remove one of them"),
             "target_session_attrs" if matches!(&*value, "read-write" | "primary") => {}

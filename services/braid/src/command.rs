@@ -180,7 +180,7 @@ async fn run_command(braid: Braid) -> ExitCode {
         Command::Store(store) => store.run().await,
         Command::Key(key) => key.run().await,
         Command::Kv(command) => command.run().await,
-        Command::Migrate(migrate) => migrate.run(braid.options.output).await,
+        Command::Migrate(migrate) => migrate.run(&braid.options).await,
         Command::Health(health) => health.run().await,
         Command::DevS3(server) => server.run().await,
         Command::Demo(demo) => Box::pin(demo.run(braid.options)).await,

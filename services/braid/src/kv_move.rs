@@ -101,6 +101,12 @@ struct Side {
 #[boxed]
 impl MoveCommand {
     pub(crate) async fn run(self) -> anyhow::Result<()> {
+        if let (Place::Folder(from), Some(Place::Folder(to))) = (&self.from, &self.to) {
+            ensure!(
+                !from.exists() || from.canonicalize().ok() != to.canonicalize().ok(),
+                "--from and --to are the same store"
+            );
+        }
         let (data, kv) = match self.from.clone() {
             Place::Folder(path) => (path, None),
             Place::Cluster(uri) => (PathBuf::new(), Some(uri)),
@@ -172,18 +178,26 @@ async fn move_between(source: &Side, target: &Side) -> anyhow::Result<usize> {
 
 async fn refuse_used_store(target: &Side) -> anyhow::Result<()> {
     let snapshot = target.store.kv.snapshot().await?;
+    match installation::check(&*snapshot, &target.store.home).await {
+        Err(InstallationError::Moved { .. }) => return Ok(()),
+        Err(error @ InstallationError::Leaving { .. }) => return Err(error.into()),
+        _ => {}
+    }
     let is_unused = match StoreContents::read(&*snapshot).await? {
         StoreContents::Nothing => true,
-        StoreContents::FirstStart => matches!(StoreUsage::read(&snapshot).await?, StoreUsage::NoRepositories),
-        StoreContents::Users | StoreContents::Unknown => false,
+        StoreContents::FirstStart
+            if matches!(StoreUsage::read(&snapshot).await?, StoreUsage::NoRepositories) =>
+        {
+            eprintln!(
+                "{} has an installation without repositories, which this replaces with its first user and key.",
+                target.name
+            );
+            true
+        }
+        StoreContents::FirstStart | StoreContents::Users | StoreContents::Unknown => false,
     };
-    let checked = installation::check(&*snapshot, &target.store.home).await;
-    match checked {
-        Err(InstallationError::Moved { .. }) => Ok(()),
-        Err(error @ InstallationError::Leaving { .. }) => Err(error.into()),
-        _ if is_unused => Ok(()),
-        _ => bail!("{} is not empty: move into a new folder, schema, keyspace or prefix", target.name),
-    }
+    ensure!(is_unused, "{} is not empty: move into a new folder, schema, keyspace or prefix", target.name);
+    Ok(())
 }
 
 /// Makes the target's rows those of the source, and returns their number.

@@ -3,13 +3,14 @@
 use std::io::{BufRead, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
 use anyhow::{Context, bail, ensure};
 use braid_audit::Target;
 use braid_auth::{NewKey, Secret};
 use braid_boxed::boxed;
-use braid_cli::{OutputFormat, Plain, to_utf8};
+use braid_cli::{GlobalOptions, OutputFormat, Plain, to_utf8};
 use braid_metadata::{Metadata, Settings};
 use braid_migration::{Accounts, Destination, LakeFs, Migration, Options, Plan, Progress};
 use braid_objects::StorageUri;
@@ -46,7 +47,7 @@ const HOW_TO_STOP: &str = "Stop lakeFS's writes now, but keep its server running
     from the file.")]
 pub struct Migrate {
     /// URL of the lakeFS server
-    #[arg(long, value_name = "URL")]
+    #[arg(long, value_name = "URL", allow_hyphen_values = true)]
     from: String,
 
     /// File that `lakefs kv dump` has written, with the users, keys, groups and policies
@@ -58,7 +59,7 @@ pub struct Migrate {
     secret_key_file: Option<PathBuf>,
 
     /// The part of that file with the users that lakeFS has now, if several parts have some
-    #[arg(long, value_name = "PARTITION", value_parser = braid_migration::PARTITIONS, requires = "kv_dump")]
+    #[arg(long, value_name = "PARTITION", value_parser = braid_migration::PARTITIONS, requires = "kv_dump", allow_hyphen_values = true)]
     users_from: Option<String>,
 
     /// Leave users, keys, groups and policies behind
@@ -94,7 +95,7 @@ pub struct Migrate {
     take_over: bool,
 
     /// Accept this version of lakeFS, although Braid does not know it
-    #[arg(long, value_name = "VERSION")]
+    #[arg(long, value_name = "VERSION", allow_hyphen_values = true)]
     allow_version: Option<String>,
 
     /// Braid's data folder; created if it does not exist; stop its server first
@@ -118,7 +119,7 @@ pub struct Migrate {
 
 #[boxed]
 impl Migrate {
-    pub(crate) async fn run(self, output: OutputFormat) -> anyhow::Result<()> {
+    pub(crate) async fn run(self, options: &GlobalOptions) -> anyhow::Result<()> {
         logging::start("braid", "warn");
         let can_ask = std::io::stdin().is_terminal();
         let has_step = self.dry_run || self.first_pass || self.last_pass;
@@ -132,11 +133,8 @@ impl Migrate {
             LakeFs::connect(&self.from, given_key()?, accounts.as_ref(), self.allow_version.as_deref())
                 .await?;
         let storage = self.s3.storage(&self.storage).await?;
-        // A dry run leaves no data folder behind.
-        let scratch =
-            (self.dry_run && self.kv.is_none() && !self.data.exists()).then(tempfile::tempdir).transpose()?;
-        let bootstrap =
-            self.bootstrap(&scratch.as_ref().map_or(self.data.clone(), |folder| folder.path().join("data")))?;
+        let (is_new_folder, has_begun) = (self.kv.is_none() && !self.data.exists(), AtomicBool::new(false));
+        let bootstrap = self.bootstrap()?;
         let kv = bootstrap.open_kv().await?.kv;
         let done = async {
             let keys = Arc::new(bootstrap.keys(&kv).await?);
@@ -149,13 +147,13 @@ impl Migrate {
             let (stores, random) = (Arc::clone(&parts.stores), Arc::clone(&parts.random));
             let settings = server::settings(&ServerConfig { storage, ..ServerConfig::in_folder("") });
             let metadata = Metadata::new(parts, Settings { hooks: None, ..settings })?;
-            let options = Options {
+            let chosen = Options {
                 only: self.repository.clone(),
                 skip: self.skip.clone(),
                 takes_over: self.take_over,
             };
-            let migration = Migration::new(lakefs, Destination { metadata, keys, stores, random }, options);
-            let is_finished = self.migrate(&migration, accounts, output).await?;
+            let migration = Migration::new(lakefs, Destination { metadata, keys, stores, random }, chosen);
+            let is_finished = self.migrate(&migration, accounts, options, &has_begun).await?;
             if !self.dry_run {
                 let other = format!(
                     "{} pass from {}",
@@ -168,16 +166,27 @@ impl Migrate {
         };
         let done = Box::pin(done).await;
         kv.close().await;
+        if is_new_folder && !has_begun.into_inner() {
+            std::fs::remove_dir_all(&self.data)
+                .with_context(|| format!("cannot remove the unused folder '{}'", self.data.display()))?;
+        }
         done
     }
 
-    /// Returns whether the last pass was made.
+    /// Returns whether the last pass was made. `has_begun` is set before anything is copied.
     async fn migrate(
         &self,
         migration: &Migration,
         mut accounts: Option<Accounts>,
-        output: OutputFormat,
+        options: &GlobalOptions,
+        has_begun: &AtomicBool,
     ) -> anyhow::Result<bool> {
+        let output = options.output;
+        let show_progress = |Progress { done, total, repository, step }: Progress<'_>| {
+            if !options.quiet {
+                eprintln!("[{done}/{total}] {repository}: {step}");
+            }
+        };
         let mut plan = migration.plan(accounts.as_ref(), !self.last_pass).await?;
         show(&plan, output)?;
         if self.dry_run {
@@ -186,6 +195,7 @@ impl Migrate {
         if !self.yes {
             confirm("Migrate as planned?").await?;
         }
+        has_begun.store(true, Ordering::Relaxed);
         if !self.last_pass {
             let copied = migration.first_pass(&plan, &show_progress).await?;
             eprintln!(
@@ -235,11 +245,11 @@ impl Migrate {
         Ok(Some(accounts.with_context(|| format!("cannot use '{}'", path.display()))?))
     }
 
-    fn bootstrap(&self, data: &Path) -> anyhow::Result<Bootstrap> {
+    fn bootstrap(&self) -> anyhow::Result<Bootstrap> {
         if let Some(uri) = &self.kv {
             return Bootstrap::open(None, &KvConfig::Cluster(uri.clone()), Some(self.master_key.required()?));
         }
-        match DataFolder::open(data) {
+        match DataFolder::open(&self.data) {
             Err(DataFolderError::InUse { folder }) => {
                 bail!("the server of data folder '{}' is running: stop it first", folder.display())
             }
@@ -270,14 +280,9 @@ fn show(plan: &Plan, output: OutputFormat) -> anyhow::Result<()> {
     }
     ensure!(
         plan.refusals.is_empty(),
-        "the plan has refusals, so nothing more was copied: resolve them, or leave repositories behind with --skip"
+        "the plan has refusals: resolve them first; --skip leaves a repository behind that cannot move"
     );
     Ok(())
-}
-
-fn show_progress(progress: Progress<'_>) {
-    let Progress { done, total, repository, step } = progress;
-    eprintln!("[{done}/{total}] {repository}: {step}");
 }
 
 async fn confirm(question: &str) -> anyhow::Result<()> {

@@ -146,9 +146,9 @@ impl Wanted {
         let statements = policies::translate(statements, &mut notes);
         let document = (!statements.is_empty()).then(|| policies::document(&statements));
         match &document {
-            Some(Ok(document)) => notes.extend(document.warnings()),
+            Some(Ok(_)) => {}
             Some(Err(error)) => {
-                findings.refusals.push(format!("policy '{name}' cannot move: {}", error.message()))
+                findings.refusals.push(format!("policy '{name}' cannot move: {}", error.message()));
             }
             None => notes.push("nothing is left of it, so it stays behind".to_owned()),
         }

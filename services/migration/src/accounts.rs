@@ -12,8 +12,8 @@ use serde::Deserialize;
 use crate::policies::{Statement, is_administration};
 use crate::{refusal, secret_box};
 
-/// The partitions that can have users: that of a lakeFS with one user, that of older versions, and that of its ACL server.
-pub const PARTITIONS: [&str; 3] = [BASIC, "auth", "aclauth"];
+/// The partitions that can have users: that of a lakeFS with one user, and that of older versions and of its ACL server.
+pub const PARTITIONS: [&str; 2] = [BASIC, "auth"];
 const BASIC: &str = "basicAuth";
 
 /// The group of Braid that lakeFS's only user joins.
@@ -112,17 +112,14 @@ impl Accounts {
             .iter()
             .find(|row| row.partition == "kv-internal-metadata" && row.key == "kv/schema/version");
         match version.map(Row::bytes).transpose()? {
+            // Only `lakefs setup` writes it, so the database of an ACL server has none.
+            None => {}
             Some(version) if version == b"4" => {}
             Some(other) => {
                 return Err(refusal(format!(
                     "lakeFS's database has the schema version {}, and Braid knows only 4",
                     other.escape_ascii()
                 )));
-            }
-            None => {
-                return Err(refusal(
-                    "it has no schema version: run `lakefs kv dump` without --sections and --repo",
-                ));
             }
         }
         let partition = choose_partition(&entries, partition)?;
@@ -172,7 +169,7 @@ impl Accounts {
                 );
             }
             Some(("policies", name)) => {
-                drop(self.policies.insert(name.to_owned(), row.decode::<StoredPolicy>()?.statements))
+                drop(self.policies.insert(name.to_owned(), row.decode::<StoredPolicy>()?.statements));
             }
             _ => {}
         }
@@ -188,11 +185,11 @@ impl Accounts {
         match (kind, user, groups.get_mut(owner)) {
             ("uCredentials", Some(user), _) => user.keys.push(decrypt(&row.decode()?, secret_key)?),
             ("uPolicies", Some(user), _) if policies.contains_key(item) => {
-                _ = user.policies.insert(item.to_owned())
+                _ = user.policies.insert(item.to_owned());
             }
             ("gUsers", Some(user), Some(_)) => _ = user.groups.insert(owner.to_owned()),
             ("gPolicies", _, Some(group)) if policies.contains_key(item) => {
-                _ = group.policies.insert(item.to_owned())
+                _ = group.policies.insert(item.to_owned());
             }
             _ => {}
         }

@@ -38,12 +38,11 @@ impl KnownHooks {
 }
 
 #[boxed]
-async fn read(lakefs: &LakeFs, repository: &str, reference: &str) -> Result<Hooks> {
+pub(crate) async fn read(lakefs: &LakeFs, repository: &str, reference: &str) -> Result<Hooks> {
     let path = ["repositories", repository, "refs", reference, "objects", "ls"];
     let call = Call { path: &path, query: &[("prefix", ACTIONS_DIRECTORY), ("delimiter", "/")] };
     let files: Vec<Listed> = absent(lakefs.list(call).await)?.unwrap_or_default();
-    let content =
-        async |path: &str| lakefs.object(repository, reference, path, ACTION_BYTES as u64 + 1).await;
+    let content = async |path: &str| lakefs.object(repository, reference, path, ACTION_BYTES + 1).await;
     let mut hooks = Hooks::default();
     for Listed { path, .. } in
         files.iter().filter(|file| file.path.ends_with(".yaml") || file.path.ends_with(".yml"))
@@ -68,7 +67,7 @@ async fn read(lakefs: &LakeFs, repository: &str, reference: &str) -> Result<Hook
             };
             match script.map(|script| validate_script(&script, Dialect::LakeFs)) {
                 Some(Ok(doubts)) => {
-                    doubts.iter().for_each(|doubt| note(format!("has the hook '{}': {doubt}", step.id)))
+                    doubts.iter().for_each(|doubt| note(format!("has the hook '{}': {doubt}", step.id)));
                 }
                 Some(Err(fault)) => note(format!("has the hook '{}', which will fail: {fault}", step.id)),
                 None => note(format!("has the hook '{}', whose script is missing", step.id)),

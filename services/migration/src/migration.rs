@@ -156,7 +156,7 @@ impl Migration {
             if let Some(other) = namespaces.insert(planned.storage_namespace.clone(), planned.name.clone()) {
                 findings.refusals.push(format!("it shares its storage namespace with '{other}', and in Braid only one of them can have that"));
             }
-            plan.add(&format!("{}: ", planned.name), findings);
+            plan.add(&format!("{}: ", planned.name), &findings);
             plan.repositories.push(planned);
         }
         for (name, record) in self.records().await? {
@@ -174,7 +174,7 @@ impl Migration {
                 (wanted.users.len(), wanted.groups.len(), wanted.policies.len());
             plan.keys = wanted.users.values().map(|user| user.keys.len()).sum();
         }
-        plan.add("", findings);
+        plan.add("", &findings);
         plan.finish();
         Ok(plan)
     }
@@ -185,14 +185,14 @@ impl Migration {
         listed: &Repository,
         counts_changes: bool,
     ) -> Result<Option<(PlannedRepository, Findings)>> {
-        let Some(outline) = absent(self.reader(listed).outline().await)? else { return Ok(None) };
+        let Some(mut outline) = absent(self.reader(listed).outline().await)? else { return Ok(None) };
         let mut planned = PlannedRepository {
             name: listed.name.clone(),
             storage_namespace: listed.storage_namespace.clone(),
             branches: outline.branches.len(),
             tags: outline.tags.len(),
             uncommitted_changes: if counts_changes {
-                Some(self.reader(listed).count_changes(&outline).await?)
+                Some(self.reader(listed).survey_changes(&mut outline).await?)
             } else {
                 None
             },

@@ -48,7 +48,7 @@ pub(crate) struct PlannedRepository {
 }
 
 impl Plan {
-    pub(crate) fn add(&mut self, subject: &str, findings: Findings) {
+    pub(crate) fn add(&mut self, subject: &str, findings: &Findings) {
         self.notes.extend(findings.notes.iter().map(|note| format!("{subject}{note}")));
         self.refusals.extend(findings.refusals.iter().map(|refusal| format!("{subject}{refusal}")));
     }

@@ -37,7 +37,7 @@ pub(crate) fn is_administration<'a>(statements: impl Iterator<Item = &'a Stateme
     let is_whole = |allow: &&Statement| {
         allow.resource == "*"
             && allow.condition.is_empty()
-            && allow.action.iter().any(|action| action == "auth:*")
+            && allow.action.iter().any(|action| matches!(&**action, "auth:*" | "*"))
     };
     denies.is_empty() && allows.iter().any(is_whole)
 }
@@ -86,6 +86,8 @@ impl Statement {
         if !unknown.is_empty() {
             note(format!("loses the actions that Braid does not have: {}", unknown.join(", ")));
         }
+        let actions =
+            if self.is_allow() { actions.into_iter().flat_map(without_braids).collect() } else { actions };
         let (condition, resources) = (self.known_condition(), self.resources(note));
         match (&condition, self.is_allow()) {
             (None, true) => note("is left out, because Braid does not have its condition".to_owned()),
@@ -94,6 +96,14 @@ impl Statement {
         }
         if actions.is_empty() || (condition.is_none() && self.is_allow()) {
             return Vec::new();
+        }
+        let denies_config =
+            !self.is_allow() && actions.iter().any(|pattern| Action::ReadConfig.is_named_by(pattern));
+        if denies_config && resources.iter().any(|resource| resource == "*") {
+            note(
+                "also keeps its users from asking who they are, since Braid needs fs:ReadConfig for that"
+                    .to_owned(),
+            );
         }
         let lists = actions.iter().any(|pattern| Action::ListObjects.is_named_by(pattern));
         let mut statements = Vec::new();
@@ -137,12 +147,14 @@ impl Statement {
 
     fn resources(&self, note: &mut dyn FnMut(String)) -> Vec<String> {
         let all = serde_json::from_str(&self.resource).unwrap_or_else(|_| vec![self.resource.clone()]);
-        let (known, unknown): (Vec<String>, Vec<String>) =
-            all.into_iter().partition(|resource| is_valid(&allow(&["fs:*"], resource)));
+        let (known, unknown): (Vec<String>, Vec<String>) = all
+            .iter()
+            .map(|resource| without_region(resource))
+            .partition(|resource| is_valid(&allow(&["fs:*"], resource)));
         match (&unknown[..], self.is_allow()) {
             ([], _) => {}
             (_, true) => {
-                note(format!("loses the resources that Braid does not know: {}", unknown.join(", ")))
+                note(format!("loses the resources that Braid does not know: {}", unknown.join(", ")));
             }
             (_, false) => {
                 note(format!("denies on all resources, because Braid does not know {}", unknown.join(", ")));
@@ -150,6 +162,21 @@ impl Statement {
             }
         }
         known
+    }
+}
+
+/// Spells out a pattern that would also match one of Braid's own actions, such as `*Branch`.
+fn without_braids(pattern: &str) -> Vec<&str> {
+    let named = Action::ALL.iter().filter(|action| action.is_named_by(pattern)).map(|action| action.name());
+    let (braids, others): (Vec<&str>, Vec<&str>) = named.partition(|name| name.starts_with("braid:"));
+    if braids.is_empty() { vec![pattern] } else { others }
+}
+
+/// lakeFS ignores the region of an ARN.
+fn without_region(resource: &str) -> String {
+    match resource.splitn(5, ':').collect::<Vec<_>>()[..] {
+        ["arn", partition, service, _, rest] => format!("arn:{partition}:{service}::{rest}"),
+        _ => resource.to_owned(),
     }
 }
 
@@ -207,7 +234,7 @@ mod tests {
     fn an_allow_only_shrinks_and_a_deny_only_grows() {
         let (address, metadata) =
             (["IpAddress", "SourceIp", "10.0.0.0/8"], ["StringLike", "lakefs:RepositoryMetadata/env", "dev"]);
-        let strange = "arn:lakefs:fs:eu::repository/lake";
+        let strange = "arn:lakefs:fs::1234:repository/lake";
         for (found, statements, note) in [
             (
                 translated("allow", "fs:*", "*", Some(address)),
@@ -222,6 +249,12 @@ mod tests {
                 "allow [fs:ReadObject] * null",
                 "fs:Fly, braid:*",
             ),
+            (
+                translated("allow", "*tBranch *MergeBranch", "arn:lakefs:fs:eu::repository/*", None),
+                "allow [fs:RevertBranch] arn:lakefs:fs:::repository/* null",
+                "",
+            ),
+            (translated("allow", "*:CommitBranch", "*", None), "", ""),
             (translated("allow", "fs:*", strange, None), "", "loses the resources"),
             (translated("deny", "fs:*", strange, None), "deny [fs:*] * null", "denies on all resources"),
             (

@@ -12,7 +12,7 @@ use braid_types::{
 use futures::{StreamExt, TryStreamExt, stream, try_join};
 use serde::Deserialize;
 
-use crate::hooks::KnownHooks;
+use crate::hooks::{self, Hooks, KnownHooks};
 use crate::lakefs::{Call, PAGE, Page, absent};
 use crate::plan::Findings;
 use crate::{LakeFs, patterns, refusal};
@@ -183,15 +183,26 @@ impl Reader<'_> {
         })
     }
 
-    pub(crate) async fn count_changes(&self, outline: &Outline) -> Result<usize> {
-        let counts: Vec<_> = outline
-            .branches
-            .keys()
-            .map(async |branch| {
-                absent(self.differences(branch).await).map(|found| found.unwrap_or_default().len())
-            })
-            .collect();
-        stream::iter(counts).buffered(AT_ONCE).try_fold(0, async |sum, count| Ok(sum + count)).await
+    /// Returns the number of uncommitted changes, and adds the notes on the action files among them.
+    pub(crate) async fn survey_changes(&self, outline: &mut Outline) -> Result<usize> {
+        let survey = async |branch: &BranchName| {
+            let changes = absent(self.differences(branch).await)?.unwrap_or_default();
+            let has_hooks = changes.iter().any(|change| change.path.starts_with(ACTIONS_DIRECTORY));
+            let hooks = if has_hooks {
+                hooks::read(self.lakefs, &self.listed.name, branch.as_str()).await?
+            } else {
+                Hooks::default()
+            };
+            Ok::<_, Error>((changes.len(), hooks.notes))
+        };
+        let surveys: Vec<_> = outline.branches.keys().map(survey).collect();
+        let found: Vec<_> = stream::iter(surveys).buffered(AT_ONCE).try_collect().await?;
+        for note in found.iter().flat_map(|(_, notes)| notes) {
+            if !outline.findings.notes.contains(note) {
+                outline.findings.notes.push(note.clone());
+            }
+        }
+        Ok(found.iter().map(|(count, _)| count).sum())
     }
 
     /// Reads all that a dump lacks. `namespace` is the storage namespace in Braid's form.

@@ -96,6 +96,12 @@ def test_a_dag_is_waited_for(lake, endpoint, state, status):
     assert lake.try_commit().status_code == status
 
 
+def test_a_long_password_of_a_dag_is_taken(lake, endpoint):
+    properties = {"url": endpoint.url, "dag_id": "success", "username": "u", "password": "p" * 7000}
+    lake.put("main", HOOK, action("pre-commit", {"type": "airflow", "properties": properties}))
+    assert lake.try_commit().status_code == 201
+
+
 def test_a_change_cannot_remove_or_replace_its_check(lake):
     hook = {"type": "lua", "properties": {"script_path": "check.lua"}}
     lake.install(action("pre-merge", hook), **{"check.lua": "error('closed')"})

@@ -5,6 +5,7 @@ import os
 import subprocess
 
 from harness import program
+from harness.postgres import Postgres, postgres_program
 from harness.with_servers import start_dev_s3, start_lakefs
 from page import CHECKOUT
 from terminal import Terminal
@@ -26,7 +27,14 @@ def provide_go(terminal: Terminal) -> None:
 def provide_lakefs(terminal: Terminal) -> None:
     terminal.install("lakectl", program("LAKECTL"))
     terminal.variables |= start_dev_s3(terminal.cluster, ["--bucket", "company"])
-    terminal.variables |= start_lakefs(terminal.cluster, [])
+    database = f"{Postgres(terminal.cluster).url}?sslmode=disable"
+    settings = {"database.type": "postgres", "database.postgres.connection_string": database}
+    terminal.variables |= start_lakefs(terminal.cluster, [f"{name}={value}" for name, value in settings.items()])
+    terminal.install("lakefs", program("LAKEFS"))
+    terminal.install("psql", postgres_program("psql"))
+    # The command `lakefs` reads its configuration from these.
+    settings |= {"auth.encrypt.secret_key": "referee", "blockstore.type": "s3", "stats.enabled": "false"}
+    terminal.variables |= {f"LAKEFS_{name.upper().replace('.', '_')}": value for name, value in settings.items()}
 
 
 def provide_spark(terminal: Terminal) -> None:

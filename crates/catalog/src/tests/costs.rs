@@ -72,6 +72,8 @@ async fn many_paths_are_looked_up_in_one_read_of_the_staged_entries() {
 async fn a_listing_reads_only_the_staged_entries_under_its_prefix_and_those_once() {
     let lake = filled().await;
     lake.stage("main", &[put("a/1", "1"), put("b/1", "1"), put("c/1", "1")]).await.unwrap();
+    // A process reads the salt of page tokens once.
+    lake.catalog.role_lease.token_salt().await.unwrap();
     take(&lake);
     let list = ListRequest { prefix: prefix("b/"), ..ListRequest::default() };
     let page =

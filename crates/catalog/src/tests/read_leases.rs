@@ -78,6 +78,8 @@ async fn a_warm_read_makes_one_request_at_most_also_after_a_collection() {
 #[tokio::test(start_paused = true)]
 async fn a_commit_is_read_and_paged_without_the_store_until_the_lease_ends() {
     let (lake, id) = committed().await;
+    // A process reads the salt of page tokens once.
+    lake.catalog.role_lease.token_salt().await.unwrap();
     let (at, list) = (expr(&id), ListRequest::default());
     read(&lake, &id).await.unwrap();
     // The first reader in the second half of the lease tries to renew it.

@@ -237,6 +237,8 @@ async fn a_list_of_branches_has_their_last_activity_without_a_read_for_each() {
     lake.moment();
     lake.put("side", "b", "1").await;
     lake.seal("side").await;
+    // A process reads the salt of page tokens once.
+    lake.catalog.role_lease.token_salt().await.unwrap();
     let activity = async || {
         lake.world.counters.gets.store(0, Ordering::Relaxed);
         let page = lake.catalog.list_branches(&repo(), "", &PageRequest::default()).await.unwrap();

@@ -57,7 +57,7 @@ async fn restored_by(lake: &Lake, request: RestoreRequest, by: &RequestContext) 
     while let Some(event) = restore.next().await? {
         if let RestoreEvent::Done(restored) = event {
             assert!(restore.next().await?.is_none());
-            return Ok(restored);
+            return Ok(*restored);
         }
     }
     panic!("a restore ends with what was restored");

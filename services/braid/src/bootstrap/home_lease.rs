@@ -254,9 +254,9 @@ mod tests {
 
             Move::begin(&*store, "home", &*store, "there", &SeededRandom::new(1)).await.unwrap();
             if is_suspended {
-                clock.advance(LEASES_END)
+                clock.advance(LEASES_END);
             } else {
-                sleep(LEASES_END).await
+                sleep(LEASES_END).await;
             }
             assert!(
                 matches!(paused.commit().await, Outcome::Unknown(cause) if cause.contains("moved to there"))

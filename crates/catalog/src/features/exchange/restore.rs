@@ -81,7 +81,7 @@ pub enum RestoreEvent {
     /// A progress report.
     Progress(RefsProgress),
     /// The result. Always the last event.
-    Done(Restored),
+    Done(Box<Restored>),
 }
 
 /// A restore in progress. It holds the supplement, one other file of the dump and one batch of records in memory.
@@ -252,12 +252,12 @@ impl Restore {
             Stage::Done => {
                 let is_unnamed =
                     self.request.create.as_ref().is_some_and(|create| create.default_branch.is_none());
-                Some(RestoreEvent::Done(Restored {
+                Some(RestoreEvent::Done(Box::new(Restored {
                     repository: self.hidden.repository.clone(),
                     counts: self.progress,
                     lacks_settings: self.lacks_settings,
                     has_guessed_default: self.lacks_settings && is_unnamed && self.progress.branches > 1,
-                }))
+                })))
             }
             _ => Some(RestoreEvent::Progress(self.progress)),
         })

@@ -104,9 +104,13 @@ impl Context {
         if self.migration(name).await?.is_none_or(|migration| migration.is_finished) {
             return Err(not_a_copy(name));
         }
-        self.change_erasure_rules(name, &|rules| {
+        retry(self, || async {
+            let mut txn = self.begin_write(Mode::Optimistic).await?;
+            let repository = load_repository(&txn, name).await?;
+            let mut rules = load_rules(&txn, &repository).await?;
             rules.holds.retain(|_, hold| hold.user != HOLDER);
-            Ok(())
+            txn.put(rules_key(&repository), rules.to_row());
+            repeatable(txn.finish(name.as_str()).await)
         })
         .await?;
         self.delete_repository_if(name, false, by).await
