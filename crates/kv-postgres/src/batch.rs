@@ -83,6 +83,8 @@ pub(crate) enum Verdict {
     Conflict(Conflict),
     /// The transaction is too old, or has lost a hold.
     Late,
+    /// It replaces more bytes than one turn may copy, and keeps its holds.
+    TooBig,
 }
 
 /// The result of a batch.
@@ -175,6 +177,7 @@ pub(crate) fn verdicts_of<'a>(
             "e" => conflict(ConflictReason::Exists)?,
             "h" => conflict(ConflictReason::Held)?,
             "l" => Verdict::Late,
+            "b" => Verdict::TooBig,
             _ => return None,
         });
         first += steps.len();

@@ -3,7 +3,7 @@
 use crate::{
     connection::{Connection, Parameters, Values},
     failure::Failure,
-    uri::PostgresUri,
+    uri::{PostgresUri, Server},
 };
 use braid_kv::{
     KvError, Timestamp,
@@ -85,12 +85,12 @@ impl Database {
         self.idle.lock().clear();
     }
 
-    /// Connects to the first server that is no standby, beginning with the last primary.
+    /// Connects to the first server that is neither a standby nor behind, beginning with the last primary.
     pub(crate) async fn connect(&self) -> Result<Connection, KvError> {
         let (servers, first) = (&self.uri.servers, self.primary.load(Ordering::Relaxed));
         let (mut causes, mut may_pass) = (Vec::new(), false);
         for index in (first..servers.len()).chain(0..first) {
-            match Connection::open(&self.uri, &servers[index]).await {
+            match self.open_current(&servers[index]).await {
                 Ok(connection) => {
                     if self.primary.swap(index, Ordering::Relaxed) != index {
                         self.drop_connections();
@@ -107,6 +107,19 @@ impl Database {
         }
         let cause = causes.join("; ");
         Err(if may_pass { KvError::Unavailable { cause } } else { KvError::Cluster { cause } })
+    }
+
+    /// A heartbeat would give a former primary a new timestamp, and so hide that it is behind.
+    async fn open_current(&self, server: &Server) -> Result<Connection, KvError> {
+        let known = self.ages.newest();
+        let connection = Connection::open(&self.uri, server).await?;
+        // Before anything is known, the schema may not exist.
+        if known > Timestamp::default() {
+            let rows = connection.read("upkeep", &format!("select * from {}.answer", self.schema), &[]).await;
+            rows.and_then(|rows| head_of(&connection, rows.first(), known, self.ages.young()))
+                .map_err(|failure| failure.error)?;
+        }
+        Ok(connection)
     }
 
     /// Records a state that the database has reported after `age` began, with its time in milliseconds.
@@ -127,13 +140,7 @@ impl Database {
             let read = self.with_connection(async |connection| {
                 let (known, age) = (self.ages.newest(), self.ages.young());
                 let mut rows = connection.read(kind, statement, parameters).await?;
-                let (head, clock) = head_of(connection, rows.first(), age)?;
-                if head.newest < known {
-                    return Err(Failure::lost(format!(
-                        "PostgreSQL at {} lacks commits that it has shown before: it is a former primary, or took over without them",
-                        connection.server()
-                    )));
-                }
+                let (head, clock) = head_of(connection, rows.first(), known, age)?;
                 self.note(head.newest, clock, age);
                 rows.remove(0);
                 Ok((head, rows))
@@ -172,8 +179,13 @@ impl Database {
     }
 }
 
-/// Returns the head and the time in the first row of an answer.
-fn head_of(connection: &Connection, row: Option<&Row>, age: Age) -> Result<(Head, u64), Failure> {
+/// Returns the head and the time in the first row of an answer. The state at `known` was seen before the statement was sent.
+fn head_of(
+    connection: &Connection,
+    row: Option<&Row>,
+    known: Timestamp,
+    age: Age,
+) -> Result<(Head, u64), Failure> {
     let number = |column| row?.try_get::<_, i64>(column).ok().map(i64::cast_unsigned);
     let (Some(newest), Some(floor), Some(clock)) = (number("ts"), number("floor"), number("clock")) else {
         let what = "the table 'head' has lost its row".to_owned();
@@ -182,6 +194,13 @@ fn head_of(connection: &Connection, row: Option<&Row>, age: Age) -> Result<(Head
     // A proxy may have passed the connection on to another server.
     if row.is_some_and(|row| row.try_get("is_standby").unwrap_or(true)) {
         return Err(connection.standby());
+    }
+    if Timestamp::from(newest) < known {
+        return Err(Failure::lost(format!(
+            "PostgreSQL at {} lacks commits that Braid has seen: if it is a former primary, stop it; if it has taken over without \
+             them, restart Braid's servers to accept the loss",
+            connection.server()
+        )));
     }
     let lag = Duration::from_millis(clock.saturating_sub(newest >> 18));
     Ok((Head { newest: newest.into(), floor: floor.into(), lag, age }, clock))

@@ -56,9 +56,10 @@ pub(crate) async fn commit(database: &Database, open: &mut Open, steps: &[Step])
             .map_err(uncommitted)?;
         let verdict =
             batch::verdicts_of([portion].into_iter(), &values, 0).and_then(|mut verdicts| verdicts.pop());
-        if let conflict @ Verdict::Conflict(_) = verdict.ok_or_else(|| Failure::refused(malformed()))? {
+        let verdict = verdict.ok_or_else(|| Failure::refused(malformed()))?;
+        if !matches!(verdict, Verdict::Done(_)) {
             connection.run("write", "rollback").await.map_err(uncommitted)?;
-            return Ok(conflict);
+            return Ok(verdict);
         }
         rest = &rest[portion.len()..];
     }

@@ -109,9 +109,10 @@ end $$;
 -- for each step. Its action is `p` put, `d` delete, `l` lock, or `h` hold.
 --
 -- A member takes part if its verdict is `o`. If it fails, that becomes `w` written, `e` exists, or `h` held by another, and
--- `culprits` has the step. Member n commits at `base + n`. One that holds gets the keys before its culprit.
+-- `culprits` has the step. It becomes `b` if the old values that must be kept have more than `room` bytes.
+-- Member n commits at `base + n`. One that holds gets the keys before its culprit.
 create function @.apply(keys bytea[], tails bytea[], vals bytea[], actions "char"[], are_new bool[], sinces int8[], members int4[],
-  owners int8[], base int8, inout verdicts "char"[], out culprits int4[], out has_written bool) language plpgsql as $$
+  owners int8[], base int8, room int8, inout verdicts "char"[], out culprits int4[], out has_written bool) language plpgsql as $$
 declare
   failure record;
 begin
@@ -119,18 +120,21 @@ begin
   has_written := false;
   for failure in
     select * from (
-      select c.member, c.place, case
+      select c.member, c.place, l.size, case
           when h.owner <> owners[c.member] then 'h'
           when c.action = 'h' then null
           when l.touched > c.since then 'w'
-          when c.is_new and l.is_present then 'e'
+          when c.is_new and l.size is not null then 'e'
+          when c.action <> 'l' and l.size > 1000 then 'b'
         end as verdict
       from unnest(keys, actions, are_new, sinces, members) with ordinality c(key, action, is_new, since, member, place)
-      left join lateral (select touched, value is not null as is_present from @.latest where key = c.key offset 0) l on true
+      left join lateral (select touched, octet_length(value) as size from @.latest where key = c.key offset 0) l on true
       left join lateral @.owner_of(c.key) h(owner) on true) checked
     where verdict is not null order by place
   loop
-    if verdicts[failure.member] = 'o' then
+    if failure.verdict = 'b' and failure.size <= room then
+      room := room - failure.size;
+    elsif verdicts[failure.member] = 'o' then
       verdicts[failure.member] := failure.verdict;
       culprits[failure.member] := failure.place;
     end if;
@@ -166,7 +170,7 @@ begin
 end $$;
 
 -- Runs a batch in one turn. A member that is too late has the verdict `l`. The holds of the owners in `released` end before it, and
--- those in `ending` after it.
+-- those in `ending` after it, unless they go on as large transactions.
 --
 -- Once a second, each process sends its living owners in `alive`. That also ends the holds of lost processes. Any batch advances time.
 create function @.write(keys bytea[], tails bytea[], vals bytea[], actions "char"[], are_new bool[], sinces int8[], members int4[],
@@ -192,12 +196,12 @@ begin
   for member in 1 .. cardinality(owners) loop
     verdicts[member] := case when @.is_late(owners[member], began[member], have_held[member], newest) then 'l' else 'o' end;
   end loop;
-  applied := @.apply(keys, tails, vals, actions, are_new, sinces, members, owners, base, verdicts);
+  applied := @.apply(keys, tails, vals, actions, are_new, sinces, members, owners, base, 8 << 20, verdicts);
   verdicts := applied.verdicts;
   culprits := applied.culprits;
 
   if ending <> '{}' then
-    delete from @.holder where owner = any(ending);
+    delete from @.holder where owner = any(ending) and verdicts[array_position(owners, owner)] <> 'b';
   end if;
   if applied.has_written or base - newest >= 500::int8 << 18 then
     newest := base + cardinality(owners);
@@ -212,7 +216,7 @@ create function @.write_portion(keys bytea[], tails bytea[], vals bytea[], actio
 set plan_cache_mode = force_generic_plan set enable_seqscan = off set enable_bitmapscan = off set jit = off as $$
 begin
   select a.verdicts, a.culprits into verdicts, culprits
-    from @.apply(keys, tails, vals, actions, are_new, sinces, members, array[who], at - 1, '{o}') a;
+    from @.apply(keys, tails, vals, actions, are_new, sinces, members, array[who], at - 1, 1::int8 << 62, '{o}') a;
   delete from @.hold where key = any(keys) and owner = who;
 end $$;
 

@@ -48,7 +48,7 @@ pub struct Postgres {
 pub(crate) struct Store {
     pub(crate) database: Arc<Database>,
     pub(crate) settings: PostgresSettings,
-    /// Each commit in progress has a permit, so that closing can wait for the large ones.
+    /// Each commit in progress has a permit, so that closing can wait for them.
     pub(crate) commits: Arc<Semaphore>,
     reads: Reads,
     writer: Writer,

@@ -1,9 +1,10 @@
 //! Tests on the real PostgreSQL in `BRAID_TEST_POSTGRES`, each in a schema of its own. `make test-postgres-port` starts one.
 
-use crate::{Postgres, PostgresSettings, PostgresUri, connection::Connection};
+use crate::{Postgres, PostgresSettings, PostgresUri, connection::Connection, database::Database};
 use braid_kv::{
     Conflict, ConflictReason, KeyRange, Kv, KvError, Limits, Mode, Outcome, ScanOptions, Timestamp,
     Transaction,
+    backend::{Ages, SteadyClock},
     conformance::{self, Subject},
 };
 use braid_types::{Random, SystemRandom};
@@ -347,4 +348,45 @@ async fn a_transaction_that_begins_after_a_jump_of_the_clock_is_young() {
     put(&kv, "b", "1").await;
     assert_eq!(txn.get(b"b").await, Ok(None));
     committed(txn).await;
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_server_that_lacks_a_seen_commit_gets_no_connection() {
+    let place = Place::new();
+    let newest = put(&place.open().await, "a", "1").await;
+    let ages = Ages::new("PostgreSQL", LONG, 1, Arc::new(SteadyClock::start()));
+    let database = Database::new(&place.0, ages);
+    database.ages.note(newest, database.ages.young());
+    assert!(database.connect().await.is_ok());
+    database.ages.note(u64::from(newest) + (3_600_000 << 18), database.ages.young());
+    assert!(database.connect().await.is_err_and(|error| error.to_string().contains("lacks commits")));
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL"]
+async fn a_small_transaction_that_replaces_large_values_does_not_copy_them_in_a_turn() {
+    let place = Place::new();
+    let kv = place.open().await;
+    let keys: Vec<Bytes> = (0..4).map(|key| vec![b'k', key].into()).collect();
+    for key in &keys {
+        let mut txn = kv.begin(Mode::Optimistic).await.unwrap();
+        txn.put(key.clone(), vec![7; 3 << 20].into());
+        committed(txn).await;
+    }
+    place
+        .sql(
+            "create function @.no_turn() returns trigger language plpgsql as $$ begin
+               assert not exists (select from pg_locks where locktype = 'advisory' and pid = pg_backend_pid()); return new;
+             end $$;
+             create trigger no_turn before insert on @.past for each row execute function @.no_turn()",
+        )
+        .await;
+    let (before, mut txn) = (kv.snapshot().await.unwrap(), kv.begin(Mode::Pessimistic).await.unwrap());
+    txn.lock_for_update(b"held", LONG).await.unwrap();
+    keys.iter().for_each(|key| txn.delete(key.clone()));
+    committed(txn).await;
+    assert!(before.get_many(&keys).await.unwrap().iter().all(Option::is_some));
+    assert!(kv.snapshot().await.unwrap().get_many(&keys).await.unwrap().iter().all(Option::is_none));
+    put(&kv, "held", "free").await;
 }

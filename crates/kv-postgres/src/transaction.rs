@@ -5,6 +5,7 @@
 
 use crate::{
     batch::{self, Action, Request, Step, Verdict},
+    database::Database,
     failure::Failure,
     large,
     snapshot::Lifetime,
@@ -34,14 +35,14 @@ pub(crate) struct Open {
     pub(crate) began: Timestamp,
     /// The keys that the database has given to it. It cannot commit if it has lost them.
     held: HashSet<Bytes>,
-    /// Its commit ends its holds.
-    has_commit: bool,
+    /// Its commit has ended its holds.
+    is_released: bool,
     _slot: OwnedSemaphorePermit,
 }
 
 impl Open {
     pub(crate) fn new(writer: Writer, owner: i64, began: Timestamp, slot: OwnedSemaphorePermit) -> Self {
-        Self { writer, owner, began, held: HashSet::new(), has_commit: false, _slot: slot }
+        Self { writer, owner, began, held: HashSet::new(), is_released: false, _slot: slot }
     }
 
     /// Takes keys in their order. Returns a state after the last one, or `None` if it had them all.
@@ -60,13 +61,20 @@ impl Open {
         while !rest.is_empty() {
             let (portion, (answer, answered)) = (batch::portion(rest), oneshot::channel());
             self.writer.keep_alive(self.owner);
-            self.submit(portion.to_vec(), Reply::Hold(answer));
+            let (has_held, steps) = (!self.held.is_empty(), portion.to_vec());
+            self.writer.submit(Request {
+                owner: self.owner,
+                began: self.began,
+                has_held,
+                steps,
+                reply: Reply::Hold(answer),
+            });
             let (verdict, newest, age) =
                 answered.await.map_err(|_| KvError::Closed)?.map_err(|failure| failure.error)?;
             let culprit = match verdict {
                 Verdict::Done(_) => None,
                 Verdict::Conflict(conflict) => Some(conflict.key),
-                Verdict::Late => return Err(late()),
+                Verdict::Late | Verdict::TooBig => return Err(late()),
             };
             let given = portion.iter().take_while(|step| Some(&step.key) != culprit.as_ref()).count();
             self.held.extend(rest[..given].iter().map(|step| step.key.clone()));
@@ -82,16 +90,11 @@ impl Open {
         }
         Ok(state)
     }
-
-    fn submit(&self, steps: Vec<Step>, reply: Reply) {
-        let has_held = !self.held.is_empty();
-        self.writer.submit(Request { owner: self.owner, began: self.began, has_held, steps, reply });
-    }
 }
 
 impl Drop for Open {
     fn drop(&mut self) {
-        self.writer.release(self.owner, self.has_commit);
+        self.writer.release(self.owner, self.is_released);
     }
 }
 
@@ -115,25 +118,56 @@ impl Engine for Store {
         }
     }
 
-    async fn commit(&self, writes: Writes, owner: Owner, mut open: Open) -> Outcome {
+    async fn commit(&self, writes: Writes, owner: Owner, open: Open) -> Outcome {
         let Ok(running) = Arc::clone(&self.commits).try_acquire_owned() else {
             return Outcome::Refused(KvError::Closed);
         };
         let steps: Vec<_> = writes.iter().map(|(key, write)| step(key, write)).collect();
-        let closed = || Outcome::Unknown("the store was closed during the commit".to_owned());
-        if batch::portion(&steps).len() < steps.len() {
-            let database = Arc::clone(&self.database);
-            let commit = tokio::spawn(async move {
-                let committed = large::commit(&database, &mut open, &steps).await;
-                drop((open, owner, running));
-                outcome(committed)
-            });
-            return commit.await.unwrap_or_else(|_| closed());
-        }
         let (answer, answered) = oneshot::channel();
-        open.has_commit = !open.held.is_empty();
-        open.submit(steps, Reply::Commit(answer, owner));
-        answered.await.map_or_else(|_| closed(), |answer| outcome(answer.map(|(verdict, ..)| verdict)))
+        let commit = Box::new(Commit { database: Arc::clone(&self.database), open, owner, running, answer });
+        if batch::portion(&steps).len() < steps.len() {
+            commit.run_as_large(steps);
+        } else {
+            let Open { owner, began, .. } = commit.open;
+            let (writer, has_held) = (commit.open.writer.clone(), !commit.open.held.is_empty());
+            writer.submit(Request { owner, began, has_held, steps, reply: Reply::Commit(commit) });
+        }
+        answered
+            .await
+            .unwrap_or_else(|_| Outcome::Unknown("the store was closed during the commit".to_owned()))
+    }
+}
+
+/// A commit that is not decided yet. It keeps the transaction's keys, whether or not its caller waits.
+pub(crate) struct Commit {
+    database: Arc<Database>,
+    open: Open,
+    owner: Owner,
+    running: OwnedSemaphorePermit,
+    answer: oneshot::Sender<Outcome>,
+}
+
+impl Commit {
+    /// Takes the verdict of a batch on these steps.
+    pub(crate) fn decide(mut self: Box<Self>, steps: Vec<Step>, verdict: Result<Verdict, Failure>) {
+        if verdict == Ok(Verdict::TooBig) {
+            return self.run_as_large(steps);
+        }
+        self.open.is_released = verdict.is_ok() && !self.open.held.is_empty();
+        self.end(verdict);
+    }
+
+    fn run_as_large(mut self: Box<Self>, steps: Vec<Step>) {
+        tokio::spawn(async move {
+            let verdict = large::commit(&self.database, &mut self.open, &steps).await;
+            self.end(verdict);
+        });
+    }
+
+    fn end(self, verdict: Result<Verdict, Failure>) {
+        drop((self.open, self.owner, self.running));
+        // The caller may have given up.
+        let _ = self.answer.send(outcome(verdict));
     }
 }
 
@@ -150,7 +184,7 @@ fn outcome(answer: Result<Verdict, Failure>) -> Outcome {
     match answer {
         Ok(Verdict::Done(timestamp)) => Outcome::Committed(timestamp),
         Ok(Verdict::Conflict(conflict)) => Outcome::Conflict(conflict),
-        Ok(Verdict::Late) => Outcome::Refused(late()),
+        Ok(Verdict::Late | Verdict::TooBig) => Outcome::Refused(late()),
         Err(Failure { error, is_rolled_back: true }) => Outcome::Refused(error),
         Err(Failure { error, is_rolled_back: false }) => Outcome::Unknown(error.to_string()),
     }

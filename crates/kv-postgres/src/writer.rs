@@ -8,11 +8,9 @@ use crate::{
     failure::Failure,
     reads::malformed,
     schema,
+    transaction::Commit,
 };
-use braid_kv::{
-    KvError, Timestamp,
-    backend::{Age, Owner},
-};
+use braid_kv::{KvError, Timestamp, backend::Age};
 use parking_lot::Mutex;
 use std::{
     collections::{HashSet, VecDeque},
@@ -35,8 +33,7 @@ pub(crate) type Answer = Result<(Verdict, Timestamp, Age), Failure>;
 
 /// Who waits for a request.
 pub(crate) enum Reply {
-    /// The keys stay with the owner in this process until the commit is decided.
-    Commit(oneshot::Sender<Answer>, Owner),
+    Commit(Box<Commit>),
     Hold(oneshot::Sender<Answer>),
 }
 
@@ -111,9 +108,9 @@ impl Writer {
         self.shared.alive.lock().insert(owner);
     }
 
-    /// Stops renewing the holds of a transaction, and ends them unless its commit does that.
-    pub(crate) fn release(&self, owner: i64, has_commit: bool) {
-        if self.shared.alive.lock().remove(&owner) && !has_commit {
+    /// Stops renewing the holds of a transaction, and ends them unless its commit has done that.
+    pub(crate) fn release(&self, owner: i64, is_released: bool) {
+        if self.shared.alive.lock().remove(&owner) && !is_released {
             let _ = self.messages.send(Message::Release(owner));
         }
     }
@@ -204,7 +201,7 @@ impl Task {
                 *self.shared.unanswered_since.lock() = None;
                 self.database.note(verdicts.newest, verdicts.clock, age);
                 for (request, verdict) in batch.into_iter().zip(verdicts.of_members) {
-                    request.reply.send(Ok((verdict, verdicts.newest, age)));
+                    answer(request, Ok((verdict, verdicts.newest, age)));
                 }
             }
             Err(failure) => {
@@ -248,20 +245,14 @@ impl Task {
         if !std::mem::replace(&mut self.is_failing, true) {
             tracing::warn!(error = %failure.error, "cannot write to PostgreSQL");
         }
-        requests.into_iter().for_each(|request| request.reply.send(Err(failure.clone())));
+        requests.into_iter().for_each(|request| answer(request, Err(failure.clone())));
     }
 }
 
-impl Reply {
-    fn send(self, answer: Answer) {
-        let sender = match self {
-            Self::Commit(sender, owner) => {
-                drop(owner);
-                sender
-            }
-            Self::Hold(sender) => sender,
-        };
+fn answer(request: Request<Reply>, answer: Answer) {
+    match request.reply {
+        Reply::Commit(commit) => commit.decide(request.steps, answer.map(|(verdict, ..)| verdict)),
         // The caller may have given up.
-        let _ = sender.send(answer);
+        Reply::Hold(sender) => _ = sender.send(answer),
     }
 }

@@ -1,7 +1,7 @@
 //! `braid migrate`: the options, questions and output of a migration from lakeFS.
 
 use std::io::{BufRead, IsTerminal, Write};
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
@@ -133,8 +133,7 @@ impl Migrate {
             LakeFs::connect(&self.from, given_key()?, accounts.as_ref(), self.allow_version.as_deref())
                 .await?;
         let storage = self.s3.storage(&self.storage).await?;
-        let (is_new_folder, has_begun) = (self.kv.is_none() && !self.data.exists(), AtomicBool::new(false));
-        let bootstrap = self.bootstrap()?;
+        let ((bootstrap, is_new_folder), has_begun) = (self.bootstrap()?, AtomicBool::new(false));
         let kv = bootstrap.open_kv().await?.kv;
         let done = async {
             let keys = Arc::new(bootstrap.keys(&kv).await?);
@@ -245,16 +244,24 @@ impl Migrate {
         Ok(Some(accounts.with_context(|| format!("cannot use '{}'", path.display()))?))
     }
 
-    fn bootstrap(&self) -> anyhow::Result<Bootstrap> {
+    /// Also returns whether this has made the data folder.
+    fn bootstrap(&self) -> anyhow::Result<(Bootstrap, bool)> {
         if let Some(uri) = &self.kv {
-            return Bootstrap::open(None, &KvConfig::Cluster(uri.clone()), Some(self.master_key.required()?));
+            return Ok((
+                Bootstrap::open(None, &KvConfig::Cluster(uri.clone()), Some(self.master_key.required()?))?,
+                false,
+            ));
         }
-        match DataFolder::open(&self.data) {
+        // A path with `..` can lead to an existing folder once its missing parts are made.
+        let is_new = !self.data.exists() && !self.data.components().any(|part| part == Component::ParentDir);
+        let folder = match DataFolder::open(&self.data) {
             Err(DataFolderError::InUse { folder }) => {
                 bail!("the server of data folder '{}' is running: stop it first", folder.display())
             }
-            folder => Bootstrap::open(Some(folder?), &KvConfig::Embedded, self.master_key.given()?),
-        }
+            folder => folder?,
+        };
+        let is_new = is_new && !folder.kv_file().exists();
+        Ok((Bootstrap::open(Some(folder), &KvConfig::Embedded, self.master_key.given()?)?, is_new))
     }
 }
 

@@ -38,15 +38,15 @@ pub(crate) struct WantedUser {
 
 #[boxed]
 impl Wanted {
-    /// Decides what to create; `None` if an earlier migration has done that. `has_finished` says whether one has opened a repository.
+    /// Decides what to create; `None` if an earlier migration has done that. `has_moved_users` says whether one from any lakeFS has.
     pub(crate) async fn plan(
         accounts: &Accounts,
         lakefs: &LakeFs,
         keys: &Keys,
-        has_finished: bool,
+        has_moved_users: bool,
         findings: &mut Findings,
     ) -> Result<Option<Self>> {
-        for (name, user) in accounts.users.iter().filter(|_| has_finished) {
+        for (name, user) in accounts.users.iter().filter(|_| has_moved_users) {
             if found(keys.user(name).await)?.is_some_and(|present| present.created == user.created) {
                 findings.notes.push(
                     "users, keys, groups and policies were moved before, and stay as they are in Braid"
@@ -79,10 +79,17 @@ impl Wanted {
 
     fn of(accounts: &Accounts, findings: &mut Findings) -> Self {
         let mut wanted = Self::default();
-        let is_admins = |name: &str| {
-            name == ADMINS
-                && accounts.groups.get(name).is_some_and(|group| accounts.administer(group.policies.iter()))
-        };
+        // The built-in group may do more, which is no gain only for those who can give themselves anything.
+        let members = || accounts.users.values().filter(|user| user.groups.contains(ADMINS));
+        if members().any(|user| accounts.is_administrator(user)) {
+            findings.notes.push(format!(
+                "lakeFS's administrators join the built-in group '{ADMINS}', which may do everything in Braid"
+            ));
+        }
+        let is_built_in =
+            accounts.groups.get(ADMINS).is_some_and(|group| accounts.administer(group.policies.iter()))
+                && members().all(|user| accounts.is_administrator(user));
+        let is_admins = |name: &str| is_built_in && name == ADMINS;
         let attached = accounts
             .groups
             .iter()
@@ -111,9 +118,10 @@ impl Wanted {
             group_names.insert(name, own);
         }
         for (name, user) in &accounts.users {
-            let (groups, policies) =
+            let (mut groups, policies): (BTreeSet<_>, _) =
                 (user.groups.iter().map(|name| group_names[name].clone()).collect(), renamed(&user.policies));
             let (is_administrator, keys) = (accounts.is_administrator(user), user.keys.clone());
+            groups.extend((is_administrator && user.groups.contains(ADMINS)).then(|| ADMINS.to_owned()));
             wanted.users.insert(
                 name.clone(),
                 WantedUser {
@@ -224,6 +232,11 @@ impl Wanted {
     async fn check_users(&mut self, keys: &Keys, findings: &mut Findings) -> Result<()> {
         let owners: BTreeMap<_, _> =
             keys.all_keys().await?.into_iter().map(|(_, id, user)| (id, user)).collect();
+        let strangers: BTreeSet<_> =
+            owners.values().filter(|owner| !self.users.contains_key(*owner)).collect();
+        findings.notes.extend(strangers.iter().map(|name| {
+            format!("Braid has the user '{name}', which lakeFS lacks: it keeps its keys and permissions")
+        }));
         for (name, user) in &mut self.users {
             let foreign =
                 user.keys.iter().filter(|key| owners.get(&key.id).is_some_and(|owner| owner != name));
@@ -231,6 +244,10 @@ impl Wanted {
             let Some(present) = found(keys.user(name).await)? else { continue };
             let access = keys.access(&Subject::User(name.clone()), false).await?;
             if present.created == user.created && is_within(&access, &user.groups, &user.policies) {
+                let surplus = owners
+                    .iter()
+                    .filter(|(id, owner)| *owner == name && user.keys.iter().all(|key| key.id != **id));
+                findings.refusals.extend(surplus.map(|(id, _)| format!("user '{name}' has the key '{id}' in Braid, but not in lakeFS: delete it, or give --no-users")));
                 continue;
             }
             user.is_merged = user.is_administrator && is_administrator(name, &access);

@@ -243,8 +243,8 @@ impl Migration {
             findings.notes.push("users, keys, groups and policies stay behind, and so does any repository that your key may not list".to_owned());
             return Ok(None);
         };
-        let has_finished = self.records().await?.values().any(|record| record.is_finished);
-        Wanted::plan(accounts, &self.lakefs, &self.destination.keys, has_finished, findings).await
+        let has_moved_users = self.records().await?.values().any(|record| record.has_moved_users);
+        Wanted::plan(accounts, &self.lakefs, &self.destination.keys, has_moved_users, findings).await
     }
 
     /// Makes or updates the read-only copies, while lakeFS may change. Returns how many it had to copy.
@@ -296,7 +296,7 @@ impl Migration {
             return Err(changed("the list of repositories"));
         }
         let keys = self.move_access(accounts).await?;
-        self.open_all(&listed, plan, &verified).await?;
+        self.open_all(&listed, plan, &verified, accounts.is_some()).await?;
         let sum = |part: fn(&Verified) -> usize| verified.iter().map(part).sum();
         Ok(Summary {
             repositories: verified.len(),
@@ -364,7 +364,7 @@ impl Migration {
         }
         service.honour_erasures(&original.storage_namespace).await?;
         let record =
-            Record { source: self.source().to_owned(), digest: contents.digest.clone(), is_finished: false };
+            Record { source: self.source().to_owned(), digest: contents.digest.clone(), ..Record::default() };
         let counts = self.catalog().copy_from_lakefs(original, &record, &self.request()).await?;
         service.adopt_erasures(&original.storage_namespace).await?;
         let changes: usize = original.changes.values().map(Vec::len).sum();
@@ -386,8 +386,13 @@ impl Migration {
     }
 
     /// Opens the verified copies, and deletes those of repositories that lakeFS has deleted since.
-    async fn open_all(&self, listed: &[Repository], plan: &Plan, verified: &[Verified]) -> Result<()> {
-        let records = self.records().await?;
+    async fn open_all(
+        &self,
+        listed: &[Repository],
+        plan: &Plan,
+        verified: &[Verified],
+        has_moved_users: bool,
+    ) -> Result<()> {
         for name in &plan.discarded {
             self.catalog().discard_copy(name, &self.request()).await?;
         }
@@ -396,9 +401,11 @@ impl Migration {
             listed.iter().zip(&plan.repositories).zip(verified)
         {
             let state = if listed.read_only { RepositoryState::ReadOnly } else { RepositoryState::Active };
-            if records.get(name).is_none_or(|record| !record.is_finished) {
-                openings.push(self.catalog().finish_copy(name, digest, state, planned.is_held_by_braid));
-            }
+            let finished =
+                Record { digest: digest.clone(), is_finished: true, has_moved_users, ..Record::default() };
+            openings.push(async move {
+                self.catalog().finish_copy(name, &finished, state, planned.is_held_by_braid).await
+            });
         }
         // A take-over waits for seconds, and does little else.
         stream::iter(openings).buffer_unordered(64).try_collect().await

@@ -188,7 +188,8 @@ def test_nobody_gains_access_and_losses_are_named(moved, policy):
 def test_conditions_hold_or_fail_safely(moved, policy):
     user = policy.lower()
     assert ("one: read" in allowed(moved.new.url, moved.keys[user], user)) == CONDITIONAL[policy][1]
-    assert (policy in moved.plan) == policy.startswith("Unknown")
+    is_named = any(policy in line and "its condition" in line for line in moved.plan.splitlines())
+    assert is_named == policy.startswith("Unknown")
 
 
 def test_all_keys_work(moved):
@@ -196,6 +197,11 @@ def test_all_keys_work(moved):
         response = Api(moved.new.url, key).send("GET", "user")
         # A policy may deny this request too, and the refusal then names the user.
         assert response.json()["user"]["id"] == user if response.ok else f"user '{user}' lacks" in response.text
+
+
+def test_only_unlimited_administrators_join_the_built_in_group(moved):
+    assert sorted(moved.new.ids("auth/groups/Admins/members")) == ["admin", "second admin"]
+    assert "limited" in moved.new.ids("auth/groups/lakeFS-Admins/members")
 
 
 def test_keys_that_lakefs_refuses_stay_behind(moved):
@@ -237,3 +243,14 @@ def test_users_can_stay_behind(switch):
     switch.start_braid()
     assert switch.new.send("GET", "user").status_code == 401
     Api(switch.node.url, switch.node.first_key()).repository("one").put("main", "new")
+
+
+def test_users_that_stayed_behind_move_later_and_only_once(switch):
+    switch.fill("one")
+    command = switch.command("--last-pass", "--yes", "--no-users")
+    del command[command.index("--kv-dump") : command.index("--data")]
+    assert switch.run(command, **credentials(switch.key)).code == 0
+    assert "were moved before" not in switch.last_pass()
+    assert "were moved before" in switch.last_pass()
+    switch.start_braid()
+    assert switch.new.send("GET", "user").ok

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 
 import pytest
 from answers import assert_same, by_boto3, by_lakectl, by_rest, by_sdk, contents
+from harness import wait_until
 from switch import Switch, s3_client
 from workload import REFUSAL, Workload
 
@@ -83,6 +84,8 @@ def moved(module_cluster, notes):
         workload.run(STEPS // 2)
     for name in ("deleted", "recreated"):
         old.repository(name).call("DELETE", "")
+    # lakeFS keeps a deleted repository in its cache for some seconds.
+    wait_until("lakeFS has forgotten it", lambda: old.send("GET", "repositories/recreated").status_code == 404)
     old.create("recreated", "trunk", "s3://lake/lakefs/recreated-again").put("trunk", "second")
     old.create("created").put("main", "new")
     old.repository("overwritten").put("main", "first", b"other")

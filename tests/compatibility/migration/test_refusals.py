@@ -139,3 +139,12 @@ def test_restore_says_what_it_left_behind_and_guessed(other):
     ended = switch.try_braid("restore", "survey", *options)
     assert ended.code == 0
     assert all(words in ended.said for words in ("uncommitted", "braid migrate", "--default-branch"))
+
+
+def test_a_dry_run_keeps_a_data_folder_that_is_named_in_a_roundabout_way(switch):
+    switch.fill("one")
+    switch.first_pass()
+    files = sorted(switch.data.iterdir())
+    switch.store = ["--data", str(switch.data.parent / "missing" / ".." / switch.data.name)]
+    switch.migrate("--dry-run")
+    assert sorted(switch.data.iterdir()) == files

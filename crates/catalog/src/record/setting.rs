@@ -52,6 +52,9 @@ pub struct Migration {
     /// Until it has finished, the repository is a read-only copy that the next pass may replace.
     #[prost(bool, tag = "3")]
     pub is_finished: bool,
+    /// Whether all users and keys of that lakeFS were moved too.
+    #[prost(bool, tag = "4")]
+    pub has_moved_users: bool,
 }
 
 impl super::Row for Migration {

@@ -101,12 +101,13 @@ impl Context {
 
     /// Deletes an unfinished copy, and none of its files.
     pub async fn discard_copy(&self, name: &RepositoryName, by: &RequestContext) -> Result<()> {
-        if self.migration(name).await?.is_none_or(|migration| migration.is_finished) {
-            return Err(not_a_copy(name));
-        }
+        // Finishing writes the same row, and its hold then refuses the deletion.
         retry(self, || async {
             let mut txn = self.begin_write(Mode::Optimistic).await?;
             let repository = load_repository(&txn, name).await?;
+            let migration =
+                load_row::<Migration>(&txn, &setting::key(&repository.id, Setting::Migration)).await?;
+            migration.filter(|found| !found.is_finished).ok_or_else(|| not_a_copy(name))?;
             let mut rules = load_rules(&txn, &repository).await?;
             rules.holds.retain(|_, hold| hold.user != HOLDER);
             txn.put(rules_key(&repository), rules.to_row());
@@ -116,17 +117,19 @@ impl Context {
         self.delete_repository_if(name, false, by).await
     }
 
-    /// Makes the copy with this digest the repository, which stays read-only if it was in lakeFS. If the storage namespace is held
+    /// Makes the copy with the digest of `finished` the repository, which stays read-only if it was in lakeFS. If the storage namespace is held
     /// by another installation of Braid, this waits until that has noticed.
     pub async fn finish_copy(
         &self,
         name: &RepositoryName,
-        digest: &[u8],
+        finished: &Migration,
         state: RepositoryState,
         is_held_by_braid: bool,
     ) -> Result<()> {
         let namespace = self.repository(name).await?.storage_namespace;
-        if is_held_by_braid {
+        if self.migration(name).await?.is_some_and(|migration| migration.is_finished) {
+            self.check_writable().await?;
+        } else if is_held_by_braid {
             self.take_over_namespace(&namespace).await?;
         } else {
             self.check_writable().await?;
@@ -136,15 +139,16 @@ impl Context {
             let mut txn = self.begin_write(Mode::Optimistic).await?;
             let repository = load_repository(&txn, name).await?;
             let key = setting::key(&repository.id, Setting::Migration);
-            let migration = load_row::<Migration>(&txn, &key).await?.filter(|found| found.digest == digest);
+            let migration =
+                load_row::<Migration>(&txn, &key).await?.filter(|found| found.digest == finished.digest);
             let migration = migration.ok_or_else(|| not_a_copy(name))?;
-            if migration.is_finished {
-                return Ok(Attempt::Done(()));
+            if !migration.is_finished {
+                let rules = self.with_hold(load_rules(&txn, &repository).await?);
+                txn.put(rules_key(&repository), rules.to_row());
+                txn.put(record::repository::key(name), RepositoryRecord { state, ..repository }.encode());
             }
-            let rules = self.with_hold(load_rules(&txn, &repository).await?);
-            txn.put(rules_key(&repository), rules.to_row());
-            txn.put(key, Migration { is_finished: true, ..migration }.to_row());
-            txn.put(record::repository::key(name), RepositoryRecord { state, ..repository }.encode());
+            let has_moved_users = migration.has_moved_users || finished.has_moved_users;
+            txn.put(key, Migration { is_finished: true, has_moved_users, ..migration }.to_row());
             repeatable(txn.finish(name.as_str()).await)
         })
         .await
