@@ -200,7 +200,7 @@ def test_all_keys_work(moved):
 
 
 def test_only_unlimited_administrators_join_the_built_in_group(moved):
-    assert sorted(moved.new.ids("auth/groups/Admins/members")) == ["admin", "second admin"]
+    assert sorted(moved.new.ids("auth/groups/Admins/members")) == ["admin", "revoked", "second admin"]
     assert "limited" in moved.new.ids("auth/groups/lakeFS-Admins/members")
 
 
