@@ -49,8 +49,10 @@ def output(commands, **variables):
 
 def test_data_and_the_key_outlast_ctrl_c_and_a_change_of_the_port(folder):
     data, printed = folder / "a b&c@d", folder / "printed"
+    # A suite that runs in the background ignores SIGINT, and a shell that inherits this cannot trap the signal.
+    command = ["env", "--default-signal", SCRIPT]
     with printed.open("w") as file:
-        cluster = subprocess.Popen([SCRIPT], env=environment(DATA=data), stdout=file, start_new_session=True)
+        cluster = subprocess.Popen(command, env=environment(DATA=data), stdout=file, start_new_session=True)
     try:
         wait_until("the cluster is up", lambda: "S3 API" in printed.read_text() or cluster.poll() is not None, 240)
         login = "\n".join(line for line in printed.read_text().splitlines() if line.startswith("  export"))
