@@ -39,6 +39,7 @@ class Glue:
     def __init__(self) -> None:
         self.requests: list[tuple[str, Any]] = []
         self.answers: list[Response] = []
+        self._answered: dict[str, Response] = {}
         self._moto = create_backend_app("glue")
         self._server = make_server("127.0.0.1", 0, self._serve, threaded=True)
         self.address = f"127.0.0.1:{self._server.server_port}"
@@ -62,8 +63,17 @@ class Glue:
     def _serve(self, environment: dict[str, Any], start: Any) -> Any:
         request = Request(environment)
         body = request.get_data()
+        # AWS's SDK in lakeFS now and then repeats a call that was answered. Its id shows that it is the same call.
+        call = request.headers.get("Amz-Sdk-Invocation-Id", "")
+        response = self._answered.get(call) or self._answer(request, body)
+        if call:
+            self._answered[call] = response
+        return response(environment, start)
+
+    def _answer(self, request: Request, body: bytes) -> Response:
         self.requests.append((request.headers["X-Amz-Target"].removeprefix("AWSGlue."), json.loads(body)))
         if not is_signed(request):
-            return answer(400, {"__type": "InvalidSignatureException", "message": "wrong"})(environment, start)
-        application = self.answers.pop(0) if self.answers else self._moto
-        return application(environment | {"wsgi.input": io.BytesIO(body)}, start)
+            return answer(400, {"__type": "InvalidSignatureException", "message": "wrong"})
+        if self.answers:
+            return self.answers.pop(0)
+        return Response.from_app(self._moto, request.environ | {"wsgi.input": io.BytesIO(body)}, buffered=True)
