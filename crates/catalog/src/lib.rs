@@ -92,7 +92,7 @@ pub use operation::heads::unwritable::UnwritableChanges;
 pub use operation::history::blame::Blamed;
 pub use operation::history::log::{History, LogRequest};
 pub use operation::merge::conflicts::{MergeConflict, MergeConflicts};
-pub use operation::read::diff::DiffRequest;
+pub use operation::read::diff::{DiffLookups, DiffRequest};
 pub use operation::read::differences::{ChangeSummary, Changed, DiffQuery, Differences, Side, StoredChange};
 pub use operation::read::du::{DirectoryUsages, PrefixUsage};
 pub use operation::read::erased_needs::ErasedNeed;

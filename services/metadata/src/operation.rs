@@ -9,6 +9,7 @@ mod file_data;
 mod file_uploads;
 pub(crate) mod files;
 mod history;
+pub(crate) mod left_out;
 pub(crate) mod lookups;
 mod merge_warnings;
 mod multipart;

@@ -7,6 +7,7 @@ use braid_wire::{self as wire, HeadChange};
 use crate::call::{Reply, call};
 use crate::convert;
 use crate::features::checks::ChangedFiles;
+use crate::operation::left_out::TakenHead;
 use crate::permissions::{Permissions, Sight};
 use crate::service::Service;
 use crate::service::caller::Caller;
@@ -53,6 +54,12 @@ impl Service {
         let call = call!(PREVIEW, request.repository());
         let handle = move |request: wire::Preview| async move {
             let (repository, by) = (request.repository().parse()?, self.request_context(caller, None));
+            let mut head = match &request.change {
+                HeadChange::Merge(merge) => TakenHead::of(&repository, &merge.merge.source, "merge"),
+                HeadChange::Promote(promote) => TakenHead::of_promotion(promote),
+                HeadChange::Rollback(rollback) => TakenHead::of(&repository, &rollback.reference, "rollback"),
+                _ => None,
+            };
             let change = match request.change {
                 HeadChange::Merge(merge) => Preview::Merge(convert::merge_request(merge, &by.principal)),
                 HeadChange::Promote(promote) => Preview::Promote(convert::promote(promote, &by.principal)),
@@ -77,10 +84,14 @@ impl Service {
                 Preview::Revert(pick) | Preview::CherryPick(pick) => pick.branch.clone(),
                 Preview::Rollback(rollback) => rollback.branch.clone(),
                 Preview::Promote(promote) => promote.destination.clone(),
-                Preview::MergePull(merge) => self.catalog.pull(&repository, merge.id).await?.destination,
+                Preview::MergePull(merge) => {
+                    let pull = self.catalog.pull(&repository, merge.id).await?;
+                    head = Some(TakenHead::branch(&repository, pull.source, "merge"));
+                    pull.destination
+                }
             };
             let catalog = self.guarded(&expecting(caller, request.expected.into_iter().collect()));
-            let id = catalog.preview(&repository, change, &by).await?;
+            let id = self.taking_heads(caller, head, catalog.preview(&repository, change, &by)).await?;
             let commit = convert::commit(id, &*self.catalog.created_commit(&repository, id).await?);
             self.warn_of_merge(caller, &repository, &branch, &commit).await;
             Ok(commit)

@@ -6,6 +6,7 @@ mod commits;
 pub(crate) mod of_runs;
 mod reviews;
 
+use braid_boxed::boxed;
 use braid_catalog::{CreatePull, MergePull, PullFilter, PullRecord, PullState, RequestContext, UpdatePull};
 use braid_policy::{Action, Resource};
 use braid_types::{Code, CommitId, Error, PullId, Reason, RepositoryName};
@@ -15,6 +16,7 @@ use crate::call::stream::size_limited_page;
 use crate::call::{Reply, call};
 use crate::convert;
 use crate::features::checks::ChangedFiles;
+use crate::operation::left_out::{TakenHead, naming_left_out};
 use crate::permissions::{Permissions, Sight, authorize, is_creator};
 use crate::service::Service;
 use crate::service::caller::Caller;
@@ -36,7 +38,9 @@ impl Service {
                 source: request.source,
                 destination: request.destination,
             };
-            Ok(shown(self.catalog.create_pull(&request.repository, &create, &by).await?))
+            let head = TakenHead::branch(&request.repository, create.source.clone(), "pull request");
+            let creating = self.catalog.create_pull(&request.repository, &create, &by);
+            Ok(shown(self.taking_heads(caller, [head], creating).await?))
         };
         self.write(caller, call, request, handle)
     }
@@ -122,13 +126,28 @@ impl Service {
         let handle = move |request: wire::MergePullRequestWithChoices, by: RequestContext| async move {
             let repository = request.merge.repository.clone();
             let merge = self.allowed_merge(caller, request, &by.principal).await?;
-            let made = self.guarded(caller).merge_pull(&repository, &merge, &by).await?;
+            let (catalog, left_out) =
+                (self.guarded(caller), self.left_out_of_pull(caller, &repository, merge.id));
+            let made =
+                naming_left_out(caller, left_out, catalog.merge_pull(&repository, &merge, &by)).await?;
             let made = self.made(&repository, made).await?;
             let pull = self.catalog.pull(&repository, merge.id).await?;
             self.warn_of_merge(caller, &repository, &pull.destination, &made).await;
             Ok((self.numbered(&repository, pull).await, made))
         };
         self.write(caller, call, request, handle)
+    }
+
+    /// Returns the warnings about the uncommitted changes of a pull request's source.
+    #[boxed]
+    async fn left_out_of_pull(
+        &self,
+        caller: &Caller,
+        repository: &RepositoryName,
+        id: PullId,
+    ) -> Vec<String> {
+        let Ok(pull) = self.catalog.pull(repository, id).await else { return Vec::new() };
+        self.left_out(caller, vec![TakenHead::branch(repository, pull.source, "merge")]).await
     }
 
     /// Returns the merge of a pull request, if the caller may merge into its destination.

@@ -18,6 +18,7 @@ use crate::call::{Reply, call};
 use crate::convert;
 use crate::convert::list_options::ListOptions;
 use crate::convert::stored_items::encode_diff;
+use crate::operation::left_out::TakenHead;
 use crate::permissions::{Permissions, Sight};
 use crate::service::Service;
 use crate::service::caller::Caller;
@@ -139,14 +140,21 @@ impl Service {
                 &[request.left.base(), request.right.base()],
                 request.prefix.as_str(),
             );
+            let heads = match request.after {
+                None => {
+                    TakenHead::of_diff(&request.repository, [&request.left, &request.right], &request.prefix)
+                }
+                Some(_) => Vec::new(),
+            };
             let diff = DiffRequest {
                 left: request.left,
                 right: request.right,
                 mode: request.mode,
                 query: convert::diff_query(request.prefix, request.delimiter, request.after),
             };
+            let catalog = self.catalog.showing(sight.visible.clone());
             let differences =
-                self.catalog.showing(sight.visible.clone()).diff(&request.repository, &diff).await?;
+                self.taking_heads(caller, heads, catalog.diff(&request.repository, &diff)).await?;
             caller.warnings.add_all(&differences.warnings);
             Ok(encode_diff(
                 differences,
@@ -167,8 +175,8 @@ impl Service {
         let call = call!(LIST_DIFF, request.repository).scan();
         let options = ListOptions::of(caller);
         self.read(caller, call, request, move |request: wire::ListDiff| {
-            let sight = sight_of_diff(caller, &request);
-            self.page_of_diff(caller, request, options, sight)
+            let (sight, heads) = (sight_of_diff(caller, &request), heads_of_page(&request));
+            self.taking_heads(caller, heads, Box::pin(self.page_of_diff(caller, request, options, sight)))
         })
     }
 
@@ -181,8 +189,11 @@ impl Service {
         let call = call!(LIST_DIFF, request.repository).scan();
         let handle = move |request| async move {
             let catalog = self.catalog.showing(sight_of_diff(caller, &request).visible);
+            let heads = heads_of_page(&request);
             let (repository, diff, page) = ListOptions::of(caller).diff_request(request);
-            let (page, warnings) = catalog.list_diff_summaries(&repository, &diff, &page).await?;
+            let (page, warnings) = self
+                .taking_heads(caller, heads, catalog.list_diff_summaries(&repository, &diff, &page))
+                .await?;
             caller.warnings.add_all(&warnings);
             convert::page(page, |item| Ok(summary(item)))
         };
@@ -223,10 +234,9 @@ impl Service {
             call!(MERGE, request.repository()).revocable().about(format!("from '{}'", request.merge.source));
         let handle = move |request: wire::MergeWithChoices, by: RequestContext| async move {
             let (repository, branch) = (request.merge.repository.clone(), request.merge.destination.clone());
-            let id = self
-                .guarded(caller)
-                .merge(&repository, &convert::merge_request(request, &by.principal), &by)
-                .await?;
+            let (catalog, merge) = (self.guarded(caller), convert::merge_request(request, &by.principal));
+            let head = TakenHead::of(&repository, &merge.source, "merge");
+            let id = self.taking_heads(caller, head, catalog.merge(&repository, &merge, &by)).await?;
             self.merged(caller, &repository, &branch, id).await
         };
         self.write(caller, call, request, handle)
@@ -238,8 +248,9 @@ impl Service {
         let call = call!(MERGE, request.repository).revocable().about(about);
         let handle = move |request: wire::Promote, by: RequestContext| async move {
             let repository = request.repository.clone();
-            let promote = convert::promote(request, &by.principal);
-            let id = self.guarded(caller).promote(&repository, &promote, &by).await?;
+            let head = TakenHead::of_promotion(&request);
+            let (catalog, promote) = (self.guarded(caller), convert::promote(request, &by.principal));
+            let id = self.taking_heads(caller, head, catalog.promote(&repository, &promote, &by)).await?;
             self.merged(caller, &repository, &promote.destination, id).await
         };
         self.write(caller, call, request, handle)
@@ -343,7 +354,10 @@ impl Service {
         let handle = move |request: wire::CommitSet, by: RequestContext| async move {
             let members = request.members.into_iter().map(|member| convert::set_member(member, &by));
             let members: Vec<SetMember> = members.collect();
-            let made = self.guarded(caller).commit_set(&members, &by).await?;
+            let catalog = self.guarded(caller);
+            let made = self
+                .taking_heads(caller, TakenHead::of_set(&members), catalog.commit_set(&members, &by))
+                .await?;
             let mut commits = Vec::with_capacity(made.len());
             for (member, id) in members.iter().zip(made) {
                 commits.push(match &member.action {
@@ -435,6 +449,14 @@ fn summary(summary: ChangeSummary) -> wire::DiffSummary {
         }
         ChangeSummary::CommonPrefix(prefix) => wire::DiffSummary::CommonPrefix(prefix),
     }
+}
+
+/// Only the first page of a diff has warnings.
+fn heads_of_page(request: &wire::ListDiff) -> Vec<TakenHead> {
+    if request.after.is_some() || request.page_token.is_some() {
+        return Vec::new();
+    }
+    TakenHead::of_diff(&request.repository, [&request.left, &request.right], &request.prefix)
 }
 
 fn sight_of_diff(caller: &Caller, request: &wire::ListDiff) -> Sight {

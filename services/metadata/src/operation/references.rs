@@ -2,13 +2,14 @@
 
 use braid_catalog::{Names, RequestContext};
 use braid_policy::{Action, Resource};
-use braid_types::{CommitId, Error, limits};
+use braid_types::{BranchName, CommitId, Error, ResetScope, limits};
 use braid_wire as wire;
 use futures::{FutureExt, TryFutureExt};
 
 use crate::call::visible_page::visible_page;
 use crate::call::{Reply, call};
 use crate::convert;
+use crate::operation::left_out::TakenHead;
 use crate::permissions::begin_transaction;
 use crate::service::Service;
 use crate::service::caller::Caller;
@@ -28,10 +29,13 @@ impl Service {
             begin_transaction(&caller.principal, &request.repository, &request.name, &request.source);
         }
         let handle = move |request: wire::CreateBranch, by: RequestContext| async move {
-            let made = self
-                .guarded(caller)
-                .make_branch(&request.repository, &request.name, &request.source, request.hidden, &by)
-                .await?;
+            let catalog = self.guarded(caller);
+            let making =
+                catalog.make_branch(&request.repository, &request.name, &request.source, request.hidden, &by);
+            // A program makes a hidden branch for its own changes.
+            let head =
+                TakenHead::of(&request.repository, &request.source, "new branch").filter(|_| !request.hidden);
+            let made = self.taking_heads(caller, head, making).await?;
             if self.catalog.may_have_erased_data(&request.repository) {
                 self.warn_of_erased_needs(caller, &request.repository, &request.name).await;
             }
@@ -107,7 +111,9 @@ impl Service {
         let call = call!(RESET_BRANCH, request.repository);
         let handle = move |request: wire::ResetBranch, by: RequestContext| async move {
             let scope = request.scope;
-            self.guarded(caller).reset(&request.repository, &request.branch, &scope, &by).await?;
+            if !self.guarded(caller).reset(&request.repository, &request.branch, &scope, &by).await? {
+                caller.warnings.add(&nothing_reset(&request.branch, &scope));
+            }
             let branch = self.catalog.branch(&request.repository, &request.branch).await;
             branch.map(convert::branch).map_err(Error::that_may_have_happened)
         };
@@ -134,10 +140,10 @@ impl Service {
             .revocable()
             .about(format!("to '{}'", request.reference));
         let handle = move |request: wire::HardResetBranch, by: RequestContext| async move {
-            let head = self
-                .guarded(caller)
-                .hard_reset(&request.repository, &request.branch, &request.reference, &by)
-                .await?;
+            let (catalog, source) =
+                (self.guarded(caller), TakenHead::of(&request.repository, &request.reference, "reset"));
+            let moving = catalog.hard_reset(&request.repository, &request.branch, &request.reference, &by);
+            let head = self.taking_heads(caller, source, moving).await?;
             Ok(wire::Branch { name: request.branch, commit_id: head })
         };
         self.write(caller, call, request, handle)
@@ -148,11 +154,10 @@ impl Service {
         let call =
             call!(CREATE_TAG, request.repository).revocable().about(format!("at '{}'", request.reference));
         let handle = move |request: wire::CreateTag, by: RequestContext| async move {
-            let made = self
-                .guarded(caller)
-                .create_tag(&request.repository, &request.name, &request.reference, &by)
-                .await?;
-            Ok(convert::tag(made))
+            let (catalog, head) =
+                (self.guarded(caller), TakenHead::of(&request.repository, &request.reference, "tag"));
+            let tagging = catalog.create_tag(&request.repository, &request.name, &request.reference, &by);
+            Ok(convert::tag(self.taking_heads(caller, head, tagging).await?))
         };
         self.write(caller, call, request, handle)
     }
@@ -228,4 +233,14 @@ impl Service {
         };
         self.read(caller, call, request, handle)
     }
+}
+
+/// Returns the warning about a reset that found no change.
+fn nothing_reset(branch: &BranchName, scope: &ResetScope) -> String {
+    let place = match scope {
+        ResetScope::All => String::new(),
+        ResetScope::Path(path) => format!(" to an object '{path}'"),
+        ResetScope::Prefix(prefix) => format!(" under '{prefix}'"),
+    };
+    format!("nothing was discarded: branch '{branch}' has no uncommitted changes{place}")
 }

@@ -11,6 +11,7 @@ use futures::future::try_join_all;
 
 use crate::call::{Reply, call};
 use crate::convert;
+use crate::operation::left_out::TakenHead;
 use crate::permissions::Sight;
 use crate::service::Service;
 use crate::service::caller::Caller;
@@ -70,8 +71,9 @@ impl Service {
             call!(ROLLBACK, request.repository).revocable().about(format!("to '{}'", request.reference));
         let handle = move |request: wire::Rollback, by: RequestContext| async move {
             let repository = request.repository.clone();
-            let rollback = convert::rollback(request, &by.principal);
-            let id = self.guarded(caller).rollback(&repository, &rollback, &by).await?;
+            let head = TakenHead::of(&repository, &request.reference, "rollback");
+            let (catalog, rollback) = (self.guarded(caller), convert::rollback(request, &by.principal));
+            let id = self.taking_heads(caller, head, catalog.rollback(&repository, &rollback, &by)).await?;
             self.merged(caller, &repository, &rollback.branch, id).await
         };
         self.write(caller, call, request, handle)

@@ -23,6 +23,7 @@ mod inline;
 mod installation;
 mod inventories;
 mod jobs;
+mod left_out;
 mod lifecycle;
 mod link_each;
 mod list_options;

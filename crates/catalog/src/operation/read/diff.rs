@@ -3,22 +3,23 @@
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_kv::Snapshot;
+use braid_kv::{Prefetch, Snapshot};
 use braid_tree::{DirectoryQuery, TreeId};
 use braid_types::{
-    BranchName, CommitId, DiffMode, RefExpression, RefKind, RepositoryName, Result, View as RefView,
+    BranchName, CommitId, DiffMode, PathPrefix, RefExpression, RefKind, RepositoryName, Result,
+    View as RefView,
 };
 use bytes::Bytes;
 
 use super::differences::Compared;
-use super::differences::{ChangeSummary, Changed, DiffItem, DiffQuery, Differences, Source};
+use super::differences::{ChangeSummary, Changed, DiffItem, DiffQuery, Differences, Peeked, Source};
 use super::open::OpenRef;
 use super::stat::ObjectLookup;
 use crate::context::Context;
 use crate::guards::resolution::resolve;
 use crate::operation::history::merge_base::BaseBuilder;
 use crate::operation::merge::Merger;
-use crate::record::RepositoryRecord;
+use crate::record::{self, RepositoryRecord};
 use crate::transaction::load::{load_branch, load_repository};
 use crate::transaction::page::{Page, PageRequest, PageStart};
 use crate::transaction::resolve::Resolved;
@@ -37,12 +38,20 @@ pub struct DiffRequest {
     pub query: DiffQuery,
 }
 
+/// The states from and to which the changes of a diff lead.
+pub struct DiffLookups {
+    /// The left side, or the merge base in a three-dot diff; and the right side.
+    pub sides: [ObjectLookup; 2],
+    /// Whether the left side has changed the path since the merge base, which the diff does not show.
+    pub omits_left_changes: bool,
+}
+
 impl Context {
     /// Returns the differences between two refs.
     #[boxed]
     pub async fn diff(&self, repository: &RepositoryName, request: &DiffRequest) -> Result<Differences> {
         let query = directory_query(&request.query);
-        self.diff_in(self.stream_snapshot().await?, repository, request, &query).await
+        self.diff_in(self.stream_snapshot().await?, repository, request, &query, None).await
     }
 
     /// Returns one page of the differences between two refs, and their [warnings](Differences::warnings). All pages read the same snapshot.
@@ -81,10 +90,9 @@ impl Context {
         if let Some(after) = &start.after {
             query.after = Some(Bytes::copy_from_slice(after));
         }
-        let mut differences = self.diff_in(Arc::clone(&start.snapshot), repository, request, &query).await?;
-        if let Source::Trees(diff) = &mut differences.source {
-            diff.expect(page.limit());
-        }
+        let mut differences = self
+            .diff_in(Arc::clone(&start.snapshot), repository, request, &query, Some(page.limit()))
+            .await?;
         let mut items = Vec::new();
         while items.len() < page.limit() {
             let Some(item) = differences.next_as::<T>().await? else {
@@ -105,7 +113,42 @@ impl Context {
         branch: &BranchName,
         query: &DiffQuery,
     ) -> Result<Differences> {
-        let snapshot = self.stream_snapshot().await?;
+        self.diff_branch_in(self.stream_snapshot().await?, repository, branch, query).await
+    }
+
+    /// Returns at most `limit` of the uncommitted changes of a branch, in the order of their paths.
+    #[boxed]
+    pub async fn first_changes(
+        &self,
+        repository: &RepositoryName,
+        branch: &BranchName,
+        prefix: PathPrefix,
+        limit: usize,
+    ) -> Result<Vec<Changed>> {
+        let query = DiffQuery { prefix, ..DiffQuery::default() };
+        let mut differences = self.diff_branch_in(self.snapshot().await?, repository, branch, &query).await?;
+        let mut changes = Vec::new();
+        while changes.len() < limit
+            && let Some(change) = differences.next().await?
+        {
+            changes.push(change);
+        }
+        Ok(changes)
+    }
+
+    async fn diff_branch_in(
+        &self,
+        mut snapshot: Arc<dyn Snapshot>,
+        repository: &RepositoryName,
+        branch: &BranchName,
+        query: &DiffQuery,
+    ) -> Result<Differences> {
+        if snapshot.is_remote()
+            && let Some(known) = self.known_repository(repository)
+        {
+            let keys = [record::repository::key(repository), record::branch::key(&known.id, branch)];
+            snapshot = Prefetch::keys(keys).snapshot(snapshot).await?;
+        }
         let repository = load_repository(&snapshot, repository).await?;
         let record = load_branch(&snapshot, &repository, branch).await?;
         let trees = self.diff_trees(&repository, [record.base; 3]).await?;
@@ -119,6 +162,7 @@ impl Context {
         repository: &RepositoryName,
         request: &DiffRequest,
         query: &DirectoryQuery,
+        expected_items: Option<usize>,
     ) -> Result<Differences> {
         let repository = load_repository(&snapshot, repository).await?;
         let merger = Merger::new(self.base_builder(&snapshot, &repository).await?, true);
@@ -135,17 +179,46 @@ impl Context {
             trees.read_only_here(merger.bases.scratch.reader());
         }
         let compared = Compared { trees, right, snapshot: Arc::clone(&snapshot) };
-        Ok(Differences { warnings, ..self.differences(compared, &repository, query) })
+        let mut differences = Differences { warnings, ..self.differences(compared, &repository, query) };
+        if let (Source::Trees(diff), Some(items)) = (&mut differences.source, expected_items) {
+            diff.expect(items);
+        }
+        if base != left
+            && query.after.is_none()
+            && self.hides_all(&mut differences, &repository, query).await?
+        {
+            differences.warnings.push(empty_merge_warning(request));
+        }
+        Ok(differences)
     }
 
-    /// Opens the states from and to which the changes of a diff lead, in one snapshot.
+    /// Returns whether a three-dot diff is empty although its sides differ.
+    #[boxed]
+    async fn hides_all(
+        &self,
+        merged: &mut Differences,
+        repository: &RepositoryRecord,
+        query: &DirectoryQuery,
+    ) -> Result<bool> {
+        if !merged.is_at_end().await? {
+            return Ok(false);
+        }
+        let mut direct = merged.compared.clone();
+        direct.trees.base = direct.trees.left;
+        // Grouping would count a whole directory.
+        let paths = DirectoryQuery { prefix: query.prefix.clone(), ..DirectoryQuery::default() };
+        Ok(!self.differences(direct, repository, &paths).is_at_end().await?)
+    }
+
+    /// Opens the states of a diff in one snapshot. `path` is what will be compared: an object, or a directory with its slash.
     #[boxed]
     pub async fn diff_lookups(
         &self,
         repository: &RepositoryName,
         refs: [&RefExpression; 2],
         mode: DiffMode,
-    ) -> Result<[ObjectLookup; 2]> {
+        path: &PathPrefix,
+    ) -> Result<DiffLookups> {
         let snapshot = self.snapshot().await?;
         let repository = Arc::new(load_repository(&snapshot, repository).await?);
         let bases = self.base_builder(&snapshot, &repository).await?;
@@ -156,13 +229,24 @@ impl Context {
             base = bases.readable(&bases.base(fork, None).await?, sides.left).await?;
         }
         let ranges = bases.scratch.reader();
-        Ok([(Stack::committed(base), refs[0]), (sides.right, refs[1])].map(|(stack, reference)| {
+        let omits_left_changes = base != sides.left && {
+            let mut trees = self.diff_trees(&repository, [base, base, sides.left]).await?;
+            trees.read_only_here(Arc::clone(&ranges));
+            let compared =
+                Compared { trees, right: Stack::committed(sides.left), snapshot: Arc::clone(&snapshot) };
+            let query = directory_query(&DiffQuery { prefix: path.clone(), ..DiffQuery::default() });
+            let first = self.differences(compared, &repository, &query).next().await?;
+            let is_directory = path.is_empty() || path.as_str().ends_with('/');
+            first.is_some_and(|first| is_directory || first.name() == path.as_str())
+        };
+        let sides = [(Stack::committed(base), refs[0]), (sides.right, refs[1])].map(|(stack, reference)| {
             let (snapshot, repository) = (Arc::clone(&snapshot), Arc::clone(&repository));
             let view = View::new(stack, Arc::clone(&ranges));
             let open =
                 OpenRef { snapshot, repository, view, head: None, reset_at: None, is_remembered: false };
             ObjectLookup { open, reference: reference.clone() }
-        }))
+        });
+        Ok(DiffLookups { sides, omits_left_changes })
     }
 
     async fn diff_sides(
@@ -193,7 +277,15 @@ impl Context {
     ) -> Differences {
         let (source, visible) = (compared.source(query), self.visible.clone());
         let namespace = Arc::clone(&repository.storage_namespace);
-        Differences { warnings: Vec::new(), source, compared, scan: visible.scan(), visible, namespace }
+        Differences {
+            warnings: Vec::new(),
+            peeked: Peeked::Nothing,
+            source,
+            compared,
+            scan: visible.scan(),
+            visible,
+            namespace,
+        }
     }
 
     /// Resolves the right side: only a tree, unless uncommitted changes are requested.
@@ -219,6 +311,13 @@ struct DiffSides {
     branch: BranchName,
     left: TreeId,
     right: Stack,
+}
+
+fn empty_merge_warning(DiffRequest { left, right, .. }: &DiffRequest) -> String {
+    format!(
+        "'{left}' and '{right}' differ, but this diff is empty: it shows what a merge of '{right}' would change, and only '{left}' \
+         has further changes. A two-dot diff (--two-dot) compares them directly"
+    )
 }
 
 fn mode_name(mode: DiffMode) -> &'static str {

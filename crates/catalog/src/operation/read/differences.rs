@@ -86,8 +86,11 @@ pub(super) trait DiffItem: Sized {
 
 /// A cursor over all differences, in order.
 pub struct Differences {
-    /// For a three-dot diff from its beginning, the warnings of the merge and the reasons of its conflicts.
+    /// For a three-dot diff from its beginning: the warnings of the merge, the reasons of its conflicts, and why it is empty although
+    /// its sides differ.
     pub warnings: Vec<String>,
+    /// The next item, or the end, if that has been looked at.
+    pub(crate) peeked: Peeked,
     pub(crate) source: Source,
     pub(crate) namespace: Arc<str>,
     pub(crate) compared: Compared,
@@ -95,7 +98,16 @@ pub struct Differences {
     pub(crate) scan: PathScan,
 }
 
+#[derive(Default)]
+pub(crate) enum Peeked {
+    #[default]
+    Nothing,
+    Item(Box<braid_tree::Changed>),
+    End,
+}
+
 /// What a diff compares.
+#[derive(Clone)]
 pub(crate) struct Compared {
     pub(crate) trees: DiffTrees,
     pub(crate) right: Stack,
@@ -152,7 +164,18 @@ impl Differences {
         self.next_visible().await?.map(|changed| T::of(changed, &self.namespace)).transpose()
     }
 
+    /// Returns whether there are no more items.
+    pub(super) async fn is_at_end(&mut self) -> Result<bool> {
+        self.peeked = self.next_visible().await?.map_or(Peeked::End, |next| Peeked::Item(Box::new(next)));
+        Ok(matches!(self.peeked, Peeked::End))
+    }
+
     async fn next_visible(&mut self) -> Result<Option<braid_tree::Changed>> {
+        match std::mem::take(&mut self.peeked) {
+            Peeked::Nothing => {}
+            Peeked::Item(next) => return Ok(Some(*next)),
+            Peeked::End => return Ok(None),
+        }
         while let Some(changed) = self.source.next().await? {
             let visible = match &changed {
                 braid_tree::Changed::Path(difference) => {

@@ -31,18 +31,19 @@ impl Context {
         let mut arguments = vec![repository.as_str(), branch.as_str()];
         arguments.extend(distinct.iter().map(ObjectPath::as_str));
         let request = by.of("reset paths", &arguments);
-        retry(self, || self.try_reset_paths(repository, branch, &distinct, &request)).await
+        retry(self, || self.try_reset_paths(repository, branch, &distinct, &request)).await.map(drop)
     }
 
     /// Resets distinct paths to their values in the branch's head. A path that only the open layer mentions is removed
     /// from it. Sealed layers are immutable, so above them the head's entry (or a tombstone) is staged again.
+    /// Returns `false` if no layer mentions any of them.
     pub(crate) async fn try_reset_paths(
         &self,
         repository: &RepositoryName,
         branch: &BranchName,
         paths: &[ObjectPath],
         request: &Request<'_>,
-    ) -> Result<Attempt<()>> {
+    ) -> Result<Attempt<bool>> {
         let at = BranchAddress::new(repository, branch);
         let paths: Vec<Bytes> = paths.iter().map(|path| Bytes::copy_from_slice(path.as_bytes())).collect();
         let ahead = Ahead {
@@ -58,12 +59,12 @@ impl Context {
                 return request
                     .replay(self, &self.begin().await?)
                     .await?
-                    .map(|_| Attempt::Done(()))
+                    .map(|_| Attempt::Done(true))
                     .ok_or(refusal);
             }
         };
         if request.replay(self, &staging.txn).await?.is_some() {
-            return Ok(Attempt::Done(()));
+            return Ok(Attempt::Done(true));
         }
         let StagingBranch { repository, record, .. } = &staging.branches[0];
         repository.protection.check(&repository.name, branch, DirectChange::Write)?;
@@ -83,10 +84,11 @@ impl Context {
             };
             steps.push(Step { on: 0, path, old, new });
         }
+        let has_changed = !steps.is_empty();
         for step in steps {
             staging.step(self, step, request.by());
         }
         request.record(self, &mut staging.txn, Answer::Done);
-        staging.finish(self, branch.as_str()).await
+        Ok(staging.finish(self, branch.as_str()).await?.map(|()| has_changed))
     }
 }

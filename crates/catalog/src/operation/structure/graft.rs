@@ -56,9 +56,9 @@ impl Context {
         branch: &BranchName,
         prefix: &PathPrefix,
         request: &Request<'_>,
-    ) -> Result<()> {
+    ) -> Result<bool> {
         let graft = Graft { prefix, tree: None };
-        self.restructure(repository, branch, request, &graft).await.map(|_| ())
+        self.restructure(repository, branch, request, &graft).await
     }
 }
 

@@ -18,7 +18,7 @@ use crate::transaction::whole_fence::hold_branch;
 use crate::transaction::write::{Opened, Request};
 
 impl Context {
-    /// Drops uncommitted changes of a branch.
+    /// Drops uncommitted changes of a branch. Returns `false` if a path or a prefix certainly had none.
     #[boxed]
     pub async fn reset(
         &self,
@@ -26,7 +26,7 @@ impl Context {
         branch: &BranchName,
         scope: &ResetScope,
         by: &RequestContext,
-    ) -> Result<()> {
+    ) -> Result<bool> {
         let (kind, what) = match scope {
             ResetScope::All => ("all", ""),
             ResetScope::Path(path) => ("path", path.as_str()),
@@ -38,7 +38,7 @@ impl Context {
                 self.reset_prefix(repository, branch, prefix, &request).await
             }
             ResetScope::All | ResetScope::Prefix(_) => {
-                retry(self, || self.try_reset_all(repository, branch, &request)).await
+                retry(self, || self.try_reset_all(repository, branch, &request)).await.map(|()| true)
             }
             ResetScope::Path(path) => {
                 let paths = std::slice::from_ref(path);

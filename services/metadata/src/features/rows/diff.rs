@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use braid_boxed::boxed;
-use braid_catalog::ObjectLookup;
+use braid_catalog::{DiffLookups, ObjectLookup};
 use braid_memory_budget::budget;
 use braid_preview::{DiffJob, FromDecoder, Job};
 use braid_shares::Tenant;
@@ -21,6 +21,8 @@ use super::plan::Plan;
 use super::report::{complete, fit, outline};
 use super::source::Source;
 use crate::call::stream::Batches;
+use crate::operation::left_out::TakenHead;
+use crate::permissions::Sight;
 use crate::service::Service;
 use crate::service::blocking::may_block;
 use crate::service::caller::Caller;
@@ -42,6 +44,8 @@ pub(crate) struct RowComparison {
     lookups: [ObjectLookup; 2],
     /// The refs, for messages.
     refs: String,
+    /// The sentence on the changes of the left side that a three-dot diff does not show, if there are any.
+    omission: Option<String>,
     /// The job, still without files.
     job: DiffJob,
     limits: Limits,
@@ -77,7 +81,14 @@ impl RowComparison {
         if seconds > MAX_SECONDS {
             return Err(invalid("max_seconds", format!("a diff takes at most {MAX_SECONDS} seconds")));
         }
-        let lookups = service.catalog.diff_lookups(&repository, [&left, &right], mode).await?;
+        let sight =
+            Sight::new(&caller.principal.rights, &repository, &[left.base(), right.base()], path.as_str());
+        let catalog = service.catalog.showing(sight.visible);
+        let heads =
+            TakenHead::of_diff(&repository, [&left, &right], &path).into_iter().map(TakenHead::whole_name);
+        let opening = catalog.diff_lookups(&repository, [&left, &right], mode, &path);
+        let DiffLookups { sides: lookups, omits_left_changes } =
+            service.taking_heads(caller, heads, opening).await?;
         let source = service
             .row_source(
                 (&repository, &lookups[0]),
@@ -97,7 +108,13 @@ impl RowComparison {
         Ok(Self {
             source,
             lookups,
-            refs: format!("'{left}' or '{right}'"),
+            refs: match omits_left_changes {
+                true => format!("'{right}' or its merge base with '{left}', which has added it: see a two-dot diff (--two-dot)"),
+                false => format!("'{left}' or '{right}'"),
+            },
+            omission: omits_left_changes.then(|| format!(
+                "What '{left}' has changed here since the merge base is left out, because this diff shows what a merge of '{right}' would change. A two-dot diff (--two-dot) compares the two directly."
+            )),
             job,
             limits: Limits { began: Instant::now(), seconds, bytes: max_bytes.unwrap_or(u64::MAX) },
             result_bytes: caller.message_size().page_bytes(),
@@ -122,7 +139,8 @@ impl RowComparison {
         })
     }
 
-    async fn run(self, status: Arc<Mutex<Status>>) -> Result<RowDiff> {
+    async fn run(mut self, status: Arc<Mutex<Status>>) -> Result<RowDiff> {
+        let omission = self.omission.take();
         let (decoders, limits, result_bytes) = (Arc::clone(&self.decoders), self.limits, self.result_bytes);
         let path = self.source.path.to_string();
         let planned = timeout_at(limits.deadline(), may_block(Box::pin(self.plan()))).await;
@@ -143,6 +161,9 @@ impl RowComparison {
             Some(FromDecoder::Diff(found) | FromDecoder::Partial(found)) => complete(&mut diff, found),
             _ => diff.not_compared.push("No rows were compared.".to_owned()),
         }
+        // Without a difference, the two refs would seem to have the same rows.
+        let sentences = if diff.differs { &mut diff.notes } else { &mut diff.not_compared };
+        sentences.extend(omission);
         diff.bytes_read = status.bytes_read;
         fit(&mut diff, result_bytes);
         Ok(diff)
