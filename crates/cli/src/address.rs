@@ -6,12 +6,13 @@
 mod named;
 #[cfg(test)]
 mod tests;
+pub(crate) mod typed;
 
 use std::fmt;
 use std::str::FromStr;
 
 use braid_types::{
-    BranchName, Error, ObjectPath, PathPrefix, PullId, RefExpression, RepositoryName, TagName,
+    BranchName, Error, ObjectPath, PathPrefix, PullId, RefExpression, RepositoryName, TagName, content_type,
 };
 
 pub(crate) use self::named::{Named, NamedBranch, NamedRef};
@@ -83,6 +84,29 @@ pub(crate) enum AddressError {
         /// The ref.
         reference: String,
     },
+    /// The name of a file stands in the place of the ref.
+    #[error("the ref is missing before '{path}': try braid://{repository}/main/{path}")]
+    PathWithoutRef {
+        /// The repository.
+        repository: String,
+        /// The file's name.
+        path: String,
+    },
+    /// The name of a new ref has a slash.
+    #[error("the name of a {what} cannot have '/': try braid://{repository}/{instead}")]
+    SlashInName {
+        /// The repository.
+        repository: String,
+        /// The kind of ref.
+        what: &'static str,
+        /// A name that it can have.
+        instead: String,
+    },
+    /// A local path is given to a command that only works on the server.
+    #[error(
+        "an address looks like braid://repository/ref/path; `braid put` uploads local files, and `braid get` downloads them"
+    )]
+    Local,
     /// A path is given where none is allowed.
     #[error("no path is allowed here, but '{path}' was given")]
     Path {
@@ -196,13 +220,35 @@ impl<R: ReferencePart, P: PathPart> FromStr for Address<R, P> {
             return Err(AddressError::NoReference { repository: repository.to_string(), what: R::WHAT });
         }
         let reference = R::read(parts.reference)?;
-        let missing = || AddressError::NoPath {
-            repository: parts.repository.to_owned(),
-            reference: parts.reference.to_owned(),
-        };
-        let path = P::read(parts.path)?.ok_or_else(missing)?;
+        let path = P::read(parts.path)?.ok_or_else(|| missing_path(&parts))?;
         Ok(Self { repository, reference, path })
     }
+}
+
+/// A name with the extension of a file, unlike `v1.0`, is more probably the path.
+fn missing_path(parts: &Parts<'_>) -> AddressError {
+    let (repository, reference) = (parts.repository.to_owned(), parts.reference.to_owned());
+    match content_type::by_path(&reference) {
+        Some(_) => AddressError::PathWithoutRef { repository, path: reference },
+        None => AddressError::NoPath { repository, reference },
+    }
+}
+
+/// Parses the address of a branch or a tag that is to be created.
+pub(crate) fn new_ref<R: ReferencePart>(text: &str) -> Result<Address<R, NoPath>, AddressError> {
+    match text.parse() {
+        Err(AddressError::Path { path }) => {
+            let Parts { repository, reference, .. } = split(text)?;
+            let instead = format!("{reference}-{}", path.trim_end_matches('/').replace('/', "-"));
+            Err(AddressError::SlashInName { repository: repository.to_owned(), what: R::WHAT, instead })
+        }
+        parsed => parsed,
+    }
+}
+
+/// Parses an address where other tools also take a local path.
+pub(crate) fn never_local<R: ReferencePart>(text: &str) -> Result<Address<R, PathPrefix>, AddressError> {
+    if text.contains("://") { text.parse() } else { Err(AddressError::Local) }
 }
 
 impl FromStr for RepositoryAddress {

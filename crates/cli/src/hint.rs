@@ -1,8 +1,12 @@
 //! Hints on what to try after a failure.
 
+mod missing;
+
+use braid_client::Client;
 use braid_types::Reason;
 use braid_types::{Code, Error};
 
+use crate::address::TreeAddress;
 use crate::command::Command;
 use crate::failure::Failure;
 
@@ -19,10 +23,14 @@ pub(crate) struct Called {
     committing_nothing: Option<&'static str>,
     /// Whether the command is `branch`.
     is_about_branch: bool,
+    /// Whether the command is `rm`.
+    is_deletion: bool,
+    /// The addresses among its words.
+    addresses: Vec<TreeAddress>,
 }
 
 impl Called {
-    pub(crate) fn new(command: &Command, endpoint: String) -> Self {
+    pub(crate) fn new(command: &Command, words: &[String], endpoint: String) -> Self {
         let resolving = match command {
             Command::Merge(merge) if merge.is_promotion() => None,
             Command::Merge(_) | Command::Pr(_) | Command::Revert(_) | Command::CherryPick(_) => Some(
@@ -48,12 +56,23 @@ impl Called {
             resolving,
             committing_nothing,
             is_about_branch: matches!(command, Command::Branch(_)),
+            is_deletion: matches!(command, Command::Rm(_)),
+            addresses: words.iter().filter_map(|word| word.parse().ok()).collect(),
         }
     }
 }
 
-/// Returns a hint for `failure` of the invocation `called`.
-pub(crate) fn hint(failure: &Failure, called: &Called) -> Option<String> {
+/// Returns a hint on what to try after `failure` of the invocation `called`.
+pub(crate) async fn next_step(failure: &Failure, called: &Called, client: &Client) -> Option<String> {
+    let looked_up = match failure {
+        Failure::Service(error) => Box::pin(missing::explain(client, error, called)).await,
+        _ => None,
+    };
+    looked_up.or_else(|| hint(failure, called))
+}
+
+/// Returns a hint that needs no request.
+fn hint(failure: &Failure, called: &Called) -> Option<String> {
     let Failure::Service(error) = failure else { return None };
     if error.may_have_happened() {
         return Some("the change may have been made: check before you run the command again".into());
@@ -175,7 +194,7 @@ mod tests {
         ];
         for line in lines {
             let words: Vec<&str> = std::iter::once("braid").chain(line.split(' ')).collect();
-            let called = Called::new(&Cli::try_parse_from(&words).unwrap().command, String::new());
+            let called = Called::new(&Cli::try_parse_from(&words).unwrap().command, &[], String::new());
             let root = Cli::command();
             let command = root.find_subcommand(words[1]).unwrap();
             let has = |option: &str| command.get_arguments().any(|known| known.get_long() == Some(option));

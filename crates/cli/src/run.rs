@@ -10,14 +10,13 @@ use crate::command::Command;
 use crate::console::Console;
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::hint::{Called, hint};
+use crate::hint::{Called, next_step};
 use crate::io::Io;
 use crate::on_interrupt::OnInterrupt;
 use crate::options::{GlobalOptions, OutputFormat};
 use crate::session::Session;
 use crate::settings::config_and_session;
 use crate::settings::{cache_folder, client_config};
-use crate::similar::suggestion;
 
 /// Runs `command` and returns its exit code. Failures are printed on `io`'s standard error. Leaves no partial
 /// local state behind, even after an interrupt. Must be called within a Tokio runtime with time and I/O.
@@ -64,7 +63,7 @@ async fn run_command(command: Command, options: GlobalOptions, io: Io) -> Exit {
         Err(failure) => return finish(Err(failure), &mut console, None).await,
     };
     let mut advice = None;
-    let called = Called::new(&command, config.endpoints.join(" or "));
+    let called = Called::new(&command, &words, config.endpoints.join(" or "));
     let connect = |config: &ClientConfig| Client::connect(config, random.clone(), clock.clone());
     let (ended, hint) = match connect(&config) {
         Err(error) => (Err(error.into()), None),
@@ -111,15 +110,6 @@ async fn run_command(command: Command, options: GlobalOptions, io: Io) -> Exit {
         console.hint(&advice);
     }
     exit
-}
-
-/// Returns a hint on what to try after `failure`.
-async fn next_step(failure: &Failure, called: &Called, client: &Client) -> Option<String> {
-    let similar = match failure {
-        Failure::Service(error) => suggestion(client, error).await,
-        _ => None,
-    };
-    similar.or_else(|| hint(failure, called))
 }
 
 /// Runs `work` until it ends or is interrupted. On an interrupt, `work` is dropped, and so cleaned up, before

@@ -1,19 +1,16 @@
 //! Names that are similar to one that was not found.
 
-use std::time::Duration;
-
 use braid_client::Client;
 use braid_types::{Code, Error, RepositoryName};
 use futures::{StreamExt, TryStreamExt};
 
-/// Limits on the number of names compared and on the time spent, so that the error is not delayed.
+/// Limit on the number of names compared, so that the error is not delayed.
 const COMPARED: usize = 1000;
-const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Suggests an alternative to the repository, branch or tag that `error` reports as not found.
 pub(crate) async fn suggestion(client: &Client, error: &Error) -> Option<String> {
     let name = error.subject().split(['~', '^', '@', '$']).next().unwrap_or_default();
-    let names = tokio::time::timeout(TIMEOUT, candidates(client, error)).await.ok().flatten()?;
+    let names = candidates(client, error).await?;
     if error.code() == Code::RepositoryNotFound && names.is_empty() {
         return Some("there is no repository yet: create one with `braid repo create`".to_owned());
     }
@@ -30,10 +27,10 @@ async fn candidates(client: &Client, error: &Error) -> Option<Vec<String>> {
         Code::RepositoryNotFound => {
             client.repositories("").map_ok(|repository| repository.name.to_string()).boxed()
         }
-        Code::BranchNotFound => branches(&repository(error)?).boxed(),
-        Code::TagNotFound => tags(&repository(error)?).boxed(),
+        Code::BranchNotFound => branches(&searched_repository(error)?).boxed(),
+        Code::TagNotFound => tags(&searched_repository(error)?).boxed(),
         Code::RefNotFound => {
-            let repository = repository(error)?;
+            let repository = searched_repository(error)?;
             branches(&repository).take(COMPARED / 2).chain(tags(&repository)).boxed()
         }
         _ => return None,
@@ -42,7 +39,7 @@ async fn candidates(client: &Client, error: &Error) -> Option<Vec<String>> {
 }
 
 /// Returns the repository that the server searched, which starts the error message.
-fn repository(error: &Error) -> Option<RepositoryName> {
+pub(crate) fn searched_repository(error: &Error) -> Option<RepositoryName> {
     let (name, _) = error.message().strip_prefix("repository '")?.split_once('\'')?;
     RepositoryName::new(name).ok()
 }

@@ -4,8 +4,47 @@ use clap::error::{ContextKind, ContextValue, Error};
 
 use crate::text::{Plain, steers};
 
-/// Returns the error with control characters escaped, as in all other output.
+/// Commands of Git, DVC, lakectl and the shell that Braid does not have, and what does their work.
+const FOREIGN_COMMANDS: [(&[&str], &str); 11] = [
+    (&["upload", "push"], "`braid put` uploads; in a working copy, `braid commit` also uploads"),
+    (
+        &["add", "stage"],
+        "nothing needs adding: in a working copy, `braid commit` takes all changes, or the paths after `--`",
+    ),
+    (&["download"], "`braid get` downloads; `braid clone` makes a working copy"),
+    (&["fetch"], "`braid pull` updates a working copy"),
+    (&["sync"], "use `braid put --changed --delete` or `braid get --changed --delete`"),
+    (&["switch"], "`braid checkout` switches a working copy, and with -b creates the branch"),
+    (
+        &["rebase"],
+        "`braid merge` brings the changes of another branch, and `braid cherry-pick` those of one commit",
+    ),
+    (&["stash"], "commit the changes to a new branch: `braid checkout -b NAME`, then `braid commit`"),
+    (&["mkdir"], "a directory exists once it has an object: use `braid put`"),
+    (&["fs"], "the commands for objects have no group: use `braid ls`, `put`, `get`, `cat`, `stat` or `rm`"),
+    (
+        &["local"],
+        "the commands for working copies have no group: use `braid init`, `clone`, `status`, `commit` or `pull`",
+    ),
+];
+
+/// Replaces the guess at a similar command, if the unknown one is a command of another tool.
+fn translate_command(error: &mut Error) {
+    let Some(ContextValue::String(typed)) = error.get(ContextKind::InvalidSubcommand) else { return };
+    let Some((_, advice)) = FOREIGN_COMMANDS.iter().find(|(names, _)| names.contains(&typed.as_str())) else {
+        return;
+    };
+    // The usage of a group, such as `braid user`, has its name before the options.
+    let usage = error.get(ContextKind::Usage).map(ToString::to_string).unwrap_or_default();
+    if usage.split_whitespace().nth(2).is_some_and(|word| word.starts_with(['[', '<'])) {
+        error.remove(ContextKind::SuggestedSubcommand);
+        error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![(*advice).into()]));
+    }
+}
+
+/// Returns the error as it is shown: with advice on other tools' commands, and with control characters escaped as in all other output.
 pub fn escaped(mut error: Error) -> Error {
+    translate_command(&mut error);
     let raw = error.context().filter_map(|(kind, value)| match value {
         ContextValue::String(text) if text.contains(steers) => Some((kind, Plain(text).to_string())),
         _ => None,

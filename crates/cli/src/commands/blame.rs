@@ -8,6 +8,7 @@ use clap::Args;
 use futures::TryStreamExt;
 use serde::Serialize;
 
+use super::unmatched::{Shown, note_prefix};
 use crate::address::TreeAddress;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -55,8 +56,8 @@ impl fmt::Display for Line {
 }
 
 impl Blame {
-    pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
-        let TreeAddress { repository, reference, path: prefix } = self.tree;
+    pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
+        let TreeAddress { repository, reference, path: prefix } = self.tree.clone();
         let message = format!("no committed object at '{reference}' begins with '{prefix}'");
         let mut ended = Err(Error::new(Code::ObjectNotFound, prefix.as_str(), message));
         let mut lines = session.client.blame(Request { repository, reference, prefix });
@@ -64,6 +65,8 @@ impl Blame {
             session.console.show(&Line::from(line)).await?;
             ended = Ok(Exit::Done);
         }
-        Ok(ended?)
+        let exit = ended?;
+        Box::pin(note_prefix(&self.tree, Shown::Contents, &mut session)).await;
+        Ok(exit)
     }
 }

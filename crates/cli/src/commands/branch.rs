@@ -5,11 +5,11 @@ mod reset;
 mod rollback;
 
 use braid_client::{CreateBranch, RestoreBranch};
-use braid_types::RefExpression;
+use braid_types::{BranchName, RefExpression};
 use clap::{Args, Subcommand};
 
 use super::commit::job;
-use crate::address::{BranchAddress, NamedRef};
+use crate::address::{BranchAddress, NamedRef, new_ref};
 use crate::confirm::confirm;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -36,6 +36,7 @@ enum Action {
   braid branch create braid://lake/fix --from v1.2~1")]
     Create {
         /// The new branch: braid://repository/name
+        #[arg(value_parser = new_ref::<BranchName>)]
         branch: BranchAddress,
         /// Ref to start from [default: the default branch]
         #[arg(value_name = "REF")]

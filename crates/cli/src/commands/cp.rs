@@ -5,11 +5,11 @@ mod directory;
 use std::fmt;
 
 use braid_client::{Client, CopyObject, ObjectMetadata};
-use braid_types::{Code, Error, ObjectPath};
+use braid_types::{BranchName, Code, Error, ObjectPath, RefExpression};
 use clap::Args;
 use serde::Serialize;
 
-use crate::address::{BranchTreeAddress, TreeAddress};
+use crate::address::{BranchTreeAddress, TreeAddress, never_local};
 use crate::arguments::{Pair, etag, map, pair};
 use crate::commands::mv::object_destination;
 use crate::exit::Exit;
@@ -26,16 +26,18 @@ use crate::text::Plain;
   braid cp braid://lake/main/a.csv braid://lake/main/a.csv --meta color=red
 
 The data is not copied: both paths share it. The source may be at any ref of the repository; on a branch it includes uncommitted
-changes. The copy keeps the object's name if the destination ends in a slash.
+changes. The copy keeps the object's name if the destination is a directory, or ends in a slash.
 
 A source that ends in a slash is a directory, and its contents are copied to the destination. Without a slash it is the object at that
 path or, if there is none, the directory. Objects at the same paths are overwritten, and the destination's others stay. Each
 transaction copies up to 1,000 objects.")]
 pub struct Cp {
     /// braid://repository/ref/path
+    #[arg(value_parser = never_local::<RefExpression>)]
     source: TreeAddress,
 
     /// braid://repository/branch/path, in the same repository
+    #[arg(value_parser = never_local::<BranchName>)]
     destination: BranchTreeAddress,
 
     /// Needed only to copy all objects of a ref
@@ -62,8 +64,7 @@ pub struct Cp {
 impl Cp {
     pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
         self.check()?;
-        let path = self.source.path.as_str();
-        if path.is_empty() || path.ends_with('/') {
+        if self.source.is_written_as_directory() {
             return Box::pin(self.copy_directory(&mut session)).await;
         }
         match self.copy_object(&session.client).await {
@@ -88,7 +89,7 @@ impl Cp {
     }
 
     async fn copy_object(&self, client: &Client) -> Result<CopiedView, Error> {
-        let Self { source, destination, .. } = self;
+        let (source, destination) = (&self.source, self.destination.as_typed(client).await?);
         let request = CopyObject {
             repository: source.repository.clone(),
             reference: source.reference.clone(),

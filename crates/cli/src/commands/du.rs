@@ -4,6 +4,7 @@ use braid_client::{GetUsage, PrefixUsage, StreamUsage};
 use clap::Args;
 use futures::StreamExt;
 
+use super::unmatched::{Shown, note_prefix};
 use crate::address::TreeAddress;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -34,25 +35,35 @@ pub struct Du {
 }
 
 impl Du {
-    pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
-        if self.directories {
-            return self.show_directories(session).await;
-        }
+    pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
+        let objects = match self.directories {
+            true => self.show_directories(&mut session).await?,
+            false => self.show_total(&mut session).await?,
+        };
+        Box::pin(note_prefix(&self.tree, Shown::contents_of(objects), &mut session)).await;
+        Ok(Exit::Done)
+    }
+
+    /// Returns the number of objects.
+    async fn show_total(&self, session: &mut Session<'_>) -> Result<u64, Failure> {
         let TreeAddress { repository, reference, path: prefix } = self.tree.clone();
         let request = GetUsage { repository, reference, prefix: prefix.clone() };
         let usage = session.client.get_usage(request).await?;
         session.console.show(&self.line(&PrefixUsage { prefix, usage })).await?;
-        Ok(Exit::Done)
+        Ok(usage.objects)
     }
 
-    async fn show_directories(&self, session: Session<'_>) -> Result<Exit, Failure> {
+    /// Returns the number of objects.
+    async fn show_directories(&self, session: &mut Session<'_>) -> Result<u64, Failure> {
         let TreeAddress { repository, reference, path: prefix } = self.tree.clone();
         let request = StreamUsage { repository, reference, prefix, delimiter: Some("/".to_owned()) };
         let mut usages = session.client.stream_usage(request);
-        while let Some(usage) = usages.next().await {
-            session.console.show(&self.line(&usage?)).await?;
+        let mut objects = 0;
+        while let Some(found) = usages.next().await.transpose()? {
+            session.console.show(&self.line(&found)).await?;
+            objects = objects.max(found.usage.objects);
         }
-        Ok(Exit::Done)
+        Ok(objects)
     }
 
     fn line(&self, usage: &PrefixUsage) -> UsageLine {

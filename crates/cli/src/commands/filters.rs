@@ -4,6 +4,7 @@ use clap::builder::ValueParser;
 use clap::error::ErrorKind;
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
 
+use crate::console::Console;
 use crate::text::Plain;
 use crate::transfer::{Action, Filter};
 
@@ -26,6 +27,14 @@ impl Filters {
     /// Returns the combined filter.
     pub(crate) fn filter(&self) -> &Filter {
         &self.0
+    }
+
+    /// Warns of each pattern that has matched no file of a finished transfer.
+    pub(crate) fn warn_of_unmatched(&self, console: &mut Console) {
+        for (action, pattern) in self.0.unmatched() {
+            let option = if action == Action::Exclude { "--exclude" } else { "--include" };
+            console.warn(&format!("no file matches '{pattern}' of {option}, which is compared with the whole path inside the folder"));
+        }
     }
 }
 

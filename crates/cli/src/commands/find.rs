@@ -9,6 +9,7 @@ use clap::Args;
 
 use serde::Serialize;
 
+use super::unmatched::{Shown, note_prefix};
 use crate::address::TreeAddress;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -65,7 +66,15 @@ impl fmt::Display for Hit {
 }
 
 impl Find {
-    pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
+    pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
+        let tree = self.tree.clone();
+        let matches = self.show(&mut session).await?;
+        Box::pin(note_prefix(&tree, Shown::contents_of(matches), &mut session)).await;
+        Ok(Exit::Done)
+    }
+
+    /// Returns the number of matches that it has shown or counted.
+    async fn show(self, session: &mut Session<'_>) -> Result<u64, Failure> {
         let TreeAddress { repository, reference, path: prefix } = self.tree;
         let page_size = if self.count { Some(1) } else { self.limit.map(u32::from) };
         let mut request = Search {
@@ -79,8 +88,9 @@ impl Find {
             page_token: None,
         };
         if self.count {
-            session.console.show(&session.client.search(request).await?.total).await?;
-            return Ok(Exit::Done);
+            let total = session.client.search(request).await?.total;
+            session.console.show(&total).await?;
+            return Ok(total);
         }
         // Only the closing note has the total, and without a limit that is the number of objects shown.
         let with_total = self.limit.is_some() && !self.no_total && session.console.shows_notes();
@@ -106,7 +116,7 @@ impl Find {
                             .note(format_args!("{}; there are more", Count(shown as u64, "match")));
                     }
                 }
-                return Ok(Exit::Done);
+                return Ok(shown as u64);
             }
         }
     }

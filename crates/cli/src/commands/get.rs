@@ -92,7 +92,7 @@ impl Get {
         if let Some(zone) = &self.zone {
             session.client = session.client.in_zone(zone)?;
         }
-        let is_directory = self.recursive || is_directory(&self.source.path);
+        let is_directory = self.recursive || self.source.is_written_as_directory();
         if self.target.as_os_str() == "-" {
             if self.delete || self.dry_run {
                 return Err(Failure::Usage(
@@ -185,6 +185,7 @@ impl Get {
         if !fetched? {
             return Err(missing.unwrap_or_else(|| nothing(&self.source)).into());
         }
+        self.filters.warn_of_unmatched(session.console);
         tally.finish(session.console).await
     }
 
@@ -229,10 +230,6 @@ impl Get {
         let transferred = Transferred::default();
         Fetching { client, repository, reference, random, filter, changed, dry_run, meter, transferred }
     }
-}
-
-fn is_directory(path: &PathPrefix) -> bool {
-    path.is_empty() || path.as_str().ends_with('/')
 }
 
 fn nothing(source: &TreeAddress) -> Error {

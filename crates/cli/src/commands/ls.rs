@@ -4,6 +4,7 @@ use braid_client::StreamObjects;
 use clap::Args;
 use futures::StreamExt;
 
+use super::unmatched::{Shown, note_prefix};
 use crate::address::TreeAddress;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -37,18 +38,21 @@ pub struct Ls {
 }
 
 impl Ls {
-    pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
+    pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
         let request = StreamObjects {
-            repository: self.tree.repository,
-            reference: self.tree.reference,
-            prefix: self.tree.path,
+            repository: self.tree.repository.clone(),
+            reference: self.tree.reference.clone(),
+            prefix: self.tree.path.clone(),
             delimiter: (!self.recursive).then(|| "/".to_owned()),
             after: None,
         };
         let mut items = session.client.stream_objects(request).take(self.limit.unwrap_or(usize::MAX));
+        let mut shown = Shown::Nothing;
         while let Some(item) = items.next().await {
             session.console.show(&ListLine::new(item?, self.bytes)).await?;
+            shown = if self.recursive { Shown::Contents } else { Shown::Names };
         }
+        Box::pin(note_prefix(&self.tree, shown, &mut session)).await;
         Ok(Exit::Done)
     }
 }

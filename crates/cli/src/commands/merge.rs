@@ -1,14 +1,12 @@
 //! `merge`: merging a ref into a branch.
 
 pub(super) mod landing;
-pub(super) mod uncommitted;
 
 use braid_client::{HeadChange, ListConflicts, Merge as MergeRequest, MergeWithChoices, Promote};
 use braid_types::ObjectPath;
 use clap::Args;
 
 use self::landing::Landing;
-use self::uncommitted::note_uncommitted_tables;
 use super::conflicts::{ConflictOptions, conflict_help};
 use crate::address::{NamedBranch, RefAddress};
 use crate::arguments::{Pair, pair};
@@ -76,14 +74,8 @@ impl Merge {
         self.only.is_some()
     }
 
-    pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
+    pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
         let destination = self.branch.within(&self.source.repository)?;
-        Box::pin(note_uncommitted_tables(
-            &self.source.repository,
-            self.source.reference.text(),
-            &mut session,
-        ))
-        .await;
         let metadata = self.conflicts.metadata(self.metadata);
         if let Some(path) = self.only {
             let RefAddress { repository, reference, .. } = self.source;

@@ -3,11 +3,11 @@
 use std::fmt;
 
 use braid_client::{MoveDirectory, MoveObject};
-use braid_types::{Code, Error, ObjectPath, PathPrefix};
+use braid_types::{BranchName, Code, Error, ObjectPath, PathPrefix};
 use clap::Args;
 use serde::Serialize;
 
-use crate::address::{BranchTreeAddress, directory};
+use crate::address::{BranchTreeAddress, directory, never_local};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -21,15 +21,17 @@ use crate::text::Plain;
   braid mv braid://lake/main/2025/ braid://lake/main/archive/2025/
 
 A source that ends in a slash is a directory, and its contents move to the destination. Without a slash it is the object at that
-path or, if there is none, the directory. An object keeps its name if the destination ends in a slash.
+path or, if there is none, the directory. An object keeps its name if the destination is a directory, or ends in a slash.
 
 A directory is moved in one step, whatever its size. The command fails if there is something at the destination, unless
 --overwrite is given: that object, or everything in that directory, is then replaced.")]
 pub struct Mv {
     /// braid://repository/branch/path
+    #[arg(value_parser = never_local::<BranchName>)]
     source: BranchTreeAddress,
 
     /// braid://repository/branch/path, on the same branch
+    #[arg(value_parser = never_local::<BranchName>)]
     destination: BranchTreeAddress,
 
     /// Overwrite the destination
@@ -68,7 +70,8 @@ impl Mv {
 
     async fn move_object(&self, session: &Session<'_>) -> Result<MovedView, Failure> {
         let source = ObjectPath::existing(self.source.path.as_str())?;
-        let destination = object_destination(source.as_str(), self.destination.path.as_str());
+        let destination = self.destination.as_typed(&session.client).await?;
+        let destination = object_destination(source.as_str(), destination.path.as_str());
         let request = MoveObject {
             repository: self.source.repository.clone(),
             branch: self.source.reference.clone(),

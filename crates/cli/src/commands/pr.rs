@@ -16,7 +16,6 @@ use super::commit::expected::{CommitName, Expectation};
 use super::conflicts::{ConflictOptions, failed};
 use super::diff::{Diff, Listing};
 use super::merge::landing::Landing;
-use super::merge::uncommitted::note_uncommitted_tables;
 use super::show::expression;
 use super::unmatched::{can_miss_unnoticed, note_unused_choices};
 use crate::address::{
@@ -385,12 +384,6 @@ impl Merging {
                 if let Some(commit) = commit {
                     note_combined(&commit, &mut session);
                 }
-                Box::pin(note_uncommitted_tables(
-                    &request.merge.repository,
-                    merged.pull.source.as_str(),
-                    &mut session,
-                ))
-                .await;
                 report(merged, session).await
             }
             Err(error) if error.code() == Code::MergeConflict => {

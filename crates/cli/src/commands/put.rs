@@ -1,5 +1,6 @@
 //! `put`: uploading files as objects.
 
+mod several;
 mod single;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -31,13 +32,16 @@ use crate::transfer::{
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:
   braid put a.csv braid://lake/main/data/a.csv
-  braid put a.csv braid://lake/main/data/
+  braid put a.csv b.csv images braid://lake/main/data/
   braid put data braid://lake/main/data/ --parallel 32
   braid put data braid://lake/main/data/ --changed
   braid put data braid://lake/main/data/ --changed --delete --dry-run
   braid put data braid://lake/main/data/ --exclude '*' --include '*.csv'
   gzip -c a.csv | braid put - braid://lake/main/data/a.csv.gz
   braid put a.csv braid://lake/main/data/a.csv --if-absent
+
+A file keeps its name if the target is a directory, or ends in a slash. The contents of a single folder go into the target; among
+several sources, a folder keeps its name too.
 
 A folder is uploaded with everything in it, in transactions of up to 1,000 files. Files that cannot be uploaded are listed, the
 others are uploaded, and the exit code is 3. Symlinks are skipped unless --follow is given.
@@ -52,10 +56,11 @@ Patterns work as with `aws s3`: they are compared with the path of a file in the
 matches decides. A name without wildcards also excludes the folder of that name. A file `.braidignore` in a folder, with the syntax of
 .gitignore, leaves files out of every upload.")]
 pub struct Put {
-    /// File or folder to upload; `-` reads standard input
-    source: PathBuf,
+    /// Files or folders to upload; `-` reads standard input
+    #[arg(value_name = "SOURCE", required = true)]
+    sources: Vec<PathBuf>,
 
-    /// braid://repository/branch/path; if it ends in a slash, the name of the file is added
+    /// braid://repository/branch/path of the object or the directory
     target: BranchTreeAddress,
 
     /// Accepted for compatibility; folders are always recursive
@@ -108,11 +113,14 @@ pub struct Put {
 
 impl Put {
     pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
-        if self.source.as_os_str() == "-" {
+        if self.sources.len() > 1 {
+            return Box::pin(self.send_several(&mut session)).await;
+        }
+        if self.source().as_os_str() == "-" {
             return Box::pin(self.send_stdin(&mut session)).await;
         }
-        let shown = self.source.display();
-        let found = fs::metadata(&self.source).map_err(Failure::local(format!("read '{shown}'")))?;
+        let shown = self.source().display();
+        let found = fs::metadata(self.source()).map_err(Failure::local(format!("read '{shown}'")))?;
         match found.file_type() {
             kind if kind.is_dir() => Box::pin(self.send_folder(&mut session)).await,
             kind if kind.is_file() => Box::pin(self.send_file(&mut session, found.len())).await,
@@ -122,29 +130,37 @@ impl Put {
         }
     }
 
+    /// Returns the source of a command that has only one.
+    fn source(&self) -> &Path {
+        &self.sources[0]
+    }
+
+    fn selection(&self) -> Selection {
+        Selection { follow: self.follow, ignore_files: true, filter: self.filters.filter().clone() }
+    }
+
     async fn send_folder(self, session: &mut Session<'_>) -> Result<Exit, Failure> {
         self.refuse_for_a_folder()?;
         self.check_branch(&session.client).await?;
         let prefix = directory(&self.target.path)?;
-        let selection =
-            Selection { follow: self.follow, ignore_files: true, filter: self.filters.filter().clone() };
-        note_git(&self.source, &selection, session.console).await;
-        let meter = Meter::of_folder(session.console, &self.source, &selection);
+        let selection = self.selection();
+        note_git(self.source(), &selection, session.console).await;
+        let meter = Meter::of_folder(session.console, self.source(), &selection);
         let mut tally = Tally::new("uploaded").dry_run(self.dry_run);
         // Listed before the upload, so that what others write meanwhile stays.
         let objects = self.deletable(&session.client, &prefix).await?;
         // A disk that is not mounted must not empty the directory.
-        if !objects.is_empty() && has_no_files(&self.source, &selection) {
+        if !objects.is_empty() && has_no_files(self.source(), &selection) {
             return Err(Failure::Unfit(format!(
                 "'{}' has no files, so nothing was deleted: `braid rm -r` deletes a whole directory",
-                self.source.display()
+                self.source().display()
             )));
         }
         let sending = self.sending(&session.client, meter);
         if !self.dry_run {
             self.prepare_for_interrupt(session, &sending.log);
         }
-        let sent = send_all(&sending, &self.source, &selection, &prefix, &mut tally, session.console).await;
+        let sent = send_all(&sending, self.source(), &selection, &prefix, &mut tally, session.console).await;
         if sent.is_err() {
             tally.break_off(session.console);
         }
@@ -152,11 +168,12 @@ impl Put {
         if self.delete && tally.failed() > 0 {
             session.console.note("nothing is deleted, because some files failed");
         } else if self.delete {
-            let folder = self.source.clone();
+            let folder = self.source().to_owned();
             let surplus = spawn_blocking(move || surplus_objects(&folder, &selection, objects)).await;
             let surplus = surplus.map_err(io::Error::other).map_err(Failure::local("list files"))?;
             self.delete_all(&prefix, surplus, &mut tally, session).await?;
         }
+        self.filters.warn_of_unmatched(session.console);
         tally.finish(session.console).await
     }
 
@@ -215,7 +232,7 @@ impl Put {
         match given.into_iter().find(|(_, given)| *given) {
             None => Ok(()),
             Some((option, _)) => {
-                let shown = self.source.display();
+                let shown = self.source().display();
                 Err(Failure::Usage(format!("{option} is for a single file, and '{shown}' is a folder")))
             }
         }

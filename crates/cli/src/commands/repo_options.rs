@@ -11,6 +11,7 @@ use serde::Serialize;
 
 use super::combining::{Tables, with_tables};
 use super::repo_units::Units;
+use super::unmatched::warn_of_unmatched_units;
 use crate::address::RepositoryAddress;
 use crate::arguments::days;
 use crate::exit::Exit;
@@ -110,6 +111,9 @@ impl Options {
     pub(super) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
         let Changed { stored: mut metadata, removed } = self.update_metadata(&mut session).await?;
         let repository = self.repository.0;
+        if !self.unit.is_empty() {
+            Box::pin(warn_of_unmatched_units(&repository, &self.unit, &mut session)).await;
+        }
         let options =
             RepositoryOptions { inline_limit: self.inline_limit, event_retention_days: self.event_retention };
         let options = match options == RepositoryOptions::default() {

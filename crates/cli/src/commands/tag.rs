@@ -1,11 +1,11 @@
 //! `tag`: tags.
 
 use braid_client::CreateTag;
-use braid_types::{RefExpression, ShellWord};
+use braid_types::{RefExpression, ShellWord, TagName};
 use clap::{Args, Subcommand};
 use futures::StreamExt;
 
-use crate::address::{NamedRef, RepositoryAddress, TagAddress};
+use crate::address::{NamedRef, RepositoryAddress, TagAddress, new_ref};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -26,6 +26,7 @@ enum Action {
   braid tag create braid://lake/v1.0 --from main")]
     Create {
         /// The new tag: braid://repository/name
+        #[arg(value_parser = new_ref::<TagName>)]
         tag: TagAddress,
         /// Ref to tag
         #[arg(value_name = "REF", required_unless_present = "from")]

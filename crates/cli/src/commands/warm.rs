@@ -7,6 +7,7 @@ use clap::Args;
 use futures::TryStreamExt;
 use serde::Serialize;
 
+use super::unmatched::{Shown, note_prefix};
 use crate::address::TreeAddress;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -89,13 +90,15 @@ impl fmt::Display for WarmedData {
 
 impl Warm {
     pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
-        let TreeAddress { repository, reference, path: prefix } = self.tree;
+        let TreeAddress { repository, reference, path: prefix } = self.tree.clone();
         let request = WarmData::new(repository.clone(), reference.clone(), prefix.clone());
         // Data goes first, so that a refusal comes at once.
         let data = if self.data { Some(warm_data(&mut session, request).await?) } else { None };
         let warmed = session.client.warm(Request { repository, reference, prefix }).await?;
         let is_partial = data.as_ref().is_some_and(|data| data.unkept_bytes > 0);
         session.console.show(&Warmed { ranges: warmed.ranges, data }).await?;
+        // A range that spans the prefix is loaded even if none of its paths has it.
+        Box::pin(note_prefix(&self.tree, Shown::Nothing, &mut session)).await;
         Ok(if is_partial { Exit::Partial } else { Exit::Done })
     }
 }

@@ -3,6 +3,9 @@
 //! The rules are those of `aws s3`: everything is included at first, the last pattern that matches decides, and `*` matches any
 //! text, slashes too. In addition, a pattern without wildcards names a folder with everything in it.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use globset::{GlobBuilder, GlobSet, GlobSetBuilder};
 
 /// The effect of a pattern on matching paths.
@@ -18,8 +21,16 @@ pub(crate) enum Action {
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Filter {
     patterns: GlobSet,
-    /// The action of each pattern in the set.
-    actions: Vec<Action>,
+    /// The rule of each pattern in the set.
+    rules: Vec<Arc<Rule>>,
+}
+
+/// One option of the command. The clones of a filter share it.
+#[derive(Debug)]
+struct Rule {
+    action: Action,
+    pattern: String,
+    has_matched: AtomicBool,
 }
 
 impl Filter {
@@ -28,28 +39,39 @@ impl Filter {
     /// # Errors
     /// The invalid pattern and the reason.
     pub(crate) fn new<'a>(rules: impl IntoIterator<Item = (Action, &'a str)>) -> Result<Self, String> {
-        let (mut patterns, mut actions) = (GlobSetBuilder::new(), Vec::new());
+        let (mut patterns, mut of_patterns) = (GlobSetBuilder::new(), Vec::new());
         for (action, pattern) in rules {
+            let rule =
+                Arc::new(Rule { action, pattern: pattern.to_owned(), has_matched: AtomicBool::new(false) });
             for glob in globs(pattern) {
                 let glob = GlobBuilder::new(&glob).literal_separator(false).build();
                 patterns.add(glob.map_err(|error| format!("invalid pattern '{pattern}': {}", error.kind()))?);
-                actions.push(action);
+                of_patterns.push(Arc::clone(&rule));
             }
         }
         let patterns = patterns.build().map_err(|error| error.to_string())?;
-        Ok(Self { patterns, actions })
+        Ok(Self { patterns, rules: of_patterns })
     }
 
     /// Returns whether there are no rules.
     pub(crate) fn is_empty(&self) -> bool {
-        self.actions.is_empty()
+        self.rules.is_empty()
     }
 
     /// Returns whether the file at `path` is transferred. `path` is slash-separated and relative to the
     /// folder or prefix.
     pub(crate) fn accepts(&self, path: &str) -> bool {
-        let last = self.patterns.matches(path).into_iter().max();
-        last.is_none_or(|last| self.actions[last] == Action::Include)
+        let matching = self.patterns.matches(path);
+        matching.iter().for_each(|&index| self.rules[index].has_matched.store(true, Ordering::Relaxed));
+        matching.into_iter().max().is_none_or(|last| self.rules[last].action == Action::Include)
+    }
+
+    /// Returns the rules that have matched none of the paths so far.
+    pub(crate) fn unmatched(&self) -> Vec<(Action, &str)> {
+        let unmatched = self.rules.iter().filter(|rule| !rule.has_matched.load(Ordering::Relaxed));
+        let mut rules: Vec<_> = unmatched.map(|rule| (rule.action, rule.pattern.as_str())).collect();
+        rules.dedup();
+        rules
     }
 }
 

@@ -23,7 +23,8 @@ async fn how_much_there_is_is_asked_once_and_shown_by_address() {
     assert_eq!(json, [serde_json::json!({"prefix": "", "objects": 1, "bytes": 1_572_864})]);
     let asked: Vec<proto::GetUsageRequest> = lake.asked("ObjectService/GetUsage");
     assert_eq!((asked[0].reference.as_str(), asked[0].prefix.as_str()), ("v1~2", "a/b"));
-    assert_eq!((lake.calls(), asked[1].prefix.as_str()), (2, ""));
+    // The third call asks whether the prefix is the name of a directory.
+    assert_eq!((lake.calls(), asked.len(), asked[1].prefix.as_str()), (3, 2, ""));
 }
 
 #[tokio::test]

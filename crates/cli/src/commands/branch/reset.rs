@@ -4,7 +4,8 @@ use braid_client::{Branch, Client, ListReflog, ResetScope};
 use braid_types::{CommitId, ObjectPath, PathPrefix, RefExpression, RepositoryName};
 use clap::Args;
 
-use crate::address::{BranchTreeAddress, NamedRef};
+use crate::address::typed::meant_path;
+use crate::address::{BranchTreeAddress, NamedRef, TreeAddress};
 use crate::confirm::confirm;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -18,10 +19,10 @@ const RECENT_ENTRIES: u32 = 100;
 #[command(after_help = "Examples:
   braid branch reset braid://lake/main --yes
   braid branch reset braid://lake/main/data/a.csv
-  braid branch reset braid://lake/main/data/
+  braid branch reset braid://lake/main/data
   braid branch reset braid://lake/main --hard main~2
 
-Discarded changes cannot be brought back.
+A path is the object if the branch or its last commit has one, and else the directory. Discarded changes cannot be brought back.
 
 With --hard the branch moves to the given commit; it must have no uncommitted changes. The command prints the former head, which
 `braid reflog` also shows. Garbage collection keeps that commit for the branch's retention period, counted from the reset, and may
@@ -49,7 +50,13 @@ impl Reset {
 }
 
 async fn reset(address: &BranchTreeAddress, yes: bool, mut session: Session<'_>) -> Result<Exit, Failure> {
-    let scope = scope(&address.path)?;
+    // What was deleted is only in the last commit.
+    let committed = TreeAddress {
+        reference: RefExpression::parse(&format!("{}@", address.reference))?,
+        ..address.read()?
+    };
+    let path = meant_path(&session.client, &[address.read()?, committed]).await?;
+    let (scope, address) = (scope(&path)?, BranchTreeAddress { path, ..address.clone() });
     confirm(&mut session, yes, format_args!("drop the uncommitted changes of {address}")).await?;
     let branch = session.client.reset_branch(&address.repository, &address.reference, scope).await?;
     session.console.report(&RefView::from(branch)).await?;

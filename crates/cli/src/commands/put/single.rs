@@ -19,16 +19,18 @@ use crate::transfer::{LocalFile, Meter, Outcome, TransferError, open, send_one, 
 
 impl Put {
     pub(super) async fn send_stdin(self, session: &mut Session<'_>) -> Result<Exit, Failure> {
-        let path = path_of(&self.target, None)?;
+        self.refuse_for_one_object()?;
+        let path = path_of(&self.target.as_typed(&session.client).await?, None)?;
         let body = spooled(session).await?;
         let action = format!("upload to '{path}'");
         self.send_body(session, path, &body, ready(Ok(())), &action).await
     }
 
     pub(super) async fn send_file(self, session: &mut Session<'_>, size: u64) -> Result<Exit, Failure> {
-        let path = path_of(&self.target, Some(&self.source))?;
-        let action = format!("upload '{}'", self.source.display());
-        let file = LocalFile { path: self.source.clone(), size, follow: true };
+        self.refuse_for_one_object()?;
+        let path = path_of(&self.target.as_typed(&session.client).await?, Some(self.source()))?;
+        let action = format!("upload '{}'", self.source().display());
+        let file = LocalFile { path: self.source().to_owned(), size, follow: true };
         let opened = open(file).await.map_err(|error| error.into_failure(&action))?;
         let body = opened.body();
         self.send_body(session, path, &body, opened.check_unchanged(), &action).await
@@ -42,7 +44,6 @@ impl Put {
         is_whole: impl Future<Output = Result<(), TransferError>>,
         action: &str,
     ) -> Result<Exit, Failure> {
-        self.refuse_for_one_object()?;
         self.check_branch(&session.client).await?;
         if let Some(skipped) = self.skip(&session.client, &path, body).await? {
             session.console.report(&skipped).await?;
@@ -93,7 +94,7 @@ impl Put {
             (true, true) => "--delete is",
             (false, _) => "--exclude and --include are",
         };
-        let shown = self.source.display();
+        let shown = self.source().display();
         Err(Failure::Usage(format!("{options} for folders, and '{shown}' is a single file")))
     }
 }
@@ -126,8 +127,13 @@ fn path_of(target: &BranchTreeAddress, source: Option<&Path>) -> Result<ObjectPa
     let Some(source) = source else {
         return Err(Failure::Usage(format!("standard input has no name: give '{target}' a full path")));
     };
+    Ok(ObjectPath::new(format!("{path}{}", name_of(source)?))?)
+}
+
+/// Returns the name that a file or a folder keeps in a directory.
+pub(super) fn name_of(source: &Path) -> Result<&str, Failure> {
     match source.file_name().map(|name| name.to_str()) {
-        Some(Some(name)) => Ok(ObjectPath::new(format!("{path}{name}"))?),
+        Some(Some(name)) => Ok(name),
         Some(None) => Err(Failure::Unfit(format!("the name of '{}' is not UTF-8", source.display()))),
         None => Err(Failure::Usage(format!("'{}' has no file name: give a full path", source.display()))),
     }
