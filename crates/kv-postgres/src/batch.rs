@@ -229,14 +229,9 @@ impl Call {
 }
 
 fn push_bytes(text: &mut String, bytes: Option<&[u8]>) {
-    const DIGITS: &[u8; 16] = b"0123456789abcdef";
     let Some(bytes) = bytes else { return text.push_str("null") };
-    text.reserve(3 + 2 * bytes.len());
     text.push_str(r"\\x");
-    for byte in bytes {
-        text.push(DIGITS[usize::from(byte >> 4)].into());
-        text.push(DIGITS[usize::from(byte & 15)].into());
-    }
+    text.push_str(&hex::encode(bytes));
 }
 
 fn push_text(text: &mut String, element: impl std::fmt::Display) {

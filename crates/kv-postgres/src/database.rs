@@ -7,7 +7,7 @@ use crate::{
 };
 use braid_kv::{
     KvError, Timestamp,
-    backend::{Age, Ages},
+    backend::{Age, Ages, LOGICAL_BITS},
 };
 use parking_lot::Mutex;
 use std::{
@@ -202,6 +202,6 @@ fn head_of(
             connection.server()
         )));
     }
-    let lag = Duration::from_millis(clock.saturating_sub(newest >> 18));
+    let lag = Duration::from_millis(clock.saturating_sub(newest >> LOGICAL_BITS));
     Ok((Head { newest: newest.into(), floor: floor.into(), lag, age }, clock))
 }

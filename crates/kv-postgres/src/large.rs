@@ -13,7 +13,10 @@ use crate::{
     reads::malformed,
     transaction::Open,
 };
-use braid_kv::{Conflict, ConflictReason, KvError, Timestamp, backend::Wait};
+use braid_kv::{
+    Conflict, ConflictReason, KvError, Timestamp,
+    backend::{LOGICAL_BITS, Wait},
+};
 use bytes::Bytes;
 use std::time::Duration;
 use tokio::time::Instant;
@@ -22,7 +25,7 @@ use tokio::time::Instant;
 const QUEUEING: Duration = Duration::from_secs(30);
 
 /// The timestamps that are left for others: 26 million, which stand for 100 milliseconds.
-const ROOM: u64 = 100 << 18;
+const ROOM: u64 = 100 << LOGICAL_BITS;
 
 pub(crate) async fn commit(database: &Database, open: &mut Open, steps: &[Step]) -> Result<Verdict, Failure> {
     let wait = |limit| Wait { begun: Instant::now(), limit };

@@ -2,6 +2,7 @@
 
 use crate::{connection::Connection, database::Database, failure::Failure};
 use braid_kv::KvError;
+use braid_kv::backend::LOGICAL_BITS;
 use braid_types::Random;
 use tokio_postgres::types::Type;
 
@@ -30,7 +31,7 @@ pub(crate) async fn open(
     let (schema, id) = (&database.schema, hex::encode(random.bytes::<16>()));
     let tables = SQL.replace('@', schema);
     let statements = format!(
-        "{creation}\n{tables}\ninsert into {schema}.head values ({VERSION}, '{id}', {schema}.clock() << 18, 0)"
+        "{creation}\n{tables}\ninsert into {schema}.head values ({VERSION}, '{id}', {schema}.clock() << {LOGICAL_BITS}, 0)"
     );
     if let Err(Failure { error, .. }) = connection.write("upkeep", &statements).await
         // Another process may have been first.

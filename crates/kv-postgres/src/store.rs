@@ -13,7 +13,7 @@ use crate::{
 use braid_boxed::boxed;
 use braid_kv::{
     KeyRange, Kv, KvError, Mode, Snapshot, Timestamp, Transaction,
-    backend::{Ages, BufferedTransaction, LockTable, SteadyClock},
+    backend::{Ages, BufferedTransaction, LOGICAL_BITS, LockTable, SteadyClock},
 };
 use braid_types::{Clock, Random};
 use std::{
@@ -30,7 +30,7 @@ use tokio::{
 };
 
 /// The age at which the function `is_late` refuses a transaction, as a difference of timestamps.
-const TRANSACTION_LIFE: u64 = 120_000 << 18;
+const TRANSACTION_LIFE: u64 = 120_000 << LOGICAL_BITS;
 
 /// The time by which a new snapshot may be behind the clock, as long as the database takes writes.
 const LONGEST_LAG: Duration = Duration::from_secs(10);
@@ -162,7 +162,7 @@ impl Kv for Postgres {
     async fn collect_garbage(&self) -> Result<(), KvError> {
         let PostgresSettings { retention, max_snapshot_age, .. } = self.store.settings;
         // A transaction that can still commit needs the marks of all that was deleted since it began.
-        let least = (2 * max_snapshot_age).max(Duration::from_millis(TRANSACTION_LIFE >> 18));
+        let least = (2 * max_snapshot_age).max(Duration::from_millis(TRANSACTION_LIFE >> LOGICAL_BITS));
         upkeep::collect_garbage(&self.store.database, retention.max(least)).await
     }
 

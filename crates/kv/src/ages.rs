@@ -15,7 +15,7 @@ use parking_lot::Mutex;
 use std::{sync::Arc, time::Duration};
 
 /// The bits of a timestamp below its milliseconds since 1970.
-const LOGICAL_BITS: u32 = 18;
+pub const LOGICAL_BITS: u32 = 18;
 
 /// Returns the milliseconds since 1970 of a timestamp.
 fn milliseconds(timestamp: Timestamp) -> u64 {

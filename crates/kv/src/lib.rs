@@ -21,7 +21,7 @@ mod writes;
 
 /// The parts from which other crates build a backend.
 pub mod backend {
-    pub use crate::ages::{Age, Ages, SteadyClock};
+    pub use crate::ages::{Age, Ages, LOGICAL_BITS, SteadyClock};
     pub use crate::locks::{LockTable, Owner};
     pub use crate::transaction::{BufferedTransaction, Engine, Wait};
     pub use crate::writes::{Change, Write, Writes};

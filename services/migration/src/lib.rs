@@ -22,7 +22,20 @@ pub use lakefs::LakeFs;
 pub use migration::{Destination, Migration, Options, Progress, Summary};
 pub use plan::Plan;
 
-use braid_types::{Code, Error};
+use braid_catalog::{Page, PageRequest};
+use braid_types::{Code, Error, Result};
+use futures::future::BoxFuture;
+
+/// Returns the items of all pages of a list of the catalog.
+async fn all_pages<'a, T>(read: impl Fn(PageRequest) -> BoxFuture<'a, Result<Page<T>>>) -> Result<Vec<T>> {
+    let mut page = read(PageRequest::default()).await?;
+    let mut items = page.items;
+    while !page.next_token.is_empty() {
+        page = read(PageRequest { token: page.next_token, ..PageRequest::default() }).await?;
+        items.append(&mut page.items);
+    }
+    Ok(items)
+}
 
 /// Returns the error for something that the operator must resolve.
 fn refusal(message: impl Into<String>) -> Error {

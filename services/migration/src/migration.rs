@@ -7,9 +7,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use braid_auth::Keys;
 use braid_boxed::boxed;
-use braid_catalog::{
-    Catalog, Migration as Record, PageRequest, RefsManifest, RepositoryState, RequestContext,
-};
+use braid_catalog::{Catalog, Migration as Record, RefsManifest, RepositoryState, RequestContext};
 use braid_metadata::Metadata;
 use braid_objects::Stores;
 use braid_types::{Code, Error, Random, RepositoryName, RequestId, Result};
@@ -23,10 +21,13 @@ use crate::lakefs::{Call, absent};
 use crate::plan::{Findings, Plan, PlannedRepository};
 use crate::repository::{Contents, Reader, Reading, Repository};
 use crate::verify::Verification;
-use crate::{Accounts, LakeFs, refusal};
+use crate::{Accounts, LakeFs, all_pages, refusal};
 
 /// The number of repositories that are worked on at once. Each has its uncommitted changes in memory.
 const AT_ONCE: usize = 4;
+
+/// The same for steps that only wait.
+const CHEAP_AT_ONCE: usize = 64;
 
 /// The installation of Braid that takes over.
 pub struct Destination {
@@ -84,6 +85,14 @@ pub struct Migration {
     destination: Destination,
     options: Options,
     hooks: KnownHooks,
+}
+
+/// What a pass has found a repository to need.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Update {
+    Copied,
+    UpToDate,
+    MigratedBefore,
 }
 
 /// A repository whose copy is verified.
@@ -159,7 +168,9 @@ impl Migration {
             plan.add(&format!("{}: ", planned.name), &findings);
             plan.repositories.push(planned);
         }
-        for (name, record) in self.records().await? {
+        let records = self.records().await?;
+        plan.has_moved_users = records.values().any(|record| record.has_moved_users);
+        for (name, record) in records {
             if !record.is_finished
                 && record.source == self.source()
                 && all.iter().all(|listed| listed.name != name.as_str())
@@ -169,7 +180,7 @@ impl Migration {
             }
         }
         let mut findings = Findings::default();
-        if let Some(wanted) = self.wanted_access(accounts, &mut findings).await? {
+        if let Some(wanted) = self.wanted_access(accounts, &plan, &mut findings).await? {
             (plan.users, plan.groups, plan.policies) =
                 (wanted.users.len(), wanted.groups.len(), wanted.policies.len());
             plan.keys = wanted.users.values().map(|user| user.keys.len()).sum();
@@ -237,14 +248,14 @@ impl Migration {
     async fn wanted_access(
         &self,
         accounts: Option<&Accounts>,
+        plan: &Plan,
         findings: &mut Findings,
     ) -> Result<Option<Wanted>> {
         let Some(accounts) = accounts else {
             findings.notes.push("users, keys, groups and policies stay behind, and so does any repository that your key may not list".to_owned());
             return Ok(None);
         };
-        let has_moved_users = self.records().await?.values().any(|record| record.has_moved_users);
-        Wanted::plan(accounts, &self.lakefs, &self.destination.keys, has_moved_users, findings).await
+        Wanted::plan(accounts, &self.lakefs, &self.destination.keys, plan.has_moved_users, findings).await
     }
 
     /// Makes or updates the read-only copies, while lakeFS may change. Returns how many it had to copy.
@@ -259,7 +270,8 @@ impl Migration {
                 else {
                     return Ok((false, "it was deleted".to_owned()));
                 };
-                self.update_copy(&contents).await
+                let (update, step) = self.update_copy(&contents).await?;
+                Ok((update == Update::Copied, step))
             })
         });
         Ok(copied.await?.into_iter().filter(|was_copied| *was_copied).count())
@@ -295,7 +307,7 @@ impl Migration {
         if self.chosen().await? != listed {
             return Err(changed("the list of repositories"));
         }
-        let keys = self.move_access(accounts).await?;
+        let keys = self.move_access(accounts, plan).await?;
         self.open_all(&listed, plan, &verified, accounts.is_some()).await?;
         let sum = |part: fn(&Verified) -> usize| verified.iter().map(part).sum();
         Ok(Summary {
@@ -315,19 +327,19 @@ impl Migration {
     ) -> Result<(Verified, String)> {
         let reader = self.reader(listed);
         let contents = reader.contents(&planned.storage_namespace, Reading::LastPass).await?;
-        let (was_copied, step) = self.update_copy(&contents).await?;
+        let (update, step) = self.update_copy(&contents).await?;
         let name = contents.repository.name.clone();
         let mut verified = Verified {
             name,
             manifest: contents.repository.manifest,
             digest: contents.digest.clone(),
-            was_copied,
+            was_copied: update == Update::Copied,
             refs: 0,
             changes: 0,
             samples: 0,
         };
         // An open repository may have changed in Braid.
-        if self.record_of(&verified.name).await?.is_some_and(|record| record.is_finished) {
+        if update == Update::MigratedBefore {
             return Ok((verified, step));
         }
         verified.samples = Verification {
@@ -343,16 +355,15 @@ impl Migration {
         Ok((verified, format!("{step}, and verified")))
     }
 
-    /// Replaces a copy that is out of date. Returns whether it was, and that in words.
-    async fn update_copy(&self, contents: &Contents) -> Result<(bool, String)> {
+    /// Replaces a copy that is out of date. Returns what it did, also in words.
+    async fn update_copy(&self, contents: &Contents) -> Result<(Update, String)> {
         let (original, service) = (&contents.repository, self.destination.metadata.service());
         match self.record_of(&original.name).await? {
             Some(record) if record.digest == contents.digest => {
-                return Ok((
-                    false,
-                    if record.is_finished { "it was migrated before" } else { "its copy is up to date" }
-                        .to_owned(),
-                ));
+                return Ok(match record.is_finished {
+                    true => (Update::MigratedBefore, "it was migrated before".to_owned()),
+                    false => (Update::UpToDate, "its copy is up to date".to_owned()),
+                });
             }
             Some(record) if record.is_finished => {
                 return Err(refusal(
@@ -369,15 +380,15 @@ impl Migration {
         service.adopt_erasures(&original.storage_namespace).await?;
         let changes: usize = original.changes.values().map(Vec::len).sum();
         Ok((
-            true,
+            Update::Copied,
             format!("copied with its commits ({}) and uncommitted changes ({changes})", counts.commits),
         ))
     }
 
     /// Returns the number of keys.
-    async fn move_access(&self, accounts: Option<&Accounts>) -> Result<usize> {
+    async fn move_access(&self, accounts: Option<&Accounts>, plan: &Plan) -> Result<usize> {
         let mut findings = Findings::default();
-        let Some(wanted) = self.wanted_access(accounts, &mut findings).await? else { return Ok(0) };
+        let Some(wanted) = self.wanted_access(accounts, plan, &mut findings).await? else { return Ok(0) };
         if let Some(first) = findings.refusals.first() {
             return Err(refusal(first));
         }
@@ -408,7 +419,7 @@ impl Migration {
             });
         }
         // A take-over waits for seconds, and does little else.
-        stream::iter(openings).buffer_unordered(64).try_collect().await
+        stream::iter(openings).buffer_unordered(CHEAP_AT_ONCE).try_collect().await
     }
 
     async fn chosen(&self) -> Result<Vec<Repository>> {
@@ -425,20 +436,19 @@ impl Migration {
 
     /// Returns the repositories of Braid that come from a lakeFS.
     async fn records(&self) -> Result<BTreeMap<RepositoryName, Record>> {
-        let (mut records, mut page) = (BTreeMap::new(), PageRequest::default());
-        loop {
-            let found = self.catalog().list_repositories("", &page).await?;
-            for repository in
-                found.items.into_iter().filter(|repository| repository.state != RepositoryState::Deleting)
-            {
-                records
-                    .extend(self.record_of(&repository.name).await?.map(|record| (repository.name, record)));
-            }
-            if found.next_token.is_empty() {
-                return Ok(records);
-            }
-            page.token = found.next_token;
-        }
+        let all =
+            all_pages(|page| Box::pin(async move { self.catalog().list_repositories("", &page).await }))
+                .await?;
+        let kept = all.into_iter().filter(|repository| repository.state != RepositoryState::Deleting);
+        let reads: Vec<_> = kept
+            .map(async |repository| {
+                Ok::<_, Error>(
+                    self.record_of(&repository.name).await?.map(|record| (repository.name, record)),
+                )
+            })
+            .collect();
+        let records: Vec<_> = stream::iter(reads).buffer_unordered(CHEAP_AT_ONCE).try_collect().await?;
+        Ok(records.into_iter().flatten().collect())
     }
 }
 

@@ -23,6 +23,9 @@ pub struct Plan {
     /// The copies of repositories that lakeFS no longer has.
     #[serde(skip)]
     pub(crate) discarded: Vec<RepositoryName>,
+    /// Whether an earlier migration has moved users.
+    #[serde(skip)]
+    pub(crate) has_moved_users: bool,
     pub(crate) users: usize,
     pub(crate) keys: usize,
     pub(crate) groups: usize,

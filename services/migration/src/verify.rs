@@ -7,8 +7,8 @@ use braid_catalog::{Catalog, ListRequest, Listing, Names, PageRequest};
 use braid_objects::{ByteRange, StorageUri, Stores, split_address};
 use braid_types::{Entry, ObjectPath, PathPrefix, RefExpression, RepositoryName, Result};
 
-use crate::refusal;
 use crate::repository::{Changes, Contents, PathSearch, Reader};
+use crate::{all_pages, refusal};
 
 /// The number of committed objects of the default branch whose entries are compared.
 const COMMITTED: usize = 100;
@@ -58,19 +58,13 @@ impl Verification<'_> {
 
     async fn compare_refs(&self) -> Result<()> {
         let (name, names) = (self.name(), Names { hidden: true, ..Names::from("") });
-        let (mut branches, mut tags) = (BTreeMap::new(), BTreeMap::new());
-        let mut page = Some(PageRequest::default());
-        while let Some(request) = page {
-            let found = self.catalog.list_branches(name, names, &request).await?;
-            branches.extend(found.items.into_iter().map(|branch| (branch.name, branch.head)));
-            page = following(found.next_token);
-        }
-        page = Some(PageRequest::default());
-        while let Some(request) = page {
-            let found = self.catalog.list_tags(name, names, &request).await?;
-            tags.extend(found.items.into_iter().map(|tag| (tag.name, tag.commit)));
-            page = following(found.next_token);
-        }
+        let branches =
+            all_pages(|page| Box::pin(async move { self.catalog.list_branches(name, names, &page).await }));
+        let branches: BTreeMap<_, _> =
+            branches.await?.into_iter().map(|branch| (branch.name, branch.head)).collect();
+        let tags =
+            all_pages(|page| Box::pin(async move { self.catalog.list_tags(name, names, &page).await }));
+        let tags: BTreeMap<_, _> = tags.await?.into_iter().map(|tag| (tag.name, tag.commit)).collect();
         if branches == self.contents.outline.branches && tags == self.contents.outline.tags {
             Ok(())
         } else {
@@ -155,10 +149,6 @@ impl Verification<'_> {
     fn address(&self, entry: &Entry) -> String {
         entry.address_type.resolve(&self.contents.repository.storage_namespace, &entry.address).concat()
     }
-}
-
-fn following(token: String) -> Option<PageRequest> {
-    (!token.is_empty()).then(|| PageRequest { token, ..PageRequest::default() })
 }
 
 fn differs(what: &str) -> braid_types::Error {
