@@ -1,5 +1,5 @@
 //! The decoder process. Sizes and nesting are claims of a file, and a failed allocation or a stack overflow ends a process. So a child
-//! process reads the rows, which can open nothing and asks its parent for ranges of the files.
+//! process reads rows and PDFs, which can open nothing and asks its parent for ranges of the files.
 
 use std::io::{self, Read, Write, stdin, stdout};
 use std::sync::Arc;
@@ -46,6 +46,8 @@ pub enum FromDecoder {
     Page(Table),
     /// The result of [`Job::Diff`].
     Diff(RowDiff),
+    /// The result of [`Job::Pdf`], in Base64.
+    Pdf(String),
     /// Why it cannot go on: a clause that names the file or the column.
     Failed(String),
 }
@@ -64,6 +66,7 @@ pub fn run_job(job: &Job, parent: &Arc<dyn Parent>) -> FromDecoder {
     let result = match job {
         Job::Page(job) => crate::page::page(job, parent).map(FromDecoder::Page),
         Job::Diff(job) => crate::compare::compare(job, parent).map(FromDecoder::Diff),
+        Job::Pdf(blob) => crate::pdf::inert_copy(blob, parent).map(FromDecoder::Pdf),
     };
     result.unwrap_or_else(FromDecoder::Failed)
 }

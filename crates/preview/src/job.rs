@@ -13,6 +13,8 @@ pub enum Job {
     Page(PageJob),
     /// Compares the rows of two lists of files.
     Diff(DiffJob),
+    /// Copies the pages of a PDF into a new one, without anything that acts.
+    Pdf(Blob),
 }
 
 /// Asks for consecutive rows.

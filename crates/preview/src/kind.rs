@@ -19,6 +19,10 @@ pub enum Kind {
     Picture(&'static str),
     /// Markdown.
     Markdown,
+    /// A Jupyter notebook.
+    Notebook,
+    /// A PDF.
+    Pdf,
     /// One JSON document.
     Json,
     /// One JSON value on each line.
@@ -59,7 +63,9 @@ impl Kind {
     fn named(name: &str) -> Option<Self> {
         Some(match name {
             "md" | "markdown" | "text/markdown" => Self::Markdown,
-            "json" | "geojson" | "ipynb" | "application/json" => Self::Json,
+            "ipynb" | "application/x-ipynb+json" => Self::Notebook,
+            "pdf" | "application/pdf" => Self::Pdf,
+            "json" | "geojson" | "application/json" => Self::Json,
             "csv" | "tsv" | "tab" | "text/csv" | "text/tab-separated-values" => Self::Csv,
             "parquet" | "parq" | "pq" | "application/vnd.apache.parquet" => Self::Parquet,
             "jsonl" | "ndjson" | "application/jsonl" | "application/x-ndjson" => Self::JsonLines,
@@ -124,6 +130,8 @@ mod tests {
         assert_eq!(Kind::of("a.TSV.gz", "application/gzip"), Kind::Csv);
         assert_eq!(Kind::of("a.jsonl.ZST", "application/zstd"), Kind::JsonLines);
         assert_eq!(Kind::of("a.svg.gz", "application/gzip"), Kind::Other);
+        assert_eq!(Kind::of("a.ipynb", "application/json"), Kind::Notebook);
+        assert_eq!(Kind::of("scan", "application/pdf"), Kind::Pdf);
         assert_eq!(Kind::of("a.html", "text/html"), Kind::Other);
     }
 

@@ -1,6 +1,7 @@
 // What the pages do beyond links and forms. All of them work without it.
 
 const REPEAT_MILLISECONDS = 2000;
+const TYPING_MILLISECONDS = 250;
 const CHANGES_AT_ONCE = 2;
 const UNREACHABLE = 'The server does not answer.';
 const TOO_LARGE = 'A proxy has refused the form because of its size. Its limit must be raised: in nginx, client_max_body_size.';
@@ -57,6 +58,7 @@ async function load(link) {
     const page = response && (await parse(response).catch(() => null));
     if (repeats && (!page || response.status >= 500)) continue;
     if (response?.redirected || (repeats && response?.ok && !page?.querySelector('[data-repeat]'))) return location.reload();
+    if (!link.isConnected) return;
     if (!page || !response.ok) return link.replaceWith(problem(page, UNREACHABLE));
     fill(page);
     if (!repeats) link.remove();
@@ -132,12 +134,38 @@ async function refresh() {
   }
 }
 
+/**
+ * Returns the address that a form asks for, without its empty fields.
+ * @param {HTMLFormElement} form
+ */
+function addressOf(form) {
+  const fields = [...new FormData(form)].map(([key, value]) => [key, String(value)]).filter(([, value]) => value);
+  return `${form.getAttribute('action')}?${new URLSearchParams(fields)}`;
+}
+
 /** @param {HTMLFormElement} form */
 async function filter(form) {
-  const query = () => String(new URLSearchParams([...new FormData(form)].map(([key, value]) => [key, String(value)])));
-  const asked = query();
-  const page = await parse(await fetch(`${form.getAttribute('action')}?${asked}`));
-  if (asked === query()) fill(page, form.dataset.filter);
+  const asked = addressOf(form);
+  const page = await parse(await fetch(asked));
+  if (asked === addressOf(form)) fill(page, form.dataset.filter);
+}
+
+/**
+ * Shows the list that the controls of a folder ask for. They stay as they are, so that the user can type on.
+ * @param {HTMLFormElement} form
+ */
+async function relist(form) {
+  const asked = addressOf(form);
+  const page = await fetch(asked).then(parse).catch(() => null);
+  if (asked !== addressOf(form)) return;
+  const [main, fresh] = [form.parentElement, page?.getElementById('controls')];
+  if (!main || !fresh?.parentElement) return location.assign(asked);
+  const parts = [...fresh.parentElement.children];
+  for (const old of [...main.children]) if (old !== form) old.remove();
+  form.before(...parts.slice(0, parts.indexOf(fresh)));
+  form.after(...parts.slice(parts.indexOf(fresh) + 1));
+  history.replaceState(null, '', asked);
+  enhance(main);
 }
 
 /** @param {EventTarget | null} [except] */
@@ -154,10 +182,19 @@ document.addEventListener('submit', async (event) => {
     event.preventDefault();
     await filter(form);
     form.nextElementSibling?.querySelector('a')?.click();
+  } else if (form.id === 'controls') {
+    event.preventDefault();
+    await relist(form);
   } else if (form.method === 'post') {
     event.preventDefault();
     await send(form, submitter);
   }
+});
+
+let typing = 0;
+document.getElementById('controls')?.addEventListener('input', ({ currentTarget: form }) => {
+  clearTimeout(typing);
+  if (form instanceof HTMLFormElement) typing = setTimeout(() => relist(form), TYPING_MILLISECONDS);
 });
 
 document.addEventListener('input', ({ target }) => {
@@ -184,13 +221,16 @@ document.addEventListener('keydown', (event) => {
   closeMenus();
 });
 
-for (const picker of document.querySelectorAll('.picker')) {
-  picker.addEventListener('toggle', async () => {
-    const link = picker.querySelector('[data-load]');
-    if (link) await load(link);
-    if (picker.hasAttribute('open')) [...picker.querySelectorAll('input')].pop()?.focus();
-  });
+/** @param {Event} event */
+async function openPicker({ target: picker }) {
+  if (!(picker instanceof Element) || !picker.matches('.picker')) return;
+  const link = picker.querySelector('[data-load]');
+  if (link) await load(link);
+  if (picker.hasAttribute('open')) [...picker.querySelectorAll('input')].pop()?.focus();
 }
+
+// This event does not bubble.
+document.addEventListener('toggle', openPicker, { capture: true });
 
 // The browser may show this page again as it was left.
 addEventListener('pageshow', () => {

@@ -1,4 +1,4 @@
-// Uploads by drag and drop. The data goes straight to the object store, or through the gateway if the store refuses browsers.
+// Uploads of the files that choose.js has taken. The data goes straight to the object store, or through the gateway if the store refuses browsers.
 
 const AT_ONCE = 4;
 const PART_BYTES = 32 << 20;
@@ -12,9 +12,7 @@ const TOO_LARGE = 'A proxy has refused the file because of its size. Its limit m
 
 /** @param {string} selector */
 const element = (selector) => /** @type {HTMLElement} */ (document.querySelector(selector));
-const { folder = '', steps = '', gateway = '', store = '' } = element('#upload').dataset;
-const input = /** @type {HTMLInputElement} */ (element('[type="file"]'));
-const subfolder = /** @type {HTMLInputElement} */ (element('#subfolder'));
+const { steps = '', gateway = '', store = '' } = element('#upload').dataset;
 
 /** @type {Job[]} */
 const waiting = [];
@@ -126,6 +124,7 @@ function refusal({ status, responseText }) {
 
 /** @param {Job} job */
 async function throughGateway(job) {
+  await step(job, { step: 'check' });
   const url = `${gateway}?path=${encodeURIComponent(job.path)}`;
   const headers = { 'Content-Type': job.file.type || 'application/octet-stream' };
   const answer = await transfer(job, 'POST', { url, headers }, job.file, 0);
@@ -192,63 +191,15 @@ async function work() {
   show();
 }
 
-/**
- * @param {string} name
- * @param {File} file
- */
-function add(name, file) {
-  const below = subfolder.value.split('/').map((part) => part.trim()).filter(Boolean);
-  waiting.push({ path: decodeURIComponent(folder) + [...below, name].join('/'), file, sent: 0 });
-  totals.files++;
-  totals.bytes += file.size;
-  if (totals.running < AT_ONCE) work();
-}
-
-/** @param {FileSystemEntry} entry */
-async function addEntry(entry) {
-  const name = entry.fullPath.slice(1);
-  try {
-    if (entry.isFile) {
-      return add(name, await new Promise((resolve, reject) => /** @type {FileSystemFileEntry} */ (entry).file(resolve, reject)));
-    }
-    const reader = /** @type {FileSystemDirectoryEntry} */ (entry).createReader();
-    /** @returns {Promise<FileSystemEntry[]>} */
-    const next = () => new Promise((resolve, reject) => reader.readEntries(resolve, reject));
-    for (let entries = await next(); entries.length && !stopper.signal.aborted; entries = await next()) {
-      for (const each of entries) if (!stopper.signal.aborted) await addEntry(each);
-    }
-  } catch (error) {
-    fail(name, error);
-    show();
-  }
-}
-
-function begin() {
+document.addEventListener('chosen', (event) => {
   if (stopper.signal.aborted) stopper = new AbortController();
-}
-
-input.addEventListener('change', () => {
-  begin();
-  for (const file of input.files ?? []) add(file.name, file);
-  input.value = '';
-});
-
-document.addEventListener('dragover', (event) => {
-  event.preventDefault();
-  element('.drop').classList.add('over');
-});
-
-document.addEventListener('dragleave', () => element('.drop').classList.remove('over'));
-
-document.addEventListener('drop', (event) => {
-  event.preventDefault();
-  element('.drop').classList.remove('over');
-  begin();
-  for (const item of event.dataTransfer?.items ?? []) {
-    const [entry, file] = [item.webkitGetAsEntry(), item.getAsFile()];
-    if (entry) addEntry(entry);
-    else if (file) add(file.name, file);
+  for (const { path, file } of /** @type {CustomEvent<Job[]>} */ (event).detail) {
+    waiting.push({ path, file, sent: 0 });
+    totals.files++;
+    totals.bytes += file.size;
+    if (totals.running < AT_ONCE) work();
   }
+  show();
 });
 
 element('#stop').addEventListener('click', () => {

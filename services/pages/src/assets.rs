@@ -28,6 +28,7 @@ macro_rules! asset {
 pub(crate) static STYLE: LazyLock<Asset> = asset!("pages.css", "text/css; charset=utf-8");
 pub(crate) static SCRIPT: LazyLock<Asset> = asset!("pages.js", "text/javascript; charset=utf-8");
 pub(crate) static UPLOAD: LazyLock<Asset> = asset!("upload.js", "text/javascript; charset=utf-8");
+pub(crate) static CHOOSE: LazyLock<Asset> = asset!("choose.js", "text/javascript; charset=utf-8");
 pub(crate) static ICON: LazyLock<Asset> = asset!("icon.svg", "image/svg+xml");
 
 impl Asset {
@@ -45,7 +46,7 @@ impl Asset {
 /// Returns the asset at a path. During an upgrade, a page of another version gets that of this one, but does not keep it.
 pub(crate) fn at(path: &str) -> Option<Response> {
     let (_, name) = path.strip_prefix("/ui/assets/")?.split_once('/')?;
-    let asset = [&STYLE, &SCRIPT, &UPLOAD, &ICON]
+    let asset = [&STYLE, &SCRIPT, &UPLOAD, &CHOOSE, &ICON]
         .into_iter()
         .find(|asset| asset.link.rsplit('/').next() == Some(name))?;
     let kept = if asset.link == path { "public, max-age=31536000, immutable" } else { "no-store" };
@@ -56,8 +57,8 @@ pub(crate) fn at(path: &str) -> Option<Response> {
 /// users' objects have this origin too.
 pub(crate) fn policy(store: &str) -> String {
     format!(
-        "default-src 'none'; script-src '{}' '{}'; style-src 'self'; img-src 'self'; connect-src 'self' {store}; \
-         form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
-        SCRIPT.integrity, UPLOAD.integrity
+        "default-src 'none'; script-src '{}' '{}' '{}'; style-src 'self'; img-src 'self' data:; frame-src 'self'; \
+         connect-src 'self' {store}; form-action 'self'; base-uri 'none'; frame-ancestors 'none'",
+        SCRIPT.integrity, UPLOAD.integrity, CHOOSE.integrity
     )
 }

@@ -4,6 +4,7 @@ pub(crate) mod archive;
 pub(crate) mod as_of;
 pub(crate) mod blame;
 pub(crate) mod catalog;
+pub(crate) mod embedded;
 pub(crate) mod folder;
 pub(crate) mod object;
 pub(crate) mod picker;

@@ -39,7 +39,26 @@ pub(crate) struct Frame {
     repository: Option<(String, Link)>,
     tabs: Tabs,
     notice: Option<&'static str>,
-    warnings: Vec<String>,
+    warnings: Vec<Warning>,
+}
+
+struct Warning {
+    text: String,
+    /// The page with the uncommitted changes that it is about.
+    changes: Option<Link>,
+}
+
+impl Warning {
+    /// A warning about uncommitted changes ends with advice for the command line, which a link replaces.
+    fn new(visit: &Visit, text: &str) -> Self {
+        let uncommitted = || {
+            let (branch, _) = text.strip_prefix("branch '")?.split_once("' has uncommitted changes")?;
+            let (fact, _) = text.rsplit_once(" leaves out: ")?;
+            let changes = Link::of(visit.repository.as_ref()?, "changes").with("ref", branch);
+            Some(Self { text: format!("{fact} leaves out."), changes: Some(changes) })
+        };
+        uncommitted().unwrap_or_else(|| Self { text: with_short_ids(text), changes: None })
+    }
 }
 
 #[derive(Template)]
@@ -67,10 +86,13 @@ pub(crate) fn with_warnings(visit: &Visit, response: Response) -> Response {
     if frame.warnings.is_empty() { response } else { frame.around(StatusCode::OK, "Done", &Warned { next }) }
 }
 
-fn take_warnings(visit: &Visit) -> Vec<String> {
+fn take_warnings(visit: &Visit) -> Vec<Warning> {
     let mut headers = HeaderMap::new();
     visit.service.caller.warnings.pass_on(&mut headers);
-    headers.values().map(|warning| with_short_ids(&braid_wire::warning_text(warning.as_bytes()))).collect()
+    headers
+        .values()
+        .map(|warning| Warning::new(visit, &braid_wire::warning_text(warning.as_bytes())))
+        .collect()
 }
 
 impl Frame {

@@ -19,8 +19,8 @@ use crate::fields::{Fields, invalid};
 use crate::frame::{Frame, with_warnings};
 use crate::link::{Link, ROOT};
 use crate::routes::{self, Route, Scope};
-use crate::visit::{Answer, Visit, redirect};
-use crate::{assets, problem};
+use crate::visit::{Visit, redirect};
+use crate::{assets, problem, typed_path};
 
 /// Maximum size of a form, and of one that is sent before the sign-in.
 const FORM_BYTES: usize = 4 << 20;
@@ -102,8 +102,7 @@ impl Pages {
             }
             Err(error) => return problem::page(Frame::bare(), &error, None),
         };
-        let answer: Answer = (route.handler)(&visit).await;
-        match answer {
+        match typed_path::answer(&visit).await {
             Ok(response) => with_warnings(&visit, response),
             Err(error) => problem::page(Frame::for_error(&visit, &error), &error, visit.repository.as_ref()),
         }

@@ -21,6 +21,7 @@ mod review;
 mod routes;
 mod sign_in;
 mod tabs;
+mod typed_path;
 mod visit;
 
 pub use front::{Pages, Parts, serves, unavailable};

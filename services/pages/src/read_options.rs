@@ -85,7 +85,7 @@ impl OptionsForm {
     pub(crate) fn of(visit: &Visit, kind: Kind) -> Option<Self> {
         let query = &visit.query;
         let is_set = PARAMETERS.iter().any(|name| query.has(name));
-        if matches!(kind, Kind::Parquet | Kind::Picture(_)) && !is_set {
+        if matches!(kind, Kind::Parquet | Kind::Picture(_) | Kind::Pdf | Kind::Notebook) && !is_set {
             return None;
         }
         let selects = [

@@ -8,7 +8,7 @@ use crate::admin::{
     access, audit, collection, deletion, erasures, feed, grants, groups, jobs, policies, secrets, settings,
     users, workers,
 };
-use crate::browse::{archive, as_of, blame, folder, object, picker, repositories, rows, search};
+use crate::browse::{archive, as_of, blame, embedded, folder, object, picker, repositories, rows, search};
 use crate::change::{import, reflog, refs, rollback, selection, uncommitted, upload};
 use crate::read_options;
 use crate::review::{checks, commit, compare, conflicts, file_change, log, merge, merge_result, pull, pulls};
@@ -27,7 +27,7 @@ pub(crate) enum Scope {
 
 pub(crate) struct Route {
     pub(crate) scope: Scope,
-    method: &'static str,
+    pub(crate) method: &'static str,
     pub(crate) name: &'static str,
     /// The page whose tab is marked.
     pub(crate) tab: &'static str,
@@ -58,7 +58,8 @@ pub(crate) static ALL: &[Route] = routes! {
 
     Repository GET "" in "" => folder::show;
     Repository GET "object" in "" => object::show;
-    Repository GET "picture" in "" => object::picture;
+    Repository GET "picture" in "" => embedded::picture;
+    Repository GET "pdf" in "" => embedded::pdf;
     Repository GET "rows" in "" => rows::show;
     Repository GET "options" in "" => read_options::apply;
     Repository GET "search" in "" => search::show;

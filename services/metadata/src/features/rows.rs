@@ -1,7 +1,8 @@
 //! The rows of files, folders and tables: a page of them, and how they differ between two refs.
 //!
 //! A path at a ref is resolved to a *side*, which is a list of files. A *plan* drops the files that both sides have. The rest goes to
-//! a *decoder*: a child process that can open nothing, and asks this one for ranges of those files.
+//! a *decoder*: a child process that can open nothing, and asks this one for ranges of those files. It also copies PDFs for
+//! previews.
 
 mod blobs;
 mod decoder;
@@ -9,6 +10,7 @@ mod diff;
 mod folder;
 mod options;
 mod page;
+mod pdf;
 mod permissions;
 mod plan;
 mod report;

@@ -1,25 +1,31 @@
 //! A page of a folder. The sizes of folders and the last commits can take long, so they come in a second request.
 
+mod controls;
+mod entries;
+mod order;
+
 use std::time::Duration;
 
 use askama::Template;
 use braid_metadata::Service;
 use braid_policy::Action;
 use braid_preview::{Kind, one_line};
-use braid_types::{Code, ObjectPath, PathPrefix, Result, erasure};
-use braid_wire::{GetCommit, GetUsage, ListItemView, ListObjects, Object};
+use braid_types::{Code, ObjectPath, PathPrefix, Result};
+use braid_wire::{GetCommit, GetUsage};
 use futures::{StreamExt, stream};
 use tokio::time::{Instant, timeout_at};
 
-use super::catalog;
+use self::controls::{Controls, Heading, headings};
+use self::entries::{Choice, Entry, Shown};
+use self::order::Order;
 use super::preview::{self, Preview};
 use super::rows::suggests_table;
 use crate::change::uncommitted;
-use crate::format::{self, counted, slot};
+use crate::format::{self, When, counted, slot};
 use crate::link::{Link, encoded};
 use crate::place::{Bar, CommitLine, Place};
 use crate::review::log::last_commit;
-use crate::visit::{Answer, Pager, ROWS, Visit, redirect, unless};
+use crate::visit::{Answer, Pager, Visit, redirect, unless};
 
 /// Time for the sizes and last commits of a page. What is not known by then stays empty.
 const DETAILS: Duration = Duration::from_secs(4);
@@ -28,6 +34,8 @@ const AT_ONCE: usize = 4;
 /// Maximum size of a picture in the grid, and of a README below the list.
 const THUMBNAIL_BYTES: u64 = 8 << 20;
 const README_BYTES: u64 = 64 << 10;
+/// Number of pictures from which a folder opens as a grid, if they are three quarters of its first page.
+const GRID_PICTURES: usize = 4;
 
 #[derive(Template)]
 #[template(path = "folder.html")]
@@ -37,6 +45,10 @@ struct Page<'a> {
     bar: Bar,
     head: CommitLine,
     has_changes: bool,
+    /// `None` for an empty folder.
+    controls: Option<Controls<'a>>,
+    filter: &'a str,
+    headings: [Heading; 3],
     rows: Vec<Row>,
     attributes: Vec<(String, String)>,
     is_grid: bool,
@@ -63,6 +75,7 @@ struct Row {
     link: Option<Link>,
     picture: Option<Link>,
     size: String,
+    written: Option<When>,
     /// The number of objects in a folder, once it is known.
     objects: String,
     last: Option<CommitLine>,
@@ -74,32 +87,39 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     if !path.is_empty() && !path.ends_with('/') {
         return Ok(redirect(&place.path_link(path)));
     }
-    let (mut items, last) = list(place, &prefix).await?;
-    let marker = items.first().is_some_and(|(name, _)| name == path).then(|| items.remove(0).1).flatten();
-    let mut rows: Vec<Row> =
-        items.into_iter().map(|(name, object)| row(place, path, name, object.as_ref())).collect();
+    let (query, order) = (&visit.query, Order::asked(&visit.query)?);
+    let choice =
+        Choice { folder: path, filter: query.get("filter").trim(), order, after: query.get("after") };
+    let Shown { page: listed, read_up_to } = choice.read(place).await?;
+    let mut rows: Vec<Row> = listed.entries.into_iter().map(|entry| row(place, path, entry)).collect();
     let details = visit.details();
     if details.is_none() {
         add_details(place, &mut rows).await;
     }
     let head = GetCommit { repository: visit.repository().clone(), reference: place.reference.clone() };
-    let (is_grid, plain) = (visit.query.get("view") == "grid", visit.here_without(&["view", "details"]));
+    let view = view(visit, &rows);
+    let (is_grid, plain) = (view == "grid", visit.here_without(&["view", "details"]));
+    let first = visit.here_without(&["view", "details", "after"]).with("view", view);
+    let is_start = choice.filter.is_empty() && choice.after.is_empty();
     let may_write = place.is_open() && place.may_within(Action::WriteObject, path);
     let has_changes = uncommitted::has_any(place, "").await?;
     let is_uncommitted = has_changes && (path.is_empty() || uncommitted::has_any(place, path).await?);
     let page = Page {
         bar: place.bar("", path).unpinned_if(is_uncommitted),
         head: visit.commit_line(&visit.call(Service::get_commit, head).await?),
-        attributes: marker.into_iter().flat_map(|marker| marker.entry.metadata).collect(),
+        attributes: listed.attributes,
+        controls: (!rows.is_empty() || !is_start)
+            .then(|| Controls::new(place, choice, view, read_up_to.as_deref())),
+        filter: choice.filter,
+        headings: headings(
+            order,
+            &visit.here_without(&["view", "details", "after", "order"]).with("view", "list"),
+        ),
         other_view: match is_grid {
-            true => Some(plain),
+            true => Some(plain.with("view", "list")),
             false => rows.iter().any(|row| row.picture.is_some()).then(|| plain.with("view", "grid")),
         },
-        readme: if visit.query.has("after") {
-            None
-        } else {
-            readme(place, path, &rows, last.is_some()).await?
-        },
+        readme: if is_start { readme(place, path, &rows, listed.next.is_some()).await? } else { None },
         is_table: !path.is_empty()
             && place.may_on(Action::ReadObject, path)
             && rows.iter().any(|row| suggests_table(&row.name)),
@@ -108,7 +128,10 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
         may_delete: place.is_open() && place.may_within(Action::DeleteObject, path),
         may_import: may_write && visit.may_somewhere_in_storage(Action::ImportFromStorage),
         details: details.filter(|_| !is_grid && !rows.is_empty()),
-        pager: visit.pager(last.as_deref()),
+        pager: Pager {
+            next: listed.next.map(|last| first.with("after", last)),
+            first: query.has("after").then_some(first),
+        },
         place,
         path,
         has_changes,
@@ -119,43 +142,41 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     visit.page(&page.bar.crumbs.last, &page)
 }
 
-/// Returns the paths of a page with their objects, and the last one if more follow.
-async fn list(
-    place: &Place<'_>,
-    prefix: &PathPrefix,
-) -> Result<(Vec<(String, Option<Object>)>, Option<String>)> {
-    let asked = ListObjects {
-        repository: place.repository.name.clone(),
-        reference: place.reference.clone(),
-        prefix: prefix.clone(),
-        delimiter: Some("/".to_owned()),
-        after: place.visit.query.after()?,
-        page_size: Some(ROWS as u32),
-        page_token: None,
-    };
-    let (page, mut items) = (place.visit.call(Service::list_objects_in_place, asked).await?, Vec::new());
-    page.items.visit(0..page.items.count(), &mut |item| {
-        let object = if let ListItemView::Object(object) = item { Some(object.to_object()) } else { None };
-        items.push(object.transpose().map(|object| (item.name().to_owned(), object)));
-    })?;
-    Ok((items.into_iter().collect::<Result<_>>()?, page.next_after()?))
+/// Returns the view that the address names, or `grid` for a first page that is mostly pictures. Otherwise it is empty.
+fn view(visit: &Visit, rows: &[Row]) -> &'static str {
+    let pictures = rows.iter().filter(|row| row.picture.is_some()).count();
+    match visit.query.get("view") {
+        "grid" => "grid",
+        "list" => "list",
+        _ if !visit.query.has("after") && pictures >= GRID_PICTURES && pictures * 4 >= rows.len() * 3 => {
+            "grid"
+        }
+        _ => "",
+    }
 }
 
-fn row(place: &Place<'_>, folder: &str, path: String, object: Option<&Object>) -> Row {
+fn row(place: &Place<'_>, folder: &str, Entry { path, object }: Entry) -> Row {
     let can_open = object.is_none() || place.may_on(Action::ReadObject, &path);
-    let kind = object.map(|object| (Kind::of(&path, &object.entry.content_type), object.entry.size));
-    let table = object.and_then(catalog::summary);
-    let is_erased = object.is_some_and(|object| object.entry.address.starts_with(erasure::SCHEME));
-    let size = object.map(catalog::size_of).unwrap_or_default();
+    let is_picture = object.as_ref().is_some_and(|object| {
+        matches!(object.kind, Kind::Picture(_)) && object.bytes <= THUMBNAIL_BYTES && !object.is_erased
+    });
     Row {
         name: one_line(&path[folder.len()..]),
         value: encoded(&path),
         slot: slot(&path),
-        icon: if table.is_some() { "table" } else { kind.map_or("folder", |(kind, _)| preview::icon(kind)) },
+        icon: match &object {
+            Some(object) if object.is_table => "table",
+            Some(object) => preview::icon(object.kind),
+            None => "folder",
+        },
         link: can_open.then(|| place.path_link(&path)),
-        picture: (can_open && !is_erased && matches!(kind, Some((Kind::Picture(_), ..=THUMBNAIL_BYTES))))
-            .then(|| place.link("picture", &path)),
-        size: if is_erased { format!("erased · {size}") } else { size },
+        picture: (can_open && is_picture).then(|| place.link("picture", &path)),
+        written: object.as_ref().map(|object| place.visit.when(object.written)),
+        size: match object {
+            Some(object) if object.is_erased => format!("erased · {}", object.size),
+            Some(object) => object.size,
+            None => String::new(),
+        },
         objects: String::new(),
         last: None,
         path,

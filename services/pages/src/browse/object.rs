@@ -1,23 +1,17 @@
-//! The page of an object, and its data as a picture.
+//! The page of an object.
 
 use askama::Template;
-use axum::body::Body;
-use axum::response::IntoResponse;
 use braid_metadata::Service;
 use braid_policy::Action;
 use braid_preview::Kind;
 use braid_types::{Code, Entry, Result, inline};
 use braid_wire::{Object, StatObject};
-use futures::TryStreamExt;
-use http::StatusCode;
-use http::header::{CACHE_CONTROL, CONTENT_LENGTH, CONTENT_TYPE, ETAG, IF_NONE_MATCH};
 
 use super::catalog;
-use super::preview::{self, PICTURE_BYTES, Preview};
+use super::preview::{self, Preview};
 use super::snippets::Source;
 use crate::admin::erasures;
-use crate::fields::invalid;
-use crate::format::{self, When, counted, slot};
+use crate::format::{self, When, counted};
 use crate::link::{Link, encoded};
 use crate::place::{Bar, CommitLine, Place, by_id, parent};
 use crate::read_options::OptionsForm;
@@ -95,7 +89,11 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
             _ if is_erased => None,
             _ if as_source => Some(("Preview", plain)),
             _ if table.is_some() => Some(("Metadata file", plain.with("view", "source"))),
-            Kind::Markdown | Kind::Csv | Kind::JsonLines | Kind::Picture("image/svg+xml")
+            Kind::Markdown
+            | Kind::Notebook
+            | Kind::Csv
+            | Kind::JsonLines
+            | Kind::Picture("image/svg+xml")
                 if preview::has_lines(&data, kind) =>
             {
                 Some(("Source", plain.with("view", "source")))
@@ -133,37 +131,4 @@ async fn is_committed(place: &Place<'_>, shown: &Object) -> Result<bool> {
     let asked = StatObject { repository, reference, path: shown.path.clone() };
     let committed = unless(Code::ObjectNotFound, place.visit.call(Service::stat_object, asked).await)?;
     Ok(committed.is_some_and(|object| object.entry.identity() == shown.entry.identity()))
-}
-
-/// Streams a picture with a type from a fixed list, in a sandbox.
-pub(crate) async fn picture(visit: &Visit) -> Answer {
-    let path = visit.query.get("path").to_owned();
-    let data = preview::open(visit, &visit.query.parsed("ref")?, &path).await?;
-    data.refuse_erased()?;
-    let (entry, Kind::Picture(content_type)) = (&data.object.entry, preview::kind(&data)) else {
-        return Err(invalid("the object is not a picture"));
-    };
-    if entry.size > PICTURE_BYTES {
-        return Err(preview::too_large_picture());
-    }
-    let tag = format!("\"{}\"", slot(&[entry.address.as_str(), &entry.checksum].concat()));
-    let is_known = visit.headers.get(IF_NONE_MATCH).is_some_and(|known| *known == tag);
-    let headers = [
-        (ETAG, tag),
-        (CACHE_CONTROL, "private, no-cache".to_owned()),
-        (CONTENT_TYPE, content_type.to_owned()),
-    ];
-    let mut response = if is_known {
-        (StatusCode::NOT_MODIFIED, headers).into_response()
-    } else {
-        let chunks = data.read(None).await.map_err(|error| error.about(&path))?;
-        (
-            headers,
-            [(CONTENT_LENGTH, entry.size)],
-            Body::from_stream(chunks.map_err(move |error| error.about(&path))),
-        )
-            .into_response()
-    };
-    braid_s3_server::protocol::forbid_scripts(response.headers_mut());
-    Ok(response)
 }

@@ -1,8 +1,9 @@
 //! What is shown of an object's data.
 
 use askama::Template;
+use braid_memory_budget::{Reservation, budget};
 use braid_metadata::{ObjectData, Service};
-use braid_preview::{Column, Compression, CsvOptions, Kind, Table, Target};
+use braid_preview::{Column, Compression, CsvOptions, Kind, Notebook, PDF_BYTES, Part, Table, Target};
 use braid_tables::TableSummary;
 use braid_types::{Code, Error, ObjectPath, RefExpression, Result};
 use braid_wire::StatObject;
@@ -23,6 +24,9 @@ const TEXT_BYTES: u64 = 256 << 10;
 const LINES: usize = 2000;
 /// Maximum size of a picture.
 pub(crate) const PICTURE_BYTES: u64 = 32 << 20;
+/// Maximum size of a notebook, and how many times as much memory reading it can take.
+const NOTEBOOK_BYTES: u64 = 32 << 20;
+const NOTEBOOK_MEMORY: u64 = 10;
 /// Time for a preview, in seconds.
 pub(crate) const SECONDS: u64 = 20;
 
@@ -40,6 +44,11 @@ pub(crate) struct Preview {
 
 enum Content {
     Picture(Link),
+    Pdf(Link),
+    Notebook {
+        notebook: Notebook,
+        _memory: Reservation,
+    },
     Lines(Vec<String>),
     /// HTML that is safe.
     Markdown(String),
@@ -86,7 +95,8 @@ impl Preview {
         self.table().map(|table| table.options.clone()).unwrap_or_default()
     }
 
-    fn without_rows(mut self, error: &Error) -> Self {
+    /// Says why this is shown in place of a better preview.
+    fn because(mut self, error: &Error) -> Self {
         self.warnings.insert(0, sentence(error));
         self
     }
@@ -177,7 +187,7 @@ pub(super) async fn of_table(place: &Place<'_>, summary: TableSummary, is_uncomm
     let columns = Preview::catalog_table(summary);
     match rows {
         Ok(rows) => Preview { facts: columns.facts, notes: columns.notes, ..Preview::rows(rows) },
-        Err(error) => columns.without_rows(&error),
+        Err(error) => columns.because(&error),
     }
 }
 
@@ -188,13 +198,19 @@ pub(super) async fn of(place: &Place<'_>, data: &ObjectData, kind: Kind, is_unco
         return failed(erased);
     }
     let plain = || within(SECONDS, "the preview", make(place, data, kind));
+    if kind == Kind::Notebook && data.object.entry.size > 0 {
+        return match within(SECONDS, "the preview", notebook(place, data)).await {
+            Ok(notebook) => notebook,
+            Err(error) => plain().await.map_or_else(failed, |lines| lines.because(&error)),
+        };
+    }
     if !kind.has_rows() || data.object.entry.size == 0 {
         return plain().await.unwrap_or_else(failed);
     }
     match Rows::read(place, data.object.path.as_str(), is_uncommitted).await {
         Ok(rows) => Preview::rows(rows),
         Err(error) if has_lines(data, kind) => match plain().await {
-            Ok(lines) => lines.without_rows(&error),
+            Ok(lines) => lines.because(&error),
             Err(_) => failed(error),
         },
         Err(error) => failed(error),
@@ -205,8 +221,10 @@ async fn make(place: &Place<'_>, data: &ObjectData, kind: Kind) -> Result<Previe
     let (path, size) = (data.object.path.as_str(), data.object.entry.size);
     match kind {
         _ if size == 0 => return Ok(Preview::message("The object is empty.")),
-        Kind::Picture(_) if size > PICTURE_BYTES => return Err(too_large_picture()),
+        Kind::Picture(_) if size > PICTURE_BYTES => return Err(too_large("pictures", PICTURE_BYTES)),
         Kind::Picture(_) => return Ok(Preview::new(Content::Picture(place.link("picture", path)))),
+        Kind::Pdf if size > PDF_BYTES => return Err(too_large("PDFs", PDF_BYTES)),
+        Kind::Pdf => return Ok(Preview::new(Content::Pdf(place.link("pdf", path)))),
         _ => {}
     }
     let (bytes, is_cut) = (read(data, 0..size.min(TEXT_BYTES)).await?, size > TEXT_BYTES);
@@ -215,17 +233,13 @@ async fn make(place: &Place<'_>, data: &ObjectData, kind: Kind) -> Result<Previe
         .await?
         .map_err(|cause| invalid(format!("there is no preview, because {cause}")))?;
     let (encoding, text, warnings) = (found.unusual_encoding(), found.text, found.warnings);
-    let (folder, links) =
-        (parent(path).to_owned(), ["", "object", "picture"].map(|page| place.link(page, "")));
+    let resolve = resolver(place, path);
     let mut preview = compute(move || match kind {
-        Kind::Json => Preview::lines(&braid_preview::indent(&text).unwrap_or(text)),
-        Kind::Markdown => {
-            match braid_preview::markdown(&text, &|target, address| resolve(&links, &folder, target, address))
-            {
-                Some(html) => Preview::new(Content::Markdown(html)),
-                None => Preview::lines(&text),
-            }
-        }
+        Kind::Json | Kind::Notebook => Preview::lines(&braid_preview::indent(&text).unwrap_or(text)),
+        Kind::Markdown => match braid_preview::markdown(&text, &resolve) {
+            Some(html) => Preview::new(Content::Markdown(html)),
+            None => Preview::lines(&text),
+        },
         _ => Preview::lines(&text),
     })
     .await?;
@@ -240,8 +254,39 @@ async fn make(place: &Place<'_>, data: &ObjectData, kind: Kind) -> Result<Previe
     Ok(Preview { warnings, ..preview })
 }
 
-pub(crate) fn too_large_picture() -> Error {
-    invalid(format!("pictures above {} have no preview: download it instead", format::size(PICTURE_BYTES)))
+async fn notebook(place: &Place<'_>, data: &ObjectData) -> Result<Preview> {
+    let size = data.object.entry.size;
+    if size > NOTEBOOK_BYTES {
+        return Err(too_large("notebooks", NOTEBOOK_BYTES));
+    }
+    let memory = budget().scripts.reserve(size * NOTEBOOK_MEMORY).await?;
+    let (bytes, resolve) = (read(data, 0..size).await?, resolver(place, data.object.path.as_str()));
+    // The work keeps its memory also if the request ends first.
+    let (notebook, memory) = compute(move || (braid_preview::notebook(&bytes, &resolve), memory)).await?;
+    let notebook =
+        notebook.map_err(|cause| invalid(format!("the file is not shown as a notebook, because {cause}")))?;
+    let (shown, all) = (notebook.cells.len() as u64, notebook.cell_count as u64);
+    let mut facts = vec![counted(all, "cell")];
+    facts.extend((!notebook.language.is_empty()).then(|| format::summary(&notebook.language)));
+    let cut = (shown < all).then(|| {
+        format!("This shows the first {}. The rest is too much for a page.", counted(shown, "cell"))
+    });
+    Ok(Preview {
+        facts,
+        warnings: cut.into_iter().collect(),
+        ..Preview::new(Content::Notebook { notebook, _memory: memory })
+    })
+}
+
+pub(crate) fn too_large(files: &str, limit: u64) -> Error {
+    invalid(format!("{files} above {} have no preview: download it instead", format::size(limit)))
+}
+
+/// Returns what finds the pages for the addresses in the text at a path.
+fn resolver(place: &Place<'_>, path: &str) -> impl Fn(Target, &str) -> Option<String> + use<> {
+    let (folder, links) =
+        (parent(path).to_owned(), ["", "object", "picture"].map(|page| place.link(page, "")));
+    move |target, address| resolve(&links, &folder, target, address)
 }
 
 /// Returns the page for an address in Markdown, which is relative to its folder or to the repository.

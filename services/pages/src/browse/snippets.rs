@@ -116,7 +116,7 @@ impl Source<'_> {
                 "# Needs: pip install pandas pyarrow\nimport braid, pandas",
                 "table = pandas.read_parquet(file)".to_owned(),
             ),
-            Kind::Json => ("import braid, json", "value = json.load(file)".to_owned()),
+            Kind::Json | Kind::Notebook => ("import braid, json", "value = json.load(file)".to_owned()),
             _ => ("import braid", "data = file.read()".to_owned()),
         };
         let [repository, reference, path] = [self.repository, self.reference, self.path].map(literal);
@@ -139,7 +139,7 @@ impl Source<'_> {
             Kind::Csv => self.spark_csv(&url),
             Kind::JsonLines => format!("json({url}{})", self.text_options()),
             Kind::Parquet => format!("parquet({url})"),
-            Kind::Json => format!("json({url}, multiLine=True)"),
+            Kind::Json | Kind::Notebook => format!("json({url}, multiLine=True)"),
             _ => format!("format(\"binaryFile\").load({url})"),
         };
         let endpoint = literal(self.origin);

@@ -14,6 +14,7 @@ use crate::format::{counted, number};
 use crate::link::Link;
 use crate::listing::objects_below;
 use crate::place::{parent, typed_folder};
+use crate::typed_path::is_only_folder;
 use crate::visit::{Answer, Visit, done};
 
 /// Maximum number of objects in a selection of several items. A move takes two operations for each.
@@ -97,7 +98,14 @@ pub(crate) async fn move_paths(visit: &Visit) -> Answer {
         let question = Question::new(title, text, "Move", &folder(visit, here)).about(&paths);
         return Question { field: Some(field), is_dangerous: false, ..question }.ask(visit);
     }
-    let destinations = destinations(&paths, visit.form.get("answer"))?;
+    let mut destinations = destinations(&paths, visit.form.get("answer"))?;
+    // An object of a folder's name would hide it.
+    if let ([from], [to]) = (&paths[..], &mut destinations[..])
+        && !from.ends_with('/')
+        && is_only_folder(visit, &visit.query.parsed("ref")?, to).await?
+    {
+        *to = format!("{to}/{}", &from[parent(from).len()..]);
+    }
     if paths.len() == 1 {
         move_one(visit, branch, &paths[0], &destinations[0]).await?;
     } else {

@@ -1,5 +1,8 @@
 //! Uploads. The script sends the data straight to the object store, and asks here for URLs and for the staging.
 
+mod ignores;
+mod plan;
+
 use std::collections::BTreeMap;
 
 use askama::Template;
@@ -20,6 +23,7 @@ use crate::assets::{self, Asset};
 use crate::fields::invalid;
 use crate::link::{Link, encoded};
 use crate::place::Bar;
+use crate::typed_path::is_only_folder;
 use crate::visit::{Answer, Visit, when_allowed};
 
 #[derive(Template)]
@@ -36,11 +40,12 @@ struct Page<'a> {
     back: Link,
     changes: Link,
     origin: String,
-    script: &'a Asset,
+    scripts: [&'a Asset; 2],
 }
 
 pub(crate) async fn form(visit: &Visit) -> Answer {
-    let (place, folder) = (visit.place().await?, visit.query.get("path"));
+    let (place, path) = (visit.place().await?, visit.query.get("path"));
+    let folder = &format!("{path}{}", if path.is_empty() || path.ends_with('/') { "" } else { "/" });
     let branch =
         place.branch.clone().ok_or_else(|| invalid("only a branch takes uploads: choose one first"))?;
     let gateway = Link::rest(&format!("repositories/{}/branches/{branch}/objects", visit.repository()));
@@ -58,7 +63,7 @@ pub(crate) async fn form(visit: &Visit) -> Answer {
         back: place.path_link(folder),
         changes: place.link("changes", "").with("done", "uploaded"),
         origin: visit.origin.to_string(),
-        script: &assets::UPLOAD,
+        scripts: [&assets::UPLOAD, &assets::CHOOSE],
     };
     let mut response = visit.page("Upload", &page)?;
     response.headers_mut().extend(
@@ -84,11 +89,19 @@ async fn store_origin(visit: &Visit, branch: BranchName, path: String) -> Result
 /// Does one step of an upload, and answers in JSON.
 pub(crate) async fn step(visit: &Visit) -> Answer {
     let form = &visit.form;
+    if form.get("step") == "plan" {
+        return Ok(Json(plan::of(visit).await?).into_response());
+    }
     let (repository, branch, path) =
         (visit.repository().clone(), visit.query.parsed("ref")?, ObjectPath::new(form.get("path"))?);
     let content_type = content_type::by_path(path.as_str()).unwrap_or(form.get("type")).to_owned();
     let (size, metadata) = (form.number("size")?, BTreeMap::new());
+    if matches!(form.get("step"), "check" | "put" | "begin") {
+        refuse_hiding(visit, &path).await?;
+    }
     let answer = match form.get("step") {
+        // The data then goes through the gateway.
+        "check" => json!({}),
         "put" => {
             let asked = CreateUpload {
                 repository,
@@ -126,6 +139,15 @@ pub(crate) async fn step(visit: &Visit) -> Answer {
         }
     };
     Ok(Json(answer).into_response())
+}
+
+async fn refuse_hiding(visit: &Visit, path: &ObjectPath) -> Result<()> {
+    if is_only_folder(visit, &visit.query.parsed("ref")?, path.as_str()).await? {
+        return Err(invalid(format!(
+            "'{path}' is a folder, which an object of that name would hide: rename the file, or upload it into the folder"
+        )));
+    }
+    Ok(())
 }
 
 async fn multipart_step(visit: &Visit, upload: UploadAddress) -> Result<Value> {

@@ -166,6 +166,21 @@ impl Sides {
         }
     }
 
+    /// Returns the folder for a name without a slash, if something in it differs and no object of that name does.
+    async fn meant(&self, visit: &Visit, name: PathPrefix) -> Result<PathPrefix> {
+        let folder = PathPrefix::new(format!("{name}/")).ok();
+        let Some(folder) = folder.filter(|_| !name.is_empty() && !name.as_str().ends_with('/')) else {
+            return Ok(name);
+        };
+        let is_folder = !self.paths(visit, &folder, None, 1).await?.is_empty()
+            && self
+                .paths(visit, &name, None, 1)
+                .await?
+                .iter()
+                .all(|first| first.path.as_str() != name.as_str());
+        Ok(if is_folder { folder } else { name })
+    }
+
     /// Returns the words for changes that the user cannot see; `None` if there are none.
     async fn hidden(&self, visit: &Visit) -> Result<Option<&'static str>> {
         if visit.sees_all(self.left.base()) && visit.sees_all(self.right.base()) {
@@ -352,7 +367,7 @@ impl Rows<'_> {
 impl ChangeList {
     /// Lists the changes in the folder that the request names. Its links add to `root`, which must name the same sides.
     pub(crate) async fn of(visit: &Visit, sides: &Sides, root: Link) -> Result<Self> {
-        let (prefix, after) = (visit.query.prefix("path")?, visit.query.after()?);
+        let (prefix, after) = (sides.meant(visit, visit.query.prefix("path")?).await?, visit.query.after()?);
         let maker = Rows { visit, sides, prefix, root };
         let start = after.as_ref().map(|after| maker.behind(after.as_str())).transpose()?;
         let entries = sides.paths(visit, &maker.prefix, start, ROWS + 1).await?;

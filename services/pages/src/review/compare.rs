@@ -8,7 +8,7 @@ use braid_wire::GetChecks;
 
 use super::changes::{ChangeList, Sides};
 use super::merge::{MergeForm, Proposal};
-use super::pinned::Pinned;
+use super::pinned::{Pinned, warn_of_uncommitted};
 use crate::link::Link;
 use crate::place::{Picker, by_id};
 use crate::visit::{Answer, Visit, when_allowed};
@@ -50,6 +50,10 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     };
     let head = pinned.as_ref().map(|pinned| pinned.commit.to_hex()).unwrap_or_default();
     let changes = ChangeList::of(visit, &sides, unpinned.with("head", &head)).await?;
+    let is_same = base.reference == source.reference;
+    if !is_same {
+        warn_of_uncommitted(visit, &source.reference, source.commit).await?;
+    }
     let may_merge = pinned.as_ref().is_some_and(Pinned::is_newest) && base.may_move_head(Action::MergeBranch);
     let merge = match base.branch.clone().filter(|_| may_merge) {
         Some(destination) => {
@@ -65,7 +69,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
     let page = Page {
         base: base.picker("base"),
         source: source.picker("ref"),
-        is_same: base.reference == source.reference,
+        is_same,
         swap: visit.link("compare").with("base", &source.reference).with("ref", &base.reference),
         pinned,
         changes,

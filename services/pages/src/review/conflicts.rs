@@ -15,7 +15,7 @@ use http::StatusCode;
 
 use super::changes::Sides;
 use super::merge::{Proposal, field};
-use super::pinned::Pinned;
+use super::pinned::{Pinned, warn_of_uncommitted};
 use crate::browse::catalog;
 use crate::fields::Fields;
 use crate::format::counted;
@@ -100,6 +100,7 @@ pub(super) async fn page(visit: &Visit, failure: Option<&Error>) -> Answer {
     let destination: RefExpression = proposal.destination.as_str().parse()?;
     let (onto, newest) = (visit.head(&destination).await?, visit.head(&proposal.source).await?);
     let pinned = Pinned::new(visit, &proposal.source, newest, Some(proposal.head), &proposal.review(visit));
+    warn_of_uncommitted(visit, &proposal.source, newest).await?;
     let found = within(60, "the search for conflicts", find(visit, &proposal)).await?;
     let mut conflicts = grouped(&found, &units(visit).await);
     let is_cut = found.len() > PATHS || conflicts.len() > CONFLICTS;

@@ -143,7 +143,7 @@ pub(crate) async fn show(visit: &Visit) -> Answer {
 
 impl Page {
     async fn add_folder(&mut self, visit: &Visit, sides: &[RefExpression; 2]) -> Result<()> {
-        match RowChange::of(visit, sides).await {
+        match RowChange::of(visit, sides, None).await {
             Err(error) if error.code() == Code::PermissionDenied => return Err(error),
             compared => self.shown.add_rows(compared),
         }
@@ -226,7 +226,7 @@ impl Shown {
         let kind = preview::read_as(visit, newest).await?;
         if let Kind::Picture(_) = kind {
             if largest > PICTURE_BYTES {
-                return Err(preview::too_large_picture());
+                return Err(preview::too_large("pictures", PICTURE_BYTES));
             }
             self.pictures = versions
                 .iter()
@@ -243,7 +243,7 @@ impl Shown {
         if as_lines {
             self.other_view = has_rows.then_some(("Compare the rows", plain));
         } else if has_rows {
-            self.add_rows(RowChange::of(visit, sides).await);
+            self.add_rows(RowChange::of(visit, sides, (!is_table).then_some(largest)).await);
             if largest > TEXT_BYTES || !preview::has_lines(newest, kind) {
                 return Ok(());
             }

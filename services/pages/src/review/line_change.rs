@@ -66,7 +66,7 @@ impl LineChange {
 /// JSON on one line is indented, unless that hides the difference.
 fn lines(kind: Kind, texts: &[Option<Text>; 2]) -> TextDiff {
     let [old, new] = texts.each_ref().map(|text| text.as_ref().map_or("", |text| text.text.as_str()));
-    if kind == Kind::Json {
+    if matches!(kind, Kind::Json | Kind::Notebook) {
         let [old, new] =
             [old, new].map(|text| indent(text).map_or_else(|| text.to_owned(), |text| text + "\n"));
         if old != new {

@@ -1,11 +1,13 @@
 //! The commit that a review shows. Its links and forms name it, so the review stays there when its source moves on.
 
 use askama::Template;
-use braid_types::{CommitId, DiffMode, RefExpression};
+use braid_policy::{Action, Resource};
+use braid_types::{CommitId, DiffMode, PathPrefix, RefExpression, Result};
 
 use super::changes::Sides;
 use crate::format::short;
 use crate::link::Link;
+use crate::place::by_id;
 use crate::visit::Visit;
 
 #[derive(Template)]
@@ -23,6 +25,26 @@ struct Newer {
     short: String,
     review: Link,
     since: Link,
+}
+
+/// Has the service warn of the uncommitted changes that a review of `source`, which is at `newest`, leaves out. It does that
+/// for a diff that names a branch, and the diffs of a review name commits.
+pub(super) async fn warn_of_uncommitted(
+    visit: &Visit,
+    source: &RefExpression,
+    newest: CommitId,
+) -> Result<()> {
+    let within = Resource::Within(visit.repository().as_str(), source.base(), "");
+    if source.is_plain() && source.text() != newest.to_hex() && visit.may(Action::ListObjects, within) {
+        let same = Sides {
+            left: by_id(newest),
+            right: source.clone(),
+            mode: DiffMode::TwoDot,
+            source: String::new(),
+        };
+        same.paths(visit, &PathPrefix::default(), None, 1).await?;
+    }
+    Ok(())
 }
 
 impl Pinned {

@@ -21,8 +21,10 @@ const SECONDS: u32 = 20;
 /// Number of rows that are shown of each kind of change: at first, and on request.
 const EXAMPLES: u64 = 20;
 const MORE_EXAMPLES: u64 = 500;
-/// A comparison that has read at most this much is repeated with a guessed key.
+/// A comparison of versions of up to this size each is repeated with a guessed key.
 const GUESS_BYTES: u64 = 8 << 20;
+/// The most times that a comparison of that size reads a version. That stands in for the size of a folder or a table.
+const READS: u64 = 6;
 
 #[derive(Template)]
 #[template(path = "row_change.html")]
@@ -38,7 +40,12 @@ pub(super) struct RowChange {
 }
 
 impl RowChange {
-    pub(super) async fn of(visit: &Visit, [old, new]: &[RefExpression; 2]) -> Result<Self> {
+    /// `size` is that of the larger version of a file; `None` for a folder or a table.
+    pub(super) async fn of(
+        visit: &Visit,
+        [old, new]: &[RefExpression; 2],
+        size: Option<u64>,
+    ) -> Result<Self> {
         let query = &visit.query;
         // No commit need have the base of a merge.
         let (old, mode) = match query.has("merge") {
@@ -53,7 +60,7 @@ impl RowChange {
         asked.max_seconds = Some(SECONDS);
         let (mut diff, mut is_key_guessed) = (compare(visit, asked.clone()).await?, false);
         if !query.has("keyed")
-            && diff.bytes_read <= GUESS_BYTES
+            && size.unwrap_or(diff.bytes_read / (2 * READS)) <= GUESS_BYTES
             && covers_all_rows(&diff)
             && let Some(column) = key::guess(&diff)
         {

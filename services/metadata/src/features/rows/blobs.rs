@@ -124,7 +124,7 @@ impl Blobs {
         Ok(blob)
     }
 
-    fn add(&mut self, input: &Input) -> Result<Blob, &'static str> {
+    pub(super) fn add(&mut self, input: &Input) -> Result<Blob, &'static str> {
         input.obstacle.map_or(Ok(()), Err)?;
         self.inputs.push(input.clone());
         Ok(Blob { id: self.inputs.len() - 1, name: input.name.clone(), size: input.size })

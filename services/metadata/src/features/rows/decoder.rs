@@ -134,7 +134,7 @@ impl Decoders {
         status: &Mutex<Status>,
     ) -> Result<Option<Stop>> {
         let slots = match job {
-            Job::Page(_) => &self.pages,
+            Job::Page(_) | Job::Pdf(_) => &self.pages,
             Job::Diff(_) if limits.seconds <= SHORT_SECONDS => &self.short_diffs,
             Job::Diff(_) => &self.long_diffs,
         };
@@ -206,7 +206,7 @@ async fn converse(
             }
             FromDecoder::Progress(progress) => status.lock().progress = progress,
             FromDecoder::Schema(_) | FromDecoder::Partial(_) => status.lock().result = Some(message),
-            FromDecoder::Page(_) | FromDecoder::Diff(_) => {
+            FromDecoder::Page(_) | FromDecoder::Diff(_) | FromDecoder::Pdf(_) => {
                 status.lock().result = Some(message);
                 return Ok(None);
             }

@@ -1,7 +1,8 @@
 //! The rows of files, folders and tables.
 
 use braid_preview::Table;
-use braid_wire::{DiffRows, RowDiffProgress};
+use braid_wire::{DiffRows, RowDiffProgress, StatObject};
+use bytes::Bytes;
 
 use crate::call::stream::Batches;
 use crate::call::{Reply, call};
@@ -26,5 +27,11 @@ impl Service {
     pub fn read_rows<'a>(&'a self, caller: &'a Caller, request: ReadRows) -> Reply<'a, Table> {
         let call = call!("grpc.row.read_rows", request.repository).unrepeated().cpu_bound();
         self.read(caller, call, request, move |request| self.page_of_rows(caller, request))
+    }
+
+    /// Returns a copy of a PDF that has only its pages: no scripts, links or forms.
+    pub fn read_pdf<'a>(&'a self, caller: &'a Caller, request: StatObject) -> Reply<'a, Bytes> {
+        let call = call!("grpc.row.read_pdf", request.repository).unrepeated().cpu_bound();
+        self.read(caller, call, request, move |request| self.copy_of_pdf(caller, request))
     }
 }

@@ -12,7 +12,7 @@ use crate::place::by_id;
 use crate::problem::in_words;
 use crate::review::changes::Sides;
 use crate::review::commit;
-use crate::review::pinned::Pinned;
+use crate::review::pinned::{Pinned, warn_of_uncommitted};
 use crate::visit::Visit;
 
 pub(super) struct Scope {
@@ -61,6 +61,7 @@ impl Scope {
         let destination: RefExpression = pull.destination.as_str().parse()?;
         let (onto, newest) = (visit.head(&destination).await?, visit.head(&source).await?);
         let pinned = Pinned::new(visit, &source, newest, visit.query.optional("head")?, &page);
+        warn_of_uncommitted(visit, &source, newest).await?;
         let found = in_words(commits::load(visit, pull, Some(pinned.commit)).await)?;
         let is_linear = found.as_ref().is_ok_and(|found| only_adds_to(approved, &found.commits));
         let commits = found.map(|found| CommitList::new(visit, &found, approved));

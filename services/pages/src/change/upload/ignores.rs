@@ -1,0 +1,148 @@
+//! The rule for the ignore files of a folder, as all clients have it: `.braidignore` is obeyed. `.gitignore` often names the data
+//! itself, so the user is asked about what only it matches.
+
+use std::collections::{BTreeMap, HashMap};
+
+use ignore::gitignore::{Gitignore, GitignoreBuilder};
+
+/// Maximum size of an ignore file.
+const FILE_BYTES: usize = 256 << 10;
+
+/// The ignore files of an upload by their paths. One that is not text has `None`.
+pub(super) type Texts = BTreeMap<String, Option<String>>;
+
+/// What becomes of one file.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Verdict<'a> {
+    Upload,
+    /// It is left out because of this file or folder.
+    Ignore(&'a str),
+    /// Git would leave out this file or folder.
+    Ask(&'a str),
+}
+
+/// The ignore files of one name, which are parsed when a path first needs them.
+struct Rules<'a> {
+    name: &'static str,
+    texts: &'a Texts,
+    /// By folder. `None` if the file cannot be used.
+    parsed: HashMap<String, Option<Gitignore>>,
+    faults: Vec<String>,
+}
+
+/// Returns the verdict on each path, and sentences on the faults of the files `.braidignore`.
+pub(super) fn judge<'a>(paths: &'a [String], texts: &Texts) -> (Vec<Verdict<'a>>, Vec<String>) {
+    let [mut braid, mut git] = [".braidignore", ".gitignore"].map(|name| Rules {
+        name,
+        texts,
+        parsed: HashMap::new(),
+        faults: Vec::new(),
+    });
+    let verdict = |path: &'a String| {
+        if let Some(ignored) = steps(path).find(|step| braid.matches(step).unwrap_or(true)) {
+            return Verdict::Ignore(ignored);
+        }
+        let is_git = |step: &str| step == ".git/" || step.ends_with("/.git/");
+        let named = steps(path).find(|step| is_git(step) || git.matches(step).unwrap_or(true));
+        named.map_or(Verdict::Upload, Verdict::Ask)
+    };
+    let verdicts = paths.iter().map(verdict).collect();
+    (verdicts, braid.faults)
+}
+
+/// Returns the folders above a path, from the top and each with its slash.
+pub(super) fn folders(path: &str) -> impl DoubleEndedIterator<Item = &str> {
+    path.match_indices('/').map(|(slash, _)| &path[..=slash])
+}
+
+fn steps(path: &str) -> impl Iterator<Item = &str> {
+    folders(path).chain([path])
+}
+
+impl Rules<'_> {
+    /// Returns whether the nearest file with a match leaves out a file or a folder; `None` if one cannot be used.
+    fn matches(&mut self, step: &str) -> Option<bool> {
+        let (path, is_folder) = (step.trim_end_matches('/'), step.ends_with('/'));
+        for folder in folders(path).rev().chain([""]) {
+            if !self.parsed.contains_key(folder) {
+                let patterns = self.parse(folder);
+                self.parsed.insert(folder.to_owned(), patterns);
+            }
+            let found = self.parsed[folder].as_ref()?.matched(&path[folder.len()..], is_folder);
+            if !found.is_none() {
+                return Some(found.is_ignore());
+            }
+        }
+        Some(false)
+    }
+
+    fn parse(&mut self, folder: &str) -> Option<Gitignore> {
+        let (file, texts) = (format!("{folder}{}", self.name), self.texts);
+        let Some(text) = texts.get(&file) else { return Some(Gitignore::empty()) };
+        let text = text.as_ref().filter(|text| text.len() <= FILE_BYTES && !text.contains('\0'));
+        let patterns = text.and_then(|text| {
+            let (mut patterns, mut invalid) = (GitignoreBuilder::new("."), None);
+            for (number, line) in (1..).zip(text.lines()) {
+                if let Err(error) = patterns.add_line(None, line) {
+                    invalid
+                        .get_or_insert(format!("{file} has an invalid pattern in line {number}: {error}."));
+                }
+            }
+            self.faults.extend(invalid);
+            patterns.build().ok()
+        });
+        if patterns.is_none() {
+            let size = FILE_BYTES >> 10;
+            self.faults
+                .push(format!("{file} is not UTF-8 text of up to {size} KiB, so its folder is left out."));
+        }
+        patterns
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Verdict::{Ask, Ignore, Upload};
+    use super::*;
+
+    fn check(texts: &[(&str, Option<&str>)], expected: &[(&str, Verdict<'_>)]) -> Vec<String> {
+        let texts = texts.iter().map(|(path, text)| ((*path).to_owned(), text.map(str::to_owned))).collect();
+        let paths: Vec<_> = expected.iter().map(|(path, _)| (*path).to_owned()).collect();
+        let (verdicts, faults) = judge(&paths, &texts);
+        for ((path, expected), found) in expected.iter().zip(&verdicts) {
+            assert_eq!(found, expected, "{path}");
+        }
+        faults
+    }
+
+    #[test]
+    fn braidignore_is_obeyed_and_what_only_git_ignores_is_asked_about() {
+        let texts = [
+            ("p/.braidignore", Some(".env\r\n*.log\ncache/\n/top\n")),
+            ("p/sub/.braidignore", Some("!kept.log")),
+            ("p/cache/.braidignore", Some("!*")),
+            ("p/.gitignore", Some(".env\ndata/")),
+        ];
+        let expected = [
+            ("p/.env", Ignore("p/.env")),
+            ("p/sub/a.log", Ignore("p/sub/a.log")),
+            ("p/sub/kept.log", Upload),
+            ("p/cache/a", Ignore("p/cache/")),
+            ("p/sub/cache", Upload),
+            ("p/top", Ignore("p/top")),
+            ("p/sub/top", Upload),
+            ("p/data/a.csv", Ask("p/data/")),
+            ("p/.git/HEAD", Ask("p/.git/")),
+            ("other/.env", Upload),
+        ];
+        assert_eq!(check(&texts, &expected), [""; 0]);
+    }
+
+    #[test]
+    fn a_faulty_ignore_file_is_named_and_lets_nothing_slip() {
+        let texts = [("a/.braidignore", None), ("b/.braidignore", Some("[z-a]\nx")), ("c/.gitignore", None)];
+        let expected = [("a/x", Ignore("a/x")), ("b/x", Ignore("b/x")), ("b/y", Upload), ("c/x", Ask("c/x"))];
+        let faults = check(&texts, &expected);
+        assert!(faults[0].starts_with("a/.braidignore is not") && faults[1].contains("line 1"), "{faults:?}");
+    }
+}
