@@ -171,7 +171,7 @@ def test_directories_can_be_empty(fs, root, main):
 
 
 def test_a_transaction_spans_branches_and_repositories(lake, fs, client, repository, root, main, tree):
-    other, side = client.create_repository(f"{repository.name}-other"), repository.create_branch("side")
+    other, side = client.create_repository(f"{repository.name}-other"), repository.create_branch("side", "main@")
     before = contents(main)
 
     def change():

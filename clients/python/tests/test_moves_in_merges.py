@@ -33,7 +33,7 @@ def test_a_deleted_file_does_not_come_back(main, tidy):
         main.merge(tidy)
     with pytest.warns(RuntimeWarning, match="the source moved 'raw/1' to 'bronze/1'.*--take ours:bronze/1"):
         assert [change.path for change in main.diff(tidy, merge=True) if change.conflict] == ["bronze/1"]
-    with pytest.raises(braid.InvalidArgumentError, match="take must map"):
+    with pytest.raises(braid.InvalidArgumentError, match="must be .source. or .destination."):
         main.merge(tidy, take={"bronze/1": "ours"})
     main.merge(tidy, take={"bronze/1": "destination"})
     assert [found.path for found in main.objects()] == ["bronze/2"]

@@ -116,7 +116,8 @@ def test_lists_searches_and_urls(main):
     main.write("d/e/lion", b"123", metadata={"label": "cat"})
     main.write("dog", b"1")
     assert list(main.ls("d")) == [main.stat("d/cat"), braid.Directory("d/e/")]
-    assert [found.path for found in main.objects("d")] == ["d/cat", "d/e/lion", "dog"]
+    with pytest.warns(RuntimeWarning, match="also matches"):
+        assert [found.path for found in main.objects("d")] == ["d/cat", "d/e/lion", "dog"]
     assert [found.path for found in main.find("label:cat", order="largest")] == ["d/e/lion", "d/cat"]
     direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     assert [direct.open(each.url).read() for each in [*main.urls("d/"), main.url("dog")]] == [b"12", b"123", b"1"]
@@ -152,7 +153,7 @@ def test_copies_moves_and_deletions(main, in_transaction):
 
 
 def test_a_transaction_is_one_call_at_its_end(lake, main):
-    with counting(lake.calls, "Apply") as made, main.transaction() as shared, ThreadPoolExecutor() as threads:
+    with counting(lake.calls, "ApplyFiles") as made, main.transaction() as shared, ThreadPoolExecutor() as threads:
         main.write("a", b"1")
         with main.open("b", "w") as file:
             file.write("2")
@@ -160,7 +161,7 @@ def test_a_transaction_is_one_call_at_its_end(lake, main):
         with pytest.raises(braid.InvalidArgumentError, match="another thread has a transaction"):
             threads.submit(main.write, "d", b"4").result()
         assert contents(main) == {}
-    assert made == {"Apply": 1}
+    assert made == {"ApplyFiles": 1}
     assert contents(main) == {"a": b"1", "b": b"2", "c": b"3"}
     with pytest.raises(braid.InvalidArgumentError, match="has ended"):
         shared.write("late", b"")

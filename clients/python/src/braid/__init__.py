@@ -27,6 +27,7 @@ from braid._secrets import AllowedHost, Secret
 from braid.dataset import Dataset
 from braid.errors import (
     AlreadyExistsError,
+    ArgumentTypeError,
     BraidError,
     BusyError,
     ConflictError,
@@ -51,6 +52,7 @@ __all__ = [
     "AllowedHost",
     "AlreadyExistsError",
     "Approval",
+    "ArgumentTypeError",
     "BraidError",
     "Branch",
     "BranchDetails",

@@ -1,26 +1,43 @@
 """Changing a branch."""
 
 import io
-import os
 import threading
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import replace
 from datetime import datetime, timezone
 from pathlib import Path
 from typing import IO, Any, Literal, overload
 
-from braid import _files, _folders, _imports, _publish
+from braid import _diffs, _files, _folders, _imports, _listing, _names, _object_changes, _publish
+from braid._arguments import (
+    PathLike,
+    Paths,
+    as_bool,
+    as_count,
+    as_data,
+    as_function,
+    as_list,
+    as_local,
+    as_metadata,
+    as_path,
+    as_path_or_root,
+    as_str,
+    as_str_or_empty,
+    optional,
+    wrong_type,
+)
 from braid._connection import Place
 from braid._folders import OnProgress, Progress
 from braid._imports import Import
-from braid._publish import MergePreview, Side, choices_of, strategy_of
+from braid._prefixes import as_prefix
+from braid._publish import MergePreview, Side, Take, choices_of, strategy_of
 from braid._records import Change, Commit, CommitJob, commit_job_of
-from braid._ref import Ref, RefLike, check_text_options, listed, name_of, stream_changes
+from braid._ref import Ref, RefLike, name_of
 from braid._transaction import Transaction
 from braid._upload import Body, Target
-from braid.errors import AlreadyExistsError, InvalidArgumentError, NotFoundError
-from braid.v1 import commit_pb2, import_pb2, object_pb2, publish_pb2, ref_pb2, undo_pb2
+from braid.errors import InvalidArgumentError
+from braid.v1 import commit_pb2, import_pb2, publish_pb2, ref_pb2, undo_pb2
 
 
 class Branch(Ref):
@@ -47,28 +64,28 @@ class Branch(Ref):
         self._transaction, self._owner = transaction, threading.get_ident()
         try:
             yield inner
-            transaction.apply()
+            _object_changes.warn_of_directories(self._place, transaction, transaction.apply())
         finally:
             self._transaction, self._owner = None, None
             transaction.discard()
 
     def write(
         self,
-        path: str,
+        path: PathLike,
         data: bytes | bytearray | memoryview | str,
         *,
         content_type: str | None = None,
         metadata: Mapping[str, str] | None = None,
         if_generation: int | None = None,
     ) -> None:
-        """Stages an object. Text is stored as UTF-8. The content type is guessed from the path by default."""
-        body = Body(io.BytesIO(data.encode() if isinstance(data, str) else memoryview(data)))
-        _files.store(self._place, _target(path, content_type, metadata, if_generation), body, self._current())
+        """Stages an object. Text is stored as UTF-8. The content type is that of the extension by default."""
+        target = _target(as_path(path, "path"), content_type, metadata, if_generation)
+        _files.store(self._place, target, Body(io.BytesIO(as_data(data, "data"))), self._current())
 
     @overload
     def open(
         self,
-        path: str,
+        path: PathLike,
         mode: Literal["rb", "wb", "xb"] = "rb",
         *,
         content_type: str | None = None,
@@ -78,7 +95,7 @@ class Branch(Ref):
     @overload
     def open(
         self,
-        path: str,
+        path: PathLike,
         mode: Literal["r", "rt", "w", "wt", "x", "xt"],
         *,
         encoding: str | None = None,
@@ -90,7 +107,7 @@ class Branch(Ref):
 
     def open(
         self,
-        path: str,
+        path: PathLike,
         mode: Any = "rb",
         *,
         encoding: str | None = None,
@@ -100,104 +117,90 @@ class Branch(Ref):
         metadata: Mapping[str, str] | None = None,
     ) -> Any:
         """Opens an object. One that is written is staged when it is closed, unless its `with` block raises."""
+        name, mode = as_path(path, "path"), as_str(mode, "mode")
         if mode not in ("wb", "w", "wt", "xb", "x", "xt"):
             if content_type is not None or metadata is not None:
                 raise InvalidArgumentError(f"mode '{mode}' takes no content type or metadata: use 'wb' to write")
-            return super().open(path, mode, encoding=encoding, errors=errors, newline=newline)
-        check_text_options(mode, encoding, errors, newline)
-        if "x" in mode and self.exists(path):
-            raise _files.exists(self._place, path)
-        target = _target(path, content_type, metadata, 0 if "x" in mode else None)
+            return super().open(name, mode, encoding=encoding, errors=errors, newline=newline)
+        _files.check_text_options(mode, encoding, errors, newline)
+        target = _target(name, content_type, metadata, 0 if "x" in mode else None)
+        if "x" in mode and self.exists(name):
+            raise _files.exists(self._place, name)
         transaction = self._current()
 
         def store(content: IO[bytes]) -> None:
             _files.store(self._place, target, Body(content), transaction)
             if transaction:
-                transaction.unstored.discard(path)
+                transaction.unstored.discard(name)
 
         if transaction:
-            transaction.unstored.add(path)
-        file = _files.Writer(self._place.address(path), store)
+            transaction.unstored.add(name)
+        file = _files.Writer(self._place.address(name), store)
         return file if "b" in mode else _files.as_text(file, encoding, errors, newline)
 
     def upload(
         self,
-        local: str | os.PathLike[str],
-        path: str = "",
+        local: PathLike,
+        path: PathLike = "",
         *,
         metadata: Mapping[str, str] | None = None,
         parallel: int = 16,
         progress: OnProgress | None = None,
     ) -> Progress:
-        """Stages a file at a path, or the files of a folder in a directory. After a failure, some may be staged."""
-        return _folders.upload(self._place, Path(local), path, metadata or {}, self._current(), parallel, progress)
+        """Stages a file, or the files of a folder that its `.braidignore` files do not leave out.
 
-    def delete(self, path: str, *, if_generation: int | None = None) -> None:
-        """Deletes one object, if it exists."""
-        with self._changing() as transaction:
-            transaction.delete(self._place, path, if_generation)
+        A file goes into `path` if that is a directory. After a failure, some files may be staged.
+        """
+        source, path = Path(as_local(local, "local")), as_path(path, "path")
+        parallel, progress = as_count(parallel, "parallel", least=1), as_function(progress, "progress")
+        metadata = as_metadata(metadata, "metadata")
+        return _folders.upload(self._place, source, path, metadata, self._current(), parallel, progress)
 
-    def delete_directory(self, directory: str) -> None:
+    def delete(self, path: PathLike, *, if_generation: int | None = None) -> None:
+        """Deletes one object, if it exists. A directory is refused."""
+        path, generation = as_path(path, "path"), optional(as_count, if_generation, "if_generation")
+        _object_changes.delete(self._place, path, generation, self._current())
+
+    def delete_directory(self, directory: PathLike) -> None:
         """Deletes all objects in a directory atomically, however many they are."""
-        if not directory:
-            raise InvalidArgumentError("the directory to delete needs a name")
-        prefix = directory.removesuffix("/") + "/"
-        if transaction := self._current():
-            for path in transaction.paths(self._place, prefix):
-                transaction.delete(self._place, path)
-        else:
-            request = object_pb2.DeletePrefixRequest(repository=self._place.repository, branch=self.name, prefix=prefix)
-            self._place.connection.rpc.call(request, object_pb2.DeletePrefixResponse)
+        _object_changes.delete_directory(self._place, as_path(directory, "directory"), self._current())
 
-    def copy(self, source: str, destination: str, *, ref: RefLike | None = None) -> None:
-        """Copies an object of this branch, or of another ref of the repository. Both paths share the data."""
-        if destination.endswith("/") and not source.endswith("/"):
-            raise InvalidArgumentError(f"'{destination}' names a directory: add the name of the object")
-        origin = self._place if ref is None else replace(self._place, reference=name_of(ref, self._place.repository))
-        with self._changing() as transaction:
-            transaction.copy(origin, source, self._place, destination)
+    def copy(self, source: PathLike, destination: PathLike, *, ref: RefLike | None = None) -> None:
+        """Copies an object of this branch, or of another ref of the repository. Both paths share the data.
 
-    def move(self, source: str, destination: str, *, overwrite: bool = False) -> None:
-        """Moves an object atomically, or a directory of any size if both paths end with a slash."""
-        is_directory = source.endswith("/")
-        if is_directory != destination.endswith("/"):
-            raise InvalidArgumentError(f"'{source}' and '{destination}' must both end with a slash, or neither")
-        if transaction := self._current():
-            if is_directory:
-                return _move_directory(transaction, self._place, source, destination, overwrite)
-            return transaction.move(self._place, source, self._place, destination, overwrite)
-        kind = object_pb2.MoveDirectoryRequest if is_directory else object_pb2.MoveObjectRequest
-        request = kind(
-            repository=self._place.repository,
-            branch=self.name,
-            source=source,
-            destination=destination,
-            overwrite=overwrite,
-        )
-        self._place.connection.rpc.call(request, object_pb2.MoveObjectResponse)
+        The object goes into `destination` if that is a directory.
+        """
+        source, destination = as_path(source, "source"), as_path(destination, "destination")
+        origin = self._place if ref is None else replace(self._place, reference=self._name_of(ref, "ref"))
+        _object_changes.copy(origin, source, self._place, destination, self._current())
 
-    def changes(self, prefix: str = "") -> Iterator[Change]:
-        """Yields the uncommitted changes."""
-        request = commit_pb2.DiffBranchRequest(repository=self._place.repository, branch=self.name, prefix=prefix)
-        return stream_changes(request, replace(self._place, reference=f"{self.name}@"), self._place)
+    def move(self, source: PathLike, destination: PathLike, *, overwrite: bool = False) -> None:
+        """Renames an object, or a directory of any size, atomically. An object goes into an existing directory."""
+        source, destination = as_path(source, "source"), as_path(destination, "destination")
+        _object_changes.move(self._place, source, destination, as_bool(overwrite, "overwrite"), self._current())
 
-    def changes_digest(self, paths: Sequence[str] | None = None) -> str:
+    def changes(self, prefix: PathLike = "") -> Iterator[Change]:
+        """Yields the uncommitted changes: those from the branch's head to what reads of the branch show."""
+        return _diffs.uncommitted(self._place, as_prefix(prefix, "prefix"))
+
+    def changes_digest(self, paths: Paths | None = None) -> str:
         """Returns a digest of the uncommitted changes, for a commit of the same paths. Take it before a review."""
-        if paths is not None and not listed(paths):
+        named = None if paths is None else as_list(as_path, paths, "paths")
+        if named == []:
             raise InvalidArgumentError("paths is empty: name at least one, or pass None for all changes")
-        request = publish_pb2.GetChangesDigestRequest(
-            repository=self._place.repository, branch=self.name, paths=listed(paths or ())
-        )
+        request = publish_pb2.GetChangesDigestRequest(repository=self._place.repository, branch=self.name, paths=named)
         return self._place.connection.rpc.call(request, publish_pb2.ChangesDigest).digest
 
-    def reset(self, path: str | None = None) -> None:
-        """Drops uncommitted changes: all, those of an object, or those of a directory with its slash."""
+    def reset(self, path: PathLike | None = None) -> None:
+        """Drops uncommitted changes: all, or those of an object or a directory."""
         self._refuse_in_transaction("a reset")
         request = ref_pb2.ResetBranchRequest(repository=self._place.repository, branch=self.name)
         if path is None:
             request.all.SetInParent()
-        elif path.endswith("/"):
-            request.prefix = path
+        elif not (path := as_path(path, "path")):
+            raise InvalidArgumentError("path is empty: name an object or a directory, or pass None for all changes")
+        elif _names.is_directory(path, self._place, self._place.at_head()):
+            request.prefix = _listing.directory(path)
         else:
             request.path = path
         self._place.connection.rpc.call(request, ref_pb2.Branch)
@@ -207,7 +210,7 @@ class Branch(Ref):
         message: str,
         *,
         metadata: Mapping[str, str] | None = None,
-        paths: Sequence[str] | None = None,
+        paths: Paths | None = None,
         allow_empty: bool = False,
         expect_head: Commit | str | None = None,
         expect_changes: str | None = None,
@@ -217,10 +220,11 @@ class Branch(Ref):
         Raises `UnexpectedStateError` unless the branch is at `expect_head`, and `changes_digest` is `expect_changes`.
         """
         self._refuse_in_transaction("a commit")
-        request = commit_pb2.CommitRequest() if paths is None else commit_pb2.CommitPathsRequest(paths=listed(paths))
+        named = None if paths is None else as_list(as_path, paths, "paths")
+        request = commit_pb2.CommitRequest() if named is None else commit_pb2.CommitPathsRequest(paths=named)
         request.repository, request.branch = self._place.repository, self.name
-        request.message, request.allow_empty = message, allow_empty
-        request.metadata.update(metadata or {})
+        request.message, request.allow_empty = as_str(message, "message"), as_bool(allow_empty, "allow_empty")
+        request.metadata.update(as_metadata(metadata, "metadata"))
         return _publish.publish(self._place, request, head=expect_head, changes=expect_changes)
 
     def commit_job(self) -> CommitJob | None:
@@ -241,7 +245,7 @@ class Branch(Ref):
         message: str = "",
         *,
         prefer: Side | None = None,
-        take: Mapping[str, Side] | None = None,
+        take: Take | None = None,
         squash: bool = False,
         metadata: Mapping[str, str] | None = None,
         expect_head: Commit | str | None = None,
@@ -254,7 +258,7 @@ class Branch(Ref):
         """
         self._refuse_in_transaction("a merge")
         request = self._merge_request(source, prefer, take, metadata)
-        request.message, request.squash = message, squash
+        request.message, request.squash = as_str(message, "message"), as_bool(squash, "squash")
         return _publish.publish(self._place, request, head=expect_head, source=expect_source)
 
     def preview_merge(
@@ -262,7 +266,7 @@ class Branch(Ref):
         source: RefLike,
         *,
         prefer: Side | None = None,
-        take: Mapping[str, Side] | None = None,
+        take: Take | None = None,
         metadata: Mapping[str, str] | None = None,
     ) -> MergePreview:
         """Returns what `merge` would do, or raises its error. No branch changes, and no check runs."""
@@ -271,7 +275,7 @@ class Branch(Ref):
     def promote(
         self,
         source: RefLike,
-        path: str,
+        path: PathLike,
         message: str = "",
         *,
         metadata: Mapping[str, str] | None = None,
@@ -286,12 +290,12 @@ class Branch(Ref):
         self._refuse_in_transaction("a promotion")
         request = publish_pb2.PromoteRequest(
             repository=self._place.repository,
-            source=name_of(source, self._place.repository),
+            source=self._name_of(source, "source"),
             destination=self.name,
-            path=path,
-            message=message,
-            metadata=metadata,
-            allow_empty=allow_empty,
+            path=as_path(path, "path"),
+            message=as_str_or_empty(message, "message"),
+            metadata=as_metadata(metadata, "metadata"),
+            allow_empty=as_bool(allow_empty, "allow_empty"),
         )
         return _publish.publish(self._place, request, head=expect_head, source=expect_source)
 
@@ -302,7 +306,7 @@ class Branch(Ref):
         *,
         parent: int | None = None,
         prefer: Side | None = None,
-        take: Mapping[str, Side] | None = None,
+        take: Take | None = None,
         metadata: Mapping[str, str] | None = None,
         allow_empty: bool = False,
         expect_head: Commit | str | None = None,
@@ -316,13 +320,13 @@ class Branch(Ref):
         request = commit_pb2.RevertRequest(
             repository=self._place.repository,
             branch=self.name,
-            reference=name_of(commit, self._place.repository),
+            reference=self._name_of(commit, "commit"),
             parent_number=_parent_number(parent),
-            message=message,
-            metadata=metadata,
+            message=as_str_or_empty(message, "message"),
+            metadata=as_metadata(metadata, "metadata"),
             strategy=strategy_of(prefer),
             choices=choices_of(take),
-            allow_empty=allow_empty,
+            allow_empty=as_bool(allow_empty, "allow_empty"),
         )
         return _publish.publish(self._place, request, head=expect_head, source=expect_source)
 
@@ -333,7 +337,7 @@ class Branch(Ref):
         *,
         parent: int | None = None,
         prefer: Side | None = None,
-        take: Mapping[str, Side] | None = None,
+        take: Take | None = None,
         metadata: Mapping[str, str] | None = None,
         allow_empty: bool = False,
         expect_head: Commit | str | None = None,
@@ -344,20 +348,20 @@ class Branch(Ref):
         request = commit_pb2.CherryPickRequest(
             repository=self._place.repository,
             branch=self.name,
-            reference=name_of(commit, self._place.repository),
+            reference=self._name_of(commit, "commit"),
             parent_number=_parent_number(parent),
-            message=message,
-            metadata=metadata,
+            message=as_str_or_empty(message, "message"),
+            metadata=as_metadata(metadata, "metadata"),
             strategy=strategy_of(prefer),
             choices=choices_of(take),
-            allow_empty=allow_empty,
+            allow_empty=as_bool(allow_empty, "allow_empty"),
         )
         return _publish.publish(self._place, request, head=expect_head, source=expect_source)
 
     def import_objects(
         self,
         uri: str,
-        directory: str,
+        directory: PathLike,
         *,
         inventory: str | None = None,
         message: str | None = None,
@@ -370,9 +374,11 @@ class Branch(Ref):
         committed. It fails if there is no such object, unless `allow_empty` is set.
         """
         self._refuse_in_transaction("an import")
+        uri, inventory = as_str(uri, "uri"), optional(as_str, inventory, "inventory")
+        message, metadata = optional(as_str, message, "message"), as_metadata(metadata, "metadata")
         if metadata and message is None:
             raise InvalidArgumentError("metadata belongs to a commit: give the import a message")
-        destination = directory.removesuffix("/") + "/" if directory else ""
+        destination = _listing.directory(as_path_or_root(directory, "directory"))
         source = import_pb2.ImportSource(kind=import_pb2.IMPORT_SOURCE_KIND_PREFIX, uri=uri, destination=destination)
         request = (
             import_pb2.StartImportRequest(sources=[source])
@@ -381,7 +387,7 @@ class Branch(Ref):
         )
         request.repository = self._place.repository
         request.branch = self.name
-        request.allow_empty = allow_empty
+        request.allow_empty = as_bool(allow_empty, "allow_empty")
         if message is not None:
             request.commit.CopyFrom(import_pb2.ImportCommit(message=message, metadata=metadata))
         return _imports.run(self._place, request)
@@ -404,9 +410,9 @@ class Branch(Ref):
         request = undo_pb2.RollbackRequest(
             repository=self._place.repository,
             branch=self.name,
-            reference=name_of(to, self._place.repository),
-            message=message,
-            metadata=metadata,
+            reference=self._name_of(to, "to"),
+            message=as_str_or_empty(message, "message"),
+            metadata=as_metadata(metadata, "metadata"),
             strategy=strategy_of(prefer),
         )
         return _publish.publish(self._place, request, head=expect_head, source=expect_source)
@@ -414,7 +420,7 @@ class Branch(Ref):
     def as_of(self, time: datetime) -> Ref:
         """Returns the commit that was the branch's head at a time, for reading. The time needs a time zone."""
         if not isinstance(time, datetime):
-            raise InvalidArgumentError(f"the time must be a datetime with a time zone, but is {time!r}")
+            raise wrong_type(time, "time", "a datetime with a time zone")
         if time.utcoffset() is None:
             message = f"the time {time} is ambiguous, because it has no time zone: pass tzinfo, or call astimezone()"
             raise InvalidArgumentError(message)
@@ -422,16 +428,19 @@ class Branch(Ref):
         return Ref(replace(self._place, reference=f"{self.name}@{{{in_utc}}}"))
 
     def _merge_request(
-        self, source: RefLike, prefer: Side | None, take: Mapping[str, Side] | None, metadata: Mapping[str, str] | None
+        self, source: RefLike, prefer: Side | None, take: Take | None, metadata: Mapping[str, str] | None
     ) -> commit_pb2.MergeRequest:
         return commit_pb2.MergeRequest(
             repository=self._place.repository,
-            source=name_of(source, self._place.repository),
+            source=self._name_of(source, "source"),
             destination=self.name,
             strategy=strategy_of(prefer),
             choices=choices_of(take),
-            metadata=metadata,
+            metadata=as_metadata(metadata, "metadata"),
         )
+
+    def _name_of(self, ref: RefLike, argument: str) -> str:
+        return name_of(ref, argument, self._place.repository)
 
     def _current(self) -> Transaction | None:
         """Another thread's change could be meant for the transaction or not, and a guess could lose it."""
@@ -444,39 +453,17 @@ class Branch(Ref):
             raise InvalidArgumentError(message)
         return transaction
 
-    @contextmanager
-    def _changing(self) -> Iterator[Transaction]:
-        current = self._current()
-        transaction = current or Transaction(self._place.connection)
-        yield transaction
-        if not current:
-            transaction.apply()
-
     def _refuse_in_transaction(self, what: str) -> None:
         if self._current():
             raise InvalidArgumentError(f"{what} cannot be part of a transaction: make it after the `with` block")
 
 
 def _target(path: str, content_type: str | None, metadata: Mapping[str, str] | None, generation: int | None) -> Target:
-    content_type = _files.content_type_of(path) if content_type is None else content_type
-    return Target(path, content_type, dict(metadata or {}), generation)
+    content_type = _files.content_type_of(path) if content_type is None else as_str(content_type, "content_type")
+    condition = optional(as_count, generation, "if_generation")
+    return Target(path, content_type, as_metadata(metadata, "metadata"), condition)
 
 
 def _parent_number(parent: int | None) -> int:
-    if parent is not None and parent < 1:
-        raise InvalidArgumentError(f"parents are counted from 1, so there is no parent {parent}")
-    return parent or 0
-
-
-def _move_directory(transaction: Transaction, place: Place, source: str, destination: str, overwrite: bool) -> None:
-    if source.startswith(destination) or destination.startswith(source):
-        raise InvalidArgumentError(f"one of '{source}' and '{destination}' is in the other", code="into_itself")
-    moved, replaced = transaction.paths(place, source), transaction.paths(place, destination)
-    if not moved:
-        raise NotFoundError(f"there is no object in '{place.address(source)}'", subject=source)
-    if replaced and not overwrite:
-        raise AlreadyExistsError(f"'{destination}' has objects: pass overwrite=True to replace it", subject=destination)
-    for path in replaced:
-        transaction.delete(place, path)
-    for path in moved:
-        transaction.move(place, path, place, destination + path[len(source) :], overwrite)
+    """Parents are counted from 1, and 0 stands for none."""
+    return 0 if parent is None else as_count(parent, "parent", least=1, bits=32)

@@ -4,6 +4,14 @@ import os
 from collections.abc import Iterator
 
 from braid import _settings
+from braid._arguments import (
+    as_bool,
+    as_local,
+    as_number,
+    as_str,
+    as_str_or_empty,
+    optional,
+)
 from braid._connection import Connection
 from braid._records import Job, job_of
 from braid._repository import Repository
@@ -36,20 +44,19 @@ class Client:
         zone: str | None = None,
         attempts: int = 8,
     ) -> None:
-        if attempts < 1:
+        if as_number(attempts, "attempts") < 1:
             raise InvalidArgumentError(f"attempts must be at least 1, but is {attempts}")
-        given = {
+        cached, zone = as_bool(cached, "cached"), optional(as_str, zone, "zone")
+        texts = {
             "endpoint": endpoint,
             "access_key_id": access_key_id,
             "secret_access_key": secret_access_key,
             "token": token,
-            "token_file": token_file,
-            "client_cert": client_cert,
-            "client_key": client_key,
-            "ca_file": ca_file,
         }
-        arguments = {name: os.fspath(value) for name, value in given.items() if value is not None}
-        settings = _settings.load(arguments, None if config is None else os.fspath(config), os.environ)
+        files = {"token_file": token_file, "client_cert": client_cert, "client_key": client_key, "ca_file": ca_file}
+        arguments = {name: as_str(value, name) for name, value in texts.items() if value is not None}
+        arguments |= {name: as_local(value, name) for name, value in files.items() if value is not None}
+        settings = _settings.load(arguments, optional(as_local, config, "config"), os.environ)
         self._connection = Connection(settings, attempts, cached, zone)
 
     def __repr__(self) -> str:
@@ -69,35 +76,42 @@ class Client:
 
     def repository(self, name: str) -> Repository:
         """Returns a repository, without a call."""
-        return Repository(self._connection, name)
+        return Repository(self._connection, as_str(name, "name"))
 
     def repositories(self, prefix: str = "") -> Iterator[Repository]:
-        request = repository_pb2.ListRepositoriesRequest(prefix=prefix)
+        request = repository_pb2.ListRepositoriesRequest(prefix=as_str_or_empty(prefix, "prefix"))
         pages = self._connection.rpc.pages(request, repository_pb2.ListRepositoriesResponse)
         return (self.repository(found.name) for page in pages for found in page.repositories)
 
     def create_repository(self, name: str, *, default_branch: str = "main", storage: str = "") -> Repository:
         """Creates a repository. `storage` is like `s3://bucket/prefix`; by default the server chooses."""
         request = repository_pb2.CreateRepositoryRequest(
-            name=name, default_branch=default_branch, storage_namespace=storage
+            name=as_str(name, "name"),
+            default_branch=as_str_or_empty(default_branch, "default_branch"),
+            storage_namespace=as_str_or_empty(storage, "storage"),
         )
         return self.repository(self._connection.rpc.call(request, repository_pb2.Repository).name)
 
     def delete_repository(self, name: str) -> None:
         """Deletes a repository with its history. Its data stays in the bucket."""
-        request = repository_pb2.DeleteRepositoryRequest(repository=name)
+        request = repository_pb2.DeleteRepositoryRequest(repository=as_str(name, "name"))
         self._connection.rpc.call(request, repository_pb2.DeleteRepositoryResponse)
 
     def jobs(self, repository: str = "", *, kind: str = "", ended: bool = False) -> Iterator[Job]:
         """Lists the background jobs that you may see, by id. `ended` includes those that have ended."""
-        request = job_pb2.ListJobsRequest(repository=repository, kind=kind, include_ended=ended)
+        request = job_pb2.ListJobsRequest(
+            repository=as_str_or_empty(repository, "repository"),
+            kind=as_str_or_empty(kind, "kind"),
+            include_ended=as_bool(ended, "ended"),
+        )
         pages = self._connection.rpc.pages(request, job_pb2.ListJobsResponse)
         return (job_of(job) for page in pages for job in page.jobs)
 
     def job(self, id: str) -> Job:
         """Returns the job with an id like `gc:lake`."""
-        return job_of(self._connection.rpc.call(job_pb2.GetJobRequest(id=id), job_pb2.Job))
+        return job_of(self._connection.rpc.call(job_pb2.GetJobRequest(id=as_str(id, "id")), job_pb2.Job))
 
     def cancel_job(self, id: str) -> str:
         """Cancels a job, and returns what becomes of its work. Raises `PreconditionFailedError` if it has ended."""
-        return self._connection.rpc.change_once(job_pb2.CancelJobRequest(id=id), job_pb2.CancelJobResponse).outcome
+        request = job_pb2.CancelJobRequest(id=as_str(id, "id"))
+        return self._connection.rpc.change_once(request, job_pb2.CancelJobResponse).outcome

@@ -1,6 +1,6 @@
 """What all objects of one client share."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from braid._http import Http
@@ -24,6 +24,8 @@ class Connection:
         self.rpc = Rpc(settings, attempts)
         self.lookups = Lookups(self.rpc)
         self.http = Http(settings.authorities)
+        # The repositories in which a write was allowed and a listing was not. More tries would fill the audit log.
+        self.unlisted: set[str] = set()
 
     def cache_headers(self, cached: bool | None = None) -> Headers:
         """Returns the headers that ask for URLs of workers, if `cached`, or else if the client does."""
@@ -49,3 +51,7 @@ class Place:
 
     def address(self, path: str = "") -> str:
         return f"braid://{self.repository}/{self.reference}/{path}"
+
+    def at_head(self) -> "Place":
+        """Returns a branch without its uncommitted changes."""
+        return replace(self, reference=f"{self.reference}@")

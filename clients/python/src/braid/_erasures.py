@@ -8,6 +8,17 @@ from typing import Any
 
 from google.protobuf.message import Message
 
+from braid._arguments import (
+    PathLike,
+    Paths,
+    as_bool,
+    as_list,
+    as_number,
+    as_path,
+    as_str,
+    optional,
+    wrong_type,
+)
 from braid._connection import Connection
 from braid._erasure_records import (
     Erasure,
@@ -20,7 +31,7 @@ from braid._erasure_records import (
     rules_of,
     verification_of,
 )
-from braid._ref import listed
+from braid._prefixes import as_prefix
 from braid.errors import BraidError, InvalidArgumentError, PreconditionFailedError, UnavailableError
 from braid.v1 import erasure_pb2
 
@@ -37,38 +48,43 @@ class ErasureMethods:
 
     def plan_erasure(
         self,
-        paths: Sequence[str] = (),
+        paths: Paths = (),
         *,
-        prefixes: Sequence[str] = (),
+        prefixes: Paths = (),
         checksums: Sequence[str] = (),
-        tables: Sequence[str] = (),
+        tables: Paths = (),
         check_logs: bool = False,
     ) -> ErasurePlan:
         """Finds all that an erasure would affect, and erases nothing. A path that ends with `/` is a prefix.
 
         With `check_logs`, the erasure also deletes the output of hooks and scripted checks that could read the data.
         """
-        named = listed(paths)
+        named, starts = as_list(as_path, paths, "paths"), as_list(as_prefix, prefixes, "prefixes")
         selection = erasure_pb2.ErasureSelection(
             paths=[path for path in named if not path.endswith("/")],
-            prefixes=[*(path for path in named if path.endswith("/")), *listed(prefixes)],
-            checksums=[checksum.strip('"') for checksum in listed(checksums)],
-            tables=listed(tables),
-            check_logs=check_logs,
+            prefixes=[*(path for path in named if path.endswith("/")), *(start.of_directory for start in starts)],
+            checksums=[checksum.strip('"') for checksum in as_list(as_str, checksums, "checksums")],
+            tables=as_list(as_path, tables, "tables"),
+            check_logs=as_bool(check_logs, "check_logs"),
         )
         request = erasure_pb2.PlanErasureRequest(repository=self.name, selection=selection)
-        return plan_of(self._reports(request, erasure_pb2.PlanErasureResponse), request)
+        plan = plan_of(self._reports(request, erasure_pb2.PlanErasureResponse), request)
+        for start in starts:
+            start.hint(each.path for each in plan.objects if each.repository == self.name)
+        return plan
 
     def start_erasure(self, plan: ErasurePlan, *, reason: str) -> Erasure:
         """Starts the erasure of a plan, or asks for its approval. It cannot be undone.
 
         Raises `PreconditionFailedError` with the reason `plan_changed` if it would now affect other objects.
         """
-        planned = plan._request if isinstance(plan, ErasurePlan) else None
+        if not isinstance(plan, ErasurePlan):
+            raise wrong_type(plan, "plan", "a result of plan_erasure()")
+        planned = plan._request
         if planned is None or planned.repository != self.name:
             raise InvalidArgumentError(f"the plan must come from `plan_erasure` of repository '{self.name}'")
         request = erasure_pb2.StartErasureRequest(
-            repository=self.name, selection=planned.selection, plan_digest=plan.digest, reason=reason
+            repository=self.name, selection=planned.selection, plan_digest=plan.digest, reason=as_str(reason, "reason")
         )
         return erasure_of(self._reports(request, erasure_pb2.StartErasureResponse)[-1].erasure)
 
@@ -83,6 +99,7 @@ class ErasureMethods:
         Raises `PreconditionFailedError` if it has failed or was cancelled, and `TimeoutError` after `timeout` seconds.
         Neither a timeout nor an interrupt stops the job.
         """
+        timeout = optional(as_number, timeout, "timeout")
         began = answered = time.monotonic()
         pause = _FIRST_PAUSE_SECONDS
         while True:
@@ -96,7 +113,9 @@ class ErasureMethods:
                     return _finished(current)
                 answered = time.monotonic()
             if timeout is not None and time.monotonic() - began >= timeout:
-                raise TimeoutError(f"erasure {_id_of(erasure)} has not finished in {timeout} seconds; its job goes on")
+                raise TimeoutError(
+                    f"erasure {_id_of(erasure)} has not finished in {timeout:g} seconds; its job goes on"
+                )
             time.sleep(pause)
             pause = min(2 * pause, _LAST_PAUSE_SECONDS)
 
@@ -130,7 +149,7 @@ class ErasureMethods:
         `receipt` is the content of your copy, which must equal the stored one apart from its formatting.
         `public_key` must have signed it; the default is the installation's key.
         """
-        if public_key == "":
+        if optional(as_str, public_key, "public_key") == "":
             raise InvalidArgumentError("public_key must not be empty")
         differs = receipt is not None and _canonical(receipt) != _canonical(self.erasure_receipt(erasure))
         request = erasure_pb2.VerifyErasureRequest(repository=self.name, id=_id_of(erasure), public_key=public_key)
@@ -147,17 +166,21 @@ class ErasureMethods:
 
     def set_erasure_approval(self, needs_approval: bool) -> ErasureRules:
         """Demands a second user's approval for each erasure. To end that takes this call from two users."""
-        request = erasure_pb2.SetErasureApprovalRequest(repository=self.name, needs_approval=needs_approval)
+        request = erasure_pb2.SetErasureApprovalRequest(
+            repository=self.name, needs_approval=as_bool(needs_approval, "needs_approval")
+        )
         return self._change_rules(request)
 
-    def add_legal_hold(self, path: str, *, reason: str) -> ErasureRules:
+    def add_legal_hold(self, path: PathLike, *, reason: str) -> ErasureRules:
         """Forbids the erasure of a path, of a directory with a `/` at its end, or with `""` of anything.
 
         While a repository has any hold, GC does not run in it, and it cannot be deleted.
         """
+        path, reason = as_path(path, "path"), as_str(reason, "reason")
         return self._change_rules(erasure_pb2.AddLegalHoldRequest(repository=self.name, path=path, reason=reason))
 
-    def release_legal_hold(self, path: str) -> ErasureRules:
+    def release_legal_hold(self, path: PathLike) -> ErasureRules:
+        path = as_path(path, "path")
         return self._change_rules(erasure_pb2.ReleaseLegalHoldRequest(repository=self.name, path=path))
 
     def _change_rules(self, request: Message) -> ErasureRules:
@@ -172,7 +195,7 @@ class ErasureMethods:
 
 
 def _id_of(erasure: Erasure | str) -> str:
-    return erasure.id if isinstance(erasure, Erasure) else erasure
+    return erasure.id if isinstance(erasure, Erasure) else as_str(erasure, "erasure", "an Erasure or its id")
 
 
 def _finished(erasure: Erasure) -> Erasure:
@@ -183,6 +206,8 @@ def _finished(erasure: Erasure) -> Erasure:
 
 
 def _canonical(receipt: str | bytes) -> str:
+    if not isinstance(receipt, str | bytes | bytearray):
+        raise wrong_type(receipt, "receipt", "the content of a receipt, as a string or bytes")
     text = receipt.removeprefix("\ufeff") if isinstance(receipt, str) else receipt
     try:
         return json.dumps(json.loads(text, object_pairs_hook=_without_repeats), sort_keys=True)

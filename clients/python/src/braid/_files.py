@@ -1,7 +1,6 @@
 """Objects as Python's files."""
 
 import io
-import mimetypes
 import sys
 import tempfile
 import traceback
@@ -10,17 +9,20 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from typing import IO, Any
 
-from braid import _upload
+from braid import _names, _upload
+from braid._arguments import (
+    as_bytes,
+    as_str,
+)
 from braid._connection import Place
 from braid._download import Download
 from braid._transaction import Transaction, stage
 from braid._upload import Body, Target
 from braid.errors import AlreadyExistsError, InvalidArgumentError, PreconditionFailedError
+from braid.v1._content_types import BY_EXTENSION
 
 _BUFFER_BYTES = 4 << 20
 _IN_MEMORY_BYTES = 32 << 20
-# Only Python's own table, so that a name has one type on every machine.
-_TYPES = mimetypes.MimeTypes()
 # The modules whose context managers close a file in the same way after an exception as without one.
 _CLOSING_WRAPPERS = {"fsspec.core", "pandas.io.common"}
 
@@ -83,8 +85,9 @@ class Writer(io.BufferedIOBase):
         return True
 
     def write(self, data: Any) -> int:
+        content = as_bytes(data, "data")
         try:
-            return self._file.write(data)
+            return self._file.write(content)
         except OSError:
             self._has_failed = True
             raise
@@ -175,15 +178,29 @@ def reader(place: Place, download: Download) -> IO[bytes]:
     return io.BufferedReader(raw, max(min(download.entry.size, _BUFFER_BYTES), 1))
 
 
+def check_text_options(mode: str, encoding: str | None, errors: str | None, newline: str | None) -> None:
+    """Refuses what `as_text` would refuse only after the file has been opened."""
+    given = {"encoding": encoding, "errors": errors, "newline": newline}
+    options: dict[str, Any] = {name: as_str(value, name) for name, value in given.items() if value is not None}
+    if "b" in mode and options:
+        raise InvalidArgumentError(f"mode '{mode}' takes no encoding, errors or newline: use a mode without 'b'")
+    for name, value in options.items():
+        alone: dict[str, Any] = {"encoding": "utf-8", name: value or None}
+        try:
+            io.TextIOWrapper(io.BytesIO(), **alone)
+        except (LookupError, ValueError) as error:
+            raise InvalidArgumentError(f"{name} cannot be {value!r}: {error}", subject=name) from None
+
+
 def as_text(file: Any, encoding: str | None, errors: str | None, newline: str | None) -> IO[str]:
     wrapper = _TextWriter if isinstance(file, Writer) else io.TextIOWrapper
     return wrapper(file, encoding or "utf-8", errors, newline)
 
 
 def content_type_of(path: str) -> str:
-    """Guesses by the extension. A compressed file is not of the type that is inside it."""
-    kind, compression = _TYPES.guess_type("/" + path)
-    return "" if compression else kind or ""
+    """Returns the type that the command line gives, by the last extension. A name such as `.json` has none."""
+    stem, _, extension = path.rpartition("/")[2].rpartition(".")
+    return BY_EXTENSION.get(extension.lower(), "") if stem and extension.isascii() else ""
 
 
 def store(
@@ -208,7 +225,8 @@ def store(
             if transaction:
                 transaction.put(place, parts.assemble())
             else:
-                parts.stage()
+                with _names.noting_hidden(place, target.path):
+                    parts.stage()
 
 
 @contextmanager

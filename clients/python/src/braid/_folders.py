@@ -3,16 +3,16 @@
 import os
 import stat
 import threading
-import uuid
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import IO
 
-from braid import _files, _listing, _upload
+from braid import _files, _listing, _names, _upload
 from braid._connection import INLINE, Place
 from braid._download import WHOLE_BYTES, Download, stream_urls
 from braid._erased import ErasedFiles
+from braid._ignores import Ignores, warn_of_git
 from braid._parallel import in_order
 from braid._transaction import Transaction, stage
 from braid._upload import Body, Target
@@ -20,6 +20,8 @@ from braid.errors import ConflictError, InvalidArgumentError, NotFoundError, Per
 from braid.v1 import object_pb2
 
 _BATCH = 256
+
+_Found = tuple[Path, str, os.stat_result]
 
 
 @dataclass(frozen=True)
@@ -64,7 +66,7 @@ def download(place: Place, path: str, local: Path, parallel: int, tell: OnProgre
 def save(source: Download, file: Path, received: Callable[[int], object]) -> None:
     """Writes an object to a file, which appears once all of it has been verified."""
     file.parent.mkdir(parents=True, exist_ok=True)
-    unfinished = file.with_name(f".braid-{uuid.uuid4().hex}")
+    unfinished = file.with_name(f".braid-{os.urandom(8).hex()}.part")
     try:
         with unfinished.open("xb") as output:
             _write(source, output, received)
@@ -157,16 +159,10 @@ def upload(
     tell: OnProgress | None,
 ) -> Progress:
     """Stages a file, or the files of a folder. Small ones get their URLs, and are staged, in batches."""
-    if local.is_dir():
-        path = _listing.directory(path)
-    elif path == _listing.directory(path):
-        path += local.name
     files = [
         _File(file, Target(name, _files.content_type_of(name), metadata), found)
-        for file, name, found in _walk(local, path, ())
+        for file, name, found in _selected(place, local, path)
     ]
-    if not files:
-        raise NotFoundError(f"there is no file in '{local}'", subject=str(local))
     meter = _Meter(len(files), sum(file.found.st_size for file in files), tell)
 
     def put(job: tuple[_File, object_pb2.Upload]) -> object_pb2.Link:
@@ -191,19 +187,39 @@ def upload(
     return meter.progress
 
 
-def _walk(local: Path, path: str, around: tuple[Path, ...]) -> Iterator[tuple[Path, str, os.stat_result]]:
-    """Yields each file with its path. Links are followed; what cannot be uploaded is an error."""
-    found = local.stat()
+def _selected(place: Place, local: Path, path: str) -> list[_Found]:
+    """Returns the files to upload, each with its path in the repository."""
+    if not local.is_dir():
+        if _names.is_directory(path, place):
+            path = _listing.inside(path, local.name)
+        return [(local, path, _checked(local, path))]
+    files = list(_walk(local, "", Ignores(local), ()))
+    if not files:
+        raise NotFoundError(f"there is no file in '{local}', or .braidignore leaves out all", subject=str(local))
+    warn_of_git(local, [name for _, name, _ in files])
+    return [(file, _listing.directory(path) + name, found) for file, name, found in files]
+
+
+def _walk(folder: Path, prefix: str, ignores: Ignores, around: tuple[Path, ...]) -> Iterator[_Found]:
+    """Yields each file with its relative path. Links are followed; what cannot be uploaded is an error."""
+    if (real := folder.resolve()) in around:
+        raise InvalidArgumentError(f"'{folder}' is a link to a folder around it: remove it", subject=str(folder))
+    for entry in sorted(folder.iterdir()):
+        path, is_folder = prefix + entry.name, os.path.isdir(entry)
+        if ignores.leaves_out(path, is_folder):
+            continue
+        if is_folder:
+            yield from _walk(entry, f"{path}/", ignores, (*around, real))
+        else:
+            yield entry, path, _checked(entry, path)
+
+
+def _checked(file: Path, path: str) -> os.stat_result:
+    found = file.stat()
     try:
         path.encode()
     except UnicodeEncodeError:
-        raise InvalidArgumentError(f"the name of {str(local)!r} is not UTF-8: rename it") from None
-    if stat.S_ISREG(found.st_mode):
-        yield local, path, found
-    elif not stat.S_ISDIR(found.st_mode):
-        raise InvalidArgumentError(f"'{local}' is neither a file nor a folder: move it away", subject=str(local))
-    elif (real := local.resolve()) in around:
-        raise InvalidArgumentError(f"'{local}' is a link to a folder around it: remove it", subject=str(local))
-    else:
-        for entry in sorted(local.iterdir()):
-            yield from _walk(entry, _listing.directory(path) + entry.name, (*around, real))
+        raise InvalidArgumentError(f"the name of {str(file)!r} is not UTF-8: rename it") from None
+    if not stat.S_ISREG(found.st_mode):
+        raise InvalidArgumentError(f"'{file}' is neither a file nor a folder: move it away", subject=str(file))
+    return found

@@ -1,7 +1,6 @@
 """The part of the fsspec file system that finds and lists names."""
 
 import itertools
-import os
 import re
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
@@ -12,8 +11,13 @@ from typing import Any
 
 from fsspec.spec import AbstractFileSystem
 
+from braid._arguments import (
+    as_bool,
+    wrong_type,
+)
 from braid._client import Client
 from braid._connection import Place
+from braid._fs_arguments import as_depth, as_name, as_names
 from braid._paths import Info, Location, directory_info, looked_up, needing_ref
 from braid._records import time_of
 from braid._transaction import Transaction
@@ -40,6 +44,7 @@ class _Listing(AbstractFileSystem):  # type: ignore[misc]
         return dict(surrounding.get()).get(self.client._connection.fingerprint())
 
     def info(self, path: str, **_: Any) -> Info:
+        path = as_name(path, "path")
         name = self._strip_protocol(path)
         if "/" in name:
             with _asking_about(self._locate(path)) as at:
@@ -66,6 +71,7 @@ class _Listing(AbstractFileSystem):  # type: ignore[misc]
         return modified or datetime.fromtimestamp(0, timezone.utc)
 
     def ls(self, path: str, detail: bool = True, **_: Any) -> list[Any]:
+        path, detail = as_name(path, "path"), as_bool(detail, "detail")
         name = self._strip_protocol(path)
         if not name:
             found = [directory_info(repository.name) for repository in self.client.repositories()]
@@ -80,12 +86,16 @@ class _Listing(AbstractFileSystem):  # type: ignore[misc]
     def walk(
         self, path: str, maxdepth: int | None = None, topdown: bool = True, on_error: Any = None, **options: Any
     ) -> Iterator[Any]:
-        if not has_slash(path) or self._strip_protocol(path).count("/") < 2 or self.isdir(path):
-            yield from super().walk(path, maxdepth, topdown, on_error or _raise_unless_missing, **options)
+        path, maxdepth, topdown = as_name(path, "path"), as_depth(maxdepth), as_bool(topdown, "topdown")
+        if not isinstance(on_error, str | None) and not callable(on_error):
+            raise wrong_type(on_error, "on_error", "'omit', 'raise' or a function")
+        return self._walk_from(path, maxdepth, topdown, on_error or _raise_unless_missing, options)
 
     def find(
         self, path: str, maxdepth: int | None = None, withdirs: bool = False, detail: bool = False, **options: Any
     ) -> Any:
+        path, maxdepth = as_name(path, "path"), as_depth(maxdepth)
+        withdirs, detail = as_bool(withdirs, "withdirs"), as_bool(detail, "detail")
         name = self._strip_protocol(path)
         if maxdepth is not None or "/" not in name:
             found = super().find(name, maxdepth, withdirs, True, **options)
@@ -102,6 +112,7 @@ class _Listing(AbstractFileSystem):  # type: ignore[misc]
         return dict(sorted(found.items())) if detail else sorted(found)
 
     def glob(self, path: str, maxdepth: int | None = None, **options: Any) -> Any:
+        path, maxdepth = as_name(path, "path"), as_depth(maxdepth)
         if has_magic(path) or not has_slash(path):
             return super().glob(path, maxdepth, **options)
         name = self._strip_protocol(path)
@@ -109,15 +120,23 @@ class _Listing(AbstractFileSystem):  # type: ignore[misc]
         return found if options.get("detail") else list(found)
 
     def sizes(self, paths: Any) -> list[int]:
-        names = as_list(paths)
+        names = listed(as_names(paths, "paths"))
         found = zip(names, self._look_up(names), strict=True)
         return [(at.info() if at else self.info(name))["size"] for name, at in found]
 
     def du(self, path: str, total: bool = True, maxdepth: int | None = None, withdirs: bool = False, **_: Any) -> Any:
+        total = as_bool(total, "total")
         sizes = {name: info["size"] for name, info in self.find(path, maxdepth, withdirs, detail=True).items()}
         return sum(sizes.values()) if total else sizes
 
+    def _walk_from(
+        self, path: str, maxdepth: int | None, topdown: bool, on_error: Any, options: dict[str, Any]
+    ) -> Iterator[Any]:
+        if not has_slash(path) or self._strip_protocol(path).count("/") < 2 or self.isdir(path):
+            yield from super().walk(path, maxdepth, topdown, on_error, **options)
+
     def _locate(self, path: str) -> Location:
+        path = as_name(path, "path")
         repository, _, rest = self._strip_protocol(path).partition("/")
         reference, _, inside = rest.partition("/")
         if not repository or not reference:
@@ -145,8 +164,8 @@ def has_slash(path: Any) -> bool:
     return str(path).endswith("/")
 
 
-def as_list(path: Any) -> list[str]:
-    return [os.fspath(each) for each in ([path] if isinstance(path, str | os.PathLike) else path)]
+def listed(names: str | list[str]) -> list[str]:
+    return [names] if isinstance(names, str) else names
 
 
 @contextmanager

@@ -1,6 +1,5 @@
 """The part of the fsspec file system that expands patterns, and pairs sources with destinations."""
 
-import os
 import re
 from collections.abc import Callable
 from glob import has_magic
@@ -9,7 +8,9 @@ from typing import Any
 from fsspec.utils import other_paths
 
 from braid import _moves
-from braid._fs_listing import _Listing, as_list, has_slash
+from braid._arguments import as_bool
+from braid._fs_arguments import as_depth, as_names
+from braid._fs_listing import _Listing, has_slash, listed
 from braid.errors import (
     InvalidArgumentError,
     NotFoundError,
@@ -19,10 +20,9 @@ from braid.errors import (
 class _Patterns(_Listing):
     def expand_path(self, path: Any, recursive: bool = False, maxdepth: int | None = None, **_: Any) -> list[str]:
         """Returns the names that paths stand for. A directory has a slash if a file has its name too."""
-        if maxdepth is not None and maxdepth < 1:
-            raise InvalidArgumentError("maxdepth must be at least 1")
+        path, recursive, maxdepth = as_names(path, "path"), as_bool(recursive, "recursive"), as_depth(maxdepth)
         found: set[str] = set()
-        for each in as_list(path):
+        for each in listed(path):
             if self._is_pattern(each):
                 matches, depth = self._glob(each, maxdepth), maxdepth and maxdepth - 1
                 found.update(self._plain(name) for name in matches)
@@ -71,13 +71,10 @@ class _Patterns(_Listing):
         if isinstance(source, list) and isinstance(destination, list):
             return source, destination
         names = self.expand_path(source, recursive, maxdepth)
-        if recursive or any("**" in each for each in as_list(source)):
+        if recursive or any("**" in each for each in listed(source)):
             self._refuse_hidden(source, maxdepth)
-        if not isinstance(destination, list):
-            destination = os.fspath(destination)
-        if not isinstance(source, str | os.PathLike):
+        if not isinstance(source, str):
             return names, other_paths(names, destination, flatten=True)
-        source = os.fspath(source)
         if not recursive or maxdepth is not None:
             names = self._without_directories([name for name in names if not has_slash(name)])
         if not names:
@@ -89,7 +86,7 @@ class _Patterns(_Listing):
         return names, other_paths(names, destination, exists=goes_inside)
 
     def _refuse_hidden(self, source: Any, maxdepth: int | None) -> None:
-        for each in as_list(source):
+        for each in listed(source):
             matches = self._glob(each, maxdepth) if self._is_pattern(each) else {each: self._type(each)}
             checked: tuple[str, ...] = ()
             for path, kind in matches.items():
@@ -114,11 +111,10 @@ class _Patterns(_Listing):
         if isinstance(source, list):
             names = [name for each in source for name in self._matches(each, recursive)]
             return [(at, to.child(at.name.rpartition("/")[2])) for at in map(self._locate, names)]
-        source = os.fspath(source)
         if (names := self._matches(source, recursive)) != [source]:
             root = re.split(r"[*?\[]", self._strip_protocol(source))[0].rpartition("/")[0]
             return [(at, to.child(at.name[len(root) + 1 :])) for at in map(self._locate, names) if at.name != root]
         at = self._locate(source)
-        is_directory = os.fspath(destination).endswith("/") or to.kind() == "directory"
+        is_directory = destination.endswith("/") or to.kind() == "directory"
         goes_inside = is_directory and not source.endswith("/") and at.name != to.name
         return [(at, to.child(at.name.rpartition("/")[2]) if goes_inside else to)]

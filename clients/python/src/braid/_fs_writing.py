@@ -7,8 +7,12 @@ from typing import IO, Any
 from fsspec.compression import compr
 
 from braid import _files, _writes
+from braid._arguments import (
+    as_choice,
+    as_metadata,
+    as_str,
+)
 from braid._paths import Location
-from braid._ref import check_text_options
 from braid._upload import Body, Target
 from braid.errors import (
     InvalidArgumentError,
@@ -24,7 +28,7 @@ def open_writer(
 ) -> _files.Writer:
     if mode not in ("wb", "xb", "ab"):
         raise UnsupportedError(f"mode '{mode}' is not possible, because an object is written whole: use 'wb'")
-    check_text_options(mode, *(options.pop(name, None) for name in TEXT_OPTIONS))
+    _files.check_text_options(mode, *(options.pop(name, None) for name in TEXT_OPTIONS))
     if mode == "ab" and compression == "zip":
         raise UnsupportedError(f"cannot append to '{at.name}': a second ZIP archive would hide the first")
     if autocommit:
@@ -67,7 +71,6 @@ def target_of(
 ) -> Target:
     if unknown := others.keys() - _BUFFER_OPTIONS:
         raise InvalidArgumentError(f"a write takes content_type and metadata, but not '{min(unknown)}'")
-    if mode not in ("overwrite", "create"):
-        raise InvalidArgumentError(f"mode '{mode}' is neither 'overwrite' nor 'create'")
-    content_type = _files.content_type_of(at.path) if content_type is None else content_type
-    return Target(at.file_path(), content_type, dict(metadata or {}), 0 if mode == "create" else None)
+    generation = 0 if as_choice(mode, "mode", ("overwrite", "create")) == "create" else None
+    content_type = _files.content_type_of(at.path) if content_type is None else as_str(content_type, "content_type")
+    return Target(at.file_path(), content_type, as_metadata(metadata, "metadata"), generation)

@@ -1,14 +1,21 @@
 """A data set that is read by index."""
 
 from array import array
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from itertools import accumulate
 from typing import Any
 
 from braid import _ranks
+from braid._arguments import (
+    PathLike,
+    as_count,
+    as_function,
+    as_int,
+    wrong_type,
+)
 from braid._ref import Ref
-from braid._samples import Sample, select
-from braid.errors import InvalidArgumentError
+from braid._samples import Sample
+from braid._sources import selection_of
 
 
 class IndexedDataset:
@@ -19,22 +26,20 @@ class IndexedDataset:
 
     def __init__(
         self,
-        ref: Ref,
-        prefix: str = "",
+        ref: Ref | str,
+        prefix: PathLike = "",
         *,
         query: str | None = None,
         transform: Callable[[Sample], Any] | None = None,
         parallel: int = 32,
         cached: bool = True,
     ) -> None:
-        if parallel < 1:
-            raise InvalidArgumentError(f"parallel must be at least 1, but is {parallel}")
-        self._selection, paths = select(ref._place, prefix, query, cached, _ranks.known())
+        self._parallel = as_count(parallel, "parallel", least=1)
+        self._transform = as_function(transform, "transform")
+        self._selection, paths = selection_of(ref, prefix, query, cached, _ranks.known())
         # Forked workers would copy a list of strings, by counting references to them.
         self._paths = "".join(paths)
         self._starts = array("q", accumulate(map(len, paths), initial=0))
-        self._transform = transform
-        self._parallel = parallel
 
     @property
     def commit(self) -> str:
@@ -48,11 +53,14 @@ class IndexedDataset:
         return len(self._starts) - 1
 
     def __getitem__(self, index: int) -> Any:
-        return self.__getitems__([index])[0]
+        return self.__getitems__([as_int(index, "index")])[0]
 
     def __getitems__(self, indexes: Sequence[int]) -> list[Any]:
         """Reads the samples of a batch concurrently. PyTorch's loader calls this."""
-        samples = self._selection.read_paths([self._path(index) for index in indexes], self._parallel)
+        if not isinstance(indexes, Iterable):
+            raise wrong_type(indexes, "indexes", "a list of integers")
+        paths = [self._path(as_int(index, "each item of indexes")) for index in indexes]
+        samples = self._selection.read_paths(paths, self._parallel)
         return [self._transform(sample) if self._transform else sample for sample in samples]
 
     def _path(self, index: int) -> str:

@@ -71,3 +71,8 @@ def hits(
 def directory(path: str) -> str:
     """Returns the prefix of a directory's paths."""
     return path if not path or path.endswith("/") else path + "/"
+
+
+def inside(path: str, source: str) -> str:
+    """Returns the path of an object that goes into a directory under the name that it has."""
+    return directory(path) + source.rpartition("/")[2]

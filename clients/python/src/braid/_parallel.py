@@ -66,6 +66,9 @@ class _Pool(Generic[T, R]):
 
     def stop(self) -> None:
         self._is_stopped = True
+        self.end_when_idle()
+
+    def end_when_idle(self) -> None:
         for _ in self._threads:
             self._queue.put(None)
 
@@ -109,3 +112,15 @@ def in_order(
     finally:
         # An iterator that is dropped does not wait: the garbage collector may do that in any thread.
         pool.stop()
+
+
+def beside(work: Callable[[], R]) -> Callable[[], R]:
+    """Begins work in another thread. The returned function waits for its result, and is called at most once."""
+    pool: _Pool[None, R] = _Pool(lambda _: work(), 1)
+    try:
+        pool.add(None, 0)
+    except RuntimeError:
+        # No thread can start while the program ends.
+        return work
+    pool.end_when_idle()
+    return pool.take

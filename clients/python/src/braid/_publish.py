@@ -3,8 +3,14 @@
 import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
-from typing import Literal
+from typing import Any, Literal
 
+from braid._arguments import (
+    as_choice,
+    as_path,
+    as_str,
+    wrong_type,
+)
 from braid._connection import Place
 from braid._listing import resolve
 from braid._records import Change, Commit, commit_of
@@ -17,7 +23,6 @@ _COMMIT_ID = re.compile("[0-9a-f]{7,64}")
 _FULL = re.compile("[0-9a-f]{64}")
 
 _STRATEGIES = {
-    None: commit_pb2.MERGE_STRATEGY_UNSPECIFIED,
     "source": commit_pb2.MERGE_STRATEGY_SOURCE_WINS,
     "destination": commit_pb2.MERGE_STRATEGY_DESTINATION_WINS,
 }
@@ -26,6 +31,8 @@ _SIDES = {"source": commit_pb2.MERGE_SIDE_SOURCE, "destination": commit_pb2.MERG
 
 # The side that wins a conflict.
 Side = Literal["source", "destination"]
+# The sides for patterns of paths, which are strings or `Path`s.
+Take = Mapping[Any, Side]
 
 Request = (
     commit_pb2.CommitRequest
@@ -69,8 +76,9 @@ def publish(
     has_own_call = not isinstance(request, pull_pb2.MergePullRequestRequest | PromoteRequest)
     if has_own_call and head is None and source is None and changes is None:
         return commit_of(place.connection.rpc.call(request, commit_pb2.Commit))
-    if changes is not None and not (isinstance(changes, str) and _FULL.fullmatch(changes)):
-        raise InvalidArgumentError(f"expect_changes must be a result of changes_digest(), but is {changes!r}")
+    digest = "a result of changes_digest()"
+    if changes is not None and not _FULL.fullmatch(as_str(changes, "expect_changes", digest)):
+        raise InvalidArgumentError(f"expect_changes must be {digest}, but is {changes!r}")
     expected = publish_pb2.ExpectedState(
         head_commit_id=full_id(place, "expect_head", head),
         source_commit_id=full_id(place, "expect_source", source),
@@ -81,16 +89,21 @@ def publish(
 
 
 def strategy_of(prefer: Side | None) -> commit_pb2.MergeStrategy:
-    if prefer not in _STRATEGIES:
-        raise InvalidArgumentError(f"prefer must be 'source' or 'destination', but is '{prefer}'")
-    return _STRATEGIES[prefer]
+    if prefer is None:
+        return commit_pb2.MERGE_STRATEGY_UNSPECIFIED
+    return _STRATEGIES[as_choice(prefer, "prefer", _STRATEGIES)]
 
 
-def choices_of(take: Mapping[str, Side] | None) -> list[commit_pb2.ConflictChoice]:
+def choices_of(take: Take | None) -> list[commit_pb2.ConflictChoice]:
     sides = {} if take is None else take
-    if not isinstance(sides, Mapping) or not all(side in _SIDES for side in sides.values()):
-        raise InvalidArgumentError(f"take must map patterns of paths to 'source' or 'destination', but is {take!r}")
-    return [commit_pb2.ConflictChoice(pattern=pattern, side=_SIDES[side]) for pattern, side in sides.items()]
+    if not isinstance(sides, Mapping):
+        raise wrong_type(take, "take", "a dictionary that maps patterns of paths to 'source' or 'destination'")
+    return [
+        commit_pb2.ConflictChoice(
+            pattern=as_path(pattern, "each key of take"), side=_SIDES[as_choice(side, f"take[{pattern!r}]", _SIDES)]
+        )
+        for pattern, side in sides.items()
+    ]
 
 
 def preview(place: Place, merge: commit_pb2.MergeRequest) -> MergePreview:
@@ -126,9 +139,11 @@ def full_id(place: Place, argument: str, commit: Commit | str | None) -> str | N
     if commit is None:
         return None
     name = commit.id if isinstance(commit, Commit) else commit
-    if not (isinstance(name, str) and _COMMIT_ID.fullmatch(name)):
-        message = f"{argument} must be a Commit, or at least 7 digits of its id, but is {name!r}"
-        raise InvalidArgumentError(f"{message}: head() returns the commit of a branch or a tag")
+    wanted, hint = "a Commit, or at least 7 digits of its id", "head() returns the commit of a branch or a tag"
+    if not isinstance(name, str):
+        raise wrong_type(name, argument, wanted, hint)
+    if not _COMMIT_ID.fullmatch(name):
+        raise InvalidArgumentError(f"{argument} must be {wanted}, but is {name!r}: {hint}")
     if _FULL.fullmatch(name):
         return name
     way_out = f"give all 64 digits of commit '{name}'"

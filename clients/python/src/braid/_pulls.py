@@ -6,10 +6,15 @@ from datetime import datetime
 from typing import Literal
 
 from braid import _publish
+from braid._arguments import (
+    as_bool,
+    as_choice,
+    as_metadata,
+    as_str_or_empty,
+)
 from braid._connection import Place
-from braid._publish import Side, choices_of, strategy_of
+from braid._publish import Side, Take, choices_of, strategy_of
 from braid._records import Commit, time_of
-from braid.errors import InvalidArgumentError
 from braid.v1 import check_pb2, pull_pb2
 
 Status = Literal["open", "closed", "merged"]
@@ -61,7 +66,7 @@ class PullRequest:
         message: str = "",
         *,
         prefer: Side | None = None,
-        take: Mapping[str, Side] | None = None,
+        take: Take | None = None,
         squash: bool = False,
         metadata: Mapping[str, str] | None = None,
         expect_head: Commit | str | None = None,
@@ -71,11 +76,11 @@ class PullRequest:
         request = pull_pb2.MergePullRequestRequest(
             repository=self._place.repository,
             id=self.id,
-            message=message,
+            message=as_str_or_empty(message, "message"),
             strategy=strategy_of(prefer),
             choices=choices_of(take),
-            squash=squash,
-            metadata=metadata,
+            squash=as_bool(squash, "squash"),
+            metadata=as_metadata(metadata, "metadata"),
         )
         return _publish.publish(self._place, request, head=expect_head, source=expect_source)
 
@@ -116,9 +121,7 @@ class PullRequest:
 
 
 def filter_of(status: Selection) -> pull_pb2.PullRequestFilter:
-    if status not in _FILTERS:
-        raise InvalidArgumentError(f"status must be 'open', 'closed' or 'all', but is '{status}'")
-    return _FILTERS[status]
+    return _FILTERS[as_choice(status, "status", _FILTERS)]
 
 
 def pull_request_of(destination: Place, pull: pull_pb2.PullRequest) -> PullRequest:

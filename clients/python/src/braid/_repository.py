@@ -1,14 +1,24 @@
 """A repository: its refs, its pull requests, its secrets and its change feed."""
 
 from collections.abc import Iterator, Sequence
+from functools import partial
 from itertools import chain, islice
+from numbers import Integral
 
+from braid._arguments import (
+    PathLike,
+    as_bool,
+    as_list,
+    as_str,
+    as_str_or_empty,
+)
 from braid._branch import Branch
 from braid._connection import Connection, Place
 from braid._erasures import ErasureMethods
+from braid._prefixes import as_prefix
 from braid._pulls import PullRequest, Selection, filter_of, pull_request_of
 from braid._records import BranchDetails, Event, ReflogEntry, details_of, event_of, reflog_entry_of
-from braid._ref import Ref, RefLike, listed, name_of
+from braid._ref import Ref, RefLike, name_of
 from braid._secrets import AllowedHost, Secret, secret_of
 from braid.v1 import feed_pb2, pull_pb2, ref_pb2, repository_pb2, secret_pb2, undo_pb2
 
@@ -24,11 +34,11 @@ class Repository(ErasureMethods):
         return f"Repository('{self.name}')"
 
     def branch(self, name: str) -> Branch:
-        return Branch(self._place(name))
+        return Branch(self._place(as_str(name, "name")))
 
     def ref(self, ref: RefLike) -> Ref:
         """Returns a tag, a commit or any other ref, for reading."""
-        return Ref(self._place(name_of(ref, self.name)))
+        return Ref(self._place(name_of(ref, "ref", self.name)))
 
     def default_branch(self) -> Branch:
         request = repository_pb2.GetRepositoryRequest(repository=self.name)
@@ -39,19 +49,20 @@ class Repository(ErasureMethods):
 
     def branch_details(self, prefix: str = "") -> Iterator[BranchDetails]:
         """Yields the head and the last activity of each branch, by name."""
-        request = ref_pb2.ListBranchesRequest(repository=self.name, prefix=prefix)
+        request = ref_pb2.ListBranchesRequest(repository=self.name, prefix=as_str_or_empty(prefix, "prefix"))
         pages = self._connection.rpc.pages(request, ref_pb2.ListBranchesResponse)
         return (details_of(branch) for page in pages for branch in page.branches)
 
     def create_branch(self, name: str, source: RefLike | None = None) -> Branch:
         """Creates a branch at a commit, by default at the head of the default branch."""
-        start = name_of(self.default_branch() if source is None else source, self.name)
+        name = as_str(name, "name")
+        start = name_of(self.default_branch() if source is None else source, "source", self.name)
         request = ref_pb2.CreateBranchRequest(repository=self.name, name=name, source=start)
         return self.branch(self._connection.rpc.call(request, ref_pb2.Branch).name)
 
     def delete_branch(self, name: str) -> None:
         """Deletes a branch with its uncommitted changes. `restore_branch` brings back its commits."""
-        request = ref_pb2.DeleteBranchRequest(repository=self.name, branch=name)
+        request = ref_pb2.DeleteBranchRequest(repository=self.name, branch=as_str(name, "name"))
         self._connection.rpc.call(request, ref_pb2.DeleteBranchResponse)
 
     def deleted_branches(self) -> Iterator[ReflogEntry]:
@@ -60,25 +71,29 @@ class Repository(ErasureMethods):
 
     def restore_branch(self, name: str) -> Branch:
         """Creates a deleted branch again at its last commit. Its uncommitted changes do not come back."""
-        request = undo_pb2.RestoreBranchRequest(repository=self.name, branch=name)
+        request = undo_pb2.RestoreBranchRequest(repository=self.name, branch=as_str(name, "name"))
         return self.branch(self._connection.rpc.call(request, ref_pb2.Branch).name)
 
     def tags(self, prefix: str = "") -> Iterator[Ref]:
-        request = ref_pb2.ListTagsRequest(repository=self.name, prefix=prefix)
+        request = ref_pb2.ListTagsRequest(repository=self.name, prefix=as_str_or_empty(prefix, "prefix"))
         pages = self._connection.rpc.pages(request, ref_pb2.ListTagsResponse)
         return (self.ref(tag.name) for page in pages for tag in page.tags)
 
     def create_tag(self, name: str, source: RefLike) -> Ref:
-        request = ref_pb2.CreateTagRequest(repository=self.name, name=name, reference=name_of(source, self.name))
+        request = ref_pb2.CreateTagRequest(
+            repository=self.name, name=as_str(name, "name"), reference=name_of(source, "source", self.name)
+        )
         return self.ref(self._connection.rpc.call(request, ref_pb2.Tag).name)
 
     def delete_tag(self, name: str) -> None:
-        self._connection.rpc.call(ref_pb2.DeleteTagRequest(repository=self.name, tag=name), ref_pb2.DeleteTagResponse)
+        request = ref_pb2.DeleteTagRequest(repository=self.name, tag=as_str(name, "name"))
+        self._connection.rpc.call(request, ref_pb2.DeleteTagResponse)
 
     def reflog(self, ref: Ref | str | None = None, *, hidden: bool = False) -> Iterator[ReflogEntry]:
         """Yields the changes of all branches and tags, or of one, which may be deleted. The newest comes first."""
-        name = None if ref is None else name_of(ref, self.name)
-        return self._reflog(undo_pb2.ListReflogRequest(repository=self.name, name=name, include_hidden=hidden))
+        name = None if ref is None else name_of(ref, "ref", self.name)
+        request = undo_pb2.ListReflogRequest(repository=self.name, name=name, include_hidden=as_bool(hidden, "hidden"))
+        return self._reflog(request)
 
     def create_pull_request(
         self, source: Branch | str, destination: Branch | str | None = None, *, title: str, description: str = ""
@@ -86,16 +101,19 @@ class Repository(ErasureMethods):
         """Proposes to merge one branch into another, by default into the default branch."""
         request = pull_pb2.CreatePullRequestRequest(
             repository=self.name,
-            source=name_of(source, self.name),
-            destination=name_of(self.default_branch() if destination is None else destination, self.name),
-            title=title,
-            description=description,
+            source=name_of(source, "source", self.name),
+            title=as_str(title, "title"),
+            description=as_str_or_empty(description, "description"),
+            destination=name_of(
+                self.default_branch() if destination is None else destination, "destination", self.name
+            ),
         )
         return self._pull_request(self._connection.rpc.call(request, pull_pb2.PullRequest))
 
     def pull_request(self, id: int | str) -> PullRequest:
         """Reads the present state of the pull request with this number or id."""
-        request = pull_pb2.GetPullRequestRequest(repository=self.name, id=str(id))
+        name = str(id) if isinstance(id, Integral) else as_str(id, "id", "the number or the id of a pull request")
+        request = pull_pb2.GetPullRequestRequest(repository=self.name, id=name)
         return self._pull_request(self._connection.rpc.call(request, pull_pb2.PullRequest))
 
     def pull_requests(self, status: Selection = "open") -> Iterator[PullRequest]:
@@ -110,11 +128,13 @@ class Repository(ErasureMethods):
 
     def set_secret(self, name: str, value: str) -> None:
         """Stores a secret, or replaces its value. A hook names it as `{{ ENV.NAME }}`."""
-        request = secret_pb2.SetSecretRequest(repository=self.name, name=name, value=value)
+        request = secret_pb2.SetSecretRequest(
+            repository=self.name, name=as_str(name, "name"), value=as_str(value, "value")
+        )
         self._connection.rpc.change_once(request, secret_pb2.Secrets)
 
     def delete_secret(self, name: str) -> None:
-        request = secret_pb2.DeleteSecretRequest(repository=self.name, name=name)
+        request = secret_pb2.DeleteSecretRequest(repository=self.name, name=as_str(name, "name"))
         self._connection.rpc.change_once(request, secret_pb2.Secrets)
 
     def allowed_hosts(self) -> list[AllowedHost]:
@@ -130,15 +150,20 @@ class Repository(ErasureMethods):
         self._change_host("unbind", host)
 
     def watch(
-        self, start: str = "latest", *, refs: Sequence[str] = (), prefix: str = "", until_now: bool = False
+        self, start: str = "latest", *, refs: Sequence[Ref | str] = (), prefix: PathLike = "", until_now: bool = False
     ) -> Iterator[Event]:
         """Returns the events from `latest`, `earliest`, `snapshot` or the position of an event.
 
         `latest` is the time of this call. After a broken connection it goes on at the last position.
         """
-        wanted = feed_pb2.EventFilter(refs=listed(refs), prefix=prefix)
-        request = feed_pb2.WatchRequest(repository=self.name, filter=wanted, until_now=until_now)
-        setattr(request, "from", start)
+        wanted = as_prefix(prefix, "prefix")
+        names = as_list(partial(name_of, repository=self.name), [refs] if isinstance(refs, Ref) else refs, "refs")
+        request = feed_pb2.WatchRequest(
+            repository=self.name,
+            filter=feed_pb2.EventFilter(refs=names, prefix=wanted.text),
+            until_now=as_bool(until_now, "until_now"),
+        )
+        setattr(request, "from", as_str(start, "start"))
 
         def advance(batch: feed_pb2.WatchResponse) -> None:
             for event in batch.items:
@@ -147,7 +172,9 @@ class Repository(ErasureMethods):
 
         batches = self._connection.rpc.stream(request, feed_pb2.WatchResponse, advance)
         first = list(islice(batches, 1))
-        events = (event for batch in chain(first, batches) for event in batch.items)
+        sent = (event for batch in chain(first, batches) for event in batch.items)
+        # A move matters at both of its ends.
+        events = wanted.select(sent, lambda event: "" if event.source else event.path, is_sorted=False)
         return (event_of(self._place(event.reference), event) for event in events if event.kind != "feed.checkpoint")
 
     def _reflog(self, request: undo_pb2.ListReflogRequest) -> Iterator[ReflogEntry]:
@@ -158,7 +185,9 @@ class Repository(ErasureMethods):
         return self._connection.rpc.call(secret_pb2.ListSecretsRequest(repository=self.name), secret_pb2.Secrets)
 
     def _change_host(self, action: str, host: str) -> None:
-        request = secret_pb2.ChangeServerBindingRequest(kind="host", name=host, action=action, repository=self.name)
+        request = secret_pb2.ChangeServerBindingRequest(
+            kind="host", name=as_str(host, "host"), action=action, repository=self.name
+        )
         self._connection.rpc.change_once(request, secret_pb2.ServerBindings)
 
     def _pull_request(self, pull: pull_pb2.PullRequest) -> PullRequest:

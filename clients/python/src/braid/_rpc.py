@@ -9,7 +9,6 @@ import re
 import ssl
 import sys
 import uuid
-import warnings
 import weakref
 from collections.abc import Callable, Generator, Iterator
 from contextlib import contextmanager
@@ -25,6 +24,7 @@ from braid import _fork
 from braid._retries import Retries
 from braid._settings import Settings
 from braid._status import error_of
+from braid._warnings import warn
 from braid.errors import BraidError, ExpiredError, UnsupportedError
 from braid.v1._time_limits import LONG_REQUESTS, LONG_SECONDS, SHORT_SECONDS
 
@@ -210,7 +210,7 @@ def _pass_on_warnings(headers: Headers | None) -> None:
 
     for name, value in headers or ():
         if name == "braid-warning":
-            warnings.warn(re.sub(r"\\u\{([0-9a-f]{2,5})\}", restored, value), RuntimeWarning, stacklevel=5)
+            warn(re.sub(r"\\u\{([0-9a-f]{2,5})\}", restored, value))
 
 
 @atexit.register

@@ -1,7 +1,6 @@
 """The objects of a data set: their runs, their URLs and their data."""
 
 import time
-import warnings
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import NamedTuple
@@ -13,7 +12,9 @@ from braid._listing import resolve
 from braid._lookups import BATCH_PATHS
 from braid._order import Run, Slot
 from braid._parallel import in_order
+from braid._prefixes import Prefix
 from braid._rpc import Headers
+from braid._warnings import warn
 from braid.errors import ConflictError, NotFoundError, PermissionDeniedError
 from braid.v1 import commit_pb2, object_pb2, ref_pb2, search_pb2
 
@@ -41,7 +42,7 @@ class Selection:
     commit: str
     prefix: str
     query: str | None
-    cached: bool
+    cached: bool | None
     # The address of the branch, if other ranks may have found it at another commit.
     unagreed: str | None = None
 
@@ -113,10 +114,10 @@ class Selection:
 
 
 def select(
-    place: Place, prefix: str, query: str | None, cached: bool, ranks: _ranks.Ranks | None
+    place: Place, wanted: Prefix, query: str | None, cached: bool | None, ranks: _ranks.Ranks | None
 ) -> tuple[Selection, list[str]]:
     """Selects from the commit that a ref names now, or that it named for the first rank. Returns the paths too."""
-    resolved = resolve(place)
+    prefix, resolved = wanted.of_directory, resolve(place)
     commit, branch = resolved.commit_id, _branch_of(place, resolved)
     unagreed = place.address(prefix) if resolved.kind == ref_pb2.REF_KIND_BRANCH else None
     if unagreed and ranks and ranks[1] > 1 and (agreed := _ranks.agree(f"{unagreed} {query}", commit)):
@@ -133,6 +134,7 @@ def select(
     if not (paths := selection.paths()):
         which = "object" if query is None else f"match for '{query}'"
         raise NotFoundError(f"there is no committed {which} in '{place.address(prefix)}'", subject=prefix)
+    wanted.hint(paths)
     return selection, paths
 
 
@@ -147,7 +149,7 @@ def _warn_of_uncommitted(place: Place, name: str, prefix: str) -> None:
     )
     if any(page.items for page in place.connection.rpc.pages(request, commit_pb2.ListDiffResponse)):
         message = f"the data set leaves out the uncommitted changes in '{place.address(prefix)}': commit them first"
-        warnings.warn(message, RuntimeWarning, stacklevel=4)
+        warn(message)
 
 
 def _branch_of(place: Place, resolved: ref_pb2.ResolvedRef) -> str | None:

@@ -4,12 +4,12 @@ import os
 import threading
 from collections.abc import Callable, Iterable
 
-from braid import _listing
+from braid import _listing, _names
 from braid._connection import Connection, Place
 from braid._pending import Pending, PendingPaths, Spool, Stored, Uploaded
 from braid._rpc import unless_old_server
 from braid._upload import Body
-from braid.errors import InvalidArgumentError
+from braid.errors import AlreadyExistsError, BraidError, InvalidArgumentError, UnsupportedError
 from braid.v1 import file_system_pb2, object_pb2
 
 _OPERATIONS = 10_000
@@ -92,27 +92,85 @@ class Transaction:
                 raise _too_large()
         return sorted(found)
 
-    def apply(self) -> None:
+    def apply(self) -> list[str]:
+        """Stages the changes. Returns the deleted paths that had no object."""
         with self._lock:
             self._check()
             if self.unstored:
                 raise InvalidArgumentError(f"'{min(self.unstored)}' was not stored: close it inside the transaction")
             self._is_open = False
-        if self._request.operations and self._has_names:
-            request = file_system_pb2.ApplyFilesRequest(operations=self._request.operations)
-            with unless_old_server():
-                self._connection.rpc.call(request, object_pb2.ApplyResponse)
-                return
-            for check in self._checks_for_old_servers:
-                check()
-        if self._request.operations:
-            self._connection.rpc.call(self._request, object_pb2.ApplyResponse)
+        if not (operations := self._request.operations):
+            return []
+        response = self._apply_files() if self._has_names else self._apply_objects()
+        results = zip(operations, response.results, strict=False)
+        return [made.delete.path for made, result in results if made.HasField("delete") and not result.existed]
 
     def discard(self) -> None:
         """Ends it, and releases what was not applied."""
         self._is_open, self._pending = False, {}
         if self._spool:
             self._spool.close()
+
+    def _apply_files(self) -> object_pb2.ApplyResponse:
+        with unless_old_server():
+            return self._send_as_files()
+        for check in self._checks_for_old_servers:
+            check()
+        return self._send()
+
+    def _apply_objects(self) -> object_pb2.ApplyResponse:
+        """Objects may have any names, but one that hides a directory gets a warning."""
+        operations = self._request.operations
+        if all(operation.HasField("delete") for operation in operations):
+            return self._send()
+        if len(operations) == 1 and (only := operations[0]).HasField("put"):
+            # The server stages the single objects of concurrent callers together, unless it has to check their names.
+            with _names.noting_hidden(self._place_of(only), only.put.path):
+                return self._send()
+        while True:
+            try:
+                return self._send_as_files()
+            except BraidError as error:
+                is_taken = isinstance(error, AlreadyExistsError)
+                hides = is_taken or error.reason == "parent_not_directory"
+                is_unchecked = isinstance(error, UnsupportedError) or error.code == "invalid_path"
+                if error.may_have_happened or not (hides or is_unchecked):
+                    raise
+                hidden = error.subject if hides else ""
+            if not (is_taken and self._copy_into(hidden)):
+                break
+        response = self._send()
+        if hidden:
+            _names.warn_of_hidden(hidden.removesuffix("/"))
+        return response
+
+    def _copy_into(self, path: str) -> bool:
+        """Puts the copies that go to a path into it if it is a directory, and returns whether there were any.
+
+        To ask beforehand would take a request for each copy.
+        """
+        copies = [each for each in self._request.operations if each.HasField("copy") and each.copy.path == path]
+        if not copies or any(each.copy.source.endswith("/") for each in copies):
+            return False
+        if not _names.is_directory(path, self._place_of(copies[0])):
+            return False
+        for each in copies:
+            each.copy.path = _listing.inside(path, each.copy.source)
+            # The deletion that ends a move would take the only copy.
+            if each.copy.path == each.copy.source and not each.copy.reference:
+                message = f"'{each.copy.source}' is in the directory '{path}' already"
+                raise InvalidArgumentError(message, code="into_itself", subject=each.copy.source)
+        return True
+
+    def _place_of(self, operation: object_pb2.ApplyOperation) -> Place:
+        return Place(self._connection, operation.repository, operation.branch)
+
+    def _send(self) -> object_pb2.ApplyResponse:
+        return self._connection.rpc.call(self._request, object_pb2.ApplyResponse)
+
+    def _send_as_files(self) -> object_pb2.ApplyResponse:
+        request = file_system_pb2.ApplyFilesRequest(operations=self._request.operations)
+        return self._connection.rpc.call(request, object_pb2.ApplyResponse)
 
     def _add(self, place: Place, path: str, operation: object_pb2.ApplyOperation, change: Pending) -> None:
         operation.repository, operation.branch = place.repository, place.reference

@@ -9,10 +9,21 @@ from multiprocessing.context import get_spawning_popen
 from typing import Any, get_args
 
 from braid import _ranks
+from braid._arguments import (
+    PathLike,
+    as_bool,
+    as_choice,
+    as_count,
+    as_function,
+    as_int,
+    optional,
+    wrong_type,
+)
 from braid._order import Order, Pass, Remainder, runs_of
 from braid._position import MOST_WORKERS, Cursor, Position, Resumption, Shared
 from braid._ref import Ref
-from braid._samples import Sample, select
+from braid._samples import Sample
+from braid._sources import selection_of
 from braid.errors import InvalidArgumentError
 
 # The places in the memory that a loader's workers share with their parent. The last two describe the latest iteration.
@@ -23,6 +34,8 @@ _WITH_WORKERS = "use torchdata's StatefulDataLoader, or checkpoint() and resume(
 class Dataset:
     """The objects of a commit, each once an epoch, split over ranks and over the workers of a loader.
 
+    `ref` is a `Ref`, or an address like `braid://lake/v1/train`.
+
     It yields a `Sample` for each object, or what `transform` makes of that. `rank` and `world_size` are by default
     those of `torch.distributed`, or else the variables RANK and WORLD_SIZE. If the ranks cannot have equal numbers of
     samples, `remainder` says whether to keep it so, to drop some samples or to repeat some. Each worker shuffles
@@ -31,8 +44,8 @@ class Dataset:
 
     def __init__(
         self,
-        ref: Ref,
-        prefix: str = "",
+        ref: Ref | str,
+        prefix: PathLike = "",
         *,
         query: str | None = None,
         transform: Callable[[Sample], Any] | None = None,
@@ -46,13 +59,16 @@ class Dataset:
         cached: bool = True,
     ) -> None:
         _register_with_torch()
+        rank, world_size = optional(as_int, rank, "rank"), optional(as_int, world_size, "world_size")
+        shuffle, remainder = as_bool(shuffle, "shuffle"), as_choice(remainder, "remainder", get_args(Remainder))
+        window, parallel = as_count(window, "window", least=1), as_count(parallel, "parallel", least=1)
+        transform = as_function(transform, "transform")
+        # The order depends on how the seed prints, so these must stay as they are.
+        if not isinstance(seed, int | float | str | None):
+            seed = as_int(seed, "seed")
         # Ranks that are not known yet are looked up at each use.
         self._ranks = _ranks.known() if rank is None and world_size is None else _ranks.checked(rank, world_size)
-        if remainder not in get_args(Remainder):
-            raise InvalidArgumentError(f"remainder '{remainder}' is none of {', '.join(get_args(Remainder))}")
-        if window < 1 or parallel < 1:
-            raise InvalidArgumentError(f"window and parallel must be at least 1, but are {window} and {parallel}")
-        self._selection, paths = select(ref._place, prefix, query, cached, self._ranks)
+        self._selection, paths = selection_of(ref, prefix, query, cached, self._ranks)
         self._samples = len(paths)
         self._order = Order(runs_of(paths), shuffle, seed, window, 0, 1, remainder)
         self._transform = transform
@@ -79,6 +95,7 @@ class Dataset:
 
     def set_epoch(self, epoch: int) -> None:
         """Chooses the order of the next iteration."""
+        epoch = as_int(epoch, "epoch")
         # Accelerate calls this in every process, whereas only the first may read. So all of them get the error.
         self._check_not_split_again()
         shared = self._shared.values
@@ -109,8 +126,7 @@ class Dataset:
 
         Without a loader, a batch is one sample. The position is plain data, and the same for all ranks.
         """
-        if batches < 0:
-            raise InvalidArgumentError(f"batches must not be negative, but is {batches}")
+        batches = as_count(batches, "batches")
         if not getattr(loader, "in_order", True):
             raise InvalidArgumentError("a loader with in_order=False has no position: turn that off")
         if _ranks.is_splitter(loader):
@@ -119,6 +135,8 @@ class Dataset:
             raise InvalidArgumentError("this iteration continues from load_state_dict(): save it with state_dict()")
         workers, latest = 1, Pass(batches, 1, False)
         if loader is not None:
+            if not all(hasattr(loader, name) for name in ("num_workers", "batch_size", "drop_last")):
+                raise wrong_type(loader, "loader", "a DataLoader")
             workers, latest = max(loader.num_workers, 1), Pass(batches, loader.batch_size or 1, loader.drop_last)
         return self._identity() | self._start(workers).after(latest).as_data()
 
@@ -127,6 +145,7 @@ class Dataset:
 
         The numbers of ranks and workers may differ from the checkpoint's.
         """
+        _check_saved(checkpoint, "checkpoint", "checkpoint()")
         if "delivered" in checkpoint:
             raise InvalidArgumentError("this is a result of state_dict(): pass it to load_state_dict()")
         position = self._parse(checkpoint)
@@ -153,6 +172,7 @@ class Dataset:
 
     def load_state_dict(self, state: Mapping[str, Any]) -> None:
         """Makes the next iteration continue that of the state. Sets `epoch`, unless `set_epoch` has been called."""
+        _check_saved(state, "state", "state_dict()")
         if "delivered" not in state:
             raise InvalidArgumentError("this is no result of state_dict(): pass a checkpoint to resume()")
         self._loaded = Cursor(self._parse(state), _ranks.worker(), state["delivered"])
@@ -251,6 +271,13 @@ class Dataset:
                     "make the data set as it was, from the checkpoint's commit"
                 )
         return Position.parse(saved)
+
+
+def _check_saved(saved: object, argument: str, method: str) -> None:
+    if not isinstance(saved, Mapping):
+        raise wrong_type(saved, argument, f"a result of {method}")
+    if "format" not in saved:
+        raise InvalidArgumentError(f"{argument} must be a result of {method}, but has no 'format'", subject=argument)
 
 
 def _register_with_torch() -> None:

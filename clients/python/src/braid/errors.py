@@ -39,6 +39,10 @@ class InvalidArgumentError(BraidError, ValueError):
     code = "invalid_argument"
 
 
+class ArgumentTypeError(InvalidArgumentError, TypeError):
+    """An argument has a type that the method does not take. `subject` is its name."""
+
+
 class NotFoundError(BraidError, FileNotFoundError):
     """There is no such repository, ref or object."""
 

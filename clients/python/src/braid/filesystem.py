@@ -16,12 +16,23 @@ from fsspec.core import get_compression
 from fsspec.implementations.local import make_path_posix, trailing_sep
 from fsspec.spec import AbstractBufferedFile
 
-from braid import _files, _folders, _moves, _writes
+from braid import _files, _folders, _fs_uploads, _moves, _writes
+from braid._arguments import (
+    as_bool,
+    as_data,
+    as_int,
+    as_list,
+    as_number,
+    as_str,
+    optional,
+    wrong_type,
+)
 from braid._branch import Branch
 from braid._client import Client
 from braid._download import Download, changed
 from braid._erased import ErasedFiles
-from braid._fs_listing import as_list, has_slash, surrounding
+from braid._fs_arguments import as_depth, as_local_name, as_local_names, as_name, as_names, check_callback
+from braid._fs_listing import has_slash, listed, surrounding
 from braid._fs_patterns import _Patterns
 from braid._fs_writing import TEXT_OPTIONS, open_writer, target_of
 from braid._parallel import in_order
@@ -91,6 +102,8 @@ class BraidFileSystem(_Patterns):
         super().__init__()
         self._serves_event_loop = bool(options.get("asynchronous"))
         options = {name: value for name, value in options.items() if name not in _COMMON_OPTIONS}
+        if not isinstance(client, Client | None):
+            raise wrong_type(client, "client", "a braid.Client")
         if client and options:
             raise InvalidArgumentError(f"give either a client or its arguments, such as '{min(options)}'")
         self.client = client or Client(**options)
@@ -107,14 +120,15 @@ class BraidFileSystem(_Patterns):
 
     def sign(self, path: str, expiration: int | None = None, **_: Any) -> str:
         """Returns a download URL that lasts `expiration` seconds. The server's limit of 900 is also the default."""
-        if expiration is not None and not 1 <= expiration < 1 << 32:
+        if expiration is not None and not 1 <= as_number(expiration, "expiration") < 1 << 32:
             raise InvalidArgumentError(f"expiration is {expiration}: give the URL's lifetime in seconds")
         return self._locate(path).url(expiration and int(expiration))
 
     def cat_file(self, path: str, start: int | None = None, end: int | None = None, **_: Any) -> bytes:
-        return _read(self._locate(path), start, end)
+        return _read(self._locate(path), optional(as_int, start, "start"), optional(as_int, end, "end"))
 
     def cat(self, path: Any, recursive: bool = False, on_error: str = "raise", **options: Any) -> Any:
+        path, on_error = as_names(path, "path"), as_str(on_error, "on_error")
         names = self.expand_path(path, recursive, options.get("maxdepth"))
         if len(names) == 1 and not isinstance(path, list) and names[0] == self._strip_protocol(path):
             return self.cat_file(names[0], **options)
@@ -135,11 +149,12 @@ class BraidFileSystem(_Patterns):
                     raise
                 return error
 
-        if max_gap is not None:
+        if optional(as_int, max_gap, "max_gap") is not None:
             raise UnsupportedError("ranges are not merged: give no max_gap")
         if not isinstance(paths, list):
-            raise TypeError("paths must be a list")
-        starts, ends = (each if isinstance(each, list) else [each] * len(paths) for each in (starts, ends))
+            raise wrong_type(paths, "paths", "a list")
+        paths, on_error = as_list(as_name, paths, "paths"), as_str(on_error, "on_error")
+        starts, ends = _offsets(starts, "starts", len(paths)), _offsets(ends, "ends", len(paths))
         jobs = zip(paths, self._look_up(paths, with_urls=True), starts, ends, strict=True)
         return list(in_order(read, jobs, _PARALLEL_READS))
 
@@ -152,7 +167,10 @@ class BraidFileSystem(_Patterns):
         maxdepth: int | None = None,
         **options: Any,
     ) -> None:
-        lpath = lpath if isinstance(lpath, list) else make_path_posix(os.fspath(lpath))
+        rpath, recursive, maxdepth = as_names(rpath, "rpath"), as_bool(recursive, "recursive"), as_depth(maxdepth)
+        check_callback(callback)
+        # A list may hold open files.
+        lpath = lpath if isinstance(lpath, list) else make_path_posix(as_local_name(lpath, "lpath"))
         names, files = self._copies(rpath, lpath, recursive, maxdepth, _is_folder)
         if isinstance(lpath, str):
             for name, file in zip(names, files, strict=True):
@@ -171,34 +189,58 @@ class BraidFileSystem(_Patterns):
     def get_file(
         self, rpath: str, lpath: Any = None, callback: Any = DEFAULT_CALLBACK, outfile: Any = None, **options: Any
     ) -> None:
-        if outfile is not None or not isinstance(lpath, str | os.PathLike):
+        rpath = as_name(rpath, "rpath")
+        check_callback(callback)
+        if outfile is not None and not hasattr(outfile, "write"):
+            raise wrong_type(outfile, "outfile", "an open file")
+        if outfile is not None or (hasattr(lpath, "write") and not isinstance(lpath, os.PathLike)):
             super().get_file(rpath, lpath, callback, outfile, **options)
         else:
-            _save(self._locate(rpath), Path(lpath), callback)
+            _save(self._locate(rpath), Path(as_local_name(lpath, "lpath")), callback)
 
     def pipe(self, path: Any, value: Any = None, **options: Any) -> None:
-        for name, content in (path if isinstance(path, Mapping) else {path: value}).items():
+        given = path.items() if isinstance(path, Mapping) else [(path, value)]
+        for name, content in [(as_name(name, "path"), as_data(content, "value")) for name, content in given]:
             self.pipe_file(name, content, **options)
 
-    def pipe_file(self, path: str, value: bytes, mode: str = "overwrite", **options: Any) -> None:
+    def pipe_file(self, path: str, value: Any, mode: str = "overwrite", **options: Any) -> None:
         at = self._locate(path)
-        _writes.create_file(at, target_of(at, mode, **options), Body(io.BytesIO(value)))
+        _writes.create_file(at, target_of(at, mode, **options), Body(io.BytesIO(as_data(value, "value"))))
+
+    def put(
+        self,
+        lpath: Any,
+        rpath: Any,
+        recursive: bool = False,
+        callback: Any = DEFAULT_CALLBACK,
+        maxdepth: int | None = None,
+        **options: Any,
+    ) -> None:
+        """Leaves out the files of a folder or a pattern that `.braidignore` files name."""
+        lpath, rpath = as_local_names(lpath, "lpath"), as_names(rpath, "rpath")
+        recursive, maxdepth = as_bool(recursive, "recursive"), as_depth(maxdepth)
+        check_callback(callback)
+        pairs = _fs_uploads.pairs_of(self, lpath, rpath, recursive, maxdepth)
+        super().put([file for file, _ in pairs], [name for _, name in pairs], callback=callback, **options)
 
     def put_file(
         self, lpath: str, rpath: str, callback: Any = DEFAULT_CALLBACK, mode: str = "overwrite", **options: Any
     ) -> None:
+        lpath, rpath = as_local_name(lpath, "lpath"), as_name(rpath, "rpath")
+        check_callback(callback)
         if os.path.isdir(lpath):
             if not os.listdir(lpath):
                 self.makedirs(rpath, exist_ok=True)
             return
         at = self._locate(rpath)
+        target = target_of(at, mode, **options)
         with open(lpath, "rb") as content:
             body = Body(content, callback.relative_update)
             callback.set_size(body.size)
-            _writes.create_file(at, target_of(at, mode, **options), body)
+            _writes.create_file(at, target, body)
 
     def cp_file(self, path1: str, path2: str, **_: Any) -> None:
-        source, destination = self._locate(path1), self._locate(path2)
+        source, destination = self._locate(as_name(path1, "path1")), self._locate(as_name(path2, "path2"))
         kind = source.kind()
         if kind is None:
             raise source.not_found()
@@ -216,12 +258,16 @@ class BraidFileSystem(_Patterns):
     def copy(
         self, path1: Any, path2: Any, recursive: bool = False, maxdepth: int | None = None, **options: Any
     ) -> None:
+        path1, path2 = as_names(path1, "path1"), as_names(path2, "path2")
+        recursive, maxdepth = as_bool(recursive, "recursive"), as_depth(maxdepth)
         old, new = self._copies(path1, path2, recursive, maxdepth, lambda path: has_slash(path) or self.isdir(path))
         # By default, a recursive copy would skip a file that has disappeared.
         super().copy(old, new, recursive, maxdepth, options.pop("on_error", None) or "raise", **options)
 
     def mv(self, path1: Any, path2: Any, recursive: bool = False, maxdepth: int | None = None, **_: Any) -> None:
         """Moves atomically. A directory that is named moves whole; one that a pattern matches only if `recursive`."""
+        path1, path2 = as_names(path1, "path1"), as_names(path2, "path2")
+        recursive, maxdepth = as_bool(recursive, "recursive"), as_depth(maxdepth)
         if maxdepth is not None:
             raise UnsupportedError("a move takes no maxdepth: name the files by a pattern")
         _moves.move(self._pairs(path1, path2, recursive), self._changes)
@@ -231,22 +277,24 @@ class BraidFileSystem(_Patterns):
 
     def rm(self, path: Any, recursive: bool = False, maxdepth: int | None = None) -> None:
         """Removes atomically. A directory that is named alone may have any size."""
+        path, recursive, maxdepth = as_names(path, "path"), as_bool(recursive, "recursive"), as_depth(maxdepth)
         if maxdepth is not None:
             names = self._without_directories(self.expand_path(path, recursive, maxdepth))
         else:
-            names = [name for each in as_list(path) for name in self._matches(each, recursive)]
+            names = [name for each in listed(path) for name in self._matches(each, recursive)]
         self._remove([self._locate(name) for name in names], recursive and maxdepth is None)
 
     def mkdir(self, path: str, create_parents: bool = True, **_: Any) -> None:
         """Stages the empty object `DIRECTORY/`. A directory that is there already is accepted with `create_parents`."""
-        if not create_parents:
+        path = as_name(path, "path")
+        if not as_bool(create_parents, "create_parents"):
             parent = self._locate(self._parent(path))
             if parent.kind() != "directory":
                 raise parent.not_found()
         self.makedirs(path, exist_ok=create_parents)
 
     def makedirs(self, path: str, exist_ok: bool = False) -> None:
-        at = self._locate(path)
+        at, exist_ok = self._locate(path), as_bool(exist_ok, "exist_ok")
         kind = at.kind()
         if kind is None and at.has_slash:
             kind = at._replace(has_slash=False).kind()
@@ -268,13 +316,20 @@ class BraidFileSystem(_Patterns):
         self,
         path: str,
         mode: str = "rb",
-        block_size: int | None = None,
+        block_size: int | str | None = None,
         cache_options: Mapping[str, Any] | None = None,
         compression: str | None = None,
         **options: Any,
     ) -> Any:
+        path, mode = as_name(path, "path"), as_str(mode, "mode")
+        compression = optional(as_str, compression or None, "compression")
+        if block_size not in (None, "default"):
+            block_size = as_int(block_size, "block_size")
+        if not isinstance(cache_options, Mapping | None):
+            raise wrong_type(cache_options, "cache_options", "a dictionary")
         if "b" not in mode:
             text = [options.pop(name, None) for name in TEXT_OPTIONS]
+            _files.check_text_options(mode, *text)
             file = self.open(path, mode.replace("t", "") + "b", block_size, cache_options, compression, **options)
             return _files.as_text(file, *text)
         if mode == "rb":
@@ -334,6 +389,10 @@ def _read(at: Location, start: int | None, end: int | None) -> bytes:
     download = at.download()
     start, end, _step = slice(start, end).indices(download.entry.size)
     return download.read(start, end)
+
+
+def _offsets(given: Any, name: str, count: int) -> list[int | None]:
+    return [optional(as_int, each, name) for each in (given if isinstance(given, list) else [given] * count)]
 
 
 def _save(at: Location, file: Path, callback: Any) -> None:
