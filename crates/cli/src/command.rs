@@ -10,14 +10,15 @@ use crate::commands::watch::{self};
 use crate::commands::webhook::{self};
 use crate::commands::{
     admin, apply, audit, blame, branch, can_i, cat, check, checkout, cherry_pick, clone, commit, commit_set,
-    completion, contains, cp, diff, du, dump, erase, fsck, gc, get, grant, group, import, info, job, log,
-    login, ls, merge, merge_base, mount, mv, pack, policy, pr, pull, put, reflog, repo, reset, restore,
+    completion, contains, cp, diff, du, dump, erase, fsck, gc, get, grant, group, import, info, init, job,
+    log, login, ls, merge, merge_base, mount, mv, pack, policy, pr, pull, put, reflog, repo, reset, restore,
     revert, rm, secret, show, stat, status, table, tag, token, user, warm, whoami,
 };
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::options::GlobalOptions;
 use crate::session::Session;
+use crate::shorthand::{Remarks, Short};
 
 /// Versioned data lakes: repositories, branches and commits over objects in S3.
 #[derive(Debug, Parser)]
@@ -72,8 +73,10 @@ pub enum Command {
     Cp(cp::Cp),
     /// Upload, delete and copy many objects in one transaction
     Apply(apply::Apply),
-    /// Compare two refs, or show the uncommitted changes of a branch
+    /// Compare two refs, or show the changes of a branch or of a working copy
     Diff(diff::Diff),
+    /// Make an existing folder a working copy, and create its repository if there is none
+    Init(init::Init),
     /// Create a working copy: a folder that follows a branch, a tag or a commit
     Clone(clone::Clone),
     /// Show the changes in a working copy
@@ -169,10 +172,43 @@ pub enum Command {
     Whoami(whoami::Whoami),
     /// Show the server's version, storage and limits
     Info(info::Info),
+    /// A command that only [`complete`](crate::complete) parses
+    #[command(skip)]
+    Short(Box<Short>),
 }
 
 impl Command {
-    pub(crate) async fn run(self, session: Session<'_>) -> Result<Exit, Failure> {
+    /// Runs the command. In a working copy, it then says what that means for the folder.
+    pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
+        let remarks = match self.is_about_refs() {
+            true => Box::pin(Remarks::gather(&mut session)).await,
+            false => None,
+        };
+        let (client, console) = (session.client.clone(), session.console);
+        let exit = Box::pin(self.dispatch(Session { console: &mut *console, ..session })).await?;
+        if let Some(remarks) = remarks {
+            console.flush().await?;
+            Box::pin(remarks.print(&client, console)).await;
+        }
+        Ok(exit)
+    }
+
+    fn is_about_refs(&self) -> bool {
+        matches!(
+            self,
+            Self::Branch(_)
+                | Self::Tag(_)
+                | Self::Diff(_)
+                | Self::Log(_)
+                | Self::Merge(_)
+                | Self::Pr(_)
+                | Self::Revert(_)
+                | Self::CherryPick(_)
+                | Self::Short(_)
+        )
+    }
+
+    async fn dispatch(self, session: Session<'_>) -> Result<Exit, Failure> {
         match self {
             Self::Repo(command) => command.run(session).await,
             Self::Branch(command) => Box::pin(command.run(session)).await,
@@ -200,6 +236,7 @@ impl Command {
             Self::Cp(command) => Box::pin(command.run(session)).await,
             Self::Apply(command) => Box::pin(command.run(session)).await,
             Self::Diff(command) => command.run(session).await,
+            Self::Init(command) => Box::pin(command.run(session)).await,
             Self::Clone(command) => Box::pin(command.run(session)).await,
             Self::Status(command) => Box::pin(command.run(session)).await,
             Self::Pull(command) => Box::pin(command.run(session)).await,
@@ -243,6 +280,7 @@ impl Command {
             }
             Self::Whoami(command) => command.run(session).await,
             Self::Info(command) => command.run(session).await,
+            Self::Short(command) => command.run(session).await,
         }
     }
 }

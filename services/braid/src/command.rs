@@ -1,8 +1,12 @@
 //! The commands of the binary: servers and the demonstration here, everything else in `braid_cli`.
 
+use std::ffi::OsString;
+use std::fmt::Display;
+use std::io::Write;
+use std::path::Path;
 use std::process::ExitCode;
 
-use braid_cli::{Exit, GlobalOptions, Io, escaped};
+use braid_cli::{Completed, Exit, GlobalOptions, Io, escaped};
 use clap::error::ErrorKind;
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use tracing::Instrument;
@@ -19,9 +23,10 @@ use crate::{
 #[command(after_help = "First steps:
   braid demo                          see the main features on a temporary server
   braid up                            start a server; the first start prints an access key
-  braid repo create lake              then, in another terminal with that key
-  braid put DIR braid://lake/main/
-  braid commit braid://lake/main -m 'First files'")]
+  braid init                          then with that key, in a folder of yours
+  braid commit -m 'First files'
+
+In a working copy, commands on refs and history need no address: `braid log`, `braid diff`, `braid branch`, `braid merge other`.")]
 pub struct Braid {
     /// Options of the client commands.
     #[command(flatten)]
@@ -89,31 +94,60 @@ impl Braid {
         let mut root = Self::definition();
         let line = config_file::complete(std::env::args_os().collect(), &root);
         let line = line.unwrap_or_else(|error| {
-            eprintln!("error: {error}");
+            complain(format_args!("error: {error}"));
             std::process::exit(2)
         });
-        let parsed = root.try_get_matches_from_mut(line).and_then(|mut matches| {
-            backup::refuse_unused_options(&matches)?;
-            crate::repeated_keys::refuse(&root, &matches)?;
-            let name = full_name(&matches);
-            let braid = Self::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut root))?;
-            Ok(Self { name, ..braid })
-        });
+        let parsed =
+            Self::of_line(&line, &mut root).or_else(|error| Self::in_working_copy(&line, &mut root, error));
         parsed.map_err(escaped).unwrap_or_else(|error| {
             if !matches!(error.kind(), ErrorKind::MissingRequiredArgument | ErrorKind::ValueValidation) {
                 error.exit();
             }
             // The error cannot be reported if standard error is closed.
             let _ = error.print();
-            eprintln!("\n{}", examples(&Self::command(), std::env::args().skip(1)));
+            let words = line.iter().skip(1).map(|word| word.to_string_lossy().into_owned());
+            complain(format_args!("\n{}", examples(&Self::command(), words)));
             std::process::exit(error.exit_code())
         })
+    }
+
+    fn of_line(line: &[OsString], root: &mut clap::Command) -> Result<Self, clap::Error> {
+        let mut matches = root.try_get_matches_from_mut(line)?;
+        backup::refuse_unused_options(&matches)?;
+        crate::repeated_keys::refuse(root, &matches)?;
+        let name = full_name(&matches);
+        let braid = Self::from_arg_matches_mut(&mut matches).map_err(|error| error.format(root))?;
+        Ok(Self { name, ..braid })
+    }
+
+    /// Parses a line that was refused with `error`, with the addresses that the current working copy supplies.
+    fn in_working_copy(
+        line: &[OsString],
+        root: &mut clap::Command,
+        error: clap::Error,
+    ) -> Result<Self, clap::Error> {
+        if matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion) {
+            return Err(error);
+        }
+        match braid_cli::complete(line, root, Path::new("."))?.ok_or(error)? {
+            Completed::Line(line) => Self::of_line(&line, root),
+            Completed::Parsed(name, cli) => Ok(Self {
+                options: cli.options,
+                command: Command::Client(cli.command),
+                name: name.to_owned(),
+            }),
+        }
     }
 
     /// Returns the commands and options as this process parses them.
     pub(crate) fn definition() -> clap::Command {
         help::with_groups(help::with_whole_paragraphs(values::with_common_rules(Self::command())))
     }
+}
+
+/// Prints a line on standard error. Unlike `eprintln!`, it does not panic if nobody reads that any more.
+fn complain(text: impl Display) {
+    let _ = writeln!(std::io::stderr(), "{text}");
 }
 
 fn full_name(matches: &ArgMatches) -> String {
@@ -188,7 +222,7 @@ async fn run_command(braid: Braid) -> ExitCode {
     match served {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            eprintln!("error: {error:#}");
+            complain(format_args!("error: {error:#}"));
             ExitCode::FAILURE
         }
     }

@@ -64,6 +64,7 @@ impl Demo {
     pub(crate) async fn run(self, options: GlobalOptions) -> anyhow::Result<()> {
         logging::start("braid", "warn");
         let source = files(self.folder.as_deref())?;
+        source.warning.as_deref().map(folder::confirm).transpose()?;
         // Only the flag counts: a demonstration must not write to the server that other commands are
         // configured for.
         if options.endpoint.is_some() {

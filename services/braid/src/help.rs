@@ -7,7 +7,7 @@ const GROUPS: [(&str, &str); 9] = [
     ("Start", "demo up migrate repo whoami info completion"),
     ("More on objects", "cat stat find du attr mv apply import warm mount umount table"),
     ("More on versions", "show blame reflog contains merge-base revert cherry-pick commit-set check"),
-    ("Working copies", "clone status pull checkout reset"),
+    ("Working copies", "init clone status pull checkout reset"),
     ("Change feed", "watch consumer webhook"),
     ("Access", "login logout token user group policy grant revoke grants can-i audit secret key"),
     ("Administration", "job gc erase fsck pack backup dump restore host admin"),
@@ -89,7 +89,7 @@ mod tests {
         assert_eq!((title, commands.len()), ("Daily work", 12));
         let help = Braid::definition().render_help().to_string();
         for part in
-            ["<COMMAND>\n\nDaily work:\n  ls  ", "Working copies:\n  clone  ", "--endpoint", "First steps:"]
+            ["<COMMAND>\n\nDaily work:\n  ls  ", "Working copies:\n  init  ", "--endpoint", "First steps:"]
         {
             assert!(help.contains(part), "{help}");
         }

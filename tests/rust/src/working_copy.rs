@@ -1,14 +1,19 @@
 //! Working copies: the commands for folders that track a branch, against an in-process server.
 
+mod addressing;
 mod committing;
+mod diffing;
 mod following;
+mod ignoring;
 mod looking;
 mod model;
 mod recovering;
+mod starting;
 
 use std::fs;
 use std::io::{Read, Seek};
 use std::path::{Path, PathBuf};
+use std::process::Stdio;
 use std::sync::Arc;
 
 use braid::{Server, ServerConfig, StorageConfig};
@@ -21,6 +26,8 @@ use serde_json::Value;
 use tempfile::TempDir;
 
 use crate::lake::{branch, commit, create_lake, impatient, lake, path, write};
+
+const BINARY: &str = env!("CARGO_BIN_EXE_braid-under-test");
 
 /// A user with a server and folders.
 struct User {
@@ -63,6 +70,7 @@ impl User {
         let (data, files) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
         let mut config = ServerConfig::in_folder(data.path());
         config.storage = storage.unwrap_or(config.storage);
+        config.operation.hooks.program = Some(BINARY.into());
         let server = Box::pin(Server::start(config)).await.unwrap();
         let key = server.first_key().unwrap();
         let client = impatient(&server.grpc_url(), &key.id, key.secret.expose());
@@ -115,6 +123,18 @@ impl User {
         run(&self.environment, words, interrupted).await
     }
 
+    /// Runs the binary in a folder. Spaces separate the words of `line`.
+    async fn typed(&self, folder: &Path, line: &str) -> Ended {
+        let mut command = tokio::process::Command::new(BINARY);
+        command.args(line.split(' ')).current_dir(folder).env_clear().envs(self.environment.iter().cloned());
+        let output = command.stdin(Stdio::null()).output().await.unwrap();
+        let exits = [Exit::Done, Exit::Refused, Exit::Usage, Exit::Partial, Exit::Faulty];
+        let exit = exits.into_iter().find(|exit| output.status.code() == Some(exit.code().into()));
+        let exit = exit.unwrap_or_else(|| panic!("{line}: {output:?}"));
+        let text = |bytes| String::from_utf8(bytes).unwrap();
+        Ended { exit, stdout: text(output.stdout), stderr: text(output.stderr) }
+    }
+
     /// Returns the lines of `braid status`, except the last.
     async fn status(&self, folder: &Path, more: &[&str]) -> Vec<String> {
         let said = self.run(&[&["status", "-q", folder.to_str().unwrap()], more].concat()).await.done();
@@ -128,13 +148,27 @@ async fn run(
     words: &[&str],
     interrupted: impl Future<Output = ()> + Send + 'static,
 ) -> Ended {
+    run_with(environment, words, None, interrupted).await
+}
+
+/// Runs `braid` for a user at a terminal, who gives this answer.
+async fn run_at_terminal(environment: &[(String, String)], words: &[&str], answer: &'static str) -> Ended {
+    run_with(environment, words, Some(answer), std::future::pending()).await
+}
+
+async fn run_with(
+    environment: &[(String, String)],
+    words: &[&str],
+    answer: Option<&'static str>,
+    interrupted: impl Future<Output = ()> + Send + 'static,
+) -> Ended {
     let cli = Cli::try_parse_from([&["braid"], words].concat()).unwrap();
     let (mut stdout, mut stderr) = (tempfile::tempfile().unwrap(), tempfile::tempfile().unwrap());
     let io = Io {
-        stdin: Box::new(tokio::io::empty()),
+        stdin: Box::new(answer.unwrap_or_default().as_bytes()),
         stdout: Box::new(tokio::fs::File::from_std(stdout.try_clone().unwrap())),
         stderr: Box::new(stderr.try_clone().unwrap()),
-        terminals: Terminals::default(),
+        terminals: Terminals { stdin: answer.is_some(), stdout: false, stderr: answer.is_some() },
         environment: environment.iter().cloned().collect::<Environment>(),
         interrupted: Box::pin(interrupted),
         clock: Arc::new(SystemClock),
@@ -158,6 +192,13 @@ impl Ended {
     fn done(self) -> String {
         assert_eq!(self.exit, Exit::Done, "{self:?}");
         self.stdout
+    }
+
+    /// Asserts success with this message on standard error, and returns the output.
+    #[track_caller]
+    fn said(self, said: &str) -> String {
+        assert!(self.stderr.contains(said), "it should say '{said}': {self:?}");
+        self.done()
     }
 
     #[track_caller]

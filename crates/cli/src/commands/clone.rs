@@ -5,7 +5,7 @@ use std::io;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
-use braid_client::DiffBranch;
+use braid_client::{Client, DiffBranch};
 use braid_types::{BranchName, Code, ObjectPath, View};
 use clap::Args;
 use futures::StreamExt;
@@ -26,7 +26,7 @@ use crate::working_copy::{Access, CLONE, Goal, Link, Prefer, Source, WorkingCopy
 
 The folder becomes a working copy: `braid status` shows what was changed in it, `braid commit` commits that, `braid pull` brings
 it up to the branch. It gets the committed state. `lakectl local` works on the same folder. After an interrupt, the same command
-goes on.")]
+goes on. `braid init` is for a folder that has files already.")]
 pub struct Clone {
     /// braid://repository/ref/directory/, or braid://repository/ref for everything
     source: TreeAddress,
@@ -41,7 +41,7 @@ pub struct Clone {
 
 impl Clone {
     pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
-        let source = self.source(&session).await?;
+        let source = source_at(&self.source, &session.client).await?;
         let folder = self.folder.clone().unwrap_or_else(|| default_folder(&source));
         let mut copy = match is_unfinished(&folder, &source)? {
             true => WorkingCopy::open(&folder, Access::Write, &mut session).await?,
@@ -51,7 +51,9 @@ impl Clone {
                 WorkingCopy::create(make_folder(&folder)?, link, &mut session).await?
             }
         };
-        note_uncommitted(&source, &mut session).await;
+        if has_uncommitted(&source, &session.client).await {
+            session.console.note("the branch has uncommitted changes there, which are left out");
+        }
         let commit = copy.index.toward.unwrap_or(copy.link.commit);
         let mut goal = Goal { source, commit, prefer: Prefer::Neither, operation: CLONE };
         let exit = match update(&mut copy, &goal, self.parallel, false, session.console).await {
@@ -69,31 +71,30 @@ impl Clone {
         }
         Ok(exit)
     }
+}
 
-    /// Returns the source that the folder will follow. Fails if the path names an object.
-    async fn source(&self, session: &Session<'_>) -> Result<Source, Failure> {
-        let TreeAddress { repository, reference, path } = self.source.clone();
-        if reference.view() == View::Staged {
-            return Err(Failure::Usage(format!(
-                "'{reference}' names uncommitted changes, and a working copy follows commits: give '{}'",
-                reference.base()
-            )));
-        }
-        let prefix = directory(&path)?;
-        if prefix != path {
-            let object = ObjectPath::existing(path.as_str())?;
-            match session.client.stat_object(&repository, &reference, &object).await {
-                // Permissions that begin at a directory do not cover an object of its name.
-                Err(error) if matches!(error.code(), Code::ObjectNotFound | Code::PermissionDenied) => {}
-                Err(error) => return Err(error.into()),
-                Ok(_) => {
-                    let source = &self.source;
-                    return Err(Failure::Unfit(format!("'{source}' is an object: `braid get` downloads it")));
-                }
+/// Returns the source that a folder will follow. Fails if the path names an object.
+pub(super) async fn source_at(source: &TreeAddress, client: &Client) -> Result<Source, Failure> {
+    let TreeAddress { repository, reference, path } = source.clone();
+    if reference.view() == View::Staged {
+        return Err(Failure::Usage(format!(
+            "'{reference}' names uncommitted changes, and a working copy follows commits: give '{}'",
+            reference.base()
+        )));
+    }
+    let prefix = directory(&path)?;
+    if prefix != path {
+        let object = ObjectPath::existing(path.as_str())?;
+        match client.stat_object(&repository, &reference, &object).await {
+            // Permissions that begin at a directory do not cover an object of its name.
+            Err(error) if matches!(error.code(), Code::ObjectNotFound | Code::PermissionDenied) => {}
+            Err(error) => return Err(error.into()),
+            Ok(_) => {
+                return Err(Failure::Unfit(format!("'{source}' is an object: `braid get` downloads it")));
             }
         }
-        Ok(Source { repository, reference, prefix })
     }
+    Ok(Source { repository, reference, prefix })
 }
 
 /// Returns the name of the directory, or of the repository when cloning its root.
@@ -122,7 +123,9 @@ fn is_unfinished(folder: &Path, source: &Source) -> Result<bool, Failure> {
             "'{shown}' is already a working copy of {}: `braid pull {shown}` updates it",
             link.source
         ))),
-        None => Err(Failure::Unfit(format!("folder '{shown}' is not empty: choose another one"))),
+        None => Err(Failure::Unfit(format!(
+            "folder '{shown}' is not empty: choose another one, or keep its files with `braid init`"
+        ))),
     }
 }
 
@@ -143,12 +146,11 @@ fn make_folder(folder: &Path) -> Result<PathBuf, Failure> {
         .map_err(Failure::local(format!("create folder '{shown}'")))
 }
 
-async fn note_uncommitted(source: &Source, session: &mut Session<'_>) {
-    let Ok(branch) = BranchName::new(source.reference.text()) else { return };
+/// Returns whether the source is a branch with uncommitted changes in its directory.
+pub(super) async fn has_uncommitted(source: &Source, client: &Client) -> bool {
+    let Ok(branch) = BranchName::new(source.reference.text()) else { return false };
     let (repository, prefix) = (source.repository.clone(), source.prefix.clone());
     let request = DiffBranch { repository, branch, prefix, delimiter: None, after: None };
     // Tags and commits have no uncommitted changes; the call fails for them.
-    if let Some(Ok(_)) = session.client.diff_branch(request).next().await {
-        session.console.note("the branch has uncommitted changes there, which are left out");
-    }
+    matches!(client.diff_branch(request).next().await, Some(Ok(_)))
 }

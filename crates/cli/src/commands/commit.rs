@@ -49,7 +49,8 @@ uncommitted changes.
 
 In a working copy, changed files are uploaded, and all changes become visible in one step, with the commit. Changes of the branch at
 other paths are pulled; if the same paths were changed there, nothing is committed. After an interrupt, run the command again to
-continue.")]
+continue. `.braidignore` leaves new files out, and `.gitignore` does not: its matches are named first, and on a terminal you are asked,
+unless the folder has a `.braidignore`.")]
 pub struct Commit {
     /// braid://repository/branch, or a working copy [default: the one that you are in]
     #[arg(value_name = "BRANCH|FOLDER")]

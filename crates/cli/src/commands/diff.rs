@@ -13,7 +13,7 @@ use clap::Args;
 use futures::StreamExt;
 use serde::Serialize;
 
-use self::rows::RowOptions;
+pub(super) use self::rows::RowOptions;
 use self::tables::TableFacts;
 use super::combining::Tables;
 use crate::address::{NamedRef, RefAddress, TreeAddress};
@@ -41,6 +41,9 @@ const OF_PATHS: [&str; 6] = ["tables", "prefix", "summary", "directories", "dige
   braid diff braid://lake/main v1.0 --prefix data/ --directories
   braid diff braid://lake/main --digest         for the option --expect-changes of a commit
   braid diff braid://lake/main/prices.parquet experiment --rows --key id
+  braid diff                                    in a working copy: its local changes
+  braid diff labels.csv --key id                those of one file
+  braid diff v1.0 labels.csv                    from v1.0 to the last commit of its branch
 
 `+` means added, `-` removed and `~` changed, seen from left to right. `!` means that a merge
 would conflict. With --directories, changes are counted per directory. The exit code is 0
@@ -51,7 +54,10 @@ differs. A table that the merge would combine has no `!`.
 With --rows, the address has a path: a file of CSV, JSON Lines or Parquet, a folder of such
 files or a Delta table with its final `/`, or an Iceberg table as _tables/NAMESPACE/NAME. The exit
 code is then 0 for the same rows and columns, 4 if they differ, 3 if not all was compared, and 1
-for an error.")]
+for an error.
+
+In a working copy, modified files of CSV, JSON Lines and Parquet are shown by rows without --rows.
+For that, their committed versions are downloaded; nothing is uploaded.")]
 pub struct Diff {
     /// Left side: braid://repository/ref; without a right side, a branch whose uncommitted changes are shown
     left: TreeAddress,

@@ -4,7 +4,8 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use crate::commands::working::note_unfit;
+use crate::address::{BranchAddress, SCHEME};
+use crate::commands::working::{note_git_ignored, note_unfit};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -18,7 +19,7 @@ use crate::working_copy::{Access, Goal, Prefer, WorkingCopy};
   braid status data --remote
 
 `+` was added, `-` removed, `~` modified. With --remote, changes of the branch are shown as well, and `!` marks paths that both
-changed. A file is read only if it has its old size and was touched since the last look.")]
+changed. A file is read only if it has its old size and was touched since the last look. `braid diff` shows the changed rows too.")]
 pub struct Status {
     /// Working copy, or a folder in it
     #[arg(default_value = ".")]
@@ -31,23 +32,33 @@ pub struct Status {
 
 impl Status {
     pub(crate) async fn run(self, mut session: Session<'_>) -> Result<Exit, Failure> {
+        if let Some(address) = self.folder.to_str().filter(|text| text.starts_with(SCHEME)) {
+            let branch = address.splitn(5, '/').take(4).collect::<Vec<_>>().join("/");
+            let branch =
+                if branch.parse::<BranchAddress>().is_ok() { &branch } else { "braid://repository/branch" };
+            return Err(Failure::Unfit(format!(
+                "'{address}' is an address, and `status` is for the folder of a working copy: `braid diff {branch}` shows a \
+                 branch's changes"
+            )));
+        }
         let mut copy = WorkingCopy::open(&self.folder, Access::Read, &mut session).await?;
         let console = session.console;
-        let changes = if self.remote {
+        let (changes, scan) = if self.remote {
             let (source, commit) = (copy.link.source.clone(), copy.newest().await?);
             let goal = Goal { source, commit, prefer: Prefer::Neither, operation: "pull" };
             let preview = Box::pin(copy.look_ahead(&goal, console)).await?;
-            note_unfit(&preview.scan, console);
-            FileChangeView::of_plan(&preview.scan.changes, &copy.index.rows, &preview.plan)
+            (FileChangeView::of_plan(&preview.scan.changes, &copy.index.rows, &preview.plan), preview.scan)
         } else {
             let scan = copy.scan(console).await?;
-            note_unfit(&scan, console);
-            FileChangeView::of_changes(&scan.changes)
+            (FileChangeView::of_changes(&scan.changes), scan)
         };
+        note_unfit(&scan, console);
         for change in &changes {
             console.show(change).await?;
         }
         console.report(&StatusView::new(&copy, &changes)).await?;
+        console.flush().await?;
+        note_git_ignored(&copy, &scan.changes, console);
         Ok(Exit::Done)
     }
 }

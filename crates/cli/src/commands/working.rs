@@ -7,9 +7,9 @@ use crate::console::Console;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::text::{Count, Few, Plain};
-use crate::transfer::{Outcome, Tally, is_of_git};
+use crate::transfer::{GitIgnored, Outcome, Tally, is_of_git};
 use crate::view::{BroughtView, FileChangeView};
-use crate::working_copy::{Goal, Plan, Prefer, Preview, Scan, WorkingCopy};
+use crate::working_copy::{Change, Changes, Goal, Plan, Prefer, Preview, Scan, WorkingCopy};
 
 /// Number of paths named in a message.
 const NAMED: usize = 3;
@@ -129,6 +129,22 @@ pub(crate) async fn show_conflicts(plan: &Plan, console: &mut Console) -> Result
 pub(crate) fn few(paths: &BTreeSet<String>) -> Option<String> {
     let named: Vec<&String> = paths.iter().take(NAMED).collect();
     (!named.is_empty()).then(|| Few(&named, paths.len() as u64).to_string())
+}
+
+/// Returns the files that a commit of `changes` would upload although a `.gitignore` names them.
+pub(crate) fn git_ignored(copy: &WorkingCopy, changes: &Changes) -> Option<GitIgnored> {
+    let uploaded = changes.iter().filter(|(_, change)| change.stamp().is_some());
+    let found = GitIgnored::among(&copy.folder, uploaded.map(|(path, _)| path.as_str()))?;
+    let committed = changes.iter().filter(|(_, change)| matches!(change, Change::Modified(_)));
+    let has_committed = GitIgnored::among(&copy.folder, committed.map(|(path, _)| path.as_str())).is_some();
+    Some(found.with_committed(has_committed))
+}
+
+/// Warns of the files that the next commit would upload although a `.gitignore` names them.
+pub(crate) fn note_git_ignored(copy: &WorkingCopy, changes: &Changes, console: &mut Console) {
+    if let Some(found) = git_ignored(copy, changes) {
+        console.warn(&found.to_string());
+    }
 }
 
 /// Prints a note on the folder's files that cannot be committed.

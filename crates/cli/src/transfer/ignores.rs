@@ -12,11 +12,13 @@ use crate::text_file::text_of;
 pub(crate) const IGNORE_FILE: &str = ".braidignore";
 
 /// The fault of an ignore file, worded as the reason for which it is listed.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub(super) enum Fault {
     /// One pattern is invalid; the others apply.
+    #[error("{0}")]
     Pattern(String),
     /// Its patterns are unknown, so any file of its folder may be one to leave out.
+    #[error("{0}")]
     Unreadable(String),
 }
 
@@ -25,12 +27,12 @@ pub(super) enum Fault {
 pub(super) struct Ignores(HashMap<PathBuf, Gitignore>);
 
 impl Ignores {
-    /// Reads the ignore file of `folder` in `root`, if it has one.
-    pub(super) fn read(&mut self, root: &Path, folder: &Path) -> Result<(), Fault> {
-        let file = root.join(folder).join(IGNORE_FILE);
-        if !fs::symlink_metadata(&file).is_ok_and(|found| !found.is_dir()) {
+    /// Reads the ignore file `name` of `folder` in `root`, if it has one.
+    pub(super) fn read(&mut self, root: &Path, folder: &Path, name: &str) -> Result<(), Fault> {
+        if !has_ignore_file(&root.join(folder), name) {
             return Ok(());
         }
+        let file = root.join(folder).join(name);
         let unreadable = |reason| Fault::Unreadable(format!("it {reason}; its folder is left out"));
         let text = text(&file).map_err(unreadable)?;
         let (mut patterns, mut invalid) = (GitignoreBuilder::new("."), None);
@@ -59,6 +61,11 @@ impl Ignores {
     pub(super) fn covers(&self, path: &Path) -> bool {
         self.matches(path, false) || path.ancestors().skip(1).any(|folder| self.matches(folder, true))
     }
+}
+
+/// Returns whether `folder` has an ignore file of this name, usable or not.
+pub(super) fn has_ignore_file(folder: &Path, name: &str) -> bool {
+    fs::symlink_metadata(folder.join(name)).is_ok_and(|found| !found.is_dir())
 }
 
 /// Returns the text of a file, or else the problem, worded to complete a sentence about it.

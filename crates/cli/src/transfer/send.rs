@@ -21,7 +21,7 @@ use crate::transfer::present::{PRESENT, Skip, leave_out_present};
 use crate::transfer::report::Outcome;
 use crate::transfer::send_one::{put, send_one, target};
 use crate::transfer::upload_log::UploadLog;
-use crate::transfer::{Attributes, LocalFile, Meter, Selection, Tally, TransferError, open};
+use crate::transfer::{Attributes, GitIgnored, LocalFile, Meter, Selection, Tally, TransferError, open};
 
 /// Number of batches in flight: the next batch starts while the last files of the previous one are sent.
 const BATCHES: usize = 2;
@@ -53,7 +53,7 @@ pub(crate) struct Sending<'a> {
 }
 
 /// Uploads the selected files of `folder` to paths under `prefix`. A failed file is counted and printed, and
-/// does not stop the others.
+/// does not stop the others. Before that, it warns of the files that a `.gitignore` names.
 ///
 /// # Errors
 /// An error that affects all files.
@@ -65,6 +65,9 @@ pub(crate) async fn send_all(
     tally: &mut Tally,
     console: &mut Console,
 ) -> Result<(), Failure> {
+    if let Some(found) = Box::pin(GitIgnored::of_upload(sending, folder, selection, prefix)).await? {
+        console.warn(&found.to_string());
+    }
     send_batches(sending, batches(folder, selection, prefix), tally, console).await
 }
 

@@ -134,7 +134,7 @@ impl Walk {
         if !self.selection.ignore_files {
             return None;
         }
-        let fault = self.ignores.read(&self.root, &folder).err()?;
+        let fault = self.ignores.read(&self.root, &folder, IGNORE_FILE).err()?;
         let path = folder.join(IGNORE_FILE).to_string_lossy().into_owned();
         match fault {
             Fault::Pattern(reason) => Some(Found::Unfit { path, reason }),

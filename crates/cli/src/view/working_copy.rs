@@ -42,7 +42,7 @@ impl FileChangeView {
         Self { path: path.to_owned(), change: "conflict", source: "local" }
     }
 
-    fn local(path: &str, change: &Change) -> Self {
+    pub(super) fn local(path: &str, change: &Change) -> Self {
         let change = match change {
             Change::Added(_) => "added",
             Change::Modified(_) => "modified",

@@ -83,7 +83,7 @@ impl WorkingCopy {
         Ok(copy)
     }
 
-    /// Makes the empty `folder`, given by its canonical path, an unfinished clone.
+    /// Makes `folder`, given by its canonical path, an unfinished clone. Any files in it count as added.
     pub(crate) async fn create(
         folder: PathBuf,
         link: Link,

@@ -50,15 +50,28 @@ impl Link {
     /// [`Failure::Unfit`] if there is none, or if its link file is invalid.
     pub(crate) fn find(path: &Path) -> Result<(PathBuf, Self), Failure> {
         let shown = path.display();
+        if path.to_string_lossy().contains("://") && !path.exists() {
+            return Err(Failure::Unfit(format!(
+                "'{shown}' is an address, and this command takes the folder of a working copy: `braid clone` makes one"
+            )));
+        }
         let start = fs::canonicalize(path).map_err(Failure::local(format!("open '{shown}'")))?;
+        Self::around(&start)?.ok_or_else(|| {
+            Failure::Unfit(format!(
+                "'{shown}' is not in a working copy: `braid init` makes it one, and `braid clone` downloads one"
+            ))
+        })
+    }
+
+    /// Like [`Self::find`], but returns `None` if there is no working copy, or no such path.
+    pub(crate) fn around(path: &Path) -> Result<Option<(PathBuf, Self)>, Failure> {
+        let Ok(start) = fs::canonicalize(path) else { return Ok(None) };
         for folder in start.ancestors() {
             if let Some(link) = Self::read(folder)? {
-                return Ok((folder.to_owned(), link));
+                return Ok(Some((folder.to_owned(), link)));
             }
         }
-        Err(Failure::Unfit(format!(
-            "'{shown}' is not in a working copy: `braid clone` makes one, and so does `lakectl local clone`"
-        )))
+        Ok(None)
     }
 
     /// Reads the link of `folder`, if it is a working copy.

@@ -18,14 +18,12 @@ impl Paths {
     /// # Errors
     /// [`Failure::Unfit`] if one is outside of it.
     pub(crate) fn new(folder: &Path, paths: impl IntoIterator<Item = PathBuf>) -> Result<Self, Failure> {
-        let relative = |path: PathBuf| {
-            let (shown, real) = (path.display(), real(&path, folder)?);
-            let outside =
-                || Failure::Unfit(format!("'{shown}' is outside the working copy '{}'", folder.display()));
-            let below = real.strip_prefix(folder).map_err(|_| outside())?.to_str();
-            below.map(str::to_owned).ok_or_else(|| Failure::Unfit(format!("the name '{shown}' is not UTF-8")))
-        };
-        paths.into_iter().map(relative).collect::<Result<_, _>>().map(Self)
+        paths.into_iter().map(|path| relative(folder, &path)).collect::<Result<_, _>>().map(Self)
+    }
+
+    /// Returns whether `file` itself is one of the paths.
+    pub(crate) fn names(&self, file: &str) -> bool {
+        self.0.contains(file)
     }
 
     /// Returns whether `file` is one of the paths, or below one.
@@ -55,6 +53,17 @@ impl Paths {
             .map(|path| (path.to_owned(), changes[path].clone()))
             .collect()
     }
+}
+
+/// Returns a local path, which need not exist, relative to the working copy with the canonical path `folder`.
+///
+/// # Errors
+/// [`Failure::Unfit`] if it is outside of it.
+pub(crate) fn relative(folder: &Path, path: &Path) -> Result<String, Failure> {
+    let (shown, real) = (path.display(), real(path, folder)?);
+    let outside = || Failure::Unfit(format!("'{shown}' is outside the working copy '{}'", folder.display()));
+    let below = real.strip_prefix(folder).map_err(|_| outside())?.to_str();
+    below.map(str::to_owned).ok_or_else(|| Failure::Unfit(format!("the name '{shown}' is not UTF-8")))
 }
 
 /// Returns the paths that stand for `file`.

@@ -134,8 +134,10 @@ impl WorkingCopy {
             None => Ok(()),
             Some(change) => {
                 let path = path_of(&change);
-                let message =
-                    format!("branch '{branch}' has uncommitted changes on the server, such as '{path}'");
+                let message = format!(
+                    "branch '{branch}' has uncommitted changes on the server, such as '{path}': \
+                     `braid commit braid://{repository}/{branch} -m MESSAGE` commits them"
+                );
                 Err(Error::new(Code::DirtyBranch, branch.as_str(), message).into())
             }
         }
@@ -247,7 +249,7 @@ impl WorkingCopy {
         Ok(staged)
     }
 
-    fn uncommitted(&self, branch: &BranchName) -> Entries<DiffItem> {
+    pub(super) fn uncommitted(&self, branch: &BranchName) -> Entries<DiffItem> {
         let (repository, branch) = (self.link.source.repository.clone(), branch.clone());
         self.client.diff_branch(DiffBranch {
             repository,

@@ -5,7 +5,9 @@ use std::any::TypeId;
 use braid_types::{BranchName, RefExpression, TagName};
 use clap::{CommandFactory, Parser};
 
-use braid_cli::{Cli, Command, OutputFormat};
+use std::ffi::OsString;
+
+use braid_cli::{Cli, Command, Completed, OutputFormat, complete};
 
 fn all_commands(root: &clap::Command) -> Vec<clap::Command> {
     let below = root.get_subcommands().flat_map(all_commands);
@@ -19,6 +21,9 @@ fn the_definition_is_sound() {
 
 #[test]
 fn every_command_has_examples_and_every_example_is_understood() {
+    let copy = tempfile::tempdir().unwrap();
+    let link = format!("src: lakefs://lake/main/\nat_head: {}\n", "a".repeat(64));
+    std::fs::write(copy.path().join(".lakefs_ref.yaml"), link).unwrap();
     for command in all_commands(&Cli::command()) {
         if command.has_subcommands() {
             continue;
@@ -34,7 +39,14 @@ fn every_command_has_examples_and_every_example_is_understood() {
             let line = &example[example.find("braid ").unwrap()..];
             let ends = ["   ", " > ", " | "];
             let line = ends.iter().fold(line, |line, end| line.split(end).next().unwrap());
-            let words = shell_words(line);
+            let mut words: Vec<OsString> = shell_words(line).into_iter().map(OsString::from).collect();
+            if Cli::try_parse_from(&words).is_err() {
+                match complete(&words, &Cli::command(), copy.path()).unwrap() {
+                    Some(Completed::Line(completed)) => words = completed,
+                    Some(Completed::Parsed(..)) => continue,
+                    None => {}
+                }
+            }
             assert!(Cli::try_parse_from(&words).is_ok(), "{line}: {:?}", Cli::try_parse_from(&words).err());
         }
     }

@@ -2,10 +2,12 @@
 
 use std::collections::BTreeSet;
 use std::fs::{File, FileType};
+use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::Context;
+use braid_cli::{Plain, Terminals};
 use braid_types::ObjectPath;
 use bytes::Bytes;
 use walkdir::WalkDir;
@@ -29,15 +31,20 @@ pub(super) struct Files {
     pub(super) files: Vec<SourceFile>,
     /// Human-readable description.
     pub(super) what: String,
+    /// The warning about files that a `.gitignore` names.
+    pub(super) warning: Option<String>,
 }
 
 /// Returns the files below `folder` or, without one, those that Git tracks here. Adds sample files if there
 /// are too few.
 pub(super) fn files(folder: Option<&Path>) -> anyhow::Result<Files> {
-    let (found, root) = match folder {
+    let (mut found, root) = match folder {
         Some(folder) => (walk(folder)?, folder),
         None => (tracked(Path::new(".")), Path::new(".")),
     };
+    let warning = braid_cli::apply_ignore_files(root, &mut found).map_err(anyhow::Error::msg)?;
+    // Git does not ignore a file that it tracks.
+    let warning = warning.filter(|_| folder.is_some());
     let (links, found): (Vec<_>, Vec<_>) =
         found.into_iter().partition(|relative| root.join(relative).is_symlink());
     let count = found.len();
@@ -56,7 +63,19 @@ pub(super) fn files(folder: Option<&Path>) -> anyhow::Result<Files> {
         files.extend(samples);
         what = format!("{own}{} sample files", files.len() - taken.len());
     }
-    Ok(Files { files, what })
+    Ok(Files { files, what, warning })
+}
+
+/// Prints a warning about the files to upload, and asks a user at a terminal whether to go on.
+pub(super) fn confirm(warning: &str) -> anyhow::Result<()> {
+    let (mut stderr, terminals) = (std::io::stderr(), Terminals::of_process());
+    writeln!(stderr, "warning: {}", Plain(warning))?;
+    if terminals.stdin && terminals.stderr {
+        write!(stderr, "Upload these files too? [y/N] ")?;
+        let answer = std::io::stdin().lines().next().transpose()?.unwrap_or_default();
+        anyhow::ensure!(["y", "yes"].contains(&&*answer.trim().to_lowercase()), "nothing was changed");
+    }
+    Ok(())
 }
 
 /// Returns every regular file and symbolic link below `root`, relative to it. Does not follow links, and skips unreadable
@@ -131,6 +150,17 @@ mod tests {
         assert!(found.what.ends_with("(symbolic links left out: 1)"), "{}", found.what);
         assert!(files(Some(&root.path().join("absent"))).is_err());
         assert!(files(Some(&root.path().join("dir/0"))).is_err(), "a file is no folder");
+    }
+
+    #[test]
+    fn ignore_files_count_as_in_any_upload() {
+        let root = folder(12);
+        fs::write(root.path().join(".gitignore"), "1?").unwrap();
+        assert!(files(Some(root.path())).unwrap().warning.unwrap().contains("dir/10, dir/11."));
+        fs::write(root.path().join(".braidignore"), "11").unwrap();
+        let found = files(Some(root.path())).unwrap();
+        let has = |path: &str| found.files.iter().any(|file| file.path.as_str() == path);
+        assert!(found.warning.is_none() && has("dir/10") && !has("dir/11"));
     }
 
     #[test]

@@ -177,7 +177,7 @@ async fn a_command_waits_for_another_and_ends_in_order_when_it_is_terminated() {
     let lock = fs::File::open(&folder).unwrap();
     lock.lock().unwrap();
     assert_eq!(user.status(&folder, &[]).await, [""; 0], "a look does not wait");
-    let mut pull = tokio::process::Command::new(env!("CARGO_BIN_EXE_braid-under-test"));
+    let mut pull = tokio::process::Command::new(super::BINARY);
     pull.arg("pull").arg(&folder).env_clear().envs(user.environment.iter().cloned());
     let mut pull = pull.stderr(Stdio::piped()).kill_on_drop(true).spawn().unwrap();
     let mut said = BufReader::new(pull.stderr.take().unwrap()).lines();

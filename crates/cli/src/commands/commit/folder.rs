@@ -2,11 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
-use braid_types::CommitId;
+use braid_types::{BranchName, Code, CommitId};
 
 use super::Commit;
 use crate::arguments::map;
-use crate::commands::working::{bring, few, look_ahead, note_unfit};
+use crate::commands::working::{bring, few, git_ignored, look_ahead, note_unfit};
 use crate::console::Console;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -36,7 +36,7 @@ impl Commit {
             folder.or_else(|| paths.first().map(|path| folder_around(path))).unwrap_or(Path::new("."));
         let mut copy = WorkingCopy::open(around, Access::unless_dry(self.dry_run), &mut session).await?;
         let paths = (!paths.is_empty()).then(|| Paths::new(&copy.folder, paths)).transpose()?;
-        let (branch, console) = (copy.branch().await?, session.console);
+        let (branch, console) = (copy.branch().await?, &mut *session.console);
         let Some(scan) = Box::pin(self.catch_up(&mut copy, paths.as_ref(), console)).await? else {
             return Ok(Exit::Partial);
         };
@@ -56,16 +56,24 @@ impl Commit {
             let inner = inner.display();
             console.note(format_args!("this commits the whole working copy; `-- {inner}` is for one folder"));
         }
-        copy.check_branch(&branch, &changes).await?;
+        let uploaded = Box::pin(check_branch(&copy, &branch, &changes, console)).await?;
+        if let Some(found) = git_ignored(&copy, &changes) {
+            found.confirm(self.dry_run, &mut session).await?;
+        }
+        let console = session.console;
         if self.dry_run {
             return show_changes(&changes, console).await;
         }
         let carried = Box::pin(copy.carry_attributes(&changes, &scan.changes)).await?;
         let text = Text { message: self.message.clone(), metadata: map(self.metadata.clone()) };
         let (mut tally, parallel) = (Tally::new("uploaded"), self.parallel.get());
-        let commit =
-            Box::pin(copy.publish(&branch, (&changes, &carried), text, parallel, (&mut tally, console)))
-                .await?;
+        let commit = match uploaded {
+            Some(digest) => Box::pin(copy.commit_uploaded(&branch, digest, text)).await?,
+            None => {
+                Box::pin(copy.publish(&branch, (&changes, &carried), text, parallel, (&mut tally, console)))
+                    .await?
+            }
+        };
         let followed = match copy.take_commit(&commit, &changes).await {
             Ok(false) => Box::pin(self.follow(&mut copy, commit.id, console)).await,
             taken => taken,
@@ -144,6 +152,23 @@ impl Commit {
 
 fn pull_to(copy: &WorkingCopy, commit: CommitId) -> Goal {
     Goal { source: copy.link.source.clone(), commit, prefer: Prefer::Neither, operation: "pull" }
+}
+
+/// Fails if the branch cannot take the commit. If it has these very changes uncommitted, returns their digest.
+async fn check_branch(
+    copy: &WorkingCopy,
+    branch: &BranchName,
+    changes: &Changes,
+    console: &mut Console,
+) -> Result<Option<String>, Failure> {
+    match copy.check_branch(branch, changes).await {
+        Err(Failure::Service(error)) if error.code() == Code::DirtyBranch => {
+            let digest = copy.uploaded(branch, changes, console).await?.ok_or(error)?;
+            console.note(format_args!("'{branch}' has these changes uncommitted, so they need no upload"));
+            Ok(Some(digest))
+        }
+        checked => checked.map(|()| None),
+    }
 }
 
 /// Refuses a commit that may contain other files than the user meant.

@@ -16,7 +16,7 @@ use crate::view::RowDiffView;
 #[derive(Debug, Default, Args)]
 #[command(next_help_heading = "Rows")]
 #[group(requires = "rows", multiple = true, conflicts_with_all = super::OF_PATHS)]
-pub(super) struct RowOptions {
+pub(crate) struct RowOptions {
     /// Column that identifies a row (repeatable) [default: an Iceberg table's identifier fields]
     #[arg(long, value_name = "COLUMN", allow_hyphen_values = true)]
     key: Vec<String>,
@@ -58,6 +58,18 @@ pub(super) struct RowOptions {
     max_bytes: Option<u64>,
 }
 
+impl RowOptions {
+    pub(crate) fn add_to(self, request: &mut DiffRows) {
+        let mut options = ReadOptions::default();
+        options.delimiter =
+            self.delimiter.map(|text| if text == "tab" || text == "\\t" { "\t".to_owned() } else { text });
+        (options.format, options.encoding) = (self.format, self.encoding);
+        (options.header, options.quoting, options.skip_lines) = (self.header, self.quoting, self.skip_lines);
+        (request.key, request.options, request.examples) = (self.key, Some(options), self.examples);
+        (request.max_seconds, request.max_bytes) = (self.max_seconds, self.max_bytes);
+    }
+}
+
 impl Diff {
     pub(super) async fn show_rows(self, session: Session<'_>) -> Result<Exit, Failure> {
         let request = self.request_for_rows()?;
@@ -84,7 +96,7 @@ impl Diff {
     }
 
     fn request_for_rows(self) -> Result<DiffRows, Failure> {
-        let (left, given) = (self.left.reference, self.row_options);
+        let left = self.left.reference;
         let mode = if self.two_dot || self.right.is_none() { DiffMode::TwoDot } else { DiffMode::ThreeDot };
         let right = match self.right {
             Some(right) => right,
@@ -93,15 +105,8 @@ impl Diff {
                 RefExpression::parse(&format!("{branch}$"))?
             }
         };
-        let mut options = ReadOptions::default();
-        options.delimiter =
-            given.delimiter.map(|text| if text == "tab" || text == "\\t" { "\t".to_owned() } else { text });
-        (options.format, options.encoding) = (given.format, given.encoding);
-        (options.header, options.quoting, options.skip_lines) =
-            (given.header, given.quoting, given.skip_lines);
         let mut request = DiffRows::new(self.left.repository, left, right, mode, self.left.path);
-        (request.key, request.options, request.examples) = (given.key, Some(options), given.examples);
-        (request.max_seconds, request.max_bytes) = (given.max_seconds, given.max_bytes);
+        self.row_options.add_to(&mut request);
         Ok(request)
     }
 }

@@ -1,0 +1,135 @@
+//! Comparing the rows of two local files, with the engine that servers use.
+
+mod format;
+mod report;
+
+use std::fs::File;
+use std::io;
+use std::os::unix::fs::FileExt;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use braid_client::{DiffRows, RowDiff};
+use braid_preview::{Blob, DataFile, DiffJob, FromDecoder, Job, Parent, RowSet, run_job};
+use bytes::Bytes;
+use tokio::task::spawn_blocking;
+use tokio::time::timeout;
+
+use self::format::format_of;
+use self::report::report;
+use crate::failure::Failure;
+
+const DEFAULT_EXAMPLES: u64 = 20;
+const DEFAULT_SECONDS: u32 = 600;
+/// The memory that the comparison plans with, and the most passes that it takes if that is too little.
+const MEMORY_BYTES: u64 = 320 << 20;
+const PASSES: u32 = 64;
+
+/// The versions of a file: before and after. One may be missing.
+pub(crate) struct Versions {
+    pub(crate) files: [Option<File>; 2],
+    /// Tells the format if the name does not.
+    pub(crate) content_type: String,
+}
+
+/// Serves the reads of a comparison until it reaches a limit.
+struct Reads {
+    files: [Option<File>; 2],
+    most_bytes: u64,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    bytes_read: u64,
+    /// The latest preliminary result.
+    partial: Option<braid_preview::RowDiff>,
+    /// The limit that was reached, as a clause.
+    limit: Option<String>,
+}
+
+/// Compares two versions of the file that `request` names, with its key, options and limits. `seed` must be random.
+///
+/// # Errors
+/// [`Failure::Unfit`] if a version cannot be read as rows, or lacks the key.
+pub(crate) async fn compare(request: &DiffRows, versions: Versions, seed: u64) -> Result<RowDiff, Failure> {
+    let job = DiffJob {
+        before: rows_of(request, &versions, 0)?,
+        after: rows_of(request, &versions, 1)?,
+        key: request.key.clone(),
+        examples: request.examples.unwrap_or(DEFAULT_EXAMPLES) as usize,
+        memory_bytes: MEMORY_BYTES,
+        max_passes: PASSES,
+        seed,
+        ..DiffJob::default()
+    };
+    let formats = [&job.before, &job.after].map(|side| side.files.first().map(|file| file.format.clone()));
+    let most_bytes = request.max_bytes.unwrap_or(u64::MAX);
+    let reads = Arc::new(Reads { files: versions.files, most_bytes, state: Mutex::default() });
+    let parent: Arc<dyn Parent> = reads.clone();
+    let seconds = request.max_seconds.unwrap_or(DEFAULT_SECONDS);
+    let work = spawn_blocking(move || run_job(&Job::Diff(job), &parent));
+    let ended = timeout(Duration::from_secs(seconds.into()), work).await;
+    let mut state = reads.state();
+    if ended.is_err() {
+        state.limit = Some(format!("it takes more than the limit of {seconds} s"));
+    }
+    let unfit = |cause: &str| Failure::Unfit(format!("the rows cannot be compared: {cause}"));
+    let found = match ended {
+        _ if state.limit.is_some() => state.partial.take(),
+        Ok(Ok(FromDecoder::Diff(found))) => Some(found),
+        Ok(Ok(FromDecoder::Failed(cause))) => return Err(unfit(&cause)),
+        _ => return Err(unfit(&format!("decoding failed, so '{}' may be damaged", request.path))),
+    };
+    let mut diff = report(&formats, found, state.limit.as_deref());
+    diff.bytes_read = state.bytes_read;
+    Ok(diff)
+}
+
+/// Describes the version with this index for the engine.
+fn rows_of(request: &DiffRows, versions: &Versions, id: usize) -> Result<RowSet, Failure> {
+    let Some(file) = &versions.files[id] else { return Ok(RowSet::default()) };
+    let name = request.path.to_string();
+    let size = file.metadata().map_err(Failure::local(format!("read '{name}'")))?.len();
+    let options = request.options.clone().unwrap_or_default();
+    let format = format_of(&name, &versions.content_type, file, options).map_err(Failure::Unfit)?;
+    let file = DataFile { blob: Blob { id, name, size }, format, ..DataFile::default() };
+    Ok(RowSet { files: vec![file], ..RowSet::default() })
+}
+
+impl Reads {
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Counts a read. Once a limit is reached all reads fail, which ends the engine's threads.
+    fn admit(&self, length: u64) -> io::Result<()> {
+        let mut state = self.state();
+        if length > self.most_bytes - state.bytes_read {
+            state.limit.get_or_insert(format!("it reads more than the limit of {} bytes", self.most_bytes));
+        }
+        if let Some(limit) = &state.limit {
+            return Err(io::Error::other(limit.clone()));
+        }
+        state.bytes_read += length;
+        Ok(())
+    }
+}
+
+impl Parent for Reads {
+    fn read(&self, blob: usize, start: u64, length: u64) -> io::Result<Bytes> {
+        self.admit(length)?;
+        let mut bytes = vec![0; length as usize];
+        self.files[blob].as_ref().ok_or(io::ErrorKind::NotFound)?.read_exact_at(&mut bytes, start)?;
+        Ok(bytes.into())
+    }
+
+    fn tell(&self, message: FromDecoder) {
+        let mut state = self.state();
+        if let FromDecoder::Partial(found) = message
+            && state.limit.is_none()
+        {
+            state.partial = Some(found);
+        }
+    }
+}

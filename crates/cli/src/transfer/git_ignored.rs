@@ -1,0 +1,239 @@
+//! Files that are about to be uploaded although a `.gitignore` names them.
+//!
+//! That file is never obeyed, because it often names the very data that belongs in a lake. It may also name passwords, so its
+//! matches are reported until the folder has a `.braidignore` at its top.
+
+use std::collections::{BTreeSet, HashSet};
+use std::fmt;
+use std::io;
+use std::path::{Path, PathBuf};
+
+use braid_types::limits::PAGE_ITEMS;
+use braid_types::{ObjectPath, PathPrefix, RefExpression};
+use tokio::task::spawn_blocking;
+use walkdir::WalkDir;
+
+use crate::confirm::confirm;
+use crate::failure::Failure;
+use crate::session::Session;
+use crate::text::{Count, Few, Plain};
+use crate::transfer::ignores::{Ignores, has_ignore_file};
+use crate::transfer::{Found, IGNORE_FILE, Selection, Sending, Skip, folders_above, is_of_git, walk};
+
+const GIT_IGNORE_FILE: &str = ".gitignore";
+
+/// Number of entries that the warning names.
+const NAMED: usize = 5;
+
+/// The matches among the files of an upload. It is displayed as the warning.
+#[derive(Debug)]
+pub(crate) struct GitIgnored {
+    folder: PathBuf,
+    /// Files, and folders that are ignored as a whole, with their slash.
+    entries: BTreeSet<String>,
+    files: u64,
+    /// Whether some are files that a working copy tracks, to which no ignore file applies.
+    has_committed: bool,
+}
+
+/// The `.gitignore` files of a folder, each of which is read when it is first needed.
+struct Patterns<'a> {
+    root: &'a Path,
+    ignores: Ignores,
+    read: HashSet<String>,
+}
+
+impl<'a> Patterns<'a> {
+    fn new(root: &'a Path) -> Self {
+        Self { root, ignores: Ignores::default(), read: HashSet::new() }
+    }
+
+    /// Returns the topmost folder above `file` that Git would ignore, or else the file if Git would ignore that.
+    fn entry(&mut self, file: &str) -> Option<String> {
+        if is_of_git(file) {
+            return None;
+        }
+        for folder in [""].into_iter().chain(folders_above(file)) {
+            if self.ignores.matches(Path::new(folder), true) {
+                return Some(format!("{folder}/"));
+            }
+            if self.read.insert(folder.to_owned()) {
+                // Git too passes over what it cannot use.
+                let _ = self.ignores.read(self.root, Path::new(folder), GIT_IGNORE_FILE);
+            }
+        }
+        self.ignores.matches(Path::new(file), false).then(|| file.to_owned())
+    }
+}
+
+impl GitIgnored {
+    /// Returns the matches among `files`, whose paths are relative to `folder`; `None` if there is nothing to warn of.
+    pub(crate) fn among<'a>(folder: &Path, files: impl IntoIterator<Item = &'a str>) -> Option<Self> {
+        if has_ignore_file(folder, IGNORE_FILE) {
+            return None;
+        }
+        let mut patterns = Patterns::new(folder);
+        let mut found =
+            Self { folder: folder.to_owned(), entries: BTreeSet::new(), files: 0, has_committed: false };
+        for entry in files.into_iter().filter_map(|file| patterns.entry(file)) {
+            found.entries.insert(entry);
+            found.files += 1;
+        }
+        (found.files > 0).then_some(found)
+    }
+
+    /// Returns the matches among the selected files of `folder` that `sending` would upload to paths under `prefix`.
+    ///
+    /// With [`Skip::Unchanged`], a file with the size of its object counts as unchanged, so that no data is read twice.
+    pub(crate) async fn of_upload(
+        sending: &Sending<'_>,
+        folder: &Path,
+        selection: &Selection,
+        prefix: &PathPrefix,
+    ) -> Result<Option<Self>, Failure> {
+        let (root, selection) = (folder.to_owned(), selection.clone());
+        let matches = spawn_blocking(move || matches(&root, &selection)).await;
+        let matches = matches.map_err(io::Error::other).map_err(Failure::local("list files"))?;
+        let object = |(file, size)| Some((ObjectPath::new(format!("{prefix}{file}")).ok()?, file, size));
+        let matches: Vec<(ObjectPath, String, u64)> = matches.into_iter().filter_map(object).collect();
+        if sending.skip == Skip::Nothing {
+            return Ok(Self::among(folder, matches.iter().map(|(_, file, _)| file.as_str())));
+        }
+        let (branch, mut files) = (RefExpression::parse(sending.branch.as_str())?, Vec::new());
+        for page in matches.chunks(PAGE_ITEMS) {
+            let paths = page.iter().map(|(path, ..)| path.clone()).collect();
+            let objects =
+                sending.client.stat_objects_with_details(sending.repository, &branch, paths).await?;
+            for ((_, file, size), object) in page.iter().zip(objects) {
+                if object.is_none_or(|object| sending.skip == Skip::Unchanged && object.summary.size != *size)
+                {
+                    files.push(file.as_str());
+                }
+            }
+        }
+        Ok(Self::among(folder, files))
+    }
+
+    pub(crate) fn with_committed(self, has_committed: bool) -> Self {
+        Self { has_committed, ..self }
+    }
+
+    /// Prints the warning, and asks a user at a terminal whether to go on.
+    ///
+    /// # Errors
+    /// [`Failure::Declined`].
+    pub(crate) async fn confirm(&self, dry_run: bool, session: &mut Session<'_>) -> Result<(), Failure> {
+        if dry_run || !session.may_ask {
+            session.console.warn(&self.to_string());
+            return Ok(());
+        }
+        // Quiet mode must not hide what the question is about.
+        session.console.say(&format_args!("warning: {}", Plain(&self.to_string())));
+        confirm(session, false, "upload these files too").await
+    }
+}
+
+/// Returns the selected files of `folder` that Git would ignore, with their sizes.
+fn matches(folder: &Path, selection: &Selection) -> Vec<(String, u64)> {
+    // Most folders have no such file, which their names tell without a look at each file.
+    let mut entries = WalkDir::new(folder).follow_links(selection.follow).into_iter().flatten();
+    if has_ignore_file(folder, IGNORE_FILE) || !entries.any(|entry| entry.file_name() == GIT_IGNORE_FILE) {
+        return Vec::new();
+    }
+    let mut patterns = Patterns::new(folder);
+    let matched = walk(folder, selection).filter_map(|found| match found {
+        Found::File(path, file) if patterns.entry(&path).is_some() => Some((path, file.size)),
+        _ => None,
+    });
+    matched.collect()
+}
+
+impl fmt::Display for GitIgnored {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let named: Vec<&String> = self.entries.iter().take(NAMED).collect();
+        write!(
+            f,
+            "the upload includes {} that {GIT_IGNORE_FILE} names: {}. To leave them out, put them in '{}'; an empty one ends \
+             this warning",
+            Count(self.files, "file"),
+            Few(&named, self.entries.len() as u64),
+            self.folder.join(IGNORE_FILE).display()
+        )?;
+        match self.has_committed {
+            true => {
+                write!(f, ". A file that is committed already is left out only after a commit has deleted it")
+            }
+            false => Ok(()),
+        }
+    }
+}
+
+/// Applies the rule for ignored files to an upload that finds its own `files`, which are relative to `folder`: removes those that a
+/// `.braidignore` leaves out, and returns the warning about those that a `.gitignore` names.
+///
+/// # Errors
+/// A `.braidignore` cannot be used.
+pub fn apply_ignore_files(folder: &Path, files: &mut Vec<PathBuf>) -> Result<Option<String>, String> {
+    let (mut ignores, mut read) = (Ignores::default(), HashSet::new());
+    for above in files.iter().flat_map(|file| file.ancestors().skip(1)) {
+        if read.insert(above) {
+            let shown = || folder.join(above).join(IGNORE_FILE).display().to_string();
+            ignores.read(folder, above, IGNORE_FILE).map_err(|fault| format!("'{}': {fault}", shown()))?;
+        }
+    }
+    files.retain(|file| !ignores.covers(file));
+    Ok(GitIgnored::among(folder, files.iter().filter_map(|file| file.to_str()))
+        .map(|found| found.to_string()))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    fn folder(ignore_files: &[(&str, &str)]) -> tempfile::TempDir {
+        let folder = tempfile::tempdir().unwrap();
+        for (path, text) in ignore_files {
+            let file = folder.path().join(path);
+            fs::create_dir_all(file.parent().unwrap()).unwrap();
+            fs::write(file, text).unwrap();
+        }
+        folder
+    }
+
+    #[test]
+    fn matches_are_those_of_git_and_a_folder_is_one_entry() {
+        let folder = folder(&[
+            (".gitignore", ".env\nlogs/\n*.tmp\n"),
+            ("logs/.gitignore", "!a"),
+            ("sub/.gitignore", "!keep.tmp\n/own\n[invalid"),
+            ("sub/.braidignore", ""),
+        ]);
+        let files = ".env a.csv logs/a logs/b/c own sub/own sub/keep.tmp sub/x.tmp sub/logs .git/logs/HEAD";
+        let found = GitIgnored::among(folder.path(), files.split(' ')).unwrap();
+        assert!(found.entries.iter().eq([".env", "logs/", "sub/own", "sub/x.tmp"]), "{found:?}");
+        assert_eq!(found.files, 5);
+        assert!(GitIgnored::among(folder.path(), ["a.csv"]).is_none());
+    }
+
+    #[test]
+    fn five_are_named_until_there_is_an_ignore_file_at_the_top() {
+        let (folder, files) = (folder(&[(".gitignore", "?")]), ["a/1", "a/2", "b", "c", "d", "e", "f", "g"]);
+        let warning = GitIgnored::among(folder.path(), files).unwrap().to_string();
+        assert!(warning.contains("8 files that .gitignore names: a/, b, c, d, e and 2 more."), "{warning}");
+        fs::write(folder.path().join(IGNORE_FILE), "").unwrap();
+        assert!(GitIgnored::among(folder.path(), files).is_none());
+    }
+
+    #[test]
+    fn a_list_of_files_gets_the_same_rule() {
+        let folder = folder(&[(".gitignore", ".env"), ("a/.braidignore", "b/\n.env")]);
+        let mut files = [".env", "a/.env", "a/b/c", "a/d"].map(PathBuf::from).to_vec();
+        let warning = apply_ignore_files(folder.path(), &mut files).unwrap().unwrap();
+        assert!(warning.contains("1 file that .gitignore names: .env."), "{warning}");
+        assert_eq!(files, [".env", "a/d"].map(PathBuf::from));
+        fs::write(folder.path().join("a/.braidignore"), "{b").unwrap();
+        assert!(apply_ignore_files(folder.path(), &mut files).unwrap_err().contains("invalid pattern"));
+    }
+}
