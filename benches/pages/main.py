@@ -90,6 +90,7 @@ def main() -> None:
         server.create("small", SMALL, SMALL)
         server.create("large", objects, commits)
         compare(server, "folder", "?path=flat/", "00000049.bin")
+        compare(server, "folder_sorted", "?path=flat/&order=largest", "00000049.bin")
         compare(server, "diff", "compare?ref=changed", "flat/")
         compare(server, "diff_in_folder", "compare?ref=changed&path=flat/", "00000049.bin")
         compare(server, "log", "commits?ref=log", "Next page")

@@ -57,6 +57,13 @@ test('a file that a spreadsheet saved again shows its edit first, and its spelli
   assert.deepEqual((await rows(user)).slice(0, 2), ['changed|27|27.50 → 72.5', 'respelled|0|0.50 → 0.5']);
 });
 
+test('the key is guessed for versions of 8 MiB each', async (t) => {
+  const file = (price) => `id,price,text\n${lines(2040, (id) => `${id},${id === 1000 ? price : 3},${'x'.repeat(4096)}`)}`;
+  assert.ok(file(3).length > 7.9 * 2 ** 20 && file(3).length <= 8 << 20);
+  const user = await review(t, 'guessed', { 'prices.csv': file(3) }, { 'prices.csv': file(9) });
+  await user.sees('id (guessed)', '1 in price');
+});
+
 test('changed cells are marked and stay text, and choosing a key keeps the commit', async (t) => {
   const name = `name\n${MARKUP}`;
   const old = parquet({ id: [1, 2, 3], [name]: ['tea', 'rye', 'oil'], price: [10, 20, 30], unit: ['g', 'g', 'l'] });

@@ -53,7 +53,7 @@ impl<'a> Controls<'a> {
 pub(super) fn headings(order: Order, unsorted: &Link) -> [Heading; 3] {
     let columns = [
         ("Name", "", [Order::Name, Order::Reversed]),
-        ("Written", "wide right time", [Order::Newest, Order::Oldest]),
+        ("Written", "right time", [Order::Newest, Order::Oldest]),
         ("Size", "right size", [Order::Largest, Order::Smallest]),
     ];
     columns.map(|(label, class, [first, second])| Heading {
