@@ -296,6 +296,12 @@ pub(crate) fn directory(path: &PathPrefix) -> Result<PathPrefix, Error> {
     PathPrefix::new(format!("{path}/"))
 }
 
+/// Returns the ends of a range as Git writes it: `v1..main` or `v1...main`. A ref with a time has two dots too.
+pub(crate) fn split_range(text: &str) -> Option<(&str, &str)> {
+    let (from, to) = text.split_once("..").filter(|(from, _)| !from.ends_with('@'))?;
+    Some((from, to.trim_start_matches('.')))
+}
+
 struct Parts<'a> {
     repository: &'a str,
     reference: &'a str,

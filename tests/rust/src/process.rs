@@ -42,6 +42,7 @@ mod storage_check;
 mod stores;
 mod tls;
 mod traces;
+mod typed_paths;
 mod typed_values;
 mod units;
 mod upload_costs;

@@ -1,6 +1,7 @@
 //! `diff`: the changes of a merge, the differences between two refs, or uncommitted changes.
 
 mod rows;
+mod states;
 mod tables;
 
 use std::fmt;
@@ -14,9 +15,11 @@ use futures::StreamExt;
 use serde::Serialize;
 
 pub(super) use self::rows::RowOptions;
+use self::states::States;
 use self::tables::TableFacts;
 use super::combining::Tables;
-use crate::address::{NamedRef, RefAddress, TreeAddress};
+use super::unmatched::{Shown, note_prefix};
+use crate::address::{NamedRef, RefAddress, TreeAddress, split_range};
 use crate::console::Console;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -52,7 +55,7 @@ in its rows, files and columns. For a Delta table, that stands beside the first 
 differs. A table that the merge would combine has no `!`.
 
 With --rows, the address has a path: a file of CSV, JSON Lines or Parquet, a folder of such
-files or a Delta table with its final `/`, or an Iceberg table as _tables/NAMESPACE/NAME. The exit
+files, a Delta table, or an Iceberg table as _tables/NAMESPACE/NAME. The exit
 code is then 0 for the same rows and columns, 4 if they differ, 3 if not all was compared, and 1
 for an error.
 
@@ -140,6 +143,8 @@ impl Diff {
     }
 
     pub(crate) async fn run(mut self, mut session: Session<'_>) -> Result<Exit, Failure> {
+        // `pr diff` gives commit ids, and names its states itself.
+        let is_of_pull = self.right.is_some();
         if let Some(named) = self.named_right.take() {
             self.right = Some(named.beside(&self.left.repository, &self.left.path)?);
         }
@@ -162,16 +167,22 @@ impl Diff {
         }
         // Asked first: if the right side moves before the listing, what expects this commit is refused.
         let comparison = Box::pin(self.compare(&session)).await?;
+        let states = self.states()?;
+        if !is_of_pull {
+            note_states(&states, session.console);
+        }
         if let (Some(right), Some(found)) = (&self.right, &comparison)
             && right.text() != found.source_commit_id.to_hex()
         {
             session.console.note(format_args!("'{right}' is at commit {}", ShortId(found.source_commit_id)));
         }
         let changes = self.changes(&session)?;
-        match self.listing.summary {
-            true => Box::pin(self.show_summary(changes, comparison.as_ref(), &mut session)).await?,
-            false => Box::pin(self.show_changes(changes, &mut session)).await?,
+        let summary = Box::pin(self.show_changes(changes, comparison.as_ref(), &mut session)).await?;
+        if self.listing.summary {
+            session.console.show(&states.with(&summary)).await?;
         }
+        note_conflicts(&summary, session.console);
+        Box::pin(self.note_prefix(&summary, &mut session)).await;
         if comparison.is_some_and(|found| found.has_hidden_changes) {
             warn_of_hidden_changes(session.console);
         }
@@ -208,37 +219,57 @@ impl Diff {
         Ok(Exit::Done)
     }
 
+    /// Shows each change, unless only the totals are wanted, and returns those.
     async fn show_changes(
-        &self,
-        mut changes: Entries<DiffItem>,
-        session: &mut Session<'_>,
-    ) -> Result<(), Failure> {
-        let mut tables = TableFacts::new(self);
-        let mut summary = SummaryView::default();
-        while let Some(mut change) = changes.next().await.transpose()? {
-            tables.settle_conflicts(&mut change, &session.client).await?;
-            summary.count(&change);
-            let view = tables.describe(change, session).await?;
-            session.console.show(&view).await?;
-        }
-        note_conflicts(&summary, session.console);
-        Ok(())
-    }
-
-    async fn show_summary(
         &self,
         mut changes: Entries<DiffItem>,
         comparison: Option<&Comparison>,
         session: &mut Session<'_>,
-    ) -> Result<(), Failure> {
+    ) -> Result<SummaryView, Failure> {
         let (mut tables, mut summary) = (TableFacts::new(self), SummaryView::of(comparison));
         while let Some(mut change) = changes.next().await.transpose()? {
             tables.settle_conflicts(&mut change, &session.client).await?;
             summary.count(&change);
+            if !self.listing.summary {
+                let view = tables.describe(change, session).await?;
+                session.console.show(&view).await?;
+            }
         }
-        session.console.show(&summary).await?;
-        note_conflicts(&summary, session.console);
-        Ok(())
+        Ok(summary)
+    }
+
+    async fn note_prefix(&self, summary: &SummaryView, session: &mut Session<'_>) {
+        let prefix = self.listing.prefix.clone();
+        if summary.is_empty() && !prefix.is_empty() {
+            return session.console.note(format_args!("no changed path begins with '{prefix}'"));
+        }
+        let reference = self.right.as_ref().unwrap_or(&self.left.reference).clone();
+        note_prefix(
+            &TreeAddress { repository: self.left.repository.clone(), reference, path: prefix },
+            Shown::Contents,
+            session,
+        )
+        .await;
+    }
+
+    fn states(&self) -> Result<States, Failure> {
+        let left = self.left.reference.clone();
+        let right = match &self.right {
+            Some(right) => right.clone(),
+            None => RefExpression::parse(&format!("{}$", self.branch()?))?,
+        };
+        Ok(States { left, right, from_merge_base: self.right.is_some() && !self.two_dot })
+    }
+
+    /// Returns the branch of a diff without a right side.
+    fn branch(&self) -> Result<BranchName, Failure> {
+        let TreeAddress { repository, reference: left, .. } = &self.left;
+        BranchName::new(left.text()).map_err(|_| {
+            Failure::Usage(match split_range(left.text()) {
+                Some((from, to)) => format!("'{left}' is a range, and a diff takes two refs: `braid diff braid://{repository}/{from} {to} --two-dot`"),
+                None => format!("'{left}' is not a branch and has no uncommitted changes: give a second ref"),
+            })
+        })
     }
 
     fn changes(&self, session: &Session<'_>) -> Result<Entries<DiffItem>, Failure> {
@@ -246,7 +277,7 @@ impl Diff {
             (self.left.repository.clone(), self.left.reference.clone(), self.listing.prefix.clone());
         let (delimiter, after) = (self.listing.directories.then(|| "/".to_owned()), None);
         let Some(right) = self.right.clone() else {
-            let branch = BranchName::new(left.text()).map_err(|_| no_branch(&left))?;
+            let branch = self.branch()?;
             return Ok(session.client.diff_branch(DiffBranch {
                 repository,
                 branch,
@@ -266,8 +297,9 @@ fn note_conflicts(summary: &SummaryView, console: &mut Console) {
     }
 }
 
-fn no_branch(left: &RefExpression) -> Failure {
-    Failure::Usage(format!("'{left}' is not a branch and has no uncommitted changes: give a second ref"))
+fn note_states(states: &States, console: &mut Console) {
+    let advice = if states.from_merge_base { "; --two-dot compares directly" } else { "" };
+    console.note(format_args!("{states}{advice}"));
 }
 
 /// Shows each change.

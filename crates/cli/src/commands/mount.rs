@@ -10,11 +10,13 @@ use braid_types::{View, parse_size};
 use clap::Args;
 use serde::Serialize;
 
+use super::clone::has_uncommitted;
 use crate::address::{TreeAddress, directory};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
 use crate::text::ShortId;
+use crate::working_copy;
 
 const READ_ONLY: &str = "a mount is read-only: to change files, make a working copy with `braid clone`";
 
@@ -125,8 +127,12 @@ impl Mount {
             follows: self.follow,
             allows_others: self.allow_other,
         };
-        let source =
-            Source { client, repository, reference, directory: directory(&path)?, random: session.random };
+        let followed = working_copy::Source { repository, reference, prefix: directory(&path)? };
+        if session.console.shows_notes() && has_uncommitted(&followed, &client).await {
+            session.console.note("the branch has uncommitted changes there, which are left out");
+        }
+        let working_copy::Source { repository, reference, prefix: directory } = followed;
+        let source = Source { client, repository, reference, directory, random: session.random };
         let _watchdog = start_watchdog(&self.folder).map_err(Failure::local("start the mount's watchdog"))?;
         let mut mount = braid_mount::Mount::new(source, &self.folder, &options).await?;
         session.console.note(READ_ONLY);

@@ -308,7 +308,11 @@ async fn diff(at: PullAddress, listing: Listing, session: Session<'_>) -> Result
         (None, None) => {
             let head = client.get_branch(&repository, &pull.source).await?.commit_id;
             let onto = client.get_branch(&repository, &pull.destination).await?.commit_id;
-            session.console.note(format_args!("'{}' is at commit {}", pull.source, ShortId(&head)));
+            let (source, destination) = (&pull.source, &pull.destination);
+            session
+                .console
+                .note(format_args!("comparing '{source}' with its merge base with '{destination}'"));
+            session.console.note(format_args!("'{source}' is at commit {}", ShortId(&head)));
             (expression(&onto)?, head)
         }
     };

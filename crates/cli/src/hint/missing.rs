@@ -6,7 +6,7 @@ use braid_client::Client;
 use braid_types::{Code, Error, PathPrefix, RefExpression, RepositoryName, ShellWord, TagName};
 
 use super::Called;
-use crate::address::{TreeAddress, directory};
+use crate::address::{TreeAddress, directory, split_range};
 use crate::similar::{searched_repository, suggestion};
 
 /// Limit on the time of all lookups, so that the error is not delayed.
@@ -64,8 +64,7 @@ async fn of_ref(client: &Client, error: &Error, called: &Called) -> Option<Strin
             ShellWord(name)
         ));
     }
-    if let Some((left, right)) = name.split_once("..").filter(|(left, _)| !left.ends_with('@')) {
-        let right = right.trim_start_matches('.');
+    if let Some((left, right)) = split_range(name) {
         return Some(format!(
             "give two refs in place of a range: `braid diff braid://{repository}/{left} {right} --two-dot`, or `braid log braid://{repository}/{right} --stop-at {left}`"
         ));

@@ -118,6 +118,9 @@ pub(crate) struct SummaryView {
     source_commit_id: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     has_hidden_changes: Option<bool>,
+    /// Whether a directory was listed in place of its paths, which are not counted.
+    #[serde(skip)]
+    has_directories: bool,
 }
 
 impl SummaryView {
@@ -130,13 +133,20 @@ impl SummaryView {
         }
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        self.added + self.removed + self.changed == 0 && !self.has_directories
+    }
+
     pub(crate) fn has_conflicts(&self) -> bool {
         self.conflicts > 0
     }
 
     /// Adds a path to the totals. A changed object's old bytes count as removed, its new ones as added.
     pub(crate) fn count(&mut self, item: &DiffItem) {
-        let DiffItem::Entry(entry) = item else { return };
+        let DiffItem::Entry(entry) = item else {
+            self.has_directories = true;
+            return;
+        };
         match entry.kind {
             DiffKind::Added => self.added += 1,
             DiffKind::Removed => self.removed += 1,
@@ -150,6 +160,10 @@ impl SummaryView {
 
 impl fmt::Display for SummaryView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // Only the diff of a merge has a source. Its sides may differ although it is empty.
+        if self.is_empty() && self.source_commit_id.is_some() {
+            return f.write_str("a merge would change no path");
+        }
         let all = self.added + self.removed + self.changed;
         write!(
             f,

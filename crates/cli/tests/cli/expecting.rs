@@ -233,7 +233,10 @@ async fn a_review_names_its_commit_and_says_what_is_hidden() {
             Reply::ok(&proto::Branch { name: name.into(), commit_id: id(digit), last_activity: None }),
         );
     }
-    for words in [["diff", "braid://lake/main", "side"], ["pr", "diff", PULL]] {
+    for (words, advice) in
+        [(["diff", "braid://lake/main", "side"], "; --two-dot compares directly"), (["pr", "diff", PULL], "")]
+    {
+        let told = format!("comparing 'side' with its merge base with 'main'{advice}\n{told}");
         lake.on(COMPARE, comparison(true));
         lake.on("CommitService/Diff", removal());
         let shown = ran(&lake, &words).await;

@@ -1,10 +1,12 @@
 //! `diff --rows`: how the rows and cells of a file, a folder or a table differ.
 
 use braid_client::{DiffMode, DiffRows, ReadOptions, RowDiffProgress};
-use braid_types::{BranchName, Code, Error, RefExpression};
+use braid_types::{Code, Error};
 use clap::Args;
 
-use super::{Diff, no_branch};
+use super::{Diff, note_states};
+use crate::address::TreeAddress;
+use crate::address::typed::meant_path;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
@@ -72,14 +74,28 @@ impl RowOptions {
 
 impl Diff {
     pub(super) async fn show_rows(self, session: Session<'_>) -> Result<Exit, Failure> {
-        let request = self.request_for_rows()?;
+        let states = self.states()?;
+        note_states(&states, session.console);
+        let mode = if states.from_merge_base { DiffMode::ThreeDot } else { DiffMode::TwoDot };
+        let (left, right) = (states.left.clone(), states.right.clone());
+        let mut request =
+            DiffRows::new(self.left.repository.clone(), left, right, mode, self.left.path.clone());
+        self.row_options.add_to(&mut request);
         let spinner = Spinner::start(session.console);
         let show = |found: &RowDiffProgress| {
             let (pass, rows, bytes) =
                 (found.pass_number.max(1), Count(found.rows, "row"), Size(found.bytes_read));
             spinner.set_message(&format_args!("pass {pass}: {rows}, {bytes} read"));
         };
-        let diff = session.client.diff_rows(request, show).await;
+        let mut diff = session.client.diff_rows(request.clone(), show).await;
+        if diff.as_ref().is_err_and(|error| error.code() == Code::ObjectNotFound) {
+            let sides = [&states.left, &states.right]
+                .map(|side| TreeAddress { reference: side.clone(), ..self.left.clone() });
+            request.path = meant_path(&session.client, &sides).await?;
+            if request.path != self.left.path {
+                diff = session.client.diff_rows(request, show).await;
+            }
+        }
         session.console.bar.finish_and_clear();
         let diff = diff.map_err(|error| match error.code() {
             Code::Unimplemented => {
@@ -87,26 +103,11 @@ impl Diff {
             }
             _ => error,
         })?;
-        session.console.show(&RowDiffView(&diff)).await?;
+        session.console.show(&states.with(RowDiffView(&diff))).await?;
         Ok(match (diff.not_compared.is_empty(), diff.differs) {
             (false, _) => Exit::Partial,
             (true, true) => Exit::Faulty,
             (true, false) => Exit::Done,
         })
-    }
-
-    fn request_for_rows(self) -> Result<DiffRows, Failure> {
-        let left = self.left.reference;
-        let mode = if self.two_dot || self.right.is_none() { DiffMode::TwoDot } else { DiffMode::ThreeDot };
-        let right = match self.right {
-            Some(right) => right,
-            None => {
-                let branch = BranchName::new(left.text()).map_err(|_| no_branch(&left))?;
-                RefExpression::parse(&format!("{branch}$"))?
-            }
-        };
-        let mut request = DiffRows::new(self.left.repository, left, right, mode, self.left.path);
-        self.row_options.add_to(&mut request);
-        Ok(request)
     }
 }
