@@ -7,7 +7,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use braid_cli::{Completed, Exit, GlobalOptions, Io, escaped};
-use clap::error::ErrorKind;
+use clap::error::{ContextKind, ErrorKind};
 use clap::{ArgMatches, CommandFactory, FromArgMatches, Parser, Subcommand};
 use tracing::Instrument;
 
@@ -126,7 +126,8 @@ impl Braid {
         root: &mut clap::Command,
         error: clap::Error,
     ) -> Result<Self, clap::Error> {
-        if matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion) {
+        let is_typo = error.get(ContextKind::SuggestedSubcommand).is_some();
+        if is_typo || matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion) {
             return Err(error);
         }
         match braid_cli::complete(line, root, Path::new("."))?.ok_or(error)? {

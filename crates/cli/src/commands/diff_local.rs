@@ -24,15 +24,14 @@ const UNASKED_BYTES: u64 = 256 << 20;
 
 /// Arguments of `diff` without a ref.
 #[derive(Debug, Args)]
-// Here, the options of rows need no `--rows`.
-#[command(mut_group("RowOptions", |_| ArgGroup::new("RowOptions").multiple(true)))]
+#[command(mut_group("RowOptions", |group| without_constraints(&group)))]
 pub(crate) struct LocalDiff {
     /// Only these files or folders
     #[arg(value_name = "PATH")]
     paths: Vec<PathBuf>,
 
     /// Show only the number of changes
-    #[arg(long, conflicts_with_all = ["rows", "key"])]
+    #[arg(long, conflicts_with_all = ["rows", "RowOptions"])]
     summary: bool,
 
     /// Show the rows of added, removed and large files too, and end with 4 if anything differs
@@ -41,6 +40,11 @@ pub(crate) struct LocalDiff {
 
     #[command(flatten)]
     row_options: RowOptions,
+}
+
+/// Lets the options of rows stand without `--rows`.
+fn without_constraints(group: &ArgGroup) -> ArgGroup {
+    ArgGroup::new(group.get_id()).args(group.get_args()).multiple(true)
 }
 
 /// Compares the rows of a working copy's files.

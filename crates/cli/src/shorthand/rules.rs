@@ -58,6 +58,13 @@ pub(super) fn meaning(call: &Call, here: &Here) -> Result<Option<(Meaning, Call)
             completed.command += " list";
             vec![here.repository()]
         }
+        // Git would create it, but it may be a mistyped command.
+        (kind @ ("branch" | "tag"), [name]) => {
+            return Err(Failure::Usage(format!(
+                "`braid {kind}` has no command '{name}': `braid {kind} create {name}` creates a {kind}, and \
+                 `braid {kind} delete {name}` deletes one"
+            )));
+        }
         (command, []) if OF_THE_REPOSITORY.contains(&command) => vec![here.repository()],
         (command, []) if OF_A_REF.contains(&command) => vec![address(own)],
         (command, [name]) if OF_A_REF.contains(&command) || OF_A_NAME.contains(&command) => {

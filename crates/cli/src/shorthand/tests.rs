@@ -148,7 +148,6 @@ fn what_could_be_meant_otherwise_is_not_completed() {
         "merge braid://lake/other",
         "tag create braid://lake/v1",
         "ls s3://bucket/",
-        "branch lsit",
         "branch reset --yes",
         "repo delete",
         "rm a.csv",
@@ -165,6 +164,8 @@ fn mistakes_are_named() {
         ("ls ..", "is outside the working copy"),
         ("cat ", "a path must not be empty"),
         ("diff --digest", "unexpected argument '--digest'"),
+        ("diff --summary --examples 1", "cannot be used with"),
+        ("tag v1", "`braid tag create v1` creates a tag"),
         ("pr create", "--title"),
     ] {
         assert!(completed(&copy, line).contains(said), "{line}: {}", completed(&copy, line));

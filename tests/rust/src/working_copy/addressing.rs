@@ -27,6 +27,7 @@ async fn commands_know_the_branch_and_the_directory() {
     user.typed(&folder, "log sub").await.said("for the ref of that name, write `sub --`");
     assert_eq!(user.typed(&folder, "log sub --").await.stderr, "");
     assert_eq!(user.typed(user.files.path(), "log").await.exit, Exit::Usage, "outside of a working copy");
+    assert!(user.typed(&folder, "branch lsit").await.stderr.contains("similar subcommand"));
     user.typed(&folder, "tag list main").await.refused("'main'");
 }
 
