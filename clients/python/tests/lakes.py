@@ -54,6 +54,15 @@ def counting(count, *operations):
     grown.update({operation: count(operation) - before for operation, before in grown.items()})
 
 
+def places_of(caught):
+    """Returns the file and the line of each of the package's warnings. The garbage collector may add others."""
+    return [(each.filename, each.lineno) for each in caught if each.category is RuntimeWarning]
+
+
+def files_of(caught):
+    return [file for file, _ in places_of(caught)]
+
+
 def data(size, seed=0):
     return random.Random(seed).randbytes(size)
 

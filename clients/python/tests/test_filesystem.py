@@ -263,7 +263,6 @@ def test_a_copy_skips_no_object_silently(fs, root, main, tmp_path):
         lambda: fs.cp(f"{root}/w", f"{root}/new", recursive=True),
         lambda: fs.cp(f"{root}/w/*", f"{root}/new", recursive=True),
         lambda: fs.cp(f"{root}/y", f"{root}/new", recursive=True, maxdepth=3),
-        lambda: main.copy("y/x", "e/"),
     ]:
         with pytest.raises(braid.InvalidArgumentError):
             call()

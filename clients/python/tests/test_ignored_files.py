@@ -2,10 +2,9 @@
 
 import os
 import random
-import warnings
 
 import pytest
-from lakes import contents
+from lakes import contents, files_of
 
 import braid
 
@@ -145,10 +144,9 @@ def test_what_gitignore_names_is_uploaded_after_a_warning(main, upload, tmp_path
         "the upload includes 7 files that .gitignore names: '.env', '.venv/', '1.log', '2.log', '3.log' and 1 more. "
         f"To leave them out, put them in '{folder}/.braidignore'; an empty one ends this warning"
     )
-    with warnings.catch_warnings(record=True) as caught:
-        warnings.simplefilter("always")
+    with pytest.warns(RuntimeWarning) as caught:
         upload(folder)
-    assert ([each.filename for each in caught], paths(main)) == ([__file__], sorted(files))
+    assert (files_of(caught), paths(main)) == ([__file__], sorted(files))
     upload(make(folder, {".braidignore": ""}))
 
 

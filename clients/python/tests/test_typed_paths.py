@@ -5,7 +5,7 @@ from contextlib import nullcontext
 from pathlib import Path
 
 import pytest
-from lakes import contents, counting, fill
+from lakes import contents, counting, files_of, fill
 
 import braid
 
@@ -143,7 +143,7 @@ def test_an_object_that_hides_a_directory_is_staged_with_a_warning(main, changin
     with pytest.warns(RuntimeWarning, match="the object 'data' hides the directory 'data/'") as caught, changing():
         main.write("other", b"")
         hide(main)
-    assert ([each.filename for each in caught], main.exists("data")) == ([__file__], True)
+    assert (files_of(caught), main.exists("data")) == ([__file__], True)
 
 
 def test_a_large_object_and_a_folder_get_that_warning_too(main, tmp_path, monkeypatch):
@@ -212,7 +212,7 @@ def test_a_string_stays_a_prefix_and_a_path_is_none(repository, main, select):
 
     with pytest.warns(RuntimeWarning, match="the prefix 'data' also matches .*: write 'data/'") as caught:
         assert selected("data") == PATHS[:4]
-    assert [each.filename for each in caught] == [__file__]
+    assert files_of(caught) == [__file__]
     assert selected("dat") == PATHS[:4]
     assert selected("data/") == selected(Path("data")) == ["data/a", "data/b"]
 

@@ -3,7 +3,7 @@
 import inspect
 
 import pytest
-from lakes import fill
+from lakes import fill, places_of
 
 import braid
 
@@ -22,7 +22,7 @@ def side(repository, main):
 def check_warns(call, said, *arguments):
     with pytest.warns(RuntimeWarning, match=said) as caught:
         result = call(*arguments)
-    assert [(each.filename, each.lineno) for each in caught] == [(__file__, inspect.getsourcelines(call)[1])]
+    assert places_of(caught) == [(__file__, inspect.getsourcelines(call)[1])]
     return result
 
 

@@ -55,15 +55,18 @@ def preview(lake, path):
 
 def test_refs_mean_what_they_mean_in_a_diff_of_paths(review):
     review.replace("t.csv", OLD, OLD + "9,90\n")
-    side = review.repository.create_branch("side", "main")
+    side = review.repository.create_branch("side", "main@")
     review.commit()
     side.write("t.csv", NEW)
     side.commit("Change")
     side.write("t.csv", NEW + "4,40\n")
-    for right, merge, expected in [("side", True, (1, 0, 1)), ("side", False, (1, 1, 1)), ("side$", True, (2, 0, 1))]:
+    cases = [("side@", True, (1, 0, 1)), ("side@", False, (1, 1, 1)), ("side$", True, (2, 0, 1))]
+    for right, merge, expected in cases:
         assert counts(review.main.diff_rows(right, "t.csv", key="id", merge=merge)) == expected
         _, output = review.run("t.csv", right, "--rows", "--key=id", "-ojson", *([] if merge else ["--two-dot"]))
         assert tuple(json.loads(output)[name] for name in ("added", "removed", "changed")) == expected
+    with pytest.warns(RuntimeWarning, match="'side' has uncommitted changes"):
+        assert counts(review.main.diff_rows("side", "t.csv", key="id")) == (1, 1, 1)
 
 
 def test_one_side_may_be_missing(review):
