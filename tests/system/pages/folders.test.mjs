@@ -156,33 +156,28 @@ test('an upload hides no folder without a word', async (t) => {
   assert.deepEqual(await server.paths('hiding/main'), ['data/a', 'notes', 'notes/a']);
 });
 
-test('an upload of a folder obeys .braidignore, and asks about what only Git ignores', async (t) => {
+test('an upload of a folder obeys .braidignore, and without one asks about what Git ignores', async (t) => {
   const user = await open(t, 'ignored', { a: '' });
-  const uploaded = async () => (await server.paths('ignored/main')).slice(1).map((path) => path.slice('project/'.length));
-  const files = {
-    '.braidignore': Buffer.from('\ufeff.env\r\n', 'utf16le'),
-    '.gitignore': '.env\ndata/\n*.key\n',
-    '.env': 'secret',
-    'data/a.csv': 'a',
-    'data/b.csv': 'b',
-    'server.key': 'secret',
-    'train.py': '',
-  };
-  const kept = ['.braidignore', '.gitignore', 'train.py'];
+  const uploaded = async (folder) => (await server.paths('ignored/main')).flatMap((path) => path.split(`${folder}/`).slice(1));
+  const files = { '.gitignore': '.env\ndata/\n', '.env': 'secret', 'data/a.csv': 'a', 'data/b.csv': 'b', 'train.py': '' };
   await user.follow('Upload');
   await chooseFolder(user, 'project', files);
-  await user.sees('.braidignore leaves out 1 file', 'Git ignores 3 files');
-  assert.deepEqual(await user.page.locator('#ask li').allTextContents(), ['project/data/', 'project/server.key']);
+  await user.sees('Git ignores 3 files');
+  assert.deepEqual(await user.page.locator('#ask li').allTextContents(), ['project/.env', 'project/data/']);
   await user.inspect('ignored');
   await user.control('button', 'Cancel').click();
   await chooseFolder(user, 'project', files);
   await user.sees('Git ignores 3 files');
-  assert.deepEqual(await uploaded(), []);
+  assert.deepEqual(await uploaded('project'), []);
   await user.control('button', 'Upload without them').click();
-  await user.sees('3 of 3 files uploaded');
-  assert.deepEqual(await uploaded(), kept);
+  await user.sees('2 of 2 files uploaded');
+  assert.deepEqual(await uploaded('project'), ['.gitignore', 'train.py']);
   await chooseFolder(user, 'project', files);
   await user.control('button', 'Upload them too').click();
-  await user.sees('9 of 9 files uploaded');
-  assert.deepEqual(await uploaded(), [...kept, 'data/a.csv', 'data/b.csv', 'server.key'].sort());
+  await user.sees('7 of 7 files uploaded');
+  assert.deepEqual(await uploaded('project'), Object.keys(files).sort());
+
+  await chooseFolder(user, 'settled', { ...files, '.braidignore': Buffer.from('\ufeff.env\r\n', 'utf16le') });
+  await user.sees('.braidignore leaves out 1 file', '12 of 12 files uploaded');
+  assert.deepEqual(await uploaded('settled'), ['.braidignore', '.gitignore', 'data/a.csv', 'data/b.csv', 'train.py']);
 });

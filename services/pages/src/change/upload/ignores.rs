@@ -1,5 +1,5 @@
 //! The rule for the ignore files of a folder, as all clients have it: `.braidignore` is obeyed. `.gitignore` often names the data
-//! itself, so the user is asked about what only it matches.
+//! itself, so the user is asked about its matches, unless a `.braidignore` at the folder's top has settled that.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -42,8 +42,10 @@ pub(super) fn judge<'a>(paths: &'a [String], texts: &Texts) -> (Vec<Verdict<'a>>
         if let Some(ignored) = steps(path).find(|step| braid.matches(step).unwrap_or(true)) {
             return Verdict::Ignore(ignored);
         }
+        let mut tops = [""].into_iter().chain(folders(path).next());
+        let is_settled = tops.any(|top| texts.contains_key(&format!("{top}{}", braid.name)));
         let is_git = |step: &str| step == ".git/" || step.ends_with("/.git/");
-        let named = steps(path).find(|step| is_git(step) || git.matches(step).unwrap_or(true));
+        let named = steps(path).find(|step| is_git(step) || !is_settled && git.matches(step).unwrap_or(true));
         named.map_or(Verdict::Upload, Verdict::Ask)
     };
     let verdicts = paths.iter().map(verdict).collect();
@@ -116,12 +118,14 @@ mod tests {
     }
 
     #[test]
-    fn braidignore_is_obeyed_and_what_only_git_ignores_is_asked_about() {
+    fn braidignore_is_obeyed_and_without_one_at_the_top_gitignore_is_asked_about() {
         let texts = [
             ("p/.braidignore", Some(".env\r\n*.log\ncache/\n/top\n")),
             ("p/sub/.braidignore", Some("!kept.log")),
             ("p/cache/.braidignore", Some("!*")),
             ("p/.gitignore", Some(".env\ndata/")),
+            ("q/.gitignore", Some(".env\ndata/")),
+            ("q/sub/.braidignore", Some(".env")),
         ];
         let expected = [
             ("p/.env", Ignore("p/.env")),
@@ -131,7 +135,10 @@ mod tests {
             ("p/sub/cache", Upload),
             ("p/top", Ignore("p/top")),
             ("p/sub/top", Upload),
-            ("p/data/a.csv", Ask("p/data/")),
+            ("p/data/a.csv", Upload),
+            ("q/data/a.csv", Ask("q/data/")),
+            ("q/sub/data/a.csv", Ask("q/sub/data/")),
+            ("q/sub/.env", Ignore("q/sub/.env")),
             ("p/.git/HEAD", Ask("p/.git/")),
             ("other/.env", Upload),
         ];
