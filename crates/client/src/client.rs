@@ -37,6 +37,7 @@ pub struct Client {
     pub(crate) prefers_cache: bool,
     pub(crate) zone: Option<MetadataValue<Ascii>>,
     pub(crate) warnings: Option<Warnings>,
+    pub(crate) window: Option<Arc<transfer::Window>>,
 }
 
 #[derive(Debug)]
@@ -167,6 +168,7 @@ impl Client {
             prefers_cache: false,
             zone: None,
             warnings: None,
+            window: None,
         })
     }
 

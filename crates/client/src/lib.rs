@@ -92,5 +92,7 @@ pub use client::Client;
 pub use config::{ClientConfig, DEFAULT_ENDPOINT, Timeouts, TlsOptions};
 pub use credentials::Credentials;
 pub use resume::resumed;
-pub use transfer::{Body, IN_PARTS_ABOVE, Progress, SentParts, TransferError, UploadOptions};
+pub use transfer::{
+    Body, IN_PARTS_ABOVE, Progress, SentParts, TransferError, TransferLimit, TransferPermit, UploadOptions,
+};
 pub use warnings::Warnings;

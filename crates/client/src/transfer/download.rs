@@ -17,6 +17,7 @@ use tokio::time::timeout;
 use super::checksum::{found_in, needs_md5, recorded_as_copy, stored_crc};
 use super::erased::refuse_erased;
 use super::store::{Next, Refusal, traced};
+use super::window::Ending;
 use super::{Progress, TransferError};
 use crate::client::Client;
 
@@ -171,10 +172,16 @@ impl Client {
         if let Some(range) = range {
             request = request.header(RANGE, range);
         }
-        let response =
-            timeout(idle, traced(request, "download")).await.map_err(|_| Refusal::stalled(path))?;
-        let response = response.map_err(|error| Refusal::broken(path, error))?;
+        let slot = self.request_slot(&download.url).await;
+        let sent = timeout(idle, traced(request, "download")).await;
+        if slot.settle(Ending::of(&sent)).await {
+            return Err(Refusal::Deferred);
+        }
+        let response = sent.map_err(|_| Refusal::stalled(path))?;
+        let mut response = response.map_err(|error| Refusal::broken(path, error))?;
         if response.status().is_success() {
+            // The request is in flight until its data has been read.
+            response.extensions_mut().insert(slot);
             Ok(response)
         } else {
             Err(Refusal::read(path, response, idle).await)

@@ -12,12 +12,14 @@ mod download;
 mod erased;
 mod error;
 mod file;
+mod limit;
 mod parts;
 mod proxy;
 mod range;
 mod stall;
 mod store;
 mod upload;
+mod window;
 
 #[cfg(test)]
 mod tests;
@@ -28,9 +30,11 @@ pub use body::Body;
 pub(crate) use copies::AcceptedCopies;
 pub use error::TransferError;
 pub(crate) use file::EXTRA_CONNECTIONS;
+pub use limit::{TransferLimit, TransferPermit};
 pub use parts::{IN_PARTS_ABOVE, SentParts};
 pub(crate) use store::{HttpClient, http_client};
 pub use upload::UploadOptions;
+pub(crate) use window::Window;
 
 /// Callback that receives the number of bytes of an object transferred so far. The number returns to zero
 /// when an upload restarts.

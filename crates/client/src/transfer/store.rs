@@ -89,6 +89,8 @@ fn authorities(config: &ClientConfig) -> Result<Vec<Certificate>, Error> {
 pub(super) enum Refusal {
     /// Retry with the same URL.
     Busy(Error),
+    /// Retry with the same URL, without counting the attempt: the request was throttled, and has waited.
+    Deferred,
     /// Retry with a new URL: this one has expired, or its address is taken.
     Stale(Error),
     /// Retry with the data's MD5, which buckets with object retention require.
@@ -180,6 +182,7 @@ impl Refusal {
     pub(super) async fn recover(self, retries: &mut Retries) -> Result<Next, Error> {
         match self {
             Self::Busy(error) => retries.after(error).await.map(|()| Next::Again),
+            Self::Deferred => Ok(Next::Again),
             Self::Stale(error) => retries.renewal(error).map(|()| Next::Renew),
             Self::NeedsMd5(error) | Self::Final(error) => Err(error),
         }

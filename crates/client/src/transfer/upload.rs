@@ -17,6 +17,7 @@ use super::body::{Body, Piece, Reading};
 use super::checksum::{etag, stored_as, tags_are_md5};
 use super::stall::{Stalled, unless_stalled};
 use super::store::{Next, Refusal, traced};
+use super::window::Ending;
 use super::{IN_PARTS_ABOVE, Progress, TransferError};
 use crate::call::malformed;
 use crate::client::Client;
@@ -142,9 +143,13 @@ impl Client {
             .put(to.url)
             .headers(headers(to, size, md5)?)
             .body(reqwest::Body::wrap_stream(reading.stream(piece, progress)));
+        let slot = self.request_slot(to.url).await;
         let sent = unless_stalled(self.timeouts().idle, || reading.moved(), traced(request, "upload")).await;
         if let Some(source) = reading.failure() {
             return Err(TransferError::Source { path: path.to_owned(), source });
+        }
+        if slot.settle(Ending::of(&sent)).await {
+            return Ok(Err(Refusal::Deferred));
         }
         Ok(match sent {
             Err(Stalled) => Err(Refusal::stalled(path)),

@@ -3,5 +3,6 @@ mod copies;
 mod download;
 mod erased;
 mod file;
+mod limited;
 mod store;
 mod upload;
