@@ -1,15 +1,15 @@
 //! `apply`: atomic uploads, deletes, copies and checks on several branches.
 
+use std::collections::BTreeMap;
 use std::fmt;
-use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
 use braid_client::{
     ApplyOperation, ApplyResult, ApplyStep, ApplyWithAttributes as Request, Client, Operation, Precondition,
-    Rule, UploadOptions, UploadTarget,
+    Rule, TransferLimit, UploadOptions, UploadTarget,
 };
 use clap::Args;
-use futures::{StreamExt, TryStreamExt, stream};
+use futures::{StreamExt, TryFutureExt, TryStreamExt, stream};
 use serde::Serialize;
 
 use crate::address::BranchObjectAddress;
@@ -19,7 +19,7 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
 use crate::text::Plain;
-use crate::transfer::{LocalFile, open};
+use crate::transfer::{LocalFile, Parallel, open};
 
 /// Arguments of `apply`.
 #[derive(Debug, Args)]
@@ -44,9 +44,8 @@ pub struct Apply {
     /// File with one JSON object per line; `-` is standard input
     source: PathBuf,
 
-    /// Number of parallel uploads
-    #[arg(long, value_name = "N", default_value = "16")]
-    parallel: NonZeroUsize,
+    #[command(flatten)]
+    parallel: Parallel,
 }
 
 impl Apply {
@@ -75,9 +74,14 @@ impl Apply {
                 change => changes.push(change),
             }
         }
-        let done =
-            stream::iter(changes).map(|change| operation(change, client)).buffered(self.parallel.get());
-        let (addresses, steps) = done.try_collect::<Vec<_>>().await?.into_iter().unzip();
+        let limit = self.parallel.limit();
+        let client = client.limited_by(&limit);
+        // A slow upload must not hold up the lines behind it, so their order is restored afterwards.
+        let done = stream::iter(changes)
+            .enumerate()
+            .map(|(index, change)| operation(change, &client, &limit).map_ok(move |done| (index, done)));
+        let done: BTreeMap<_, _> = done.buffer_unordered(limit.most_files()).try_collect().await?;
+        let (addresses, steps) = done.into_values().unzip();
         Ok((addresses, Request { preconditions, conditions, steps }))
     }
 }
@@ -89,10 +93,11 @@ fn precondition(address: BranchObjectAddress, rule: Rule) -> Precondition {
 async fn operation(
     change: Line,
     client: &Client,
+    limit: &TransferLimit,
 ) -> Result<((&'static str, BranchObjectAddress), ApplyStep), Failure> {
     let op = change.op();
     let (address, operation) = match change {
-        Line::Put(put) => Box::pin(upload(put, client)).await?,
+        Line::Put(put) => Box::pin(upload(put, client, limit)).await?,
         Line::Delete(address, removal) => (address, Operation::Delete(removal)),
         Line::Copy(address, copy) => (address, Operation::Copy(copy)),
         Line::Attr(address, edit) => return Ok(((op, address), ApplyStep::Attributes(edit))),
@@ -103,9 +108,14 @@ async fn operation(
 }
 
 /// Uploads the file of a put without linking it.
-async fn upload(put: Put, client: &Client) -> Result<(BranchObjectAddress, Operation), Failure> {
+async fn upload(
+    put: Put,
+    client: &Client,
+    limit: &TransferLimit,
+) -> Result<(BranchObjectAddress, Operation), Failure> {
     let what = format!("upload '{}'", put.file.display());
     let size = tokio::fs::metadata(&put.file).await.map_err(Failure::local(what.clone()))?.len();
+    let _permit = limit.admit(size).await;
     let file = LocalFile { path: put.file, size, follow: true };
     let opened = open(file).await.map_err(|error| error.into_failure(&what))?;
     let options = UploadOptions {

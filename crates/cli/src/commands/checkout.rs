@@ -1,6 +1,5 @@
 //! `checkout`: switching a working copy to another ref.
 
-use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
 use braid_client::CreateBranch;
@@ -13,6 +12,7 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
 use crate::text::ShortId;
+use crate::transfer::Parallel;
 use crate::working_copy::{Access, Goal, Prefer, Source, WorkingCopy};
 
 /// Arguments of `checkout`.
@@ -50,9 +50,8 @@ pub struct Checkout {
     #[arg(long)]
     dry_run: bool,
 
-    /// Number of parallel downloads
-    #[arg(long, value_name = "N", default_value = "16")]
-    parallel: NonZeroUsize,
+    #[command(flatten)]
+    parallel: Parallel,
 }
 
 impl Checkout {

@@ -2,7 +2,6 @@
 
 use std::fs;
 use std::io;
-use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
 use braid_client::{Client, DiffBranch};
@@ -15,6 +14,7 @@ use crate::commands::working::update;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
+use crate::transfer::Parallel;
 use crate::working_copy::{Access, CLONE, Goal, Link, Prefer, Source, WorkingCopy, is_gone};
 
 /// Arguments of `clone`.
@@ -34,9 +34,8 @@ pub struct Clone {
     /// Folder to create; an existing one must be empty [default: the directory's name, or the repository's]
     folder: Option<PathBuf>,
 
-    /// Number of parallel downloads
-    #[arg(long, value_name = "N", default_value = "16")]
-    parallel: NonZeroUsize,
+    #[command(flatten)]
+    parallel: Parallel,
 }
 
 impl Clone {

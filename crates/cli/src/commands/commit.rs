@@ -4,7 +4,6 @@ pub(super) mod expected;
 mod folder;
 pub(super) mod job;
 
-use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::str::FromStr;
 
@@ -24,6 +23,7 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::options::OutputFormat;
 use crate::session::Session;
+use crate::transfer::Parallel;
 use crate::view::{ChangeView, CommitLine};
 
 /// Arguments of `commit`.
@@ -92,9 +92,8 @@ pub struct Commit {
     #[arg(long, conflicts_with = "tree")]
     dry_run: bool,
 
-    /// Number of parallel uploads from a working copy
-    #[arg(long, value_name = "N", default_value = "16")]
-    parallel: NonZeroUsize,
+    #[command(flatten)]
+    parallel: Parallel,
 }
 
 /// Location of the changes to commit.

@@ -2,7 +2,6 @@
 
 use std::future::ready;
 use std::io;
-use std::num::NonZeroUsize;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
@@ -18,8 +17,8 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
 use crate::transfer::{
-    Fetching, Found, LocalName, Meter, Outcome, Selection, Tally, Target, Transferred, fetch_all, fetch_one,
-    is_unchanged, object_paths, surplus_files,
+    Fetching, Found, LocalName, Meter, Outcome, Parallel, Selection, Tally, Target, Transferred, fetch_all,
+    fetch_one, is_unchanged, object_paths, surplus_files,
 };
 
 /// Arguments of `get`.
@@ -63,9 +62,8 @@ pub struct Get {
     #[command(flatten)]
     filters: Filters,
 
-    /// Files to download in parallel
-    #[arg(long, value_name = "N", default_value = "16")]
-    parallel: NonZeroUsize,
+    #[command(flatten)]
+    parallel: Parallel,
 
     /// Delete the files of the folder that have no object in the directory; the folder must be named
     #[arg(long, requires = "target")]
@@ -168,7 +166,7 @@ impl Get {
             false => Some(Target::created(&self.target)?),
         };
         let meter = Meter::start(session.console, None);
-        let (mut tally, parallel) = (Tally::new("downloaded").dry_run(self.dry_run), self.parallel.get());
+        let mut tally = Tally::new("downloaded").dry_run(self.dry_run);
         if let Some(target) = target.as_ref().filter(|_| self.delete) {
             self.delete_surplus(&prefix, target, &mut tally, session).await?;
         }
@@ -178,7 +176,7 @@ impl Get {
             session.on_interrupt.set_with_advice(ready(()), move || transferred.advice("downloaded", &words));
         }
         let fetched =
-            fetch_all(&fetching, &prefix, target.as_ref(), parallel, &mut tally, session.console).await;
+            fetch_all(&fetching, &prefix, target.as_ref(), self.parallel, &mut tally, session.console).await;
         if fetched.is_err() {
             tally.break_off(session.console);
         }

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
@@ -19,7 +18,7 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
 use crate::text::Count;
-use crate::transfer::LINK_FILE;
+use crate::transfer::{LINK_FILE, Parallel};
 use crate::working_copy::{Access, CLONE, Change, Goal, Link, Prefer, Preview, Source, WorkingCopy};
 
 /// Arguments of `init`.
@@ -41,9 +40,8 @@ pub struct Init {
     /// Existing folder [default: the current one]
     folder: Option<PathBuf>,
 
-    /// Number of parallel downloads
-    #[arg(long, value_name = "N", default_value = "16")]
-    parallel: NonZeroUsize,
+    #[command(flatten)]
+    parallel: Parallel,
 }
 
 /// The first argument.

@@ -1,6 +1,5 @@
 //! `pull`: updating a working copy from its branch.
 
-use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
 use clap::Args;
@@ -9,6 +8,7 @@ use crate::commands::working::update;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
+use crate::transfer::Parallel;
 use crate::working_copy::{Access, Goal, Prefer, WorkingCopy};
 
 /// Arguments of `pull`.
@@ -37,9 +37,8 @@ pub struct Pull {
     #[arg(long)]
     dry_run: bool,
 
-    /// Number of parallel downloads
-    #[arg(long, value_name = "N", default_value = "16")]
-    parallel: NonZeroUsize,
+    #[command(flatten)]
+    parallel: Parallel,
 }
 
 impl Pull {

@@ -6,13 +6,11 @@ mod single;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::io;
-use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
 use braid_client::{Client, UploadOptions};
 use braid_types::{ObjectPath, PathPrefix, RefExpression, limits};
 use clap::Args;
-use tokio::sync::Semaphore;
 use tokio::task::spawn_blocking;
 
 use crate::address::{BranchTreeAddress, directory};
@@ -24,8 +22,8 @@ use crate::failure::Failure;
 use crate::session::Session;
 use crate::text::Size;
 use crate::transfer::{
-    Meter, Outcome, Selection, Sending, Skip, Tally, UploadLog, git_bytes, has_no_files, object_paths,
-    send_all, surplus_objects,
+    Meter, Outcome, Parallel, Selection, Sending, Skip, Tally, UploadLog, git_bytes, has_no_files,
+    object_paths, send_all, surplus_objects,
 };
 
 /// Arguments of `put`.
@@ -43,7 +41,7 @@ use crate::transfer::{
 A file keeps its name if the target is a directory, or ends in a slash. The contents of a single folder go into the target; among
 several sources, a folder keeps its name too.
 
-A folder is uploaded with everything in it, in transactions of up to 1,000 files. Files that cannot be uploaded are listed, the
+A folder is uploaded with everything in it, in transactions of up to 128 files. Files that cannot be uploaded are listed, the
 others are uploaded, and the exit code is 3. Symlinks are skipped unless --follow is given.
 
 --changed and --if-absent skip files before their data is sent: use them to continue an interrupted upload. --changed compares size and
@@ -74,9 +72,8 @@ pub struct Put {
     #[command(flatten)]
     filters: Filters,
 
-    /// Files to upload in parallel
-    #[arg(long, value_name = "N", default_value = "16")]
-    parallel: NonZeroUsize,
+    #[command(flatten)]
+    parallel: Parallel,
 
     /// MIME type of the objects [default: by the name of each file]
     #[arg(long, value_name = "TYPE", allow_hyphen_values = true)]
@@ -238,7 +235,7 @@ impl Put {
         }
     }
 
-    fn sending<'a>(&'a self, client: &'a Client, meter: Meter) -> Sending<'a> {
+    fn sending(&self, client: &Client, meter: Meter) -> Sending<'_> {
         let options = UploadOptions {
             content_type: String::new(),
             metadata: map(self.metadata.clone()),
@@ -252,8 +249,9 @@ impl Put {
             (_, true) => Skip::Present,
             _ => Skip::Nothing,
         };
+        let limit = self.parallel.limit();
         Sending {
-            client,
+            client: client.limited_by(&limit),
             repository: &self.target.repository,
             branch: &self.target.reference,
             content_type: self.content_type.clone(),
@@ -263,8 +261,7 @@ impl Put {
             skip,
             notes_times: false,
             meter,
-            parallel: self.parallel.get(),
-            permits: Semaphore::new(self.parallel.get()),
+            limit,
             log: UploadLog::default(),
         }
     }

@@ -1,6 +1,5 @@
 //! `reset`: putting files of a working copy back.
 
-use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
 use clap::Args;
@@ -10,7 +9,7 @@ use crate::commands::working::{show_conflicts, show_plan};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::session::Session;
-use crate::transfer::Tally;
+use crate::transfer::{Parallel, Tally};
 use crate::working_copy::{Access, Paths, Source, WorkingCopy, folder_around, is_gone};
 
 /// Arguments of `reset`.
@@ -37,9 +36,8 @@ pub struct Reset {
     #[arg(long)]
     dry_run: bool,
 
-    /// Number of parallel downloads
-    #[arg(long, value_name = "N", default_value = "16")]
-    parallel: NonZeroUsize,
+    #[command(flatten)]
+    parallel: Parallel,
 }
 
 impl Reset {
@@ -67,7 +65,7 @@ impl Reset {
             return show_plan(&preview.plan, console).await;
         }
         let mut tally = Tally::new("downloaded");
-        match Box::pin(copy.put_back(commit, &preview, self.parallel.get(), &mut tally, console)).await {
+        match Box::pin(copy.put_back(commit, &preview, self.parallel, &mut tally, console)).await {
             Err(Failure::Service(error)) if is_gone(&error) && commit == copy.link.commit => {
                 Err(Failure::Unfit(format!(
                     "{error}. `braid pull --keep` moves the folder to a commit that exists"

@@ -1,13 +1,12 @@
 //! Code shared by the commands on working copies.
 
 use std::collections::BTreeSet;
-use std::num::NonZeroUsize;
 
 use crate::console::Console;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::text::{Count, Few, Plain};
-use crate::transfer::{GitIgnored, Outcome, Tally, is_of_git};
+use crate::transfer::{GitIgnored, Outcome, Parallel, Tally, is_of_git};
 use crate::view::{BroughtView, FileChangeView};
 use crate::working_copy::{Change, Changes, Goal, Plan, Prefer, Preview, Scan, WorkingCopy};
 
@@ -66,7 +65,7 @@ pub(crate) async fn look_ahead(
 pub(crate) async fn update(
     copy: &mut WorkingCopy,
     goal: &Goal,
-    parallel: NonZeroUsize,
+    parallel: Parallel,
     dry_run: bool,
     console: &mut Console,
 ) -> Result<Exit, Failure> {
@@ -87,11 +86,11 @@ pub(crate) async fn bring(
     copy: &mut WorkingCopy,
     goal: &Goal,
     preview: &Preview,
-    parallel: NonZeroUsize,
+    parallel: Parallel,
     console: &mut Console,
 ) -> Result<Exit, Failure> {
     let mut tally = Tally::new("downloaded");
-    let brought = Box::pin(copy.bring(goal, preview, parallel.get(), &mut tally, console)).await;
+    let brought = Box::pin(copy.bring(goal, preview, parallel, &mut tally, console)).await;
     if brought.is_err() {
         tally.break_off(console);
     }

@@ -1,7 +1,8 @@
-//! The files of a folder, in batches that are uploaded and linked together.
+//! The files of a folder, in batches that are looked up together, and in groups that are linked together.
 
 use std::path::Path;
 
+use braid_client::IN_PARTS_ABOVE;
 use braid_types::limits::PAGE_ITEMS;
 use braid_types::{ObjectPath, PathPrefix};
 use futures::{Stream, stream};
@@ -12,8 +13,15 @@ use crate::transfer::report::Outcome;
 use crate::transfer::walk::{Found, walk};
 use crate::transfer::{LocalFile, Selection};
 
-/// Size in bytes at which a batch is full: an upload must be linked before its intent expires.
+/// Size in bytes at which a batch is full: none of its files is sent before all have been compared.
 const BATCH_BYTES: u64 = 1 << 30;
+
+/// Number of files at which a group is full. The server asks the store about each upload that it links, so the link of the
+/// last group is a wait that nothing hides.
+const GROUP_FILES: usize = 128;
+
+/// Size in bytes at which a group is full: an upload must be linked before its intent expires.
+const GROUP_BYTES: u64 = 64 << 20;
 
 /// A file, and the path it is uploaded to.
 pub(crate) struct Planned {
@@ -21,7 +29,7 @@ pub(crate) struct Planned {
     pub(crate) file: LocalFile,
 }
 
-/// Files to upload together, and the outcomes of files that failed or were skipped.
+/// Files to look up together, and the outcomes of files that failed or were skipped.
 #[derive(Default)]
 pub(crate) struct Batch {
     pub(crate) files: Vec<Planned>,
@@ -55,6 +63,38 @@ impl Batch {
             },
         }
     }
+}
+
+/// Files that are finished together.
+pub(crate) enum Group {
+    /// Files that need no upload.
+    Settled(Vec<Outcome>),
+    /// Files that are linked in one transaction.
+    Small(Vec<Planned>),
+    /// A file that is sent in parts.
+    Large(Planned),
+}
+
+/// Divides files into groups. Large files come first, because they take longest.
+pub(crate) fn groups(files: Vec<Planned>) -> Vec<Group> {
+    let (large, small): (Vec<_>, Vec<_>) =
+        files.into_iter().partition(|planned| planned.file.size > IN_PARTS_ABOVE);
+    let mut groups: Vec<Group> = large.into_iter().map(Group::Large).collect();
+    let mut bytes = 0;
+    for planned in small {
+        let size = planned.file.size;
+        match groups.last_mut() {
+            Some(Group::Small(files)) if files.len() < GROUP_FILES && bytes < GROUP_BYTES => {
+                files.push(planned);
+                bytes += size;
+            }
+            _ => {
+                groups.push(Group::Small(vec![planned]));
+                bytes = size;
+            }
+        }
+    }
+    groups
 }
 
 /// Returns all selected files of `folder` in batches, for paths under `prefix`.
@@ -130,6 +170,16 @@ mod tests {
         assert!(with(&[1; PAGE_ITEMS]).is_full());
         assert!(!with(&[BATCH_BYTES - 1]).is_full());
         assert!(with(&[BATCH_BYTES - 1, 1]).is_full());
+    }
+
+    #[test]
+    fn a_group_is_full_with_many_files_or_many_bytes_and_large_files_lead() {
+        let lengths = |sizes: &[u64]| -> Vec<Option<usize>> {
+            let length = |group| if let Group::Small(files) = group { Some(files.len()) } else { None };
+            groups(with(sizes).files).into_iter().map(length).collect()
+        };
+        assert_eq!(lengths(&[1; GROUP_FILES + 1]), [Some(GROUP_FILES), Some(1)]);
+        assert_eq!(lengths(&[GROUP_BYTES - 1, 1, 1, IN_PARTS_ABOVE + 1, 1]), [None, Some(2), Some(2)]);
     }
 
     #[test]

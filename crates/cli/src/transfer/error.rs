@@ -25,6 +25,15 @@ impl TransferError {
         Self::File(Failure::Unfit(reason.to_string()))
     }
 
+    /// Creates the error for data that could not be written to its file.
+    pub(crate) fn unwritable(cause: io::Error) -> Self {
+        if is_fatal(cause.kind()) {
+            cause.into()
+        } else {
+            Self::file(format_args!("it cannot be written: {cause}"))
+        }
+    }
+
     /// Returns whether the file system does not take the file's name, so that no retry can succeed.
     pub(crate) fn is_about_the_name(&self) -> bool {
         matches!(self, Self::File(Failure::Local { what, .. }) if what == USE_NAME)
@@ -68,8 +77,7 @@ impl From<ClientError> for TransferError {
         match error {
             ClientError::Service(error) => error.into(),
             ClientError::Source { source, .. } => Self::file(format_args!("it cannot be read: {source}")),
-            ClientError::Sink { source, .. } if is_fatal(source.kind()) => source.into(),
-            ClientError::Sink { source, .. } => Self::file(format_args!("it cannot be written: {source}")),
+            ClientError::Sink { source, .. } => Self::unwritable(source),
         }
     }
 }

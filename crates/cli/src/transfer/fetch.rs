@@ -5,7 +5,7 @@ use std::future::ready;
 use std::pin::pin;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use braid_client::{Body, Client, Download, Object, RefKind, StreamDownloads, resumed};
+use braid_client::{Body, Client, Download, Object, RefKind, StreamDownloads, TransferLimit, resumed};
 use braid_types::erasure::Tombstone;
 use braid_types::{Error, PathPrefix, Random, RefExpression, RepositoryName, View};
 use futures::{StreamExt, TryStreamExt};
@@ -14,7 +14,13 @@ use crate::console::Console;
 use crate::failure::Failure;
 use crate::transfer::names::Names;
 use crate::transfer::report::Outcome;
-use crate::transfer::{Filter, LocalName, Meter, Tally, Target, TransferError, Transferred};
+use crate::transfer::target::Partial;
+use crate::transfer::{
+    Filter, LocalName, Meter, Parallel, Tally, Target, TransferError, Transferred, next_after_flush,
+};
+
+/// Size in bytes up to which an object is received before its file is created, so that one step on another thread does both.
+const RECEIVED_FIRST: u64 = 128 << 10;
 
 /// Parameters of a download.
 pub(crate) struct Fetching<'a> {
@@ -40,7 +46,7 @@ enum Place {
     Folder(Vec<OsString>),
 }
 
-/// Downloads everything selected under `prefix` into `target`, `parallel` files at a time. A failed file is
+/// Downloads everything selected under `prefix` into `target`. A failed file is
 /// counted and printed, and does not stop the others. Returns whether there was any object, selected or not.
 /// Only a dry run may be without a target.
 ///
@@ -50,13 +56,15 @@ pub(crate) async fn fetch_all(
     fetching: &Fetching<'_>,
     prefix: &PathPrefix,
     target: Option<&Target>,
-    parallel: usize,
+    parallel: Parallel,
     tally: &mut Tally,
     console: &mut Console,
 ) -> Result<bool, Failure> {
     let reference = pinned(fetching).await?;
     let (meter, transferred) = (fetching.meter.clone(), fetching.transferred.clone());
-    let fetching = &Fetching { reference, meter, transferred, ..*fetching };
+    let limit = &parallel.limit();
+    let client = &fetching.client.limited_by(limit);
+    let fetching = &Fetching { client, reference, meter, transferred, ..*fetching };
     let (resumed_later, found) = (AtomicBool::new(false), AtomicBool::new(false));
     let open = |after: Option<PathPrefix>| {
         resumed_later.fetch_or(after.is_some(), Ordering::Relaxed);
@@ -75,10 +83,10 @@ pub(crate) async fn fetch_all(
         let place = is_selected.then(|| place(&mut names, relative, download.object.entry.size));
         ready(Ok(place.map(|place| (download, place))))
     });
-    let outcomes = planned.map(|planned| async move { settle(fetching, target, planned?).await });
-    let mut outcomes = pin!(outcomes.buffer_unordered(parallel));
-    while let Some(outcome) = outcomes.next().await {
-        tally.take(outcome?, console).await?;
+    let outcomes = planned.map(|planned| async move { settle(fetching, limit, target, planned?).await });
+    let mut outcomes = pin!(outcomes.buffer_unordered(limit.most_files()));
+    while let Some(outcome) = next_after_flush(&mut outcomes, console).await? {
+        tally.take_buffered(outcome?, console).await?;
     }
     if resumed_later.load(Ordering::Relaxed) && !is_commit(&fetching.reference) {
         console.note(
@@ -90,6 +98,7 @@ pub(crate) async fn fetch_all(
 
 async fn settle(
     fetching: &Fetching<'_>,
+    limit: &TransferLimit,
     target: Option<&Target>,
     (download, place): (Download, Result<Place, TransferError>),
 ) -> Result<Outcome, Failure> {
@@ -99,6 +108,7 @@ async fn settle(
         return Outcome::of(&path, Err(tombstone.error(&path).into()));
     }
     let size = download.object.entry.size;
+    let _permit = limit.admit(size).await;
     if let (true, Some(target), Ok(Place::File(name))) = (fetching.changed, target, &place)
         && is_unchanged(target, name, &download.object).await
     {
@@ -130,15 +140,28 @@ pub(crate) async fn fetch_one(
     download: Download,
 ) -> Result<u64, TransferError> {
     let size = download.object.entry.size;
-    let partial = target.begin(name, fetching.random).await?;
-    let progress = Some(fetching.meter.of_one());
-    fetching
-        .client
-        .get_file(fetching.repository, &fetching.reference, download, partial.file(), progress)
-        .await?;
-    partial.keep().await?;
+    let from = (fetching.client, fetching.repository, &fetching.reference);
+    fetch_partial(from, download, (target, name), fetching.random, &fetching.meter).await?.keep().await?;
     fetching.transferred.add(size);
     Ok(size)
+}
+
+/// Downloads and verifies an object. Returns its file, which does not have its name yet.
+pub(crate) async fn fetch_partial(
+    (client, repository, reference): (&Client, &RepositoryName, &RefExpression),
+    download: Download,
+    (target, name): (&Target, LocalName),
+    random: &dyn Random,
+    meter: &Meter,
+) -> Result<Partial, TransferError> {
+    let (mut data, progress) = (Vec::new(), Some(meter.of_one()));
+    if download.object.entry.size <= RECEIVED_FIRST {
+        Box::pin(client.get(repository, reference, download, &mut data, progress)).await?;
+        return target.begin(name, data, random).await;
+    }
+    let partial = target.begin(name, data, random).await?;
+    client.get_file(repository, reference, download, partial.file(), progress).await?;
+    Ok(partial)
 }
 
 /// Returns the destination of an object of `size` bytes at the path `relative` to the prefix. An empty object

@@ -1,17 +1,19 @@
 //! Local files, and detection of changes while they are read.
 
-use std::fs::{File, Metadata, OpenOptions};
-use std::io;
-use std::os::unix::fs::OpenOptionsExt;
+use std::fs::OpenOptions;
+use std::os::unix::fs::{FileExt, OpenOptionsExt};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use braid_client::Body;
 use rustix::fs::OFlags;
-use tokio::task::spawn_blocking;
 
 use crate::transfer::TransferError;
+use crate::transfer::blocking::on_disk;
+
+/// Size in bytes up to which [`open_or_read`] reads a file at once.
+const READ_AT_ONCE: u64 = 128 << 10;
 
 /// A regular local file.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -27,8 +29,7 @@ pub(crate) struct LocalFile {
 /// An open file that must not change while it is sent.
 #[derive(Debug)]
 pub(crate) struct Opened {
-    file: Arc<File>,
-    size: u64,
+    body: Body,
     modified: Option<SystemTime>,
 }
 
@@ -48,24 +49,42 @@ impl Opened {
 
     /// Returns the file's data.
     pub(crate) fn body(&self) -> Body {
-        Body::File { file: Arc::clone(&self.file), size: self.size }
+        self.body.clone()
     }
 
     /// Fails if the file changed since it was opened: what was sent may be half old and half new.
     pub(crate) async fn check_unchanged(self) -> Result<(), TransferError> {
-        let metadata = spawn_blocking(move || self.file.metadata().map(|now| self.is_still(&now))).await;
-        if metadata.map_err(io::Error::other)?? { Ok(()) } else { Err(changed()) }
+        if matches!(self.body, Body::Bytes(_)) {
+            return Ok(());
+        }
+        on_disk(move || self.check_now()).await?
     }
 
-    fn is_still(&self, now: &Metadata) -> bool {
-        now.len() == self.size && now.modified().ok() == self.modified
+    fn check_now(&self) -> Result<(), TransferError> {
+        let Body::File { file, size } = &self.body else { return Ok(()) };
+        let now = file.metadata()?;
+        if now.len() == *size && now.modified().ok() == self.modified { Ok(()) } else { Err(changed()) }
     }
+
+    /// Reads a small file into memory, and closes it. Later changes of the file no longer matter.
+    fn read_if_small(self) -> Result<Self, TransferError> {
+        let Body::File { file, size: size @ ..=READ_AT_ONCE } = &self.body else { return Ok(self) };
+        let mut data = vec![0; *size as usize];
+        let read = file.read_exact_at(&mut data, 0);
+        self.check_now()?;
+        read.map_err(|cause| TransferError::file(format_args!("it cannot be read: {cause}")))?;
+        Ok(Self { body: Body::Bytes(data.into()), modified: self.modified })
+    }
+}
+
+/// Like [`open`], but a small file is opened, read and checked in one step on another thread, and not in three.
+pub(crate) async fn open_or_read(file: LocalFile) -> Result<Opened, TransferError> {
+    on_disk(move || open_now(&file)?.read_if_small()).await?
 }
 
 /// Opens `file`. Fails if it is no longer a regular file of the size that was found.
 pub(crate) async fn open(file: LocalFile) -> Result<Opened, TransferError> {
-    let opened = spawn_blocking(move || open_now(&file)).await;
-    opened.map_err(io::Error::other)?
+    on_disk(move || open_now(&file)).await?
 }
 
 /// Opens the file. The path may be replaced at any time, so opening must neither block on a pipe nor follow a
@@ -78,7 +97,10 @@ fn open_now(found: &LocalFile) -> Result<Opened, TransferError> {
     if !metadata.is_file() || metadata.len() != found.size {
         return Err(changed());
     }
-    Ok(Opened { file: Arc::new(file), size: found.size, modified: metadata.modified().ok() })
+    Ok(Opened {
+        body: Body::File { file: Arc::new(file), size: found.size },
+        modified: metadata.modified().ok(),
+    })
 }
 
 fn changed() -> TransferError {
@@ -114,6 +136,25 @@ mod tests {
         fs::write(&path, "1234").unwrap();
         assert_eq!(refusal(opened.check_unchanged().await), "it changed while it was read");
         assert_eq!(refusal(open(file.clone()).await), "it changed while it was read", "it has another size");
+    }
+
+    #[tokio::test]
+    async fn only_a_small_file_is_read_at_once_and_it_must_not_change_meanwhile() {
+        let folder = tempfile::tempdir().unwrap();
+        let written = |size: u64| {
+            let path = folder.path().join("a");
+            fs::write(&path, vec![7; size as usize]).unwrap();
+            LocalFile { path, size, follow: false }
+        };
+        assert!(
+            matches!(open_or_read(written(2)).await.unwrap().body(), Body::Bytes(data) if data[..] == [7, 7])
+        );
+        assert!(matches!(open_or_read(written(READ_AT_ONCE + 1)).await.unwrap().body(), Body::File { .. }));
+        for size in [1, 3] {
+            let opened = open_now(&written(2)).unwrap();
+            written(size);
+            assert_eq!(refusal(opened.read_if_small()), "it changed while it was read");
+        }
     }
 
     #[tokio::test]

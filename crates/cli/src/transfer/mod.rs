@@ -1,6 +1,7 @@
 //! Transfer of folders to and from a repository: name checks, folder walks, uploads and downloads.
 
 mod batch;
+mod blocking;
 mod error;
 mod fetch;
 mod filter;
@@ -9,6 +10,7 @@ mod ignores;
 mod local_file;
 mod meter;
 mod names;
+mod parallel;
 mod present;
 mod report;
 mod send;
@@ -20,7 +22,7 @@ mod upload_log;
 mod walk;
 
 pub(crate) use error::TransferError;
-pub(crate) use fetch::{Fetching, fetch_all, fetch_one, is_unchanged};
+pub(crate) use fetch::{Fetching, fetch_all, fetch_one, fetch_partial, is_unchanged};
 pub(crate) use filter::{Action, Filter};
 pub(crate) use git_ignored::GitIgnored;
 pub use git_ignored::apply_ignore_files;
@@ -31,8 +33,9 @@ pub(crate) use names::{
     LINK_FILE, LocalName, file_name, folders_above, is_disposable, is_of_git, is_passed_over, is_temporary,
     temporary_name,
 };
+pub(crate) use parallel::Parallel;
 pub(crate) use present::{Skip, unchanged};
-pub(crate) use report::{Outcome, Tally};
+pub(crate) use report::{Outcome, Tally, next_after_flush};
 pub(crate) use send::{Sending, send_all, send_files};
 pub(crate) use send_one::{Attributes, MODIFIED_KEY, send_one};
 pub(crate) use surplus::{has_no_files, object_paths, path_of_item, surplus_files, surplus_objects};

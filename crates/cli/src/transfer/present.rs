@@ -43,7 +43,7 @@ pub(crate) async fn leave_out_present(
         };
         (planned, outcome)
     });
-    let mut checked = stream::iter(checked).buffer_unordered(sending.parallel);
+    let mut checked = stream::iter(checked).buffer_unordered(sending.limit.most_files());
     let mut missing = Vec::new();
     while let Some((planned, outcome)) = checked.next().await {
         match outcome? {
@@ -67,7 +67,7 @@ async fn without_upload(
         Skip::Nothing => Ok(None),
         Skip::Present => Ok(Some(Outcome::present(path.as_str(), PRESENT))),
         Skip::Unchanged => {
-            let _permit = sending.permits.acquire().await.expect("the semaphore is never closed");
+            let _permit = sending.limit.admit(file.size).await;
             let is_unchanged = is_unchanged(file, found.summary.size, &found.summary.checksum).await;
             sending.meter.compared(file.size);
             if !is_unchanged {

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use futures::{FutureExt, Stream, StreamExt};
 use serde::Serialize;
 
 use crate::console::Console;
@@ -141,19 +142,29 @@ impl Tally {
 
     /// Counts `outcome` and shows it: failures always, successes unless progress is drawn instead.
     pub(crate) async fn take(&mut self, outcome: Outcome, console: &mut Console) -> Result<(), Failure> {
+        self.take_buffered(outcome, console).await?;
+        console.flush().await
+    }
+
+    /// Like [`Self::take`], for a loop over [`next_after_flush`].
+    pub(crate) async fn take_buffered(
+        &mut self,
+        outcome: Outcome,
+        console: &mut Console,
+    ) -> Result<(), Failure> {
         self.count(&outcome);
         let json = console.format == OutputFormat::Json;
         let outcome = if self.dry_run { outcome.planned(self.action()) } else { outcome };
         match &outcome {
-            Outcome::Done { .. } if console.draws => return Ok(()),
+            Outcome::Done { .. } if console.draws => {}
             Outcome::Done { .. } | Outcome::Deleted { .. } => console.report(&outcome).await?,
             Outcome::Planned { .. } => console.show(&outcome).await?,
             _ if json => console.show(&outcome).await?,
-            Outcome::Present { .. } => return Ok(()),
+            Outcome::Present { .. } => {}
             Outcome::Skipped { .. } => console.note(&outcome),
             Outcome::Failed { .. } => console.say(&outcome),
         }
-        console.flush().await
+        Ok(())
     }
 
     fn count(&mut self, outcome: &Outcome) {
@@ -183,6 +194,19 @@ impl Tally {
             console.note(format_args!("{} were {} before this failed", Count(self.files, "file"), self.verb));
         }
     }
+}
+
+/// Returns the next item. Buffered output is written before any wait, and at the end, so files that end together share one write.
+pub(crate) async fn next_after_flush<S: Stream + Unpin>(
+    items: &mut S,
+    console: &mut Console,
+) -> Result<Option<S::Item>, Failure> {
+    let has_ended = match items.next().now_or_never() {
+        Some(Some(item)) => return Ok(Some(item)),
+        ready => ready.is_some(),
+    };
+    console.flush().await?;
+    Ok(if has_ended { None } else { items.next().await })
 }
 
 impl fmt::Display for Summary<'_> {

@@ -1,34 +1,41 @@
 //! Uploading files as objects.
 //!
-//! The files of a folder are uploaded in batches. One request finds the files to skip, and another gets an
-//! upload address for each of the rest. Their data is sent concurrently, and the complete uploads are linked
-//! in one transaction; no file is visible before that. Large files use multipart uploads, one file at a time,
-//! and are linked individually.
+//! The files of a folder are found in batches, and one request finds those of a batch to skip. The rest is
+//! sent in groups. One request gets an upload address for each file of a group, their data is sent
+//! concurrently, and the complete uploads are linked in one transaction; no file is visible before that.
+//! Large files use multipart uploads beside the groups, and are linked individually.
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::pin::pin;
 
-use braid_client::{Client, IN_PARTS_ABOVE, Link, Object, Upload, UploadOptions};
+use braid_client::{Client, Link, Object, TransferLimit, Upload, UploadOptions};
 use braid_types::{BranchName, Code, Error, ObjectPath, PathPrefix, RepositoryName};
-use futures::{Stream, StreamExt, stream};
-use tokio::sync::Semaphore;
+use futures::future::try_join;
+use futures::stream::FuturesUnordered;
+use futures::{Stream, StreamExt, TryStreamExt, stream};
+use tokio::sync::mpsc;
 
 use crate::console::Console;
 use crate::failure::Failure;
-use crate::transfer::batch::{Batch, Planned, batches, batches_of};
+use crate::transfer::batch::{Batch, Group, Planned, batches, batches_of, groups};
+use crate::transfer::local_file::open_or_read;
 use crate::transfer::present::{PRESENT, Skip, leave_out_present};
 use crate::transfer::report::Outcome;
 use crate::transfer::send_one::{put, send_one, target};
 use crate::transfer::upload_log::UploadLog;
-use crate::transfer::{Attributes, GitIgnored, LocalFile, Meter, Selection, Tally, TransferError, open};
+use crate::transfer::{
+    Attributes, GitIgnored, LocalFile, Meter, Selection, Tally, TransferError, next_after_flush, open,
+};
 
-/// Number of batches in flight: the next batch starts while the last files of the previous one are sent.
+/// Number of batches that are compared with the branch at once.
 const BATCHES: usize = 2;
+
+/// Number of groups in flight. Some get their addresses and some are linked, while the data of others is sent.
+const GROUPS: usize = 24;
 
 /// Destination and parameters of an upload.
 pub(crate) struct Sending<'a> {
-    pub(crate) client: &'a Client,
+    pub(crate) client: Client,
     pub(crate) repository: &'a RepositoryName,
     pub(crate) branch: &'a BranchName,
     /// Content type of every object; if `None`, it is guessed from the name.
@@ -44,10 +51,8 @@ pub(crate) struct Sending<'a> {
     /// Whether to record each file's modification time with its object.
     pub(crate) notes_times: bool,
     pub(crate) meter: Meter,
-    /// Maximum number of concurrent file uploads.
-    pub(crate) parallel: usize,
-    /// One permit per concurrent upload, shared by all batches.
-    pub(crate) permits: Semaphore,
+    /// The limit of all groups, by which `client` is limited too.
+    pub(crate) limit: TransferLimit,
     /// Progress so far.
     pub(crate) log: UploadLog,
 }
@@ -90,29 +95,53 @@ async fn send_batches(
     tally: &mut Tally,
     console: &mut Console,
 ) -> Result<(), Failure> {
-    let mut outcomes = pin!(batches.map(|batch| send_batch(sending, batch)).buffered(BATCHES));
-    while let Some(outcomes) = outcomes.next().await {
-        for outcome in outcomes? {
-            tally.take(outcome, console).await?;
+    // Both halves wait for the same limit, so each must run while it waits for the other. Nested buffers would not.
+    let (queue, mut queued) = mpsc::channel(1);
+    let planning = async move {
+        batches.map(Ok).try_for_each_concurrent(BATCHES, |batch| plan(sending, batch, &queue)).await
+    };
+    let reporting = async {
+        let queued = stream::poll_fn(|context| queued.poll_recv(context));
+        let mut sent = queued.map(|group| Box::pin(send_group(sending, group))).buffer_unordered(GROUPS);
+        while let Some(outcomes) = next_after_flush(&mut sent, console).await? {
+            for outcome in outcomes? {
+                tally.take_buffered(outcome, console).await?;
+            }
         }
+        Ok(())
+    };
+    try_join(Box::pin(planning), Box::pin(reporting)).await.map(drop)
+}
+
+/// Finds the files of a batch that must be sent, and queues them in groups.
+async fn plan(sending: &Sending<'_>, batch: Batch, queue: &mpsc::Sender<Group>) -> Result<(), Failure> {
+    let mut outcomes = batch.outcomes;
+    let mut files = leave_out_present(sending, batch.files, &mut outcomes).await?;
+    if sending.dry_run {
+        let sent = |Planned { path, file }| Outcome::Done { path: path.to_string(), size: file.size };
+        outcomes.extend(files.drain(..).map(sent));
+    }
+    for group in [Group::Settled(outcomes)].into_iter().chain(groups(files)) {
+        assert!(queue.send(group).await.is_ok(), "the receiver outlives the planning");
     }
     Ok(())
 }
 
-async fn send_batch(sending: &Sending<'_>, batch: Batch) -> Result<Vec<Outcome>, Failure> {
-    let mut outcomes = batch.outcomes;
-    let files = leave_out_present(sending, batch.files, &mut outcomes).await?;
-    if sending.dry_run {
-        let sent = |Planned { path, file }| Outcome::Done { path: path.to_string(), size: file.size };
-        outcomes.extend(files.into_iter().map(sent));
-        return Ok(outcomes);
+async fn send_group(sending: &Sending<'_>, group: Group) -> Result<Vec<Outcome>, Failure> {
+    match group {
+        Group::Settled(outcomes) => Ok(outcomes),
+        Group::Small(files) => send_small(sending, files).await,
+        Group::Large(planned) => Ok(vec![send_large(sending, planned).await?]),
     }
-    let is_large = |planned: &Planned| planned.file.size > IN_PARTS_ABOVE;
-    let (large, small): (Vec<_>, Vec<_>) = files.into_iter().partition(is_large);
-    let placed = place(sending, small, &mut outcomes).await?;
+}
+
+/// Sends files that take one request each, and links them together.
+async fn send_small(sending: &Sending<'_>, files: Vec<Planned>) -> Result<Vec<Outcome>, Failure> {
+    let mut outcomes = Vec::new();
+    let placed = place(sending, files, &mut outcomes).await?;
     let mut links = Vec::with_capacity(placed.len());
-    let sent = placed.into_iter().map(|(planned, upload)| Box::pin(send_file(sending, planned, upload)));
-    let mut sent = stream::iter(sent).buffer_unordered(sending.parallel);
+    let mut sent: FuturesUnordered<_> =
+        placed.into_iter().map(|(planned, upload)| send_file(sending, planned, upload)).collect();
     while let Some((path, ended)) = sent.next().await {
         match ended {
             Ok(link) => links.push(link),
@@ -120,15 +149,12 @@ async fn send_batch(sending: &Sending<'_>, batch: Batch) -> Result<Vec<Outcome>,
         }
     }
     link(sending, links, &mut outcomes).await?;
-    for planned in large {
-        outcomes.push(send_large(sending, planned).await?);
-    }
     Ok(outcomes)
 }
 
 /// Sends a large file as a multipart upload, and links it.
 async fn send_large(sending: &Sending<'_>, planned: Planned) -> Result<Outcome, Failure> {
-    let _permit = sending.permits.acquire().await.expect("the semaphore is never closed");
+    let _permit = sending.limit.admit_multipart().await;
     let path = planned.path.clone();
     let sent = async {
         let opened = open(planned.file).await?;
@@ -188,7 +214,7 @@ async fn link(sending: &Sending<'_>, links: Vec<Link>, outcomes: &mut Vec<Outcom
     if links.is_empty() {
         return Ok(());
     }
-    let (client, repository, branch) = (sending.client, sending.repository, sending.branch);
+    let (client, repository, branch) = (&sending.client, sending.repository, sending.branch);
     match client.link_uploads(repository, branch, links.clone()).await {
         Ok(objects) => {
             sending.log.settled(&links, &objects);
@@ -239,15 +265,15 @@ async fn send_file(
     planned: Planned,
     upload: Upload,
 ) -> (ObjectPath, Result<Link, TransferError>) {
-    let _permit = sending.permits.acquire().await.expect("the semaphore is never closed");
+    let _permit = sending.limit.admit(planned.file.size).await;
     let sent = async {
-        let opened = open(planned.file).await?;
+        let opened = open_or_read(planned.file).await?;
         let link = put(sending, upload, &opened.body(), opened.modified()).await?;
         opened.check_unchanged().await?;
         sending.log.sent(&link);
         Ok(link)
     };
-    (planned.path, sent.await)
+    (planned.path, Box::pin(sent).await)
 }
 
 #[cfg(test)]

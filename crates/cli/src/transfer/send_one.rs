@@ -28,7 +28,7 @@ pub(crate) async fn send_one(
     modified: Option<i64>,
     is_whole: impl Future<Output = Result<(), TransferError>>,
 ) -> Result<Object, TransferError> {
-    let (client, repository, branch) = (sending.client, sending.repository, sending.branch);
+    let (client, repository, branch) = (&sending.client, sending.repository, sending.branch);
     if body.size() > IN_PARTS_ABOVE {
         let options = options(sending, &path, modified);
         let sent = Box::pin(client.put_parts(repository, branch, &path, body, &options)).await?;

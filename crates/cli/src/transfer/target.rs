@@ -5,7 +5,7 @@
 //! a temporary name and renamed when complete; the temporary file is removed if the download is aborted.
 
 use std::ffi::OsString;
-use std::io;
+use std::io::{self, Write};
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 use std::sync::Arc;
@@ -14,9 +14,9 @@ use braid_types::Random;
 use cap_fs_ext::DirExt;
 use cap_std::ambient_authority;
 use cap_std::fs::{Dir, FileType, Metadata, OpenOptions};
-use tokio::task::spawn_blocking;
 
 use crate::failure::Failure;
+use crate::transfer::blocking::on_disk;
 use crate::transfer::{LocalName, TransferError, folders_above, temporary_name};
 
 /// The destination folder of a download. Clones share the same handle.
@@ -44,14 +44,13 @@ impl Target {
     /// [`TransferError::File`] if something is in the way.
     pub(crate) async fn make_folder(&self, names: Vec<OsString>) -> Result<(), TransferError> {
         let root = Arc::clone(&self.0);
-        let made = spawn_blocking(move || enter_all(&root, &names).map(drop)).await;
-        made.map_err(io::Error::other)?
+        on_disk(move || enter_all(&root, &names).map(drop)).await?
     }
 
     /// Opens the file `name` for reading. Returns `None` if it is missing or not a file.
     pub(crate) async fn open(&self, name: &LocalName) -> Option<std::fs::File> {
         let (root, name) = (Arc::clone(&self.0), name.clone());
-        spawn_blocking(move || {
+        on_disk(move || {
             let mut folder = root.try_clone().ok()?;
             for part in &name.folders {
                 folder = folder.open_dir_nofollow(part).ok()?;
@@ -77,27 +76,32 @@ impl Target {
         Ok(())
     }
 
-    /// Starts to write the file `name`. An existing file stays until the new one is complete.
+    /// Starts to write the file `name` with `data`. An existing file stays until the new one is complete.
     ///
     /// # Errors
     /// [`TransferError::File`] if something is in the way.
-    pub(crate) async fn begin(&self, name: LocalName, random: &dyn Random) -> Result<Partial, TransferError> {
+    pub(crate) async fn begin(
+        &self,
+        name: LocalName,
+        data: Vec<u8>,
+        random: &dyn Random,
+    ) -> Result<Partial, TransferError> {
         let root = Arc::clone(&self.0);
         let temporary = temporary_name(random);
-        let began = spawn_blocking(move || begin(&root, name, temporary.into())).await;
-        began.map_err(io::Error::other)?
+        on_disk(move || begin(&root, name, temporary.into(), &data)).await?
     }
 }
 
-fn begin(root: &Dir, name: LocalName, temporary: OsString) -> Result<Partial, TransferError> {
+fn begin(root: &Dir, name: LocalName, temporary: OsString, data: &[u8]) -> Result<Partial, TransferError> {
     let folder = enter_all(root, &name.folders)?;
     let replaced = check_way(&folder, name.file.as_ref())?;
     let mut options = OpenOptions::new();
     let file = folder.open_with(&temporary, options.write(true).create_new(true))?.into_std();
-    let partial = Partial { folder, temporary, name: name.file, file };
+    let partial = Partial { folder, temporary, name: name.file, file, is_kept: false };
     if let Some(replaced) = replaced {
         take_mode(&partial.file, &replaced)?;
     }
+    partial.file().write_all(data).map_err(TransferError::unwritable)?;
     Ok(partial)
 }
 
@@ -170,6 +174,7 @@ pub(crate) struct Partial {
     temporary: OsString,
     name: OsString,
     file: std::fs::File,
+    is_kept: bool,
 }
 
 impl Partial {
@@ -180,26 +185,28 @@ impl Partial {
 
     /// Renames the complete file to its final name, replacing any file of that name.
     pub(crate) async fn keep(self) -> io::Result<()> {
-        spawn_blocking(move || self.keep_now()).await.map_err(io::Error::other)?
+        on_disk(move || self.keep_now()).await?
     }
 
     /// Like [`Self::keep`], but no interrupt can come between the rename and what the caller does next.
-    pub(crate) fn keep_now(self) -> io::Result<()> {
-        self.folder.rename(&self.temporary, &self.folder, &self.name)
+    pub(crate) fn keep_now(mut self) -> io::Result<()> {
+        self.folder.rename(&self.temporary, &self.folder, &self.name)?;
+        self.is_kept = true;
+        Ok(())
     }
 }
 
 impl Drop for Partial {
-    /// Removes the temporary file, which no longer exists after a rename.
     fn drop(&mut self) {
-        let _ = self.folder.remove_file(&self.temporary);
+        if !self.is_kept {
+            let _ = self.folder.remove_file(&self.temporary);
+        }
     }
 }
 
 #[cfg(test)]
 mod tests {
     use std::fs;
-    use std::io::Write;
     use std::os::unix::fs::symlink;
 
     use braid_types::SeededRandom;
@@ -209,8 +216,7 @@ mod tests {
 
     async fn write(folder: &TempDir, name: &str, data: &str) -> Result<(), TransferError> {
         let target = Target::existing(folder.path()).unwrap();
-        let partial = target.begin(LocalName::new(name).unwrap(), &SeededRandom::new(1)).await?;
-        partial.file().write_all(data.as_bytes())?;
+        let partial = target.begin(LocalName::new(name).unwrap(), data.into(), &SeededRandom::new(1)).await?;
         Ok(partial.keep().await?)
     }
 
@@ -244,7 +250,8 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         fs::write(folder.path().join("a"), "old").unwrap();
         let target = Target::existing(folder.path()).unwrap();
-        let partial = target.begin(LocalName::new("a").unwrap(), &SeededRandom::new(1)).await.unwrap();
+        let partial =
+            target.begin(LocalName::new("a").unwrap(), Vec::new(), &SeededRandom::new(1)).await.unwrap();
         partial.file().write_all(b"half").unwrap();
         assert_eq!(names(folder.path()).len(), 2);
         drop(partial);

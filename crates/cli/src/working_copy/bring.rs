@@ -6,7 +6,7 @@ use braid_types::{Code, CommitId};
 
 use crate::console::Console;
 use crate::failure::Failure;
-use crate::transfer::{Meter, Tally};
+use crate::transfer::{Meter, Parallel, Tally};
 use crate::working_copy::WorkingCopy;
 use crate::working_copy::carry_out::{Done, PlanExecutor};
 use crate::working_copy::changes::Change;
@@ -170,7 +170,7 @@ impl WorkingCopy {
         &mut self,
         goal: &Goal,
         preview: &Preview,
-        parallel: usize,
+        parallel: Parallel,
         tally: &mut Tally,
         console: &mut Console,
     ) -> Result<(), Failure> {

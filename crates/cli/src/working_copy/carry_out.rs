@@ -7,14 +7,17 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use braid_client::{Client, Download, StreamDownloads, resumed};
+use braid_client::{Client, Download, StreamDownloads, TransferLimit, resumed};
 use braid_types::{Code, CommitId, Error, ObjectPath, Random, Reason, RefExpression};
 use futures::stream::{self, BoxStream, StreamExt, TryStreamExt};
 use walkdir::WalkDir;
 
 use crate::console::Console;
 use crate::failure::Failure;
-use crate::transfer::{LocalName, Meter, Outcome, Tally, Target, TransferError, is_disposable};
+use crate::transfer::{
+    LocalName, Meter, Outcome, Parallel, Tally, Target, TransferError, fetch_partial, is_disposable,
+    next_after_flush,
+};
 use crate::working_copy::WorkingCopy;
 use crate::working_copy::link::Source;
 use crate::working_copy::plan::Plan;
@@ -47,8 +50,7 @@ pub(crate) struct PlanExecutor<'a> {
     known: &'a BTreeMap<String, Stamp>,
     /// Inodes that lost a name, which changes the ctime of their other hard links.
     unlinked: Mutex<BTreeSet<u64>>,
-    /// Number of concurrent downloads.
-    parallel: usize,
+    limit: TransferLimit,
     /// Whether an erased object counts as absent, and not as a failure.
     leaves_out_erased: bool,
 }
@@ -58,10 +60,11 @@ impl<'a> PlanExecutor<'a> {
         copy: &WorkingCopy,
         commit: CommitId,
         known: &'a BTreeMap<String, Stamp>,
-        parallel: usize,
+        parallel: Parallel,
     ) -> Result<Self, Failure> {
+        let limit = parallel.limit();
         Ok(Self {
-            client: copy.client.clone(),
+            client: copy.client.limited_by(&limit),
             random: copy.random.clone(),
             folder: copy.folder.clone(),
             target: Target::existing(&copy.folder)?,
@@ -69,7 +72,7 @@ impl<'a> PlanExecutor<'a> {
             commit: named(&commit)?,
             known,
             unlinked: Mutex::default(),
-            parallel,
+            limit,
             leaves_out_erased: false,
         })
     }
@@ -107,8 +110,8 @@ impl<'a> PlanExecutor<'a> {
             };
             Ok::<_, Failure>((path, fetched))
         });
-        let mut fetched = fetched.buffer_unordered(self.parallel);
-        while let Some((path, fetched)) = fetched.try_next().await? {
+        let mut fetched = fetched.buffer_unordered(self.limit.most_files());
+        while let Some((path, fetched)) = next_after_flush(&mut fetched, console).await?.transpose()? {
             if let Ok(stamp) = &fetched {
                 record(Done::Fetched(path.clone(), *stamp));
             }
@@ -124,7 +127,7 @@ impl<'a> PlanExecutor<'a> {
                 }
                 fetched => Outcome::of(path, fetched.map(|stamp| stamp.size))?,
             };
-            tally.take(outcome, console).await?;
+            tally.take_buffered(outcome, console).await?;
         }
         meter.finish();
         Ok(())
@@ -179,7 +182,7 @@ impl<'a> PlanExecutor<'a> {
                     download => Ok((path.clone(), download)),
                 }
             });
-            return asked.buffered(self.parallel).boxed();
+            return asked.buffered(self.limit.most_files()).boxed();
         }
         let open = move |after| {
             let (repository, reference, prefix) = (repository.clone(), self.commit.clone(), prefix.clone());
@@ -201,11 +204,9 @@ impl<'a> PlanExecutor<'a> {
     async fn fetch(&self, path: &str, download: Download, meter: &Meter) -> Result<Stamp, TransferError> {
         let version = Version::of(&download.object.entry);
         let name = LocalName::new(path).map_err(TransferError::file)?;
-        let partial = self.target.begin(name, &*self.random).await?;
-        let progress = Some(meter.of_one());
-        self.client
-            .get_file(&self.source.repository, &self.commit, download, partial.file(), progress)
-            .await?;
+        let _permit = self.limit.admit(download.object.entry.size).await;
+        let from = (&self.client, &self.source.repository, &self.commit);
+        let partial = fetch_partial(from, download, (&self.target, name), &*self.random, meter).await?;
         partial.file().set_modified(time(version.modified)).map_err(TransferError::file)?;
         self.check_unchanged(path)?;
         partial.keep_now()?;

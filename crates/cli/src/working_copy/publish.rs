@@ -13,12 +13,12 @@ use braid_client::{
 };
 use braid_types::{BranchName, Code, Error, ObjectPath, PathPrefix, RefExpression, limits, upload_branch};
 use futures::{StreamExt, TryStreamExt, stream};
-use tokio::sync::Semaphore;
 
 use crate::console::Console;
 use crate::failure::Failure;
 use crate::transfer::{
-    Attributes, LINK_FILE, LocalFile, MODIFIED_KEY, Meter, Sending, Skip, Tally, UploadLog, send_files,
+    Attributes, LINK_FILE, LocalFile, MODIFIED_KEY, Meter, Parallel, Sending, Skip, Tally, UploadLog,
+    send_files,
 };
 use crate::working_copy::WorkingCopy;
 use crate::working_copy::attributes::{Carried, attributes_of};
@@ -73,7 +73,7 @@ impl WorkingCopy {
         branch: &BranchName,
         (changes, carried): (&Changes, &Carried),
         text: Text,
-        parallel: usize,
+        parallel: Parallel,
         (tally, console): (&mut Tally, &mut Console),
     ) -> Result<CommitInfo, Failure> {
         let upload = self.upload_branch(branch).await?;
@@ -180,7 +180,7 @@ impl WorkingCopy {
         upload: &BranchName,
         changes: &Changes,
         carried: &Carried,
-        parallel: usize,
+        parallel: Parallel,
     ) -> Result<(), Failure> {
         let Source { repository, prefix, .. } = &self.link.source;
         let mut copies = Vec::new();
@@ -203,7 +203,7 @@ impl WorkingCopy {
             });
         }
         let mut copies =
-            stream::iter(copies).map(|copy| self.client.copy_object(copy)).buffer_unordered(parallel);
+            stream::iter(copies).map(|copy| self.client.copy_object(copy)).buffer_unordered(parallel.calls());
         while let Some(copied) = copies.next().await {
             match copied {
                 Err(error) if error.is_retryable() => return Err(error.into()),
@@ -265,7 +265,7 @@ impl WorkingCopy {
         upload: &BranchName,
         changes: &[(&String, &Change)],
         attributes: &BTreeMap<String, Attributes>,
-        parallel: usize,
+        parallel: Parallel,
         tally: &mut Tally,
         console: &mut Console,
     ) -> Result<(), Failure> {
@@ -282,8 +282,9 @@ impl WorkingCopy {
             }
         }
         let bytes = files.iter().map(|(_, file)| file.size).sum();
+        let limit = parallel.limit();
         let sending = Sending {
-            client: &self.client,
+            client: self.client.limited_by(&limit),
             repository,
             branch: upload,
             content_type: None,
@@ -293,8 +294,7 @@ impl WorkingCopy {
             skip: Skip::Nothing,
             notes_times: true,
             meter: Meter::start(console, Some(bytes)),
-            parallel,
-            permits: Semaphore::new(parallel),
+            limit,
             log: UploadLog::default(),
         };
         let sent = Box::pin(send_files(&sending, files, tally, console)).await;

@@ -5,7 +5,7 @@ use braid_types::CommitId;
 use crate::console::Console;
 use crate::failure::Failure;
 use crate::text::ShortId;
-use crate::transfer::{Meter, Tally};
+use crate::transfer::{Meter, Parallel, Tally};
 use crate::working_copy::bring::Preview;
 use crate::working_copy::carry_out::{Done, PlanExecutor};
 use crate::working_copy::changes::Change;
@@ -71,7 +71,7 @@ impl WorkingCopy {
         &mut self,
         commit: CommitId,
         preview: &Preview,
-        parallel: usize,
+        parallel: Parallel,
         tally: &mut Tally,
         console: &mut Console,
     ) -> Result<(), Failure> {

@@ -133,15 +133,17 @@ async fn what_is_in_the_way_is_named_and_kept() {
 
 #[tokio::test]
 async fn an_interrupt_leaves_no_half_file() {
-    let lake = Lake::start().await.with(&[("d/big", "0123456789"), ("d/old", "0123456789")]);
+    let large = "0123456789".repeat(20_000);
+    let lake = Lake::start().await.with(&[("d/big", &large), ("d/old", &large), ("d/small", "0123456789")]);
     lake.stall("d/big");
     lake.stall("d/old");
+    lake.stall("d/small");
     let (outer, target) = target();
     fs::write(Path::new(&target).join("old"), "kept").unwrap();
     let (told, begun) = (Arc::clone(&lake.half_sent), outer.path().to_owned());
     let interrupted = async move {
-        told.acquire_many(2).await.unwrap().forget();
-        assert_eq!(names(&begun).len(), 3, "two are being written beside the old one");
+        told.acquire_many(3).await.unwrap().forget();
+        assert_eq!(names(&begun).len(), 3, "the two large ones are being written beside the old one");
     };
     let got = braid(&lake, &["get", "braid://lake/main/d/", &target]).interrupted(interrupted);
     let got = Box::pin(got.run()).await;

@@ -4,7 +4,6 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::convert::Infallible;
 use std::net::SocketAddr;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 use axum::Router;
@@ -22,6 +21,8 @@ use md5::{Digest, Md5};
 use prost::Message;
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
+
+use super::load::Load;
 
 /// The response to one call: messages, then an optional error.
 #[derive(Default)]
@@ -68,8 +69,7 @@ struct Kept {
 pub(crate) struct Lake {
     address: SocketAddr,
     kept: Arc<Mutex<Kept>>,
-    /// Current and peak number of uploads in flight.
-    uploads: Arc<(AtomicUsize, AtomicUsize)>,
+    pub(crate) load: Load,
     /// Gets a permit whenever half of stalled data has been sent.
     pub(crate) half_sent: Arc<Semaphore>,
 }
@@ -81,7 +81,7 @@ impl Lake {
         let lake = Self {
             address,
             kept: Arc::default(),
-            uploads: Arc::default(),
+            load: Load::default(),
             half_sent: Arc::new(Semaphore::new(0)),
         };
         let router = Router::new()
@@ -144,11 +144,6 @@ impl Lake {
 
     pub(crate) fn refuse(&self, path: &str) {
         self.kept.lock().unwrap().refused.insert(path.to_owned());
-    }
-
-    /// Returns the peak number of concurrent uploads.
-    pub(crate) fn most_uploads(&self) -> usize {
-        self.uploads.1.load(Ordering::SeqCst)
     }
 
     /// Returns every path with its data.
@@ -504,13 +499,9 @@ async fn upload(State(lake): State<Lake>, Path(key): Path<String>, body: Bytes) 
         lake.half_sent.add_permits(1);
         std::future::pending::<()>().await;
     }
-    let (under_way, most) = &*lake.uploads;
-    most.fetch_max(1 + under_way.fetch_add(1, Ordering::SeqCst), Ordering::SeqCst);
-    // Let other uploads start meanwhile.
-    for _ in 0..20 {
-        tokio::task::yield_now().await;
+    if !lake.load.serve().await {
+        return StatusCode::SERVICE_UNAVAILABLE.into_response();
     }
-    under_way.fetch_sub(1, Ordering::SeqCst);
     let mut kept = lake.kept.lock().unwrap();
     kept.data.insert(key.clone(), body);
     let tag = format!("\"{}\"", kept.tag(&key));
@@ -518,6 +509,9 @@ async fn upload(State(lake): State<Lake>, Path(key): Path<String>, body: Bytes) 
 }
 
 async fn download(State(lake): State<Lake>, Path(key): Path<String>) -> Response {
+    if !lake.load.serve().await {
+        return StatusCode::TOO_MANY_REQUESTS.into_response();
+    }
     let (data, tag, stalled, corrupted) = {
         let kept = lake.kept.lock().unwrap();
         let path =

@@ -109,18 +109,19 @@ async fn symlinks_are_left_out_unless_they_are_to_be_followed() {
 }
 
 #[tokio::test]
-async fn each_batch_is_one_transaction_of_at_most_a_thousand() {
+async fn each_group_is_one_transaction() {
     let lake = Lake::start().await;
     let names: Vec<String> = (0..1_500).map(|number| format!("{number:04}")).collect();
     let folder = folder(&names.iter().map(String::as_str).collect::<Vec<_>>());
+    lake.load.gather(0, 3);
     let sent = put(&lake, folder.path(), "braid://lake/main/", &["-q", "--parallel", "3"]).await;
     assert_eq!((sent.exit, sent.stdout.as_str(), sent.stderr.as_str()), (Exit::Done, "", ""));
     assert_eq!(lake.paths(), names);
     let linked: Vec<proto::LinkUploadsRequest> = lake.asked("ObjectService/LinkUploads");
     let mut sizes: Vec<usize> = linked.iter().map(|asked| asked.links.len()).collect();
     sizes.sort_unstable();
-    assert_eq!(sizes, [500, 1_000]);
-    assert_eq!(lake.most_uploads(), 3, "over all batches");
+    assert_eq!(sizes, [&[104, 116][..], &[128; 10]].concat());
+    assert_eq!(lake.load.most(), 3, "over all groups");
 }
 
 #[tokio::test]

@@ -66,7 +66,7 @@ impl Commit {
         }
         let carried = Box::pin(copy.carry_attributes(&changes, &scan.changes)).await?;
         let text = Text { message: self.message.clone(), metadata: map(self.metadata.clone()) };
-        let (mut tally, parallel) = (Tally::new("uploaded"), self.parallel.get());
+        let (mut tally, parallel) = (Tally::new("uploaded"), self.parallel);
         let commit = match uploaded {
             Some(digest) => Box::pin(copy.commit_uploaded(&branch, digest, text)).await?,
             None => {
@@ -144,7 +144,7 @@ impl Commit {
         let (goal, mut tally) = (pull_to(copy, commit), Tally::new("downloaded"));
         let preview = copy.look_ahead(&goal, console).await?;
         if preview.plan.conflicts.is_empty() {
-            copy.bring(&goal, &preview, self.parallel.get(), &mut tally, console).await?;
+            copy.bring(&goal, &preview, self.parallel, &mut tally, console).await?;
         }
         Ok(!copy.is_unfinished())
     }
