@@ -178,13 +178,14 @@ def test_a_writer_who_may_not_list_is_refused_one_listing_only(main, monkeypatch
     assert (refused, main.exists("b")) == ([True], True)
 
 
-def test_a_write_takes_one_listing_and_a_transaction_none(lake, main):
+@pytest.mark.parametrize(("path", "listings"), [("a", 1), ("v1.0/a", 1), (".cache", 1), ("a.csv", 0), ("d/a.csv", 0)])
+def test_only_a_single_write_without_an_extension_takes_a_listing(lake, main, path, listings):
     with counting(lake.calls, "ListObjects", "Apply", "ApplyFiles") as made:
-        main.write("a", b"")
+        main.write(path, b"")
         with main.transaction():
             main.write("b", b"")
             main.write("c", b"")
-    assert made == {"ListObjects": 1, "Apply": 1, "ApplyFiles": 1}
+    assert made == {"ListObjects": listings, "Apply": 1, "ApplyFiles": 1}
 
 
 def test_a_role_for_a_directory_needs_no_slash(lake, repository, main, tmp_path):

@@ -1,5 +1,6 @@
 """What a path without a slash means: the object if there is one, and else the directory."""
 
+import posixpath
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 
@@ -50,9 +51,12 @@ def needing_object(place: Place, path: str, way_out: str) -> Iterator[None]:
 
 @contextmanager
 def noting_hidden(place: Place, path: str) -> Iterator[None]:
-    """Warns if the object that the block stages hides a directory. It looks while the block runs."""
+    """Warns if the object that the block stages hides a directory. It looks while the block runs.
+
+    The look costs as much as the write, so it is left out for a name with an extension, which few directories have.
+    """
     unlisted = place.connection.unlisted
-    if path == _listing.directory(path) or place.repository in unlisted:
+    if path == _listing.directory(path) or posixpath.splitext(path)[1] or place.repository in unlisted:
         yield
         return
     first_below = beside(lambda: _listing.first_path(place, _listing.directory(path)))
