@@ -26,7 +26,7 @@ def test_a_folder_goes_up_and_down_in_bulk_with_progress(lake, main, folder, tmp
     with counting(lake.calls, "CreateUploads", "ApplyFiles", "StreamDownloads", "GetDownloadUrl") as made:
         up = main.upload(folder, "data", progress=told.append)
         down = main.download("data/", tmp_path / "down", progress=told.append)
-    assert made == {"CreateUploads": 2, "ApplyFiles": 2, "StreamDownloads": 1, "GetDownloadUrl": 0}
+    assert made == {"CreateUploads": 3, "ApplyFiles": 3, "StreamDownloads": 1, "GetDownloadUrl": 0}
     assert up == down == told[-1] == braid.Progress(300, 300, size, size)
     assert len(told) > 600
     assert files_in(tmp_path / "down") == files_in(folder)

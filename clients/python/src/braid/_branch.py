@@ -144,7 +144,7 @@ class Branch(Ref):
         path: PathLike = "",
         *,
         metadata: Mapping[str, str] | None = None,
-        parallel: int = 16,
+        parallel: int | None = None,
         progress: OnProgress | None = None,
     ) -> Progress:
         """Stages a file, or the files of a folder that its `.braidignore` files do not leave out.
@@ -152,7 +152,8 @@ class Branch(Ref):
         A file goes into `path` if that is a directory. After a failure, some files may be staged.
         """
         source, path = Path(as_local(local, "local")), as_path(path, "path")
-        parallel, progress = as_count(parallel, "parallel", least=1), as_function(progress, "progress")
+        parallel = None if parallel is None else as_count(parallel, "parallel", least=1)
+        progress = as_function(progress, "progress")
         metadata = as_metadata(metadata, "metadata")
         return _folders.upload(self._place, source, path, metadata, self._current(), parallel, progress)
 

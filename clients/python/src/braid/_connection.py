@@ -33,6 +33,12 @@ class Connection:
             return ()
         return (("braid-prefer-cache", "1"), *([("braid-zone", self.zone)] if self.zone else []))
 
+    def over(self, http: Http) -> "Connection":
+        """Returns a connection that shares all but the way to the object store."""
+        other = object.__new__(Connection)
+        vars(other).update(vars(self), http=http)
+        return other
+
     def fingerprint(self) -> str:
         """Returns a text that is equal for connections of one process that have equal credentials and options."""
         return f"{hash((self.settings, self.attempts, self.cached, self.zone)) % 2**64:016x}"

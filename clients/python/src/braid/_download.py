@@ -12,7 +12,7 @@ from collections.abc import Iterator, Sequence
 from braid._check import Check
 from braid._connection import INLINE, INLINE_PREFIX, Place
 from braid._erased import refuse_erased
-from braid._http import BrokenError, Response
+from braid._http import OF_WORKER, BrokenError, Response
 from braid._integrity import Origin, Verdict, judge
 from braid._lookups import Answer, Kind
 from braid._retries import Retries
@@ -23,7 +23,6 @@ from braid.v1 import file_system_pb2, object_pb2
 
 # Objects up to this size are always read whole, so that every read of them is verified.
 WHOLE_BYTES = 1 << 20
-_OF_WORKER = "/_braid/data?grant="
 
 
 class Download:
@@ -62,7 +61,7 @@ class Download:
             yield base64.b64decode(self.entry.physical_address[len(INLINE_PREFIX) :])[start:end]
             return
         if time.time() >= self._expires_at:
-            self._renew(cached=_OF_WORKER in self._url)
+            self._renew(cached=OF_WORKER in self._url)
         retries = Retries(self._place.connection.attempts)
         while start < end:
             before = start
@@ -85,7 +84,7 @@ class Download:
             return b"".join(self.chunks(0, self.entry.size))
 
     def _recover(self, error: BraidError, retries: Retries) -> None:
-        if _OF_WORKER in self._url:
+        if OF_WORKER in self._url:
             self._renew(cached=False)
         elif isinstance(error, StaleUrlError):
             retries.allow_renewal(error)
@@ -138,7 +137,7 @@ class Download:
         try:
             if check.passes(self._verdict()):
                 return
-            if _OF_WORKER in self._url:
+            if OF_WORKER in self._url:
                 # Only the store can tell whether the checksum is an MD5.
                 self._renew(cached=False)
                 self._check = None

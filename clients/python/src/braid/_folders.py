@@ -1,25 +1,26 @@
 """Files and folders, up and down."""
 
+import itertools
 import os
 import stat
 import threading
 from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass, replace
+from contextlib import suppress
+from dataclasses import dataclass
 from pathlib import Path
 from typing import IO
 
-from braid import _files, _listing, _names, _upload
+from braid import _batches, _files, _listing, _names, _upload
 from braid._connection import INLINE, Place
 from braid._download import WHOLE_BYTES, Download, stream_urls
 from braid._erased import ErasedFiles
 from braid._ignores import Ignores, warn_of_git
-from braid._parallel import in_order
-from braid._transaction import Transaction, stage
+from braid._limit import MULTIPART_BYTES, Limit, weight_of
+from braid._transaction import Transaction
 from braid._upload import Body, Target
+from braid._warnings import held_in, warn
 from braid.errors import ConflictError, InvalidArgumentError, NotFoundError, PermissionDeniedError
 from braid.v1 import object_pb2
-
-_BATCH = 256
 
 _Found = tuple[Path, str, os.stat_result]
 
@@ -47,12 +48,13 @@ class _Meter:
 
     def add(self, size: int = 0, files: int = 0) -> None:
         with self._lock:
-            self.progress = replace(self.progress, files=self.progress.files + files, bytes=self.progress.bytes + size)
+            was = self.progress
+            self.progress = Progress(was.files + files, was.total_files, was.bytes + size, was.total_bytes)
             if self._tell:
                 self._tell(self.progress)
 
 
-def download(place: Place, path: str, local: Path, parallel: int, tell: OnProgress | None) -> Progress:
+def download(place: Place, path: str, local: Path, parallel: int | None, tell: OnProgress | None) -> Progress:
     """Saves an object as a file, or a directory's objects in a folder."""
     single = _object_at(place, path)
     if not single:
@@ -65,14 +67,23 @@ def download(place: Place, path: str, local: Path, parallel: int, tell: OnProgre
 
 def save(source: Download, file: Path, received: Callable[[int], object]) -> None:
     """Writes an object to a file, which appears once all of it has been verified."""
-    file.parent.mkdir(parents=True, exist_ok=True)
     unfinished = file.with_name(f".braid-{os.urandom(8).hex()}.part")
     try:
-        with unfinished.open("xb") as output:
+        with _created(unfinished) as output:
             _write(source, output, received)
         unfinished.replace(file)
-    finally:
-        unfinished.unlink(missing_ok=True)
+    except BaseException:
+        with suppress(OSError):
+            unfinished.unlink()
+        raise
+
+
+def _created(file: Path) -> IO[bytes]:
+    try:
+        return file.open("xb")
+    except (FileNotFoundError, NotADirectoryError):
+        file.parent.mkdir(parents=True, exist_ok=True)
+        return file.open("xb")
 
 
 def save_through(source: Download, file: Path, received: Callable[[int], object]) -> None:
@@ -104,13 +115,15 @@ def _object_at(place: Place, path: str) -> Download | None:
         return None
 
 
-def _download_directory(place: Place, prefix: str, folder: Path, parallel: int, tell: OnProgress | None) -> Progress:
+def _download_directory(
+    place: Place, prefix: str, folder: Path, parallel: int | None, tell: OnProgress | None
+) -> Progress:
     request = object_pb2.GetUsageRequest(repository=place.repository, reference=place.reference, prefix=prefix)
     usage = place.connection.rpc.call(request, object_pb2.Usage)
     if not usage.objects:
         raise NotFoundError(f"there is no object in '{place.address(prefix)}'", subject=prefix)
     meter = _Meter(usage.objects, usage.bytes, tell)
-    erased = ErasedFiles()
+    erased, limit = ErasedFiles(), Limit(place, parallel)
 
     @erased.noting()
     def fetch(found: object_pb2.Download) -> None:
@@ -119,12 +132,14 @@ def _download_directory(place: Place, prefix: str, folder: Path, parallel: int, 
         if path.endswith("/") and not found.object.size:
             (file_in(folder, name[:-1], path) if name else folder).mkdir(parents=True, exist_ok=True)
         else:
-            source = Download(place, found.object, found.url, found.expires_at.seconds)
+            source = Download(limit.place, found.object, found.url, found.expires_at.seconds)
             save(source, file_in(folder, name, path), meter.add)
         meter.add(files=1)
 
-    for _ in in_order(fetch, stream_urls(place, prefix, INLINE + place.connection.cache_headers()), parallel):
-        pass
+    downloads = stream_urls(place, prefix, INLINE + place.connection.cache_headers())
+    with limit.running(fetch, downloads, lambda found: weight_of(found.object.size)) as fetched:
+        for _ in fetched:
+            pass
     erased.raise_any()
     return meter.progress
 
@@ -149,13 +164,17 @@ class _File:
             raise ConflictError(f"'{self.local}' changed during its upload: upload it again", subject=str(self.local))
 
 
+# A file that is sent in parts has no URL yet.
+_Job = tuple[_File, object_pb2.Upload | None]
+
+
 def upload(
     place: Place,
     local: Path,
     path: str,
     metadata: Mapping[str, str],
     transaction: Transaction | None,
-    parallel: int,
+    parallel: int | None,
     tell: OnProgress | None,
 ) -> Progress:
     """Stages a file, or the files of a folder. Small ones get their URLs, and are staged, in batches."""
@@ -165,25 +184,36 @@ def upload(
     ]
     meter = _Meter(len(files), sum(file.found.st_size for file in files), tell)
 
-    def put(job: tuple[_File, object_pb2.Upload]) -> object_pb2.Link:
+    limit = Limit(place, parallel)
+    warnings: list[str] = []
+
+    def put(job: _Job) -> object_pb2.Link | None:
         file, to = job
         file.check_unchanged()
         with file.local.open("rb") as content:
-            link = _upload.put(place, file.target, Body(content, meter.add), to)
+            body = Body(content, meter.add)
+            if to is None:
+                with held_in(warnings):
+                    _files.store(limit.place, file.target, body, transaction, file.check_unchanged)
+                meter.add(files=1)
+                return None
+            link = _upload.put(limit.place, file.target, body, to)
         file.check_unchanged()
         return link
 
+    def weight(job: _Job) -> int:
+        file, to = job
+        return MULTIPART_BYTES if to is None else weight_of(file.found.st_size)
+
+    # Large files come first, because they take longest.
+    large = [(file, None) for file in files if file.found.st_size > _upload.IN_PARTS_ABOVE]
     small = [file for file in files if file.found.st_size <= _upload.IN_PARTS_ABOVE]
-    for start in range(0, len(small), _BATCH):
-        batch = small[start : start + _BATCH]
-        uploads = _upload.create_uploads(place, [(file.target, file.found.st_size) for file in batch])
-        stage(place, list(in_order(put, zip(batch, uploads, strict=True), parallel)), transaction)
-        meter.add(files=len(batch))
-    for file in files:
-        if file.found.st_size > _upload.IN_PARTS_ABOVE:
-            with file.local.open("rb") as content:
-                _files.store(place, file.target, Body(content, meter.add), transaction, file.check_unchanged)
-            meter.add(files=1)
+    uploads = _batches.uploads(place, [(file.target, file.found.st_size) for file in small])
+    jobs: Iterator[_Job] = itertools.chain(large, zip(small, uploads, strict=True))
+    with limit.running(put, jobs, weight) as links:
+        _batches.stage_all(place, filter(None, links), transaction, lambda count: meter.add(files=count))
+    for warning in warnings:
+        warn(warning)
     return meter.progress
 
 

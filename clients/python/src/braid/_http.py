@@ -9,6 +9,7 @@ import http.client
 import os
 import socket
 import ssl
+import threading
 import urllib.request
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import suppress
@@ -25,6 +26,8 @@ _HEAD_BYTES = 64 << 10
 _FIRST_BYTES = 120 << 10
 _CHUNK_BYTES = 1 << 20
 _KEPT_CONNECTIONS = 256
+# This is in the URL of data that a worker serves.
+OF_WORKER = "/_braid/data?grant="
 
 
 class BrokenError(Exception):
@@ -105,6 +108,7 @@ class Http:
     def __init__(self, authorities: str | None) -> None:
         self._authorities = authorities
         self._pools: dict[tuple[int, str], list[_Connection]] = {}
+        self._tls_locks: dict[int, threading.Lock] = {}
 
     def request(self, method: str, url: str, headers: Mapping[str, str], body: Iterable[bytes] = ()) -> Response:
         """Sends a request. `body` may be iterated again; its own errors are passed on."""
@@ -148,7 +152,10 @@ class Http:
         before_path, headers = "", {"Host": origin.netloc}
         made: http.client.HTTPConnection
         if origin.scheme == "https":
-            made = http.client.HTTPSConnection(peer, timeout=_CONNECT_SECONDS, context=self._tls)
+            # Threads that connect together must not each read the machine's certificate authorities.
+            with self._tls_locks.setdefault(os.getpid(), threading.Lock()):
+                context = self._tls
+            made = http.client.HTTPSConnection(peer, timeout=_CONNECT_SECONDS, context=context)
             if proxy:
                 made.set_tunnel(origin.netloc, headers=login)
         else:

@@ -1,4 +1,4 @@
-"""Work in threads, with the results in order.
+"""Work in threads, with the results in order or as they come.
 
 A `ThreadPoolExecutor` would take a quarter of the time of a small read.
 """
@@ -46,9 +46,19 @@ class _Pool(Generic[T, R]):
         self.tasks.append(task)
         self.held_bytes += size
         self._queue.put(task)
-        if len(self._threads) < self._most_threads:
-            thread = threading.Thread(target=self._serve, name="braid", daemon=True)
+        if len(self._threads) < min(self._most_threads, len(self.tasks)):
+            self._add_thread()
+
+    def _add_thread(self) -> None:
+        thread = threading.Thread(target=self._serve, name="braid", daemon=True)
+        try:
             thread.start()
+        except RuntimeError:
+            # The process may have no more threads. Those that run can do all the work.
+            if not self._threads:
+                raise
+            self._most_threads = len(self._threads)
+        else:
             self._threads.append(thread)
 
     def has_result(self) -> bool:
@@ -57,7 +67,7 @@ class _Pool(Generic[T, R]):
     def take(self) -> R:
         if os.getpid() != self._process:
             raise UnsupportedError("this iterator was begun before a fork: make a new one in this process")
-        task = self.tasks.popleft()
+        task = self._next()
         self.held_bytes -= task.size
         task.unfinished.acquire()
         if task.error:
@@ -82,7 +92,31 @@ class _Pool(Generic[T, R]):
                 task.result = self._work(task.item)
             except BaseException as error:
                 task.error = error
-            task.unfinished.release()
+            self._finish(task)
+
+    def _finish(self, task: _Task[T, R]) -> None:
+        task.unfinished.release()
+
+    def _next(self) -> _Task[T, R]:
+        return self.tasks.popleft()
+
+
+class _UnorderedPool(_Pool[T, R]):
+    def __init__(self, work: Callable[[T], R], most_threads: int) -> None:
+        super().__init__(work, most_threads)
+        self._finished: SimpleQueue[_Task[T, R]] = SimpleQueue()
+
+    def has_result(self) -> bool:
+        return not self._finished.empty()
+
+    def _finish(self, task: _Task[T, R]) -> None:
+        super()._finish(task)
+        self._finished.put(task)
+
+    def _next(self) -> _Task[T, R]:
+        task = self._finished.get()
+        self.tasks.remove(task)
+        return task
 
 
 def in_order(
@@ -112,6 +146,35 @@ def in_order(
     finally:
         # An iterator that is dropped does not wait: the garbage collector may do that in any thread.
         pool.stop()
+
+
+def as_completed(
+    work: Callable[[T], R],
+    items: Iterable[T],
+    threads: int,
+    size: Callable[[T], int],
+    most_bytes: int,
+    interrupt: Callable[[], None],
+) -> Generator[R, None, None]:
+    """Yields results as they come. The sizes of the items in progress add up to at most `most_bytes`.
+
+    The first error ends it. The caller must close it, which calls `interrupt` and waits for the work in progress.
+    """
+    pool = _UnorderedPool(work, threads)
+    try:
+        for item in items:
+            needed = size(item)
+            while pool.has_result() or len(pool.tasks) >= threads * _AHEAD:
+                yield pool.take()
+            while pool.tasks and pool.held_bytes + needed > most_bytes:
+                yield pool.take()
+            pool.add(item, needed)
+        while pool.tasks:
+            yield pool.take()
+    finally:
+        pool.stop()
+        interrupt()
+        pool.join()
 
 
 def beside(work: Callable[[], R]) -> Callable[[], R]:

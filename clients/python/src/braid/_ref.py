@@ -133,11 +133,12 @@ class Ref:
         return file if mode == "rb" else _files.as_text(file, encoding, errors, newline)
 
     def download(
-        self, path: PathLike, local: PathLike, *, parallel: int = 16, progress: OnProgress | None = None
+        self, path: PathLike, local: PathLike, *, parallel: int | None = None, progress: OnProgress | None = None
     ) -> Progress:
         """Saves an object as a file, or the objects of a directory in a folder. Files that exist are replaced."""
         path, folder = as_path(path, "path"), Path(as_local(local, "local"))
-        parallel, progress = as_count(parallel, "parallel", least=1), as_function(progress, "progress")
+        parallel = None if parallel is None else as_count(parallel, "parallel", least=1)
+        progress = as_function(progress, "progress")
         return _folders.download(self._place, path, folder, parallel, progress)
 
     def log(self, *, paths: Paths = (), first_parent: bool = False) -> Iterator[Commit]:

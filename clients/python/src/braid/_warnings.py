@@ -3,18 +3,19 @@
 import sys
 import warnings
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
 from types import FrameType
 
 # The packages whose frames lie between a program's call and a warning.
 _BETWEEN = {"braid", "contextlib", "fsspec"}
 
-_is_muted: ContextVar[bool] = ContextVar("braid_is_muted", default=False)
+_held: ContextVar[list[str] | None] = ContextVar("braid_held_warnings", default=None)
 
 
 def warn(message: str) -> None:
-    if _is_muted.get():
+    if (messages := _held.get()) is not None:
+        messages.append(message)
         return
     frame: FrameType | None = sys._getframe()
     level = 1
@@ -24,10 +25,15 @@ def warn(message: str) -> None:
 
 
 @contextmanager
-def muted() -> Iterator[None]:
-    """Drops the warnings of this thread inside the block."""
-    before = _is_muted.set(True)
+def held_in(messages: list[str]) -> Iterator[None]:
+    """Collects the warnings of this thread inside the block, so that the caller's thread can give them."""
+    before = _held.set(messages)
     try:
         yield
     finally:
-        _is_muted.reset(before)
+        _held.reset(before)
+
+
+def muted() -> AbstractContextManager[None]:
+    """Drops the warnings of this thread inside the block."""
+    return held_in([])
