@@ -1,29 +1,23 @@
 //! Comparing the rows of two local files, with the engine that servers use.
 
-mod format;
-mod report;
-
 use std::fs::File;
 use std::io;
 use std::os::unix::fs::FileExt;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use braid_client::{DiffRows, RowDiff};
-use braid_preview::{Blob, DataFile, DiffJob, FromDecoder, Job, Parent, RowSet, run_job};
+use braid_client::{DiffRows, ReadOptions, RowDiff, RowSource};
+use braid_preview::api::{
+    DEFAULT_EXAMPLES, DEFAULT_SECONDS, MOST_MEMORY, PASSES, check_for_parquet, complete, format_name,
+    format_of, unknown_format,
+};
+use braid_preview::{Blob, DataFile, DiffJob, Format, FromDecoder, Job, Kind, Parent, RowSet, run_job};
+use braid_types::Error;
 use bytes::Bytes;
 use tokio::task::spawn_blocking;
 use tokio::time::timeout;
 
-use self::format::format_of;
-use self::report::report;
 use crate::failure::Failure;
-
-const DEFAULT_EXAMPLES: u64 = 20;
-const DEFAULT_SECONDS: u32 = 600;
-/// The memory that the comparison plans with, and the most passes that it takes if that is too little.
-const MEMORY_BYTES: u64 = 320 << 20;
-const PASSES: u32 = 64;
 
 /// The versions of a file: before and after. One may be missing.
 pub(crate) struct Versions {
@@ -58,12 +52,15 @@ pub(crate) async fn compare(request: &DiffRows, versions: Versions, seed: u64) -
         after: rows_of(request, &versions, 1)?,
         key: request.key.clone(),
         examples: request.examples.unwrap_or(DEFAULT_EXAMPLES) as usize,
-        memory_bytes: MEMORY_BYTES,
+        memory_bytes: MOST_MEMORY,
         max_passes: PASSES,
         seed,
         ..DiffJob::default()
     };
-    let formats = [&job.before, &job.after].map(|side| side.files.first().map(|file| file.format.clone()));
+    let mut diff = RowDiff::default();
+    [diff.before, diff.after] = [&job.before, &job.after]
+        .map(|side| Some(RowSource::new(format_name(&side.files.first()?.format), 1_u64, 0_u64)));
+    diff.differs = diff.before.is_none() || diff.after.is_none();
     let most_bytes = request.max_bytes.unwrap_or(u64::MAX);
     let reads = Arc::new(Reads { files: versions.files, most_bytes, state: Mutex::default() });
     let parent: Arc<dyn Parent> = reads.clone();
@@ -81,7 +78,7 @@ pub(crate) async fn compare(request: &DiffRows, versions: Versions, seed: u64) -
         Ok(Ok(FromDecoder::Failed(cause))) => return Err(unfit(&cause)),
         _ => return Err(unfit(&format!("decoding failed, so '{}' may be damaged", request.path))),
     };
-    let mut diff = report(&formats, found, state.limit.as_deref());
+    complete(&mut diff, found, state.limit.as_deref());
     diff.bytes_read = state.bytes_read;
     Ok(diff)
 }
@@ -92,9 +89,26 @@ fn rows_of(request: &DiffRows, versions: &Versions, id: usize) -> Result<RowSet,
     let name = request.path.to_string();
     let size = file.metadata().map_err(Failure::local(format!("read '{name}'")))?.len();
     let options = request.options.clone().unwrap_or_default();
-    let format = format_of(&name, &versions.content_type, file, options).map_err(Failure::Unfit)?;
+    let format = format_of_file(&name, &versions.content_type, file, &options)
+        .map_err(|error| Failure::Unfit(error.to_string()))?;
     let file = DataFile { blob: Blob { id, name, size }, format, ..DataFile::default() };
     Ok(RowSet { files: vec![file], ..RowSet::default() })
+}
+
+fn format_of_file(
+    name: &str,
+    content_type: &str,
+    file: &File,
+    options: &ReadOptions,
+) -> Result<Format, Error> {
+    let mut start = [0; 4];
+    match format_of(name, Kind::of(name, content_type), options)? {
+        Some(format) => Ok(format),
+        None if file.read_exact_at(&mut start, 0).is_ok() && &start == b"PAR1" => {
+            check_for_parquet(name, options).map(|()| Format::Parquet)
+        }
+        None => Err(unknown_format(name)),
+    }
 }
 
 impl Reads {

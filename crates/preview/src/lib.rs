@@ -1,5 +1,7 @@
 //! Previews and diffs of users' files. Each takes bounded time and memory, whatever the file holds.
 
+#[cfg(feature = "api")]
+pub mod api;
 mod blobs;
 mod compare;
 mod decoder;

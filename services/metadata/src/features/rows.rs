@@ -8,7 +8,6 @@ mod blobs;
 mod decoder;
 mod diff;
 mod folder;
-mod options;
 mod page;
 mod pdf;
 mod permissions;

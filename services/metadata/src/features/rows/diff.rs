@@ -5,6 +5,7 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use braid_catalog::{DiffLookups, ObjectLookup};
 use braid_memory_budget::budget;
+use braid_preview::api::{DEFAULT_EXAMPLES, DEFAULT_SECONDS, MOST_MEMORY, PASSES, complete};
 use braid_preview::{DiffJob, FromDecoder, Job};
 use braid_shares::Tenant;
 use braid_types::{Code, Error, Result};
@@ -18,7 +19,7 @@ use super::blobs::Blobs;
 use super::decoder::{Decoders, Limits, Status, Stop};
 use super::invalid;
 use super::plan::Plan;
-use super::report::{complete, fit, outline};
+use super::report::{fit, outline};
 use super::source::Source;
 use crate::call::stream::Batches;
 use crate::operation::left_out::TakenHead;
@@ -27,14 +28,10 @@ use crate::service::Service;
 use crate::service::blocking::may_block;
 use crate::service::caller::Caller;
 
-const DEFAULT_EXAMPLES: u64 = 20;
 const MAX_EXAMPLES: u64 = 1000;
-const DEFAULT_SECONDS: u32 = 600;
 const MAX_SECONDS: u32 = 3600;
-/// The bounds of the memory that a decoder plans with. With less, it takes more passes.
+/// The least memory that a decoder plans with.
 const LEAST_MEMORY: u64 = 16 << 20;
-const MOST_MEMORY: u64 = 320 << 20;
-const PASSES: u32 = 64;
 /// Time between two reports of progress, which also tell a client that the server is alive.
 const REPORTED: Duration = Duration::from_millis(500);
 
@@ -149,18 +146,18 @@ impl RowComparison {
                 format!("listing the files of '{path}' takes more than the limit of {} s", limits.seconds);
             Error::new(Code::LimitExceeded, &path, message)
         })??;
-        match decoders.run(Job::Diff(job), blobs, limits, &status).await? {
+        let limit = match decoders.run(Job::Diff(job), blobs, limits, &status).await? {
             Some(Stop::Failed(cause)) => {
                 return Err(invalid(&path, format!("the rows cannot be compared: {cause}")));
             }
-            Some(limit) => diff.not_compared.push(format!("The comparison ended early: {limit}.")),
-            None => {}
-        }
+            limit => limit.map(|limit| limit.to_string()),
+        };
         let mut status = status.lock();
-        match status.result.take() {
-            Some(FromDecoder::Diff(found) | FromDecoder::Partial(found)) => complete(&mut diff, found),
-            _ => diff.not_compared.push("No rows were compared.".to_owned()),
-        }
+        let found = match status.result.take() {
+            Some(FromDecoder::Diff(found) | FromDecoder::Partial(found)) => Some(found),
+            _ => None,
+        };
+        complete(&mut diff, found, limit.as_deref());
         // Without a difference, the two refs would seem to have the same rows.
         let sentences = if diff.differs { &mut diff.notes } else { &mut diff.not_compared };
         sentences.extend(omission);

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use braid_catalog::Object;
+use braid_preview::api::{check_for_parquet, format_of};
 use braid_preview::{Compression, Format, Kind, Literal};
 use braid_tables::delta::{LOG, LogFile};
 use braid_types::Result;
@@ -11,7 +12,6 @@ use percent_encoding::percent_decode_str;
 
 use super::blobs::Reader;
 use super::invalid;
-use super::options::{check_for_parquet, format_of};
 use super::side::{Input, Layout, Objects, RowFile, Side};
 
 /// The partition value that stands for null.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use braid_catalog::Object;
+use braid_preview::api::format_name;
 use braid_preview::{Field, Format, Literal};
 use braid_tables::scan::{self, FileRef, Scan};
 
@@ -112,9 +113,7 @@ impl Side {
     pub(super) fn format_name(&self) -> Option<&'static str> {
         Some(match (self.layout, &self.format) {
             (Layout::Absent, _) => return None,
-            (Layout::File, Format::Parquet) => "parquet",
-            (Layout::File, Format::Csv(_)) => "csv",
-            (Layout::File, Format::JsonLines(_)) => "jsonl",
+            (Layout::File, format) => format_name(format),
             (Layout::Folder, _) => "folder",
             (Layout::Iceberg, _) => "iceberg",
             (Layout::Delta, _) => "delta",

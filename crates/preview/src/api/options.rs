@@ -1,17 +1,16 @@
 //! How a file is read: by what the caller says, or else by its name.
 
-use braid_preview::{CsvOptions, Format, Kind};
-use braid_types::{Error, Result};
+use braid_types::{Code, Error, Result};
 use braid_wire::ReadOptions;
 
-use super::invalid;
+use crate::{CsvOptions, Format, Kind};
 
 /// The endings of compressions that are not read.
 const OTHER_COMPRESSIONS: [&str; 8] = ["br", "bz2", "deflate", "lz4", "lzo", "snappy", "xz", "zip"];
 
 /// Returns the format of data whose names suggest a kind; `None` if only its first bytes can tell. An option that does not apply is
 /// refused.
-pub(super) fn format_of(path: &str, suggested: Kind, options: &ReadOptions) -> Result<Option<Format>> {
+pub fn format_of(path: &str, suggested: Kind, options: &ReadOptions) -> Result<Option<Format>> {
     let text = text_options(options)?;
     let has_csv_options = CsvOptions { encoding: None, ..text.clone() } != CsvOptions::default();
     let kind = match options.format.as_deref() {
@@ -38,8 +37,17 @@ pub(super) fn format_of(path: &str, suggested: Kind, options: &ReadOptions) -> R
     }
 }
 
+/// Returns what the API calls a format.
+pub fn format_name(format: &Format) -> &'static str {
+    match format {
+        Format::Parquet => "parquet",
+        Format::Csv(_) => "csv",
+        Format::JsonLines(_) => "jsonl",
+    }
+}
+
 /// Returns the error for a file whose format is not known.
-pub(super) fn unknown_format(path: &str) -> Error {
+pub fn unknown_format(path: &str) -> Error {
     let ending = path.rsplit('.').next().unwrap_or_default().to_ascii_lowercase();
     let remedy = match OTHER_COMPRESSIONS.contains(&ending.as_str()) {
         true => "of compressed text, only gzip and Zstandard are read",
@@ -49,7 +57,7 @@ pub(super) fn unknown_format(path: &str) -> Error {
 }
 
 /// Refuses options that are not for Parquet.
-pub(super) fn check_for_parquet(path: &str, options: &ReadOptions) -> Result<()> {
+pub fn check_for_parquet(path: &str, options: &ReadOptions) -> Result<()> {
     let is_parquet = options.format.as_deref().is_none_or(|format| format == "parquet");
     if is_parquet && text_options(options)? == CsvOptions::default() {
         return Ok(());
@@ -72,4 +80,8 @@ fn text_options(options: &ReadOptions) -> Result<CsvOptions> {
         quoting: options.quoting,
         skip_lines: options.skip_lines.map(|lines| lines as usize),
     })
+}
+
+fn invalid(subject: &str, message: String) -> Error {
+    Error::new(Code::InvalidArgument, subject, message)
 }
