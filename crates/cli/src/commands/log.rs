@@ -19,7 +19,8 @@ use crate::view::CommitView;
   braid log braid://lake/main/data/a.csv
   braid log braid://lake/main --since 2026-01-01 --first-parent
   braid log braid://lake/main --path data/a.csv --prefix logs/
-  braid log braid://lake/main -- data/a.csv logs")]
+  braid log braid://lake/main -- data/a.csv logs
+  braid log labels.csv                          in a working copy")]
 pub struct Log {
     /// braid://repository/ref; with a path, only the commits that changed that object or directory
     at: TreeAddress,

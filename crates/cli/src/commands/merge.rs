@@ -25,6 +25,7 @@ use crate::session::Session;
   braid merge braid://lake/experiment main --strategy source-wins --dry-run
   braid merge braid://lake/experiment main --expect-source 3f2a91c0
   braid merge braid://lake/experiment main --only models/
+  braid merge experiment                        in a working copy: into its branch
 
 --dry-run lists what the merge would add, change and remove, and prints the options that make it fail if either ref moves meanwhile.
 

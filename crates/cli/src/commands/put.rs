@@ -22,8 +22,8 @@ use crate::failure::Failure;
 use crate::session::Session;
 use crate::text::Size;
 use crate::transfer::{
-    Meter, Outcome, Parallel, Selection, Sending, Skip, Tally, UploadLog, git_bytes, has_no_files,
-    object_paths, send_all, surplus_objects,
+    GitIgnored, Meter, Outcome, Parallel, Selection, Sending, Skip, Tally, UploadLog, git_bytes,
+    has_no_files, object_paths, send_all, surplus_objects,
 };
 
 /// Arguments of `put`.
@@ -52,7 +52,8 @@ leave out is not deleted.
 
 Patterns work as with `aws s3`: they are compared with the path of a file in the folder, `*` matches slashes too, and the last one that
 matches decides. A name without wildcards also excludes the folder of that name. A file `.braidignore` in a folder, with the syntax of
-.gitignore, leaves files out of every upload.")]
+.gitignore, leaves files out of every upload. A `.gitignore` does not: its matches are named first, and on a terminal you are asked,
+unless the folder has a `.braidignore`.")]
 pub struct Put {
     /// Files or folders to upload; `-` reads standard input
     #[arg(value_name = "SOURCE", required = true)]
@@ -141,7 +142,7 @@ impl Put {
         self.check_branch(&session.client).await?;
         let prefix = directory(&self.target.path)?;
         let selection = self.selection();
-        note_git(self.source(), &selection, session.console).await;
+        Box::pin(self.warn_of_git(self.source(), &prefix, session)).await?;
         let meter = Meter::of_folder(session.console, self.source(), &selection);
         let mut tally = Tally::new("uploaded").dry_run(self.dry_run);
         // Listed before the upload, so that what others write meanwhile stays.
@@ -172,6 +173,22 @@ impl Put {
         }
         self.filters.warn_of_unmatched(session.console);
         tally.finish(session.console).await
+    }
+
+    /// Names the files of `folder` that Git would not take, and asks on a terminal before those that a `.gitignore` names go to `prefix`.
+    async fn warn_of_git(
+        &self,
+        folder: &Path,
+        prefix: &PathPrefix,
+        session: &mut Session<'_>,
+    ) -> Result<(), Failure> {
+        let selection = self.selection();
+        note_git(folder, &selection, session.console).await;
+        let sending = self.sending(&session.client, Meter::hidden());
+        match GitIgnored::of_upload(&sending, folder, &selection, prefix).await? {
+            Some(found) => found.confirm(self.dry_run, session).await,
+            None => Ok(()),
+        }
     }
 
     /// Fails if there is no such branch. Without a dry run, the first upload tells that.

@@ -23,7 +23,8 @@ enum Action {
     /// Create a tag
     #[command(after_help = "Examples:
   braid tag create braid://lake/v1.0 main
-  braid tag create braid://lake/v1.0 --from main")]
+  braid tag create braid://lake/v1.0 --from main
+  braid tag create v1.0                         in a working copy")]
     Create {
         /// The new tag: braid://repository/name
         #[arg(value_parser = new_ref::<TagName>)]

@@ -24,7 +24,7 @@ use crate::transfer::report::Outcome;
 use crate::transfer::send_one::{put, send_one, target};
 use crate::transfer::upload_log::UploadLog;
 use crate::transfer::{
-    Attributes, GitIgnored, LocalFile, Meter, Selection, Tally, TransferError, next_after_flush, open,
+    Attributes, LocalFile, Meter, Selection, Tally, TransferError, next_after_flush, open,
 };
 
 /// Number of batches that are compared with the branch at once.
@@ -58,7 +58,7 @@ pub(crate) struct Sending<'a> {
 }
 
 /// Uploads the selected files of `folder` to paths under `prefix`. A failed file is counted and printed, and
-/// does not stop the others. Before that, it warns of the files that a `.gitignore` names.
+/// does not stop the others.
 ///
 /// # Errors
 /// An error that affects all files.
@@ -70,9 +70,6 @@ pub(crate) async fn send_all(
     tally: &mut Tally,
     console: &mut Console,
 ) -> Result<(), Failure> {
-    if let Some(found) = Box::pin(GitIgnored::of_upload(sending, folder, selection, prefix)).await? {
-        console.warn(&found.to_string());
-    }
     send_batches(sending, batches(folder, selection, prefix), tally, console).await
 }
 

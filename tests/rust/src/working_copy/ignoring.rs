@@ -50,6 +50,12 @@ async fn put_names_what_git_ignores_among_the_files_that_it_uploads() {
     let folder = user.project();
     let put = async |more: &str| user.typed(&folder, &format!("put . braid://lake/main/{more}")).await;
     put(" --exclude .venv --dry-run").await.said("1 file that .gitignore names: .env.");
+    let (one, other) = (folder.to_str().unwrap(), folder.join("a.csv"));
+    for sources in [&[one][..], &[other.to_str().unwrap(), one]] {
+        let words = [&["put"], sources, &["braid://lake/main/"]].concat();
+        run_at_terminal(&user.environment, &words, "n\n").await.refused(WARNING);
+        assert!(listing(&user.client, "main").await.is_empty());
+    }
     put("").await.said(WARNING);
     assert!(listing(&user.client, "main").await.contains_key(".env"));
     assert!(!put(" --changed").await.stderr.contains(".gitignore names"));

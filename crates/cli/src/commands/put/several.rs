@@ -6,8 +6,8 @@ use std::path::Path;
 
 use braid_types::{ObjectPath, PathPrefix};
 
+use super::Put;
 use super::single::name_of;
-use super::{Put, note_git};
 use crate::address::directory;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -33,8 +33,8 @@ impl Put {
         }
         self.check_branch(&session.client).await?;
         let selection = self.selection();
-        for (_, folder) in &folders {
-            note_git(folder, &selection, session.console).await;
+        for (prefix, folder) in &folders {
+            Box::pin(self.warn_of_git(folder, prefix, session)).await?;
         }
         let bytes = folders.is_empty().then(|| files.iter().map(|(_, file)| file.size).sum());
         let sending = self.sending(&session.client, Meter::start(session.console, bytes));
