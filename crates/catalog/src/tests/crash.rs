@@ -278,7 +278,9 @@ impl Structural {
                 lake.catalog.move_directory(&repo(), &what, by).await
             }
             Change::Erase => lake.catalog.delete_prefix(&repo(), &main, &directory, by).await.map(|_| ()),
-            Change::Reset => lake.catalog.reset(&repo(), &main, &ResetScope::Prefix(directory), by).await,
+            Change::Reset => {
+                lake.catalog.reset(&repo(), &main, &ResetScope::Prefix(directory), by).await.map(|_| ())
+            }
         }
     }
 }

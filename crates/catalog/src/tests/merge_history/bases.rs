@@ -59,12 +59,8 @@ async fn a_path_about_which_the_bases_disagree_conflicts_unless_the_sides_agree(
         "{error}"
     );
     let refs = [&expr("main"), &expr("staging")];
-    let [base, _] = lake
-        .catalog
-        .diff_lookups(&repo(), refs, DiffMode::ThreeDot, &"a".parse().unwrap())
-        .await
-        .unwrap()
-        .sides;
+    let [base, _] =
+        lake.catalog.diff_lookups(&repo(), refs, DiffMode::ThreeDot, &prefix("a")).await.unwrap().sides;
     assert_eq!(base.stat(&path("a")).await.unwrap().entry.checksum, "a=1");
     lake.try_merge("staging", "main", Strategy::SourceWins).await.unwrap();
     assert_eq!(lake.files("main").await, ["a=2", "b=1"]);
