@@ -29,8 +29,7 @@ pub(crate) enum Field {
 /// Returns whether a name is a commit's id, and the pattern means neither that commit nor all. `a*` is meant for branches, but
 /// would match one commit in sixteen.
 fn matches_by_chance(pattern: &Glob, name: &str) -> bool {
-    let is_id = name.len() == 2 * size_of::<CommitId>() && name.parse::<CommitId>().is_ok();
-    is_id
+    CommitId::spelled_by(name).is_some()
         && pattern.head() != name
         && !["0", "f"].iter().all(|digit| pattern.matches(&digit.repeat(name.len())))
 }

@@ -84,6 +84,11 @@ bytes_id!(
 );
 
 impl CommitId {
+    /// Returns the id that a name spells out in full. Most names are of refs, and are told apart by their length alone.
+    pub fn spelled_by(name: &str) -> Option<Self> {
+        if name.len() == 2 * size_of::<Self>() { name.parse().ok() } else { None }
+    }
+
     /// Returns the first 12 digits, by which messages name a commit. A message about a commit that is missing or damaged gives all
     /// digits, because no prefix finds it.
     pub fn short(&self) -> String {
@@ -169,8 +174,10 @@ mod tests {
     fn hexadecimal_round_trips_and_nothing_else_parses() {
         let id = CommitId::from_bytes([0xa5; 32]);
         assert_eq!(id.to_string().parse::<CommitId>().unwrap(), id);
+        assert_eq!(CommitId::spelled_by(&id.to_hex()), Some(id));
         for wrong in ["", "a5", &"A5".repeat(32), &"g5".repeat(32), &"a5".repeat(33)] {
             assert_eq!(wrong.parse::<CommitId>().unwrap_err().code(), Code::InvalidArgument);
+            assert_eq!(CommitId::spelled_by(wrong), None);
         }
     }
 

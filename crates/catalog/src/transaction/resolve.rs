@@ -80,7 +80,7 @@ pub(crate) async fn look_up(
     };
     let mut is_prepared = false;
     if base.is_none()
-        && let Ok(id) = expression.base().parse::<CommitId>()
+        && let Some(id) = CommitId::spelled_by(expression.base())
         && let Some(prepared) = load_prepared(reads, &repository.id, &id).await?
         && prepared.expires > context.now().seconds
     {
@@ -99,14 +99,9 @@ pub(crate) async fn look_up(
         commit = step(&commits, commit, *modifier, expression).await?;
     }
     let branch = branch.filter(|_| expression.modifiers().is_empty());
-    let is_shortened = kind == RefKind::Commit && full_commit_id(expression.base()).is_none();
+    let is_shortened = kind == RefKind::Commit && CommitId::spelled_by(expression.base()).is_none();
     let direct_name = (as_of.is_some() || is_shortened).then(|| commit.to_hex());
     Ok(Resolved { commit, kind, view: expression.view(), branch, is_prepared, direct_name })
-}
-
-/// Returns the id that the base of an expression spells out in full.
-pub(crate) fn full_commit_id(base: &str) -> Option<CommitId> {
-    if base.len() == 2 * size_of::<CommitId>() { base.parse().ok() } else { None }
 }
 
 /// Returns whether the base of an expression has the form of a shortened id.
@@ -118,7 +113,7 @@ pub(crate) fn may_be_shortened_id(base: &str) -> bool {
 type Base = (RefKind, CommitId, Option<(BranchName, BranchRecord)>);
 
 async fn resolve_base(reads: &dyn Reads, repository: &RepositoryRecord, base: &str) -> Result<Option<Base>> {
-    if let Some(id) = full_commit_id(base) {
+    if let Some(id) = CommitId::spelled_by(base) {
         if reads.get(&record::commit::key(&repository.id, &id)).await?.is_some() {
             return Ok(Some((RefKind::Commit, id, None)));
         }

@@ -48,7 +48,7 @@ impl TakenHead {
         reference: &RefExpression,
         result: &'static str,
     ) -> Option<Self> {
-        let is_bare = reference.is_plain() && reference.base().parse::<CommitId>().is_err();
+        let is_bare = reference.is_plain() && CommitId::spelled_by(reference.base()).is_none();
         let branch = BranchName::new(reference.base()).ok().filter(|_| is_bare)?;
         Some(Self::branch(repository, branch, result))
     }

@@ -12,10 +12,6 @@ use crate::service::Service;
 /// Maximum number of refs that are looked up for one request.
 const LOOKUPS: usize = 8;
 
-fn is_commit_id(name: &str) -> bool {
-    name.len() == 2 * size_of::<CommitId>() && name.parse::<CommitId>().is_ok()
-}
-
 /// Returns a permission of which a lookup could give more. `lacking` is the first that the caller lacks.
 pub(crate) fn to_look_up<'a, 'b>(
     principal: &Principal,
@@ -24,11 +20,13 @@ pub(crate) fn to_look_up<'a, 'b>(
 ) -> Option<&'a Permission<'b>> {
     if let Some(lacking) = lacking {
         let name = lacking.resource.reference()?;
-        return (lacking.action == Action::DeleteBranch || is_transaction(name) || is_commit_id(name))
-            .then_some(lacking);
+        return (lacking.action == Action::DeleteBranch
+            || is_transaction(name)
+            || CommitId::spelled_by(name).is_some())
+        .then_some(lacking);
     }
     needed.iter().find(|given| {
-        matches!(given.resource, Resource::Within(_, name, _) if is_commit_id(name))
+        matches!(given.resource, Resource::Within(_, name, _) if CommitId::spelled_by(name).is_some())
             && principal.rights.coverage(given) != Coverage::All
             && !principal.rights.ref_prefixes(given.action).is_empty()
     })
@@ -88,7 +86,7 @@ impl Service {
                 .filter(|other| other.resource.reference() == Some(name))
                 .all(|other| rights.allows(other))
         };
-        if let Ok(commit) = name.parse::<CommitId>() {
+        if let Some(commit) = CommitId::spelled_by(name) {
             let paths = |at: &str| principal.rights.paths(lacking.action, repository, at, "");
             let shown = principal.rights.allows(lacking).then(|| paths(name));
             let accepts = |reference: &str| {

@@ -23,7 +23,7 @@ use crate::record::gc::GcKey;
 use crate::record::{self, RepositoryRecord, RepositoryState};
 use crate::transaction::attempt::finish;
 use crate::transaction::load::{load_repository, reload_repository};
-use crate::transaction::resolve::{Resolved, full_commit_id};
+use crate::transaction::resolve::Resolved;
 use crate::view::{Reads, View};
 
 /// A ref, and what will be read there first.
@@ -153,7 +153,7 @@ impl Context {
     /// would hide the writes to a new repository of that name.
     fn can_skip_repository(&self, known: &KnownRef, reference: &RefExpression) -> bool {
         known.leased.is_some()
-            && full_commit_id(reference.base()).is_none()
+            && CommitId::spelled_by(reference.base()).is_none()
             && self.data_format().allows(Capability::LeasedBranchReads)
     }
 
@@ -176,7 +176,8 @@ impl Context {
             None => Arc::new(load_repository(&snapshot, read.repository).await?),
         };
         let (opened, resolved) = self.open_at(&snapshot, repository, read.reference, leased).await?;
-        let is_prefix = resolved.kind == RefKind::Commit && full_commit_id(read.reference.base()).is_none();
+        let is_prefix =
+            resolved.kind == RefKind::Commit && CommitId::spelled_by(read.reference.base()).is_none();
         let target = (!is_prefix && !resolved.is_prepared).then(|| Target {
             repository: Arc::clone(&opened.repository),
             kind: resolved.kind,
@@ -242,7 +243,7 @@ impl Context {
             keys.push(record::repository::key(read.repository));
             keys.extend(commit.filter(|_| repository.gc_epoch > 0).map(expiry));
         }
-        keys.extend(full_commit_id(base).map(|commit| record::commit::key(id, &commit)));
+        keys.extend(CommitId::spelled_by(base).map(|commit| record::commit::key(id, &commit)));
         match last.map(|last| last.kind) {
             Some(RefKind::Commit) => return Some(Prefetch::keys(keys)),
             Some(RefKind::Tag) => keys.extend(TagName::new(base).map(|tag| record::tag::key(id, &tag))),

@@ -7,7 +7,7 @@ use braid_kv::{KeyRange, ScanOptions};
 use braid_types::{Code, CommitId, Error, RefExpression, RefKind, RepositoryId, Result, Time};
 use futures::future::try_join;
 
-use super::{full_commit_id, no_ref, resolve_name};
+use super::{no_ref, resolve_name};
 use crate::context::Context;
 use crate::model::branch_address::is_transaction;
 use crate::record::RepositoryRecord;
@@ -85,7 +85,7 @@ pub(super) async fn resolve_as_of(
 
 /// Returns why no reflog can answer for this name and time, if that is so.
 fn why_unaskable(name: &str, time: Time, now: Time) -> Option<String> {
-    if full_commit_id(name).is_some() {
+    if CommitId::spelled_by(name).is_some() {
         return Some("a commit never moves; leave out the time, or name a branch".to_owned());
     }
     // Whoever creates such a branch may read it, and must not thereby read an earlier one of that name.
