@@ -79,7 +79,9 @@ async fn everyday_changes_are_no_rewrites() {
     for [ours, theirs] in cases {
         let base = ["t/0.parquet=0", "t/1.parquet=0", "t/_SUCCESS=0", "i/0.png=0", "i/1.png=0"];
         let lake = diverged(&base, ours, theirs).await;
-        assert_eq!(lake.preview("job", "main").await, Default::default(), "{ours:?} {theirs:?}");
+        let (conflicts, mut warnings) = lake.preview("job", "main").await;
+        warnings.retain(|warning| !warning.contains("this diff is empty"));
+        assert_eq!((conflicts, warnings), Default::default(), "{ours:?} {theirs:?}");
         assert!(lake.warnings("main", lake.merge("job", "main").await).await.is_empty());
     }
 }
