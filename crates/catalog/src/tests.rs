@@ -50,6 +50,7 @@ mod packs;
 mod parts;
 mod pulls;
 mod queue;
+mod read_ahead;
 mod read_leases;
 mod references;
 mod reflog;

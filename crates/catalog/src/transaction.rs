@@ -6,6 +6,7 @@ pub(crate) mod branch_state;
 pub(crate) mod clock;
 pub(crate) mod commits;
 pub(crate) mod group_queue;
+pub(crate) mod lazy_snapshot;
 pub(crate) mod load;
 pub(crate) mod page;
 pub(crate) mod path_log;

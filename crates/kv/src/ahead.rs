@@ -26,6 +26,12 @@ impl Prefetch {
         Self { keys: keys.into_iter().collect(), scans: Vec::new() }
     }
 
+    /// Also prefetches these keys.
+    pub fn and_keys(mut self, keys: impl IntoIterator<Item = Bytes>) -> Self {
+        self.keys.extend(keys);
+        self
+    }
+
     /// Also prefetches the first rows of each range, up to its limit.
     pub fn scans(mut self, scans: impl IntoIterator<Item = (KeyRange, usize)>) -> Self {
         self.scans.extend(scans);

@@ -124,7 +124,7 @@ impl Context {
         id: &CommitId,
     ) -> Result<TreeId> {
         refuse_expired(reads, repository, id).await?;
-        Ok(RepositoryCommits::new(self, reads, repository.id).commit(id).await?.metarange)
+        Ok(RepositoryCommits::new(self, reads, repository).commit(id).await?.metarange)
     }
 
     /// Returns those of the files that are not in a repository's storage.
@@ -176,7 +176,7 @@ impl Context {
         if is_collected(reads, repository, id).await? {
             return Ok(None);
         }
-        let (commits, mut parents) = (RepositoryCommits::new(self, reads, repository.id), Vec::new());
+        let (commits, mut parents) = (RepositoryCommits::new(self, reads, repository), Vec::new());
         for parent in &commit.parents {
             let (mut next, mut tree) = (Some(*parent), None);
             while let Some(id) = next.take() {

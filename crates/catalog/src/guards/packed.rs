@@ -122,7 +122,7 @@ impl Context {
         tips: [Vec<CommitId>; 2],
         patience: u32,
     ) -> Result<Fork> {
-        let commits = RepositoryCommits::new(self, reads, repository.id);
+        let commits = RepositoryCommits::new(self, reads, repository);
         let near = Search { commits: &commits, packed: None, most_steps: patience };
         if let Some(fork) = near.fork(tips.clone()).await? {
             return Ok(fork);
@@ -144,7 +144,7 @@ impl Context {
         left: CommitId,
         right: CommitId,
     ) -> Result<Option<CommitId>> {
-        let commits = RepositoryCommits::new(self, reads, repository.id);
+        let commits = RepositoryCommits::new(self, reads, repository);
         let mut steps = 0..self.settings.short_walk;
         if let Some(base) = merge_base_while(&commits, left, right, |_| steps.next().is_some()).await? {
             return Ok(Some(base));
@@ -164,7 +164,7 @@ impl Context {
         right: CommitId,
     ) -> Result<Option<CommitId>> {
         let Ok(Some(packs)) = self.open_packs(reads, repository, &[]).await else { return Ok(None) };
-        let (commits, graph) = (RepositoryCommits::new(self, reads, repository.id), packs.graph());
+        let (commits, graph) = (RepositoryCommits::new(self, reads, repository), packs.graph());
         // A base among the unpacked commits is found without reading all of them.
         if let Some(base) = merge_base_while(&commits, left, right, |id| graph.position(id).is_none()).await?
         {

@@ -39,6 +39,17 @@ struct StoredMadeAt {
     made_at: Option<i64>,
 }
 
+/// The part of the record that leads to other commits.
+#[derive(Clone, PartialEq, Message)]
+struct StoredLineage {
+    #[prost(bytes = "vec", repeated, tag = "1")]
+    parents: Vec<Vec<u8>>,
+    #[prost(message, optional, tag = "6")]
+    time: Option<StoredTime>,
+    #[prost(int64, optional, tag = "9")]
+    made_at: Option<i64>,
+}
+
 pub(crate) fn encode(commit: &Commit) -> Bytes {
     encode_made_at(commit, None)
 }
@@ -61,6 +72,13 @@ pub(crate) fn encode_made_at(commit: &Commit, made_at: Option<i64>) -> Bytes {
 /// Decodes the time at which a commit was made, if its date is earlier.
 pub(crate) fn made_at(bytes: &[u8]) -> Result<Option<i64>> {
     Ok(value::decode::<StoredMadeAt>(bytes, WHAT)?.made_at)
+}
+
+/// Decodes the parents of a commit and the second in which it was made, without verifying them.
+pub(crate) fn lineage(bytes: &[u8]) -> Result<(Vec<CommitId>, i64)> {
+    let stored: StoredLineage = value::decode(bytes, WHAT)?;
+    let parents = stored.parents.iter().map(|parent| value::commit_id(parent, WHAT));
+    Ok((parents.collect::<Result<_>>()?, stored.made_at.unwrap_or(value::time(stored.time).seconds)))
 }
 
 /// Decodes the commit stored under `id`, and verifies that its hash matches.

@@ -93,7 +93,7 @@ pub(crate) async fn look_up(
         let message = format!("'{expression}': '@' and '$' need a branch before them");
         return Err(Error::new(Code::InvalidArgument, expression.text(), message));
     }
-    let commits = RepositoryCommits::new(context, reads, repository.id);
+    let commits = RepositoryCommits::new(context, reads, repository);
     let mut commit = commit;
     for modifier in expression.modifiers() {
         commit = step(&commits, commit, *modifier, expression).await?;

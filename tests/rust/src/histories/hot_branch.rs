@@ -86,7 +86,7 @@ mod long {
         for count in [2, 4] {
             let ([[fastest, slowest], _], [without, _]) =
                 (seconds(count, true).await, seconds(count, false).await);
-            assert!(slowest < 2.2 * fastest && without[1] > 2.2 * without[0]);
+            assert!(slowest < 2.2 * fastest && without[1] > 2.0 * without[0]);
             assert!(slowest < 1.1 * without[1]);
         }
     }

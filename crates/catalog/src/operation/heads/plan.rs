@@ -249,7 +249,7 @@ impl<'a> Plan<'a> {
 
     /// Returns the commits of a repository, including those of this plan.
     pub(crate) fn commits_of(&self, repository: &RepositoryRecord) -> RepositoryCommits<'_> {
-        RepositoryCommits::new(self.context, &self.draft, repository.id)
+        RepositoryCommits::new(self.context, &self.draft, repository)
     }
 
     /// Returns the fork of the branch's head and `commit`.
@@ -261,7 +261,7 @@ impl<'a> Plan<'a> {
     ) -> Result<Fork> {
         let key = record::branch::key(&repository.id, name);
         let update = self.updates.get_mut(&key).expect("its course was begun");
-        let commits = RepositoryCommits::new(self.context, &self.draft, repository.id);
+        let commits = RepositoryCommits::new(self.context, &self.draft, repository);
         let reached = match &mut update.reached {
             Some(reached) => reached,
             None => {
@@ -318,7 +318,7 @@ impl<'a> Plan<'a> {
         update.made.push((id, tree));
         self.context.cached_commits().insert((step.repository.id, id), Arc::new(commit));
         if let Some(reached) = &mut update.reached {
-            let commits = RepositoryCommits::new(self.context, &self.draft, step.repository.id);
+            let commits = RepositoryCommits::new(self.context, &self.draft, step.repository);
             reached.advance(&commits, id).await?;
         }
         self.commits.push((key, row));

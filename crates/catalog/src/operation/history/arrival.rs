@@ -13,10 +13,12 @@ use bytes::Bytes;
 use futures::{StreamExt, TryStreamExt, stream};
 
 use crate::context::Context;
+use crate::graph::Commits;
 use crate::guards::gc::is_collected;
 use crate::model::commit_text::{ORIGIN_KEY, STRATEGY_KEY};
 use crate::ports::data_store::DataStore;
 use crate::record::RepositoryRecord;
+use crate::transaction::commits::RepositoryCommits;
 use crate::view::Reads;
 
 /// Number of commits whose trees are read concurrently.
@@ -126,6 +128,7 @@ impl Search<'_> {
     ) -> Result<(Vec<Change>, End)> {
         let (mut id, mut steps, mut comparisons) =
             (self.object.head, 0..self.context.settings.arrival_walk, Vec::new());
+        let commits = RepositoryCommits::new(self.context, self.reads, self.object.repository);
         let end = loop {
             if known == Some(id) {
                 break End::Known;
@@ -133,7 +136,7 @@ impl Search<'_> {
             if let Some(position) = packs.and_then(|packs| packs.graph().position(&id)) {
                 break End::Packed(position);
             }
-            let commit = self.context.load_commit(self.reads, self.object.repository, &id).await?;
+            let commit = commits.commit(&id).await?;
             let (seconds, parent) = (commit.time.seconds, commit.parents.first().copied());
             if steps.next().is_none() {
                 break End::Limit(seconds);

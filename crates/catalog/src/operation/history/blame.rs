@@ -13,10 +13,10 @@ use bytes::Bytes;
 use futures::Stream;
 
 use crate::context::Context;
-use crate::graph::{Ancestry, Walk, rank};
+use crate::graph::{Ancestry, Commits, Walk, rank};
 use crate::guards::resolution::resolve;
 use crate::record::RepositoryRecord;
-use crate::transaction::commits::RepositoryCommits;
+use crate::transaction::commits::{ReadAhead, RepositoryCommits};
 use crate::transaction::load::load_repository;
 
 /// Number of objects that share one pass over history.
@@ -59,9 +59,11 @@ impl Context {
             while let Some(mut batch) = Batch::read(&mut cursor, &prefix).await? {
                 Box::pin(context.find_origins(&repository, start, &mut batch)).await?;
                 let snapshot = context.snapshot().await?;
+                let ahead = ReadAhead::of(batch.origins());
+                let commits = RepositoryCommits::new(&context, &snapshot, &repository).continuing(&ahead);
                 for origin in batch.objects {
                     let (path, id) = origin.found()?;
-                    yield Blamed { path, id, commit: context.load_commit(&snapshot, &repository, &id).await? };
+                    yield Blamed { path, id, commit: commits.commit(&id).await? };
                 }
             }
         }
@@ -89,7 +91,7 @@ impl Context {
         batch: &mut Batch,
     ) -> Result<()> {
         let snapshot = self.snapshot().await?;
-        let commits = RepositoryCommits::new(self, &snapshot, repository.id);
+        let commits = RepositoryCommits::new(self, &snapshot, repository);
         let span = batch.span();
         if let Some(packs) = self.open_packs(&snapshot, repository, std::slice::from_ref(&span)).await? {
             let ancestry = Ancestry::of(&commits, packs.graph(), start, false).await?;
@@ -147,6 +149,11 @@ impl Batch {
             objects.push(Origin { version: version_of(&record.entry()?), path: record.key, commit: None });
         }
         Ok((!objects.is_empty()).then_some(Self { unknown: objects.len(), objects }))
+    }
+
+    /// Returns the commits that were found, in the order of their objects.
+    fn origins(&self) -> Vec<CommitId> {
+        self.objects.iter().filter_map(|object| object.commit).map(|(_, _, Reverse(id))| id).collect()
     }
 
     fn span(&self) -> PathSpan {

@@ -11,6 +11,7 @@ use futures::TryStreamExt;
 use crate::context::Context;
 use crate::graph::rank;
 use crate::record::{self, RepositoryRecord};
+use crate::transaction::lazy_snapshot::LazySnapshot;
 use crate::view::{Reads, scan_rows};
 
 /// The changes of one commit, by path.
@@ -47,7 +48,7 @@ impl Context {
         span: PathSpan,
         new_diff: NewDiff,
     ) -> Result<CommitChanges> {
-        let snapshot = self.snapshot().await?;
+        let snapshot = LazySnapshot::new(self);
         let commit = self.load_commit(&snapshot, repository, &id).await?;
         let (tree, parents) =
             self.compared_trees(&snapshot, repository, &id, &commit).await?.unwrap_or_default();

@@ -4,15 +4,23 @@ use std::cmp::Reverse;
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use braid_kv::Prefetch;
 use braid_packs::{Fingerprint, PathSpan, Rank};
 use braid_types::{Commit, CommitId, RepositoryName, Result};
 use futures::Stream;
 
 use super::changes::unpacked_commits;
 use crate::context::Context;
+use crate::graph::Commits;
 use crate::guards::gc::is_collected;
+use crate::record::gc::GcKey;
 use crate::record::{self, RepositoryRecord};
+use crate::transaction::commits::{ReadAhead, RepositoryCommits};
+use crate::transaction::lazy_snapshot::LazySnapshot;
 use crate::transaction::load::load_repository;
+
+/// Number of the commits found that are read together.
+const BATCH: usize = 128;
 
 impl Context {
     /// Returns all commits with an object of this content, in the order of a log, whether a ref reaches them or not.
@@ -26,13 +34,17 @@ impl Context {
             let repository = load_repository(&context.snapshot().await?, &name).await?;
             let found = Box::pin(context.find_containing(&repository, &content)).await?;
             let snapshot = context.snapshot().await?;
-            for (_, _, Reverse(id)) in found.into_iter().rev() {
-                // The packs of a restored repository may have commits that were made after its dump.
-                let is_known = snapshot.get(&record::commit::key(&repository.id, &id)).await?.is_some();
-                if !is_known || is_collected(&snapshot, &repository, &id).await? {
-                    continue;
+            let ids: Vec<_> = found.into_iter().rev().map(|(_, _, Reverse(id))| id).collect();
+            for ids in ids.chunks(BATCH) {
+                let snapshot = rows_of(&repository, ids).snapshot(Arc::clone(&snapshot)).await?;
+                for id in ids {
+                    // The packs of a restored repository may have commits that were made after its dump.
+                    let is_known = snapshot.get(&record::commit::key(&repository.id, id)).await?.is_some();
+                    if !is_known || is_collected(&snapshot, &repository, id).await? {
+                        continue;
+                    }
+                    yield (*id, context.load_commit(&snapshot, &repository, id).await?);
                 }
-                yield (id, context.load_commit(&snapshot, &repository, &id).await?);
             }
         }
     }
@@ -57,7 +69,11 @@ impl Context {
         }
         let unpacked =
             unpacked_commits(&self.snapshot().await?, repository, graph.as_deref(), |_, _, _| Ok(())).await?;
+        let ahead = ReadAhead::of(unpacked.iter().map(|(_, _, Reverse(id))| *id));
         for rank @ (_, _, Reverse(id)) in unpacked {
+            // The changes then find their commit in the cache.
+            let snapshot = LazySnapshot::new(self);
+            RepositoryCommits::new(self, &snapshot, repository).continuing(&ahead).commit(&id).await?;
             let mut changes = self.changes_of(repository, id, PathSpan::default()).await?;
             let parent = changes.commit.parents.first().and_then(|parent| found.get(parent));
             let mut copies = parent.map_or(0, |(_, copies)| *copies);
@@ -72,4 +88,10 @@ impl Context {
         ranks.sort_unstable();
         Ok(ranks)
     }
+}
+
+/// Returns the rows of commits, and those that tell whether they were collected.
+fn rows_of(repository: &RepositoryRecord, ids: &[CommitId]) -> Prefetch {
+    Prefetch::keys(ids.iter().map(|id| record::commit::key(&repository.id, id)))
+        .and_keys(ids.iter().map(|id| GcKey::Expiry.key(&repository.id, id.as_bytes())))
 }

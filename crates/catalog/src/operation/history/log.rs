@@ -14,7 +14,7 @@ use crate::context::Context;
 use crate::graph::{Walk, between};
 use crate::guards::resolution::resolve;
 use crate::record::RepositoryRecord;
-use crate::transaction::commits::RepositoryCommits;
+use crate::transaction::commits::{ReadAhead, RepositoryCommits};
 use crate::transaction::load::load_repository;
 
 /// A request for a commit log.
@@ -47,6 +47,7 @@ pub struct History {
     /// The commit up to which the walk is still skipping.
     after: Option<CommitId>,
     walk: Option<Candidates>,
+    ahead: ReadAhead,
 }
 
 impl Context {
@@ -61,7 +62,7 @@ impl Context {
         let snapshot = self.stream_snapshot().await?;
         let [onto, head] = ends;
         let fork = self.shared_fork(&snapshot, repository, onto, head).await?;
-        between(&RepositoryCommits::new(self, &snapshot, repository.id), &fork.bases, head, limit).await
+        between(&RepositoryCommits::new(self, &snapshot, repository), &fork.bases, head, limit).await
     }
 
     /// Returns the history that `request` selects.
@@ -77,7 +78,7 @@ impl Context {
             }
             None => None,
         };
-        let commits = RepositoryCommits::new(self, &snapshot, repository.id);
+        let commits = RepositoryCommits::new(self, &snapshot, &repository);
         let walk =
             match Box::pin(self.packed_candidates(&snapshot, &repository, &request, start, stop_at)).await? {
                 Some(candidates) => candidates,
@@ -92,6 +93,7 @@ impl Context {
             after: request.after,
             request,
             stop_at,
+            ahead: walk.read_ahead(),
             walk: Some(walk),
         })
     }
@@ -100,8 +102,9 @@ impl Context {
 impl History {
     /// Returns the next commit and its id.
     pub async fn next(&mut self) -> Result<Option<(CommitId, Arc<Commit>)>> {
-        let History { context, snapshot, repository, ranges, request, stop_at, after, walk: slot } = self;
-        let commits = RepositoryCommits::new(context, snapshot, repository.id);
+        let History { context, snapshot, repository, ranges, request, stop_at, after, walk: slot, ahead } =
+            self;
+        let commits = RepositoryCommits::new(context, snapshot, repository).continuing(ahead);
         loop {
             let Some(walk) = slot.as_mut() else {
                 return Ok(None);

@@ -14,7 +14,7 @@ use super::LogRequest;
 use crate::context::Context;
 use crate::graph::{Ancestry, Commits, Walk};
 use crate::record::RepositoryRecord;
-use crate::transaction::commits::RepositoryCommits;
+use crate::transaction::commits::{ReadAhead, RepositoryCommits};
 use crate::view::Reads;
 
 /// Number of packed changes in a directory above which a walk finds the first commits faster.
@@ -38,6 +38,13 @@ pub(super) enum Candidates {
 }
 
 impl Candidates {
+    pub(super) fn read_ahead(&self) -> ReadAhead {
+        match self {
+            Self::All(_) => ReadAhead::default(),
+            Self::Chosen(chosen, _) => ReadAhead::of(chosen.keys().rev().map(|(_, _, Reverse(id))| *id)),
+        }
+    }
+
     pub(super) async fn next(
         &mut self,
         commits: &dyn Commits,
@@ -80,7 +87,7 @@ impl Context {
         if has_all_trees && spans.iter().map(|span| packs.least_changes(span)).sum::<u64>() > MOST_CHANGES {
             return Ok(None);
         }
-        let (commits, graph) = (RepositoryCommits::new(self, reads, repository.id), packs.graph());
+        let (commits, graph) = (RepositoryCommits::new(self, reads, repository), packs.graph());
         let ancestry = Ancestry::of(&commits, graph, start, request.first_parent).await?;
         let reached = graph.reachable(&ancestry.frontier, request.first_parent);
         // The log must visit its start and stop commits.

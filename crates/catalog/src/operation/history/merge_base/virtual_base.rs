@@ -207,7 +207,7 @@ impl BaseBuilder<'_> {
         let Some(&(first, tree)) = bases.first() else { return Ok(MergeBase::default()) };
         let mut combined =
             MergeBase { tree, commit: Some(first), is_virtual: bases.len() > 1, ..MergeBase::default() };
-        let commits = RepositoryCommits::new(self.context, self.reads, self.repository.id);
+        let commits = RepositoryCommits::new(self.context, self.reads, self.repository);
         let mut ancestors = (bases.len() >= MANY_BASES).then(|| KnownAncestors::none(first));
         for (count, &(next, tree)) in bases.iter().enumerate().skip(1) {
             if let Some(ancestors) = &mut ancestors {

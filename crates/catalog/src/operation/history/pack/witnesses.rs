@@ -118,7 +118,7 @@ impl Witnesses<'_> {
         let Self { context, repository, packs, .. } = *self;
         let snapshot = context.snapshot().await?;
         let head = load_branch(&snapshot, repository, &repository.default_branch).await?.head;
-        let commits = RepositoryCommits::new(context, &snapshot, repository.id);
+        let commits = RepositoryCommits::new(context, &snapshot, repository);
         Ok(Ancestry::of(&commits, packs.graph(), head, true).await?.frontier)
     }
 
