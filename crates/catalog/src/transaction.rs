@@ -8,6 +8,7 @@ pub(crate) mod commits;
 pub(crate) mod group_queue;
 pub(crate) mod lazy_snapshot;
 pub(crate) mod load;
+mod new_ref;
 pub(crate) mod page;
 pub(crate) mod path_log;
 pub(crate) mod reflog;

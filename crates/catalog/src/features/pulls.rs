@@ -13,7 +13,7 @@ pub(crate) mod record;
 pub(crate) mod reviews;
 
 use braid_boxed::boxed;
-use braid_kv::{Mode, ScanOptions};
+use braid_kv::{Mode, Prefetch, ScanOptions};
 use braid_types::{
     BranchName, Code, CommitId, Error, IdentityHasher, PullId, RefExpression, RepositoryName, Result, limits,
 };
@@ -25,9 +25,9 @@ use crate::context::Context;
 use crate::guards::used_branches::note_use_of_branches;
 use crate::model::request_context::RequestContext;
 use crate::operation::heads::merge::refuse_same_branch;
-use crate::record::RepositoryRecord;
 use crate::record::request::Answer;
-use crate::transaction::attempt::{Attempt, retry};
+use crate::record::{RepositoryRecord, branch};
+use crate::transaction::attempt::{Attempt, lost_race, retry};
 use crate::transaction::load::{load_branch, load_repository};
 use crate::transaction::page::{Names, Page, PageRequest, PageStart};
 use crate::transaction::write::{Opened, Request, Write};
@@ -88,10 +88,13 @@ impl Context {
     ) -> Result<PullRecord> {
         create.check()?;
         let request = by.with(create.identity(repository));
-        self.number_before_creating(repository).await?;
         let made = create.record(self, by);
+        let rows = |known: &RepositoryRecord| {
+            Prefetch::keys([&create.source, &create.destination].map(|name| branch::key(&known.id, name)))
+                .scans([(record::range(&known.id, ""), 1)])
+        };
         retry(self, || async {
-            let mut txn = self.begin_write(Mode::Optimistic).await?;
+            let mut txn = self.begin_request(Mode::Optimistic, &request, repository, rows).await?;
             let repository = match request.open(self, &txn, repository).await? {
                 Opened::Completed(answer) => {
                     let repository = load_repository(&txn, repository).await?;
@@ -101,8 +104,13 @@ impl Context {
             };
             load_branch(&txn, &repository, &create.source).await?;
             load_branch(&txn, &repository, &create.destination).await?;
+            let number = numbers::assign(&mut txn, &repository.id, made.id).await?;
+            if number.is_none() {
+                drop(txn);
+                self.number_by_age(&repository).await?;
+                return Ok(Attempt::LostRace(lost_race(repository.name.as_str())));
+            }
             txn.insert(record::key(&repository.id, made.id), made.encode());
-            let number = Some(numbers::assign(&mut txn, &repository.id, made.id).await?);
             Ok(self
                 .finish_pull(txn, &repository, &request, Answer::Pull(made.id))
                 .await?
@@ -176,8 +184,9 @@ impl Context {
             update.description.as_deref().unwrap_or_default(),
         )?;
         let request = by.with(update.identity(repository, id));
+        let rows = |known: &RepositoryRecord| numbers::rows_of(&known.id, id);
         retry(self, || async {
-            let mut txn = self.begin_write(Mode::Optimistic).await?;
+            let mut txn = self.begin_request(Mode::Optimistic, &request, repository, rows).await?;
             let Opened::Writable(repository) = request.open(self, &txn, repository).await? else {
                 let repository = load_repository(&txn, repository).await?;
                 return load_pull(&txn, &repository, id).await.map(Attempt::Done);

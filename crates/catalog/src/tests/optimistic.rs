@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use braid_types::Code;
+use braid_types::{Code, ResetScope};
 
 use super::lake::*;
 
@@ -31,6 +31,8 @@ async fn a_quiet_branch_is_never_locked_and_a_commit_is_one_transaction() {
     lake.rename("main", "a/", "b/").await;
     assert!(lake.erase("main", "b/0").await);
     lake.commit("main").await;
+    lake.reset("main", ResetScope::All).await;
+    lake.catalog.delete_branch(&repo(), &branch("side"), &lake.by()).await.unwrap();
     assert_eq!(locked(&lake), 0);
     assert_eq!(lake.content("main@").await.len(), 40);
 }
@@ -94,4 +96,37 @@ async fn a_branch_is_locked_for_a_while_after_a_lost_race() {
     lake.world.clock.advance(Duration::from_secs(6));
     lake.rename("main", "c/", "d/").await;
     assert_eq!(locked(&lake), 0);
+}
+
+#[tokio::test]
+async fn a_reset_that_loses_to_a_writer_takes_locks_and_discards_that_write_too() {
+    let lake = Lake::new().await;
+    lake.put("main", "a", "1").await;
+    slip_in(&lake, "b", false);
+    locked(&lake);
+    lake.reset("main", ResetScope::All).await;
+    assert_eq!(locked(&lake), 1);
+    assert!(lake.content("main").await.is_empty());
+}
+
+#[tokio::test]
+async fn a_deletion_without_locks_sees_what_happens_to_its_branch_meanwhile() {
+    let lake = Lake::new().await;
+    let delete = async |name| lake.catalog.delete_branch(&repo(), &branch(name), &lake.by()).await;
+    lake.branch("moved", "main").await;
+    let other = lake.restarted();
+    lake.world.interrupt(move || async move {
+        let to = other.branch("ahead", "main").await;
+        other.put("ahead", "a", "1").await;
+        assert_ne!(other.commit("ahead").await, to);
+        other.catalog.hard_reset(&repo(), &branch("moved"), &expr("ahead"), &other.by()).await.unwrap();
+    });
+    let head = delete("moved").await.unwrap();
+    assert_eq!(head, Some(lake.branch_head("ahead").await));
+
+    let other = lake.restarted();
+    lake.world.interrupt(move || async move {
+        other.catalog.set_default_branch(&repo(), &branch("ahead"), &other.by()).await.unwrap();
+    });
+    assert_eq!(delete("ahead").await.unwrap_err().code(), Code::DefaultBranch);
 }

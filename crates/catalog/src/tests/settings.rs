@@ -239,7 +239,7 @@ async fn a_branch_that_is_deleted_meanwhile_does_not_become_the_default_one() {
 
 #[tokio::test]
 async fn a_branch_that_becomes_the_default_one_meanwhile_is_not_deleted() {
-    let lake = Lake::new().await;
+    let lake = Lake::with_locks().await;
     lake.branch("side", "main").await;
     let repository = lake.catalog.repository(&repo()).await.unwrap();
     // The deletion has seen another default branch when it waits here.

@@ -1,8 +1,9 @@
 //! Reading the records of repositories and branches.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use braid_kv::{KeyRange, ScanOptions};
+use braid_kv::{KeyRange, Prefetch, ScanOptions, Snapshot};
 use braid_types::{BranchName, Code, Error, RepositoryId, RepositoryName, Result};
 use bytes::Bytes;
 
@@ -82,6 +83,24 @@ pub(crate) async fn load_branch(
     name: &BranchName,
 ) -> Result<BranchRecord> {
     decode_branch(repository, name, reads.get(&record::branch::key(&repository.id, name)).await?)
+}
+
+impl Context {
+    /// Reads the rows of a repository and of a branch ahead, together with `more`, if this process knows the repository.
+    pub(crate) async fn with_branch_rows(
+        &self,
+        snapshot: Arc<dyn Snapshot>,
+        repository: &RepositoryName,
+        branch: &BranchName,
+        more: Prefetch,
+    ) -> Result<Arc<dyn Snapshot>> {
+        let Some(known) = snapshot.is_remote().then(|| self.known_repository(repository)).flatten() else {
+            return Ok(snapshot);
+        };
+        let rows =
+            more.and_keys([record::repository::key(repository), record::branch::key(&known.id, branch)]);
+        Ok(rows.snapshot(snapshot).await?)
+    }
 }
 
 /// Decodes a branch's row.

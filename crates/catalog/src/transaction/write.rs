@@ -2,7 +2,7 @@
 //!
 //! Each [attempt](crate::transaction::attempt) of a request takes the same steps:
 //!
-//! 1. [`Context::begin_write`] begins a [`Write`].
+//! 1. [`Context::begin_write`] begins a [`Write`]. [`Context::begin_request`] also reads its first rows together.
 //! 2. [`Request::open`] finds the result of an earlier attempt, or else loads the repository for writing.
 //! 3. The operation decides and writes.
 //! 4. [`Request::finish`] stores the result and commits.
@@ -26,8 +26,8 @@ use futures::future::BoxFuture;
 
 use crate::context::Context;
 use crate::primary::role_lease::RoleLease;
-use crate::record::RepositoryRecord;
 use crate::record::request::Answer;
+use crate::record::{self, RepositoryRecord};
 use crate::transaction::attempt::{Attempt, attempt_of, retry};
 use crate::transaction::load::load_writable;
 
@@ -37,6 +37,7 @@ pub(crate) use request::{Request, log_move, log_ref};
 /// A transaction on behalf of one or more requests. Dropping it rolls it back.
 pub(crate) struct Write {
     txn: Box<dyn Transaction>,
+    mode: Mode,
     lease: Arc<RoleLease>,
 }
 
@@ -62,7 +63,24 @@ impl Context {
     pub(crate) async fn begin_write(&self, mode: Mode) -> Result<Write> {
         self.role_lease.check().await?;
         let txn = self.results.transaction(self.parts.kv.begin(mode).await?);
-        Ok(Write { txn, lease: Arc::clone(&self.role_lease) })
+        Ok(Write { txn, mode, lease: Arc::clone(&self.role_lease) })
+    }
+
+    /// Begins a write, and reads what [`Request::open`] needs in one round trip. If this process knows the repository, that also has
+    /// the `rows` which are predicted from its record.
+    pub(crate) async fn begin_request(
+        &self,
+        mode: Mode,
+        request: &Request<'_>,
+        repository: &RepositoryName,
+        rows: impl FnOnce(&RepositoryRecord) -> Prefetch,
+    ) -> Result<Write> {
+        if !self.parts.kv.is_remote() {
+            return self.begin_write(mode).await;
+        }
+        let rows = self.known_repository(repository).map(|known| rows(&known)).unwrap_or_default();
+        let rows = rows.and_keys([request.key(), record::repository::key(repository)]);
+        self.begin_write(mode).await?.prefetch(rows).await
     }
 
     /// Applies a request to a repository at most once, retrying lost races, and returns its result. An error
@@ -75,7 +93,8 @@ impl Context {
         change: &'a RepositoryChange<'a>,
     ) -> BoxFuture<'a, Result<Answer>> {
         Box::pin(retry(self, move || async move {
-            let mut txn = self.begin_write(Mode::Optimistic).await?;
+            let mut txn =
+                self.begin_request(Mode::Optimistic, request, repository, |_| Prefetch::default()).await?;
             let answer = match request.open(self, &txn, repository).await? {
                 Opened::Completed(answer) => return Ok(Attempt::Done(answer)),
                 Opened::Writable(repository) => change(&mut txn, request, repository).await?,
@@ -131,9 +150,14 @@ impl Request<'_> {
 }
 
 impl Write {
+    /// Returns whether it can wait for locks.
+    pub(crate) fn is_pessimistic(&self) -> bool {
+        self.mode == Mode::Pessimistic
+    }
+
     /// Reads rows ahead, in one round trip.
     pub(crate) async fn prefetch(self, rows: Prefetch) -> Result<Self> {
-        Ok(Self { txn: rows.transaction(self.txn).await?, lease: self.lease })
+        Ok(Self { txn: rows.transaction(self.txn).await?, ..self })
     }
 
     /// Like [`prefetch`](Self::prefetch), and shares the rows with a snapshot.
@@ -143,7 +167,7 @@ impl Write {
         snapshot: Arc<dyn Snapshot>,
     ) -> Result<(Self, Arc<dyn Snapshot>)> {
         let (snapshot, txn) = rows.shared(snapshot, self.txn).await?;
-        Ok((Self { txn, lease: self.lease }, snapshot))
+        Ok((Self { txn, ..self }, snapshot))
     }
 
     /// Commits, with the errors of [`finish`](crate::transaction::attempt::finish).

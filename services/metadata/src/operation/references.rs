@@ -111,8 +111,15 @@ impl Service {
         let call = call!(RESET_BRANCH, request.repository);
         let handle = move |request: wire::ResetBranch, by: RequestContext| async move {
             let scope = request.scope;
-            if !self.guarded(caller).reset(&request.repository, &request.branch, &scope, &by).await? {
+            let (has_changed, head) = self
+                .guarded(caller)
+                .reset_with_head(&request.repository, &request.branch, &scope, &by)
+                .await?;
+            if !has_changed {
                 caller.warnings.add(&nothing_reset(&request.branch, &scope));
+            }
+            if let Some(commit_id) = head {
+                return Ok(wire::Branch { name: request.branch, commit_id });
             }
             let branch = self.catalog.branch(&request.repository, &request.branch).await;
             branch.map(convert::branch).map_err(Error::that_may_have_happened)

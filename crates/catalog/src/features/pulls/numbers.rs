@@ -7,9 +7,10 @@
 use std::collections::HashSet;
 
 use braid_boxed::boxed;
-use braid_kv::{Mode, ScanOptions};
+use braid_kv::{Mode, Prefetch, ScanOptions};
 use braid_types::{PullId, RepositoryId, RepositoryName, Result};
 use bytes::Bytes;
+use futures::future::try_join;
 use prost::Message;
 
 use super::no_pull;
@@ -71,21 +72,9 @@ impl Context {
         }
     }
 
-    /// Numbers the pull requests of earlier releases if the newest is one, so that they come before the next.
-    pub(super) async fn number_before_creating(&self, name: &RepositoryName) -> Result<()> {
-        let snapshot = self.snapshot().await?;
-        let repository = load_repository(&snapshot, name).await?;
-        let newest =
-            snapshot.scan(&record::range(&repository.id, ""), ScanOptions::first(1).keys_only()).await?;
-        let Some((key, _)) = newest.first() else { return Ok(()) };
-        match load_number(&snapshot, &repository.id, record::parse_key(&repository.id, key)?).await? {
-            Some(_) => Ok(()),
-            None => self.number_by_age(&repository).await,
-        }
-    }
-
+    /// Numbers the pull requests of earlier releases.
     #[boxed]
-    async fn number_by_age(&self, repository: &RepositoryRecord) -> Result<()> {
+    pub(super) async fn number_by_age(&self, repository: &RepositoryRecord) -> Result<()> {
         let oldest_first = unnumbered(&self.snapshot().await?, &repository.id).await?;
         for batch in oldest_first.chunks(BATCH) {
             retry(self, || self.try_number(repository, batch)).await?;
@@ -110,11 +99,29 @@ impl Context {
     }
 }
 
-/// Gives a new pull request the next number.
-pub(super) async fn assign(txn: &mut Write, repository: &RepositoryId, id: PullId) -> Result<u32> {
-    let number = highest(txn, repository).await?.saturating_add(1);
-    insert(txn, repository, id, number);
+/// Gives a new pull request the next number. Returns `None` if the newest one is of an earlier release: those must get theirs first.
+pub(super) async fn assign(txn: &mut Write, repository: &RepositoryId, id: PullId) -> Result<Option<u32>> {
+    let (is_ready, highest) =
+        try_join(is_newest_numbered(&*txn, repository), highest(&*txn, repository)).await?;
+    let number = is_ready.then_some(highest.saturating_add(1));
+    if let Some(number) = number {
+        insert(txn, repository, id, number);
+    }
     Ok(number)
+}
+
+async fn is_newest_numbered(reads: &dyn Reads, repository: &RepositoryId) -> Result<bool> {
+    let newest = reads.scan(&record::range(repository, ""), ScanOptions::first(1).keys_only()).await?;
+    let Some((key, _)) = newest.first() else { return Ok(true) };
+    Ok(load_number(reads, repository, record::parse_key(repository, key)?).await?.is_some())
+}
+
+/// Returns the first rows that loading a pull request reads, whether it is named by its id or by its number.
+pub(super) fn rows_of(repository: &RepositoryId, named: PullId) -> Prefetch {
+    match named.number() {
+        Some(number) => Prefetch::keys([key_by_number(repository, number)]),
+        None => Prefetch::keys([record::key(repository, named), key_by_id(repository, named)]),
+    }
 }
 
 fn insert(txn: &mut Write, repository: &RepositoryId, id: PullId, number: u32) {

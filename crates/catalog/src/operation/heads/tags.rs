@@ -1,7 +1,7 @@
 //! Creating, reading, listing and deleting tags.
 
 use braid_boxed::boxed;
-use braid_kv::{Mode, ScanOptions, Transaction};
+use braid_kv::{Mode, Prefetch, ScanOptions, Transaction};
 use braid_types::{
     BranchName, Code, CommitId, Error, IdentityHasher, RefExpression, RepositoryName, Result, TagName,
 };
@@ -20,10 +20,10 @@ use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::reflog::ReflogAction;
 use crate::record::request::Answer;
 use crate::record::{self, RepositoryRecord};
-use crate::transaction::attempt::{Attempt, lost_race};
+use crate::transaction::attempt::Attempt;
 use crate::transaction::load::load_repository;
 use crate::transaction::page::{Names, Page, PageRequest, PageStart, page_of};
-use crate::transaction::reflog::{LoggedMove, load_newest_date};
+use crate::transaction::reflog::{LoggedMove, load_newest_date, newest_entry_scan};
 use crate::transaction::write::{Opened, Request};
 use crate::view::Reads;
 
@@ -60,17 +60,14 @@ impl Context {
         request: &Request<'_>,
         gate: &RefGate<'_>,
     ) -> Result<Attempt<CommitId>> {
-        let expected = load_repository(&self.snapshot().await?, repository).await?;
-        let lane = self.lanes(expected.id.as_bytes(), expected.fence_lanes).acquire().await;
-        let mut txn = self.begin_write(Mode::Optimistic).await?;
-        let repository = match request.open(self, &txn, repository).await? {
-            Opened::Completed(answer) => return answer.commit().map(Attempt::Done),
-            Opened::Writable(repository) => repository,
+        let (mut txn, repository, _lane) = match self
+            .begin_new_ref(request, repository, name.as_str(), Some(target))
+            .await?
+        {
+            Attempt::Done((txn, Opened::Writable(repository), lane)) => (txn, repository, lane),
+            Attempt::Done((_, Opened::Completed(answer), _)) => return answer.commit().map(Attempt::Done),
+            Attempt::LostRace(lost) => return Ok(Attempt::LostRace(lost)),
         };
-        if repository.id != expected.id {
-            return Ok(Attempt::LostRace(lost_race(repository.name.as_str())));
-        }
-        repository.fence().shared(&mut *txn, lane.lane()).await?;
         let commit = resolve_source(self, &txn, &repository, target).await?.published(target)?.commit;
         let commit = gate.passed_commit().unwrap_or(commit);
         if let Some(guard) = self.ref_guard(&txn, &repository) {
@@ -140,8 +137,12 @@ impl Context {
     ) -> Result<Option<CommitId>> {
         let request = by.of("delete tag", &[repository.as_str(), name.as_str()]);
         let gate = RefGate::new(self, ChangeKind::DeleteTag, [name.as_str(), ""], by);
+        let rows = |known: &RepositoryRecord| {
+            Prefetch::keys([record::tag::key(&known.id, name)])
+                .scans([newest_entry_scan(&known.id, name.as_str())])
+        };
         gate.retry(|| async {
-            let mut txn = self.begin_write(Mode::Optimistic).await?;
+            let mut txn = self.begin_request(Mode::Optimistic, &request, repository, rows).await?;
             let repository = match request.open(self, &txn, repository).await? {
                 Opened::Completed(answer) => return Ok(Attempt::Done(answer.commit().ok())),
                 Opened::Writable(repository) => repository,

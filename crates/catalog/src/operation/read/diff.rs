@@ -19,7 +19,8 @@ use crate::context::Context;
 use crate::guards::resolution::resolve;
 use crate::operation::history::merge_base::BaseBuilder;
 use crate::operation::merge::Merger;
-use crate::record::{self, RepositoryRecord};
+use crate::record::{self, BranchRecord, RepositoryRecord};
+use crate::transaction::branch_state::is_clean;
 use crate::transaction::load::{load_branch, load_repository};
 use crate::transaction::page::{Page, PageRequest, PageStart};
 use crate::transaction::resolve::Resolved;
@@ -113,7 +114,11 @@ impl Context {
         branch: &BranchName,
         query: &DiffQuery,
     ) -> Result<Differences> {
-        self.diff_branch_in(self.stream_snapshot().await?, repository, branch, query).await
+        let snapshot = self.stream_snapshot().await?;
+        let snapshot = self.with_branch_rows(snapshot, repository, branch, Prefetch::default()).await?;
+        let repository = load_repository(&snapshot, repository).await?;
+        let record = load_branch(&snapshot, &repository, branch).await?;
+        self.diff_branch_in(snapshot, &repository, &record, query).await
     }
 
     /// Returns at most `limit` of the uncommitted changes of a branch, in the order of their paths.
@@ -126,7 +131,21 @@ impl Context {
         limit: usize,
     ) -> Result<Vec<Changed>> {
         let query = DiffQuery { prefix, ..DiffQuery::default() };
-        let mut differences = self.diff_branch_in(self.snapshot().await?, repository, branch, &query).await?;
+        // Nearly every merge and diff asks, and usually there are none. Then this takes one read, and opens no tree.
+        let snapshot = self.snapshot().await?;
+        let hint = snapshot.is_remote().then(|| self.hints().of(repository, branch)).flatten();
+        let first_entry =
+            Prefetch::default().scans(hint.map(|hint| (record::staged::range(&hint.open.token), 1)));
+        let snapshot = self.with_branch_rows(snapshot, repository, branch, first_entry).await?;
+        let repository = load_repository(&snapshot, repository).await?;
+        let record = load_branch(&snapshot, &repository, branch).await?;
+        if snapshot.is_remote() {
+            self.hints().note_branch(&repository, branch, &record);
+        }
+        if is_clean(&snapshot, &record).await? {
+            return Ok(Vec::new());
+        }
+        let mut differences = self.diff_branch_in(snapshot, &repository, &record, &query).await?;
         let mut changes = Vec::new();
         while changes.len() < limit
             && let Some(change) = differences.next().await?
@@ -138,22 +157,14 @@ impl Context {
 
     async fn diff_branch_in(
         &self,
-        mut snapshot: Arc<dyn Snapshot>,
-        repository: &RepositoryName,
-        branch: &BranchName,
+        snapshot: Arc<dyn Snapshot>,
+        repository: &RepositoryRecord,
+        branch: &BranchRecord,
         query: &DiffQuery,
     ) -> Result<Differences> {
-        if snapshot.is_remote()
-            && let Some(known) = self.known_repository(repository)
-        {
-            let keys = [record::repository::key(repository), record::branch::key(&known.id, branch)];
-            snapshot = Prefetch::keys(keys).snapshot(snapshot).await?;
-        }
-        let repository = load_repository(&snapshot, repository).await?;
-        let record = load_branch(&snapshot, &repository, branch).await?;
-        let trees = self.diff_trees(&repository, [record.base; 3]).await?;
-        let compared = Compared { trees, right: Stack::staged(&record), snapshot };
-        Ok(self.differences(compared, &repository, &directory_query(query)))
+        let trees = self.diff_trees(repository, [branch.base; 3]).await?;
+        let compared = Compared { trees, right: Stack::staged(branch), snapshot };
+        Ok(self.differences(compared, repository, &directory_query(query)))
     }
 
     async fn diff_in(

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use braid_boxed::boxed;
-use braid_kv::Mode;
+use braid_kv::{Mode, Prefetch};
 use braid_types::{
-    AttributeEdit, IdentityHasher, RefExpression, RepositoryName, Result, View, check_metadata,
+    AttributeEdit, BranchName, IdentityHasher, RefExpression, RepositoryName, Result, View, check_metadata,
 };
 use bytes::Bytes;
 
@@ -15,7 +15,7 @@ use crate::model::request_context::RequestContext;
 use crate::record::attributes::{self, AttributesRecord};
 use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::request::Answer;
-use crate::record::{RepositoryRecord, Row};
+use crate::record::{self, RepositoryRecord, Row};
 use crate::transaction::attempt::{Attempt, retry};
 use crate::transaction::load::{load_repository, load_row};
 use crate::transaction::resolve::Resolved;
@@ -60,8 +60,15 @@ impl Context {
                 .map(&edit.set)
                 .strings(&edit.remove),
         );
+        let rows = |known: &RepositoryRecord| match BranchName::new(reference.base()) {
+            Ok(name) => Prefetch::keys([
+                record::branch::key(&known.id, &name),
+                attributes::branch_key(&known.id, &name),
+            ]),
+            Err(_) => Prefetch::default(),
+        };
         retry(self, || async {
-            let mut txn = self.begin_write(Mode::Optimistic).await?;
+            let mut txn = self.begin_request(Mode::Optimistic, &request, repository, rows).await?;
             let Opened::Writable(repository) = request.open(self, &txn, repository).await? else {
                 return self.ref_attributes(repository, reference).await.map(Attempt::Done);
             };

@@ -3,13 +3,14 @@
 mod creation;
 
 use braid_boxed::boxed;
-use braid_kv::{KeyRange, Mode, ScanOptions};
+use braid_kv::{KeyRange, Prefetch, ScanOptions};
 use braid_types::{BranchName, Code, CommitId, Error, RepositoryName, Result, Time};
 use bytes::Bytes;
 
 use super::repositories::refuse_default_branch;
 use crate::context::Context;
 use crate::guards::checks::RefGate;
+use crate::model::branch_address::BranchAddress;
 use crate::model::request_context::RequestContext;
 use crate::ports::checker::ChangeKind;
 use crate::record::ref_change::{RefEvent, RefMove};
@@ -21,7 +22,7 @@ use crate::transaction::branch_state::{dirty, is_clean};
 use crate::transaction::load::{load_branch, load_repository, load_row, load_writable};
 use crate::transaction::page::{Names, Page, PageRequest, PageStart, page_of};
 use crate::transaction::reflog::LoggedMove;
-use crate::transaction::whole_fence::hold_branch;
+use crate::transaction::whole_fence::ExclusiveWrite;
 use crate::transaction::write::{Opened, Request, Write};
 use crate::view::Reads;
 
@@ -54,7 +55,8 @@ impl Context {
     /// Returns the branch of this name.
     #[boxed]
     pub async fn branch(&self, repository: &RepositoryName, name: &BranchName) -> Result<BranchInfo> {
-        let snapshot = self.snapshot().await?;
+        let snapshot =
+            self.with_branch_rows(self.snapshot().await?, repository, name, Prefetch::default()).await?;
         let repository = load_repository(&snapshot, repository).await?;
         let branch = load_branch(&snapshot, &repository, name).await?;
         let mut found =
@@ -97,7 +99,8 @@ impl Context {
     ) -> Result<Option<CommitId>> {
         let request = by.of("delete branch", &[repository.as_str(), name.as_str()]);
         let gate = RefGate::new(self, ChangeKind::DeleteBranch, [name.as_str(), ""], by);
-        gate.retry(|| self.try_delete_branch(repository, name, None, &request, &gate)).await
+        let write = ExclusiveWrite::new(self, repository, name);
+        gate.retry(|| self.try_delete_branch(&write, None, &request, &gate)).await
     }
 
     /// Like [`delete_branch`](Self::delete_branch), for an idle branch that meets a condition.
@@ -114,25 +117,26 @@ impl Context {
     ) -> Result<Option<CommitId>> {
         let request = by.of("expire branch", &[repository.as_str(), name.as_str()]);
         let gate = RefGate::new(self, ChangeKind::DeleteBranch, [name.as_str(), ""], by);
-        gate.retry(|| self.try_delete_branch(repository, name, Some(condition), &request, &gate)).await
+        let write = ExclusiveWrite::new(self, repository, name).with_locks();
+        gate.retry(|| self.try_delete_branch(&write, Some(condition), &request, &gate)).await
     }
 
     async fn try_delete_branch(
         &self,
-        repository: &RepositoryName,
-        name: &BranchName,
+        write: &ExclusiveWrite<'_>,
         expiry: Option<&dyn ExpiryCondition>,
         request: &Request<'_>,
         gate: &RefGate<'_>,
     ) -> Result<Attempt<Option<CommitId>>> {
-        let mut txn = self.begin_write(Mode::Pessimistic).await?;
+        let BranchAddress { repository, branch: name } = &write.at;
+        let mut txn = write.begin(request).await?;
         let repository = match request.open(self, &txn, repository).await? {
             Opened::Completed(answer) => return Ok(Attempt::Done(answer.commit().ok())),
             Opened::Writable(repository) => repository,
         };
         refuse_default_branch(&repository, name)?;
-        let (branch, held) = hold_branch(self, &mut *txn, &repository, name).await?;
-        // It may have become the default branch meanwhile. While the fence is held, that cannot happen.
+        let (branch, held) = write.hold(&mut txn, &repository).await?;
+        // It may have become the default branch during a wait for locks. From now on, that conflicts with this transaction.
         let current = load_writable(self, &txn, &repository.name).await?;
         refuse_default_branch(&current, name)?;
         if let Some(guard) = self.ref_guard(&txn, &current) {

@@ -1,10 +1,10 @@
 //! Resets, which drop all uncommitted changes, or those of a prefix or a path.
 
 use braid_boxed::boxed;
-use braid_kv::Mode;
-use braid_types::{BranchName, RepositoryName, ResetScope, Result};
+use braid_types::{BranchName, CommitId, RepositoryName, ResetScope, Result};
 
 use crate::context::Context;
+use crate::model::branch_address::BranchAddress;
 use crate::model::protection::DirectChange;
 use crate::model::request_context::RequestContext;
 use crate::model::restriction::ChangeCheck;
@@ -14,7 +14,7 @@ use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::request::Answer;
 use crate::record::{BranchRecord, RepositoryRecord};
 use crate::transaction::attempt::{Attempt, retry};
-use crate::transaction::whole_fence::hold_branch;
+use crate::transaction::whole_fence::ExclusiveWrite;
 use crate::transaction::write::{Opened, Request};
 
 impl Context {
@@ -27,38 +27,51 @@ impl Context {
         scope: &ResetScope,
         by: &RequestContext,
     ) -> Result<bool> {
+        Ok(self.reset_with_head(repository, branch, scope, by).await?.0)
+    }
+
+    /// Like [`reset`](Self::reset), and also returns the branch's head where that costs no further read.
+    #[boxed]
+    pub async fn reset_with_head(
+        &self,
+        repository: &RepositoryName,
+        branch: &BranchName,
+        scope: &ResetScope,
+        by: &RequestContext,
+    ) -> Result<(bool, Option<CommitId>)> {
         let (kind, what) = match scope {
             ResetScope::All => ("all", ""),
             ResetScope::Path(path) => ("path", path.as_str()),
             ResetScope::Prefix(prefix) => ("prefix", prefix.as_str()),
         };
         let request = by.of("reset", &[repository.as_str(), branch.as_str(), kind, what]);
-        match scope {
+        Ok(match scope {
             ResetScope::Prefix(prefix) if !prefix.is_empty() => {
-                self.reset_prefix(repository, branch, prefix, &request).await
+                (self.reset_prefix(repository, branch, prefix, &request).await?, None)
             }
             ResetScope::All | ResetScope::Prefix(_) => {
-                retry(self, || self.try_reset_all(repository, branch, &request)).await.map(|()| true)
+                let write = ExclusiveWrite::new(self, repository, branch);
+                (true, retry(self, || self.try_reset_all(&write, &request)).await?)
             }
             ResetScope::Path(path) => {
                 let paths = std::slice::from_ref(path);
-                retry(self, || self.try_reset_paths(repository, branch, paths, &request)).await
+                (retry(self, || self.try_reset_paths(repository, branch, paths, &request)).await?, None)
             }
-        }
+        })
     }
 
     async fn try_reset_all(
         &self,
-        repository: &RepositoryName,
-        branch: &BranchName,
+        write: &ExclusiveWrite<'_>,
         request: &Request<'_>,
-    ) -> Result<Attempt<()>> {
-        let mut txn = self.begin_write(Mode::Pessimistic).await?;
+    ) -> Result<Attempt<Option<CommitId>>> {
+        let BranchAddress { repository, branch } = &write.at;
+        let mut txn = write.begin(request).await?;
         let Opened::Writable(repository) = request.open(self, &txn, repository).await? else {
-            return Ok(Attempt::Done(()));
+            return Ok(Attempt::Done(None));
         };
         repository.protection.check(&repository.name, branch, DirectChange::Write)?;
-        let (current, held) = hold_branch(self, &mut *txn, &repository, branch).await?;
+        let (current, held) = write.hold(&mut txn, &repository).await?;
         held.seal(&mut *txn);
         Box::pin(self.check_discarded(&repository, branch, &current)).await?;
         let key = record::branch::key(&repository.id, branch);
@@ -69,7 +82,10 @@ impl Context {
         let head = Some(record.head);
         let what = RefMove::new(RefEvent::BranchReset, branch.as_str(), head, head);
         request.log(self, &mut txn, &repository.id, what);
-        request.finish(self, txn, Answer::Done, branch.as_str()).await
+        Ok(request.finish(self, txn, Answer::Done, branch.as_str()).await?.map(|()| {
+            self.hints().note(&repository, branch, &record);
+            head
+        }))
     }
 
     /// Refuses to discard changes of paths that the caller may not change, unless it has created the branch. Otherwise anyone could

@@ -1,9 +1,6 @@
 //! Creating branches, and restoring deleted ones.
 
-use std::sync::Arc;
-
 use braid_boxed::boxed;
-use braid_kv::{Mode, Prefetch};
 use braid_types::{
     BranchName, Code, CommitId, Error, Incarnation, MetarangeId, RefExpression, RefKind, RepositoryName,
     Result, TagName,
@@ -22,9 +19,8 @@ use crate::record::ref_change::{RefEvent, RefMove};
 use crate::record::reflog::{BranchRemains, ReflogAction, ReflogRecord};
 use crate::record::request::Answer;
 use crate::record::{self, BranchOrigin, BranchRecord, RepositoryRecord, Row};
-use crate::transaction::attempt::{Attempt, lost_race};
-use crate::transaction::load::load_repository;
-use crate::transaction::reflog::{LoggedMove, load_newest_date, newest_entry_scan};
+use crate::transaction::attempt::Attempt;
+use crate::transaction::reflog::{LoggedMove, load_newest_date};
 use crate::transaction::write::{Opened, Request};
 use crate::view::{Reads, scan_rows};
 
@@ -105,34 +101,18 @@ impl Context {
         request: &Request<'_>,
         gate: &RefGate<'_>,
     ) -> Result<Attempt<CommitId>> {
-        let expected = match self.known_repository(repository) {
-            Some(known) => known,
-            None => Arc::new(load_repository(&self.snapshot().await?, repository).await?),
+        let reference = match source {
+            Source::Ref { reference, .. } => Some(reference),
+            Source::Deleted => None,
         };
-        let lane = self.lanes(expected.id.as_bytes(), expected.fence_lanes).acquire().await;
-        let mut keys = vec![
-            request.key(),
-            record::repository::key(repository),
-            expected.fence().key(lane.lane()),
-            record::branch::key(&expected.id, name),
-        ];
-        if let Source::Ref { reference, .. } = source {
-            keys.extend(
-                BranchName::new(reference.base()).map(|source| record::branch::key(&expected.id, &source)),
-            );
-        }
-        keys.extend(TagName::new(name.as_str()).map(|tag| record::tag::key(&expected.id, &tag)));
-        let rows = Prefetch::keys(keys).scans([newest_entry_scan(&expected.id, name.as_str())]);
-        let mut txn = self.begin_write(Mode::Optimistic).await?.prefetch(rows).await?;
-        let repository = match request.open(self, &txn, repository).await? {
-            Opened::Completed(answer) => return answer.commit().map(Attempt::Done),
-            Opened::Writable(repository) => repository,
+        let (mut txn, repository, _lane) = match self
+            .begin_new_ref(request, repository, name.as_str(), reference)
+            .await?
+        {
+            Attempt::Done((txn, Opened::Writable(repository), lane)) => (txn, repository, lane),
+            Attempt::Done((_, Opened::Completed(answer), _)) => return answer.commit().map(Attempt::Done),
+            Attempt::LostRace(lost) => return Ok(Attempt::LostRace(lost)),
         };
-        if repository.id != expected.id {
-            self.hints().forget(&repository.name);
-            return Ok(Attempt::LostRace(lost_race(repository.name.as_str())));
-        }
-        repository.fence().shared(&mut *txn, lane.lane()).await?;
         let moved = load_newest_date(&txn, &repository.id, name.as_str()).await?;
         // The commit needs no lock: deleting it, or its data, requires the fence.
         let Inheritance { action, head, hidden, origin, attributes } = match source {
