@@ -5,7 +5,7 @@ use braid_types::Result;
 use bytes::Bytes;
 
 use super::Catalog;
-use crate::operation::forwarding::message::{Call, Outcome, Reply, Work};
+use crate::operation::forwarding::message::{Call, Outcome, Reply, SentCommit, Work};
 use crate::operation::forwarding::{declined, elsewhere};
 use crate::record::branch_owner::{self, Term};
 
@@ -14,10 +14,13 @@ impl Catalog {
     /// permissions, so the sender must be known to belong to this installation.
     #[boxed]
     pub async fn serve_peer(&self, message: Bytes) -> Bytes {
-        Reply::write(self.serve_call(message).await)
+        match self.serve_call(message).await {
+            Ok((outcome, commits)) => Reply::write(Ok(outcome), commits),
+            Err(error) => Reply::write(Err(error), Vec::new()),
+        }
     }
 
-    async fn serve_call(&self, message: Bytes) -> Result<Vec<u8>> {
+    async fn serve_call(&self, message: Bytes) -> Result<(Vec<u8>, Vec<SentCommit>)> {
         let mut call = Call::read(message)?;
         let at = call.branch()?;
         let ownership = self.context.owners.of(&at);
@@ -30,9 +33,13 @@ impl Catalog {
         }
         let _serving = ownership.owner.subscribe();
         let term = Term { key: branch_owner::key(&at), number: call.term };
+        let mut commits = Vec::new();
         let result = match call.work.take().ok_or_else(declined)? {
             Work::Merge(merge) => {
-                self.heads.merge_forwarded(&at, *merge, &call.by()?, term).await.map(Outcome::write)
+                self.heads.merge_forwarded(&at, *merge, &call.by()?, term).await.map(|made| {
+                    commits = self.context.commits_to_send(&at.repository, made);
+                    made.write()
+                })
             }
             Work::Restructure(change) => {
                 self.structure.run_forwarded(&at, *change, &call.by()?, term).await.map(Outcome::write)
@@ -46,6 +53,6 @@ impl Catalog {
             }
         };
         ownership.note_use();
-        result
+        Ok((result?, commits))
     }
 }

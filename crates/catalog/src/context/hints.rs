@@ -86,10 +86,15 @@ impl Hints {
         branch: &BranchName,
         record: &BranchRecord,
     ) -> Arc<Hint> {
+        self.note_repository(repository);
+        self.note_branch(repository, branch, record)
+    }
+
+    /// Caches only the repository.
+    pub(crate) fn note_repository(&self, repository: &RepositoryRecord) {
         if self.repository(&repository.name).is_none_or(|known| *known != *repository) {
             self.repositories.insert(repository.name.clone(), Arc::new(repository.clone()));
         }
-        self.note_branch(repository, branch, record)
     }
 
     /// Caches only the branch.

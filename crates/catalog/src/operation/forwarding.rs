@@ -15,6 +15,7 @@
 
 mod election;
 pub(crate) mod message;
+mod sent_commits;
 pub(crate) mod turn;
 
 use std::time::Duration;
@@ -141,7 +142,11 @@ impl Context {
         let Some(peers) = &self.parts.peers else { return Forwarded::Declined };
         let call = Call::new(at, owner.term, by, work).encode_to_vec();
         let forwarded = match timeout(PATIENCE, peers.call(&owner.address, call.into())).await {
-            Ok(Ok(reply)) => Reply::read(reply),
+            Ok(Ok(reply)) => {
+                let (forwarded, commits) = Reply::read(reply);
+                self.cache_sent_commits(&commits);
+                forwarded
+            }
             Ok(Err(error)) => {
                 if !self.owners.is_unreachable(&owner.address) {
                     let address = &owner.address;

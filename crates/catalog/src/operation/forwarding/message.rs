@@ -155,6 +155,20 @@ pub(crate) struct Reply {
     /// Without it, the owner has failed, or its term is over.
     #[prost(oneof = "Verdict", tags = "1, 2, 3")]
     verdict: Option<Verdict>,
+    /// An origin of release 0.5 ignores them, and such an owner sends none.
+    #[prost(message, repeated, tag = "4")]
+    commits: Vec<SentCommit>,
+}
+
+/// A commit that the origin would otherwise read to answer its caller.
+#[derive(Clone, PartialEq, Message)]
+pub(crate) struct SentCommit {
+    #[prost(bytes = "vec", tag = "1")]
+    pub(super) repository_id: Vec<u8>,
+    #[prost(bytes = "vec", tag = "2")]
+    pub(super) id: Vec<u8>,
+    #[prost(bytes = "bytes", tag = "3")]
+    pub(super) row: Bytes,
 }
 
 #[derive(Clone, PartialEq, Oneof)]
@@ -253,7 +267,7 @@ impl Call {
 
 impl Reply {
     /// Returns the reply for a result. Only a refusal that the origin would get too is passed on to the caller.
-    pub(crate) fn write(result: Result<Vec<u8>>) -> Bytes {
+    pub(crate) fn write(result: Result<Vec<u8>>, commits: Vec<SentCommit>) -> Bytes {
         let verdict = match result {
             Ok(outcome) => Some(Verdict::Done(outcome)),
             Err(error) if error.may_have_happened() => None,
@@ -268,11 +282,12 @@ impl Reply {
                 message: error.message().to_owned(),
             })),
         };
-        Self { verdict }.encode_to_vec().into()
+        Self { verdict, commits }.encode_to_vec().into()
     }
 
-    pub(super) fn read<T: Outcome>(reply: Bytes) -> Forwarded<T> {
-        match Self::decode(reply).ok().and_then(|reply| reply.verdict) {
+    pub(super) fn read<T: Outcome>(reply: Bytes) -> (Forwarded<T>, Vec<SentCommit>) {
+        let Self { verdict, commits } = Self::decode(reply).unwrap_or_default();
+        let forwarded = match verdict {
             Some(Verdict::Done(outcome)) => {
                 T::read(&outcome).map_or(Forwarded::Lost, |outcome| Forwarded::Answered(Ok(outcome)))
             }
@@ -281,7 +296,8 @@ impl Reply {
             }
             Some(Verdict::Declined(_)) => Forwarded::Declined,
             None => Forwarded::Lost,
-        }
+        };
+        (forwarded, commits)
     }
 }
 
@@ -298,7 +314,7 @@ mod tests {
     use super::*;
 
     fn passed_on(error: Error) -> Forwarded<bool> {
-        Reply::read(Reply::write(Err(error)))
+        Reply::read(Reply::write(Err(error), Vec::new())).0
     }
 
     #[test]
@@ -313,6 +329,24 @@ mod tests {
         for failure in [elsewhere(), error(Code::Unavailable), declined().that_may_have_happened()] {
             assert!(matches!(passed_on(failure), Forwarded::Lost));
         }
+    }
+
+    /// A reply as release 0.5 knows it.
+    #[derive(Clone, PartialEq, Message)]
+    struct EarlierReply {
+        #[prost(oneof = "Verdict", tags = "1, 2, 3")]
+        verdict: Option<Verdict>,
+    }
+
+    #[test]
+    fn replies_with_and_without_commits_are_understood_by_both_releases() {
+        let id = CommitId::from_bytes([7; 32]);
+        let earlier = EarlierReply { verdict: Some(Verdict::Done(id.write())) };
+        let sent = SentCommit { repository_id: vec![1; 16], id: id.write(), row: Bytes::from_static(b"row") };
+        assert_eq!(EarlierReply::decode(Reply::write(Ok(id.write()), vec![sent])).unwrap(), earlier);
+        let (forwarded, commits) = Reply::read::<CommitId>(earlier.encode_to_vec().into());
+        assert!(matches!(forwarded, Forwarded::Answered(Ok(got)) if got == id));
+        assert!(commits.is_empty());
     }
 
     #[test]

@@ -123,14 +123,21 @@ impl Context {
         Ok((id, self.load_commit(&snapshot, &repository, &id).await?))
     }
 
-    /// Returns a commit that a request has just created or named. One that this process created costs no read.
+    /// Returns a commit that a request has just created or named. One that this process created, or got from the branch's owner,
+    /// costs no read.
     #[boxed]
     pub async fn created_commit(&self, repository: &RepositoryName, id: CommitId) -> Result<Arc<Commit>> {
         let known = self.known_repository(repository);
-        match known.and_then(|known| self.cached_commits().get(&(known.id, id))) {
-            Some(commit) => Ok(commit),
-            None => Ok(self.commit_at(repository, &RefExpression::parse(&id.to_hex())?).await?.1),
+        if let Some(commit) = known.and_then(|known| self.cached_commits().get(&(known.id, id))) {
+            return Ok(commit);
         }
+        let snapshot = self.snapshot().await?;
+        let repository = load_repository(&snapshot, repository).await?;
+        // A process that only forwards merges learns of the repository nowhere else.
+        self.hints().note_repository(&repository);
+        let reference = RefExpression::parse(&id.to_hex())?;
+        let id = resolve(self, &snapshot, &repository, &reference).await?.commit;
+        self.load_commit(&snapshot, &repository, &id).await
     }
 
     /// Resolves `reference`.
