@@ -10,7 +10,7 @@ use crate::model::request_context::RequestContext;
 use crate::operation::heads::commit::CommitRequest;
 use crate::operation::heads::commit_paths::CommitPaths;
 use crate::operation::heads::commit_set::SetMember;
-use crate::operation::heads::commit_tree::CommitTree;
+use crate::operation::heads::commit_tree::{CommitTree, TreeUpdate};
 use crate::operation::heads::hard_reset::HardReset;
 use crate::operation::heads::merge::MergeRequest;
 use crate::operation::heads::pick::{Pick, PickRequest};
@@ -62,7 +62,8 @@ impl Catalog {
         commit: &CommitTree,
         by: &RequestContext,
     ) -> Result<CommitId> {
-        self.heads.update(self, repository, Box::new(commit.clone()), by).await
+        let update = TreeUpdate::prepare(self, repository, commit).await;
+        self.heads.update(self, repository, Box::new(update), by).await
     }
 
     /// Merges a commit into a branch and returns the merge commit.

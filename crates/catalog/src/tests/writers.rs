@@ -1,9 +1,13 @@
 //! Who a commit names as its writers.
 
+use std::sync::atomic::Ordering;
+
 use braid_tree::Strategy;
 use braid_types::{CommitId, ResetScope};
 
 use super::lake::*;
+use crate::operation::heads::commit_tree::TreeUpdate;
+use crate::operation::heads::queue::BranchQueues;
 use crate::record::stager;
 use crate::view::scan_all;
 use crate::*;
@@ -140,6 +144,31 @@ async fn rollbacks_reverts_and_trees_name_the_writers_of_what_they_bring() {
     }
     let in_history = lake.catalog.rollback(&repo(), &rollback("draft"), &lake.by()).await.unwrap();
     assert!(lake.other_writers(in_history).await.is_empty(), "its own commit names the writer");
+}
+
+#[tokio::test]
+async fn the_commits_of_a_tree_are_searched_outside_the_queue_unless_checks_came_later() {
+    for has_checks_at_first in [true, false] {
+        let lake = Lake::new().await;
+        lake.branch("draft", "main").await;
+        lake.branch("tree", "main").await;
+        lake.put_as("bo", "draft", "b").await;
+        let written = lake.commit("draft").await;
+        let tree = lake.catalog.created_commit(&repo(), written).await.unwrap().metarange.unwrap();
+        let request = CommitTree { branch: branch("tree"), tree, text: CommitText::new("tester", "m") };
+        if has_checks_at_first {
+            lake.guard().await;
+        }
+        let update = TreeUpdate::prepare(&lake.catalog, &repo(), &request).await;
+        if !has_checks_at_first {
+            lake.guard().await;
+        }
+        lake.world.counters.rows.store(0, Ordering::Relaxed);
+        let queues = BranchQueues::new((*lake.catalog).clone());
+        let made = queues.update(&lake.catalog, &repo(), Box::new(update), &lake.by()).await.unwrap();
+        assert_eq!(lake.world.counters.rows.load(Ordering::Relaxed) == 0, has_checks_at_first);
+        assert_eq!(lake.other_writers(made).await, ["bo"]);
+    }
 }
 
 #[tokio::test]

@@ -4,14 +4,12 @@ use std::collections::HashSet;
 
 use braid_boxed::boxed;
 use braid_tree::Diff;
-use braid_types::{Code, CommitId, MetarangeId, Result};
-use futures::TryStreamExt;
+use braid_types::{Code, CommitId, Result};
 
 use super::plan::Plan;
 use crate::graph::between;
 use crate::model::writers::{Writers, writers_of};
-use crate::record::{self, RepositoryRecord};
-use crate::view::scan_rows;
+use crate::record::RepositoryRecord;
 
 /// Maximum number of changes of one commit whose checksums are compared. A larger commit counts as related.
 const COMPARED_CHANGES: usize = 100_000;
@@ -94,28 +92,5 @@ impl Plan<'_> {
             );
         }
         Ok(None)
-    }
-
-    /// Like [`writers_beyond`](Self::writers_beyond), for a tree that comes without its commit. No index leads there, so this reads all commits, and only where
-    /// checks can ask for approvals.
-    pub(crate) async fn writers_of_tree(
-        &self,
-        repository: &RepositoryRecord,
-        head: CommitId,
-        tree: MetarangeId,
-    ) -> Result<Writers> {
-        let mut writers = Writers::new();
-        if repository.checks.revision == 0 {
-            return Ok(writers);
-        }
-        let snapshot = self.context.snapshot().await?;
-        let mut rows = scan_rows(&snapshot, record::commit::range(&repository.id));
-        while let Some((key, row)) = rows.try_next().await? {
-            let id = record::commit::parse_key(&repository.id, &key)?;
-            if record::commit::decode(&id, &row)?.metarange == Some(tree) {
-                writers.extend(self.writers_beyond(repository, head, id).await?);
-            }
-        }
-        Ok(writers)
     }
 }
