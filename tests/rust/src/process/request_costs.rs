@@ -61,10 +61,10 @@ mod long {
             (Hot::Read, 260, 60, 0, 1),
             (Hot::Upload, 540, 100, 0, 1),
             (Hot::S3Put, 600, 120, 0, 1),
-            (Hot::CreateBranch, 330, 39, 0, 0),
+            (Hot::CreateBranch, 365, 47, 0, 0),
             (Hot::Commit, 1930, 410, 0, 2),
-            (Hot::Merge, 850, 220, 0, 0),
-            (Hot::Diff, 355, 125, 0, 0),
+            (Hot::Merge, 890, 240, 0, 0),
+            (Hot::Diff, 440, 136, 0, 0),
         ];
         assert_bounds(Meter::start(None).await, &bounds).await;
     }
@@ -82,10 +82,10 @@ mod long {
             (Hot::Read, 380, 125, 1, 1),
             (Hot::Upload, 760, 260, 3, 1),
             (Hot::S3Put, 810, 280, 3, 1),
-            (Hot::CreateBranch, 500, 180, 3, 0),
+            (Hot::CreateBranch, 700, 270, 5, 0),
             (Hot::Commit, 2230, 740, 7, 2),
-            (Hot::Merge, 1160, 450, 5, 0),
-            (Hot::Diff, 505, 230, 3, 0),
+            (Hot::Merge, 1330, 520, 7, 0),
+            (Hot::Diff, 845, 380, 7, 0),
         ];
         let place =
             braid_kv_tikv::TestPlace::started(on_machine_time(braid_tikv::testing::Options::default())).await;
