@@ -8,6 +8,7 @@ mod bucket;
 mod checks;
 mod faults;
 mod installation;
+mod round_trips;
 mod steps;
 mod worker;
 

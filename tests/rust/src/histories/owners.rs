@@ -22,7 +22,7 @@ use super::network::{ANSWERED, Break};
 use super::round_trips::put;
 use super::world::{Node, World};
 
-fn by(id: &str) -> RequestContext {
+pub(super) fn by(id: &str) -> RequestContext {
     RequestContext { principal: "ada".into(), request: RequestId::new(id).unwrap(), user_id: None }
 }
 
@@ -43,14 +43,14 @@ async fn exists(node: &Node, path: &str) -> bool {
 }
 
 /// Two nodes, of which one has just become the owner of the trunk. The branches of the last two rounds are not merged yet.
-struct Pair {
-    world: World,
-    owner: Node,
-    origin: Node,
+pub(super) struct Pair {
+    pub(super) world: World,
+    pub(super) owner: Node,
+    pub(super) origin: Node,
 }
 
 impl Pair {
-    async fn new() -> Self {
+    pub(super) async fn new() -> Self {
         let (world, mut nodes) = prepared(2, true).await;
         let run = async |client: usize| {
             for name in (0..10).map(|round| name(client, round)) {

@@ -104,7 +104,7 @@ impl Installation {
         })
     }
 
-    fn cluster(&self) -> &TestCluster {
+    pub(super) fn cluster(&self) -> &TestCluster {
         self.place.server().expect("the place is a server of this process")
     }
 
@@ -140,7 +140,8 @@ impl Installation {
         Arc::clone(node.as_ref().unwrap())
     }
 
-    async fn open(&self) -> Result<Node> {
+    /// Starts a node outside of the slots, without its background tasks.
+    pub(super) async fn open(&self) -> Result<Node> {
         let seed = (self.seed << 16) + self.started.fetch_add(1, Ordering::Relaxed);
         let (steady, random) =
             (Arc::new(PausedClock { begun: Instant::now() }), Arc::new(SeededRandom::new(seed)));
