@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::intervals::Interval;
+use crate::intervals::{Gaps, Interval};
 use crate::run::{Bounds, Recorder, Run};
 use crate::scan::{Look, Scan};
 use crate::three_way::{BASE, DEST, Outcome, SOURCE, Sides, in_order, keeps_dest, takes_source, three_way};
@@ -44,6 +44,8 @@ struct LookForConflicts;
 
 impl Look<3> for LookForConflicts {
     type Found = Conflict;
+
+    const GAPS: Gaps = Gaps::OfContested;
 
     fn unread(&self, interval: &Interval<3>) -> Option<Vec<Conflict>> {
         (keeps_dest(interval) || takes_source(interval)).then(Vec::new)

@@ -1,6 +1,5 @@
 //! The diff of two trees, by directory.
 
-mod gaps;
 mod look;
 mod parts;
 mod stored;
@@ -47,7 +46,7 @@ impl DirectoryDiff {
         right: TreeId,
         query: &DirectoryQuery,
     ) -> Self {
-        let look = LookForItems::of(&store, pool, query);
+        let look = LookForItems::of(query);
         let scan = Scan::of_two(store, pool, [left, right], look);
         Self::of_scan(ItemScan::Plain(scan), left == right, query)
     }
@@ -66,7 +65,7 @@ impl DirectoryDiff {
         if base == dest {
             return Self::new(store, pool, dest, source, query);
         }
-        let look = LookForItems::of(&store, pool, query);
+        let look = LookForItems::of(query);
         let scan = Scan::new(store, pool, in_order(base, dest, source), look);
         Self::of_scan(ItemScan::Merge(scan), source == base || source == dest, query)
     }

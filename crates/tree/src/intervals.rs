@@ -1,12 +1,15 @@
-//! The key intervals in which trees differ, computed from their metaranges alone.
+//! The key intervals in which trees differ.
 //!
 //! The ranges of several trees are traversed together in key order. Overlapping ranges form an *interval* of
 //! keys whose ends no range crosses. A range that all trees share needs no comparison and forms no interval.
 //! An interval with many ranges is split, to bound the data compared at a time. A range that crosses the
-//! split belongs to both intervals.
+//! split belongs to both intervals. An interval is also [split](splitter) around ranges that need no reading. Only for that
+//! is a range read; all else comes from the metaranges.
 //!
 //! Only the differences of the last two trees matter. A third, the destination of a merge, is read only where those differ, and an
 //! interval may lack ranges that those two share.
+
+mod splitter;
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -14,14 +17,19 @@ use std::sync::Arc;
 use braid_types::MetarangeId;
 use bytes::Bytes;
 
+pub(crate) use self::splitter::Gaps;
+use self::splitter::Splitter;
 use crate::descriptor::Child;
 use crate::pages::{PAGES_AT_ONCE, PageReader, Walk};
 use crate::run::Bounds;
-use crate::{Metarange, RangeDescriptor, RangeStore, TreeError};
+use crate::{FileId, Metarange, RangeDescriptor, RangeStore, TreeError, key_after};
 
 /// Factor by which an interval may exceed the target size in order to end where a range of the first tree
 /// starts.
 const MAX_OVERSHOOT: u64 = 4;
+
+/// Number of ranges of one tree in an interval that will not be read. Only their descriptors take memory.
+const MAX_UNREAD_RANGES: usize = 4096;
 
 /// The most pages of each tree that are read ahead: at first, and once those have not been enough.
 const FIRST_PAGES_AHEAD: usize = PAGES_AT_ONCE / 2;
@@ -73,7 +81,7 @@ impl<const K: usize> Interval<K> {
 
     /// Returns whether two trees have the same ranges here.
     pub(crate) fn same(&self, left: usize, right: usize) -> bool {
-        self.ranges[left].iter().map(|range| range.id).eq(self.ranges[right].iter().map(|range| range.id))
+        same_ranges(&self.ranges[left], &self.ranges[right])
     }
 
     /// Returns its lowest possible key.
@@ -88,11 +96,16 @@ impl<const K: usize> Interval<K> {
     }
 }
 
+fn same_ranges(left: &[RangeDescriptor], right: &[RangeDescriptor]) -> bool {
+    left.len() == right.len() && left.iter().zip(right).all(|(left, right)| left.id == right.id)
+}
+
 /// A lazy iterator over the intervals in which trees may differ, in key order. Pages that they share are not read.
 pub(crate) struct ChangedIntervals<const K: usize> {
     heads: Heads<K>,
     reader: PageReader,
     ramp: Ramp,
+    splitter: Splitter,
 }
 
 /// For each tree, the first range or page that is not yet consumed.
@@ -101,59 +114,88 @@ struct Heads<const K: usize> {
     walks: [Walk; K],
     /// The keys that are left. They have a start only if it may be inside a range.
     bounds: Bounds,
+    /// For each tree, the range in whose gap an interval has last ended, and its first key after that gap. Until then it is in no
+    /// interval.
+    after_gaps: [Option<(FileId, Bytes)>; K],
 }
 
 impl<const K: usize> ChangedIntervals<K> {
     /// Creates an iterator over the intervals within `bounds`. Once an interval has the ramp's size, it ends
     /// before a range, preferably a nearby range of the first tree.
-    pub(crate) fn new(trees: [Arc<Metarange>; K], bounds: Bounds, ramp: Ramp) -> Self {
+    pub(crate) fn new(trees: [Arc<Metarange>; K], bounds: Bounds, ramp: Ramp, gaps: Gaps) -> Self {
         let is_empty = bounds.until.is_some() && bounds.from >= bounds.until;
         let walks = trees.map(|top| {
             let mut walk = Walk::new(if is_empty { Arc::default() } else { top });
             walk.pass_before(bounds.from.as_deref().unwrap_or_default());
             walk
         });
-        Self { heads: Heads { walks, bounds }, reader: PageReader::default(), ramp }
+        let heads = Heads { walks, bounds, after_gaps: std::array::from_fn(|_| None) };
+        Self { heads, reader: PageReader::default(), ramp, splitter: Splitter::new(gaps) }
     }
 
     /// Returns the next interval. If the future is dropped, no interval is lost.
     pub(crate) async fn next(&mut self, store: &dyn RangeStore) -> Result<Option<Interval<K>>, TreeError> {
         loop {
             while self.heads.pass_unchanged() {}
-            let Some(tree) = self.heads.page_at_start() else { return self.gather(store).await };
+            let start = self.heads.lowest().map(|(_, start)| start).max(self.heads.bounds.from.as_ref());
+            let Some(tree) = start.and_then(|start| self.heads.page_at(start)) else {
+                return self.gather(store).await;
+            };
             self.heads.enter(tree, store, &mut self.reader).await?;
         }
     }
 
     /// Consumes the lowest range and those that overlap with it, up to the size of an interval.
     async fn gather(&mut self, store: &dyn RangeStore) -> Result<Option<Interval<K>>, TreeError> {
-        let (mut heads, mut ranges) = (self.heads.clone(), std::array::from_fn(|_| Vec::new()));
+        let mut heads = self.heads.clone();
+        let mut ranges: [Vec<RangeDescriptor>; K] = std::array::from_fn(|_| Vec::new());
         let mut at_last_range: [Option<Walk>; K] = std::array::from_fn(|_| None);
-        let (mut size, mut last, mut cut) = (0, None::<Bytes>, None);
-        while let Some((tree, head)) = heads.lowest()
-            && last.as_ref().is_none_or(|last| head.min_key() <= last)
+        let (mut size, mut last_start, mut last, mut cut) = (0, Bytes::new(), None::<Bytes>, None);
+        let mut is_unread = false;
+        while let Some((tree, start)) = heads.lowest().map(|(tree, start)| (tree, start.clone()))
+            && last.as_ref().is_none_or(|last| start <= last)
         {
-            let Child::Range(range) = head else {
+            let Some(range) = heads.head(tree).and_then(Child::range).cloned() else {
                 heads.enter(tree, store, &mut self.reader).await?;
                 continue;
             };
+            // Trees that share a range must have it in the same intervals, or those would seem to differ.
+            let may_end = last.is_some()
+                && heads.bounds.from.as_ref().is_none_or(|from| start > from)
+                && !ranges.iter().any(|own| own.last().is_some_and(|known| known.id == range.id));
             let wanted =
                 if tree == 0 { self.ramp.size() } else { self.ramp.size().saturating_mul(MAX_OVERSHOOT) };
-            let goes_on = heads.bounds.from.as_ref().is_none_or(|from| range.min_key > from);
-            if size >= wanted && last.is_some() && goes_on {
-                cut = Some(range.min_key.clone());
+            let mut ends = may_end && !is_unread && size >= wanted;
+            if may_end && start > last_start {
+                // Two trees have no unread ranges, so they need no further page to tell that the interval is full.
+                if let Some(tree) = heads.page_at(&start).filter(|_| K > 2 || !ends) {
+                    heads.enter(tree, store, &mut self.reader).await?;
+                    continue;
+                }
+                is_unread = self.splitter.stays_unread(&heads, &ranges, &start);
+                let is_full = match is_unread {
+                    true => ranges.iter().any(|own| own.len() >= MAX_UNREAD_RANGES),
+                    false => size >= wanted,
+                };
+                ends = is_full || self.splitter.splits(store, &mut heads, &ranges, &start).await?;
+            }
+            if ends {
+                cut = Some(start);
                 break;
             }
+            last_start = start;
             size += range.size;
             last = last.max(Some(range.max_key.clone()));
-            ranges[tree].push(range.clone());
+            ranges[tree].push(range);
             at_last_range[tree] = Some(heads.walks[tree].clone());
             heads.walks[tree].pass(1);
         }
         let Some(last) = last else { return Ok(None) };
         let end = heads.bounds.until.clone().filter(|until| last >= until);
+        // A range that starts at the last split may have been in the interval before it too, so this one is not whole.
+        let is_inside = |from: &Bytes| ranges.iter().flatten().any(|range| range.min_key <= from);
         let interval = Interval {
-            bounds: Bounds { from: heads.bounds.from.take(), until: cut.clone().or(end) },
+            bounds: Bounds { from: heads.bounds.from.take().filter(is_inside), until: cut.clone().or(end) },
             ranges,
             indices: std::array::from_fn(|k| self.heads.walks[k].passed()..heads.walks[k].passed()),
             has_last: heads.walks.each_ref().map(|walk| walk.head().is_none()),
@@ -165,7 +207,8 @@ impl<const K: usize> ChangedIntervals<K> {
                 walk.pass_before(cut);
             }
         }
-        heads.bounds.from = cut;
+        let is_in_gap = (0..K).filter_map(|tree| heads.head(tree)).any(|head| *head.min_key() <= last);
+        heads.bounds.from = cut.or_else(|| is_in_gap.then(|| key_after(&last)));
         self.heads = heads;
         self.ramp.step();
         Ok(Some(interval))
@@ -174,12 +217,22 @@ impl<const K: usize> ChangedIntervals<K> {
 
 impl<const K: usize> Heads<K> {
     fn head(&self, tree: usize) -> Option<&Child> {
-        self.walks[tree].head().filter(|head| self.bounds.reach(head))
+        self.start(tree).and(self.walks[tree].head())
     }
 
-    /// Returns the head with the lowest first key, and its tree.
-    fn lowest(&self) -> Option<(usize, &Child)> {
-        (0..K).filter_map(|k| Some((k, self.head(k)?))).min_by_key(|(_, head)| head.min_key())
+    /// Returns the first key of a tree's head, or that after its gap, if it is not beyond the bounds.
+    fn start(&self, tree: usize) -> Option<&Bytes> {
+        let head = self.walks[tree].head()?;
+        let start = match &self.after_gaps[tree] {
+            Some((file, key)) if *file == head.file() => key,
+            _ => head.min_key(),
+        };
+        self.bounds.until.as_ref().is_none_or(|until| start < until).then_some(start)
+    }
+
+    /// Returns the tree whose head has the lowest start, and that start.
+    fn lowest(&self) -> Option<(usize, &Bytes)> {
+        (0..K).filter_map(|k| Some((k, self.start(k)?))).min_by_key(|(_, start)| *start)
     }
 
     /// Passes one range or page that needs no comparison, and returns whether there was one.
@@ -189,7 +242,7 @@ impl<const K: usize> Heads<K> {
         let (left, right) = (self.head(K - 2), self.head(K - 1));
         let shared = left.filter(|left| right.is_some_and(|right| left.file() == right.file()));
         let is_before_both =
-            |head: &Child| [left, right].iter().flatten().all(|next| head.max_key() < next.min_key());
+            |head: &Child| (K - 2..K).filter_map(|k| self.start(k)).all(|next| head.max_key() < next);
         let trees = match (shared, self.head(0)) {
             (Some(shared), Some(first)) if first.file() == shared.file() => 0..K,
             (_, Some(first)) if is_before_both(first) && self.bounds.enclose(first) => 0..1,
@@ -203,9 +256,8 @@ impl<const K: usize> Heads<K> {
         true
     }
 
-    /// Returns a tree whose head is a page that starts with the next key. The highest comes first, as it may list the others.
-    fn page_at_start(&self) -> Option<usize> {
-        let start = Some(self.lowest()?.1.min_key()).max(self.bounds.from.as_ref())?;
+    /// Returns a tree whose head is a page that starts at `start` or before. The highest comes first, as it may list the others.
+    fn page_at(&self, start: &Bytes) -> Option<usize> {
         let heads =
             (0..K).filter_map(|k| Some((self.head(k).filter(|head| head.min_key() <= start)?.level(), k)));
         heads.max().filter(|(level, _)| *level > 0).map(|(_, tree)| tree)

@@ -1,6 +1,6 @@
 //! Three-way merge of trees.
 //!
-//! The key intervals in which the trees differ are computed from their metaranges. Where only the destination
+//! The trees are divided into the key [intervals](crate::intervals) in which they differ. Where only the destination
 //! differs from the base, its ranges stay. Where only the source differs, its ranges are taken without being
 //! read. The remaining intervals are processed concurrently: the three sides are compared path by path, and
 //! the source's changes are folded into the destination's ranges.

@@ -12,7 +12,7 @@ use futures::future::{self, BoxFuture, FutureExt, try_join_all};
 use self::kept::KeptScan;
 pub(crate) use self::kept::LookAtChanges;
 use crate::fetch_ahead::{Backlog, Fetches};
-use crate::intervals::{ChangedIntervals, Interval};
+use crate::intervals::{ChangedIntervals, Gaps, Interval};
 use crate::limits::Limits;
 use crate::opener::Opener;
 use crate::run::{Bounds, Opened, Run};
@@ -30,6 +30,9 @@ const FETCHED_PER_REACHED: usize = 16;
 pub(crate) trait Look<const K: usize>: Clone + Send + 'static {
     /// One result.
     type Found: Send + 'static;
+
+    /// Where it gains from knowing the gaps of ranges.
+    const GAPS: Gaps = Gaps::OfChanged;
 
     /// Returns the results for an interval if they are known without reading it.
     fn unread(&self, interval: &Interval<K>) -> Option<Vec<Self::Found>>;
@@ -223,7 +226,12 @@ impl<const K: usize, L: Look<K>> Scan<K, L> {
         }
         let metaranges = self.metaranges.as_ref().expect("each tree was opened");
         let ahead = self.ahead.get_or_insert_with(|| Ahead {
-            intervals: ChangedIntervals::new(metaranges.clone(), self.bounds.clone(), self.limits.ramp()),
+            intervals: ChangedIntervals::new(
+                metaranges.clone(),
+                self.bounds.clone(),
+                self.limits.ramp(),
+                L::GAPS,
+            ),
             opener: Opener::new(Arc::clone(&self.store)),
             window: Window::growing(self.limits.units),
             backlog: Backlog::new(),

@@ -8,6 +8,7 @@ mod diff;
 mod directories;
 mod directory_diff;
 mod fold;
+mod gaps;
 mod history;
 mod intervals;
 mod jumps;

@@ -3,7 +3,7 @@
 use braid_boxed::boxed;
 use futures::{TryFutureExt, future};
 
-use crate::intervals::ChangedIntervals;
+use crate::intervals::{ChangedIntervals, Gaps};
 use crate::limits::Limits;
 use crate::run::Bounds;
 use crate::{Pool, RangeDescriptor, RangeStore, TreeError, TreeId, open_tree};
@@ -29,8 +29,12 @@ pub async fn warm(
         return Ok(());
     }
     let trees = future::try_join(open_tree(store, tree), open_tree(store, beside)).await?;
-    let mut intervals =
-        ChangedIntervals::new([trees.0, trees.1], Bounds::default(), Limits::of_fold(pool).ramp());
+    let mut intervals = ChangedIntervals::new(
+        [trees.0, trees.1],
+        Bounds::default(),
+        Limits::of_fold(pool).ramp(),
+        Gaps::OfContested,
+    );
     let mut wanted: Vec<RangeDescriptor> = Vec::new();
     for _ in 0..PLACES {
         let Some(interval) = intervals.next(store).await? else { break };

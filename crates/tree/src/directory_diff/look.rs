@@ -3,33 +3,26 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use futures::future::{BoxFuture, FutureExt, try_join};
+use futures::future::BoxFuture;
 
-use super::gaps::{is_in_gap, open_all, spanning};
 use super::parts::{DiffParts, ask};
 use crate::diff::{compare, content_differs};
 use crate::intervals::Interval;
-use crate::range_file::open_described;
-use crate::run::{Bounds, Opened, Recorder, Run};
+use crate::run::{Bounds, Recorder, Run};
 use crate::scan::{Look, LookAtChanges};
 use crate::three_way::{BASE, DEST, Outcome, SOURCE, Sides, keeps_dest, takes_source, three_way};
-use crate::{
-    Changed, Difference, DifferenceKind, DirectoryQuery, Pool, PrefixChanges, RangeDescriptor, RangeStore,
-    TreeError,
-};
+use crate::{Changed, Difference, DifferenceKind, DirectoryQuery, PrefixChanges, RangeDescriptor, TreeError};
 
 /// Finds items. A common prefix may be found in several parts.
 #[derive(Clone)]
 pub(super) struct LookForItems {
-    store: Arc<dyn RangeStore>,
-    pool: Pool,
     query: Arc<DirectoryQuery>,
     parts: Option<Arc<dyn DiffParts>>,
 }
 
 impl LookForItems {
-    pub(super) fn of(store: &Arc<dyn RangeStore>, pool: &Pool, query: &DirectoryQuery) -> Self {
-        Self { store: Arc::clone(store), pool: pool.clone(), query: Arc::new(query.clone()), parts: None }
+    pub(super) fn of(query: &DirectoryQuery) -> Self {
+        Self { query: Arc::new(query.clone()), parts: None }
     }
 
     /// Lets other processes find items too.
@@ -61,50 +54,13 @@ impl LookForItems {
         }
         Some(vec![Changed::CommonPrefix(PrefixChanges::of(prefix, kind, range.count))])
     }
-
-    /// Returns a search that reads a range which spans several others first, and then only those of them that it cannot count.
-    /// After an error it yields nothing, so that the ordinary search reports it.
-    fn count_gaps(&self, interval: &Interval<2>) -> Option<BoxFuture<'static, Option<Vec<Changed>>>> {
-        let (side, (outer, spanned)) = (0..2)
-            .find_map(|side| Some((side, spanning(&interval.ranges[1 - side], &interval.ranges[side])?)))?;
-        let count = |at: usize| {
-            let mut sides = [&[][..]; 2];
-            sides[side] = &interval.ranges[side][at..=at];
-            Some((at, self.count_range(&interval.bounds, sides[0], sides[1])?))
-        };
-        let counts: Vec<_> = spanned.rev().filter_map(count).collect();
-        if counts.is_empty() {
-            return None;
-        }
-        let (look, Interval { mut ranges, bounds, .. }) = (self.clone(), interval.clone());
-        let search = async move {
-            let (store, mut found) = (&*look.store, Vec::new());
-            let outer = Opened { table: open_described(store, &outer).await?, range: outer };
-            for (at, counted) in counts {
-                if is_in_gap(&outer, &ranges[side][at])? {
-                    ranges[side].remove(at);
-                    found.extend(counted);
-                }
-            }
-            let [left, right] = ranges;
-            let (left, right) =
-                try_join(open_all(store, left, &outer), open_all(store, right, &outer)).await?;
-            let pool = look.pool.clone();
-            let rest =
-                move || Look::<2>::look(&look, [Run::new(left, bounds.clone()), Run::new(right, bounds)]);
-            found.extend(pool.run(rest).await?);
-            found.sort_by(|one, other| one.name().cmp(other.name()));
-            Ok::<_, TreeError>(found)
-        };
-        Some(search.map(Result::ok).boxed())
-    }
 }
 
 impl Look<2> for LookForItems {
     type Found = Changed;
 
     fn elsewhere(&self, interval: &Interval<2>) -> Option<BoxFuture<'static, Option<Vec<Changed>>>> {
-        self.count_gaps(interval).or_else(|| ask(&**self.parts.as_ref()?, interval))
+        ask(&**self.parts.as_ref()?, interval)
     }
 
     fn unread(&self, interval: &Interval<2>) -> Option<Vec<Changed>> {

@@ -13,11 +13,11 @@ use super::{LISTED_CONFLICTS, Merge, Side, Strategy};
 use crate::checkpoints::Checkpoints;
 use crate::fetch_ahead::Backlog;
 use crate::fold::{PartJob, Piece, Reused, Segment, Unit, fold_unit};
-use crate::intervals::{ChangedIntervals, Interval};
+use crate::intervals::{ChangedIntervals, Gaps, Interval};
 use crate::limits::Limits;
 use crate::opener::Opener;
 use crate::run::{Bounds, Opened, Recorder, Run};
-use crate::three_way::{DEST, Outcome, SOURCE, Sides, keeps_dest, takes_source, three_way};
+use crate::three_way::{BASE, DEST, Outcome, SOURCE, Sides, keeps_dest, takes_source, three_way};
 use crate::{Change, Conflict, Metarange, Pool, RangeStore, TreeError, TreeFormat};
 
 /// Yields the jobs of a merge in key order.
@@ -57,7 +57,8 @@ impl MergeJobs {
             merge: merge.clone(),
             has_conflicts: AtomicBool::new(false),
         };
-        let start = (ChangedIntervals::new(trees, bounds, limits.ramp()), Arc::clone(store));
+        let start =
+            (ChangedIntervals::new(trees, bounds, limits.ramp(), Gaps::OfContested), Arc::clone(store));
         let intervals = stream::try_unfold(start, |(mut intervals, store)| async move {
             Ok(intervals.next(&*store).await?.map(|interval| (interval, (intervals, store))))
         });
@@ -80,30 +81,46 @@ impl MergeJobs {
     fn job(&mut self, interval: Interval<3>) -> PartJob {
         let fetches = self.backlog.fetch(&*self.store, interval.ranges.iter().flatten());
         let opening = self.opener.open(interval.ranges.each_ref().map(Vec::as_slice));
-        let has_last = interval.has_last[DEST];
         let (pool, task) = (self.pool.clone(), Arc::clone(&self.task));
         let is_first = !std::mem::replace(&mut self.has_begun, true);
         async move {
             let opened = opening.await?;
             drop(fetches);
             let bytes = opened[DEST].iter().map(|opened| opened.range.size).sum();
-            let mut segment =
-                pool.run_over(bytes, is_first, move || task.merge(opened, interval.bounds, has_last)).await?;
-            segment.base = interval.indices[DEST].clone();
+            let segment = pool.run_over(bytes, is_first, move || task.merge(opened, &interval)).await?;
             Ok(segment.into())
         }
         .boxed()
     }
 }
 
-/// Returns a segment that replaces the destination's ranges with the source's.
-fn taken(interval: &Interval<3>) -> Segment {
-    let ranges = &interval.ranges[SOURCE];
+/// Returns a segment that has the ranges of one side, unread. Parts of a range that the bounds cut are joined again when they are
+/// stitched.
+fn reused(interval: &Interval<3>, side: usize) -> Segment {
+    let ranges = &interval.ranges[side];
     let pieces = ranges.iter().enumerate().map(|(index, range)| {
-        let is_last = interval.has_last[SOURCE] && index + 1 == ranges.len();
-        Piece::Reused(Reused { is_taken: true, ..Reused::whole(range.clone(), is_last) })
+        Piece::Reused(Reused {
+            range: range.clone(),
+            is_last: interval.has_last[side] && index + 1 == ranges.len(),
+            is_taken: side == SOURCE,
+            part: interval.bounds.within(range),
+        })
     });
     Segment { base: interval.indices[DEST].clone(), pieces: pieces.collect(), ..Segment::default() }
+}
+
+/// Returns whether the destination has changed its one range only outside the bounds, as on one side of a gap.
+fn is_dest_changed_elsewhere(opened: &[Vec<Opened>; 3], bounds: &Bounds) -> Result<bool, TreeError> {
+    if *bounds == Bounds::default() || opened[DEST].len() != 1 || opened[BASE].len() != 1 {
+        return Ok(false);
+    }
+    let [mut dest, mut base] = [DEST, BASE].map(|side| Run::new(opened[side].clone(), bounds.clone()));
+    loop {
+        match (dest.advance()?, base.advance()?) {
+            (true, true) if dest.key() == base.key() && dest.stored() == base.stored() => {}
+            has_more => return Ok(has_more == (false, false)),
+        }
+    }
 }
 
 impl Stream for MergeJobs {
@@ -113,10 +130,11 @@ impl Stream for MergeJobs {
         while self.backlog.wants_more()
             && let Some(interval) = ready!(self.intervals.poll_next_unpin(context)).transpose()?
         {
-            let job = match interval.is_whole() {
-                true if keeps_dest(&interval) => continue,
-                true if takes_source(&interval) => future::ok(taken(&interval).into()).boxed(),
-                _ => self.job(interval),
+            let job = match keeps_dest(&interval) {
+                true if interval.is_whole() => continue,
+                true => future::ok(reused(&interval, DEST).into()).boxed(),
+                false if takes_source(&interval) => future::ok(reused(&interval, SOURCE).into()).boxed(),
+                false => self.job(interval),
             };
             self.backlog.push(job, 0);
         }
@@ -126,7 +144,11 @@ impl Stream for MergeJobs {
 
 impl Task {
     /// Compares the sides, and folds the source's changes into the destination's ranges.
-    fn merge(&self, opened: [Vec<Opened>; 3], bounds: Bounds, has_last: bool) -> Result<Segment, TreeError> {
+    fn merge(&self, opened: [Vec<Opened>; 3], interval: &Interval<3>) -> Result<Segment, TreeError> {
+        if is_dest_changed_elsewhere(&opened, &interval.bounds)? {
+            return Ok(reused(interval, SOURCE));
+        }
+        let (bounds, has_last) = (interval.bounds.clone(), interval.has_last[DEST]);
         let ranges = opened[DEST].clone();
         let (changes, conflicts) = self.resolve(opened.map(|opened| Run::new(opened, bounds.clone())))?;
         if !conflicts.is_empty() {
@@ -137,7 +159,8 @@ impl Task {
         }
         let output =
             fold_unit(self.format, &self.checkpoints, Unit { bounds, ranges, has_last, changes, log: None })?;
-        Ok(Segment { pieces: output.pieces, effect: output.effect, ..Segment::default() })
+        let base = interval.indices[DEST].clone();
+        Ok(Segment { base, pieces: output.pieces, effect: output.effect, conflicts })
     }
 
     /// Returns the changes to apply to the destination, and the unresolved conflicts.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use braid_boxed::boxed;
 use bytes::Bytes;
 
-use crate::intervals::ChangedIntervals;
+use crate::intervals::{ChangedIntervals, Gaps};
 use crate::limits::Limits;
 use crate::run::Bounds;
 use crate::three_way::{keeps_dest, takes_source};
@@ -28,11 +28,12 @@ pub async fn merge_cuts(
         return Ok(Vec::new());
     }
     let trees = merge.open(&**store).await?;
-    let mut intervals = ChangedIntervals::new(trees, Bounds::default(), Limits::of_fold(pool).ramp());
+    let mut intervals =
+        ChangedIntervals::new(trees, Bounds::default(), Limits::of_fold(pool).ramp(), Gaps::OfContested);
     // The start of each interval to compare, and its size in bytes of records.
     let mut work: Vec<(Bytes, u64)> = Vec::new();
     while let Some(interval) = intervals.next(&**store).await? {
-        if !(interval.is_whole() && (keeps_dest(&interval) || takes_source(&interval))) {
+        if !keeps_dest(&interval) && !takes_source(&interval) {
             work.push((interval.first_key(), interval.size()));
         }
     }

@@ -8,7 +8,8 @@ use futures::executor::block_on;
 use proptest::prelude::*;
 
 use super::support::*;
-use crate::intervals::{ChangedIntervals, Interval, Ramp};
+use super::three::threes;
+use crate::intervals::{ChangedIntervals, Gaps, Interval, Ramp};
 use crate::run::Bounds;
 use crate::{Metarange, RangeDescriptor, open_tree};
 
@@ -32,7 +33,8 @@ impl<const K: usize> Trees<K> {
     }
 
     fn intervals(&self, bounds: &Bounds, most: u64) -> Vec<Interval<K>> {
-        let mut intervals = ChangedIntervals::new(self.tops.clone(), bounds.clone(), Ramp::new(1, most));
+        let mut intervals =
+            ChangedIntervals::new(self.tops.clone(), bounds.clone(), Ramp::new(1, most), Gaps::OfChanged);
         std::iter::from_fn(|| block_on(intervals.next(&*self.stored.store)).unwrap()).collect()
     }
 
@@ -78,13 +80,14 @@ impl<const K: usize> Trees<K> {
 
     /// Returns the size of the ranges that start in the interval, except the last one.
     fn surplus(&self, interval: &Interval<K>) -> u64 {
-        let from = interval.bounds.from.clone().unwrap_or_default();
+        let from = interval.first_key();
         let mut sizes: Vec<_> = (0..K)
             .flat_map(|k| &interval.ranges[k])
             .filter(|range| range.min_key > from)
             .map(|range| (range.min_key.clone(), range.size))
             .collect();
         sizes.sort();
+        sizes.dedup();
         sizes.pop();
         sizes.into_iter().map(|(_, size)| size).sum()
     }
@@ -99,8 +102,17 @@ impl<const K: usize> Trees<K> {
         for pair in keys.iter().filter(|keys| !keys.is_empty()).collect::<Vec<_>>().windows(2) {
             assert!(pair[0].last().unwrap().0 < pair[1].first().unwrap().0, "{keys:?}");
         }
+        for pair in intervals.windows(2) {
+            let is_repeated =
+                (0..K).any(|k| pair[0].ranges[k].iter().any(|range| pair[1].ranges[k].contains(range)));
+            assert!(
+                !is_repeated || !pair.iter().any(Interval::is_whole),
+                "a whole interval shares a range: {pair:?}"
+            );
+        }
         for interval in &intervals {
-            assert!(self.surplus(interval) < 4 * most, "{interval:?} has more than it should");
+            let is_unread = K == 3 && (interval.same(1, 2) || interval.same(0, 2));
+            assert!(is_unread || self.surplus(interval) < 4 * most, "{interval:?} has more than it should");
         }
     }
 
@@ -132,10 +144,9 @@ proptest! {
 
     #[test]
     fn intervals_are_where_three_trees_differ(
-        formats in prop::collection::vec(formats(), 1..4), base in models(), ours in edits(), theirs in edits(), bounds in bounds(), most in 1_u64..5000,
+        formats in prop::collection::vec(formats(), 1..4), three in threes(), bounds in bounds(), most in 1_u64..5000,
     ) {
-        let (dest, source) = (applied(&base, &ours), applied(&base, &theirs));
-        let trees = Trees::new(&formats, [dest, base, source]);
+        let trees = Trees::new(&formats, [three.dest, three.base, three.source]);
         trees.check(&bounds, most);
         trees.check_whole();
     }

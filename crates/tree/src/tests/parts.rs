@@ -104,8 +104,8 @@ proptest! {
         let merged = block_on(assemble(&stored.store, &pool, &format, merge.dest, parts.collect())).unwrap();
         match (merged, whole) {
             (MergeResult::Merged(merged), MergeResult::Merged(whole)) => {
-                let (merged, whole) = (stored.scan(merged.tree), stored.scan(whole.tree));
-                prop_assert_eq!(merged, whole);
+                prop_assert_eq!(stored.scan(merged.tree), stored.scan(whole.tree));
+                prop_assert_eq!(merged.tree, whole.tree);
             }
             (merged, whole) => prop_assert_eq!(merged, whole),
         }

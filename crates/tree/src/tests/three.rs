@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
+use proptest::collection::{btree_map, vec};
 use proptest::prelude::*;
 
 use super::support::*;
@@ -80,12 +81,52 @@ impl Three {
     }
 }
 
+/// Generates sides that change single paths, and sides that also add, rewrite and delete directories of many ranges.
 pub(crate) fn threes() -> impl Strategy<Value = Three> {
+    prop_oneof![with_scattered_changes(), with_directories()]
+}
+
+fn with_scattered_changes() -> impl Strategy<Value = Three> {
     (models(), edits(), edits(), edits()).prop_map(|(base, both, ours, theirs)| {
         let dest = applied(&applied(&base, &both), &ours);
         let source = applied(&applied(&base, &both), &theirs);
         Three { base, dest, source }
     })
+}
+
+/// Generates few scattered paths, whose ranges span the directories that only other trees have.
+pub(crate) fn with_directories() -> impl Strategy<Value = Three> {
+    let few = || {
+        let inside = (0_usize..3, 0_u32..90).prop_map(|(directory, number)| in_directory(directory, number));
+        btree_map(prop_oneof![3 => keys(), 1 => inside], prop::option::weighted(0.8, items()), 0..4)
+    };
+    // Each tree has one of three versions of a directory, or none.
+    let versions = [0_usize..6, 0_usize..6, 0_usize..6];
+    let directories = vec((versions, 10_u32..90), 1..=3);
+    (btree_map(keys(), items(), 0..20), directories, few(), few()).prop_map(
+        |(around, directories, ours, theirs)| {
+            let [base, dest, source] = [0, 1, 2].map(|tree| {
+                let mut model = around.clone();
+                for (directory, (versions, count)) in directories.iter().enumerate() {
+                    let (numbers, content) = match versions[tree] {
+                        0 => ((0..*count).step_by(1), 0),
+                        1 => ((0..*count).step_by(2), 1),
+                        2 => ((*count / 2..*count).step_by(1), 0),
+                        _ => continue,
+                    };
+                    model.extend(
+                        numbers.map(|number| (in_directory(directory, number), Item { content, place: 0 })),
+                    );
+                }
+                model
+            });
+            Three { base, dest: applied(&dest, &ours), source: applied(&source, &theirs) }
+        },
+    )
+}
+
+fn in_directory(directory: usize, number: u32) -> Bytes {
+    format!("{}/{number:02}", ["050", "051", "ab"][directory]).into()
 }
 
 impl std::fmt::Debug for Three {
