@@ -111,8 +111,8 @@ impl Merger<'_> {
         }
         let ranges = &self.ranges();
         let site = self.site(ranges, base, is_base);
-        let (mut found, changed, mut units) = scan::scan(site, sides, rules).await?;
-        let tables = TableDecisions::new(site, sides, rules, &base.disputed, &changed, &found.tables).await?;
+        let (mut found, reading, mut units) = scan::scan(site, sides, rules).await?;
+        let tables = TableDecisions::new(site, sides, rules, &base.disputed, &reading, &found.tables).await?;
         // A table keeps the files that it needs, and VACUUM deletes the others.
         found.reuploads.disputed.retain(|path| !tables.covers(&String::from_utf8_lossy(path)));
         let taken_back = self.find_taken_back(site, sides.trees, base, &tables).await?;

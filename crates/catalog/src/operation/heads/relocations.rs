@@ -17,7 +17,7 @@ use super::plan::Plan;
 use crate::guards::gc::Admission;
 use crate::operation::layers::fold::FoldedLayers;
 use crate::operation::merge::disputes::erased_data::ErasedRecords;
-use crate::operation::merge::scan::changed_ranges::ChangedRanges;
+use crate::operation::merge::scan::changed_ranges::{ChangedRanges, Reading, Searches};
 use crate::operation::merge::sides::Sides;
 use crate::ports::table_merge::Trees;
 use crate::record::{self, BranchRecord, RepositoryRecord};
@@ -106,7 +106,9 @@ impl Plan<'_> {
         let memory = self.context.merge_memory();
         // The diff would fetch these step by step, and the merge its other ranges after that.
         let changed = ChangedRanges::new(&*ranges, sides.trees, &memory).await?;
-        let _fetches = changed.fetch_ahead(&*ranges, |span| changed.is_replaced(span));
+        let searches = Searches { replaced: true, ..Searches::default() };
+        let reading = Reading::new(changed, searches, sides.trees, &ranges, pool, &memory).await?;
+        let _fetches = reading.fetch_ahead(&*ranges);
         let mut relocations =
             Diff::of_relocations(Arc::clone(&ranges), pool, sides.trees.source, sides.trees.base);
         let Some(first) = relocations.next().await? else { return Ok(sides) };

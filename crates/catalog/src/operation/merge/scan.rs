@@ -1,5 +1,5 @@
-//! The scan of a merge's changes. Each search names the ranges that it needs. Their union is read once, and every search gets each
-//! change. Only following a move reads more.
+//! The scan of a merge's changes. The ranges that the searches need are [worked out](Reading) and read once, and every search gets
+//! each change. Only following a move reads more.
 
 pub(crate) mod changed_ranges;
 pub(super) mod diff_pair;
@@ -7,12 +7,12 @@ pub(super) mod diff_pair;
 use braid_tree::{Fetches, Side, TreeCursor};
 use braid_types::Result;
 
-use self::changed_ranges::{ChangedRanges, Span};
+use self::changed_ranges::{ChangedRanges, Reading, Searches};
 use super::disputes::erased_data::Reuploads;
 use super::doubts::moves::{LeftBehind, MoveSearch};
 use super::doubts::{Doubts, list_doubts};
 use super::sides::{MergeSite, Rules, Sides};
-use super::tables::discovery::{Found, TableSearch};
+use super::tables::discovery::{Found, TableSearch, searches_for_tables};
 use super::units::UnitSearch;
 use crate::ports::table_merge::FirstParents;
 
@@ -35,26 +35,24 @@ pub(super) async fn scan(
     site: MergeSite<'_>,
     sides: Sides,
     rules: Rules<'_>,
-) -> Result<(Findings, ChangedRanges, UnitSearch)> {
+) -> Result<(Findings, Reading, UnitSearch)> {
     let (trees, erased, parents) = (sides.trees, site.erased(), sides.commits.map(FirstParents::new));
     let merge = site.merge(sides, rules, &parents);
     let changed = ChangedRanges::new(&**site.ranges, trees, site.memory).await?;
-    let mut tables = TableSearch::new(merge, &changed, rules).await?;
-    let (mut moves, mut units) = (MoveSearch::new(site, trees, &changed), UnitSearch::new(&changed));
+    let for_tables = searches_for_tables(&merge, &changed).await?;
+    let searches = Searches { replaced: for_tables.replaced || !erased.is_empty(), ..for_tables };
+    let reading = Reading::new(changed, searches, trees, site.ranges, merge.pool, site.memory).await?;
+    let mut tables = TableSearch::new(merge, &reading, rules);
+    let (mut moves, mut units) = (MoveSearch::new(site, trees, &reading), UnitSearch::new(&reading));
     let (mut reuploads, mut destination) =
         (Reuploads::default(), TreeCursor::new(site.ranges.clone(), trees.destination));
-    let tables_need = tables.needs();
-    let is_read = |span: &Span| {
-        changed.meets(Side::Dest, span)
-            || tables_need(span)
-            || !erased.is_empty() && changed.is_replaced(span)
-    };
-    let fetches = changed.fetch_ahead(&**site.ranges, is_read);
-    for (from, until) in changed.runs(Side::Source, is_read) {
+    let fetches = reading.fetch_ahead(&**site.ranges);
+    for (from, until) in reading.runs(Side::Source) {
         let mut diff = site.changes(trees.base, trees.source).between(from, Some(until));
         while let Some(change) = diff.next().await? {
             if !erased.is_empty() {
-                let is_contested = changed.meets(Side::Dest, &(change.key.clone(), change.key.clone()));
+                let is_contested =
+                    reading.changed.meets(Side::Dest, &(change.key.clone(), change.key.clone()));
                 let ours =
                     if is_contested { destination.find(&change.key).await? } else { change.left.clone() };
                 reuploads.add(site, &change, ours.as_ref())?;
@@ -66,7 +64,7 @@ pub(super) async fn scan(
             }
         }
     }
-    let tables = tables.finish(is_read).await?;
+    let tables = tables.finish().await?;
     // Nobody can be asked about a doubt between two bases, and each side has answered it already.
     let (doubts, left_behind) = if site.is_base {
         reuploads.add_losses_of_destination(site, trees).await?;
@@ -74,6 +72,6 @@ pub(super) async fn scan(
     } else {
         list_doubts(site, trees, moves.finish().await?, &tables).await?
     };
-    let read_bytes = changed.read_bytes();
-    Ok((Findings { tables, doubts, left_behind, reuploads, read_bytes, _fetches: fetches }, changed, units))
+    let read_bytes = reading.bytes();
+    Ok((Findings { tables, doubts, left_behind, reuploads, read_bytes, _fetches: fetches }, reading, units))
 }

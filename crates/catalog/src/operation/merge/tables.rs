@@ -24,7 +24,7 @@ use self::discovery::{Found, changed_on_both_sides};
 use self::outcomes::Outcomes;
 use super::conflicts::hidden_conflict;
 use super::disputes::changed_paths::span_of;
-use super::scan::changed_ranges::{ChangedRanges, end_of};
+use super::scan::changed_ranges::{Reading, end_of};
 use super::sides::{MergeSite, Rules, Sides};
 use super::units::{Dispute, Unit};
 use crate::model::path_set::PathSet;
@@ -97,7 +97,7 @@ impl TableDecisions {
         sides: Sides,
         rules: Rules<'_>,
         disputed: &BTreeSet<Bytes>,
-        changed: &ChangedRanges,
+        reading: &Reading,
         found: &Found,
     ) -> Result<Self> {
         let Sides { trees, pick, .. } = sides;
@@ -111,8 +111,8 @@ impl TableDecisions {
             None => (Vec::new(), found.delta.iter().cloned().collect()),
         };
         let chooses = rules.chooses();
-        if (chooses || !others.is_empty()) && changed.may_share_a_log() {
-            let mut tables = changed_on_both_sides(&merge).await?;
+        if (chooses || !others.is_empty()) && reading.changed.may_share_a_log() {
+            let mut tables = changed_on_both_sides(&merge, reading).await?;
             tables.retain(|table| !merged.contains(&table.directory));
             for table in outermost(tables) {
                 // Delta numbers its versions, so taking one out or putting one in leaves a gap without any conflict.

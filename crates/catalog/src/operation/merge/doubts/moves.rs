@@ -18,7 +18,7 @@ use bytes::Bytes;
 
 use self::targets::Origin;
 use super::Doubts;
-use crate::operation::merge::scan::changed_ranges::{ChangedRanges, Span, directories_of, end_of, meets};
+use crate::operation::merge::scan::changed_ranges::{Reading, Span, directories_of, end_of, meets};
 use crate::operation::merge::sides::MergeSite;
 use crate::ports::table_merge::Trees;
 
@@ -55,7 +55,7 @@ pub(crate) struct Moves {
 pub(crate) struct MoveSearch<'a> {
     site: MergeSite<'a>,
     trees: Trees,
-    changed: &'a ChangedRanges,
+    reading: &'a Reading,
     mover: Side,
     /// Where the mover has changes.
     spans: &'a [Span],
@@ -72,13 +72,13 @@ pub(crate) struct MoveSearch<'a> {
 
 impl<'a> MoveSearch<'a> {
     /// Begins a search that is to be given the source's changes, at least those where the destination has some too.
-    pub(crate) fn new(site: MergeSite<'a>, trees: Trees, changed: &'a ChangedRanges) -> Self {
+    pub(crate) fn new(site: MergeSite<'a>, trees: Trees, reading: &'a Reading) -> Self {
         Self {
             site,
             trees,
-            changed,
+            reading,
             mover: Side::Dest,
-            spans: if site.is_base { &[] } else { changed.spans(Side::Dest) },
+            spans: if site.is_base || reading.only_deletes { &[] } else { reading.changed.spans(Side::Dest) },
             files: Vec::new(),
             directories: BTreeMap::new(),
             removed: Vec::new(),
@@ -128,11 +128,11 @@ impl MoveSearch<'_> {
     /// Ends the search for the destination's moves, and adds those of the source.
     pub(crate) async fn finish(&mut self) -> Result<Moves> {
         self.finish_side().await?;
-        let (site, changed) = (self.site, self.changed);
-        (self.mover, self.spans) = (Side::Source, changed.spans(Side::Source));
+        let (site, reading) = (self.site, self.reading);
+        (self.mover, self.spans) = (Side::Source, reading.changed.spans(Side::Source));
         if self.has_met_removal {
             self.admit_whole_diffs().await?;
-            for (from, until) in changed.runs(Side::Dest, |span| changed.meets(Side::Source, span)) {
+            for (from, until) in reading.runs(Side::Dest) {
                 let mut diff =
                     site.changes(self.trees.base, self.trees.destination).between(from, Some(until));
                 while let Some(change) = site.erased().next_change(&mut diff).await? {
@@ -150,12 +150,13 @@ impl MoveSearch<'_> {
         if self.site.memory.is_large() {
             return Ok(());
         }
-        self.site.memory.admit(self.changed.count(), self.changed.all_bytes()).await
+        let changed = &self.reading.changed;
+        self.site.memory.admit(changed.count(), changed.all_bytes()).await
     }
 
     async fn finish_side(&mut self) -> Result<()> {
         // A file that is added after the last of a moved directory can begin a range that the mover has left alone.
-        for (first, last) in &self.changed.of(self.mover.other())[1] {
+        for (first, last) in &self.reading.changed.of_side(self.mover.other())[1] {
             if !meets(self.spans, first, last) {
                 self.note_addition(first);
                 self.note_addition(last);

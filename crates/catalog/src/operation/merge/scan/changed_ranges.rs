@@ -1,31 +1,30 @@
-//! Where the sides of a merge have changes, as far as their metaranges tell.
+//! Where the sides of a merge have changes, as far as their metaranges and the gaps of their ranges tell.
 
-use braid_tree::{Fetches, Passes, RangeDescriptor, RangeStore, Side, key_after, prefix_end};
+mod reading;
+
+pub(crate) use braid_tree::Span;
+use braid_tree::{RangeDescriptor, RangeStore, Side, key_after, prefix_end};
 use braid_types::Result;
 use bytes::Bytes;
 
+pub(crate) use self::reading::{Reading, Searches, is_of_table};
 use crate::context::merge_memory::{MergeMemory, UnsharedRanges, record_bytes};
 use crate::ports::table_merge::Trees;
 
-/// The first and the last key of a range, or of several.
-pub(crate) type Span = (Bytes, Bytes);
-
 /// The ranges that only the base has, and those that only a side has.
 pub(crate) struct ChangedRanges {
+    /// Their spans, in order. A range that was split at its gaps has several.
     pub(crate) of_source: [Vec<Span>; 2],
     pub(crate) of_destination: [Vec<Span>; 2],
     /// Both kinds together, for the source and for the destination.
     joined: [Vec<Span>; 2],
-    /// The descriptors of `of_source`.
-    theirs: [Vec<RangeDescriptor>; 2],
-    /// The descriptors of the ranges that only the destination has.
-    ours: Vec<RangeDescriptor>,
+    /// Their descriptors, for the source and for the destination.
+    theirs: UnsharedRanges,
+    ours: UnsharedRanges,
 }
 
-fn spans(trees: &[Vec<RangeDescriptor>; 2]) -> [Vec<Span>; 2] {
-    trees
-        .each_ref()
-        .map(|ranges| ranges.iter().map(|range| (range.min_key.clone(), range.max_key.clone())).collect())
+fn span_of(range: &RangeDescriptor) -> Span {
+    (range.min_key.clone(), range.max_key.clone())
 }
 
 /// Sorts spans, and joins those that overlap.
@@ -41,9 +40,20 @@ pub(crate) fn joined(mut spans: Vec<Span>) -> Vec<Span> {
     spans
 }
 
+/// Joins ordered spans unless one of the `others` lies between them.
+fn stretches(spans: &[Span], others: &[Span]) -> Vec<Span> {
+    let stretches = spans.chunk_by(|left, right| !meets(others, &left.1, &right.0));
+    stretches.map(|stretch| (stretch[0].0.clone(), stretch[stretch.len() - 1].1.clone())).collect()
+}
+
+/// Returns the first of some ordered spans that has a key from `first` to `last`.
+fn first_met<'s>(spans: &'s [Span], first: &[u8], last: &[u8]) -> Option<&'s Span> {
+    spans.get(spans.partition_point(|span| &span.1[..] < first)).filter(|span| &span.0[..] <= last)
+}
+
 /// Returns whether ordered spans have a key from `first` to `last`.
 pub(crate) fn meets(spans: &[Span], first: &[u8], last: &[u8]) -> bool {
-    spans.get(spans.partition_point(|span| &span.1[..] < first)).is_some_and(|span| &span.0[..] <= last)
+    first_met(spans, first, last).is_some()
 }
 
 pub(crate) fn end_of(directory: impl AsRef<[u8]>) -> Bytes {
@@ -51,34 +61,35 @@ pub(crate) fn end_of(directory: impl AsRef<[u8]>) -> Bytes {
 }
 
 impl ChangedRanges {
-    /// Waits for the memory to merge the trees.
+    /// Compares the metaranges. No range is read.
     pub(crate) async fn new(ranges: &dyn RangeStore, trees: Trees, memory: &MergeMemory) -> Result<Self> {
         let sides = memory.unshared(ranges, trees.base, &[trees.destination, trees.source]).await?;
         let [ours, theirs]: [UnsharedRanges; 2] = sides.try_into().expect("there are two sides");
-        let (of_source, of_destination) = (spans(&theirs), spans(&ours));
-        let [_, ours] = ours;
+        Ok(Self::of(theirs, ours, |range, spans| spans.push(span_of(range))))
+    }
+
+    fn of(
+        theirs: UnsharedRanges,
+        ours: UnsharedRanges,
+        add: impl Fn(&RangeDescriptor, &mut Vec<Span>),
+    ) -> Self {
+        let spans = |ranges: &Vec<RangeDescriptor>| {
+            let mut spans = Vec::with_capacity(ranges.len());
+            ranges.iter().for_each(|range| add(range, &mut spans));
+            spans
+        };
+        let (of_source, of_destination) = (theirs.each_ref().map(spans), ours.each_ref().map(spans));
         let joined = [&of_source, &of_destination].map(|spans| joined(spans.concat()));
-        let changed = Self { of_source, of_destination, joined, theirs, ours };
-        memory.admit(changed.count(), changed.read_bytes()).await?;
-        Ok(changed)
+        Self { of_source, of_destination, joined, theirs, ours }
     }
 
     pub(crate) fn count(&self) -> usize {
         self.of_source.iter().chain(&self.of_destination).map(Vec::len).sum()
     }
 
-    /// Returns the size of the records that the merge may read, unless it follows moves.
-    pub(crate) fn read_bytes(&self) -> u64 {
-        let theirs = self.theirs.iter().flatten().zip(self.of_source.iter().flatten());
-        let theirs = theirs.filter(|(_, span)| self.meets(Side::Dest, span) || self.is_replaced(span));
-        let ours =
-            self.ours.iter().filter(|range| meets(self.spans(Side::Source), &range.min_key, &range.max_key));
-        record_bytes(theirs.map(|(range, _)| range).chain(ours))
-    }
-
     /// Returns the approximate size of the records that the diffs of both sides read.
     pub(crate) fn all_bytes(&self) -> u64 {
-        record_bytes(&self.ours).saturating_mul(2).saturating_add(self.source_bytes())
+        record_bytes(&self.ours[1]).saturating_mul(2).saturating_add(self.source_bytes())
     }
 
     /// Returns the size of the records in the ranges of `of_source`, in bytes.
@@ -86,8 +97,8 @@ impl ChangedRanges {
         record_bytes(self.theirs.iter().flatten())
     }
 
-    /// Returns the ranges that only the base has, and those that only this side has.
-    pub(crate) fn of(&self, side: Side) -> &[Vec<Span>; 2] {
+    /// Returns the spans of the ranges that only the base has, and of those that only this side has.
+    pub(crate) fn of_side(&self, side: Side) -> &[Vec<Span>; 2] {
         match side {
             Side::Source => &self.of_source,
             Side::Dest => &self.of_destination,
@@ -104,38 +115,15 @@ impl ChangedRanges {
     }
 
     /// Returns the bounds of the diffs that read some ranges of a side. One goes on over unchanged ranges, and so reads ahead.
-    pub(crate) fn runs(&self, side: Side, is_read: impl Fn(&Span) -> bool) -> Vec<(Bytes, Bytes)> {
-        let (read, skipped) = self.of(side).concat().into_iter().partition(is_read);
-        let (read, skipped) = (joined(read), joined(skipped));
-        let runs = read.chunk_by(|left, right| !meets(&skipped, &left.1, &right.0));
-        runs.map(|run| (run[0].0.clone(), key_after(&run[run.len() - 1].1))).collect()
+    fn runs(&self, side: Side, is_read: impl Fn(&Span) -> bool) -> Vec<(Bytes, Bytes)> {
+        let (read, skipped) = self.of_side(side).concat().into_iter().partition(is_read);
+        let runs = stretches(&joined(read), &joined(skipped));
+        runs.into_iter().map(|(first, last)| (first, key_after(&last))).collect()
     }
 
     /// Returns whether both the base and the source have changed ranges in a span. Elsewhere the source only adds or removes paths.
-    pub(crate) fn is_replaced(&self, (first, last): &Span) -> bool {
+    fn is_replaced(&self, (first, last): &Span) -> bool {
         self.of_source.iter().all(|spans| meets(spans, first, last))
-    }
-
-    /// Fetches the ranges that the passes of a merge read whole: those in which the source's changes are searched, and those
-    /// where both sides have changes.
-    pub(crate) fn fetch_ahead(&self, store: &dyn RangeStore, is_searched: impl Fn(&Span) -> bool) -> Fetches {
-        let mut wanted = Vec::new();
-        for (range, span) in self.theirs.iter().flatten().zip(self.of_source.iter().flatten()) {
-            if self.meets(Side::Dest, span) {
-                wanted.push((range, Passes::Several));
-            } else if is_searched(span) {
-                wanted.push((range, Passes::One));
-            }
-        }
-        let ours =
-            self.ours.iter().filter(|range| meets(self.spans(Side::Source), &range.min_key, &range.max_key));
-        wanted.extend(ours.map(|range| (range, Passes::One)));
-        wanted.sort_by(|(one, _), (other, _)| one.min_key.cmp(&other.min_key));
-        let mut fetches = Fetches::default();
-        for (range, passes) in wanted {
-            fetches.add(store, range, passes);
-        }
-        fetches
     }
 }
 

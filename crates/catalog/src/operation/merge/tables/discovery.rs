@@ -9,7 +9,9 @@ use bytes::Bytes;
 
 use crate::model::table::{DELTA_LOG, Table, possible_logs};
 use crate::model::unit::directories_around;
-use crate::operation::merge::scan::changed_ranges::{ChangedRanges, Span, end_of, meets};
+use crate::operation::merge::scan::changed_ranges::{
+    ChangedRanges, Reading, Searches, Span, end_of, is_of_table, meets,
+};
 use crate::operation::merge::scan::diff_pair::DiffPair;
 use crate::operation::merge::sides::Rules;
 use crate::ports::table_merge::{MergedTree, TableMerge};
@@ -37,10 +39,7 @@ pub(crate) struct Found {
 /// its Delta logs, and only those matter that the destination changed too.
 pub(crate) struct TableSearch<'a> {
     merge: TableMerge<'a>,
-    changed: &'a ChangedRanges,
-    /// Whether it looks at all changes. If not, whether the source went on from the base.
-    is_whole: bool,
-    continues: bool,
+    reading: &'a Reading,
     found: Found,
     /// The directories that may have a Delta log in the destination.
     candidates: BTreeSet<String>,
@@ -81,9 +80,6 @@ impl ChangedRanges {
     fn are_few(&self) -> bool {
         let spans = self.of_source.iter().flatten();
         let is_one_sided = self.of_destination.iter().all(Vec::is_empty);
-        let is_of_table = |key: &Bytes| {
-            key.ends_with(b".parquet") || delta_table_of(&String::from_utf8_lossy(key)).is_some()
-        };
         spans.clone().count() <= FEW_RANGES
             && (!is_one_sided
                 || self.source_bytes() <= FEW_BYTES
@@ -103,6 +99,13 @@ impl ChangedRanges {
     }
 }
 
+/// Returns the ranges of the source that the search needs where the destination has no changes.
+pub(crate) async fn searches_for_tables(merge: &TableMerge<'_>, changed: &ChangedRanges) -> Result<Searches> {
+    let all = changed.are_few();
+    let diverges = !all && !merge.source_continues_base().await?;
+    Ok(Searches { all, replaced: diverges, new_tables: diverges })
+}
+
 impl Found {
     pub(crate) fn is_in_delta_table(&self, path: &str) -> bool {
         directories_around(path).any(|directory| self.delta.contains(directory))
@@ -110,31 +113,15 @@ impl Found {
 }
 
 impl<'a> TableSearch<'a> {
-    pub(crate) async fn new(
-        merge: TableMerge<'a>,
-        changed: &'a ChangedRanges,
-        rules: Rules<'_>,
-    ) -> Result<Self> {
-        let is_whole = changed.are_few();
-        Ok(Self {
+    pub(crate) fn new(merge: TableMerge<'a>, reading: &'a Reading, rules: Rules<'_>) -> Self {
+        Self {
             merge,
-            changed,
-            is_whole,
-            continues: is_whole || merge.source_continues_base().await?,
+            reading,
             found: Found::default(),
             candidates: BTreeSet::new(),
             settled: None,
             clashes: NameClashes::new(merge.ranges, merge.pool, merge.trees.destination),
             source_may_win: rules.strategy == Strategy::SourceWins || !rules.choices.is_empty(),
-        })
-    }
-
-    /// Returns whether it needs a range of the source where the destination has no changes.
-    pub(crate) fn needs(&self) -> impl Fn(&Span) -> bool + Copy + use<'a> {
-        let Self { changed, is_whole, continues, .. } = *self;
-        move |span| {
-            let is_of_catalog = || span.1 >= TABLE_ENTRIES && span.0 <= end_of(TABLE_ENTRIES);
-            is_whole || (!continues || is_of_catalog()) && changed.is_replaced(span)
         }
     }
 
@@ -163,14 +150,20 @@ impl<'a> TableSearch<'a> {
     }
 
     /// Adds what the edges of ranges tell. Any other table reaches across one.
-    fn add_edges(&mut self, was_read: impl Fn(&Span) -> bool) {
-        let changed = self.changed;
-        for span in changed.of_source[1].iter().filter(|span| !was_read(span)) {
-            self.found.clashes.extend(clashes_across_edges(span, changed.spans(Side::Dest)));
+    fn add_edges(&mut self) {
+        let (reading, changed) = (self.reading, &self.reading.changed);
+        for span in &changed.of_source[1] {
+            if !reading.is_read(span) && reading.agreement(span).is_none() {
+                self.found.clashes.extend(clashes_across_edges(span, changed.spans(Side::Dest)));
+            }
+        }
+        // A table that has lost files there and is not gone has the first or the last of them.
+        for key in reading.dropped_in_gaps().iter().flat_map(|(first, last)| [first, last]) {
+            self.candidates.extend(directories_around(&String::from_utf8_lossy(key)).map(str::to_owned));
         }
         for side in [Side::Source, Side::Dest] {
             let other = changed.spans(side.other());
-            for key in changed.of(side).iter().flatten().flat_map(|(first, last)| [first, last]) {
+            for key in reading.outline(side).flat_map(|(first, last)| [first, last]) {
                 let path = String::from_utf8_lossy(key);
                 self.found.delta.extend(
                     delta_table_of(&path).filter(|_| side == Side::Source).map(|table| table.directory),
@@ -185,9 +178,9 @@ impl<'a> TableSearch<'a> {
     }
 
     /// Returns the tables, with the candidates that are Delta tables in the destination.
-    pub(crate) async fn finish(mut self, was_read: impl Fn(&Span) -> bool) -> Result<Found> {
-        if !self.is_whole {
-            self.add_edges(was_read);
+    pub(crate) async fn finish(mut self) -> Result<Found> {
+        if !self.reading.searches.all {
+            self.add_edges();
         }
         let Self { merge, mut found, candidates, clashes, .. } = self;
         found.clashes.extend(clashes.finish().await?);
@@ -205,8 +198,8 @@ impl<'a> TableSearch<'a> {
 }
 
 /// Finds the Delta tables whose log both sides changed. Each side's diff skips ahead to the other's, so the
-/// work grows with the smaller one.
-pub(super) async fn changed_on_both_sides(merge: &TableMerge<'_>) -> Result<Vec<Table>> {
+/// work grows with the smaller one. Both skip to the end of a stretch in which they agree.
+pub(super) async fn changed_on_both_sides(merge: &TableMerge<'_>, reading: &Reading) -> Result<Vec<Table>> {
     let mut pair =
         DiffPair::new([merge.diff(MergedTree::Destination), merge.diff(MergedTree::Source)]).await?;
     let mut tables = Vec::new();
@@ -218,7 +211,12 @@ pub(super) async fn changed_on_both_sides(merge: &TableMerge<'_>) -> Result<Vec<
                 end
             }
             None => {
-                let log = possible_logs(high).next().map_or_else(|| high.to_owned(), |table| table.log);
+                let path = Bytes::copy_from_slice(low.as_bytes());
+                let agreed =
+                    reading.agreement(&(path.clone(), path)).filter(|_| delta_table_of(low).is_none());
+                let end = agreed.and_then(|(_, last)| str::from_utf8(last).ok());
+                let next = high.max(end.unwrap_or_default());
+                let log = possible_logs(next).next().map_or_else(|| next.to_owned(), |table| table.log);
                 key_after(low.as_bytes()).max(Bytes::from(log))
             }
         };

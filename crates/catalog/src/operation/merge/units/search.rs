@@ -13,7 +13,7 @@ use futures::try_join;
 
 use crate::model::table::DELTA_LOG;
 use crate::model::unit::{Log, UNIT_FORMATS, UnitFormat, UnitPatterns, directories_around};
-use crate::operation::merge::scan::changed_ranges::{ChangedRanges, Span, end_of, joined, meets};
+use crate::operation::merge::scan::changed_ranges::{Reading, Span, end_of, joined, meets};
 use crate::ports::table_merge::{MergedTree, TableMerge};
 
 /// Number of candidates whose logs are sought together, which bounds memory.
@@ -52,10 +52,11 @@ fn after_all(prefix: &str) -> Vec<u8> {
 }
 
 impl UnitSearch {
-    pub(crate) fn new(changed: &ChangedRanges) -> Self {
+    pub(crate) fn new(reading: &Reading) -> Self {
+        let changed = &reading.changed;
         let ours = changed.spans(Side::Dest).to_vec();
         let all = joined([&ours[..], changed.spans(Side::Source)].concat());
-        let apart = changed.of_source.iter().flatten().filter(|span| !changed.meets(Side::Dest, span));
+        let apart = reading.outline(Side::Source).filter(|span| !reading.is_contested(Side::Source, span));
         let mut search = Self { ours, changed: all, candidates: BTreeSet::new(), last: None };
         // A directory with changes of the destination reaches across an edge of such a range.
         for edge in apart.flat_map(|(first, last)| [first, last]) {
