@@ -6,6 +6,7 @@ mod changes;
 mod checks;
 mod choosing;
 mod clean_up;
+mod cliffs;
 mod commit_jobs;
 mod commit_paths;
 mod commit_sets;

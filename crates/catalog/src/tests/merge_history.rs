@@ -1,6 +1,7 @@
 //! Merges whose result depends on more than one ancestor: several bases, squashes, cherry-picks and moves.
 
 mod bases;
+mod gaps;
 mod git;
 mod links;
 mod moves;

@@ -57,11 +57,12 @@ impl TableStore for Recorder {
 
     async fn new_erased_need(
         &self,
-        _: &str,
+        table: &str,
         _: [&CommitFiles; 2],
         _: braid_types::integrity::StorageHistory,
     ) -> Result<Option<(String, braid_types::erasure::Tombstone)>> {
-        unreachable!("nothing is erased")
+        self.calls.lock().push(format!("erased need {table}"));
+        Ok(None)
     }
 
     async fn references(&self, _: &str, _: &TableFile) -> Result<Option<Vec<TableFile>>> {

@@ -6,15 +6,16 @@ use std::sync::Arc;
 
 use braid_boxed::boxed;
 use braid_policy::PathFilter;
-use braid_tree::{Diff, RangeStore, TreeCursor, TreeId};
+use braid_tree::{Cursor, Diff, RangeStore, TreeCursor, TreeId, Wanted};
 use braid_types::erasure::Tombstone;
 use braid_types::integrity::StorageHistory;
 use braid_types::partition::parent_of;
 use braid_types::{BranchName, Code, Error, Reason, RepositoryName, Result};
+use bytes::Bytes;
 
 use super::table_directories::{DirectoryFormat, tables_around};
 use crate::context::Context;
-use crate::model::table::DELTA_LOG;
+use crate::model::table::{DELTA_LOG, possible_logs};
 use crate::model::unit::directories_around;
 use crate::operation::merge::disputes::erased_data::ErasedRecords;
 use crate::ports::table_store::TABLE_ENTRIES;
@@ -22,6 +23,9 @@ use crate::record::RepositoryRecord;
 use crate::transaction::load::{load_branch, load_metadata, load_repository};
 use crate::view::Reads;
 use crate::view::commit_files::CommitFiles;
+
+/// After this many removed paths in a row, the rest of them are skipped.
+const REMOVALS_BEFORE_SKIP: usize = 8;
 
 /// A table that cannot be read, because it needs an erased file.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -60,10 +64,27 @@ impl ErasedNeed {
     }
 }
 
+/// Returns the next path after a removed one whose change can matter; `None` if there is none. Up to the tree's next path all
+/// changes are removals, and those matter only in a Delta log of which something is left.
+#[boxed]
+async fn end_of_removals(
+    ranges: &Arc<dyn RangeStore>,
+    tree: TreeId,
+    removed: &Bytes,
+) -> Result<Option<Bytes>> {
+    let mut cursor = TreeCursor::new(Arc::clone(ranges), tree);
+    cursor.expect(Wanted::one_before(None));
+    cursor.seek(removed).await?;
+    let Some(next) = cursor.next().await? else { return Ok(None) };
+    let path = String::from_utf8_lossy(&next.key).into_owned();
+    let log = possible_logs(&path).map(|table| Bytes::from(table.log)).find(|log| log > removed);
+    Ok(Some(log.unwrap_or(next.key)))
+}
+
 #[boxed]
 impl Context {
     /// Returns the tables that need an erased file in the second tree, and did not need it in the first. A repository without
-    /// erased data reads nothing for this, and any other reads what differs.
+    /// erased data reads nothing for this, and any other reads what differs, except for large removals.
     pub(crate) async fn new_erased_needs(
         &self,
         reads: &dyn Reads,
@@ -78,6 +99,7 @@ impl Context {
         // One erased file of each directory that gets some.
         let (mut tables, mut arrivals) = (BTreeSet::new(), BTreeMap::new());
         let mut diff = Diff::with_relocations(Arc::clone(ranges), self.pool(), before, after);
+        let mut removals = 0;
         while let Some(change) = diff.next().await? {
             let path = String::from_utf8_lossy(&change.key);
             let logs =
@@ -89,6 +111,12 @@ impl Context {
                 && erased.find(change.left.as_ref()).is_none()
             {
                 arrivals.insert(parent_of(&path).to_owned(), (path.to_string(), tombstone));
+            }
+            removals = if change.right.is_none() { removals + 1 } else { 0 };
+            if removals == REMOVALS_BEFORE_SKIP {
+                let Some(end) = end_of_removals(ranges, after, &change.key).await? else { break };
+                diff.seek(&end);
+                removals = 0;
             }
         }
         let paths: Vec<_> = arrivals.values().map(|(path, _)| path.as_str()).collect();

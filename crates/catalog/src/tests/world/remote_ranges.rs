@@ -9,11 +9,13 @@ use braid_boxed::boxed;
 use braid_tree::{
     DataBlock, Fetch, FileId, Metarange, Passes, RangeDescriptor, RangeStore, Table, TableIndex, TreeError,
 };
-use braid_types::{MetarangeId, RangeId, Result};
+use braid_types::erasure::{DataId, DataRef, ErasedData, Tombstone};
+use braid_types::{ErasureId, MetarangeId, RangeId, Result, Time};
 use bytes::Bytes;
 use parking_lot::Mutex;
 use tokio::time::{Instant, sleep, sleep_until};
 
+use crate::tests::lake::entry;
 use crate::{RefsManifest, Storage};
 
 pub(in crate::tests) const ROUND_TRIP: Duration = Duration::from_millis(10);
@@ -30,16 +32,37 @@ enum Piece {
 pub(in crate::tests) struct RemoteRanges {
     inner: Arc<dyn RangeStore>,
     arrivals: Arc<Mutex<HashMap<(FileId, Piece), Instant>>>,
+    erased: Arc<ErasedData>,
 }
 
 impl RemoteRanges {
     pub(in crate::tests) fn new(inner: Arc<dyn RangeStore>) -> Self {
-        Self { inner, arrivals: Arc::default() }
+        Self { inner, arrivals: Arc::default(), erased: Arc::default() }
+    }
+
+    /// Lets the process know of an erasure in a storage namespace, whose data no test uses.
+    pub(in crate::tests) fn erase_in(&mut self, namespace: &str) {
+        let erasure = ErasureId::from_bytes([1; 16]);
+        let data = DataRef::of(namespace, &entry("leaked")).id();
+        let ids = vec![data, DataId::of_confined(erasure), DataId::of_namespace(namespace)];
+        self.erased = Arc::new(ErasedData::new(vec![(Tombstone { time: Time::default(), erasure }, ids)]));
     }
 
     /// Returns the number of ranges that were read whole, or written.
     pub(in crate::tests) fn whole_ranges(&self) -> usize {
         self.arrivals.lock().keys().filter(|key| matches!(key, (FileId::Range(_), Piece::Whole))).count()
+    }
+
+    /// Returns the number of requests, and the bytes of the ranges that were read whole, or written.
+    pub(in crate::tests) async fn cost(&self) -> [usize; 2] {
+        let requests: Vec<_> = self.arrivals.lock().keys().copied().collect();
+        let mut bytes = 0;
+        for request in &requests {
+            if let (file @ FileId::Range(_), Piece::Whole) = *request {
+                bytes += self.inner.file(file).await.unwrap().len();
+            }
+        }
+        [requests.len(), bytes]
     }
 
     /// Requests a piece unless it or its file has been requested, and returns when it is there.
@@ -135,6 +158,10 @@ impl Storage for RemoteRanges {
 
     async fn refs_manifest(&self, _: &str) -> Result<Option<RefsManifest>> {
         unreachable!("no refs are restored")
+    }
+
+    fn erased_data(&self) -> Arc<ErasedData> {
+        Arc::clone(&self.erased)
     }
 
     async fn ranges(&self, _: &str) -> Result<Arc<dyn RangeStore>> {
