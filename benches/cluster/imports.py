@@ -1,13 +1,14 @@
 """An import by a listing and from an inventory, with different numbers of workers. Needs root.
 
 The node and each worker have one thread and the same CPU quota. The source is generated, and has no latency.
-All imports must give the same tree.
+All imports must give the same tree. The part `merge` times the merge of such an import instead, and needs no root.
 
 Variables, besides those of tests/harness/cluster.py:
     BRAID, BEFORE  the program, and an earlier one that lists without workers
     OBJECTS        2000000
     WORKERS        "0 1 4"
-    PARTS          "listing inventory"
+    PARTS          "listing inventory merge"
+    ROUNDS         5 of each merge, of which the median counts
     QUOTA          20, in percent of a core
     CAP_MIB        the memory budget of each process, above which the kernel kills it
 """
@@ -20,9 +21,11 @@ from dataclasses import dataclass
 
 from harness import MIB, Cluster, CpuQuotas, Failure, Server, counts, figure, program, programs, run, setting
 from harness.cgroup import Cgroup, peak_mebibytes
+from import_merge import measure_merges
 from import_source import MANIFEST, PREFIX, Source, SourceProxy
 
 OPTIONS = {"listing": [], "inventory": ["--inventory", MANIFEST]}
+PARTS = [*OPTIONS, "merge"]
 CAP_MIB = os.environ.get("CAP_MIB")
 
 
@@ -77,14 +80,16 @@ def measure(name: str, braid: str, source: Source, part: str, workers: int) -> R
 
 
 def main() -> None:
-    parts = os.environ.get("PARTS", "").split() or list(OPTIONS)
-    if not set(parts) <= set(OPTIONS):
-        raise Failure(f"PARTS can have only: {' '.join(OPTIONS)}")
+    parts = os.environ.get("PARTS", "").split() or PARTS
+    if not set(parts) <= set(PARTS):
+        raise Failure(f"PARTS can have only: {' '.join(PARTS)}")
     source = Source(counts("OBJECTS", "2000000")[0])
     trees = set()
     if before := programs().get("before."):
         trees.add(measure("before.import.listing.workers_0", before, source, "listing", 0).tree)
-    for part in parts:
+    if "merge" in parts:
+        measure_merges(program("BRAID"), source)
+    for part in (part for part in parts if part in OPTIONS):
         results = {}
         for workers in counts("WORKERS", "0 1 4", least=0):
             name = f"import.{part}.workers_{workers}"
